@@ -84,6 +84,7 @@ export function createTopics(
           refuse('INVALID_REQUEST', `Duplicate topic name: ${topic.name}`)
         }
         const created = createTopic(cluster, topic, describe)
+        checkStorable(cluster, created.records)
         if (!validateOnly) records.push(...created.records)
         return created.answer
       },

@@ -4,7 +4,8 @@
  */
 import { refuse } from '../../transport/protocol/errors.ts'
 import type { MetadataRecord, RecordOf } from '../../transport/records/metadata.ts'
-import { brokerConfigDefinition } from '../config/definitions.ts'
+import { isEncryptedInZooKeeper } from '../config/tables/zookeeper.ts'
+import type { ConfigResource } from '../config/types.ts'
 import type { Acl } from '../metadata/acls.ts'
 import { changedPartition, resourceTypes } from '../metadata/apply.ts'
 import type { MetadataImage, PartitionState } from '../metadata/image.ts'
@@ -18,10 +19,17 @@ const ACL_BYTES = 75
 const ACL_OPERATION_MAX = 14
 /** A slash, and the characters that ZooKeeper allows in no path. */
 const NOT_IN_NAMES = /[/\p{Cc}\ud800-\uf8ff\ufff0-\u{10ffff}]/u
-/** The name of a SASL mechanism may follow that of the listener. */
-const LISTENER_PREFIX = /^listener\.name\.[^.]+\.([^.]+\.(?=sasl\.))?/
+/** The salt and the other parameters that are stored with an encrypted password. */
+const ENCRYPTION_BYTES = 700
 
-const isDots = (name: string | null): boolean => name === '.' || name === '..'
+const isNoPath = (name: string | null): boolean => name === '' || name === '.' || name === '..'
+
+const jsonBytes = (value: unknown): number => Buffer.byteLength(JSON.stringify(value))
+const base64Bytes = (bytes: number): number => 4 * Math.ceil(bytes / 3)
+/** Users, client ids and the principals of tokens are percent-encoded. */
+const encodedBytes = (name: string): number =>
+  Buffer.byteLength(name) + 2 * Buffer.byteLength(name.replace(/[\w.-]+/g, ''))
+const sum = (numbers: number[]): number => numbers.reduce((all, each) => all + each, 0)
 
 /**
  * The controller checks each batch. A request that can only validate also checks each of its entries.
@@ -34,6 +42,7 @@ export function checkStorable(cluster: Cluster, records: readonly MetadataRecord
   const what =
     records.map((record) => unstorable(cluster, record)).find((what) => what !== undefined) ??
     oversizedTopic(image, records) ??
+    oversizedConfigs(image, records) ??
     oversizedAcls(image, records)
   if (what === undefined) return
   refuse('INVALID_REQUEST', `ZooKeeper cannot store ${what}; finalize the migration first`)
@@ -46,18 +55,34 @@ function unstorable(cluster: Cluster, record: MetadataRecord): string | undefine
     case 'AccessControlEntryRecord': {
       const { operation, resourceName: name } = record
       if (operation > ACL_OPERATION_MAX) return 'ACLs with this operation'
-      const isValid = !isDots(name) && !NOT_IN_NAMES.test(name)
+      const isValid = !isNoPath(name) && !NOT_IN_NAMES.test(name)
       return isValid ? undefined : `ACLs for the name ${JSON.stringify(name)}`
     }
     case 'ClientQuotaRecord': {
-      const hasDots = record.entity.some(({ entityName }) => isDots(entityName))
-      return hasDots && !record.remove ? 'quotas for the names "." and ".."' : undefined
+      const names = record.entity.map(({ entityName }) => entityName)
+      return record.remove ? undefined : unstorableEntity(names, 0)
     }
     case 'UserScramCredentialRecord':
-      return isDots(record.name) ? 'the users "." and ".."' : undefined
+      // The znode of a user has room for the credentials of both mechanisms.
+      return unstorableEntity([record.name], 2 * base64Bytes(record.salt.length))
+    case 'DelegationTokenRecord': {
+      const principals = [record.owner, record.requester, ...record.renewers]
+      const bytes = sum(principals.map((principal) => encodedBytes(principal) + '"",'.length))
+      const isNew = !cluster.image.credentials().tokens.has(record.tokenId)
+      return isNew && bytes > ZNODE_BYTES_MAX
+        ? 'a token with more than 1 MB of renewers'
+        : undefined
+    }
     default:
       return undefined
   }
+}
+
+/** The request has each name twice: in the path, and in the notice to the brokers. */
+function unstorableEntity(names: (string | null)[], dataBytes: number): string | undefined {
+  if (names.some(isNoPath)) return 'users and client ids with the names "", "." and ".."'
+  const bytes = dataBytes + 2 * sum(names.map((name) => encodedBytes(name ?? '')))
+  return bytes > ZNODE_BYTES_MAX ? 'so long a name or salt' : undefined
 }
 
 function unstorableConfig({ config }: Cluster, { resourceType, name }: RecordOf<'ConfigRecord'>) {
@@ -65,9 +90,37 @@ function unstorableConfig({ config }: Cluster, { resourceType, name }: RecordOf<
   if (type === 'topic') return undefined
   if (type !== 'broker') return `${type} configurations`
   const lacksSecret =
-    brokerConfigDefinition(name.replace(LISTENER_PREFIX, ''))?.type === 'password' &&
-    !config.layers('password.encoder.secret')[0]?.value
+    isEncryptedInZooKeeper(name) && !config.layers('password.encoder.secret')[0]?.value
   return lacksSecret ? `${name} unless the controllers have password.encoder.secret` : undefined
+}
+
+function configBytes({ type }: ConfigResource, name: string, value: string | null) {
+  if (value === null) return 0
+  if (type !== 'broker' || !isEncryptedInZooKeeper(name)) return jsonBytes([name, value])
+  return jsonBytes(name) + ENCRYPTION_BYTES + base64Bytes(Buffer.byteLength(value))
+}
+
+/** One znode has all configurations of a topic or a broker. It may always shrink. */
+function oversizedConfigs(image: MetadataImage, records: readonly MetadataRecord[]) {
+  const changed = new Map<string, { of: ConfigResource; values: Map<string, string | null> }>()
+  for (const record of records) {
+    if (record.type !== 'ConfigRecord') continue
+    const type = resourceTypes.get(record.resourceType)
+    if (type === undefined) continue
+    const of = { type, name: record.resourceName }
+    const key = `${type} ${of.name}`
+    const known = changed.get(key) ?? { of, values: new Map(image.configs(of)) }
+    changed.set(key, known)
+    known.values.set(record.name, record.value)
+  }
+  for (const { of, values } of changed.values()) {
+    const bytesOf = (all: ReadonlyMap<string, string | null>) =>
+      sum(Array.from(all, ([name, value]) => configBytes(of, name, value)))
+    if (bytesOf(values) > Math.max(ZNODE_BYTES_MAX, bytesOf(image.configs(of)))) {
+      return `more than 1 MB of configurations for one ${of.type}`
+    }
+  }
+  return undefined
 }
 
 type Lists = Pick<PartitionState, 'replicas' | 'addingReplicas' | 'removingReplicas'>
@@ -109,11 +162,12 @@ const patternOf = (acl: Acl): string => `${acl.resourceType} ${acl.patternType} 
 function oversizedAcls(image: MetadataImage, records: readonly MetadataRecord[]) {
   const added = records.filter((record) => record.type === 'AccessControlEntryRecord')
   if (added.length === 0) return undefined
-  const sizes = new Map(added.map((acl) => [patternOf(acl), 0]))
+  // The name is in the path, and in the notice to the brokers.
+  const sizes = new Map(added.map((acl) => [patternOf(acl), 2 * jsonBytes(acl.resourceName)]))
   for (const acl of [...image.acls().all(), ...added]) {
     const before = sizes.get(patternOf(acl))
     if (before === undefined) continue
-    const bytes = before + ACL_BYTES + Buffer.byteLength(JSON.stringify([acl.principal, acl.host]))
+    const bytes = before + ACL_BYTES + jsonBytes([acl.principal, acl.host])
     if (bytes > ZNODE_BYTES_MAX) return `so many ACLs for ${JSON.stringify(acl.resourceName)}`
     sizes.set(patternOf(acl), bytes)
   }

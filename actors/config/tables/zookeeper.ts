@@ -39,3 +39,21 @@ password.encoder.iterations                      int       read-only  4096      
 /** Only a controller that migrates reads these names. */
 export const isOfZooKeeper = (name: string): boolean =>
   name.startsWith('zookeeper.') || name.startsWith('password.encoder.')
+
+/**
+ * The passwords that a broker of Kafka 3.9 can change while it runs. It encrypts no others, such as
+ * `delegation.token.master.key`, so the types in Samsa's tables cannot decide this.
+ */
+const PASSWORDS = [
+  'sasl.jaas.config',
+  'ssl.key.password',
+  'ssl.keystore.certificate.chain',
+  'ssl.keystore.key',
+  'ssl.keystore.password',
+  'ssl.truststore.certificates',
+  'ssl.truststore.password',
+]
+
+/** A name may begin with a listener and a mechanism. */
+export const isEncryptedInZooKeeper = (name: string): boolean =>
+  PASSWORDS.some((end) => name.endsWith(end))

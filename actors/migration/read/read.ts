@@ -7,13 +7,14 @@
  */
 import type { MetadataRecord } from '../../../transport/records/metadata.ts'
 import type { ZooKeeper } from '../../../transport/zookeeper/zookeeper.ts'
+import { isEncryptedInZooKeeper } from '../../config/tables/zookeeper.ts'
 import type { Random } from '../../ports/random.ts'
 import type { MigrationError, Progress, ZnodeSettings } from '../common/types.ts'
 import { ACL_STORES, decodeAcls, resourceTypeOf } from '../znodes/acls.ts'
 import { BROKER_IDS_PATH, CLUSTER_ID_PATH, decodeClusterId } from '../znodes/cluster.ts'
 import { brokerResourceName, configsPath, decodeConfigs } from '../znodes/configs.ts'
 import { numberNamed } from '../znodes/json.ts'
-import { decryptPassword, isPassword } from '../znodes/passwords.ts'
+import { decryptPassword } from '../znodes/passwords.ts'
 import { decodeProducerIds, PRODUCER_IDS_PATH } from '../znodes/producer-ids.ts'
 import { decodeQuotas } from '../znodes/quotas.ts'
 import { decodeToken, TOKENS_PATH } from '../znodes/tokens.ts'
@@ -79,7 +80,9 @@ export async function* readMetadata(zk: ZooKeeper, options: ReadOptions): Slices
 async function* readBrokerConfigs(source: Source, { passwords }: ZnodeSettings): Slices {
   function decode(path: string, data: Buffer): MetadataRecord[] {
     const configs = Array.from(decodeConfigs(path, data), ([name, value]) => {
-      const clear = isPassword(name) ? decryptPassword({ path, name }, value, passwords) : value
+      const clear = isEncryptedInZooKeeper(name)
+        ? decryptPassword({ path, name }, value, passwords)
+        : value
       return [name, clear] as const
     })
     return configRecords(path, BROKER_RESOURCE, brokerResourceName(lastName(path)), configs)

@@ -1,4 +1,5 @@
 /** Writes the znodes below /config: configurations, quotas and SCRAM credentials. */
+import { isEncryptedInZooKeeper } from '../../config/tables/zookeeper.ts'
 import type { ConfigResource } from '../../config/types.ts'
 import { scramKey } from '../../metadata/credentials.ts'
 import { entityKey, type QuotaEntity, tableOf } from '../../metadata/quotas.ts'
@@ -13,7 +14,7 @@ import {
   encodeConfigs,
   topicConfigPath,
 } from '../znodes/configs.ts'
-import { decryptPassword, encryptPassword, isPassword } from '../znodes/passwords.ts'
+import { decryptPassword, encryptPassword } from '../znodes/passwords.ts'
 import { decodeQuotas, encodeQuotas, quotaPath } from '../znodes/quotas.ts'
 import { type Entry, entriesOf, writeEntries } from './entries.ts'
 import { type Pass, unlessDamaged } from './pass.ts'
@@ -69,7 +70,10 @@ function topicEntry({ image }: Pass, path: string): Entry {
 function brokerEntry({ settings: { passwords }, random }: Pass, path: string, configs: Configs) {
   const withPasswords = (from: Configs, convert: (name: string, value: string) => string) =>
     new Map(
-      Array.from(from, ([name, value]) => [name, isPassword(name) ? convert(name, value) : value]),
+      Array.from(from, ([name, value]) => [
+        name,
+        isEncryptedInZooKeeper(name) ? convert(name, value) : value,
+      ]),
     )
   const decrypt = (name: string, value: string) => decryptPassword({ path, name }, value, passwords)
   const encrypt = (name: string, value: string) =>

@@ -8,23 +8,7 @@ import { MigrationError, type PasswordEncoding } from '../common/types.ts'
 import { type Cipher, cipherOf, DEFAULT_KEY_FACTORY, GCM_TAG_BITS } from './ciphers.ts'
 import { base64Bytes } from './json.ts'
 
-/**
- * The passwords that a broker of Kafka 3.9 can change while it runs. It encrypts no others, such as
- * `delegation.token.master.key`, so the types in Samsa's tables cannot decide this.
- */
-const PASSWORDS = [
-  'sasl.jaas.config',
-  'ssl.key.password',
-  'ssl.keystore.certificate.chain',
-  'ssl.keystore.key',
-  'ssl.keystore.password',
-  'ssl.truststore.certificates',
-  'ssl.truststore.password',
-]
 const SALT_BYTES = 256
-
-/** A name may begin with a listener and a mechanism. */
-export const isPassword = (name: string): boolean => PASSWORDS.some((end) => name.endsWith(end))
 
 /** A configuration, and the znode that holds it. */
 export type PasswordPlace = { path: string; name: string }

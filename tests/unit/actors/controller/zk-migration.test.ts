@@ -19,6 +19,7 @@ import { AlterClientQuotas } from '../../../../transport/schemas/49-alter-client
 import { AlterPartition } from '../../../../transport/schemas/56-alter-partition.ts'
 import { AllocateProducerIds } from '../../../../transport/schemas/67-allocate-producer-ids.ts'
 import { ControllerRegistration } from '../../../../transport/schemas/70-controller-registration.ts'
+import { acl, brokerConfig, quota, scram, token, topicConfig } from '../migration/write/cluster.ts'
 import { active, incarnation, settle, type World } from './world.ts'
 
 const zkMode = (level = 33) => ({
@@ -26,8 +27,9 @@ const zkMode = (level = 33) => ({
   features: [{ name: 'metadata.version', minSupportedVersion: level, maxSupportedVersion: level }],
 })
 
-async function beforeCopy() {
+async function beforeCopy(properties: Record<string, string> = {}) {
   const it = await active({
+    ...properties,
     'zookeeper.metadata.migration.enable': 'true',
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
   })
@@ -56,8 +58,8 @@ async function* znodes(rest: MetadataRecord[], meanwhile?: () => Promise<unknown
   yield rest
 }
 
-async function afterCopy(partitions = [partition(0, 1, [1])]) {
-  const cluster = await beforeCopy()
+async function afterCopy(partitions = [partition(0, 1, [1])], properties = {}) {
+  const cluster = await beforeCopy(properties)
   await copyMetadata(cluster.it.controller, znodes(partitions))
   return cluster
 }
@@ -193,6 +195,7 @@ test('changes that ZooKeeper cannot store are refused during dual writes', async
     })
   assert.match(await config(32, 'consumer.session.timeout.ms'), 'group configurations')
   assert.match(await config(4, 'listener.name.a.ssl.key.password'), 'password.encoder.secret')
+  assert.match(await config(4, 'plugin.ssl.key.password'), 'password.encoder.secret')
   assert.is(await config(4, 'log.cleaner.threads'), '')
   assert.match(await acl('a/'), 'cannot store ACLs')
   assert.is(await acl('grüppe'), '')
@@ -231,6 +234,37 @@ test('the ACLs of one resource must fit into one znode', async () => {
   assert.is(await allow('orders', 0, 900), 'NONE')
   assert.is(await allow('orders', 900, 100), 'INVALID_REQUEST')
   assert.is(await allow('other', 900, 100), 'NONE')
+})
+
+test('a configuration must fit into one znode, also when it grows in steps or is encrypted', async () => {
+  const { it } = await afterCopy(undefined, { 'password.encoder.secret': 'secret' })
+  const set = (of: ReturnType<typeof brokerConfig>[]) =>
+    failure(it.controller.write(() => ({ records: of, answer: undefined })))
+  const text = 'x'.repeat(400_000)
+  for (const config of [brokerConfig, topicConfig]) {
+    assert.is(await set([config('1', 'a', text), config('1', 'b', text)]), '')
+    assert.match(await set([config('1', 'c', text)]), 'more than 1 MB of configurations')
+    assert.is(await set([config('1', 'c', text), config('1', 'a', null)]), '')
+  }
+  assert.match(await set([brokerConfig('2', 'a', '"'.repeat(600_000))]), 'more than 1 MB')
+  assert.match(await set([brokerConfig('2', 'ssl.keystore.key', text + text)]), 'more than 1 MB')
+})
+
+test('a user, a quota and a token must fit into one request, with their names', async () => {
+  const { it } = await afterCopy()
+  const write = (record: MetadataRecord) =>
+    failure(it.controller.write(() => ({ records: [record], answer: undefined })))
+  const spaces = ' '.repeat(30_000)
+  const renewers = Array.from({ length: 12 }, () => `User:${spaces}`)
+  const tooLarge = [
+    scram('alice', 1, 'x'.repeat(800_000)),
+    quota({ user: spaces.repeat(6) }, 'producer_byte_rate', 1),
+    quota({ user: '' }, 'producer_byte_rate', 1),
+    { ...token('id'), renewers },
+    acl(1, { resourceName: 'n'.repeat(30_000), principal: 'User:'.padEnd(990_000, 'x') }),
+  ]
+  for (const record of tooLarge) assert.match(await write(record), 'ZooKeeper cannot store')
+  for (const record of [scram(spaces), token('id')]) assert.is(await write(record), '')
 })
 
 test('the replicas and reassignments of one topic must fit into one znode', async () => {
