@@ -29,13 +29,13 @@ function serverOf(text: string): Address {
   return { host, port: Number(port) }
 }
 
-/** Reads `host:port,[::1]:port/chroot`. */
+/** Reads `host:port,[::1]:port/chroot`. As in Kafka, all behind the first slash is the chroot. */
 function ensembleOf(address: string): { servers: Address[]; chroot: string } {
   const [hosts = '', ...names] = address.split('/')
   const chroot = names.join('/') === '' ? '' : `/${names.join('/')}`
-  if (/\/\.{0,2}(\/|$)|,.*:\d/.test(chroot)) {
+  if (/\/\.{0,2}(\/|$)/.test(chroot)) {
     misconfigured(
-      `${CONNECT}: '${chroot}' is not a chroot; write it once and without a last slash, as in host:port,host:port/kafka`,
+      `${CONNECT}: '${chroot}' is not a chroot; write it without a last slash and without empty or dotted names, as in host:port,host:port/kafka`,
     )
   }
   const servers = hosts.split(',').flatMap((text) => text.trim() || [])

@@ -75,7 +75,6 @@ const mistakes: [string, RegExp][] = [
   ['zookeeper.connect=/kafka', /name a server/],
   ['zookeeper.connect=a:70000', /is not a server/],
   ['zookeeper.connect=a:1/kafka/', /is not a chroot/],
-  ['zookeeper.connect=a:1/kafka,b:1/kafka', /is not a chroot/],
   ['zookeeper.metadata.migration.enable=yes', /either true or false/],
   ['zookeeper.session.timeout.ms=soon', /Not a number/],
   ['zookeeper.set.acl=true', /needs the brokers' login/],
