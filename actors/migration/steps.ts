@@ -11,6 +11,7 @@ import type { Progress, ZnodeSettings } from './common/types.ts'
 import { copyMetadata } from './copy.ts'
 import { type Mirror, noChanges } from './mirror.ts'
 import type { OldBrokers } from './old-brokers/old-brokers.ts'
+import { checkProtection } from './read/protection.ts'
 import { readMetadata, runningBrokers } from './read/read.ts'
 import { checkClusterId, missingBrokers, tryCopy } from './readiness.ts'
 import { checkClaim, claimController, type ZkWriter } from './write/claim.ts'
@@ -75,6 +76,7 @@ export const checkBrokers: Step = async (attempt) => {
   const isHeld = await checkClaim(zk, { epoch, isCopied: false })
   let areReady = false
   try {
+    await checkProtection(zk, ports.zooKeeper.settings)
     areReady = await mayCopy(attempt)
   } finally {
     // A copy has ended with its session or its controller. The cluster must not wait without a controller.

@@ -134,6 +134,10 @@ const scenarios: Record<string, (connect: Connect) => Promise<void>> = {
     ]
     await owner.multi([create('/private', 's', 'private'), create('/readable', 'r', 'readable')])
     assert.is(`${(await owner.get('/private'))?.data}`, 's')
+    for (const zk of [owner, other, nobody]) {
+      const found = await Promise.all(['/', '/readable', '/private', '/no'].map(zk.access))
+      assert.equal(found, ['open', 'readable', 'private', undefined])
+    }
     for (const zk of [other, nobody]) {
       assert.is(`${(await zk.get('/readable'))?.data}`, 'r')
       const writes = [set('/readable', ''), create('/readable/a'), check('/private', 0)]

@@ -4,7 +4,16 @@ import type { Address } from '../tcp/socket.ts'
 import type { Timer, Timers } from '../timers.ts'
 import { Connection, nameOf } from './connection.ts'
 import { type Credentials, logInWithDigest, logInWithSasl } from './login.ts'
-import { exists, getChildren, getData, inChroot, multi, type Request, sync } from './messages.ts'
+import {
+  exists,
+  getAccess,
+  getChildren,
+  getData,
+  inChroot,
+  multi,
+  type Request,
+  sync,
+} from './messages.ts'
 import { type ZooKeeper, ZooKeeperError } from './zookeeper.ts'
 
 export type SessionSettings = {
@@ -83,6 +92,7 @@ export function connectZooKeeper(settings: SessionSettings, ports: SessionPorts)
   return {
     get: (path) => ask(getData(inChroot(chroot, path))),
     children: (path) => ask(getChildren(inChroot(chroot, path))),
+    access: (path) => ask(getAccess(inChroot(chroot, path))),
     multi: (operations) => ask(multi(chroot, operations)),
     close: () => end(new ZooKeeperError('ConnectionLoss', 'the session with ZooKeeper is closed')),
   }

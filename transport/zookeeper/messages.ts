@@ -1,7 +1,7 @@
 /** The requests that a migration sends to ZooKeeper, and their answers. Headers are the connection's. */
 import type { Field, JuteReader } from './jute.ts'
-import { ACLS, ERROR_CODES, OPCODES, refusal, SEQUENTIAL_FLAG } from './protocol.ts'
-import type { Operation, Znode } from './zookeeper.ts'
+import { ACLS, accessIn, ERROR_CODES, OPCODES, refusal, SEQUENTIAL_FLAG } from './protocol.ts'
+import type { Access, Operation, Znode } from './zookeeper.ts'
 
 export type Request<T> = {
   type: number
@@ -48,6 +48,20 @@ export const getData = (path: string) => reading(OPCODES.get, path, readZnode)
 
 export const getChildren = (path: string) =>
   reading(OPCODES.children, path, (body) => body.list(() => body.string()).sort())
+
+export const getAccess = (path: string): Request<Access | undefined> => ({
+  type: OPCODES.getAcl,
+  fields: [path],
+  read(error, body) {
+    if (error === ERROR_CODES.NoNode) return undefined
+    // Only those who may read a znode see its ACL.
+    if (error === ERROR_CODES.NoAuth) return 'private'
+    if (error !== 0) throw refusal(error, `read the ACL of ${path}`)
+    return accessIn(
+      body.list(() => ({ permissions: body.int(), scheme: body.string(), id: body.string() })),
+    )
+  },
+})
 
 export const exists = (path: string) => reading(OPCODES.exists, path, () => true)
 

@@ -11,6 +11,7 @@ export const OPCODES = {
   exists: 3,
   get: 4,
   set: 5,
+  getAcl: 6,
   children: 8,
   sync: 9,
   ping: 11,
@@ -63,6 +64,14 @@ export const ACLS: Record<Access, Acl[]> = {
   open: [{ permissions: PERMISSIONS.all, ...everybody }],
   readable: [creator, { permissions: PERMISSIONS.read, ...everybody }],
   private: [creator],
+}
+
+/** What an ACL allows without a login. An address is no login. */
+export function accessIn(acl: readonly Acl[]): Access {
+  const allows = (permission: number) =>
+    acl.some(({ scheme, permissions }) => /^(world|ip)$/.test(scheme) && permissions & permission)
+  if (allows(PERMISSIONS.write)) return 'open'
+  return allows(PERMISSIONS.read) ? 'readable' : 'private'
 }
 
 const LOG_IN =

@@ -60,6 +60,8 @@ export type ZooKeeper = {
   get(path: string): Promise<Znode | undefined>
   /** @returns sorted names; undefined if the znode does not exist */
   children(path: string): Promise<string[] | undefined>
+  /** @returns undefined if the znode does not exist */
+  access(path: string): Promise<Access | undefined>
   /** Carries out all operations or none. ZooKeeper takes about 1 MB in one request. */
   multi(operations: readonly Operation[]): Promise<void>
   /** Rejects all open and later requests with `ConnectionLoss`. */

@@ -9,6 +9,7 @@ import type { MetadataImage } from '../../metadata/image.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { Random } from '../../ports/random.ts'
 import { type Changed, MigrationError, type Progress, type ZnodeSettings } from '../common/types.ts'
+import { checkProtection } from '../read/protection.ts'
 import { sourceOf } from '../read/source.ts'
 import { accessOf } from '../znodes/access.ts'
 import {
@@ -75,7 +76,7 @@ async function readClaim(zk: ZooKeeper, { epoch, isCopied }: Claimant) {
     throw leftOver([...(migration ? [MIGRATION_PATH] : []), ...(isHeld ? [CONTROLLER_PATH] : [])])
   }
   if (isCopied && !isHeld) throw wentBack(`${CONTROLLER_PATH} no longer names a KRaft controller`)
-  if (isCopied && migration === undefined) throw wentBack(`${MIGRATION_PATH} is missing`)
+  if (isCopied && written === undefined) throw wentBack(`${MIGRATION_PATH} is missing or empty`)
   if (claimedEpoch > epoch) {
     throw new MigrationError(
       `A KRaft controller of epoch ${claimedEpoch} has claimed ZooKeeper, and this one has only epoch ${epoch}. This passes when it hears of the new leader. Otherwise another quorum uses the same zookeeper.connect; stop one of them.`,
@@ -98,6 +99,7 @@ const wentBack = (sign: string): MigrationError =>
 /** @throws MigrationError if it must not claim; ZooKeeperError if another controller came between */
 export async function claimController(zk: ZooKeeper, options: ClaimOptions): Promise<ZkWriter> {
   const { nodeId, epoch: kraftEpoch, settings, clock, random } = options
+  await checkProtection(zk, settings)
   const { zkEpoch, controller, migration, position, zkControllerEpoch } = await readClaim(
     zk,
     options,

@@ -7,6 +7,7 @@ import {
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { Random } from '../../ports/random.ts'
 import { MigrationError, type ZnodeSettings } from '../common/types.ts'
+import { checkProtection } from '../read/protection.ts'
 import { inGroups, pathsBelow, type Source, sourceOf } from '../read/source.ts'
 import { accessOf } from '../znodes/access.ts'
 import type { Fence } from './fence.ts'
@@ -30,15 +31,26 @@ export type Pass = Subject & {
   parents: Set<string>
 }
 
-export const startPass = (zk: ZooKeeper, { add }: Fence, subject: Subject): Pass => ({
-  ...subject,
-  source: sourceOf(zk),
-  add,
-  creation(path, data = NO_DATA) {
-    return { type: 'create', path, data, access: accessOf(path, subject.settings) }
-  },
-  parents: new Set(['']),
-})
+export function startPass(zk: ZooKeeper, fence: Fence, subject: Subject): Pass {
+  const { settings } = subject
+  let checked: Promise<void> | undefined
+  return {
+    ...subject,
+    source: sourceOf(zk),
+    async add(...operations) {
+      // An operator may have protected the znodes since the claim.
+      if (operations.some(({ type }) => type === 'create')) {
+        checked ??= checkProtection(zk, settings)
+        await checked
+      }
+      await fence.add(...operations)
+    },
+    creation(path, data = NO_DATA) {
+      return { type: 'create', path, data, access: accessOf(path, settings) }
+    },
+    parents: new Set(['']),
+  }
+}
 
 export const update = (path: string, data: Buffer, version = ANY_VERSION): Operation => ({
   type: 'set',

@@ -4,7 +4,7 @@ import type { ZnodeSettings } from '../common/types.ts'
 import { configsPath } from './configs.ts'
 import { TOKENS_PATH } from './tokens.ts'
 
-const SENSITIVE_PATHS = [configsPath('users'), configsPath('brokers'), TOKENS_PATH]
+export const SENSITIVE_PATHS = [configsPath('users'), configsPath('brokers'), TOKENS_PATH]
 
 export function accessOf(path: string, { setsAcls }: Pick<ZnodeSettings, 'setsAcls'>): Access {
   if (!setsAcls) return 'open'

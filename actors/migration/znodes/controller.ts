@@ -40,7 +40,9 @@ export type Position = { offset: number; epoch: number }
 
 export type MigrationZnode = ControllerZnode & { position: Position }
 
-export function decodeMigration(data: Buffer): MigrationZnode {
+/** @returns undefined if it is empty, as zookeeper-security-migration.sh creates it (KAFKA-19480) */
+export function decodeMigration(data: Buffer): MigrationZnode | undefined {
+  if (data.length === 0) return undefined
   const json = parseJson(MIGRATION_PATH, data)
   const version = required(json, 'version', INT)
   if (version !== 0) throw unreadable(MIGRATION_PATH, `its version ${version} is unknown`)

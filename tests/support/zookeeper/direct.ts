@@ -1,7 +1,7 @@
 /** The port `ZooKeeper` on a simulated tree, without bytes and timers. */
 import { frameOf } from '../../../transport/zookeeper/jute.ts'
 import { inChroot, multi } from '../../../transport/zookeeper/messages.ts'
-import { ACLS, ERROR_CODES, refusal } from '../../../transport/zookeeper/protocol.ts'
+import { ACLS, accessIn, ERROR_CODES, refusal } from '../../../transport/zookeeper/protocol.ts'
 import {
   type Operation,
   type ZooKeeper,
@@ -83,6 +83,11 @@ export function connectDirectly(
     get: (path) => inOrder('get', [path], () => read(path, znodeOf)),
     children: (path) =>
       inOrder('children', [path], () => read(path, ({ children }) => [...children].sort())),
+    access: (path) =>
+      inOrder('get', [path], () => {
+        const node = tree.node(inChroot(chroot, path))
+        return node && accessIn(node.acl)
+      }),
     multi(operations) {
       const paths = operations.map(({ path }) => path)
       return inOrder('multi', paths, () => write(operations))

@@ -101,6 +101,10 @@ function answer(tree: Tree, session: Session, type: number, body: JuteReader): F
   if (type === OPCODES.exists) return statOf(tree.node(path) ?? tree.read(session, path))
   const node = tree.read(session, path)
   if (type === OPCODES.get) return [node.data, ...statOf(node)]
+  if (type === OPCODES.getAcl) {
+    const entries = node.acl.flatMap(({ permissions, scheme, id }) => [permissions, scheme, id])
+    return [node.acl.length, ...entries, ...statOf(node)]
+  }
   if (type === OPCODES.children) return [node.children.size, ...node.children]
   throw new Refused('Unimplemented')
 }

@@ -1,9 +1,10 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { checkClaim } from '../../../../../actors/migration/write/claim.ts'
+import { ACLS } from '../../../../../transport/zookeeper/protocol.ts'
 import { connectDirectly } from '../../../../support/zookeeper/direct.ts'
 import { topic } from '../old-brokers/metadata.ts'
-import { cluster, failure } from './cluster.ts'
+import { cluster, failure, scram } from './cluster.ts'
 
 type Cluster = ReturnType<typeof cluster>
 
@@ -125,6 +126,41 @@ test('a damaged /migration or /controller_epoch stops the claim', async () => {
 test('zookeeper.set.acl without a login is an obstacle', async () => {
   const settings = { setsAcls: true, passwords: undefined }
   assert.match(await failure(cluster().claim({ settings })), /^obstacle: .*set.acl needs a login/)
+})
+
+test('an empty /migration, as zookeeper-security-migration.sh leaves it, counts as none', async () => {
+  const world = cluster({ '/migration': '' })
+  await (await world.claim({ isCopied: false })).write(...topic('t', 1, [1]))
+  assert.is(world.json('/migration').kraft_metadata_offset, 1)
+  world.tree.put('/migration', '')
+  assert.match(await refusal(world, { epoch: 9, isCopied: true }), /^obstacle: .* gone back/)
+})
+
+const KAFKA = { scheme: 'sasl', id: 'kafka' }
+const asBroker = { logins: [KAFKA] }
+const protect = ({ tree }: Cluster, path: string) =>
+  tree.put(path, '', { acl: [{ permissions: 31, ...KAFKA }, ...ACLS.readable.slice(1)] })
+
+test('without zookeeper.set.acl, a controller does not claim beside protected znodes', async () => {
+  for (const path of ['/config/users', '/brokers/topics', '/brokers/ids/1']) {
+    const world = cluster()
+    protect(world, path)
+    const before = world.tree.dump()
+    const said = await failure(world.claim({}, asBroker))
+    assert.match(said, `obstacle: The znode "${path}" is protected`)
+    assert.equal(world.tree.dump(), before)
+    await world.claim({ settings: { setsAcls: true, passwords: undefined } }, asBroker)
+  }
+})
+
+test('no open znode is created after the znodes were protected during dual writes', async () => {
+  for (const records of [[scram('alice')], topic('t', 1, [1])]) {
+    const world = cluster()
+    const { write } = await world.claim({}, asBroker)
+    protect(world, '/config/users')
+    assert.match(await failure(write(...records)), /^obstacle: .*zookeeper\.set\.acl=true/)
+    assert.equal(world.written(), [])
+  }
 })
 
 test.run()
