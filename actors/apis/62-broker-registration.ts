@@ -25,18 +25,20 @@ const failed = (error: ErrorName) => ({
 export const brokerRegistration = handler<typeof BrokerRegistration, ControllerHost>(
   BrokerRegistration,
   { versions: [0, 4], needs: { 'Cluster:ClusterAction': true } },
-  async (request, _, { controller, clusterId, log }) => {
+  async (request, _, { controller, clusterId, log, migration }) => {
+    const { brokerId } = request
     const brokerEpoch = await controller.register((cluster) => {
       try {
-        return registerBroker(cluster, clusterId, request, controller)
+        const decision = registerBroker(cluster, clusterId, request, controller)
+        migration?.noteRegistration(brokerId)
+        return decision
       } catch (why) {
-        // The answer has no message, so the operator of a migration finds the reason only here.
-        const isWaiting = why instanceof KafkaError && why.code === 'DUPLICATE_BROKER_REGISTRATION'
-        if (request.isMigratingZkBroker && why instanceof KafkaError && !isWaiting) {
-          log.warn(
-            { brokerId: request.brokerId },
-            `a broker in ZooKeeper mode is refused: ${why.message}`,
-          )
+        // A duplicate only waits for the end of the former session.
+        if (!(why instanceof KafkaError) || why.code === 'DUPLICATE_BROKER_REGISTRATION') throw why
+        // The answer has no message, so the operator of a migration needs the reason from here.
+        migration?.noteRegistration(brokerId, why.message)
+        if (request.isMigratingZkBroker) {
+          log.warn({ brokerId }, `a broker in ZooKeeper mode is refused: ${why.message}`)
         }
         throw why
       }

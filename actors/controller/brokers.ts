@@ -20,6 +20,7 @@ import { unloadsReplicas } from '../metadata/features.ts'
 import type { BrokerState } from '../metadata/image.ts'
 import {
   metadataVersion,
+  metadataVersionNames,
   REGISTERS_CONTROLLERS,
   tracksDirectories,
   UNREGISTERS_CONTROLLERS,
@@ -127,10 +128,14 @@ function checkMode({ image, config }: Cluster, request: Registering): void {
   if (own !== undefined && own.maxSupportedVersion !== level) {
     refuse(
       'UNSUPPORTED_VERSION',
-      `the broker's inter.broker.protocol.version is level ${own.maxSupportedVersion}, but the controllers were formatted with metadata.version ${level}; make them equal`,
+      `the broker's inter.broker.protocol.version is ${releaseOf(own.maxSupportedVersion)}, but the controllers were formatted for ${releaseOf(level)}; set inter.broker.protocol.version=${releaseOf(level)}, after an upgrade of all brokers that are older than that`,
     )
   }
 }
+
+/** The last name of a level is the shortest. */
+const releaseOf = (level: number): string =>
+  [...metadataVersionNames].findLast(([, known]) => known === level)?.[0] ?? `level ${level}`
 
 /** The marker of a clean stop names the epoch in which the broker wrote it (KIP-966). */
 const isUncleanShutdown = (known: BrokerState | undefined, request: Registering): boolean =>

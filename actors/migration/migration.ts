@@ -9,7 +9,7 @@ import { InvariantError, invariant } from '../common/invariant.ts'
 import { type ChartPorts, hostChart } from '../hosting/host-chart.ts'
 import type { QuorumListener } from '../metadata/committed.ts'
 import { guardedSteps } from '../metadata/replay.ts'
-import type { MigrationStatus } from './common/status.ts'
+import type { MigrationView } from './common/status.ts'
 import { MigrationError } from './common/types.ts'
 import { createMirror } from './mirror.ts'
 import { missingControllers } from './readiness.ts'
@@ -17,7 +17,7 @@ import * as steps from './steps.ts'
 import { createTracker } from './tracker.ts'
 
 export type MigrationPorts = steps.StepPorts & ChartPorts & { voters(): number[] }
-export type Migration = QuorumListener & { status(): MigrationStatus; stop(): void }
+export type Migration = QuorumListener & MigrationView & { stop(): void }
 
 const OVERFLOW = 'ZooKeeper does not keep up with the changes; all znodes are compared again'
 
@@ -124,6 +124,7 @@ export function hostMigration(ports: MigrationPorts, work = steps): Migration {
         missingControllers: status.step === 'waitForControllerQuorum' ? lackingVoters() : [],
       }
     },
+    noteRegistration: tracker.noteRegistration,
     stop: () => guarded(() => actor.send({ type: 'stop' })),
   }
 }

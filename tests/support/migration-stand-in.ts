@@ -32,7 +32,7 @@ function pretend(parts: NodeParts, realImage: () => MetadataImage, moment: Momen
   const { state, zk = [], kraft = [], fenced = [], ...given } = moment
   const status: MigrationStatus = {
     ...{ step: 'inactive', problem: null, missingControllers: [], missingBrokers: [] },
-    ...{ progress: null, zkOffset: -1, behindRecords: 0, behindMs: 0 },
+    ...{ progress: null, zkOffset: -1, behindRecords: 0, behindMs: 0, refusals: [] },
   }
   const brokers = [...zk, ...kraft].map((id) => {
     const flags = { isMigratingZkBroker: zk.includes(id), fenced: fenced.includes(id) }
@@ -44,6 +44,7 @@ function pretend(parts: NodeParts, realImage: () => MetadataImage, moment: Momen
   const madeUp = { zkMigrationState: () => state, brokers: () => new Map(brokers) }
   parts.loader.image = () => Object.assign(Object.create(realImage()), madeUp)
   parts.migration = {
+    noteRegistration() {},
     status: () => (parts.controller?.isActive() ? { ...status, ...given } : status),
   }
 }

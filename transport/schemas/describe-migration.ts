@@ -1,5 +1,14 @@
 import { api } from '../protocol/api.ts'
-import { array, boolean, int16, int32, int64, nullable, string } from '../protocol/schema.ts'
+import {
+  array,
+  boolean,
+  int16,
+  int32,
+  int64,
+  nullable,
+  string,
+  tagged,
+} from '../protocol/schema.ts'
 
 /**
  * Samsa's own request for the state of the migration from ZooKeeper. Its key is not Kafka's, and
@@ -37,6 +46,7 @@ export const DescribeMigration = api(
       zkOffset: int64,
       behindRecords: int64,
       behindMs: int64,
+      refusals: tagged(0, array({ brokerId: int32, reason: string })),
     }),
   },
 )

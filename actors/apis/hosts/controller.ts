@@ -4,7 +4,7 @@ import type { LayeredConfig } from '../../config/config.ts'
 import type { Controller } from '../../controller/controller.ts'
 import type { Features } from '../../metadata/features.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
-import type { MigrationStatus } from '../../migration/common/status.ts'
+import type { MigrationView } from '../../migration/common/status.ts'
 import type { Logger, LogLevels } from '../../ports/logger.ts'
 import type { QuorumHost } from '../../quorum/rpc.ts'
 import type { MutationQuotas } from '../../quota/mutations.ts'
@@ -18,7 +18,7 @@ export type ControllerHost = Features &
     readonly log: Logger
     readonly controller: Controller
     /** Only a controller with `zookeeper.metadata.migration.enable` has this. */
-    readonly migration?: { status(): MigrationStatus } | undefined
+    readonly migration?: MigrationView | undefined
     readonly mutationQuotaOf: MutationQuotas
     /** Checks clients, also those whose requests a broker forwards. */
     readonly authorizer?: Authorizer | undefined

@@ -21,6 +21,8 @@ export type MigrationStatus = {
   missingControllers: number[]
   /** Brokers that run or have replicas, and have not registered with the quorum. */
   missingBrokers: number[]
+  /** Brokers whose last registration was refused. Kafka's answer has no room for the reason. */
+  refusals: { brokerId: number; reason: string }[]
   /** Set while the controller reads or compares all znodes. */
   progress: Progress | null
   /** The last metadata offset that ZooKeeper is known to contain; -1 before the first. */
@@ -29,4 +31,11 @@ export type MigrationStatus = {
   behindRecords: number
   /** For how long the oldest of them has waited. */
   behindMs: number
+}
+
+/** The migration, as the requests to its controller see it. */
+export type MigrationView = {
+  status(): MigrationStatus
+  /** The controller has decided on a registration. @param refusal absent if it was accepted */
+  noteRegistration(brokerId: number, refusal?: string): void
 }

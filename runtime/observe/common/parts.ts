@@ -9,7 +9,7 @@ import type { Controller } from '../../../actors/controller/controller.ts'
 import type { Transitions } from '../../../actors/hosting/transitions.ts'
 import type { CommittedBatch } from '../../../actors/metadata/committed.ts'
 import type { MetadataLoader } from '../../../actors/metadata/loader.ts'
-import type { MigrationStatus } from '../../../actors/migration/common/status.ts'
+import type { MigrationView } from '../../../actors/migration/common/status.ts'
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { HostedQuorum } from '../../../actors/quorum/host.ts'
 import type { Charged } from '../../../actors/quota/meter.ts'
@@ -43,7 +43,7 @@ export type NodeParts = {
   loader: MetadataLoader
   controller: Controller | undefined
   /** Only a controller with `zookeeper.metadata.migration.enable` has this. */
-  migration?: { status(): MigrationStatus } | undefined
+  migration?: MigrationView | undefined
   broker: Broker | undefined
   authorizer: Authorizer | undefined
   /** Empty until they are bound. */

@@ -40,7 +40,7 @@ function whileWaiting(facts: Facts): Advice {
   if (missing.length > 0) {
     return {
       summary: `The migration waits for ${named('broker', missing)}. ZooKeeper is still in charge.`,
-      next: `Restart ${named('broker', missing)} with ${SETTING}=true and the other lines that samsa migrate check prints. ${ONE_AT_A_TIME} The copy begins by itself after the last one.`,
+      next: `Restart ${named('broker', missing)} with ${SETTING}=true and the other lines that samsa migrate check prints. ${ONE_AT_A_TIME} The copy begins by itself after the last one. If a broker with those lines logs CLUSTER_AUTHORIZATION_FAILED, add it to the controllers' super.users.`,
     }
   }
   return {
@@ -90,6 +90,24 @@ function byPhase(facts: Facts): Advice {
             : 'Stop ZooKeeper, unless something else uses it.',
       }
     }
+  }
+}
+
+/** Brokers with the same reason share a sentence. @returns undefined if none was refused */
+export function onRefusals(
+  refusals: readonly { brokerId: number; reason: string }[],
+): Pick<MigrationReport, 'problem' | 'next'> | undefined {
+  if (refusals.length === 0) return undefined
+  const all = refusals
+    .map(({ brokerId: id, reason }) => ({ id, reason }))
+    .sort((a, b) => a.id - b.id)
+  const sentences = Array.from(new Set(all.map(({ reason }) => reason)), (reason) => {
+    const alike = all.filter((each) => each.reason === reason)
+    return `The controller has refused ${named('broker', alike)}: ${reason}.`
+  })
+  return {
+    problem: sentences.join(' '),
+    next: `Remove the cause of the problem, and start ${named('broker', all)} again. Restart no other broker until all replicas are in sync.`,
   }
 }
 

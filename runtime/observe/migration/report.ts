@@ -2,7 +2,7 @@
 import type { Response } from '../../../transport/protocol/api.ts'
 import type { DescribeMigration } from '../../../transport/schemas/describe-migration.ts'
 import type { MigratingBroker, MigrationReport } from '../model/migration.ts'
-import { adviceOn } from './advice.ts'
+import { adviceOn, onRefusals } from './advice.ts'
 
 export type Described = Response<typeof DescribeMigration>
 
@@ -61,5 +61,9 @@ export function reportOf(answer: Described, failure?: string): MigrationReport {
     zooKeeper: offset < 0 ? null : { offset, behindRecords, behindMs },
     problem: isActive ? (status?.problem ?? null) : silence,
   }
-  return { ...facts, ...adviceOn(facts) }
+  return {
+    ...facts,
+    ...adviceOn(facts),
+    ...(facts.problem === null && onRefusals(status?.refusals ?? [])),
+  }
 }
