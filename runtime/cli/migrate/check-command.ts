@@ -5,6 +5,7 @@ import type { Running } from './status-command.ts'
 const HELP = `
 The command only reads. It reports what will move, what stands in the way, and the lines for the
 property files of controllers and brokers. It exits with 1 if it finds an obstacle; notes do not count.
+It asks each running broker for its release, at a listener without TLS.
 
 ZooKeeper does not show a broker's static settings. Give the brokers' files, so that the command can
 check those too and complete the lines. It then takes zookeeper.* and password.encoder.* from the

@@ -12,8 +12,8 @@ import { KAFKA } from '../../../config/plug-ins.ts'
 import { readProperties } from '../../../config/properties.ts'
 import { edited, type Facts, mechanismIn } from './plan.ts'
 import { type BrokerFile, settingIn } from './quorum.ts'
+import { PROTOCOL_VERSION, UPGRADE } from './releases.ts'
 import type { Findings, Plan } from './report.ts'
-import { RAISE_PROTOCOL } from './survey.ts'
 
 const ACL_AUTHORIZER = 'kafka.security.authorizer.AclAuthorizer'
 const POLICIES = ['create.topic.policy.class.name', 'alter.config.policy.class.name']
@@ -28,9 +28,9 @@ export function readBrokerFile(path: string): BrokerFile {
 function obstaclesIn(file: BrokerFile, { quorum }: Facts): string[] {
   const of = (name: string) => settingIn(file, name)
   const found: string[] = []
-  const version = of('inter.broker.protocol.version')
+  const version = of(PROTOCOL_VERSION)
   if (version && !metadataVersionNames.has(version.replace(/^(\d+\.\d+)\.\d+$/, '$1'))) {
-    found.push(`inter.broker.protocol.version is ${version}. ${RAISE_PROTOCOL}`)
+    found.push(`${PROTOCOL_VERSION} is ${version}. ${UPGRADE}`)
   }
   const mechanism = mechanismIn(file)
   if (quorum.protocol.startsWith('SASL') && !/^(PLAIN|SCRAM-SHA-(256|512))$/.test(mechanism)) {
@@ -114,7 +114,7 @@ export function ofBrokerFiles(facts: Facts, plan: Plan): Findings {
   }
   if (files.length === 0) {
     notes.push(
-      "ZooKeeper does not show the brokers' release, plug-ins, logins or defaults for new topics. They must run Kafka 3.9. Give their property files to check the rest and to complete the lines.",
+      "ZooKeeper does not show the brokers' plug-ins, logins or defaults for new topics. Give their property files to check the rest and to complete the lines.",
     )
   }
   return { obstacles: merged(files, (file) => obstaclesIn(file, facts)), notes }

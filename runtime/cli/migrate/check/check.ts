@@ -22,7 +22,8 @@ import { show } from '../../daily/with-client.ts'
 import { ofBrokerFiles, readBrokerFile } from './broker-files.ts'
 import { planOf } from './plan.ts'
 import { type BrokerFile, quorumOf, votersOf, type Wishes } from './quorum.ts'
-import type { Report } from './report.ts'
+import { releasesOf } from './releases.ts'
+import type { Findings, Report } from './report.ts'
 import { survey } from './survey.ts'
 import { reportText } from './text.ts'
 
@@ -76,6 +77,14 @@ async function noCluster(zk: ZooKeeper, address: string): Promise<never> {
   )
 }
 
+/** `h1/kafka,h2/kafka` looks like two servers, and is one. */
+function ofChroot(address: string): Findings {
+  const [, servers, chroot] = /^([^/]*)(\/.*,.*)$/.exec(address) ?? []
+  if (chroot === undefined) return { obstacles: [], notes: [] }
+  const note = `${CONNECT} names only ${servers}, since all behind the first slash is the chroot. To use more servers, add them before that slash, and keep ${chroot} as it is.`
+  return { obstacles: [], notes: [note] }
+}
+
 /** @throws UserError if ZooKeeper cannot be reached, or has no cluster */
 export async function checkMigration(
   options: CheckOptions,
@@ -93,13 +102,16 @@ export async function checkMigration(
     const clusterId = (await readClusterId(zk)) ?? (await noCluster(zk, address))
     const found = await survey(zk, settings, onProgress)
     const quorum = quorumOf(found, files, options)
-    const facts = { clusterId, quorum, contents: found.contents, files, access }
+    const releases = await releasesOf(found.brokers, files, dial)
+    const { contents, signs } = found
+    const facts = { clusterId, quorum, contents, signs, releases, files, access }
     const plan = planOf(facts)
-    const parts = [found, quorum, ofBrokerFiles(facts, plan)]
+    const parts = [found, releases, quorum, ofBrokerFiles(facts, plan), ofChroot(address)]
     return {
       zookeeper: address,
       clusterId,
       runningBrokers: found.brokers.map(({ id }) => id),
+      releasesAreKnown: releases.notes.length === 0,
       counts: found.contents.counts,
       obstacles: parts.flatMap(({ obstacles }) => obstacles),
       notes: parts.flatMap(({ notes }) => notes),

@@ -10,23 +10,28 @@ import type { Properties, StaticVoter } from '../../../config/types.ts'
 import { shellWord } from '../../daily/names.ts'
 import type { Contents } from './contents.ts'
 import { type BrokerFile, protocolsIn, type Quorum, settingIn } from './quorum.ts'
+import { PROTOCOL_VERSION, RELEASE, type Releases } from './releases.ts'
 import type { Edit, Line, Plan } from './report.ts'
+import type { Signs } from './survey.ts'
 
 export type Facts = {
   clusterId: string
   quorum: Quorum
   contents: Contents
+  signs: Signs
+  releases: Releases
   files: BrokerFile[]
   /** The `zookeeper.*` and `password.encoder.*` with which the check has read. */
   access: Properties
 }
 
-const RELEASE = '3.9'
 const TOKEN_KEY = 'delegation.token.secret.key'
 const OLD_TOKEN_KEY = 'delegation.token.master.key'
 const MECHANISM = 'sasl.mechanism.inter.broker.protocol'
-/** The default of `reserved.broker.max.id`: brokers generate the ids above it. */
-const RESERVED_ID_MAX = 1_000
+const AUTHORIZER = 'authorizer.class.name'
+const SET_ACL = 'zookeeper.set.acl'
+const JAAS = 'zookeeper.sasl.jaas.config'
+const LOGINS = [JAAS, 'zookeeper.digest.credentials', 'zookeeper.ssl.keystore.location']
 
 /** A controller reads these from its own file, where brokers did so before. */
 const OF_CONTROLLERS =
@@ -101,16 +106,31 @@ function interBrokerLines({ quorum, files: [file] }: Facts): Line[] {
   ]
 }
 
-const hasAuthorizer = ({ contents }: Facts, file: BrokerFile | undefined): boolean =>
-  file ? settingIn(file, 'authorizer.class.name') !== undefined : contents.counts.acls > 0
+/** Without a file, the folders of ACLs may be left from an authorizer that has been removed. */
+function authorizerLines({ contents, signs }: Facts, file: BrokerFile | undefined): Line[] {
+  const isKnown = file ? settingIn(file, AUTHORIZER) !== undefined : contents.counts.acls > 0
+  if (isKnown) return [line(AUTHORIZER, STANDARD_AUTHORIZER)]
+  if (file || !signs.hadAuthorizer) return []
+  return [toFill(AUTHORIZER, `${STANDARD_AUTHORIZER}, if the brokers still have an authorizer`)]
+}
+
+function zooKeeperLines({ access, signs }: Facts): Line[] {
+  const lines = copies(access, isOfZooKeeper)
+  if (!signs.isProtected) return lines
+  lines.push(line(SET_ACL, 'true'))
+  if (LOGINS.some((name) => access.get(name))) return lines
+  const hint =
+    "the section Client of the brokers' JAAS file; if they log in with a certificate, copy their zookeeper.ssl.* instead"
+  return [...lines, toFill(JAAS, hint)]
+}
 
 function controllerEdit(facts: Facts, voter: StaticVoter): Edit {
-  const { quorum, contents, access } = facts
+  const { quorum, signs } = facts
   const { controllerListener, interBrokerListener, protocol } = quorum
   const [file] = facts.files
   const hasTokens = file
     ? settingIn(file, TOKEN_KEY) || settingIn(file, OLD_TOKEN_KEY)
-    : contents.counts.tokens > 0
+    : signs.hadTokenKey
   const add = [
     line('process.roles', 'controller'),
     line('node.id', voter.id),
@@ -122,12 +142,14 @@ function controllerEdit(facts: Facts, voter: StaticVoter): Edit {
     mapLine([interBrokerListener, controllerListener].map((name) => [name, protocol])),
     ...interBrokerLines(facts),
     line(MIGRATION_ENABLE, 'true'),
-    ...copies(access, isOfZooKeeper),
+    ...zooKeeperLines(facts),
     ...copies(file?.properties, (name) => OF_CONTROLLERS.test(name)),
   ]
   if (hasTokens) add.push(toFill(TOKEN_KEY, `the brokers' value, or that of ${OLD_TOKEN_KEY}`))
-  if (hasAuthorizer(facts, file)) {
-    add.push(line('authorizer.class.name', STANDARD_AUTHORIZER))
+  const authorizer = authorizerLines(facts, file)
+  if (authorizer.length > 0) {
+    add.push(...authorizer)
+    if (!file) add.push(toFill('allow.everyone.if.no.acl.found', "the brokers' value, or false"))
     if (!settingIn(file, 'super.users')) {
       add.push(toFill('super.users', 'the principals of brokers and controllers, as User:A;User:B'))
     }
@@ -140,27 +162,33 @@ function migratingEdit(facts: Facts, id: number, file: BrokerFile | undefined): 
   const { advertised, controllerListener, protocol } = facts.quorum
   const add = [
     line('broker.id', id),
-    ...(id > RESERVED_ID_MAX ? [line('broker.id.generation.enable', 'false')] : []),
-    line('inter.broker.protocol.version', RELEASE),
+    // Otherwise Kafka refuses an id that it has generated itself.
+    line('broker.id.generation.enable', 'false'),
+    facts.releases.areCurrent
+      ? line(PROTOCOL_VERSION, RELEASE)
+      : toFill(
+          PROTOCOL_VERSION,
+          `${RELEASE}, once all brokers run Kafka ${RELEASE}; an older one does not start with it`,
+        ),
     line(MIGRATION_ENABLE, 'true'),
     ...quorumLines(facts, file),
     mapLine([...protocolsIn(file), ...advertised, [controllerListener, protocol]]),
   ]
   // A file that has had this step keeps its login.
   const isDone = ({ name, value }: Line) =>
-    value === null && file?.id === id && settingIn(file, name)
+    value === null && name !== PROTOCOL_VERSION && file?.id === id && settingIn(file, name)
   return { id, add: add.filter((each) => !isDone(each)), remove: [] }
 }
 
 function kraftEdit(facts: Facts, id: number, file: BrokerFile | undefined): Edit {
   const add = [line('process.roles', 'broker'), line('node.id', id), line('inter.node.link', 'tcp')]
-  if (hasAuthorizer(facts, file)) add.push(line('authorizer.class.name', STANDARD_AUTHORIZER))
+  add.push(...authorizerLines(facts, file))
   if (settingIn(file, OLD_TOKEN_KEY) && !settingIn(file, TOKEN_KEY)) {
     add.push(copied(OLD_TOKEN_KEY, '', TOKEN_KEY))
   }
   const remove = [
-    ...['broker.id', 'zookeeper.*', 'password.encoder.*', 'inter.broker.protocol.version'],
-    ...(id > RESERVED_ID_MAX ? ['broker.id.generation.enable'] : []),
+    ...['broker.id', 'broker.id.generation.enable', 'zookeeper.*', 'password.encoder.*'],
+    PROTOCOL_VERSION,
     ...(file ? [...file.properties.keys()].filter(isRemoved) : ['control.plane.listener.name']),
   ]
   return { id, add, remove: [...new Set(remove)] }

@@ -33,6 +33,8 @@ export type Report = Findings & {
   zookeeper: string
   clusterId: string
   runningBrokers: number[]
+  /** False if a running broker may be older than Kafka 3.9. A note names it. */
+  releasesAreKnown: boolean
   counts: Counts
   plan: Plan
 }

@@ -1,5 +1,6 @@
 /** Reads all that ZooKeeper shows about a cluster, and collects what stands in the way of its migration. */
 import type { Progress, ZnodeSettings } from '../../../../actors/migration/common/types.ts'
+import { findProtected } from '../../../../actors/migration/read/protection.ts'
 import { readMetadata } from '../../../../actors/migration/read/read.ts'
 import {
   decodeEach,
@@ -9,18 +10,23 @@ import {
   type Source,
   sourceOf,
 } from '../../../../actors/migration/read/source.ts'
+import { SENSITIVE_PATHS } from '../../../../actors/migration/znodes/access.ts'
+import { ACL_STORES } from '../../../../actors/migration/znodes/acls.ts'
 import {
   BROKER_IDS_PATH,
   decodeBroker,
   type ZkBroker,
 } from '../../../../actors/migration/znodes/cluster.ts'
 import {
+  CONTROLLER_EPOCH_PATH,
   CONTROLLER_PATH,
   decodeController,
+  decodeControllerEpoch,
   decodeMigration,
   MIGRATION_PATH,
 } from '../../../../actors/migration/znodes/controller.ts'
 import { INT, numberNamed, parseJson, required } from '../../../../actors/migration/znodes/json.ts'
+import { TOKENS_PATH } from '../../../../actors/migration/znodes/tokens.ts'
 import {
   DELETIONS_PATH,
   decodeReassignments,
@@ -29,12 +35,20 @@ import {
 import type { ZooKeeper } from '../../../../transport/zookeeper/zookeeper.ts'
 import { systemRandom as random } from '../../../system/random.ts'
 import { Contents } from './contents.ts'
+import { UPGRADE } from './releases.ts'
 import { type Findings, Tally } from './report.ts'
 
-export type Survey = Findings & { contents: Contents; brokers: ZkBroker[] }
+/** What the znodes show of the brokers' static settings. */
+export type Signs = {
+  /** `zookeeper.set.acl` */
+  isProtected: boolean
+  /** A broker has once started with AclAuthorizer. */
+  hadAuthorizer: boolean
+  /** A broker has once started with a key for delegation tokens. */
+  hadTokenKey: boolean
+}
 
-export const RAISE_PROTOCOL =
-  'Upgrade the brokers to Kafka 3.9, and restart them with inter.broker.protocol.version=3.9.'
+export type Survey = Findings & { contents: Contents; brokers: ZkBroker[]; signs: Signs }
 
 /** So that 100,000 topics without ids do not hide the other obstacles. */
 const ALIKE_MAX = 20
@@ -86,17 +100,50 @@ export async function survey(
     ]),
   )
   brokers.sort((a, b) => a.id - b.id)
+  const signs = await signsIn(zk, source)
   const parts = [
     await ofControllers(source, contents, brokers),
     { obstacles: await ofProtocol(source, brokers), notes: await ofLeftOut(source, contents) },
     contents.findings(),
+    { obstacles: [], notes: await ofProtection(zk, source, signs, settings) },
   ]
   return {
     contents,
     brokers,
+    signs,
     obstacles: [...parts.flatMap(({ obstacles }) => obstacles), ...unreadable.all()],
     notes: parts.flatMap(({ notes }) => notes),
   }
+}
+
+async function signsIn(zk: ZooKeeper, source: Source): Promise<Signs> {
+  const folders = await Promise.all(ACL_STORES.map(({ path }) => source.children(path)))
+  // Only an ACL keeps a session from listing the brokers.
+  const [isProtected = true] = await source.attempt(async () => [!!(await findProtected(zk))])
+  return {
+    isProtected,
+    hadAuthorizer: folders.flat().length > 0,
+    hadTokenKey: (await zk.access(TOKENS_PATH)) !== undefined,
+  }
+}
+
+async function ofProtection(
+  zk: ZooKeeper,
+  source: Source,
+  { isProtected }: Signs,
+  { setsAcls }: ZnodeSettings,
+): Promise<string[]> {
+  if (!isProtected) {
+    const note =
+      'The znodes are open, but zookeeper.set.acl is true. Remove it from the lines unless the brokers log in to ZooKeeper under the same name, or they cannot read the users that the controllers add.'
+    return setsAcls ? [note] : []
+  }
+  const paths = await Promise.all(SENSITIVE_PATHS.map((path) => pathsBelow(source, path)))
+  const ifOpen = async (path: string) => ((await zk.access(path)) === 'open' ? [path] : [])
+  return new Tally(await all(inGroups(source, paths.flat(), ifOpen))).finding(
+    'Other znodes are protected, but anybody can read and change these',
+    'Protect them with zookeeper-security-migration.sh --zookeeper.acl=secure, and change their passwords.',
+  )
 }
 
 /** Tells whether a migration has begun before, and whether the controller would wait for a broker for ever. */
@@ -106,6 +153,7 @@ async function ofControllers(
   brokers: ZkBroker[],
 ): Promise<Findings> {
   const controller = await readOne(source, CONTROLLER_PATH, decodeController)
+  await readOne(source, CONTROLLER_EPOCH_PATH, decodeControllerEpoch)
   // Brokers in KRaft mode are not in ZooKeeper, so none counts as missing.
   if (controller !== undefined && controller.kraftEpoch >= 0) {
     const note = `A migration is under way: KRaft controller ${controller.nodeId} has the controller's role. Do not format new controllers; see samsa migrate status. If its quorum is gone for good, delete /controller and /migration with zookeeper-shell.sh.`
@@ -119,23 +167,26 @@ async function ofControllers(
     'Brokers have replicas, but do not run',
     'The controller waits for each of them. Start them, or reassign their partitions.',
   )
-  return {
-    obstacles: (migration?.position.offset ?? -1) >= 0 ? [leftover, ...dead] : dead,
-    notes: [],
+  if (migration !== undefined && migration.position.offset >= 0) {
+    return { obstacles: [leftover, ...dead], notes: [] }
   }
+  const begun =
+    'Controllers have begun a copy, and have not ended it. If you format new controllers, stop those first, and delete /migration with zookeeper-shell.sh.'
+  return { obstacles: dead, notes: (migration?.kraftEpoch ?? -1) >= 0 ? [begun] : [] }
 }
 
 /** The formats of two znodes depend on inter.broker.protocol.version. */
 async function ofProtocol(source: Source, brokers: ZkBroker[]): Promise<string[]> {
   const old = new Tally(brokers.filter(({ version }) => version < 5).map(({ id }) => id))
   if (old.count > 0) {
-    return old.finding('Brokers have an inter.broker.protocol.version below 2.7', RAISE_PROTOCOL)
+    return old.finding('Brokers have an inter.broker.protocol.version below 2.7', UPGRADE)
   }
+  // zookeeper-security-migration.sh creates it without data.
   const version = await readOne(source, '/feature', (data) =>
-    required(parseJson('/feature', data), 'version', INT),
+    data.length === 0 ? undefined : required(parseJson('/feature', data), 'version', INT),
   )
   if (version !== 1) return []
-  return [`The controller has an inter.broker.protocol.version below 3.3. ${RAISE_PROTOCOL}`]
+  return [`The controller has an inter.broker.protocol.version below 3.3. ${UPGRADE}`]
 }
 
 async function ofLeftOut(source: Source, { aclPaths }: Contents): Promise<string[]> {

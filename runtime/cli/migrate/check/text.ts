@@ -2,6 +2,7 @@
 import pc from 'picocolors'
 import { printable } from '../../../system/printable.ts'
 import { counted, table } from '../../daily/table.ts'
+import { RELEASE } from './releases.ts'
 import type { Edit, Line, Report } from './report.ts'
 
 /** Java reads property files as Latin-1. */
@@ -68,7 +69,9 @@ export function reportText(report: Report): string {
   )
   const verdict =
     obstacles.length === 0
-      ? pc.green('Nothing stands in the way.')
+      ? pc.green(
+          `Nothing stands in the way${report.releasesAreKnown ? '' : `, if all brokers run Kafka ${RELEASE}`}.`,
+        )
       : pc.red('The migration cannot begin yet. Remove the obstacles above, and check again.')
   return [
     printable(

@@ -12,8 +12,13 @@ import { nodeConfig } from '../../../../runtime/config/config.ts'
 import { securityOf } from '../../../../runtime/config/listener-security.ts'
 import { channelAt } from '../../../../runtime/config/node-channels.ts'
 import { parseProperties } from '../../../../runtime/config/properties.ts'
+import { systemClock } from '../../../../runtime/system/clock.ts'
 import { systemRandom } from '../../../../runtime/system/random.ts'
-import { dialNobody } from '../../../../transport/tcp/dial.ts'
+import { zooKeeperOf } from '../../../../runtime/zookeeper/settings.ts'
+import { encodeResponse, framed } from '../../../../transport/protocol/api.ts'
+import { ApiVersions } from '../../../../transport/schemas/18-api-versions.ts'
+import { type Dial, dialNobody } from '../../../../transport/tcp/dial.ts'
+import { ACLS } from '../../../../transport/zookeeper/protocol.ts'
 import { dialServer, serve } from '../../../support/zookeeper/server.ts'
 import { Tree } from '../../../support/zookeeper/tree.ts'
 
@@ -46,8 +51,23 @@ const cluster = (protocols: Record<string, string> = { INSIDE: 'PLAINTEXT' }) =>
     '/feature': { version: 2 },
   })
 
-const check = (tree: Tree, options: Partial<CheckOptions> = {}) =>
-  checkMigration({ zookeeper: '127.0.0.1:2181', files: [], ...options }, dialServer(serve(tree)))
+/** ZooKeeper, and brokers that offer Fetch up to this version: 16 in Kafka 3.7 and 3.8, 17 in 3.9. */
+const dialOf =
+  (tree: Tree, maxVersion = 17): Dial =>
+  (address, events) => {
+    const users = { kafka: 'hidden' }
+    if (address.port === 2181) return dialServer(serve(tree, { users }))(address, events)
+    const answer = encodeResponse(ApiVersions, 0, 0, {
+      ...{ errorCode: 0, apiKeys: [{ apiKey: 1, minVersion: 0, maxVersion }], throttleTimeMs: 0 },
+      ...{ supportedFeatures: [], finalizedFeatures: [], finalizedFeaturesEpoch: -1 },
+      zkMigrationReady: false,
+    })
+    const write = () => queueMicrotask(() => events.bytes(Buffer.concat(framed(answer))))
+    return { write, setBusy() {}, destroy() {} }
+  }
+
+const check = (tree: Tree, options: Partial<CheckOptions> = {}, dial = dialOf(tree)) =>
+  checkMigration({ zookeeper: '127.0.0.1:2181', files: [], ...options }, dial)
 const failure = (work: Promise<unknown>) => work.then(String, ({ message }) => message)
 
 function file(name: string, ...lines: string[]): string {
@@ -192,7 +212,7 @@ const securedCluster = () => cluster({ INSIDE: 'SASL_PLAINTEXT', CONTROLLER: 'PL
 
 test("a broker's file completes the lines, which work once the secrets are filled in", async () => {
   const files = [file('1.properties', ...secured)]
-  const report = await checkMigration({ files }, dialServer(serve(securedCluster())))
+  const report = await checkMigration({ files }, dialOf(securedCluster()))
   assert.equal(report.obstacles, [])
   assertFindings(report.notes, [/are examples/, /know no ACLs/])
   assert.not.match(JSON.stringify(report), 'hidden')
@@ -247,6 +267,90 @@ test('mistakes get advice', async () => {
   assert.match(await failure(checkMigration({ files: [] }, dialNobody)), 'give --zookeeper')
   const { obstacles } = await check(cluster(), { interBrokerListener: 'other' })
   assertFindings(obstacles, [/do not advertise the inter-broker listener OTHER: 1, 102/])
+})
+
+const ZK_LOGIN = 'DigestLoginModule required username="kafka" password="hidden";'
+const OWNED = [{ permissions: 31, scheme: 'sasl', id: 'kafka' }]
+
+test('protected znodes put zookeeper.set.acl and a login into the lines', async () => {
+  const withLogin = file(
+    'login',
+    `zookeeper.sasl.jaas.config=${ZK_LOGIN}`,
+    'zookeeper.set.acl=false',
+  )
+  for (const options of [{}, { commandConfig: withLogin }]) {
+    const tree = cluster()
+    tree.node('/brokers/ids/102')!.acl = [...OWNED, ...ACLS.readable.slice(1)]
+    const lines = pasted(await check(tree, options), '# Controller')
+    const filled = lines.replace(/^# Fill in (zookeeper\S+): .*/gm, `$1=${ZK_LOGIN}`)
+    const ports = { dial: dialNobody, clock: systemClock, random: systemRandom }
+    assert.ok(zooKeeperOf(nodeConfig(parseProperties(filled)).config, ports).settings.setsAcls)
+  }
+  assert.not.match(reportText(await check(cluster())), 'zookeeper.set.acl')
+})
+
+test('an open user among protected znodes gets a note, and so does the setting among open ones', async () => {
+  const commandConfig = file(
+    'acl',
+    `zookeeper.sasl.jaas.config=${ZK_LOGIN}`,
+    'zookeeper.set.acl=true',
+  )
+  const tree = cluster()
+  assert.match((await check(tree, { commandConfig })).notes.join(), 'The znodes are open, but')
+  for (const path of ['/config/users', '/config/users/bob']) tree.put(path, '', { acl: OWNED })
+  tree.put('/config/users/alice')
+  assert.match((await check(tree, { commandConfig })).notes[0] ?? '', 'these: /config/users/alice.')
+})
+
+test('an authorizer without ACLs and a key without tokens show in the lines', async () => {
+  const tree = cluster()
+  tree.load({ '/kafka-acl/Topic': '', '/delegation_token/tokens': '' })
+  const report = await check(tree)
+  for (const name of ['authorizer.class.name', 'allow.everyone', 'delegation.token.secret.key']) {
+    assert.match(pasted(report, '# Controller'), `# Fill in ${name}`)
+  }
+  assert.match(pasted(report, '# Broker', 1), '# Fill in authorizer.class.name')
+})
+
+test('inter.broker.protocol.version=3.9 is printed only for brokers that start with it', async () => {
+  const LINE = /^inter\.broker\.protocol\.version=3\.9$/m
+  assert.match(pasted(await check(cluster()), '# Broker'), LINE)
+  const old = await check(cluster(), {}, dialOf(cluster(), 16))
+  assertFindings(old.obstacles, [/older than Kafka 3\.9: 1, 102\. Upgrade all/])
+  assert.not.match(reportText(old), LINE)
+  const withTls = cluster({ INSIDE: 'SSL' })
+  const unknown = reportText(await check(withTls))
+  assert.match(unknown, 'Nothing stands in the way, if all brokers run Kafka 3.9.')
+  assert.not.match(unknown, LINE)
+  const own = ['inter.broker.protocol.version=3.9', 'inter.broker.listener.name=INSIDE']
+  const files = [1, 102].map((id) => file(`tls-${id}`, `broker.id=${id}`, ...own))
+  assert.match(pasted(await check(withTls, { files }), '# Broker'), LINE)
+})
+
+test('as in Kafka, all behind the first slash is the chroot', async () => {
+  const zookeeper = '127.0.0.1:2181/kafka,h2:2181/kafka'
+  const znodes = Object.entries(cluster().dump())
+  const tree = new Tree(
+    Object.fromEntries(znodes.map(([at, text]) => [`/kafka,h2:2181/kafka${at}`, text])),
+  )
+  const report = await check(tree, { zookeeper })
+  assert.equal([report.obstacles, report.counts.topics], [[], 1])
+  assert.match(pasted(report, '# Controller'), `zookeeper.connect=${zookeeper}`)
+  assert.match(report.notes.at(-1) ?? '', 'names only 127.0.0.1:2181, since')
+})
+
+test('the znodes that zookeeper-security-migration.sh creates empty are no obstacle', async () => {
+  const tree = cluster()
+  tree.load({ '/migration': '', '/feature': '', '/latest_producer_id_block': '' })
+  assert.equal((await check(tree)).obstacles, [])
+})
+
+test('what would stop the claim of new controllers shows in the check', async () => {
+  const tree = cluster()
+  tree.load({ '/controller_epoch': 'x', '/migration': { ...LEFT_OVER, kraft_metadata_offset: -1 } })
+  const { obstacles, notes } = await check(tree)
+  assertFindings(obstacles, [/"\/controller_epoch" cannot be read/])
+  assert.match(notes[0] ?? '', 'have begun a copy')
 })
 
 test.run()
