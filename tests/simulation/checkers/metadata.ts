@@ -20,6 +20,8 @@ export type KnownPartition = {
   elr: readonly number[]
   lastKnownElr: readonly number[]
   leader: number
+  /** The last record has put the leader into recovery. */
+  isElectedUncleanly: boolean
   leaderEpoch: number
   partitionEpoch: number
   /** The size of the ISR by partition epoch. Each change adds an entry. */
@@ -59,6 +61,17 @@ export type MetadataChecker = {
 }
 
 const keyOf = (topicId: string, partition: number) => `${topicId}/${partition}`
+
+/**
+ * The leader has proposed a replica for the ISR, and the same record ends a reassignment that removes
+ * all former members. The controller then elects from the proposed ISR, so nothing is to be recovered.
+ */
+const isHandedOver = (now: KnownPartition, before: KnownPartition): boolean =>
+  before.leader >= 0 &&
+  !now.isElectedUncleanly &&
+  now.removing.length === 0 &&
+  before.isr.every((id) => before.removing.includes(id)) &&
+  now.replicas.join() === before.replicas.filter((id) => !before.removing.includes(id)).join()
 
 export function checkMetadata(
   cluster: SimCluster,
@@ -186,6 +199,7 @@ export function checkMetadata(
       elr: [],
       lastKnownElr: [],
       leader,
+      isElectedUncleanly: false,
       leaderEpoch,
       partitionEpoch,
       isrSizes: [],
@@ -208,6 +222,7 @@ export function checkMetadata(
       replicas: replicas ?? before.replicas,
       removing: record.removingReplicas ?? before.removing,
       leader: leader === -2 ? before.leader : leader,
+      isElectedUncleanly: record.leaderRecoveryState === 1,
       leaderEpoch: leader === -2 ? before.leaderEpoch : before.leaderEpoch + 1,
       partitionEpoch: before.partitionEpoch + 1,
       copiedFenced: before.copiedFenced.filter((id) => isr?.includes(id) ?? true),
@@ -251,10 +266,8 @@ export function checkMetadata(
     if (leader >= 0) leaders.set(key, leader)
     if (before !== undefined && leader !== before.leader) {
       leaderChanges++
-      // One record may add a replica to the ISR and end a reassignment that removes all others.
-      const hasMoved = before.removing.includes(before.leader) && !replicas.includes(before.leader)
       const isAlone = leader >= 0 && isr.length === 1
-      const isUnclean = isAlone && !before.isr.includes(leader) && !hasMoved
+      const isUnclean = isAlone && !before.isr.includes(leader) && !isHandedOver(now, before)
       must(
         !isUnclean || isNextInLine(before, leader) || uncleanTopics.has(now.topic),
         'P18',

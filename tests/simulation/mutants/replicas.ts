@@ -205,6 +205,26 @@ export const replicaMutants: Mutant[] = [
     run: { ...failovers, mix: restless({ kill: 1_200 }) },
   },
   {
+    name: 'a reassignment ends when its leader fails, and elects a replica that has not caught up',
+    rules: ['P18'],
+    patches: [
+      instead(
+        'actors/controller/partition-change.ts',
+        'partitionChange',
+        `(topicId, known, target, rules) => {
+  const { leader, removingReplicas: removing } = known
+  if (!removing.includes(leader) || target.isr?.includes(leader) !== false) {
+    return original(topicId, known, target, rules)
+  }
+  const replicas = known.replicas.filter((id) => !removing.includes(id))
+  const ended = { ...target, replicas, addingReplicas: [], removingReplicas: [] }
+  return original(topicId, { ...known, addingReplicas: [] }, ended, { ...rules, election: 'unclean' })
+}`,
+      ),
+    ],
+    run: { scenario: 'reassignment-loses-its-leader' },
+  },
+  {
     name: 'a new leader keeps the leader epoch of its predecessor',
     rules: ['P12', 'P5'],
     patches: [
