@@ -6,7 +6,6 @@ import {
   lastOffset,
   lastOffsetDelta,
   maxTimestamp,
-  nextOffset,
   partitionLeaderEpoch,
   recordCount,
   timestampType,
@@ -58,12 +57,28 @@ function latestBelow(log: LogState, segment: Segment, upTo: number): number {
   const { maxTimestampOffset, maxTimestamp: time } = segment
   if (maxTimestampOffset < upTo && segment.baseOffset >= log.startOffset) return time
   const indexed = timeUpTo(segment.times, log.shared.files, upTo - 1 - segment.baseOffset)
-  const position = findPosition(log, segment, offsetOf(log, segment, indexed))
   let latest = -1
-  walkLog(log, segment, position, 'headers', (b, at) => {
-    if (nextOffset(b, at) > upTo) return false
-    latest = Math.max(latest, latestTime(b, at))
-    return true
+  const from = findPosition(log, segment, offsetOf(log, segment, indexed))
+  walkLog(log, segment, from, 'headers', (b, at, position) => {
+    const [time, last] = [latestTime(b, at), lastOffset(b, at)]
+    if (time > latest) {
+      const isWithin = last < upTo && baseOffset(b, at) >= log.startOffset
+      latest = isWithin ? time : Math.max(latest, latestInBatch(log, segment, position, upTo))
+    }
+    return last + 1 < upTo
+  })
+  return latest
+}
+
+/** Reads the records, since the largest timestamp in the header may lie outside of the bounds. */
+function latestInBatch(log: LogState, segment: Segment, position: number, upTo: number): number {
+  let latest = -1
+  walkLog(log, segment, position, 'whole', (b, at) => {
+    findIn(b, at, ({ offset, timestamp }) => {
+      if (offset >= log.startOffset && offset < upTo) latest = Math.max(latest, timestamp)
+      return false
+    })
+    return false
   })
   return latest
 }
@@ -104,13 +119,14 @@ function firstRecord(b: Buffer, at: number, from: number) {
   return { offset, timestamp: maxTimestamp(b, at), leaderEpoch: partitionLeaderEpoch(b, at) }
 }
 
+type Timed = { offset: number; timestamp: number }
+
+const findIn = (b: Buffer, at: number, fits: (record: Timed) => boolean): Timed | undefined =>
+  isLegacy(b, at) ? [...records(b, at)].find(fits) : findHead(b, at, unpack(b, at), fits)
+
 function recordIn(b: Buffer, at: number, from: number, timestamp: number): FileOffset | undefined {
   if (maxTimestamp(b, at) < timestamp) return undefined
-  const fits = (one: { offset: number; timestamp: number }) =>
-    one.offset >= from && one.timestamp >= timestamp
-  const found = isLegacy(b, at)
-    ? [...records(b, at)].find(fits)
-    : findHead(b, at, unpack(b, at), fits)
+  const found = findIn(b, at, (one) => one.offset >= from && one.timestamp >= timestamp)
   if (found === undefined) return undefined
   return {
     offset: found.offset,
