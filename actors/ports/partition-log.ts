@@ -259,6 +259,11 @@ export type Log = TopicPartition & {
   /** Removes all records. The empty log begins at `offset`. */
   truncateFullyAndStartAt(offset: number): void
   /**
+   * The sync of the last truncation; undefined if that is durable. Wait for it: an append before its
+   * end blocks the node with a sync of its own (S20). It also resolves if the directory fails.
+   */
+  truncating(): Promise<void> | undefined
+  /**
    * Moves the log start (for DeleteRecords, retention or a snapshot), and deletes whole segments
    * below it.
    */

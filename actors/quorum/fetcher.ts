@@ -81,6 +81,11 @@ export function createFetcher(
     epoch: number,
     isCurrent: () => boolean,
   ): Promise<Outcome> {
+    const truncating = log.truncating()
+    if (truncating !== undefined) {
+      await truncating
+      if (!isCurrent()) return 'failed'
+    }
     while (mustSync()) {
       await log.flush()
       if (!isCurrent()) return 'failed'

@@ -40,6 +40,8 @@ export type MetadataLog = {
    * answer.
    */
   truncateToDivergence(end: { epoch: number; endOffset: number }, highWatermark: number): void
+  /** See `Log.truncating`. */
+  truncating(): Promise<void> | undefined
   /** Replaces the whole log with a complete snapshot from the leader. */
   installSnapshot(id: SnapshotId, highWatermark: number): void
   /**
@@ -196,6 +198,7 @@ export function createMetadataLog(ports: {
       voterSets.truncateTo(to)
       votersChanged()
     },
+    truncating: () => log.truncating(),
     installSnapshot(id, highWatermark) {
       invariant(id.offset >= highWatermark, 'R10: a snapshot loses nothing committed', {
         ...id,

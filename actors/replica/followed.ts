@@ -67,6 +67,8 @@ export function createFollowed(ports: Ports) {
   /** Partitions that wait for the throttle, until `pause` ends. */
   const throttled = new Map<Partition, Following>()
   let pause: Timer | undefined
+  /** Partitions that wait for the sync of their truncation (S20). */
+  const truncating = new Map<Partition, Following>()
 
   let places = 0
   const inOrder = () => [...followed.values()].sort((a, b) => a.place - b.place)
@@ -80,6 +82,15 @@ export function createFollowed(ports: Ports) {
     followed.set(following.partition, following)
     changed.add(following)
     joined()
+  }
+
+  async function joinAfter(synced: Promise<void>, following: Following): Promise<void> {
+    const { partition } = following
+    truncating.set(partition, following)
+    await synced
+    if (truncating.get(partition) !== following) return
+    truncating.delete(partition)
+    join(following)
   }
 
   function remove(partition: Partition): void {
@@ -132,7 +143,7 @@ export function createFollowed(ports: Ports) {
 
   return {
     get: (partition: Partition): Following | undefined => followed.get(partition),
-    isEmpty: (): boolean => followed.size === 0 && retries.size === 0 && throttled.size === 0,
+    isEmpty: (): boolean => followed.size + retries.size + throttled.size + truncating.size === 0,
     hasNothingToSend: (isFull: boolean): boolean =>
       followed.size === 0 && (isFull || forgotten.size === 0),
     remove,
@@ -140,7 +151,10 @@ export function createFollowed(ports: Ports) {
 
     add(partition: Partition): void {
       const { leaderEpoch } = partition.context
-      join({ partition, leaderEpoch, ...notNamed, place: 0, failures: 0, isRefused: false })
+      const fresh = { partition, leaderEpoch, ...notNamed, place: 0, failures: 0, isRefused: false }
+      const synced = partition.log?.truncating()
+      if (synced === undefined) join(fresh)
+      else void joinAfter(synced, fresh)
     },
 
     /** The partition is no longer followed, nor tried again. */
@@ -149,6 +163,7 @@ export function createFollowed(ports: Ports) {
       if (timer !== undefined) clock.clearTimeout(timer)
       retries.delete(partition)
       throttled.delete(partition)
+      truncating.delete(partition)
       remove(partition)
     },
 
@@ -240,6 +255,7 @@ export function createFollowed(ports: Ports) {
       if (pause !== undefined) clock.clearTimeout(pause)
       retries.clear()
       throttled.clear()
+      truncating.clear()
       followed.clear()
     },
   }

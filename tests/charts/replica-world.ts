@@ -102,6 +102,7 @@ function paperLog(say: (line: string) => void, whenCut: () => void): Log {
     read: () => Buffer.alloc(0),
     lastStableOffset: (highWatermark: number) => highWatermark,
     latestEpoch: () => epochs.at(-1)?.epoch,
+    truncating: () => undefined,
     endOffsetFor(epoch: number) {
       const at = epochs.findLastIndex((each) => each.epoch <= epoch)
       return at < 0 ? undefined : { epoch: epochs[at]!.epoch, endOffset: endOf(at) }

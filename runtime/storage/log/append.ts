@@ -35,6 +35,7 @@ import { makeFolder } from './folder.ts'
 import { assignEpoch, latestEpoch } from './leader-epochs.ts'
 import { roll, shouldRoll } from './roll.ts'
 import { activeSegment, checkEpochs, checkOrder, type LogState, mayHaveGaps } from './state.ts'
+import { syncTruncationNow } from './sync-truncation.ts'
 import { dropTail } from './tail-cache.ts'
 import { noteBatch } from './transactions.ts'
 import { appendBegin, beginAt } from './truncate.ts'
@@ -168,6 +169,7 @@ function store(log: LogState, records: Buffer, nowMs: number, isKept: boolean) {
     endOffset: log.endOffset,
   })
   if (!log.hasFolder) makeFolder(log)
+  syncTruncationNow(log)
   if (shouldRoll(log, records.length, next - 1, latestTime, nowMs)) roll(log, nowMs, first)
   const segment = activeSegment(log)
   appendToSegment(segment, files, records, log.config.indexIntervalBytes)

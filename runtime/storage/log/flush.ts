@@ -45,6 +45,8 @@ async function syncAll(log: LogState): Promise<number> {
   const segments = [...log.leaving.flat(), ...log.segments.slice(firstUnsynced(log))]
   log.lowestEnd = endOffset
   log.lastFlushMs = log.shared.clock.now()
+  // Otherwise a log could be closed with the marker of its truncation.
+  if (log.truncation !== undefined) await log.truncation.syncing
   if (log.namesChanged) await syncNames(log)
   if (log.unsyncedSnapshots.size > 0) await syncSnapshots(log)
   // A recovery does not read batches below the recovery point again, so their epochs must be in the

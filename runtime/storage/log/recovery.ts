@@ -32,6 +32,7 @@ import { lastIntactEnd, SEARCH_BYTES_MAX } from './intact-end.ts'
 import { assignEpoch, epochAt, latestEpoch, truncateEpochsFromEnd } from './leader-epochs.ts'
 import { isUnfinishedBatch, type Rest, setAside, usedBytes } from './set-aside.ts'
 import { type LogState, mayHaveGaps, segmentAt, segmentIndexAt } from './state.ts'
+import { beginTruncation } from './sync-truncation.ts'
 import { noteTransactional } from './transactions.ts'
 
 /** The event loop runs between slices. */
@@ -106,6 +107,7 @@ async function cut(log: LogState, rest: Rest, { recoveryPoint, pause }: Recovery
   const isLast = heldHere === 0 && used <= SEARCH_BYTES_MAX && kept.length === 0
   const isTorn = isLast && offset >= recoveryPoint && isUnfinishedBatch(log, rest, used)
   const copied = used === 0 || isTorn ? undefined : rest
+  beginTruncation(log)
   if (copied !== undefined || kept.length > 0) await keep(log, rest, copied, kept, pause)
 
   if (position < segment.sizeBytes) cutFile(log, segment, position)

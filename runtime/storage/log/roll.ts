@@ -13,6 +13,7 @@ import { isCompacted } from '../validation/client-batch.ts'
 import { flushInBackground } from './flush.ts'
 import { replaceProducerSnapshot, writeProducerSnapshot } from './producer-snapshot.ts'
 import { activeSegment, type LogState } from './state.ts'
+import { syncTruncationNow } from './sync-truncation.ts'
 
 /** Source: Kafka's LogSegment.shouldRoll: size, age by the records' times, full indexes, far offsets. */
 export function shouldRoll(
@@ -66,6 +67,7 @@ export function roll(log: LogState, nowMs: number, next = log.endOffset) {
     baseOffset,
     before: full.baseOffset,
   })
+  syncTruncationNow(log)
   // If a power cut kept only the second segment, the log would seem to start there.
   if (log.isFolderNew && log.segments.length === 1) directory.disk.syncDirectory(path)
   closeIndexes(full, shared.files)

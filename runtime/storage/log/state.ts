@@ -65,6 +65,9 @@ export type Cleaning = {
   draft: Segment | undefined
 }
 
+/** A truncation that a power cut may still undo (S20). */
+export type UnsyncedTruncation = { syncing: Promise<void> | undefined }
+
 export type Transactions = {
   /** Producer id → the first offset of its open transaction, the oldest one first. */
   open: Map<number, number>
@@ -122,6 +125,7 @@ export type LogState = TopicPartition & {
   leaving: Segment[][]
   /** Segments were removed at the start of the log, and a power cut may bring back some of them. */
   dropsUnsynced: boolean
+  truncation: UnsyncedTruncation | undefined
   /** The lowest log end since the running flush began. */
   lowestEnd: number
   flushing: Promise<number> | undefined

@@ -21,6 +21,7 @@ import {
   segmentAt,
   segmentIndexAt,
 } from './state.ts'
+import { beginTruncation, syncTruncation } from './sync-truncation.ts'
 import { dropTail } from './tail-cache.ts'
 import { restoreTransactions } from './transactions.ts'
 import { findPosition, isOwnOf, walkLog } from './walk.ts'
@@ -45,6 +46,7 @@ export function truncateTo(log: LogState, offset: number) {
   // Not earlier: the steps above need the epochs to recognise the log's own batches.
   truncateEpochsFromEnd(log.epochs, end)
   log.endOffset = end
+  void syncTruncation(log)
   dropProducerSnapshots(log, (of) => of > end)
   restoreProducers(log, end)
   checkOrder(log)
@@ -58,9 +60,9 @@ function restoreProducers(log: LogState, offset: number) {
 }
 
 /**
- * Truncates a segment where the next one begins. After a power cut, an earlier truncation may be
- * undone although the next segment was created after it. The old records would then be read instead
- * of the newer ones.
+ * Truncates a segment where the next one begins. Kafka and older versions do not sync a truncation,
+ * so a power cut may have undone it although the next segment was created after it. The old records
+ * would then be read instead of the newer ones.
  */
 export async function cutOverlap(
   log: LogState,
@@ -138,6 +140,7 @@ function restartAt(log: LogState, endOffset: number, startOffset: number) {
   dropProducerSnapshots(log, () => true)
   log.startOffset = startOffset
   log.endOffset = endOffset
+  void syncTruncation(log)
   // Records below the new log start are not needed, so they no longer count as lost.
   if (log.damage !== undefined && log.damage.recoveryPoint <= startOffset) log.damage = undefined
 }
@@ -175,6 +178,7 @@ export function beginAt(log: LogState, offset: number) {
 }
 
 function beforeEndMoves(log: LogState, end: number) {
+  beginTruncation(log)
   abortCleaning(log, end)
   // The lost records have been fetched again, and those that are truncated now are not needed.
   if (!isSuspect(log)) log.damage = undefined

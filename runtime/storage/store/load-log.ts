@@ -43,6 +43,7 @@ import {
   segmentAt,
   segmentIndexAt,
 } from '../log/state.ts'
+import { syncTruncation, syncTruncationNow, TRUNCATION_MARKER } from '../log/sync-truncation.ts'
 import { emptyTail } from '../log/tail-cache.ts'
 import { rebuildAborted, restoreTransactions } from '../log/transactions.ts'
 import { cutOverlap, truncateFullyAndStartAt } from '../log/truncate.ts'
@@ -102,7 +103,9 @@ export function createLog(origin: LogOrigin): LogState {
 
 export async function loadLog(origin: LogOrigin, left: LogAsLeft, pause: Pause): Promise<LogState> {
   const quick = left.isClean ? trustAll(origin, left) : undefined
-  return complete(quick ?? (await verify(origin, left, pause)))
+  const log = complete(quick ?? (await verify(origin, left, pause)))
+  if (log.truncation !== undefined) await syncTruncation(log)
+  return log
 }
 
 /** Loads a log that was closed. @returns undefined if its files are damaged */
@@ -268,6 +271,7 @@ function blankLog(origin: LogOrigin): LogState {
     syncingSnapshot: undefined,
     leaving: [],
     dropsUnsynced: false,
+    truncation: undefined,
     lowestEnd: 0,
     flushing: undefined,
     flushingNext: undefined,
@@ -306,6 +310,7 @@ function findSegments(log: LogState) {
   const { disk } = log.directory
   const leftovers: string[] = []
   for (const name of disk.readdir(log.path)) {
+    if (name === TRUNCATION_MARKER) log.truncation = { syncing: undefined }
     if (!OWN_FILE.test(name)) continue
     if (/^\d{20}\.log$/.test(name)) log.segments.push(segmentOf(log, name))
     const path = joinPath(log.path, name)
@@ -409,7 +414,7 @@ function settle(log: LogState, recoveryPoint: number, heldEnd: number) {
     log.startOffset = endOffset
     truncateFullyAndStartAt(log, startOffset)
     // Otherwise a power cut might bring back old segments and remove the new one.
-    log.directory.disk.syncDirectory(log.path)
+    syncTruncationNow(log)
   }
   log.recoveryPoint = Math.min(log.recoveryPoint, log.endOffset)
   log.checkpointedRecoveryPoint = Math.max(recoveryPoint, log.recoveryPoint)

@@ -27,6 +27,7 @@ import { advanceStartOffset, applyRetention, sizeOf } from '../log/retention.ts'
 import { jitterOf, roll } from '../log/roll.ts'
 import { firstSegment, isSuspect, type LogState, segmentAt, segmentIndexAt } from '../log/state.ts'
 import { isRetentionDue, mayNeedCleaning } from '../log/summary.ts'
+import { syncTruncation } from '../log/sync-truncation.ts'
 import { abortedTransactions, lastStableOffset } from '../log/transactions.ts'
 import { truncateFullyAndStartAt, truncateTo } from '../log/truncate.ts'
 import { expireProducers, type ProducerEntry } from '../producers/state.ts'
@@ -120,6 +121,9 @@ const methods: Methods & ThisType<Held & Log> = {
   truncateFullyAndStartAt(offset) {
     truncateFullyAndStartAt(use(this), offset)
     this.future?.follow()
+  },
+  truncating() {
+    return isClosed(this.form) ? undefined : syncTruncation(this.form)
   },
   advanceStartOffset(offset) {
     if (offset <= usableForm(this).startOffset) return

@@ -53,6 +53,20 @@ export const diskMutants: Mutant[] = [
     run: { ...settled, faultyMs: 5_000, mix: calm },
   },
   {
+    name: 'a truncation is not synced',
+    rules: ['P4'],
+    patches: [instead('runtime/storage/log/sync-truncation.ts', 'beginTruncation', '() => {}')],
+    run: { scenario: 'power-cut-after-a-truncation' },
+  },
+  {
+    name: 'a follower does not wait for the sync of its truncation',
+    rules: ['scenario'],
+    patches: [
+      instead('actors/replica/followed.ts', 'joinAfter', '(_, following) => join(following)'),
+    ],
+    run: { scenario: 'power-cut-after-a-truncation' },
+  },
+  {
     name: 'bytes from a disk are not checked',
     rules: ['S1', 'scenario'],
     patches: [instead('runtime/storage/segment/read-batches.ts', 'areSound', '() => true')],

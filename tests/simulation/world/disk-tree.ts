@@ -7,7 +7,7 @@
  * lost if it was synced but its name was not.
  */
 import { apply, type Change, type Content, emptyContent, writeTo } from './disk-content.ts'
-import type { SeededRandom } from './random.ts'
+import { type SeededRandom, seededRandom } from './random.ts'
 
 export type SimFile = {
   kind: 'file'
@@ -155,4 +155,25 @@ function cutFile(file: SimFile, chance: SeededRandom): number {
     size: file.durable.size,
   }
   return lost
+}
+
+/** Draws for `cut` that decide instead of chance. */
+export const survivors = {
+  kept: (): SeededRandom => ({ ...seededRandom(0), chance: () => true, below: (n) => n - 1 }),
+  lost: (): SeededRandom => ({ ...seededRandom(0), chance: () => false, below: () => 0 }),
+  /** All names, and the last change of each file. */
+  last(): SeededRandom {
+    let draws = 0
+    let changesLeft = 0
+    return {
+      ...seededRandom(0),
+      // For each file, `cutFile` draws a style, then a number up to the count of its changes.
+      below(bound) {
+        if (draws++ % 2 === 0) return 2
+        changesLeft = bound - 1
+        return 0
+      },
+      chance: () => changesLeft === 0 || --changesLeft === 0,
+    }
+  },
 }

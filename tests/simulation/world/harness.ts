@@ -14,9 +14,9 @@ import { resolve } from '../faults/faults.ts'
 import { type MigrationScenario, migrate, springAll } from '../migration/story.ts'
 import { comeRight, comeToRest, isOperation, prepare, type Result, settle } from '../simulate.ts'
 import type { SimNode } from './cluster.ts'
+import { survivors } from './disk-tree.ts'
 import type { Message } from './network.ts'
 import { quietNetwork } from './paths.ts'
-import { seededRandom } from './random.ts'
 import type { Action, Script, Target } from './script.ts'
 import type { TraceEvent } from './trace.ts'
 import { createWorld, type World } from './world.ts'
@@ -41,9 +41,10 @@ export type Harness = World & {
   /** Waits for the promise. @throws Violation if it takes longer than `ms` */
   within<T>(ms: number, words: string, promise: Promise<T>): Promise<T>
   /**
-   * Cuts the power of a node. All of its unsynced changes survive, or none. The node stays off.
+   * Cuts the power of a node. All of its unsynced changes survive, none, or the last one of each
+   * file. The node stays off.
    */
-  cutPower(node: SimNode, unsynced: 'kept' | 'lost'): void
+  cutPower(node: SimNode, unsynced: 'kept' | 'lost' | 'last'): void
   start(node: SimNode): void
   /** The partition in the newest image. */
   partition(topic?: string, index?: number): PartitionState
@@ -136,10 +137,6 @@ export function playOnHarness(
   })
 }
 
-/** After a power cut, all unsynced changes survive, or none. */
-const allKept = { ...seededRandom(0), chance: () => true, below: (bound: number) => bound - 1 }
-const allLost = { ...seededRandom(0), chance: () => false, below: () => 0 }
-
 type Fencing = { id: number; ms: number }
 
 function watchFencings({ cluster, scheduler, trace }: World): readonly Fencing[] {
@@ -212,7 +209,7 @@ function createHarness(world: World, clients: Clients, fencings: readonly Fencin
       return found!.value
     },
     cutPower(node, unsynced) {
-      cluster.powerCut(node, unsynced === 'kept' ? allKept : allLost)
+      cluster.powerCut(node, survivors[unsynced]())
       world.checker.lost(node.id)
       world.checker.logs.refresh()
     },

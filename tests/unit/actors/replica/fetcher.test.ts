@@ -23,6 +23,7 @@ const replicaOf = (name: string, isOpen = true): Partition => {
     endOffset: () => 5,
     startOffset: () => 0,
     latestEpoch: () => 0,
+    truncating: () => undefined,
     config: () => ({ flushMessages: Number.MAX_SAFE_INTEGER }),
   } as unknown as Log
   const partition = newPartition({ topic: name, partition: 0 }, name, log, 0)

@@ -353,9 +353,12 @@ export async function withBrokers(
   }
 }
 
+/** The fake clock does not wait for real syncs, and no test here cuts the power. */
+const quickDisk: Disk = { ...nodeDisk, async datasync() {}, async datasyncDirectory() {} }
+
 const writing = new Set(['write', 'writev', 'writeFile', 'truncate', 'sync'])
 const failingDisk = (failing: { on: boolean }): Disk =>
-  withFaults(nodeDisk, {
+  withFaults(quickDisk, {
     before({ what }) {
       if (failing.on && writing.has(what)) throw new SystemError('EIO')
     },

@@ -1,18 +1,9 @@
 /**
  * Records that a log has flushed survive any power cut, and records that come back with them were
  * once in the log. The test runs random steps on a simulated disk that may lose any subset of
- * unsynced writes and names, with kills and clean stops in between (S2, S7, S14, P6, P14, I4). If a
- * run fails, it prints its last steps. `SEED=n npx tsx tests/unit/runtime/storage/power-cuts.test.ts` repeats
+ * unsynced writes and names, with kills and clean stops in between (S2, S7, S14, S20, P6, P14, I4).
+ * If a run fails, it prints its last steps. `SEED=n npx tsx tests/unit/runtime/storage/power-cuts.test.ts` repeats
  * it.
- *
- * One fault is known, in about one of 300 runs. None of these runs has it, but a change of the
- * storage may bring it into one. As in Kafka, a truncation is not synced before the next append. If
- * the file system loses the truncation but keeps later writes, old batches count as the log's own
- * if they end exactly where newer ones begin, usually in the next segment (SEED=7, 34, 1021). A sync of
- * the segment and its folder in `truncateTo` prevents it, but blocks the node for each truncation.
- *
- * Not tested: a log that was emptied, loses its first segment before its first flush and then
- * starts with the second.
  */
 import { test } from 'uvu'
 import { seededRandom } from '../../../simulation/world/random.ts'
@@ -27,9 +18,7 @@ const firstClosingSeed = 2_000
 const seeds = process.env['SEED']
   ? [Number(process.env['SEED'])]
   : [
-      ...Array.from({ length: 38 }, (_, index) => index + 1).filter(
-        (seed) => seed !== 7 && seed !== 34,
-      ),
+      ...Array.from({ length: 38 }, (_, index) => index + 1),
       ...Array.from({ length: 12 }, (_, index) => firstClosingSeed + index),
       ...foundBugs,
       ...startsDuringCleaning,

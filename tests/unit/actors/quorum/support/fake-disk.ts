@@ -152,6 +152,7 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
       assigned = assigned.filter((entry) => entry.start < offset)
       durableEnd = Math.min(durableEnd, end())
     },
+    truncating: () => undefined,
     truncateFullyAndStartAt(offset) {
       held = []
       assigned = []

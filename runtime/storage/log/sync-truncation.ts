@@ -1,0 +1,61 @@
+/**
+ * Makes a truncation durable before anything is written behind it (S20). A power cut may keep a
+ * later write and lose the truncation. The old batches are intact, so a recovery would take a mixture
+ * of old and new ones for the log. Kafka does not sync here.
+ *
+ * The sync runs off the event loop, and followers fetch again only after it. Code that cannot wait
+ * calls `syncTruncationNow` before it writes.
+ */
+import { joinPath } from '../../system/disk/disk.ts'
+import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
+import { syncLogFile } from './flush.ts'
+import { activeSegment, type LogState, type UnsyncedTruncation } from './state.ts'
+
+/**
+ * An empty file that exists until the truncation is synced. If the process is killed before, the
+ * truncation is only in the page cache, and the next start could not tell.
+ */
+export const TRUNCATION_MARKER = 'truncation.unsynced'
+
+const markerOf = (log: LogState) => joinPath(log.path, TRUNCATION_MARKER)
+
+/** Call this before a segment is cut or dropped at the log's end, and `syncTruncation` after it. */
+export function beginTruncation(log: LogState) {
+  if (log.truncation === undefined) log.directory.disk.writeFile(markerOf(log), Buffer.alloc(0))
+  log.truncation = { syncing: undefined }
+}
+
+/** Starts the sync unless it runs. The promise also resolves if the log directory fails. */
+export function syncTruncation(log: LogState): Promise<void> | undefined {
+  const { truncation } = log
+  if (truncation === undefined) return undefined
+  truncation.syncing ??= syncLater(log, truncation).catch(ignoreOffline)
+  return truncation.syncing
+}
+
+async function syncLater(log: LogState, truncation: UnsyncedTruncation): Promise<void> {
+  const isWanted = () => !log.isGone && log.truncation === truncation
+  await Promise.all([
+    syncLogFile(log, activeSegment(log), isWanted),
+    log.shared.syncs.run(async () => {
+      if (isWanted()) await log.directory.disk.datasyncDirectory(log.path)
+    }),
+  ])
+  if (isWanted()) endTruncation(log)
+  // The log may have been truncated again meanwhile.
+  else if (!log.isGone) await syncTruncation(log)
+}
+
+/** Blocks the node if a truncation is not synced yet. */
+export function syncTruncationNow(log: LogState) {
+  if (log.truncation === undefined) return
+  const { disk } = log.directory
+  disk.sync(log.shared.files.fd(activeSegment(log).log))
+  disk.syncDirectory(log.path)
+  endTruncation(log)
+}
+
+function endTruncation(log: LogState) {
+  log.directory.disk.unlink(markerOf(log))
+  log.truncation = undefined
+}
