@@ -111,6 +111,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/runtime/embedded/cluster/process.test.ts': { run: 'all', seconds: 5 },
   'tests/unit/runtime/embedded/cluster/released-321e4ba.test.ts': { run: 'all', seconds: 5 },
   'tests/unit/runtime/embedded/cluster/released-64f73fd.test.ts': { run: 'all', seconds: 10 },
+  'tests/unit/runtime/embedded/cluster/released-dcd8b4bc.test.ts': { run: 'all', seconds: 5 },
   'tests/unit/runtime/embedded/kit/control-budgets.test.ts': { run: 'all', seconds: 5 },
   'tests/unit/runtime/embedded/kit/in-turn.test.ts': { run: 'all', seconds: 5 },
   'tests/unit/runtime/embedded/kit/node-faults.test.ts': { needs: 'waits', seconds: 15 },
