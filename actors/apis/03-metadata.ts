@@ -22,7 +22,7 @@ import { longList } from '../../transport/protocol/long-list.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { Metadata, metadataPartition, metadataTopic } from '../../transport/schemas/03-metadata.ts'
 import { CreateTopics } from '../../transport/schemas/19-create-topics.ts'
-import { invariant } from '../common/invariant.ts'
+import { invariant, rethrowIfBroken } from '../common/invariant.ts'
 import type { LayeredConfig } from '../config/config.ts'
 import type { NodeConfigName } from '../config/names.ts'
 import { createOffsetsTopic } from '../coordinators/group/offsets-topic.ts'
@@ -366,6 +366,7 @@ function createAll(names: string[], caller: Caller, host: BrokerHost): void {
       }
     })
     .catch((error: unknown) => {
+      rethrowIfBroken(error)
       log.info({ topics: fresh, err: error }, 'topics could not be created automatically')
     })
     .finally(() => {

@@ -7,7 +7,7 @@ import { type BrokerLifecycleEvent, brokerLifecycle } from '../../machines/broke
 import { type ErrorName, errorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { BrokerRegistration } from '../../transport/schemas/62-broker-registration.ts'
 import { BrokerHeartbeat } from '../../transport/schemas/63-broker-heartbeat.ts'
-import { invariant } from '../common/invariant.ts'
+import { InvariantError, invariant } from '../common/invariant.ts'
 import type { Config } from '../config/config.ts'
 import { hostChart } from '../hosting/host-chart.ts'
 import { outerState } from '../hosting/outer-state.ts'
@@ -149,6 +149,7 @@ export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
       }
       lastRefusal = error
     } catch (error) {
+      if (error instanceof InvariantError) return ports.halt(error)
       const isTooOld = error instanceof KafkaError && error.code === 'UNSUPPORTED_VERSION'
       lastFailure = isTooOld
         ? `the controller lacks a version that this broker needs (${error.message}); upgrade it`
@@ -189,6 +190,7 @@ export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
       const staleBrokerEpoch = error === 'STALE_BROKER_EPOCH'
       sendEvent({ type: 'heartbeatFailed', token, staleBrokerEpoch })
     } catch (error) {
+      if (error instanceof InvariantError) return ports.halt(error)
       reports.unanswered(report)
       log.info({ nodeId, err: error }, 'a heartbeat of this broker failed')
       sendEvent({ type: 'heartbeatFailed', token, staleBrokerEpoch: false })

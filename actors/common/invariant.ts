@@ -1,12 +1,7 @@
-/** Thrown when an invariant is broken. That is a bug in this project, so the node ends at once. */
-export class InvariantError extends Error {
-  readonly details: Record<string, unknown>
-  constructor(claim: string, details: Record<string, unknown> = {}) {
-    super(`invariant broken: ${claim} ${JSON.stringify(details)}`)
-    this.name = 'InvariantError'
-    this.details = details
-  }
-}
+import { InvariantError, invariant } from '../../machines/invariant.ts'
+
+// They are declared beside the charts, which import nothing from other folders.
+export { InvariantError, invariant }
 
 /** @returns the value. Use it where a missing one is a bug. */
 export function present<T>(value: T | undefined, claim: string): T {
@@ -14,11 +9,7 @@ export function present<T>(value: T | undefined, claim: string): T {
   return value
 }
 
-/** @param claim the rule that must hold, with its id in front if it has one (`P15: ...`) */
-export function invariant(
-  holds: boolean,
-  claim: string,
-  details?: Record<string, unknown>,
-): asserts holds {
-  if (!holds) throw new InvariantError(claim, details)
+/** Call this first in a `catch` that goes on after any error. */
+export function rethrowIfBroken(error: unknown): void {
+  if (error instanceof InvariantError) throw error
 }

@@ -1,9 +1,11 @@
 /** Tells the chart of a connection how its login proceeds, and decides which requests the login permits. */
+
 import { type Api, framed } from '../../transport/protocol/api.ts'
 import { SaslHandshake } from '../../transport/schemas/17-sasl-handshake.ts'
 import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
 import { SaslAuthenticate } from '../../transport/schemas/36-sasl-authenticate.ts'
 import type { Socket } from '../../transport/tcp/socket.ts'
+import { rethrowIfBroken } from '../common/invariant.ts'
 import { hasExpired, type Login, takeToken } from '../security/login.ts'
 import { awaitsLogin, type Hosted, isLive } from './state.ts'
 
@@ -42,8 +44,9 @@ export async function takeBareToken(row: Row, login: Login, token: Buffer): Prom
   let reply: Buffer | undefined
   try {
     reply = (await takeToken(login, token)).authBytes
-  } catch {
+  } catch (error) {
     // The login has noted why it failed.
+    rethrowIfBroken(error)
   }
   if (!isLive(row)) return
   noteLogin(row, login, () => {

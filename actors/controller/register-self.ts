@@ -2,10 +2,12 @@
  * Registers this controller: it sends its incarnation, endpoints and feature ranges to the active
  * controller until the image shows them (KIP-919). Tools find controllers by them.
  */
+
 import type { Request } from '../../transport/protocol/api.ts'
 import { errorCodes, errorName } from '../../transport/protocol/errors.ts'
 import { ControllerRegistration } from '../../transport/schemas/70-controller-registration.ts'
 import type { Timer } from '../../transport/timers.ts'
+import { rethrowIfBroken } from '../common/invariant.ts'
 import type { MetadataListener } from '../metadata/image.ts'
 import { metadataVersion, REGISTERS_CONTROLLERS } from '../metadata/metadata-version.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -54,6 +56,7 @@ export function registerSelf(of: {
         why = `${errorName(answer.errorCode)}: ${answer.errorMessage}`
       }
     } catch (error) {
+      rethrowIfBroken(error)
       why = error instanceof Error ? error.message : String(error)
     }
     // `stop` may have been called during the wait.

@@ -1,7 +1,7 @@
 /** The work behind the states of the chart `migration`. The chart decides its order. */
 import type { MigrationEvent } from '../../machines/migration.ts'
 import type { ZooKeeper } from '../../transport/zookeeper/zookeeper.ts'
-import { present } from '../common/invariant.ts'
+import { present, rethrowIfBroken } from '../common/invariant.ts'
 import type { Controller } from '../controller/controller.ts'
 import { metadataVersion } from '../metadata/metadata-version.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -96,6 +96,7 @@ async function giveBack(attempt: Attempt): Promise<void> {
     await writerOf(attempt).release()
     log.info({}, 'the old brokers have their controller back until the next copy')
   } catch (err) {
+    rethrowIfBroken(err)
     log.warn({ err }, 'the old brokers did not get their controller back')
   }
   delete attempt.writer

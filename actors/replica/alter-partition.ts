@@ -10,7 +10,7 @@ import type { AlterPartitionOutcome } from '../../machines/replica.ts'
 import type { Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorName } from '../../transport/protocol/errors.ts'
 import { AlterPartition } from '../../transport/schemas/56-alter-partition.ts'
-import { present } from '../common/invariant.ts'
+import { present, rethrowIfBroken } from '../common/invariant.ts'
 import type { Config } from '../config/config.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -188,6 +188,7 @@ export function createAlterPartitions(ports: Ports) {
           results.set({ topicId, partition: each.partitionIndex }, each)
       }
     } catch (cause) {
+      rethrowIfBroken(cause)
       log.info({ err: cause }, 'AlterPartition failed')
     }
     return proposals.map((proposal) => {

@@ -7,6 +7,7 @@
 
 import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { baseSequence, producerEpoch, producerId } from '../../transport/records/batch.ts'
+import { rethrowIfBroken } from '../common/invariant.ts'
 import { createTap, type Tap } from '../common/tap.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
@@ -206,7 +207,8 @@ export function createAppends({ clock, log: logger, leading, progress }: Ports) 
     const syncs = written.flatMap(({ partition }, index) => {
       const log = partition?.log
       if (log === undefined || isSynced(log)) return []
-      return log.flush().catch(() => {
+      return log.flush().catch((error: unknown) => {
+        rethrowIfBroken(error)
         results[index] = refused('KAFKA_STORAGE_ERROR')
       })
     })

@@ -4,9 +4,11 @@
  * offline, or is lost because the data on disk cannot be trusted (S2). The report is repeated until
  * it is accepted: a replica in an unknown directory may neither join an ISR nor lead.
  */
+
 import { errorName } from '../../transport/protocol/errors.ts'
 import { AssignReplicasToDirs } from '../../transport/schemas/73-assign-replicas-to-dirs.ts'
 import type { Timer } from '../../transport/timers.ts'
+import { rethrowIfBroken } from '../common/invariant.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { ControllerChannel } from '../requests/controller-channel.ts'
@@ -56,6 +58,7 @@ export function createDirectoryAssignments(ports: Ports) {
         'the controller did not accept the log directories of replicas; trying again',
       )
     } catch (err) {
+      rethrowIfBroken(err)
       log.info(
         { nodeId, err },
         'the controller did not accept the log directories of replicas; trying again',

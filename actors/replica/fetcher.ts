@@ -117,8 +117,7 @@ export function createFetcher(ports: FetcherPorts) {
     if (brokerEpoch() < 0) return backOff(RETRY_MS)
     const syncing = partitions.sync(!session.stands)
     if (syncing !== undefined) {
-      await syncing
-      return fetch()
+      return syncing.then(fetch, halt)
     }
     const mine = ++round
     state = 'fetching'

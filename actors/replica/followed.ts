@@ -5,10 +5,12 @@
  * Source: KIP-227. If a partition fails, it leaves the session for a while. So does one that lags
  *         while the follower's throttle is exceeded (KIP-73).
  */
+
 import type { Request } from '../../transport/protocol/api.ts'
 import { LONG_MAX, ZERO_UUID } from '../../transport/protocol/schema.ts'
 import type { Fetch } from '../../transport/schemas/01-fetch.ts'
 import type { Timer } from '../../transport/timers.ts'
+import { rethrowIfBroken } from '../common/invariant.ts'
 import type { Clock } from '../ports/clock.ts'
 import { isSynced, type Partition } from './partition.ts'
 import type { ReplicationThrottle } from './throttles.ts'
@@ -135,7 +137,8 @@ export function createFollowed(ports: Ports) {
     try {
       await log.flush()
       if (log.recoveryPoint() <= before) retryLater(following)
-    } catch {
+    } catch (error) {
+      rethrowIfBroken(error)
       // The directory's own listener reports its failure.
       remove(partition)
     }

@@ -100,15 +100,15 @@ export function createUpkeep({ clock, config, store, log, leading, table, change
       const expirationMs = () => config.int('producer.id.expiration.check.interval.ms')
       everyRow(expirationMs(), expirationMs, ({ log: own }) => own?.expireProducers(clock.now()))
       every('replica.high.watermark.checkpoint.interval.ms', () => {
-        void store.checkpointHighWatermarks(table.highWatermarks())
+        store.checkpointHighWatermarks(table.highWatermarks()).catch(halt)
         store.checkpointFolders().catch(halt)
       })
       every('log.flush.offset.checkpoint.interval.ms', () => {
-        void store.checkpointRecoveryPoints()
+        store.checkpointRecoveryPoints().catch(halt)
         store.closeIdle().catch(halt)
       })
       every('log.flush.start.offset.checkpoint.interval.ms', () => {
-        void store.checkpointLogStarts()
+        store.checkpointLogStarts().catch(halt)
       })
       every('log.flush.scheduler.interval.ms', flushIdle)
       cleaning.start()

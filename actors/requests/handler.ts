@@ -9,7 +9,7 @@
  */
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
-import { InvariantError } from '../common/invariant.ts'
+import { rethrowIfBroken } from '../common/invariant.ts'
 import type { Logger } from '../ports/logger.ts'
 import { type Room, StorageError } from '../ports/partition-log.ts'
 import { CLUSTER_NAME, demand, type Requester, type Right } from '../security/authorizer/rights.ts'
@@ -181,7 +181,7 @@ type Refusal = { code: ErrorName; message: string | null }
 
 /** Logs an unexpected exception once. The client gets only an error code for it. */
 function asRefusal(error: unknown, api: string, caller: Caller, log: Logger): Refusal {
-  if (error instanceof InvariantError) throw error
+  rethrowIfBroken(error)
   if (error instanceof KafkaError) return { code: error.code, message: error.message }
   const code = error instanceof StorageError ? 'KAFKA_STORAGE_ERROR' : 'UNKNOWN_SERVER_ERROR'
   const { apiVersion, correlationId, clientId, connectionId } = caller

@@ -7,6 +7,7 @@
  * also asked over the link. It has a subject for each node id, but none for all nodes, and reports
  * at once if nobody listens.
  */
+import { rethrowIfBroken } from '../../actors/common/invariant.ts'
 import type { Clock } from '../../actors/ports/clock.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
 import type { Link } from '../../transport/links/link.ts'
@@ -69,6 +70,7 @@ export function findQuorum(servers: string[], ports: Ports): QuorumFinder {
       found(ids)
       byAddress = ids
     } catch (err) {
+      rethrowIfBroken(err)
       if (attempts > 1) return
       log.info({ server, err }, 'this controller does not answer yet; trying again')
     }

@@ -2,7 +2,7 @@
 import type { Request } from '../../../transport/protocol/api.ts'
 import { errorName } from '../../../transport/protocol/errors.ts'
 import { CreateTopics } from '../../../transport/schemas/19-create-topics.ts'
-import { InvariantError } from '../../common/invariant.ts'
+import { rethrowIfBroken } from '../../common/invariant.ts'
 import type { Config } from '../../config/config.ts'
 import type { Logger } from '../../ports/logger.ts'
 import type { ControllerChannel } from '../../requests/controller-channel.ts'
@@ -43,7 +43,7 @@ export function createInternalTopic(host: Creator, topic: NewTopic): void {
       }
     })
     .catch((error: unknown) => {
-      if (error instanceof InvariantError) throw error
+      rethrowIfBroken(error)
       log.warn({ err: error }, `${name} could not be created; the next client asks again`)
     })
     .finally(() => underWay.delete(name))

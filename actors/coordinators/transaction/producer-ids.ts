@@ -4,8 +4,10 @@
  *
  * If a block is lost with an answer or with this process, nobody ever uses it (I5).
  */
+
 import { errorName, KafkaError, refuse } from '../../../transport/protocol/errors.ts'
 import { AllocateProducerIds } from '../../../transport/schemas/67-allocate-producer-ids.ts'
+import { rethrowIfBroken } from '../../common/invariant.ts'
 import type { ControllerChannel } from '../../requests/controller-channel.ts'
 
 type Ports = { nodeId: number; brokerEpoch(): number; controller: ControllerChannel }
@@ -58,7 +60,8 @@ export function createProducerIds({ nodeId, brokerEpoch, controller }: Ports): P
     if (current.next >= current.end) return undefined
     const id = current.next++
     // Ignore a failure here: the next client that needs the block requests it again.
-    if (current.next >= current.prefetchFrom && following === undefined) prefetch().catch(() => {})
+    if (current.next >= current.prefetchFrom && following === undefined)
+      prefetch().catch(rethrowIfBroken)
     return id
   }
 
@@ -67,6 +70,7 @@ export function createProducerIds({ nodeId, brokerEpoch, controller }: Ports): P
       try {
         await prefetch()
       } catch (cause) {
+        rethrowIfBroken(cause)
         throw new KafkaError(
           'COORDINATOR_LOAD_IN_PROGRESS',
           'the controller has not allocated producer ids to this broker yet',

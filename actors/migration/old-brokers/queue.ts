@@ -1,5 +1,7 @@
 /** The requests for one incarnation of a ZooKeeper-mode broker. They leave in order, one at a time. */
+
 import type { Timer } from '../../../transport/timers.ts'
+import { rethrowIfBroken } from '../../common/invariant.ts'
 import type { BrokerState } from '../../metadata/image.ts'
 import type { Logger } from '../../ports/logger.ts'
 import { type LinePorts, lineTo } from './line.ts'
@@ -122,7 +124,10 @@ function senderOf(row: Row, broker: BrokerState, ports: QueuePorts) {
     if (state === 'closed') return
     state = order === undefined ? 'idle' : 'busy'
     if (order === undefined) return
-    const why = await deliver(order).catch((error: Error) => error.message)
+    const why = await deliver(order).catch((error: Error) => {
+      rethrowIfBroken(error)
+      return error.message
+    })
     if (isClosed()) return
     if (why === undefined) return void next()
     if (why !== row.failure?.why)

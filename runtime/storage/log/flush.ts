@@ -5,6 +5,7 @@
  * A flush covers the records that were there when it began, except those that were truncated since
  * (S14).
  */
+import { rethrowIfBroken } from '../../../actors/common/invariant.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { formatEpochs, LEADER_EPOCHS } from '../files/checkpoints.ts'
 import { closedFile, type OpenFile } from '../files/open-files.ts'
@@ -28,7 +29,7 @@ export function flush(log: LogState): Promise<number> {
 
 /** If the flush fails, the directory goes offline, and its listeners handle that. */
 export function flushInBackground(log: LogState) {
-  flush(log).catch(() => {})
+  flush(log).catch(rethrowIfBroken)
 }
 
 function begin(log: LogState): Promise<number> {

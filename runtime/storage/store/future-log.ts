@@ -128,7 +128,9 @@ export function attachFuture(logs: StoredLogs, log: StoredLog, copy: StoredLog):
       if (!state.hasFolder) return
       await copy.flush().catch(ignoreOffline)
       if (state.isGone) return
-      await Promise.allSettled([recoveryPoints.writeLater(), highWatermarks.writeLater()])
+      await Promise.all([recoveryPoints.writeLater(), highWatermarks.writeLater()]).catch(
+        ignoreOffline,
+      )
     },
     replace() {
       complete()

@@ -230,7 +230,8 @@ function chooseDirectory(
 /** If a write fails, the directory is offline now, and its listeners handle that. */
 async function checkpointAll(places: readonly DirectoryLogs[], what: keyof CheckpointFiles) {
   const online = places.filter(isOnline)
-  await Promise.allSettled(online.map(({ checkpoints }) => checkpoints[what].writeLater()))
+  const writes = online.map(({ checkpoints }) => checkpoints[what].writeLater())
+  await Promise.all(writes.map((write) => write.catch(ignoreOffline)))
 }
 
 /** Runs a job in each directory, and then writes the list of logs if it has changed. */

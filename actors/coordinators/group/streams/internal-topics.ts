@@ -4,7 +4,7 @@
  */
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import { CreateTopics } from '../../../../transport/schemas/19-create-topics.ts'
-import { InvariantError } from '../../../common/invariant.ts'
+import { rethrowIfBroken } from '../../../common/invariant.ts'
 import type { ControllerChannel } from '../../../requests/controller-channel.ts'
 import type { Caller } from '../../../requests/handler.ts'
 import { mayCreateTopic } from '../../../security/authorizer/rights.ts'
@@ -74,7 +74,7 @@ async function askController(
         : `${name} (${errorMessage || error})`
     })
   } catch (error) {
-    if (error instanceof InvariantError) throw error
+    rethrowIfBroken(error)
     return missing.map(({ name }) => `${name} (${error instanceof Error ? error.message : error})`)
   }
 }

@@ -5,6 +5,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { InvariantError } from '../../../../actors/common/invariant.ts'
+import { invariant } from '../../../../machines/invariant.ts'
 import { decodeResponse } from '../../../../transport/protocol/api.ts'
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import { Produce } from '../../../../transport/schemas/00-produce.ts'
@@ -183,6 +184,16 @@ test('a broken invariant ends the node', async ({ served: { host, halts, client:
   beat(client, 1)
   await until(() => halts.length > 0)
   assert.equal(halts, [broken])
+})
+
+test('so does a broken invariant of a chart', async ({ served: { host, halts, client: open } }) => {
+  const client = await open()
+  host.heartbeat = () => {
+    invariant(false, 'a rule of a chart')
+  }
+  beat(client, 1)
+  await until(() => halts.length > 0)
+  assert.match(String(halts[0]), 'invariant broken: a rule of a chart')
 })
 
 const header = (key: number, version: number) => {

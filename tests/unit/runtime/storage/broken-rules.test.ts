@@ -4,6 +4,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { InvariantError } from '../../../../actors/common/invariant.ts'
+import type { Log } from '../../../../actors/ports/partition-log.ts'
 import { entryFile } from '../../../../runtime/storage/files/entry-file.ts'
 import { createOpenFiles } from '../../../../runtime/storage/files/open-files.ts'
 import { createTailCache, emptyTail } from '../../../../runtime/storage/log/tail-cache.ts'
@@ -12,6 +13,7 @@ import {
   OFFSET_ENTRY_BYTES,
 } from '../../../../runtime/storage/segment/offset-index.ts'
 import { appendToSegment, createSegment } from '../../../../runtime/storage/segment/segment.ts'
+import { type Held, use } from '../../../../runtime/storage/store/closed-log.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
 import { append, batchOf, logConfig, of, topicId, withStorage } from './support.ts'
 
@@ -56,6 +58,17 @@ test('a new epoch begins in the log, or where its next batch will be', () =>
     append(log, batchOf(['a', 'b', 'c']))
     log.assignEpoch(1, 9)
     breaks(/^invariant broken: P1[45]/, () => append(log, batchOf(['d']), 1))
+  }))
+
+test('a checkpoint in the background does not hide a broken rule', () =>
+  withStorage(async ({ start }) => {
+    const store = await start()
+    const log = store.create(of, topicId, logConfig)
+    append(log, batchOf(['a']))
+    const state = use(log as Log & Held)
+    state.recoveryPoint = 9
+    assert.instance(await store.checkpointRecoveryPoints().catch((why) => why), InvariantError)
+    state.recoveryPoint = 0
   }))
 
 test.run()
