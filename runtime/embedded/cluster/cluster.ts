@@ -39,7 +39,7 @@ import { clusterClosed } from './first-close.ts'
 import { createFirstTopics, hasUnfinishedTopics } from './first-topics.ts'
 import { claimFolder, electSurvivors, refuseLogDirectory } from './folder.ts'
 import { growthOf, type Role } from './growth.ts'
-import { checkAnyMetadata } from './lost-folders.ts'
+import { checkAnyMetadata, checkAnyVoterWhole } from './lost-folders.ts'
 import { hostMember, type Member } from './member.ts'
 import { applyChangedMinIsr } from './min-isr.ts'
 import { type ClusterOptions, configOf, layout, namesFolders, partOf } from './options.ts'
@@ -193,6 +193,7 @@ async function start(
     // behind.
     const launched = await Promise.allSettled(members.map((member) => member.launch()))
     for (const launch of launched) if (launch.status === 'rejected') throw launch.reason
+    checkAnyVoterWhole(kit.nodes())
     const ready = Promise.all(members.map((member) => member.ready(brokers)))
     await readyInTime(ready, { clock: systemClock, images: kit.images, failed })
     for (const { nodeId } of configs) await upkeep.giveDueVote(nodeId)

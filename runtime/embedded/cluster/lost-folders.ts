@@ -3,11 +3,14 @@
  * majority of the voters still has its folders. Otherwise the user must recover the quorum.
  */
 import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { present } from '../../../actors/common/invariant.ts'
 import type { Voter } from '../../../actors/quorum/types.ts'
 import { isSame } from '../../../machines/quorum/votes.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import { listed } from '../../console/model/words.ts'
+import type { NodeParts } from '../../observe/common/parts.ts'
+import { RECOVERY_POINTS } from '../../storage/files/checkpoints.ts'
 import {
   META_DRAFT,
   readMetaProperties,
@@ -15,6 +18,7 @@ import {
 } from '../../storage/files/meta-properties.ts'
 import { checkMetadataLeft } from '../../storage/format/lost-log.ts'
 import { metaOf } from '../../storage/format/lost-meta.ts'
+import { METADATA_FOLDER } from '../../storage/quorum/lost-votes.ts'
 import { type Recovery, readSource } from '../../storage/quorum/recover.ts'
 import { byRecency, readStoredMetadata } from '../../storage/quorum/stored-metadata.ts'
 import { lockDirectory } from '../../storage/store/directories.ts'
@@ -73,6 +77,17 @@ export function checkReplaceable(
 /** @throws UserError if all controllers have lost their metadata logs */
 export const checkAnyMetadata = (folder: string, nodes: readonly NodeConfig[]): void =>
   checkMetadataLeft(nodes, `samsa recover-quorum --data ${folder}`)
+
+/** A voter that has lost synced records waits for a leader. @throws UserError if all voters do */
+export function checkAnyVoterWhole(started: readonly NodeParts[]): void {
+  const controllers = started.filter(({ node }) => node.roles.controller)
+  if (!controllers.every(({ quorum }) => quorum.hasStarted() && quorum.role().context.isSuspect))
+    return
+  const logs = controllers.map(({ node }) => join(node.metadataLogDir, METADATA_FOLDER))
+  throw new UserError(
+    `the metadata log in ${listed(logs)} has lost records, and no other controller has them; put its files back, or restore the data from a backup. To go on without these records, which may include all topics, remove ${RECOVERY_POINTS} from there`,
+  )
+}
 
 /**
  * Locks the folders of a cluster that has lost its majority, and chooses its next voter.

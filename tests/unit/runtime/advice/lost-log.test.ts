@@ -61,6 +61,15 @@ for (const config of quorums) {
   })
 }
 
+test('the only node also names a log that has lost its records, and goes on if told so', async () => {
+  const { options, logOf } = await stopped({ brokers: 1 })
+  rmSync(join(logOf(1), '00000000000000000000.log'))
+  const message = await refusal(startCluster(options))
+  assert.match(message, `${logOf(1)} has lost records`)
+  rmSync(join(logOf(1), /remove (\S+) from there/.exec(message)![1]!))
+  await (await startCluster(options)).close()
+})
+
 test("a broker's copy replaces that of the only controller", async () => {
   const { options, lose } = await stopped({ brokers: 1, controllers: 1 })
   lose(2)
