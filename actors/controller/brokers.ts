@@ -16,7 +16,7 @@ import type { BrokerHeartbeat } from '../../transport/schemas/63-broker-heartbea
 import type { ControllerRegistration } from '../../transport/schemas/70-controller-registration.ts'
 import { areSameDirectories, isReservedDirectory } from '../metadata/directory-ids.ts'
 import { isElrEnabled } from '../metadata/elr-version.ts'
-import { unloadsReplicas } from '../metadata/features.ts'
+import { provesLogs } from '../metadata/features.ts'
 import type { BrokerState } from '../metadata/image.ts'
 import {
   metadataVersion,
@@ -168,7 +168,8 @@ function departure(cluster: Cluster, brokerId: number, isUnclean: boolean) {
  * replayed this registration.
  *
  * The broker deletes the marker of a clean stop before it writes, so neither a crash nor an old
- * backup can name the registered epoch. A small cluster hands over instead, as Kafka does.
+ * backup can name the registered epoch. Nor does it name the epoch if its logs have changed since.
+ * A small cluster hands over instead, as Kafka does.
  */
 function resumes(
   cluster: Cluster,
@@ -182,8 +183,8 @@ function resumes(
     ports.hasNoHeartbeat(known.id) &&
     !cluster.withdrawing.brokers.has(known.id) &&
     hasStoppedCleanly(known, request) &&
-    // Older releases would serve clients as soon as they hear that they are unfenced.
-    unloadsReplicas(known) &&
+    // Older releases name their epoch also if logs are missing, or serve clients too early.
+    provesLogs(known) &&
     hasSameFeatures(known, request)
   )
 }

@@ -46,7 +46,14 @@ export type Features = {
  * does not fetch it. As a leader, it tells its followers when to start. The feature is never
  * finalized, so every controller stores it in the registration without knowing it.
  */
-export const UNUSED_REPLICAS: FeatureRange = { name: 'samsa.unused.replicas', min: 0, max: 1 }
+export const UNUSED_REPLICAS: FeatureRange = { name: 'samsa.unused.replicas', min: 0, max: 2 }
 
 export const unloadsReplicas = (broker: BrokerState | undefined): broker is BrokerState =>
   broker?.features.some(({ name }) => name === UNUSED_REPLICAS.name) === true
+
+/**
+ * From level 2 on, a broker claims a clean stop only if its logs are those that it left (S21), and it
+ * answers ReadReplicas.
+ */
+export const provesLogs = ({ features }: BrokerState): boolean =>
+  features.some(({ name, max }) => name === UNUSED_REPLICAS.name && max >= 2)

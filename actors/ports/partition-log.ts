@@ -351,20 +351,33 @@ export type LogDirectory = {
   cordoned?: boolean
 }
 
+/** How the logs at a start compare with those that the last run has left (S21). */
+export type SinceLastRun = {
+  /** `changed`: logs are missing or differ, and nothing tells which. `unknown`: as after a crash. */
+  found: 'unchanged' | 'changed' | 'unknown'
+  /** The files that make each start find the change again, until `acceptChanges`. */
+  proof?: string
+}
+
 /** All logs of one broker, in all its log directories. */
 export type LogStore = {
   directories(): LogDirectory[]
   /** True if a configured directory has failed, now or at the start. Missing logs may be there. */
   hasOfflineDirectory(): boolean
+  /** Whether an offline directory may hold records of a replica that belongs in `directoryId`. */
+  mayBeOffline(of: TopicPartition, topicId: string, directoryId: string): boolean
   /** The directories that could not be opened at the start. `directories` lacks them. */
   unreadablePaths(): string[]
   /** The size of the directory's volume, or undefined if the system does not report it. */
   space(directoryId: string): { totalBytes: number; usableBytes: number } | undefined
   /**
    * The broker epoch of the last clean shutdown. -1 after an unclean one, at the first start, and
-   * if a log was suspect at the start.
+   * if a log was suspect or has changed.
    */
   previousBrokerEpoch(): number
+  sinceLastRun(): SinceLastRun
+  /** No partition counts on missing records of this broker any more. */
+  acceptChanges(): void
   logs(): Iterable<Log>
   get(of: TopicPartition): Log | undefined
   /**

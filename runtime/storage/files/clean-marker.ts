@@ -1,33 +1,69 @@
 /**
  * `.kafka_cleanshutdown`: a clean stop writes this file last. The next run removes it, durably,
  * before it writes anything else (S3). It holds the broker epoch of the run that ended.
+ *
+ * Samsa adds a digest of the logs, which Kafka ignores. A start renames such a marker to
+ * `.samsa_unchecked`, and removes that when the logs have proved to be the same, or when the broker
+ * has made up for the difference. So no crash in between makes it forget that logs are missing (S21).
  */
 import { type Disk, joinPath } from '../../system/disk/disk.ts'
 import { replaceFile } from './small-files.ts'
 
 export const CLEAN_MARKER = '.kafka_cleanshutdown'
+export const UNCHECKED_MARKER = '.samsa_unchecked'
 export const NO_BROKER_EPOCH = -1
 
-/** @returns the broker epoch in the marker; undefined if the last stop was not clean */
-export function takeCleanMarker(disk: Disk, directory: string): number | undefined {
-  const path = joinPath(directory, CLEAN_MARKER)
-  const content = disk.readFile(path)
-  if (content === undefined) return undefined
+export type LastStop = {
+  /** The broker epoch that the last run wrote when it stopped cleanly; -1 if it did not. */
+  readonly previousBrokerEpoch: number
+  /** The digest of the logs at the first clean stop that no start has checked yet. */
+  readonly logsDigest: number | undefined
+}
+
+export function takeCleanMarker(disk: Disk, directory: string): LastStop {
+  const [path, kept] = [joinPath(directory, CLEAN_MARKER), joinPath(directory, UNCHECKED_MARKER)]
+  const marker = readMarker(disk, path)
+  const unchecked = readMarker(disk, kept)?.logsDigest
+  if (marker !== undefined) {
+    if (unchecked === undefined && marker.logsDigest !== undefined) disk.rename(path, kept)
+    else disk.unlink(path)
+    disk.syncDirectory(directory)
+  }
+  return {
+    previousBrokerEpoch: marker?.brokerEpoch ?? NO_BROKER_EPOCH,
+    logsDigest: unchecked ?? marker?.logsDigest,
+  }
+}
+
+/** Durable when it returns. Otherwise the start after a power cut would compare later logs with it. */
+export function removeUncheckedMarker(disk: Disk, directory: string) {
+  const path = joinPath(directory, UNCHECKED_MARKER)
+  if (disk.stat(path) === undefined) return
   disk.unlink(path)
   disk.syncDirectory(directory)
-  return brokerEpochOf(content)
 }
 
-export function writeCleanMarker(disk: Disk, directory: string, brokerEpoch: number) {
-  replaceFile(disk, directory, CLEAN_MARKER, JSON.stringify({ version: 0, brokerEpoch }))
+export function writeCleanMarker(
+  disk: Disk,
+  directory: string,
+  brokerEpoch: number,
+  samsaLogs?: number,
+) {
+  replaceFile(disk, directory, CLEAN_MARKER, JSON.stringify({ version: 0, brokerEpoch, samsaLogs }))
 }
 
-/** A marker that cannot be read counts as missing. */
-function brokerEpochOf(content: Buffer): number | undefined {
+const wholeNumber = (value: unknown) => (Number.isSafeInteger(value) ? Number(value) : undefined)
+
+/** A marker that cannot be read has no values. */
+function readMarker(disk: Disk, path: string) {
+  const content = disk.readFile(path)
+  if (content === undefined) return undefined
+  let fields: { brokerEpoch?: unknown; samsaLogs?: unknown } | null = null
   try {
-    const { brokerEpoch } = JSON.parse(content.toString('utf8')) as { brokerEpoch?: unknown }
-    return Number.isSafeInteger(brokerEpoch) ? (brokerEpoch as number) : undefined
-  } catch {
-    return undefined
+    fields = JSON.parse(content.toString('utf8'))
+  } catch {}
+  return {
+    brokerEpoch: wholeNumber(fields?.brokerEpoch),
+    logsDigest: wholeNumber(fields?.samsaLogs),
   }
 }

@@ -7,7 +7,7 @@ import type { LogDirectory, StorageError } from '../../../actors/ports/partition
 import { type Disk, type DiskLock, joinPath } from '../../system/disk/disk.ts'
 import { failureOf, guardDisk } from '../../system/disk/guarded-disk.ts'
 import { UserError } from '../../system/user-error.ts'
-import { NO_BROKER_EPOCH, takeCleanMarker } from '../files/clean-marker.ts'
+import { type LastStop, takeCleanMarker } from '../files/clean-marker.ts'
 import { groupCommit } from '../files/group-commit.ts'
 import {
   checkOwner,
@@ -34,10 +34,7 @@ export type Directories = {
 
 export type FailureListener = (directory: LogDirectory, why: StorageError) => void
 
-export type OpenDirectory = StorageDirectory & {
-  /** The broker epoch that the last run wrote when it stopped cleanly; -1 if it did not. */
-  readonly previousBrokerEpoch: number
-}
+export type OpenDirectory = StorageDirectory & LastStop
 
 export type DirectoryOptions = {
   disk: Disk
@@ -129,9 +126,9 @@ function open(
   const guarded = guardDisk(disk, path, (why) => {
     for (const listener of listeners) listener({ id, path, online: false }, why)
   })
-  const previousBrokerEpoch = takeCleanMarker(guarded, path) ?? NO_BROKER_EPOCH
+  const lastStop = takeCleanMarker(guarded, path)
   const syncNames = groupCommit(() => guarded.datasyncDirectory(path))
-  return { id, path, disk: guarded, syncNames, previousBrokerEpoch }
+  return { id, path, disk: guarded, syncNames, ...lastStop }
 }
 
 function checkOneCluster(clusterId: string, opened: readonly { meta: MetaProperties }[]) {

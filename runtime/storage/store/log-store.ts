@@ -16,12 +16,13 @@ import {
 import type { Random } from '../../../actors/ports/random.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import { type CheckpointFiles, type OffsetEntry, partitionName } from '../files/checkpoints.ts'
-import { NO_BROKER_EPOCH, writeCleanMarker } from '../files/clean-marker.ts'
+import { writeCleanMarker } from '../files/clean-marker.ts'
 import { pauseOf } from '../files/pause.ts'
 import { closeAllLogs, closeIdleLogs, listNewFolders } from './close-logs.ts'
 import { closedLog } from './closed-log.ts'
 import type { Directories } from './directories.ts'
 import { createFuture } from './future-log.ts'
+import { compareWithLastRun, digestOf } from './last-run.ts'
 import { loadLogs } from './load-logs.ts'
 import { logOf } from './log.ts'
 import { settleCopies } from './log-copies.ts'
@@ -69,7 +70,8 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
   const logs = await emptyStore(options)
   const { byName, logger, places, shared } = logs
   await loadLogs(logs, directories, configOf)
-  const isIntact = places.every((place) => ![...place.logs].some((log) => log.isSuspect()))
+  const loaded = places.filter(isOnline).map(({ directory }) => directory.id)
+  const isAllLoaded = directories.failed.length === 0 && loaded.length === places.length
 
   const hasOfflineDirectory = () => directories.failed.length > 0 || !places.every(isOnline)
 
@@ -101,7 +103,12 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
         return undefined
       }
     },
-    previousBrokerEpoch: () => (isIntact ? previousBrokerEpoch(places) : NO_BROKER_EPOCH),
+    mayBeOffline(of, topicId, directoryId) {
+      const found = byName.get(partitionName(of))
+      if (found?.topicId === topicId && found.hasFolder() && !isOnline(found.place)) return true
+      return !isAllLoaded && !loaded.includes(directoryId)
+    },
+    ...compareWithLastRun(places),
     *logs() {
       for (const log of byName.values()) if (isOnline(log.place)) yield log
     },
@@ -202,14 +209,6 @@ function openFilesMax({ directories, nodesInProcess = 1 }: LogStoreOptions): num
 const formsIn = (places: readonly DirectoryLogs[]) =>
   places.flatMap(({ logs }) => Array.from(logs, ({ form }) => form))
 
-/** One directory without the marker is enough: acknowledged records may be missing there. */
-function previousBrokerEpoch(places: readonly DirectoryLogs[]): number {
-  const [epoch = NO_BROKER_EPOCH, ...others] = new Set(
-    places.map(({ directory }) => directory.previousBrokerEpoch),
-  )
-  return others.length === 0 ? epoch : NO_BROKER_EPOCH
-}
-
 /** The directory for a new log: the one that is asked for, or the one with the fewest logs. */
 function chooseDirectory(
   places: readonly DirectoryLogs[],
@@ -266,7 +265,7 @@ async function closeDirectory(place: DirectoryLogs, brokerEpoch: number) {
   try {
     await closeAllLogs(place)
     for (const name of CHECKPOINTS) await checkpoints[name].writeLater()
-    writeCleanMarker(directory.disk, directory.path, brokerEpoch)
+    writeCleanMarker(directory.disk, directory.path, brokerEpoch, digestOf(place))
   } catch (error) {
     ignoreOffline(error)
   }

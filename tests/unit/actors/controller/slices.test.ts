@@ -15,7 +15,7 @@ import { active, incarnation, registration, settle, type World } from './world.t
 const COUNT = 6 * SLICE_PARTITIONS
 const features = [
   ...registration(7).features,
-  { name: UNUSED_REPLICAS.name, minSupportedVersion: 0, maxSupportedVersion: 1 },
+  { name: UNUSED_REPLICAS.name, minSupportedVersion: 0, maxSupportedVersion: UNUSED_REPLICAS.max },
 ]
 
 async function create(it: World, name: string, replicas: number[][]): Promise<void> {

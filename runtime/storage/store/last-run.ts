@@ -1,0 +1,72 @@
+/**
+ * Tells whether a start has found the logs that the last clean stop left (S21). A replica without a
+ * folder counts as one without records, so the absence of files alone proves nothing.
+ */
+import type { SinceLastRun } from '../../../actors/ports/partition-log.ts'
+import { crc32c } from '../../../transport/records/crc32c.ts'
+import { joinPath } from '../../system/disk/disk.ts'
+import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
+import { NO_BROKER_EPOCH, removeUncheckedMarker, UNCHECKED_MARKER } from '../files/clean-marker.ts'
+import { type DirectoryLogs, isOnline } from './stored-logs.ts'
+
+/**
+ * A sum, so that a folder may move to another directory. A suspect log counts with the records that
+ * it should have: its loss is known, and concerns no other replica.
+ */
+export function digestOf({ logs }: DirectoryLogs): number {
+  let sum = 0
+  for (const { name, topicId, isFuture, form } of logs) {
+    const end = Math.max(form.endOffset, form.damage?.recoveryPoint ?? 0)
+    if (end > 0 && !isFuture) sum += crc32c(Buffer.from(`${name} ${topicId} ${end}`))
+  }
+  return sum
+}
+
+/** Call it when the logs are loaded, and before any of them is written. */
+export function compareWithLastRun(all: readonly DirectoryLogs[]) {
+  const places = all.filter(isOnline)
+  const sinceLastRun = compare(places)
+  const removeMarkers = () => {
+    for (const { directory } of places) {
+      try {
+        if (directory.logsDigest !== undefined)
+          removeUncheckedMarker(directory.disk, directory.path)
+      } catch (error) {
+        ignoreOffline(error)
+      }
+    }
+  }
+  const isChanged = sinceLastRun.found === 'changed'
+  if (!isChanged) removeMarkers()
+  const acceptChanges = isChanged ? removeMarkers : () => {}
+  const isWhole = !isChanged && !all.some(hasSuspectLog)
+  const epoch = isWhole ? commonEpoch(all) : NO_BROKER_EPOCH
+  return { sinceLastRun: () => sinceLastRun, acceptChanges, previousBrokerEpoch: () => epoch }
+}
+
+function compare(places: readonly DirectoryLogs[]): SinceLastRun {
+  if (places.every(({ directory }) => directory.logsDigest === undefined))
+    return { found: 'unknown' }
+  const digests = places.map((place) => ({ ...place.directory, now: digestOf(place) }))
+  const changed = digests.filter(({ logsDigest, now }) => (logsDigest ?? now) !== now)
+  const difference = digests.reduce((sum, { logsDigest = 0, now }) => sum + now - logsDigest, 0)
+  if (changed.length > 0 && difference !== 0) {
+    const proof = changed.map(({ path }) => joinPath(path, UNCHECKED_MARKER)).join(' and ')
+    return { found: 'changed', proof }
+  }
+  const isProved =
+    digests.every(({ logsDigest }) => logsDigest !== undefined) &&
+    commonEpoch(places) !== NO_BROKER_EPOCH &&
+    !places.some(hasSuspectLog)
+  return { found: isProved ? 'unchanged' : 'unknown' }
+}
+
+const hasSuspectLog = ({ logs }: DirectoryLogs): boolean => [...logs].some((log) => log.isSuspect())
+
+/** One directory without the marker is enough: acknowledged records may be missing there. */
+function commonEpoch(places: readonly DirectoryLogs[]): number {
+  const [epoch = NO_BROKER_EPOCH, ...others] = new Set(
+    places.map(({ directory }) => directory.previousBrokerEpoch),
+  )
+  return others.length === 0 ? epoch : NO_BROKER_EPOCH
+}

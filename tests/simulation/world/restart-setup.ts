@@ -1,0 +1,50 @@
+/** Steps for scenarios in which the files of broker 1 change while it is stopped. */
+import { METADATA } from '../checkers/quorum.ts'
+import type { SimNode } from './cluster.ts'
+import type { Harness } from './harness.ts'
+
+export function restarts(harness: Harness) {
+  const { cluster, checker } = harness
+  const until = (words: string, holds: () => boolean) =>
+    harness.until('scenario', words, 30_000, holds)
+  const untilOff = (nodes: readonly SimNode[]) =>
+    until('the nodes have stopped', () => nodes.every(({ end }) => end === undefined))
+
+  return {
+    until,
+    untilWhole: () =>
+      until('all replicas are in the ISR', () => {
+        const { isr, replicas } = harness.partition()
+        return (
+          isr.length === replicas.length && isr.every((id) => harness.isUnfenced(cluster.node(id)))
+        )
+      }),
+    async write(...values: string[]) {
+      const { acked } = await harness.within(20_000, 'the write ends', harness.send(values))
+      harness.require(acked, 'the records are acknowledged')
+    },
+    async stop(...ids: number[]) {
+      for (const node of ids.map(cluster.node)) {
+        cluster.stop(node)
+        await untilOff([node])
+      }
+    },
+    /** Stops as an embedded cluster does, without a hand-over. */
+    stopAll() {
+      for (const { running } of cluster.nodes) running!.stopController()
+      for (const node of cluster.nodes) cluster.stop(node, 0)
+      return untilOff(cluster.nodes)
+    },
+    start(...ids: number[]) {
+      for (const id of ids) harness.start(cluster.node(id))
+    },
+    /** Removes the files and folders with such names from the first log directory, but not the metadata log. */
+    remove(node: SimNode, names: RegExp) {
+      for (const name of node.disk.names(node.directory)) {
+        if (names.test(name) && name !== METADATA) node.disk.wipe(`${node.directory}/${name}`)
+      }
+      node.isSuspect = true
+      checker.lost(node.id)
+    },
+  }
+}

@@ -1,0 +1,91 @@
+/** S21: a start tells whether it has found the logs that the last clean stop left. */
+import { cpSync, existsSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { LogStore } from '../../../../actors/ports/partition-log.ts'
+import { append, type Bench, batchOf, logIn, withStorage } from './support.ts'
+
+const verdict = (store: LogStore) => [store.sinceLastRun().found, store.previousBrokerEpoch()]
+
+async function writeAndStop({ start, stop }: Bench) {
+  append(logIn(await start()), batchOf(['a']))
+  await stop(42)
+}
+
+function remove(folder: string, names: RegExp) {
+  for (const name of readdirSync(folder)) {
+    if (names.test(name)) rmSync(join(folder, name), { recursive: true })
+  }
+}
+
+test('logs that are as they were left prove the clean stop, also without their checkpoints', async () => {
+  await withStorage(async (bench) => {
+    await writeAndStop(bench)
+    remove(bench.folder, /checkpoint$/)
+    assert.equal(verdict(await bench.start()), ['unchanged', 42])
+    assert.not(existsSync(join(bench.folder, '.samsa_unchecked')))
+    bench.crash()
+    assert.equal(verdict(await bench.start()), ['unknown', -1])
+  })
+})
+
+test('a folder that is gone with the files that name it is missed, until the broker accepts that', async () => {
+  await withStorage(async (bench) => {
+    await writeAndStop(bench)
+    remove(bench.folder, /-/)
+    assert.equal(verdict(await bench.start()), ['changed', -1])
+    bench.crash()
+    assert.equal(verdict(await bench.start()), ['changed', -1])
+    await bench.stop(43)
+    const store = await bench.start()
+    assert.equal(verdict(store), ['changed', -1])
+    assert.is(store.sinceLastRun().proof, join(bench.folder, '.samsa_unchecked'))
+    store.acceptChanges()
+    await bench.stop(44)
+    assert.equal(verdict(await bench.start()), ['unchanged', 44])
+  })
+})
+
+test('an older copy of a log and its checkpoints is noticed', async () => {
+  await withStorage(async (bench) => {
+    const copy = join(bench.folder, 'backup')
+    await writeAndStop(bench)
+    const names = readdirSync(bench.folder).filter((name) => name.includes('-'))
+    for (const name of names)
+      cpSync(join(bench.folder, name), join(copy, name), { recursive: true })
+    await writeAndStop(bench)
+    remove(bench.folder, /-/)
+    for (const name of names) renameSync(join(copy, name), join(bench.folder, name))
+    assert.equal(verdict(await bench.start()), ['changed', -1])
+  })
+})
+
+test('a lost folder that the list names concerns only its own replica', async () => {
+  await withStorage(async (bench) => {
+    await writeAndStop(bench)
+    remove(bench.folder, /^orders-0$/)
+    assert.equal(verdict(await bench.start()), ['unknown', -1])
+  })
+})
+
+test('a folder may move to another log directory of the stopped node', async () => {
+  await withStorage(
+    async (bench) => {
+      await writeAndStop(bench)
+      renameSync(join(bench.folder, 'orders-0'), join(bench.folder, '../b/orders-0'))
+      assert.equal(verdict(await bench.start()), ['unchanged', 42])
+    },
+    { names: ['a', 'b'] },
+  )
+})
+
+test('the marker of Kafka or of an older release counts as a clean stop, but proves nothing', async () => {
+  await withStorage(async (bench) => {
+    await writeAndStop(bench)
+    writeFileSync(join(bench.folder, '.kafka_cleanshutdown'), '{"version":0,"brokerEpoch":42}')
+    assert.equal(verdict(await bench.start()), ['unknown', 42])
+  })
+})
+
+test.run()
