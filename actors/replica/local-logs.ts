@@ -70,6 +70,17 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
     return !isGivenUp && (state.replicas.length > 1 || store.hasOfflineDirectory())
   }
 
+  /**
+   * As in Kafka, such a replica does not begin anew elsewhere. An unclean election could choose the
+   * empty log, and the copies of a whole directory could fill the other disks.
+   */
+  function waitsForDirectory(assigned: Assigned): boolean {
+    const { topicId, directoryId } = assigned
+    if (isOnlineDirectory(directoryId, onlineDirectories())) return false
+    const isGivenUp = directoryId === LOST_DIRECTORY && !hasNone(assigned)
+    return !isGivenUp && store.mayBeOffline(assigned, topicId, directoryId)
+  }
+
   function wishedFor(assigned: Assigned): string | undefined {
     const wished = wishes.get(assigned)
     return wished !== undefined && onlineDirectories().includes(wished) ? wished : undefined
@@ -93,6 +104,7 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
         return wished === assigned.directoryId ? undefined : wished
       }
       if (isAwaited(assigned.state, nodeId) && isAway(assigned, undefined)) return undefined
+      if (waitsForDirectory(assigned)) return undefined
       if (wished !== undefined) return wished
       const working = store.directories().filter((each) => each.online)
       const open = working.filter(({ cordoned }) => !cordoned)
@@ -127,6 +139,8 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
         log.error(fields, 'the log directory of the last in-sync replica is offline')
         return { log: undefined, isWithheld: true, isDamaged: false }
       }
+      if (waitsForDirectory(assigned))
+        return { log: undefined, isWithheld: false, isDamaged: false }
       const settings = settingsOf(topic).log
       own?.reconfigure(settings)
       const place = wishedFor(assigned) ?? directoryId

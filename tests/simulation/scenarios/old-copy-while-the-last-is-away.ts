@@ -1,3 +1,4 @@
+import { moveLog } from '../clients/log-moves.ts'
 import { quietScript, type Scenario } from '../world/harness.ts'
 
 const partitions = 6
@@ -5,10 +6,10 @@ const all = Array.from({ length: partitions }, (_, partition) => partition)
 
 export const scenario: Scenario = {
   lesson:
-    'S11, P2, KIP-858: a log directory fails, and its replicas are created again in other ' +
-    'directories. The broker becomes the last member of their ISR. Then it starts with the first ' +
-    'directory restored and the second one offline. The copies in the first directory are old: ' +
-    'they must not be served, and no acknowledged record may be lost.',
+    'S11, P2, KIP-858: a replica moves to another log directory, and its broker becomes the last ' +
+    'member of the ISR. Then it starts with a backup of the first directory, while the second one is ' +
+    'offline. The copy in the first directory is old: it must not be served, and no acknowledged ' +
+    'record may be lost.',
   script: {
     ...quietScript(84, { brokers: 2, controllers: 1, partitions }),
     shape: {
@@ -30,34 +31,17 @@ export const scenario: Scenario = {
       const { replicas, directories } = harness.partition('first', partition)
       return directories[replicas.indexOf(node.id)]
     }
-    const restartWithout = (directory: number, forMs: number) => {
-      cluster.kill(node)
-      const fault = { operation: 'read', code: 'EIO', share: 0, forMs } as const
-      harness.act({ do: 'diskError', node: node.id, directory, ...fault })
-      harness.start(node)
-    }
     const isInSync = () =>
       harness.isUnfenced(node) &&
       all.every((partition) => harness.partition('first', partition).isr.length === 2)
     await harness.until('scenario', 'all replicas are in the ISR', 20_000, isInSync)
-    const first = all.filter((partition) => holderOf(partition) === second!.id)
-    for (const partition of first)
-      await harness.within(
-        10_000,
-        'the record is answered',
-        harness.send([`old ${partition}`], partition),
-      )
-
-    restartWithout(1, 60_000)
-    const moved = () => first.filter((partition) => holderOf(partition) === third!.id)
-    const isElsewhere = () => moved().length > 0 && isInSync()
-    await harness.until(
-      'scenario',
-      'the replicas are fetched into another directory',
-      20_000,
-      isElsewhere,
-    )
-    const [partition] = moved()
+    const partition = all.find((each) => holderOf(each) === second!.id)!
+    await harness.within(10_000, 'the record is answered', harness.send(['old'], partition))
+    const backup = node.disk.copy(`${second!.path}/first-${partition}`)
+    const move = { node: node.id, topic: 'first', partition, directory: 2 }
+    await harness.within(10_000, 'the move begins', moveLog(harness.client('mover'), cluster, move))
+    const hasMoved = () => harness.row(node, 'first', partition).log?.directoryId === third!.id
+    await harness.until('scenario', 'the replica has moved', 20_000, hasMoved)
 
     cluster.kill(cluster.node(2))
     const isLast = () => harness.partition('first', partition).isr.join() === '1'
@@ -69,7 +53,12 @@ export const scenario: Scenario = {
     const isWritten = () => harness.entries(node, `first-${partition}`).length === 2
     await harness.until('scenario', 'the record is written', 10_000, isWritten)
     await harness.pass(2)
-    restartWithout(2, 20_000)
+    cluster.kill(node)
+    node.disk.putBack(backup)
+    harness.checker.logs.forget(node.id)
+    const unreadable = { operation: 'read', code: 'EIO', share: 0, forMs: 20_000 } as const
+    harness.act({ do: 'diskError', node: node.id, directory: 2, ...unreadable })
+    harness.start(node)
     const { acked } = await harness.within(10_000, 'the client gets the answer', sent)
     harness.require(acked, 'the record is acknowledged', {})
     cluster.sockets.delayMs = 0.2

@@ -133,16 +133,8 @@ export const scenario: Scenario = {
       forMs: 20_000,
     })
     harness.start(node)
-    const isElsewhere = () =>
-      registered(harness, node).length === 2 &&
-      placed(harness, node, second!).length === 0 &&
-      isBack()
-    await harness.until(
-      'S8',
-      'the lost replicas are fetched into other directories',
-      20_000,
-      isElsewhere,
-    )
+    await harness.until('S8', 'the broker is unfenced', 20_000, () => harness.isUnfenced(node))
+    await isWithout(harness, node, second!)
     await areTaken(harness, 'unreadable at the start')
     const hasAll = () => registered(harness, node).length === 3 && isBack()
     await harness.until(
@@ -151,8 +143,6 @@ export const scenario: Scenario = {
       60_000,
       hasAll,
     )
-    const asides = node.disk.names(second!).filter((name) => name.endsWith('-stray'))
-    harness.require(asides.length > 0, 'the older copies are set aside', {})
 
     const before = placed(harness, node, third!)
     harness.act({ do: 'replaceDirectory', node: 1, directory: 1, forMs: 1_000 })
