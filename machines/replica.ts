@@ -54,6 +54,8 @@ export type ReplicaEvent =
   | { type: 'goOffline' }
   | { type: 'diverged'; epoch: number; endOffset: number }
   | { type: 'truncated' }
+  /** This member of the ISR has committed records that its leader lacks. */
+  | { type: 'leaderLacksRecords' }
   /** These followers outside the ISR have caught up. Sent only if no proposal is open. */
   | { type: 'caughtUp'; replicas: number[] }
   /** These members of the ISR have fallen behind. Sent only if no proposal is open. */
@@ -177,7 +179,12 @@ export const replica = replicaSetup.createMachine({
                 params: ({ event: { epoch, endOffset } }) => ({ epoch, endOffset }),
               },
             },
+            leaderLacksRecords: 'keepingRecords',
           },
+        },
+        keepingRecords: {
+          description:
+            'The leader has lost committed records. The replica keeps them until the next election.',
         },
       },
       on: { AlterPartition: { description: 'A late answer: this broker no longer leads.' } },

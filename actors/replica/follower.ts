@@ -20,7 +20,7 @@ import type { Partition } from './partition.ts'
 import type { Progress } from './progress.ts'
 import { empty } from './read.ts'
 import type { ReplicationThrottle } from './throttles.ts'
-import { createTruncation } from './truncation.ts'
+import { commonEnd, createTruncation } from './truncation.ts'
 import { wakeConsumerFetches } from './wake-fetches.ts'
 
 type Ports = {
@@ -112,6 +112,7 @@ export function createFollowing(ports: Ports) {
   function takeDivergence(partition: Partition, own: Log, data: FetchedData): Taken {
     const end = own.endOffset()
     const epoch = own.latestEpoch()
+    if (keepsRecords(partition, commonEnd(own, data.divergingEpoch))) return 'gone'
     send(partition, { type: 'diverged', ...data.divergingEpoch })
     // All remaining records lie before the leader's log, so nobody can tell whether the leader had
     // them.
@@ -120,6 +121,21 @@ export function createFollowing(ports: Ports) {
     }
     const isCut = own.endOffset() !== end || own.latestEpoch() !== epoch
     return isCut ? 'nothingNew' : 'retry'
+  }
+
+  /**
+   * After an unclean election, the leader is alone in the ISR. So a member of the ISR has no reason to
+   * give up committed records: its leader has lost them without an election (P28).
+   */
+  function keepsRecords(partition: Partition, commonEnd: number): boolean {
+    const { topic, highWatermark, context } = partition
+    if (commonEnd >= highWatermark || !context.isr.includes(nodeId)) return false
+    log.error(
+      { topic, partition: partition.partition, leader: context.leader, commonEnd, highWatermark },
+      'the leader has lost committed records, so this replica keeps its log and stops fetching; stop the leader, and run an unclean election if no other replica is elected',
+    )
+    send(partition, { type: 'leaderLacksRecords' })
+    return true
   }
 
   function takeError(partition: Partition, own: Log, error: ErrorName): Taken {
@@ -144,7 +160,7 @@ export function createFollowing(ports: Ports) {
     try {
       const end = await leaderOffset(partition, LATEST)
       const start = await leaderOffset(partition, EARLIEST)
-      if (!still()) return
+      if (!still() || (partition.role === 'follower' && keepsRecords(partition, end))) return
       if (end < own.endOffset()) truncation.truncateTo(partition, own, end)
       else if (start > own.endOffset()) truncation.beginAnew(partition, own, start)
     } catch (cause) {

@@ -6,7 +6,7 @@
 import type { Logger } from '../ports/logger.ts'
 import { type Log, StorageError } from '../ports/partition-log.ts'
 import type { Partition } from './partition.ts'
-import { endOfEpoch } from './read.ts'
+import { type Divergence, endOfEpoch } from './read.ts'
 import { wakeAllFetches } from './wake-fetches.ts'
 
 export function createTruncation(log: Logger) {
@@ -47,10 +47,9 @@ export function createTruncation(log: Logger) {
           if (!hasLeaderEpochs(own)) truncateTo(partition, own, partition.highWatermark)
           return
         }
-        const ours = endOfEpoch(own, to.epoch).endOffset
         // Truncate below our log start, too. Otherwise records that the leader has there would stay
         // missing, and an epoch that it never had would remain.
-        truncateTo(partition, own, Math.min(ours, to.endOffset))
+        truncateTo(partition, own, commonEnd(own, to))
       } catch (cause) {
         // The directory's own listener reports its failure.
         if (!(cause instanceof StorageError)) throw cause
@@ -58,6 +57,10 @@ export function createTruncation(log: Logger) {
     },
   }
 }
+
+/** The logs differ from this offset on, or earlier. */
+export const commonEnd = (own: Log, leaders: Divergence): number =>
+  Math.min(endOfEpoch(own, leaders.epoch).endOffset, leaders.endOffset)
 
 /** Logs of old versions have no leader epochs. */
 const hasLeaderEpochs = (own: Log): boolean => own.latestEpoch() !== undefined

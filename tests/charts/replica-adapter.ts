@@ -133,6 +133,7 @@ export const adapterOf = (start: Start): Adapter<BrokerWorld> => ({
       ...of(isCommitted && joiners.length > 0, { type: 'caughtUp', replicas: joiners.slice(-1) }),
       ...of(isSettled && members.length > 0, { type: 'fellBehind', replicas: members.slice(-1) }),
       ...of(isFollowing, { type: 'diverged', epoch: 0, endOffset: 0 }),
+      ...of(isFollowing && isr.includes(nodeId), { type: 'leaderLacksRecords' }),
       ...told({}),
       ...told({ by: 'partitionEpoch', partitionEpoch: partitionEpoch + 1 }),
       ...(snapshot.value === 'offline' ? part.slice(0, -1) : part),
@@ -176,7 +177,17 @@ export const adapterOf = (start: Start): Adapter<BrokerWorld> => ({
         }
         return
       }
+      case 'leaderLacksRecords': {
+        const row = on.replicas.findByName(of)!
+        row.highWatermark = 1
+        const fetch = on.parked.find(({ to }) => to === was.leader)
+        fetch?.answer([divergedAt({ epoch: 0, endOffset: 0 })])
+        await on.clock.advance(0)
+        row.highWatermark = 0
+        return
+      }
       case 'diverged': {
+        on.replicas.findByName(of)!.highWatermark = 0
         const epoch = on.log.latestEpoch() ?? 0
         const end = on.log.endOffset()
         const endOffset = Math.max(0, end - 1)
