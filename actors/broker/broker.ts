@@ -140,6 +140,7 @@ export function hostBroker(ports: BrokerPorts): Broker {
     brokerEpoch,
     controller,
     halt,
+    giveUp: ports.giveUp,
     directoryFailed: (directory, why) => {
       log.error({ directory: directory.path, why: why.message }, 'log directory is offline')
       const all = store.directories()

@@ -3,17 +3,19 @@
  * slices, between which the event loop runs. Each step reads the image as it is then, because a
  * request may have loaded the replica from a later image meanwhile.
  */
+import type { Link } from '../../transport/links/link.ts'
 import { isOnlineDirectory } from '../metadata/directory-ids.ts'
 import type { MetadataDelta, MetadataImage } from '../metadata/image.ts'
 import { assignedTo, orOffline } from './assignments.ts'
 import { createLoading, type LoadingPorts } from './loading.ts'
 import { createLocalLogs } from './local-logs.ts'
+import { copyMissingRecords, serveReplicas } from './missing-records.ts'
 import type { Partition } from './partition.ts'
 import type { TopicIdPartition } from './partition-map.ts'
 import { inSlices } from './slices.ts'
 import { topicSettings } from './topic-settings.ts'
 
-type Ports = Omit<LoadingPorts, 'logs' | 'settingsOf'>
+type Ports = Omit<LoadingPorts, 'logs' | 'settingsOf'> & { link: Link; giveUp(why: string): void }
 
 /** A replica without a row takes less time than a look at the clock and a `yield`. */
 const UNUSED_PER_STEP = 64
@@ -26,8 +28,10 @@ export function createHosting(ports: Ports) {
   const logs = createLocalLogs({ nodeId, store, log, settingsOf, wishes: ports.wishes })
   const loading = createLoading({ ...ports, logs, settingsOf })
   const steps = inSlices(ports.clock, ports.halt, ports.config.int('internal.slice.partitions'))
-  /** Before the first image has settled the logs, a replica without a row may have records. */
-  let state: 'starting' | 'running' | 'stopped' = 'starting'
+  /** Until the logs are settled and complete, a replica without a row may have records. */
+  let state: 'starting' | 'completing' | 'running' | 'stopped' = 'starting'
+  const isStopped = () => state === 'stopped'
+  serveReplicas({ ...ports, isStopped })
   let hasLoadedLogs = false
   /** While the first image is applied, each row comes from that image or a later one. */
   let areRowsNew = true
@@ -108,11 +112,7 @@ export function createHosting(ports: Ports) {
   }
 
   function* applyImage(delta: MetadataDelta, all: readonly string[] | undefined, done: () => void) {
-    if (state === 'starting') {
-      // Do this in one step, because the image changes. A replica that a later image removes is not
-      // a stray.
-      logs.settle(image())
-      state = 'running'
+    if (!hasLoadedLogs) {
       yield* applyLogs()
       hasLoadedLogs = true
     }
@@ -121,6 +121,16 @@ export function createHosting(ports: Ports) {
     reconfigure(delta)
     yield* reviewAfterBrokerChanges(delta)
     done()
+  }
+
+  /** Call it with the first image. A replica that a later image removes is not a stray. */
+  function start() {
+    logs.settle(image())
+    state = 'completing'
+    copyMissingRecords({ ...ports, logs, settingsOf, isStopped }, () => {
+      state = 'running'
+      steps.run()
+    })
   }
 
   /** Whether this broker has a working replica of the partition, without records, in this epoch. */
@@ -141,7 +151,8 @@ export function createHosting(ports: Ports) {
       const isWhole = state === 'starting' || delta.fromSnapshot
       const all = isWhole ? Array.from(now.topics(), ({ id }) => id) : undefined
       steps.add(applyImage(delta, all, done))
-      steps.run()
+      if (state === 'starting') start()
+      else if (state === 'running') steps.run()
     },
     /** Loads the replica if it is unused and has no row. */
     find(of: TopicIdPartition): Partition | undefined {

@@ -61,6 +61,8 @@ export type ReplicaPorts = {
   brokerEpoch(): number
   controller: ControllerChannel
   halt(why: unknown): void
+  /** The node ends for a reason that the user can mend, told in one line. */
+  giveUp(why: string): void
   /** A log directory has failed. The next heartbeat reports it. */
   directoryFailed(directory: LogDirectory, why: StorageError): void
   transitions?: Transitions | undefined

@@ -152,6 +152,9 @@ export async function world({ leader, isr, fails }: Start): Promise<BrokerWorld>
     },
     checkpointedHighWatermark: () => 0,
     settleCopies() {},
+    sinceLastRun: () => ({ found: 'unchanged' }),
+    acceptChanges() {},
+    mayBeOffline: () => false,
     onDirectoryFailure(listener: typeof tellFailure) {
       tellFailure = listener
     },
@@ -226,6 +229,7 @@ export async function world({ leader, isr, fails }: Start): Promise<BrokerWorld>
     halt(why) {
       halted = why
     },
+    giveUp() {},
     directoryFailed() {},
   })
 

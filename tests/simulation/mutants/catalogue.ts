@@ -1,6 +1,7 @@
 /** All mutants. The tests fail if one is not caught. */
 
 import { aclMutants } from './acls.ts'
+import { changedFileMutants } from './changed-files.ts'
 import { cleanupMutants } from './cleanup.ts'
 import { clientMutants } from './clients.ts'
 import { consumerGroupMutants } from './consumer-groups.ts'
@@ -49,6 +50,7 @@ export const mutants: readonly Mutant[] = [
   ...transactionMutants,
   ...unusedMutants,
   ...logMoveMutants,
+  ...changedFileMutants,
   ...schemaMutants,
   ...migrationMutants,
 ]

@@ -358,7 +358,12 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
         if (!isCurrent()) return started.kill()
         running = started
         node.running = started
-        node.refused = undefined
+        if (node.refused !== undefined) {
+          const serves = () => {
+            if (isCurrent()) node.refused = undefined
+          }
+          started.ready().then(serves, () => {})
+        }
         void started.failed.then((why) => {
           failed(node, isCurrent(), why)
         })

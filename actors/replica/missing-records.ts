@@ -1,0 +1,272 @@
+/**
+ * Copies missing records from the other replicas, before a broker that starts may be elected (P27).
+ *
+ * The last in-sync replica leads again with whatever its disk holds, and in Kafka the others then
+ * truncate their logs to it. Here it first takes the longest log that continues its own. It never
+ * truncates for that, so it keeps all committed records. What it gains without having lost it was
+ * never committed, and any leader may commit such records.
+ */
+import { type Link, LinkError } from '../../transport/links/link.ts'
+import type { Response } from '../../transport/protocol/api.ts'
+import { KafkaError, refuse } from '../../transport/protocol/errors.ts'
+import { ReadReplicas } from '../../transport/schemas/read-replicas.ts'
+import { sleep } from '../../transport/timers.ts'
+import { InvariantError, present } from '../common/invariant.ts'
+import { isOnlineDirectory } from '../metadata/directory-ids.ts'
+import { provesLogs } from '../metadata/features.ts'
+import type { MetadataImage } from '../metadata/image.ts'
+import type { Clock } from '../ports/clock.ts'
+import type { Logger } from '../ports/logger.ts'
+import { type Log, type LogStore, StorageError } from '../ports/partition-log.ts'
+import { type Assigned, assignedTo } from './assignments.ts'
+import { isAwaited, type LocalLogs } from './local-logs.ts'
+import { byTopic, createPartitionMap } from './partition-map.ts'
+import { empty, readRecords } from './read.ts'
+import type { TopicSettings } from './topic-settings.ts'
+
+type Ports = {
+  nodeId: number
+  link: Link
+  clock: Clock
+  log: Logger
+  store: LogStore
+  logs: LocalLogs
+  image(): MetadataImage
+  settingsOf(topic: string): TopicSettings
+  isStopped(): boolean
+  giveUp(why: string): void
+}
+
+type End = { endOffset: number; lastEpoch: number }
+type Longer = Response<typeof ReadReplicas>['logs'][number]
+type Source = Longer & { brokerId: number }
+
+const PARTITIONS_MAX = 2_000
+const BYTES_MAX = 1024 * 1024
+const TIMEOUT_MS = 2_000
+const RETRY_MS = 200
+/** A request may get lost, or meet a broker that is busy with its own start. */
+const TRIES = 2
+/** If logs are certainly missing. `startCluster` waits 30 s, and should learn the reason before. */
+const WAIT_MS = 20_000
+
+const endOf = (own: Log | undefined): End => {
+  const endOffset = own?.endOffset() ?? 0
+  return { endOffset, lastEpoch: own?.epochAt(endOffset - 1) ?? -1 }
+}
+
+/** Two logs with a record of the same epoch at the same offset are equal up to it (KIP-101). */
+function continues(own: Log, { endOffset, lastEpoch }: End): boolean {
+  if (own.endOffset() <= endOffset) return false
+  const start = own.startOffset()
+  if (endOffset > start) return lastEpoch >= 0 && own.epochAt(endOffset - 1) === lastEpoch
+  // The other log has only deleted records, unless an unclean election has let it go on from there.
+  return lastEpoch <= (own.epochAt(start) ?? own.latestEpoch() ?? -1)
+}
+
+/** Answers from the logs alone, since this broker may be starting, too. */
+export function serveReplicas(ports: Pick<Ports, 'link' | 'store' | 'isStopped'> & Halting): void {
+  ports.link.serve(ReadReplicas, [0, 0], ({ maxBytes, topics }) => {
+    const asked = topics.flatMap(({ partitions, ...topic }) =>
+      partitions.map((each) => ({ ...topic, ...each })),
+    )
+    if (asked.length > (maxBytes > 0 ? 1 : PARTITIONS_MAX)) {
+      refuse('INVALID_REQUEST', `${asked.length} partitions are too many`)
+    }
+    if (ports.isStopped()) refuse('BROKER_NOT_AVAILABLE', 'the broker has stopped')
+    try {
+      const logs = asked.flatMap((of) => {
+        const own = ports.store.get(of)
+        return own?.topicId === of.topicId && continues(own, of) ? longer(own, of, maxBytes) : []
+      })
+      return { logs }
+    } catch (error) {
+      if (error instanceof InvariantError) ports.halt(error)
+      throw error
+    }
+  })
+}
+
+type Halting = { halt(why: unknown): void }
+
+function longer(own: Log, other: End, maxBytes: number): Longer {
+  const { topicId, partition } = own
+  const startOffset = own.startOffset()
+  const from = Math.max(other.endOffset, startOffset)
+  const bytes = Math.min(maxBytes, BYTES_MAX)
+  const records = bytes > 0 ? readRecords(own, from, bytes, own.endOffset(), true).records : empty
+  return { topicId, partition, ...endOf(own), startOffset, records }
+}
+
+/** Logs are certainly missing, and a broker that may have their records does not answer. */
+class SilentReplicaError extends Error {}
+
+/** Calls `then` in this turn if there is nothing to ask, and never if the broker gives up. */
+export function copyMissingRecords(ports: Ports & Halting, then: () => void): void {
+  const { store, isStopped } = ports
+  const isProved = store.sinceLastRun().found === 'unchanged'
+  const batches = isProved ? [].values() : awaitedReplicas(ports)
+  const peers = createPeers(ports)
+  function next() {
+    if (isStopped()) return
+    const batch = batches.next()
+    if (!batch.done) return void complete(ports, peers, batch.value).then(next).catch(fail)
+    store.acceptChanges()
+    then()
+  }
+  function fail(why: unknown) {
+    if (why instanceof SilentReplicaError) ports.giveUp(why.message)
+    else ports.halt(why)
+  }
+  next()
+}
+
+/** The replicas that may be elected without an unclean election, in batches. */
+function* awaitedReplicas({ nodeId, image, logs }: Ports): Generator<Assigned[]> {
+  let batch: Assigned[] = []
+  for (const { topicId, partition } of image().walkPartitions({ by: 'leader', brokerId: -1 })) {
+    if (partition.replicas.length < 2 || !isAwaited(partition, nodeId)) continue
+    const assigned = assignedTo(nodeId, image(), { topicId, partition: partition.partition })
+    // A replica without its directory is not elected.
+    if (!assigned || !isOnlineDirectory(assigned.directoryId, logs.onlineDirectories())) continue
+    if (batch.push(assigned) < PARTITIONS_MAX) continue
+    yield batch
+    batch = []
+  }
+  if (batch.length > 0) yield batch
+}
+
+type Peers = ReturnType<typeof createPeers>
+
+function createPeers({ link, clock, log, store, image, isStopped }: Ports) {
+  const { proof } = store.sinceLastRun()
+  const silent = new Set<number>()
+
+  function ask(brokerId: number, all: readonly Assigned[], maxBytes: number) {
+    const names = new Map(all.map(({ topicId, topic }) => [topicId, topic]))
+    const ends = byTopic(all, (of) => ({ partition: of.partition, ...endOf(store.get(of)) }))
+    const topics = ends.map((each) => ({ ...each, topic: names.get(each.topicId) ?? '' }))
+    const options = { timeoutMs: TIMEOUT_MS, lane: 'bulk', mayLackInbox: true } as const
+    return link.call(ReadReplicas, 0, brokerId, { maxBytes, topics }, options)
+  }
+
+  /** @returns why the broker has not answered, or its answer */
+  async function tryOnce(brokerId: number, all: readonly Assigned[], maxBytes: number) {
+    const broker = image().brokers().get(brokerId)
+    if (broker === undefined) return []
+    if (!link.carriesOwnApis || !provesLogs(broker)) return 'cannotAnswer'
+    try {
+      return (await ask(brokerId, all, maxBytes)).logs
+    } catch (error) {
+      if (error instanceof LinkError) return error.failure
+      throw error
+    }
+  }
+
+  return {
+    isSilent: (brokerId: number) => silent.has(brokerId),
+
+    /** @returns nothing if the broker does not answer; then it is not asked again */
+    async read(brokerId: number, all: readonly Assigned[], maxBytes = 0): Promise<Longer[]> {
+      const since = clock.monotonic()
+      for (let tries = 1; !silent.has(brokerId) && !isStopped(); tries++) {
+        const answer = await tryOnce(brokerId, all, maxBytes)
+        if (typeof answer !== 'string') return answer
+        if (isStopped()) break
+        const isHopeless = answer === 'cannotAnswer'
+        if (proof === undefined) {
+          if (isHopeless || answer === 'noResponders' || tries === TRIES) silent.add(brokerId)
+          continue
+        }
+        if (isHopeless || clock.monotonic() - since >= WAIT_MS) {
+          throw new SilentReplicaError(
+            explain(present(all[0], 'a replica'), brokerId, proof, isHopeless),
+          )
+        }
+        if (tries === 1) log.warn({ brokerId }, 'logs are missing; waiting for another replica')
+        await sleep(clock, RETRY_MS)
+      }
+      return []
+    },
+  }
+}
+
+function explain(
+  { topic, partition }: Assigned,
+  brokerId: number,
+  proof: string,
+  isHopeless: boolean,
+) {
+  const elect = 'leave this broker stopped until an unclean election has chosen other leaders'
+  const advice = isHopeless
+    ? `cannot be asked for them. To keep its records, ${elect}`
+    : `does not answer. Start it, and then this broker again. If it is gone, unregister it, or ${elect}`
+  return (
+    `logs were removed or replaced while this broker was stopped. It is the last in-sync replica of ${topic}-${partition}, ` +
+    `and broker ${brokerId}, which may have the records, ${advice}. To accept their loss instead, delete ${proof}`
+  )
+}
+
+async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[]): Promise<void> {
+  const { nodeId, store } = ports
+  const others = new Set(batch.flatMap(({ state }) => state.replicas))
+  others.delete(nodeId)
+  const answers = await Promise.all(
+    Array.from(others, async (brokerId) => {
+      const shared = batch.filter(({ state }) => state.replicas.includes(brokerId))
+      return (await peers.read(brokerId, shared)).map((each) => ({ ...each, brokerId }))
+    }),
+  )
+  const sources = createPartitionMap<Source[]>()
+  for (const each of answers.flat()) sources.set(each, [...(sources.get(each) ?? []), each])
+  for (const assigned of batch) {
+    const found = sources.get(assigned)
+    if (found === undefined || ports.isStopped()) continue
+    // With a part of its records, the log might pass for whole, although a silent replica has more.
+    if (store.get(assigned)?.isSuspect() && assigned.state.replicas.some(peers.isSilent)) continue
+    // An outdated replica may end in records that a later leader has replaced.
+    found.sort((a, b) => b.lastEpoch - a.lastEpoch || b.endOffset - a.endOffset)
+    for (const source of found) await copy(ports, peers, assigned, source)
+  }
+}
+
+async function copy(ports: Ports, peers: Peers, assigned: Assigned, source: Source): Promise<void> {
+  const { log, store, isStopped } = ports
+  const { topic, partition } = assigned
+  const from = endOf(store.get(assigned)).endOffset
+  let own: Log | undefined
+  try {
+    for (let end = from; end < source.endOffset; ) {
+      const [more] = await peers.read(source.brokerId, [assigned], BYTES_MAX)
+      if (more === undefined || isStopped()) break
+      own = ownLog(ports, assigned)
+      if (own === undefined) break
+      if (end < more.startOffset) own.truncateFullyAndStartAt(more.startOffset)
+      own.appendAsFollower(more.records, more.lastEpoch, true)
+      if (own.endOffset() === end) break
+      end = own.endOffset()
+    }
+    if (own === undefined || isStopped()) return
+    const fields = { topic, partition, from, to: own.endOffset(), brokerId: source.brokerId }
+    log.info(fields, 'records copied from another replica, whose log was longer')
+    // A suspect log passes for whole once its former records are durable.
+    if (own.endOffset() >= source.endOffset) await own.flush()
+  } catch (error) {
+    // The directory's own listener reports its failure.
+    if (error instanceof StorageError) return
+    if (!(error instanceof KafkaError)) throw error
+    log.warn({ topic, partition, err: error }, 'the records of another replica are invalid')
+  }
+}
+
+/** @returns undefined if the replica cannot take records */
+function ownLog({ store, logs, settingsOf }: Ports, assigned: Assigned): Log | undefined {
+  const { topic, topicId, directoryId } = assigned
+  if (!isOnlineDirectory(directoryId, logs.onlineDirectories())) return undefined
+  if (store.mayBeOffline(assigned, topicId, directoryId)) return undefined
+  const settings = settingsOf(topic).log
+  const own = store.get(assigned) ?? store.create(assigned, topicId, settings, directoryId)
+  if (own.topicId !== topicId || own.isFuture) return undefined
+  own.reconfigure(settings)
+  return own
+}

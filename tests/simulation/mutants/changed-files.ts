@@ -1,0 +1,46 @@
+/** Mutants of the precautions against files that were lost or changed while a broker was stopped. */
+import { instead, type Mutant } from './mutant.ts'
+
+const copying = 'actors/replica/missing-records.ts'
+const lastReplica = { scenario: 'last-replica-copies-missing-records' }
+
+export const changedFileMutants: Mutant[] = [
+  {
+    name: 'a start does not compare its logs with those of its clean stop',
+    rules: ['scenario', 'P2'],
+    patches: [
+      instead('runtime/storage/store/last-run.ts', 'compare', "() => ({ found: 'unchanged' })"),
+    ],
+    run: { scenario: 'folders-removed-after-a-clean-stop' },
+  },
+  {
+    name: 'the last replica copies no missing records',
+    rules: ['P2', 'scenario'],
+    patches: [instead(copying, 'continues', '() => false')],
+    run: lastReplica,
+  },
+  {
+    name: 'a second start forgets that logs are missing',
+    rules: ['P2', 'P10', 'scenario'],
+    patches: [
+      instead(
+        'runtime/storage/files/clean-marker.ts',
+        'takeCleanMarker',
+        '(disk, path) => { removeUncheckedMarker(disk, path); return original(disk, path) }',
+      ),
+    ],
+    run: lastReplica,
+  },
+  {
+    name: 'a follower in the ISR truncates below its high watermark',
+    rules: ['P28', 'P2'],
+    patches: [instead('actors/replica/follower.ts', 'keepsRecords', '() => false')],
+    run: { scenario: 'follower-keeps-committed-records' },
+  },
+  {
+    name: 'a replica of an unreadable directory begins anew in another one',
+    rules: ['P2', 'scenario'],
+    patches: [instead('actors/replica/local-logs.ts', 'waitsForDirectory', '() => false')],
+    run: { scenario: 'directory-unreadable-without-a-leader' },
+  },
+]

@@ -1,0 +1,16 @@
+/**
+ * Samsa's own request from a broker that starts, and may have lost records, to the other replicas of
+ * its partitions. It travels only over the link, so no listener serves it, and its key is not Kafka's.
+ */
+import { api } from '../protocol/api.ts'
+import { array, int32, int64, records, string, uuid } from '../protocol/schema.ts'
+
+/** `lastEpoch` is the leader epoch of the record before `endOffset`, or -1 if that is not known. */
+const end = { partition: int32, endOffset: int64, lastEpoch: int32 }
+
+/** The answer names the logs that continue those in the request, with `maxBytes` of their records. */
+export const ReadReplicas = api(
+  { key: 10_003, name: 'ReadReplicas', versions: [0, 0], flexible: 0, listeners: [] },
+  { maxBytes: int32, topics: array({ topic: string, topicId: uuid, partitions: array(end) }) },
+  { logs: array({ topicId: uuid, ...end, startOffset: int64, records }) },
+)
