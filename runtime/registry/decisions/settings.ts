@@ -51,12 +51,6 @@ export function updateConfig(state: State, scope: string, change: Fields): Decis
   if (policy !== undefined && !policies.includes(policy)) {
     refuse('INVALID_LEVEL', `Invalid compatibilityPolicy. Give ${policies.join(' or ')}.`)
   }
-  if (Object.keys(change).length === 0) {
-    refuse(
-      'INVALID_LEVEL',
-      'The body sets nothing. Send a field such as {"compatibility": "FULL"}.',
-    )
-  }
   checkRules(given.defaultRuleSet)
   checkRules(given.overrideRuleSet)
   checkWritable(state, scope)

@@ -92,7 +92,9 @@ async function findSchema(call: Call) {
   for (const each of inAllContexts(call, subject).filter(call.rights.mayRead)) {
     const versions = call.state.versions.of(each, withDeleted)
     if (versions.length === 0) continue
-    const found = await lookUp(call, offerOf(call, each), versions).catch(
+    const offer = offerOf(call, each)
+    if (offer.content.schema.trim() === '') break
+    const found = await lookUp(call, offer, versions).catch(
       // The references of the request may not exist in another context.
       (why) => (each !== subject && why instanceof RegistryError ? undefined : Promise.reject(why)),
     )

@@ -17,6 +17,20 @@ test.before(async () => {
 test.before.each(() => cluster.reset())
 test.after(() => cluster.close())
 
+test('an empty schema is never found, and a config without known fields changes nothing', async () => {
+  await refused(40401, 'POST /subjects/a', { schema: '' })
+  await register('a', order('id'))
+  for (const body of [{}, { schema: '' }, { schema: ' ', schemaType: 'PROTOBUF' }]) {
+    await refused(40403, 'POST /subjects/a', body)
+  }
+  await gives('PUT /config', {}, {})
+  await ok('PUT /config/a', { compatibility: 'FULL' })
+  for (const body of [{}, { ofNewerRelease: true }]) {
+    await gives('PUT /config/a', { compatibility: 'FULL' }, body)
+  }
+  await gives('GET /config', { compatibilityLevel: 'BACKWARD' })
+})
+
 const address = record('Address', 'zip')
 const customer = (version = 1) => ({
   ...record('Customer', 'home:Address'),
@@ -111,7 +125,6 @@ test('invalid requests are refused with a reason, and store nothing', async () =
     await refused(42202, `GET /subjects/a/versions/${version}`)
   }
   await refused(42203, 'PUT /config', { compatibility: 'SOMETIMES' })
-  await refused(42203, 'PUT /config', { compatability: 'FULL' })
   await refused(42204, 'PUT /mode', { mode: 'WRITEONLY' })
   for (const subject of ['a%00', '__GLOBAL', ':.eu:', ':.::.::.eu:a', 'a'.repeat(1_001)]) {
     await refused(42208, `POST /subjects/${subject}/versions`, order())
