@@ -2,7 +2,7 @@
 import { InvalidSchema, type Schema } from '../../schemas/common/schema.ts'
 import { refuse } from '../common/errors.ts'
 import { withoutEmpty } from '../common/fields.ts'
-import { type Content, digestOf, identityOf } from '../state/content.ts'
+import { type Content, digestOf, identityOf, servedText } from '../state/content.ts'
 import { type Metadata, mergedMetadata, mergedRuleSet } from '../state/contract.ts'
 import { configIn } from '../state/settings.ts'
 import type { State } from '../state/state.ts'
@@ -89,38 +89,78 @@ function hasSameContract(wanted: Content, stored: Version): boolean {
   return digest(wanted) === digest(stored)
 }
 
-/** The hashes of a stored schema as Samsa prints it, and with its references written out. */
-const printed = new WeakMap<Version, string[]>()
-
-/** Another registry may have printed the stored text, and Java's serializers write references out. */
-async function printsAs(parse: Parse, stored: Version, digest: string): Promise<boolean> {
-  if (!printed.has(stored)) {
-    const parsed = await parsedOrWhyNot(parse, stored)
-    if (typeof parsed === 'string') return false
-    const texts = [parsed.text]
-    try {
-      if (stored.references.length > 0) texts.push(parsed.formatted('resolved'))
-    } catch (why) {
-      // It exceeds a limit in that form, so no request can have that text.
-      if (!(why instanceof InvalidSchema)) throw why
-    }
-    printed.set(stored, texts.map(digestOf))
+/** A text that exceeds a limit can be in no request and in no record. */
+function withinLimits<T>(print: () => T): T | undefined {
+  try {
+    return print()
+  } catch (why) {
+    if (why instanceof InvalidSchema) return undefined
+    throw why
   }
-  return printed.get(stored)?.includes(digest) ?? false
 }
 
-/** @param wanted in its canonical form. @returns the newest of the versions that has it */
-async function findAmong(
-  parse: Parse,
-  versions: readonly Version[],
-  wanted: Content,
-): Promise<Version | undefined> {
+/** Tells whether a stored schema has a hash among those of its other texts, and keeps these hashes. */
+function matcher(textsOf: (parsed: Schema, stored: Version, parse: Parse) => Promise<unknown[]>) {
+  const digests = new WeakMap<Version, string[]>()
+  return async (parse: Parse, stored: Version, digest: string): Promise<boolean> => {
+    if (!digests.has(stored)) {
+      const parsed = await parsedOrWhyNot(parse, stored)
+      if (typeof parsed === 'string') return false
+      const texts = await textsOf(parsed, stored, parse)
+      digests.set(stored, texts.filter(Boolean).map(digestOf))
+    }
+    return digests.get(stored)?.includes(digest) ?? false
+  }
+}
+
+/** Another registry may have printed the stored text, and Java's serializers write references out. */
+const printsAs = matcher(async (parsed, stored) => [
+  parsed.text,
+  servedText(stored),
+  stored.references.length > 0 && withinLimits(() => parsed.formatted('resolved')),
+])
+
+/** Serializers print a fetched schema in their own way, and look that up. */
+const hasCopy = matcher(async (parsed, stored, parse) => {
+  const copies = withinLimits(() => parsed.copies?.()) ?? []
+  const isNormalized =
+    copies.length > 0 && withinLimits(() => parsed.normalized()) === servedText(stored)
+  const texts = []
+  for (const schema of copies) {
+    const copy = await parsedOrWhyNot(parse, { ...stored, schema })
+    if (typeof copy === 'string') continue
+    texts.push([copy.form, copy.text])
+    if (isNormalized) texts.push([copy.form, withinLimits(() => copy.normalized())])
+  }
+  return texts
+})
+
+function candidatesFor(wanted: Content, versions: readonly Version[]): Version[] {
   const references = JSON.stringify(wanted.references)
-  const candidates = versions.filter(
+  return versions.filter(
     (each) =>
       each.schemaType === wanted.schemaType &&
       (wanted.references.length === 0 || JSON.stringify(each.references) === references),
   )
+}
+
+async function newest(
+  candidates: Version[],
+  wanted: Content,
+  fits: (stored: Version) => boolean | Promise<boolean>,
+): Promise<Version | undefined> {
+  for (const each of candidates.toReversed()) {
+    if ((await fits(each)) && hasSameContract(wanted, each)) return each
+  }
+  return undefined
+}
+
+/** @param wanted in its canonical form. @returns the newest of the candidates that has it */
+async function findAmong(
+  parse: Parse,
+  candidates: Version[],
+  wanted: Content,
+): Promise<Version | undefined> {
   const identity = identityOf(wanted)
   // A later version may differ only in the property that names its version.
   const exact =
@@ -128,10 +168,7 @@ async function findAmong(
     candidates.findLast((each) => each.schema === wanted.schema && hasSameContract(wanted, each))
   if (exact !== undefined) return exact
   const digest = digestOf(wanted.schema)
-  for (const each of candidates.reverse()) {
-    if ((await printsAs(parse, each, digest)) && hasSameContract(wanted, each)) return each
-  }
-  return undefined
+  return newest(candidates, wanted, (each) => printsAs(parse, each, digest))
 }
 
 /**
@@ -146,11 +183,25 @@ export async function lookUp(
   isAsGiven = true,
 ): Promise<Version | undefined> {
   const { state, parse } = registry
-  const { content } = await canonicalOf(registry, { ...offer, withDeleted: true })
-  const exact = isAsGiven ? await findAmong(parse, versions, content) : undefined
-  if (exact !== undefined) return exact
+  const { content, parsed } = await canonicalOf(registry, { ...offer, withDeleted: true })
+  const candidates = candidatesFor(content, versions)
   const completed = withContract(state, offer.subject, content)
   // The inherited metadata may name the latest version, but the schema may be an older one.
   if (!content.metadata) completed.metadata &&= withoutVersion(completed.metadata)
-  return findAmong(parse, versions, completed)
+  const former = withinLimits(() => parsed.formerText?.(offer.normalize))
+  const contents = isAsGiven ? [content, completed] : [completed]
+  for (const wanted of contents) {
+    const found =
+      (await findAmong(parse, candidates, wanted)) ??
+      (former && (await newest(candidates, wanted, (each) => servedText(each) === former)))
+    if (found) return found
+  }
+  if (parsed.form === undefined) return undefined
+  // Last, because a copy may have been registered as a version of its own.
+  const digest = digestOf([parsed.form, content.schema])
+  for (const wanted of contents) {
+    const found = await newest(candidates, wanted, (each) => hasCopy(parse, each, digest))
+    if (found) return found
+  }
+  return undefined
 }

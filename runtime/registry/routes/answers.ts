@@ -1,18 +1,18 @@
 /** The fields by which answers describe a schema. */
 import { orInvalid } from '../decisions/parser.ts'
 import type { Registered } from '../decisions/register.ts'
-import { fieldsOf } from '../state/content.ts'
+import { fieldsOf, servedText } from '../state/content.ts'
 import { targetOf, type Version } from '../state/versions.ts'
 import type { Call } from './call.ts'
 
 /** Applies the parameter `format`. */
 export async function textOf({ query, parse }: Call, found: Registered): Promise<string> {
   const format = query.get('format')?.trim()
-  if (!format) return found.schema
+  if (!format) return servedText(found)
   const parsed = await parse(found)
   const text = orInvalid(() => parsed.formatted(format))
   // An unknown format leaves the stored text as it is, which may be a normalized or an imported one.
-  return text === parsed.text ? found.schema : text
+  return text === parsed.text ? servedText(found) : text
 }
 
 export async function schemaAnswer(call: Call, found: Registered) {

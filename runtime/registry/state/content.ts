@@ -1,6 +1,7 @@
 /** The parts of a schema that its id stands for, and their hashes. */
 import { createHash } from 'node:crypto'
 import { isObject } from '../../config/shape.ts'
+import { withPlainExponents } from '../../schemas/protobuf/exponents.ts'
 import { refuse } from '../common/errors.ts'
 import { type Fields, listOf, objectOf, sortedEntries, textOf, wholeOf } from '../common/fields.ts'
 import {
@@ -52,6 +53,10 @@ export const fieldsOf = ({ schemaType, references, metadata, ruleSet, schema }: 
   ...(ruleSet && { ruleSet }),
   schema,
 })
+
+/** Earlier releases have stored numbers that Java's serializers cannot parse. */
+export const servedText = ({ schemaType, schema }: Content): string =>
+  schemaType === 'PROTOBUF' ? withPlainExponents(schema) : schema
 
 const withSortedKeys = (_key: string, value: unknown): unknown =>
   isObject(value) ? Object.fromEntries(sortedEntries(value)) : value

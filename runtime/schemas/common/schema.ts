@@ -36,6 +36,12 @@ export type Schema = {
   checkFields?(): void
   /** The text for `normalize=true`. */
   normalized(): string
+  /** What serializers send after they have fetched this schema, where that has another `text`. */
+  copies?(): string[]
+  /** A request counts as one of the `copies` only if both have the same form. */
+  readonly form?: string
+  /** The text that earlier releases have stored for this schema, if it may be another one. */
+  formerText?(isNormalized: boolean): string | undefined
   /** The text for the parameter `format`, such as `serialized`. An unknown format gives `text`. */
   formatted(format: string): string
   /** @param writer a schema of the same type */

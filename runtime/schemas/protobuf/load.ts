@@ -22,7 +22,7 @@ const FILES_MAX = 1000
 const TOTAL_SIZE_MAX = 4 * FILE_SIZE_MAX
 
 /** Each statement of a text has a character that base64 lacks. */
-const isDescriptor = (text: string): boolean =>
+export const isDescriptor = (text: string): boolean =>
   /^[A-Za-z\d+][A-Za-z\d+/\r\n]*={0,2}$/.test(text.trim())
 
 const META = 'confluent/meta.proto'

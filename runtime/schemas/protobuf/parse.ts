@@ -145,10 +145,10 @@ function keepOptions(tokens: Tokens, elements: Element[], schema: DescMessage, o
   if (options.length > 0) tokens.source.written.push({ elements, schema, options })
 }
 
-function readOptionList(tokens: Tokens): Option[] {
+function readOptionList(tokens: Tokens, isOfBytes = false): Option[] {
   const options: Option[] = []
   if (!tokens.accept('[')) return options
-  do options.push(readOption(tokens))
+  do options.push(readOption(tokens, isOfBytes))
   while (tokens.accept(',') && tokens.next !== ']')
   tokens.expect(']')
   return options
@@ -257,7 +257,9 @@ function readField(tokens: Tokens, body: Body, around: Around): pb.FieldDescript
     Object.assign(field, { label: Label.REPEATED, typeName: entry.name })
   } else if (type === 'group') Object.assign(field, { type: Type.GROUP, typeName: name })
   else Object.assign(field, typeOf(type))
-  const options = readOptionList(tokens).filter((option) => !setBuiltIn(tokens, field, option))
+  const options = readOptionList(tokens, field.type === Type.BYTES).filter(
+    (option) => !setBuiltIn(tokens, field, option),
+  )
   keepOptions(tokens, [field], pb.FieldOptionsSchema, options)
   if (type !== 'group') tokens.expect(';')
   else readMessage(tokens, here(tokens, create(pb.DescriptorProtoSchema, { name })), body)

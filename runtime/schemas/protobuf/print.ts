@@ -3,6 +3,8 @@
  * schema has one text, whether it came as a text or as a descriptor.
  */
 import { SymbolVisibility, FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
+import { withPlainExponents } from './exponents.ts'
+import { asInJava, charactersOf } from './java.ts'
 import { grouped, sortedBy } from './lists.ts'
 import { standard } from './load.ts'
 import {
@@ -25,16 +27,26 @@ import {
   typeWord,
 } from './model.ts'
 import { optionsOf } from './options.ts'
+import { amongFields, byPosition, isGroup, type Member, movesGroups } from './order.ts'
 import { Output, printOptionList, printOptionStatement, quoted } from './output.ts'
 import { EDITIONS, isScalarName } from './parse.ts'
 import { defaultOf } from './scalars.ts'
 
 export type Style = 'canonical' | 'normalized' | 'without extensions'
 
+/**
+ * - `exact`: each message keeps its position.
+ * - `former`: groups in oneofs and extensions do not. Earlier releases have stored such texts.
+ * - `java`: what Confluent's Java classes print after they have parsed the text.
+ * - `java descriptor`: what they print of their descriptor of it, with the entries of maps as messages.
+ */
+export type Layout = 'exact' | 'former' | 'java' | 'java descriptor'
+
 type Printing = {
   file: File
   out: Output
   style: Style
+  layout: Layout
   /** How many types of the file have each simple name. */
   namesakes: Map<string, number>
   /** Groups are printed with their fields. */
@@ -45,13 +57,17 @@ type Printing = {
 const KEYWORDS =
   /^(message|enum|extend|extensions|reserved|option|oneof|optional|required|repeated|group|map|stream|export|local)$/
 
-export function print(file: File, style: Style): string {
+const isJava = ({ layout }: Printing): boolean => layout.startsWith('java')
+
+export function print(file: File, style: Style, layout: Layout = 'exact'): string {
   const out = new Output()
-  const p: Printing = { file, out, style, namesakes: new Map(), groups: new Set() }
+  const p: Printing = { file, out, style, layout, namesakes: new Map(), groups: new Set() }
   for (const one of file.declared) {
     const { name } = one.proto
     if (one.kind !== 'field') p.namesakes.set(name, (p.namesakes.get(name) ?? 0) + 1)
-    else if (one.proto.type === Type.GROUP) p.groups.add(one.message)
+    // Without its extension, a group is printed as a message, so that later ones keep their positions.
+    else if (isGroup(one) && !(one.extendee && style === 'without extensions'))
+      p.groups.add(one.message)
   }
   const { proto } = file
   const [edition] = [...EDITIONS].find(([, number]) => number === proto.edition) ?? []
@@ -62,10 +78,13 @@ export function print(file: File, style: Style): string {
   if (proto.package !== '') out.add(`package ${proto.package};\n`)
   out.section(importsOf(p), (line) => out.add(line), '')
   out.section(options(p, proto), (option) => printOptionStatement(out, option), '')
-  out.section(typesOf(p, file), (type) => printType(p, type), '')
-  out.section(extendsOf(p, file.extensions), (block) => printExtend(p, block), '')
+  if (needsPositions(p, file, [])) printByPosition(p, file, [], '')
+  else {
+    out.section(typesOf(p, file), (type) => printType(p, type), '')
+    out.section(extendsOf(p, file), (block) => printExtend(p, block), '')
+  }
   out.section(file.services, (service) => printService(p, service), '')
-  return out.text
+  return withPlainExponents(out.text)
 }
 
 /** Sorts only for the normalized text. */
@@ -75,7 +94,7 @@ const ordered = <T>(p: Printing, items: T[], keyOf: (item: T) => string | number
 const options = (p: Printing, element: Element, more: Option[] = []): Option[] =>
   ordered(p, [...optionsOf(p.file, element, standard), ...more], ({ path }) =>
     path.join('.').replace(/[()]/g, ''),
-  )
+  ).map((one) => (isJava(p) ? { ...one, value: asInJava(one.value) } : one))
 
 function importsOf(p: Printing): string[] {
   const { dependency, publicDependency, weakDependency, optionDependency } = p.file.proto
@@ -83,7 +102,7 @@ function importsOf(p: Printing): string[] {
   for (const index of weakDependency) kinds.set(dependency[index] ?? '', 'weak ')
   for (const index of publicDependency) kinds.set(dependency[index] ?? '', 'public ')
   for (const name of optionDependency) if (!kinds.has(name)) kinds.set(name, 'option ')
-  return ['', 'public ', 'weak ', 'option '].flatMap((kind) =>
+  return (isJava(p) ? ['', 'public '] : ['', 'public ', 'weak ', 'option ']).flatMap((kind) =>
     ordered(p, [...kinds], ([name]) => name)
       .filter((one) => one[1] === kind)
       .map(([name]) => `import ${kind}${quoted(name)};\n`),
@@ -111,11 +130,18 @@ function nameOf(p: Printing, type: Message | Enum, scope: Scope): string {
 
 const typesOf = (p: Printing, { messages, enums }: File | Message): (Message | Enum)[] => [
   ...messages.filter((one) => !isMapEntry(one) && !p.groups.has(one)),
+  ...(p.layout === 'java descriptor' ? messages.filter(isMapEntry) : []),
   ...enums,
 ]
 
-const extendsOf = (p: Printing, fields: Field[]): Field[][] =>
-  p.style === 'without extensions' ? [] : [...grouped(fields, (one) => one.extendee).values()]
+const extensionsOf = (p: Printing, { extensions }: File | Message): Field[] =>
+  p.style === 'without extensions' ? [] : extensions
+
+function extendsOf(p: Printing, scope: File | Message): Field[][] {
+  const fields = extensionsOf(p, scope)
+  if (isJava(p)) return fields.map((one) => [one])
+  return [...grouped(fields, (one) => one.extendee).values()].map((block) => inOrder(p, block))
+}
 
 const inOrder = (p: Printing, fields: Field[]) => ordered(p, fields, (one) => one.proto.number)
 
@@ -136,7 +162,7 @@ function reservedOf(p: Printing, { kind, proto }: Message | Enum): string[] {
   const ranges = ordered<{ start: number; end: number }>(p, proto.reservedRange, (one) => one.start)
   const numbers = ranges.map(({ start, end }) =>
     kind === 'enum'
-      ? rangeText(start, end, ENUM_NUMBER_MAX)
+      ? rangeText(start, end, isJava(p) ? FIELD_NUMBER_MAX : ENUM_NUMBER_MAX)
       : rangeText(start, end - 1, FIELD_NUMBER_MAX),
   )
   const names = ordered(p, proto.reservedName, (name) => name).map((name) =>
@@ -148,58 +174,98 @@ function reservedOf(p: Printing, { kind, proto }: Message | Enum): string[] {
 function printBody(p: Printing, message: Message): void {
   const { out } = p
   const { proto } = message
-  const oneofs = grouped(inOrder(p, message.fields), oneofOf)
-  const { members, types } = arranged(p, message, oneofs.get(undefined) ?? [])
-  const ranges = p.style === 'without extensions' ? [] : proto.extensionRange
+  const fields = inOrder(p, message.fields)
   out.add(' {')
   out.section(reservedOf(p, message), (line) => out.add(line))
   out.section(options(p, proto), (option) => printOptionStatement(out, option))
-  out.section(members, (one) => (one.kind === 'field' ? printField(p, one) : printType(p, one)))
-  out.section(
-    [...oneofs].flatMap(([index, fields]) => {
-      const oneof = proto.oneofDecl[index ?? -1]
-      return oneof ? [{ oneof, fields }] : []
-    }),
-    ({ oneof, fields }) => {
-      out.add(`oneof ${oneof.name} {`)
-      out.section(options(p, oneof), (option) => printOptionStatement(out, option))
-      out.section(fields, (field) => printField(p, field))
-      out.add('}\n')
-    },
-  )
-  out.section(
-    ordered(p, ranges, (range) => range.start),
-    (range) => {
-      out.add(`extensions ${rangeText(range.start, range.end - 1, FIELD_NUMBER_MAX)}`)
-      printOptionList(out, options(p, range))
-      out.add(';\n')
-    },
-  )
-  out.section(extendsOf(p, message.extensions), (block) => printExtend(p, block))
-  out.section(types, (type) => printType(p, type))
+  if (needsPositions(p, message, fields)) {
+    printByPosition(p, message, fields)
+    printRanges(p, message)
+  } else printSections(p, message, fields)
   out.add('}\n')
 }
 
-/**
- * Nested messages follow the fields, unless they were declared before a map. A map declares a hidden
- * message, and records name a message by its position among all of them.
- */
-function arranged(p: Printing, message: Message, fields: Field[]) {
-  const hidden = new Set(
-    fields.map((field) => field.message).filter((one) => isMapEntry(one) || p.groups.has(one)),
-  )
-  const printed = new Set(typesOf(p, message))
-  const members: (Field | Message)[] = []
-  let position = 0
-  for (const field of fields) {
-    while (hidden.has(field.message) && position < message.messages.length) {
-      const nested = message.messages[position++]
-      if (nested === undefined || hidden.has(nested)) break
-      if (printed.delete(nested)) members.push(nested)
-    }
-    members.push(field)
+/** Nested messages follow the fields, unless they were declared before a map or a group. */
+function printSections(p: Printing, message: Message, fields: Field[]): void {
+  const { out } = p
+  const { plain, oneofs } = split(fields)
+  const types = new Set(typesOf(p, message))
+  const members = isJava(p) ? withoutGroups(plain) : amongFields(message.messages, types, plain)
+  out.section(members, (one) => {
+    if (one.kind === 'field') return printField(p, one)
+    types.delete(one)
+    printType(p, one)
+  })
+  out.section(oneofs, (oneof) => printOneof(p, isJava(p) ? groupsLast(oneof) : oneof))
+  out.section(isJava(p) ? plain.filter(isGroup) : [], (group) => printField(p, group))
+  printRanges(p, message)
+  out.section(extendsOf(p, message), (block) => printExtend(p, block))
+  out.section([...types], (type) => printType(p, type))
+}
+
+const withoutGroups = (fields: Field[]): Field[] => fields.filter((one) => !isGroup(one))
+const groupsLast = (fields: Field[]): Field[] => [
+  ...withoutGroups(fields),
+  ...fields.filter(isGroup),
+]
+
+function split(fields: Field[]): { plain: Field[]; oneofs: Member[] } {
+  const byOneof = grouped(fields, oneofOf)
+  const plain = byOneof.get(undefined) ?? []
+  byOneof.delete(undefined)
+  return { plain, oneofs: [...byOneof.values()] }
+}
+
+const needsPositions = (p: Printing, scope: File | Message, fields: Field[]): boolean =>
+  p.layout === 'exact' && movesGroups(scope.messages, [...fields, ...extensionsOf(p, scope)])
+
+function printByPosition(p: Printing, scope: File | Message, fields: Field[], indent?: string) {
+  const { plain, oneofs } = split(fields)
+  const positions = new Map<unknown, number>(scope.messages.map((one, at) => [one, at]))
+  const positionOf = (field: Field) => (isGroup(field) && positions.get(field.message)) || 0
+  const lists = [
+    plain.map((one) => [one]),
+    oneofs.map((oneof) => (p.style === 'normalized' ? sortedBy(oneof, positionOf) : oneof)),
+    inOrder(p, extensionsOf(p, scope)).map((one) => [one]),
+  ]
+  const parts: (Member | Message | Enum)[] = []
+  for (const part of [...byPosition(scope.messages, lists), ...scope.enums]) {
+    const [last, field] = [parts.at(-1), Array.isArray(part) ? part[0] : undefined]
+    if (field?.extendee && Array.isArray(last) && last[0]?.extendee === field.extendee) {
+      last.push(field)
+    } else parts.push(part)
   }
-  return { members, types: [...printed] }
+  p.out.section(parts, (part) => printPart(p, part), indent)
+}
+
+function printPart(p: Printing, part: Member | Message | Enum): void {
+  if (!Array.isArray(part)) printType(p, part)
+  else if (part[0]?.extendee) printExtend(p, part)
+  else if (part[0] && oneofOf(part[0]) === undefined) printField(p, part[0])
+  else printOneof(p, part)
+}
+
+function printOneof(p: Printing, fields: Field[]): void {
+  const [first] = fields
+  const oneof =
+    first?.parent.kind === 'message' && first.parent.proto.oneofDecl[first.proto.oneofIndex]
+  if (!oneof) return
+  p.out.add(`oneof ${oneof.name} {`)
+  p.out.section(options(p, oneof), (option) => printOptionStatement(p.out, option))
+  p.out.section(fields, (field) => printField(p, field))
+  p.out.add('}\n')
+}
+
+function printRanges(p: Printing, { proto }: Message): void {
+  const ranges = p.style === 'without extensions' ? [] : proto.extensionRange
+  p.out.section(
+    ordered(p, ranges, (range) => range.start),
+    (range) => {
+      p.out.add(`extensions ${rangeText(range.start, range.end - 1, FIELD_NUMBER_MAX)}`)
+      printOptionList(p.out, options(p, range))
+      p.out.add(';\n')
+    },
+  )
 }
 
 function typeText(p: Printing, field: Field, scope: Scope): string {
@@ -209,8 +275,8 @@ function typeText(p: Printing, field: Field, scope: Scope): string {
 
 function printField(p: Printing, field: Field): void {
   const { proto, parent } = field
-  const map = mapOf(field)
-  const group = proto.type === Type.GROUP ? field.message : undefined
+  const map = p.layout === 'java descriptor' ? undefined : mapOf(field)
+  const group = isGroup(field) ? field.message : undefined
   const label = map ? undefined : labelOf(field)
   const type = map
     ? `map<${typeText(p, map.key, parent)}, ${typeText(p, map.value, parent)}>`
@@ -219,7 +285,10 @@ function printField(p: Printing, field: Field): void {
   p.out.add(`${label ? `${label} ` : ''}${head} = ${proto.number}`)
   const more: Option[] = []
   const value = defaultOf(field)
-  if (value) more.push({ path: ['default'], value })
+  // Java prints bytes without quotes.
+  if (isJava(p) && proto.type === Type.BYTES && value?.kind === 'string') {
+    more.push({ path: ['default'], value: { kind: 'word', text: charactersOf(value.bytes) } })
+  } else if (value) more.push({ path: ['default'], value })
   if (proto.jsonName !== jsonNameOf(proto.name) && !field.extendee) {
     more.push({ path: ['json_name'], value: { kind: 'word', text: quoted(proto.jsonName) } })
   }
@@ -232,7 +301,9 @@ function printExtend(p: Printing, fields: Field[]): void {
   const [first] = fields
   if (!first?.extendee) return
   p.out.add(`extend ${nameOf(p, first.extendee, first.parent)} {`)
-  p.out.section(inOrder(p, fields), (field) => printField(p, field))
+  // Java drops the groups of an extension.
+  const kept = isJava(p) ? withoutGroups(fields) : fields
+  p.out.section(kept, (field) => printField(p, field))
   p.out.add('}\n')
 }
 

@@ -4,8 +4,8 @@ import { type FileDescriptorProto, FileDescriptorProtoSchema } from '@bufbuild/p
 import type { ParseSchema, Schema } from '../common/schema.ts'
 import { checkFields } from './check-fields.ts'
 import { whyCannotRead } from './compatibility.ts'
-import { load } from './load.ts'
-import type { File } from './model.ts'
+import { isDescriptor, load } from './load.ts'
+import { type File, isMapEntry, type Message } from './model.ts'
 import { print } from './print.ts'
 import { decodeRecord, encodeRecord } from './records.ts'
 import { bufferOf } from './wire.ts'
@@ -31,6 +31,33 @@ function descriptorOf({ proto, unknownImports }: File): FileDescriptorProto {
   }
 }
 
+const serialized = (file: File): string =>
+  bufferOf(toBinary(FileDescriptorProtoSchema, descriptorOf(file))).toString('base64')
+
+/**
+ * Clients count messages by the form that they hold, so a descriptor or a text with the entries of
+ * maps is no copy of a text without them. Java leaves an empty `extend` where it drops a group.
+ */
+function formOf(given: string): string {
+  if (isDescriptor(given)) return 'descriptor'
+  return [/\bmap_entry\b/, /\bextend\b/].map((word) => word.test(given)).join()
+}
+
+function copiesOf(file: File, text: string): string[] {
+  const followsEntry = (one: Message, at: number, all: Message[]) =>
+    !isMapEntry(one) && isMapEntry(all[at - 1])
+  const movesEntries = file.declared.some(
+    (one) => one.kind === 'message' && one.messages.some(followsEntry),
+  )
+  const hasMoreThanDescriptor =
+    file.unknownImports.size > 0 || [...file.undeclared.values()].some((all) => all.length > 0)
+  return [
+    print(file, 'canonical', 'java'),
+    ...(movesEntries ? [print(file, 'canonical', 'java descriptor')] : []),
+    ...(hasMoreThanDescriptor ? [serialized(file)] : []),
+  ].filter((copy) => copy !== text)
+}
+
 export const parseProtobuf: ParseSchema = (given, references) => {
   const asGiven = load(given, references)
   const text = print(asGiven, 'canonical')
@@ -42,10 +69,16 @@ export const parseProtobuf: ParseSchema = (given, references) => {
     text,
     checkFields: () => checkFields(text === given ? file : load(given, references)),
     normalized: () => print(file, 'normalized'),
+    form: formOf(given),
+    copies: () => copiesOf(file, text),
+    formerText(isNormalized) {
+      if (!/\bgroup /.test(text)) return undefined
+      const former = print(load(given, references), 'canonical', 'former')
+      return isNormalized ? print(load(former, references), 'normalized', 'former') : former
+    },
     formatted(format) {
       if (format === 'ignore_extensions') return print(file, 'without extensions')
-      if (format !== 'serialized') return text
-      return bufferOf(toBinary(FileDescriptorProtoSchema, descriptorOf(file))).toString('base64')
+      return format === 'serialized' ? serialized(file) : text
     },
     whyCannotRead(writer, comparison) {
       const written = files.get(writer)

@@ -7,6 +7,8 @@ const SPACE = /\s+|\/\/[^\r\n]*|\/\*[\s\S]*?\*\//y
 const TOKEN =
   /[A-Za-z_]\w*|\.?\d(?:[eE][+-]|[\w.])*|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|\/\*|[\s\S]/uy
 
+const BARE_VALUE = /(?!\s*(?:["']|\/[/*]))[^\n]*?(?=\] ?;|,?\r?\n|, ?[\w().]{1,512} ?=)/y
+
 /** A text with a position. */
 export class Tokens {
   /** The token at the position. Empty at the end of the text. */
@@ -44,6 +46,14 @@ export class Tokens {
     if (this.accept(token)) return
     // A semicolon is missing at the end of the statement, not where the next one begins.
     throw this.unexpected(`"${token}"`, token === ';' ? this.#previousLine : this.line)
+  }
+
+  /** Takes `=` and the raw text up to the end of an option, unless a string or a comment follows. */
+  acceptBareValue(): string | undefined {
+    const bare = this.next === '=' ? this.#match(BARE_VALUE) : ''
+    if (bare === '') return undefined
+    this.take()
+    return bare.trim()
   }
 
   error(cause: string, line = this.line): Error {
@@ -99,7 +109,8 @@ export function readBytes(tokens: Tokens): Buffer {
   return Buffer.concat(parts)
 }
 
-export function readOption(tokens: Tokens): Option {
+/** @param isOfBytes Java's serializers print the default of such a field without quotes */
+export function readOption(tokens: Tokens, isOfBytes = false): Option {
   const { line } = tokens
   const path: string[] = []
   do {
@@ -108,8 +119,13 @@ export function readOption(tokens: Tokens): Option {
       tokens.expect(')')
     } else path.push(readName(tokens, 'the name of an option'))
   } while (tokens.accept('.'))
-  tokens.expect('=')
-  const option = { path, value: readLiteral(tokens, path.length) }
+  const bare = isOfBytes && path.join() === 'default' ? tokens.acceptBareValue() : undefined
+  if (bare === undefined) tokens.expect('=')
+  const value: Literal =
+    bare === undefined
+      ? readLiteral(tokens, path.length)
+      : { kind: 'string', bytes: unquoted(bare) ?? Buffer.from(bare) }
+  const option = { path, value }
   tokens.source.lines.set(option, line)
   return option
 }
