@@ -7,6 +7,7 @@ import {
   type Referenced,
   type Schema,
   type SchemaType,
+  type Steps,
   schemaTypes,
 } from '../../schemas/common/schema.ts'
 import { RegistryError, refuse } from '../common/errors.ts'
@@ -16,12 +17,14 @@ import { targetOf } from '../state/versions.ts'
 
 /** A schema must fit into one record, and Kafka's default limit for that is about 1 MB. */
 export const SCHEMA_BYTES_MAX = 1_000_000
-/** Direct and indirect references together. They are parsed without a pause. */
+/** Direct and indirect references together. */
 export const REFERENCES_MAX = { count: 1_000, characters: 2_000_000 }
 /** A parsed schema can take 100 bytes for each of its characters. */
 const CACHE_MAX = { count: 1_000, characters: 6_000_000 }
 /** The brokers share the event loop, so it gets a turn after this much work. */
 const SLICE_MAX = { count: 100, characters: 250_000 }
+/** With more characters, a schema is parsed in steps if its format has them. */
+const AT_ONCE_MAX = 50_000
 
 export type Source = Pick<Content, 'schemaType' | 'schema' | 'references'> & { subject: string }
 
@@ -77,10 +80,13 @@ export const parsedOrWhyNot = (parse: Parse, source: Source): Promise<Schema | s
 
 type Ports = { clock: Clock; parserOf(type: SchemaType): Promise<ParseSchema> }
 
+const ignore = () => {}
+
 export function createParser(state: State, { clock, parserOf }: Ports): Parse {
   /** In the order of their last use. */
   const cache = new Map<string, { schema: Schema; size: number }>()
   let cachedSize = 0
+  let lastInTurn = Promise.resolve()
   let slice = { count: 0, characters: 0 }
 
   function keep(key: string, schema: Schema, size: number): void {
@@ -93,21 +99,43 @@ export function createParser(state: State, { clock, parserOf }: Ports): Parse {
     }
   }
 
+  async function pauseIfDue(): Promise<void> {
+    if (slice.count < SLICE_MAX.count && slice.characters < SLICE_MAX.characters) return
+    slice = { count: 0, characters: 0 }
+    await sleep(clock, 0)
+  }
+
+  async function withPauses(steps: Steps<Schema>): Promise<Schema> {
+    for (;;) {
+      const step = orInvalid(() => steps.next())
+      if (step.done) return step.value
+      slice.characters += step.value
+      await pauseIfDue()
+    }
+  }
+
+  /** One at a time, because each schema that is half parsed holds its memory. */
+  function inTurn(key: string, steps: Steps<Schema>): Promise<Schema> {
+    const parsing = lastInTurn.then(() => cache.get(key)?.schema ?? withPauses(steps))
+    lastInTurn = parsing.then(ignore, ignore)
+    return parsing
+  }
+
   return async (source) => {
     const type =
       schemaTypes.find((each) => each === source.schemaType) ??
       invalid(`the schemaType ${source.schemaType} is none of ${schemaTypes.join(', ')}`)
     const parse = await parserOf(type)
-    if (slice.count >= SLICE_MAX.count || slice.characters >= SLICE_MAX.characters) {
-      slice = { count: 0, characters: 0 }
-      await sleep(clock, 0)
-    }
+    await pauseIfDue()
     const references = referencedBy(state, source)
     const size = references.reduce((sum, { text }) => sum + text.length, source.schema.length)
     slice.count++
     slice.characters += size
     const key = digestOf([type, source.schema, references])
-    const schema = cache.get(key)?.schema ?? orInvalid(() => parse(source.schema, references))
+    const steps = size > AT_ONCE_MAX && parse.inSteps?.(source.schema, references)
+    const schema =
+      cache.get(key)?.schema ??
+      (steps ? await inTurn(key, steps) : orInvalid(() => parse(source.schema, references)))
     keep(key, schema, size)
     return schema
   }

@@ -1,7 +1,7 @@
 /** Reads Avro's binary encoding into plain JSON. */
 import { isUtf8 } from 'node:buffer'
 import { DEPTH_MAX } from '../common/schema.ts'
-import { nameCharactersFor, shortFloat } from '../common/values.ts'
+import { nameCharactersFor, setOwn, shortFloat } from '../common/values.ts'
 import { decimalOf, decimalText } from './logical-types.ts'
 import { invalidAt, type Path } from './path.ts'
 import { type AvroType, type Collection, nameOf } from './types.ts'
@@ -61,13 +61,13 @@ function read(type: AvroType, input: Input): unknown {
     case 'array':
     case 'map':
       return readCollection(type, input)
-    case 'record':
-      return Object.fromEntries(
-        Array.from(type.fields, ([name, field]) => [
-          counted(name, input),
-          readPart(name, field.type, input),
-        ]),
-      )
+    case 'record': {
+      const json = {}
+      for (const { name, type: part } of type.fields.values()) {
+        setOwn(json, counted(name, input), readPart(name, part, input))
+      }
+      return json
+    }
     case 'union': {
       const branch = choose(type.branches, readInteger(input), 'branch', input)
       const value = read(branch, input)

@@ -66,7 +66,20 @@ export type Schema = {
  * @param references direct and indirect ones, each after those that it needs
  * @throws InvalidSchema
  */
-export type ParseSchema = (text: string, references: readonly Referenced[]) => Schema
+export type ParseSchema = {
+  (text: string, references: readonly Referenced[]): Schema
+  /** The same work for a caller that must not block the event loop for all of it. */
+  inSteps?(text: string, references: readonly Referenced[]): Steps<Schema>
+}
+
+/** Work that can pause. Each step gives the number of characters that it has gone through. */
+export type Steps<T> = Generator<number, T, void>
+
+export function atOnce<T>(steps: Steps<T>): T {
+  let step = steps.next()
+  while (!step.done) step = steps.next()
+  return step.value
+}
 
 export class InvalidSchema extends UserError {}
 

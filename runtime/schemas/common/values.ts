@@ -5,6 +5,18 @@ import { type Json, JsonNumber } from './json-text.ts'
 export const isObject = (value: unknown): value is Record<string, unknown> =>
   Object.prototype.toString.call(value) === '[object Object]' && !(value instanceof JsonNumber)
 
+/** Much faster than `Object.fromEntries`. An assignment to `__proto__` would set no property. */
+export function setOwn(object: Record<string, unknown>, key: string, value: unknown): void {
+  if (key !== '__proto__') object[key] = value
+  else
+    Object.defineProperty(object, key, {
+      value,
+      enumerable: true,
+      writable: true,
+      configurable: true,
+    })
+}
+
 /** UTF-8 cannot hold half a surrogate pair, and `Buffer.from` would replace it silently. */
 export const isUnicode = (value: unknown): value is string =>
   typeof value === 'string' && !/\p{Cs}/u.test(value)

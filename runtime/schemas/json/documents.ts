@@ -14,6 +14,8 @@ export type Located = {
   draft: Draft
   /** For errors. */
   path: string
+  /** All parts of a schema and its references share it. */
+  budget: { charactersLeft: number }
 }
 
 export type Documents = {
@@ -25,6 +27,8 @@ export type Documents = {
 /** Relative names need a base, also if the schema has no `$id`. */
 const DEFAULT_BASE = 'schema://registry/'
 const ADDRESS_LENGTH_MAX = 2_000
+/** Each `$id` and `$ref` repeats its base, so a long one would multiply the work for a text. */
+const ADDRESSES_LENGTH_MAX = 20_000_000
 const METASCHEMA = /^https?:\/\/json-schema\.org\/(?:draft-0([467])\/|draft\/(2019|2020)-\d\d\/)/
 const drafts: readonly Draft[] = [4, 6, 7, 2019, 2020]
 const holdsValues = new Set(['enum', 'const', 'default', 'examples'])
@@ -41,8 +45,18 @@ function split(address: string): [document: string, fragment: string] {
   return at < 0 ? [address, ''] : [address.slice(0, at), address.slice(at + 1)]
 }
 
-function absolute(document: string, base: string): string {
+function spend({ budget }: Pick<Located, 'budget'>, characters: number): void {
+  budget.charactersLeft -= characters
+  if (budget.charactersLeft >= 0) return
+  throw new InvalidSchema(
+    `The addresses of $id, $ref and anchors have more than ${ADDRESSES_LENGTH_MAX} characters in all. Shorten $id`,
+  )
+}
+
+function absolute(document: string, from: Pick<Located, 'base' | 'budget'>): string {
+  const { base } = from
   if (document === '') return base
+  spend(from, base.length + document.length)
   const address = URL.canParse(document, base) ? new URL(document, base).href : document
   if (address.length <= ADDRESS_LENGTH_MAX) return address
   throw new InvalidSchema(`${shortened(address)} has more than ${ADDRESS_LENGTH_MAX} characters`)
@@ -55,21 +69,28 @@ function idOf(json: Json, draft: Draft): string {
 
 /** @param key one or more steps of a path */
 export const below = (
-  { base, outerBase, draft, path }: Located,
+  { base, outerBase, draft, path, budget }: Located,
   key: string,
   json: Json,
 ): Located => ({
   json,
   draft,
   outerBase,
-  base: absolute(split(idOf(json, draft))[0], base),
+  budget,
+  base: absolute(split(idOf(json, draft))[0], { base, budget }),
   path: path.endsWith('…') ? path : shortened(`${path}/${key}`),
 })
 
-function documentOf(json: Json, name: string, around: Pick<Located, 'base' | 'draft'>): Located {
+function documentOf(
+  json: Json,
+  name: string,
+  around: Pick<Located, 'base' | 'draft' | 'budget'>,
+): Located {
   const draft = draftOf(json, around.draft)
-  const base = absolute(split(idOf(json, draft))[0], absolute(split(name)[0], around.base))
-  return { json, draft, base, outerBase: base, path: `${name}#` }
+  const { budget } = around
+  const named = { base: absolute(split(name)[0], around), budget }
+  const base = absolute(split(idOf(json, draft))[0], named)
+  return { json, draft, budget, base, outerBase: base, path: `${name}#` }
 }
 
 /** Enters the schemas that have an `$id` or an anchor. The first one of a name counts. */
@@ -86,6 +107,7 @@ function index(schema: Located, named: Map<string, Located>): void {
   ]
   for (const anchor of ['', ...anchors]) {
     const name = typeof anchor === 'string' && anchor !== '' ? `${base}#${anchor}` : base
+    if (name !== base) spend(schema, name.length)
     if (!named.has(name)) named.set(name, schema)
   }
   for (const [key, child] of json) {
@@ -129,21 +151,22 @@ function readReference({ name, text }: Referenced): Json {
 }
 
 export function documentsOf(json: Json, references: readonly Referenced[]): Documents {
-  const root = documentOf(json, '', { base: DEFAULT_BASE, draft: 7 })
+  const budget = { charactersLeft: ADDRESSES_LENGTH_MAX }
+  const root = documentOf(json, '', { base: DEFAULT_BASE, draft: 7, budget })
   const named = new Map<string, Located>()
   const byReference = new Map<string, Located>()
   index(root, named)
   for (const reference of references) {
     const document = documentOf(readReference(reference), reference.name, root)
     const [name] = split(reference.name)
-    byReference.set(name, document).set(absolute(name, root.base), document)
+    byReference.set(name, document).set(absolute(name, root), document)
     index(document, named)
   }
   function find(ref: string, from: Located, isDynamic: boolean): Located | undefined {
     const [name, written] = split(ref)
     const fragment = decoded(written)
     if (isDynamic && json instanceof Map && hasDynamicAnchor(json, fragment)) return root
-    const address = absolute(name, from.base)
+    const address = absolute(name, from)
     const document = named.get(address) ?? byReference.get(address) ?? byReference.get(name)
     if (document === undefined) return METASCHEMA.test(name) ? { ...from, json: true } : undefined
     if (fragment === '' || fragment === '/') return document

@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { fromBinary, toJson } from '@bufbuild/protobuf'
 import { AnySchema, FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
 import { DEPTH_MAX, InvalidValue } from '../common/schema.ts'
+import { setOwn } from '../common/values.ts'
 import { type Field, hasPresence, isRepeated, type Message, mapOf } from './model.ts'
 import type { Scalar } from './scalars.ts'
 import {
@@ -15,16 +16,17 @@ import {
   typeAt,
   wrappedBy,
 } from './well-known.ts'
-import { bufferOf, bytesOf, type Fields, readFields, zeroOf } from './wire.ts'
+import { bufferOf, bytesOf, type Fields, type Reading, readFields, zeroOf } from './wire.ts'
 
-export type Decoding = {
+export type Decoding = Reading & {
   /** An empty message takes two bytes, but gives all its fields. This limits their number. */
   fieldsLeft: number
   /** For the names of fields and enum values. */
   charactersLeft: number
-  /** Is called for each field that the schema lacks. */
-  onUnknown?: () => void
 }
+
+/** Buf's library converts a timestamp or the like, which takes as long as reading many values. */
+const STEPS_PER_OWN_FORM = 16
 
 /** @param parts one message, whose parts are merged */
 export function decodeMessage(type: Message, parts: Scalar[], d: Decoding, depth = 1): unknown {
@@ -32,7 +34,7 @@ export function decodeMessage(type: Message, parts: Scalar[], d: Decoding, depth
     if (depth > DEPTH_MAX) throw new Error(`the record nests deeper than ${DEPTH_MAX} levels`)
     d.fieldsLeft -= type.fields.length
     if (d.fieldsLeft < 0) throw new Error('the record has too many fields for its size')
-    const fields = readFields(type, parts, d.onUnknown)
+    const fields = readFields(type, parts, d)
     const special = hasOwnForm(type) ? ownForm(type, parts, fields, d, depth) : undefined
     return special === undefined ? objectOf(type, fields, d, depth) : special
   } catch (error) {
@@ -51,21 +53,25 @@ function counted(name: string, d: Decoding): string {
 function objectOf(type: Message, fields: Fields, d: Decoding, depth: number): object {
   const missing = type.required.find((field) => !fields.has(field))
   if (missing) throw new Error(`the required field ${missing.proto.name} is missing`)
-  const own = type.fields.filter((field) => fields.has(field) || !hasPresence(field))
-  const extensions = [...fields.keys()].filter((field) => field.extendee)
-  return Object.fromEntries(
-    [...own, ...extensions].map((field) => {
-      const values = fields.get(field) ?? []
-      const [key, map] = [counted(field.key, d), mapOf(field)]
-      if (!isRepeated(field)) return [key, single(field, values, d, depth)]
-      if (!map) return [key, values.map((value) => single(field, [value], d, depth))]
-      const entries = values.map((bytes) => {
-        const entry = readFields(field.message ?? type, [bytes], d.onUnknown)
-        return [map.key, map.value].map((one) => single(one, entry.get(one) ?? [], d, depth))
-      })
-      return [key, Object.fromEntries(entries)]
-    }),
-  )
+  const json = {}
+  const add = (field: Field) =>
+    setOwn(json, counted(field.key, d), jsonOf(field, fields.get(field) ?? [], d, depth))
+  for (const field of type.fields) if (fields.has(field) || !hasPresence(field)) add(field)
+  for (const field of fields.keys()) if (field.extendee) add(field)
+  return json
+}
+
+function jsonOf(field: Field, values: Scalar[], d: Decoding, depth: number): unknown {
+  if (!isRepeated(field)) return single(field, values, d, depth)
+  const map = mapOf(field)
+  if (!map || !field.message) return values.map((value) => single(field, [value], d, depth))
+  const json = {}
+  for (const bytes of values) {
+    const entry = readFields(field.message, [bytes], d)
+    const key = single(map.key, entry.get(map.key) ?? [], d, depth)
+    setOwn(json, String(key), single(map.value, entry.get(map.value) ?? [], d, depth))
+  }
+  return json
 }
 
 /** @param values all that the record has for one value. Of several scalars, the last one counts */
@@ -91,6 +97,7 @@ function ownForm(type: Message, parts: Scalar[], fields: Fields, d: Decoding, de
   const wrapped = wrappedBy(type)
   if (wrapped) return single(wrapped, fields.get(wrapped) ?? [], d, depth)
   const bytes = Buffer.concat(parts.map(bytesOf))
+  d.spend?.(STEPS_PER_OWN_FORM)
   if (isAny(type)) {
     const { typeUrl, value } = fromBinary(AnySchema, bytes)
     if (typeUrl === '' && value.length === 0) return {}

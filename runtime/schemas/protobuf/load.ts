@@ -1,7 +1,7 @@
 /** Turns a text or a descriptor, and all files that it imports, into checked declarations. */
 import { clone, create, fromBinary } from '@bufbuild/protobuf'
 import { type FileDescriptorProto, FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
-import { DEPTH_MAX, InvalidSchema, type Referenced } from '../common/schema.ts'
+import { atOnce, DEPTH_MAX, InvalidSchema, type Referenced, type Steps } from '../common/schema.ts'
 import { builtIn } from './built-in.ts'
 import { check } from './check.ts'
 import { link } from './link.ts'
@@ -41,7 +41,10 @@ export function standard(): Package {
   return standardRoot
 }
 
-export function load(text: string, references: readonly Referenced[]): File {
+export const load = (text: string, references: readonly Referenced[]): File =>
+  atOnce(loadInSteps(text, references))
+
+export function* loadInSteps(text: string, references: readonly Referenced[]): Steps<File> {
   const size = references.reduce((sum, one) => sum + one.text.length, text.length)
   if (references.length > FILES_MAX || size > TOTAL_SIZE_MAX) {
     throw new InvalidSchema(
@@ -53,8 +56,11 @@ export function load(text: string, references: readonly Referenced[]): File {
   const files = new Map<string, File>()
   const hasOwnMeta = references.some(({ name }) => name !== META && /\bmeta\.proto$/.test(name))
 
-  /** @param importers the names of the files that wait for this one */
-  function loadFile(source: Source, importers: string[]): File {
+  /** @param importers the names of the files that wait for this one, and then its own */
+  function* loadFile(content: string | FileDescriptorProto, importers: string[]): Steps<File> {
+    const source = sourceOf(content, importers.at(-1))
+    const characters = typeof content === 'string' ? content.length : 0
+    yield characters
     const imports = new Map<string, File>()
     // Confluent's registry puts its options into the descriptor even if their file is not imported.
     if (usesMeta(source) && !source.proto.dependency.includes(META) && !hasOwnMeta) {
@@ -67,24 +73,29 @@ export function load(text: string, references: readonly Referenced[]): File {
       if (file === undefined) {
         if (importers.includes(name)) throw refuse('leads back to this file')
         if (importers.length >= DEPTH_MAX) throw refuse(`nests deeper than ${DEPTH_MAX} levels`)
-        const content = texts.get(name) ?? builtIn(name)
-        if (content === undefined) {
+        const imported = texts.get(name) ?? builtIn(name)
+        if (imported === undefined) {
           source.unknownImports.add(name)
           continue
         }
-        file = loadFile(sourceOf(content, name), [...importers, name])
+        file = yield* loadFile(imported, [...importers, name])
         files.set(name, file)
       }
       imports.set(name, file)
     }
-    return complete(link(source, root, imports))
+    const file = link(source, root, imports)
+    yield characters
+    interpretOptions(file, standard)
+    yield characters
+    complete(file)
+    yield characters
+    return file
   }
 
-  return loadFile(sourceOf(text), [])
+  return yield* loadFile(text, [])
 }
 
-function complete(file: File): File {
-  interpretOptions(file, standard)
+function complete(file: File): void {
   check(file)
   for (const field of file.declared) {
     if (field.kind !== 'field') continue
@@ -96,7 +107,6 @@ function complete(file: File): File {
     const value = written && scalarOf(field, written)
     if (value !== undefined) setDefault(field, literalOf(field, value))
   }
-  return file
 }
 
 function sourceOf(content: string | FileDescriptorProto, importedAs?: string): Source {

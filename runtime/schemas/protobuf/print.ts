@@ -258,11 +258,16 @@ function printOneof(p: Printing, fields: Field[]): void {
 
 function printRanges(p: Printing, { proto }: Message): void {
   const ranges = p.style === 'without extensions' ? [] : proto.extensionRange
+  // The ranges of one statement share their options, which are costly to read.
+  const known = new Map<unknown, Option[]>()
   p.out.section(
     ordered(p, ranges, (range) => range.start),
     (range) => {
       p.out.add(`extensions ${rangeText(range.start, range.end - 1, FIELD_NUMBER_MAX)}`)
-      printOptionList(p.out, options(p, range))
+      const key = range.options ?? range
+      const own = known.get(key) ?? options(p, range)
+      known.set(key, own)
+      printOptionList(p.out, own)
       p.out.add(';\n')
     },
   )

@@ -5,7 +5,7 @@
 import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire'
 import { DEPTH_MAX, InvalidValue } from '../common/schema.ts'
 import { nameCharactersFor } from '../common/values.ts'
-import { decodeMessage } from './decode.ts'
+import { type Decoding, decodeMessage } from './decode.ts'
 import { encodeMessage } from './encode.ts'
 import { type File, isMapEntry, type Message, shortened } from './model.ts'
 
@@ -13,6 +13,8 @@ import { type File, isMapEntry, type Message, shortened } from './model.ts'
 const GUESSES_MAX = 8
 /** A record may give this many fields, and one more for each of its bytes. */
 const FIELDS_PER_RECORD = 500_000
+/** A real record needs at most about two steps for each byte, if it holds only timestamps. */
+const STEPS = { free: 1_000_000, perByte: 2.5 }
 /** A field's tag is at least this, since fields count from 1. */
 const TAG_MIN = 8
 
@@ -24,14 +26,22 @@ const messagesOf = (file: File): Message[] =>
 
 const withoutEntries = (messages: Message[]) => messages.filter((one) => !isMapEntry(one))
 
-export function decodeRecord(file: File, payload: Buffer): unknown {
-  const readings = readingsOf(file, payload)
-  const limits = {
+function limitsFor(payload: Buffer): Decoding {
+  let stepsLeft = STEPS.free + STEPS.perByte * payload.length
+  return {
     fieldsLeft: FIELDS_PER_RECORD + payload.length,
     charactersLeft: nameCharactersFor(payload),
+    spend(steps) {
+      stepsLeft -= steps
+      if (stepsLeft < 0) throw new Error('the record takes too much work for its size')
+    },
   }
+}
+
+export function decodeRecord(file: File, payload: Buffer): unknown {
+  const readings = readingsOf(file, payload)
   const exactly = {
-    ...limits,
+    ...limitsFor(payload),
     onUnknown() {
       throw new InvalidValue('the record has a field that the message lacks')
     },
@@ -45,7 +55,7 @@ export function decodeRecord(file: File, payload: Buffer): unknown {
     }
   }
   const [first] = readings
-  if (first) return decodeMessage(first.type, [first.bytes], limits)
+  if (first) return decodeMessage(first.type, [first.bytes], limitsFor(payload))
   throw new InvalidValue('the record names a message that its schema does not have')
 }
 

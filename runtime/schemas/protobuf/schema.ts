@@ -1,10 +1,16 @@
 /** A Protobuf schema, from a `.proto` text or from a FileDescriptorProto in base64. */
 import { toBinary } from '@bufbuild/protobuf'
 import { type FileDescriptorProto, FileDescriptorProtoSchema } from '@bufbuild/protobuf/wkt'
-import type { ParseSchema, Schema } from '../common/schema.ts'
+import {
+  atOnce,
+  type ParseSchema,
+  type Referenced,
+  type Schema,
+  type Steps,
+} from '../common/schema.ts'
 import { checkFields } from './check-fields.ts'
 import { whyCannotRead } from './compatibility.ts'
-import { isDescriptor, load } from './load.ts'
+import { isDescriptor, load, loadInSteps } from './load.ts'
 import { type File, isMapEntry, type Message } from './model.ts'
 import { print } from './print.ts'
 import { decodeRecord, encodeRecord } from './records.ts'
@@ -58,11 +64,15 @@ function copiesOf(file: File, text: string): string[] {
   ].filter((copy) => copy !== text)
 }
 
-export const parseProtobuf: ParseSchema = (given, references) => {
-  const asGiven = load(given, references)
+export const parseProtobuf: ParseSchema = (given, references) => atOnce(inSteps(given, references))
+parseProtobuf.inSteps = inSteps
+
+function* inSteps(given: string, references: readonly Referenced[]): Steps<Schema> {
+  const asGiven = yield* loadInSteps(given, references)
   const text = print(asGiven, 'canonical')
+  yield text.length
   // The registry stores only the canonical text, so everything else must follow from that text.
-  const file = text === given ? asGiven : load(text, references)
+  const file = text === given ? asGiven : yield* loadInSteps(text, references)
   file.proto.name = FILE_NAME
   const schema: Schema = {
     type: 'PROTOBUF',
@@ -73,8 +83,7 @@ export const parseProtobuf: ParseSchema = (given, references) => {
     copies: () => copiesOf(file, text),
     formerText(isNormalized) {
       if (!/\bgroup /.test(text)) return undefined
-      const former = print(load(given, references), 'canonical', 'former')
-      return isNormalized ? print(load(former, references), 'normalized', 'former') : former
+      return print(file, isNormalized ? 'normalized' : 'canonical', 'former')
     },
     formatted(format) {
       if (format === 'ignore_extensions') return print(file, 'without extensions')

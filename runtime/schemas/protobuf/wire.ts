@@ -22,6 +22,16 @@ import type { Scalar } from './scalars.ts'
 /** The values of each field, in the order of the record. A nested message stays in its bytes. */
 export type Fields = Map<Field, Scalar[]>
 
+export type Reading = {
+  /** Is called for each field or enum value that the schema lacks, and that is skipped. */
+  onUnknown?: () => void
+  /** A step takes about as long as reading one value. */
+  spend?: (steps: number) => void
+}
+
+/** The end of a group is found by reading all of it, and that again at each level of groups. */
+const GROUP_BYTES_PER_STEP = 4
+
 type Codec = {
   wireType: WireType
   read(reader: BinaryReader): Scalar
@@ -101,13 +111,14 @@ export const isZero = (value: Scalar): boolean =>
 
 /**
  * @param parts one message. A record may hold a message in several parts, which are merged
- * @param onUnknown is called for each field or enum value that the schema lacks, and that is skipped
  * @throws Error if the bytes are malformed
  */
-export function readFields(message: Message, parts: Scalar[], onUnknown?: () => void): Fields {
+export function readFields(message: Message, parts: Scalar[], reading: Reading = {}): Fields {
+  const { onUnknown, spend } = reading
   const fields: Fields = new Map()
   const chosen: Field[] = []
   const add = (field: Field, value: Scalar) => {
+    spend?.(1)
     if (field.enum && !field.enum.names.has(Number(value)) && !isOpen(field.enum)) {
       return onUnknown?.()
     }
@@ -120,10 +131,11 @@ export function readFields(message: Message, parts: Scalar[], onUnknown?: () => 
     if (fields.get(field)?.push(value) === undefined) fields.set(field, [value])
   }
   for (const part of parts) {
+    if (bytesOf(part).length === 0) continue
     const reader = new BinaryReader(bytesOf(part))
     while (reader.pos < reader.len) {
       const [number, wireType] = reader.tag()
-      const field = message.byNumber.get(number)
+      const [field, start] = [message.byNumber.get(number), reader.pos]
       if (field === undefined) {
         reader.skip(wireType, number, DEPTH_MAX)
         onUnknown?.()
@@ -135,6 +147,7 @@ export function readFields(message: Message, parts: Scalar[], onUnknown?: () => 
         if (!(error instanceof RangeError)) throw error
         throw new Error(`the record ends too early, in the field ${field.proto.name}`)
       }
+      if (wireType === StartGroup) spend?.((reader.pos - start) / GROUP_BYTES_PER_STEP)
     }
   }
   return fields
