@@ -41,6 +41,9 @@ export type Reader = {
   leader(): Leader | undefined
 }
 
+const DELETED =
+  'the topic of schemas was deleted; a registry that starts now may give the old ids to other schemas, and old records would be decoded wrongly; import the old schemas, or one with a higher id'
+
 export function createReader(options: ReaderOptions): Reader {
   const { client, log, topic } = options
   let leader: Leader | undefined
@@ -56,7 +59,10 @@ export function createReader(options: ReaderOptions): Reader {
 
   async function connect(): Promise<Target> {
     const found = await findLeader(options, leader)
-    if (found.topicId !== leader?.topicId) forget('the topic was created again')
+    if (found.topicId !== leader?.topicId) {
+      if (position?.offset) log.warn({ topic }, DELETED)
+      forget('the topic was created again')
+    }
     leader = found
     if (leader.node < 0) throw noLeader(topic, 0)
     const fresh = { client, topic, leader }

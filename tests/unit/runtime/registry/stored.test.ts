@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import { alterConfigs } from '../../../../runtime/client/configs.ts'
+import { deleteTopics } from '../../../../runtime/client/topics.ts'
 import type { Cluster, ClusterOptions } from '../../../../runtime/index.ts'
 import { startCluster } from '../../../../runtime/index.ts'
 import { NO_LEADER, TIMED_OUT } from '../../../../runtime/registry/log/failure.ts'
@@ -63,6 +64,23 @@ test("the records have the form of Confluent's", async () => {
       '{"keytype":"DELETE_SUBJECT","subject":"a","magic":0} {"subject":"a","version":1}',
     ],
   )
+})
+
+test('after _schemas was deleted, a registry warns, and an imported id keeps the old ones free', async () => {
+  const lines: LogLine[] = []
+  await startWith([], { log: loggedTo(lines) })
+  await register('a', order('a'))
+  const client = openClient({ bootstrapServers: cluster.bootstrapServers })
+  await deleteTopics(client, ['_schemas']).finally(() => client.close())
+  await until(async () => (await answerTo('GET /subjects')).text === '[]')
+  assert.ok(lines.some((line) => JSON.stringify(line).includes('topic of schemas was deleted')))
+  assert.equal(await register('b', order('b')), 2)
+
+  await ok('PUT /mode/first-id', { mode: 'IMPORT' })
+  await register('first-id', { id: 100_000, schema: '"null"' })
+  await startCompacted()
+  assert.equal(await register('c', order('c')), 100_001)
+  await refused(40403, 'GET /schemas/ids/1')
 })
 
 test('damaged and unknown records are skipped, and their ids stay taken', async () => {
