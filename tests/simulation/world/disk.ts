@@ -315,6 +315,8 @@ export function createDisk(machine: Machine, random: SeededRandom): SimDisk {
       await slowly()
       disk.faults.check('sync', path, before === ended)
       if (before === ended) syncTree(directoryOf(path))
+      // The call does not cover what is written while it runs.
+      await slowly()
       return true
     },
     async removeTree(path) {

@@ -121,6 +121,23 @@ for (const how of ['stop', 'idle'] as const) {
   })
 }
 
+test('a record that arrives during a sync of the volume does not count as durable', async () => {
+  for (let afterMs = 0; afterMs < 40; afterMs += 2) {
+    const { storage, store, logs } = await withLogs(70)
+    await storage.until(store.closeIdle())
+    const closing = store.closeIdle()
+    await storage.pass(afterMs)
+    for (const log of logs) append(log, fromProducer(1), 2)
+    await storage.until(closing)
+    await storage.until(store.checkpointRecoveryPoints())
+    const durable = logs.map((log) => log.recoveryPoint())
+    await storage.cutPower()
+    for (const log of (await storage.start()).logs()) {
+      assert.ok(log.endOffset() >= durable[log.partition]! && !log.isSuspect(), `${afterMs} ms`)
+    }
+  }
+})
+
 test('many logs get syncs of their own if the volume cannot be synced', async () => {
   const { storage, disk, store } = await withLogs(70)
   await storage.kill()
