@@ -1,5 +1,5 @@
 /** An embedded cluster with more than 1,000 partitions stops without a hand-over, and resumes. */
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
@@ -34,5 +34,29 @@ test('leaders and ISRs stay through a restart, and a deleted folder loses no rec
   await third.produce('kept', [{ value: 'three' }])
   assert.equal(await valuesIn(third), ['one', 'two', 'three'])
 })
+
+for (const [size, partitions] of [
+  ['large', 1_050],
+  ['small', 1],
+] as const) {
+  test(`in a ${size} cluster, rm -r *-* in the folder of any node loses no record`, async () => {
+    const own = { ...options, dataDir: join(dataDir, size) }
+    const values = ['first']
+    let cluster = await startCluster({ ...own, topics: { wide: { partitions }, kept: {} } })
+    await cluster.produce('kept', [{ value: 'first' }])
+    for (const folder of ['node-1', 'node-2', 'node-3']) {
+      await cluster.close()
+      for (const name of readdirSync(join(own.dataDir, folder))) {
+        if (name.includes('-')) rmSync(join(own.dataDir, folder, name), { recursive: true })
+      }
+      cluster = await startCluster(own)
+      await cluster.until.inSync('kept')
+      await cluster.produce('kept', [{ value: folder }])
+      values.push(folder)
+      assert.equal(await valuesIn(cluster), values)
+    }
+    await cluster.close()
+  })
+}
 
 test.run()
