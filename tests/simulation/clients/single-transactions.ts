@@ -54,6 +54,18 @@ async function deleteOpenOffset({ id, topic, client, coordinator, producer }: Op
   must(offset === -1, 'T8', 'a commit does not bring back a deleted offset', () => ({ id, offset }))
 }
 
+/** The partition does not know the producer, but with KIP-890 each transaction begins with sequence 0. */
+async function skipFirstBatch({ id, topic, client, producer }: Open): Promise<void> {
+  const leader = (await client.metadata([topic])).topics[0]?.partitions[0]?.leaderId ?? -1
+  if (leader < 0) return
+  const batch = { topic, partition: 0, baseSequence: 1, values: ['mistake'] }
+  const { produce } = transactionRequests(client, id, 'raising')
+  const { error } = await produce(client.addressOf(leader), producer, batch)
+  must(error !== errorCodes.NONE, 'T10', 'no batch is stored ahead of the first', () => ({ id }))
+}
+
+const stories = { guessEpoch, deleteOpenOffset, skipFirstBatch }
+
 export async function playSingle({ id, story }: SingleTransaction, topic: string, world: World) {
   const [client, writer] = [world.client(id), world.client(`writer of ${id}`)]
   try {
@@ -71,14 +83,7 @@ export async function playSingle({ id, story }: SingleTransaction, topic: string
       id,
     )
     if (error !== errorCodes.NONE) return
-    await { guessEpoch, deleteOpenOffset }[story]({
-      id,
-      topic,
-      client,
-      writer,
-      coordinator,
-      producer,
-    })
+    await stories[story]({ id, topic, client, writer, coordinator, producer })
   } catch (why) {
     if (!(why instanceof NoAnswerError)) throw why
   } finally {

@@ -230,8 +230,10 @@ export function drawFailedAppends({ shape, faultyMs, random }: Draw): Timed<Acti
     const isOfIds = expires && random.chance(0.8)
     const log = isOfIds ? `${TRANSACTION_TOPIC}-${random.below(2)}` : `${LEDGER}-1`
     const node = `leader of ${log}`
-    const error: Timed<Action> = { at, do: 'diskError', node, firstIn: `/${log}/`, ...failure }
-    return isOfIds ? [error] : [error, brief(random.pick(tellers), at)]
+    const error = { at, do: 'diskError', node, firstIn: `/${log}/`, ...failure } as const
+    if (isOfIds) return [error]
+    const briefs = tellers.map((producer) => brief(producer, at))
+    return [{ ...error, after: `/${LEDGER}-0/`, forMs: 2_500 }, ...briefs]
   })
   return [...moves, ...errors]
 }

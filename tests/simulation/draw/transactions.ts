@@ -106,13 +106,11 @@ export function drawTransactions(draw: Draw): Drawn {
   return { topic, transactors, actions: played, without: isThin ? losingData : [], calmMs }
 }
 
-/** The setting must not affect the newer protocol. Nobody writes with the older one, whose transactions could hang. */
+/** The setting must not affect the newer protocol. No batch has the older one, whose transactions could hang. */
 function withoutVerification(transactors: TransactorSpec[], all: Timed<Action>[], draw: Draw) {
   draw.shape.config['transaction.partition.verification.enable'] = 'false'
   for (const each of transactors) each.protocol = 'raising'
-  const classic = ['commitAsOldProducer', 'denyTransactor', 'transactOnce']
-  const kept = all.filter((one) => !classic.includes(one.do))
-  return [...kept, ...drawWrongMembers(tellers[0], draw)]
+  return all.filter((one) => one.do !== 'commitAsOldProducer' && one.do !== 'denyTransactor')
 }
 
 /** Amid all faults, worn ids are seldom stored and loaded in time for the first moves of their coordinators. */
@@ -148,8 +146,8 @@ function drawRarer(transactors: TransactorSpec[], draw: Draw): Timed<Action>[] {
   if (hasWorn && random.chance(0.5)) actions.push(...drawRestarts(draw))
   else if (!isThin && random.chance(0.5)) actions.push(...drawFailedWrites(draw))
   else if (!isThin) actions.push(...drawFailedAppends(draw))
-  for (const at of times({ ...draw, meanMs: 4_000 })) {
-    const story = random.pick(['guessEpoch', 'deleteOpenOffset'] as const)
+  for (const at of times({ ...draw, meanMs: 3_000 })) {
+    const story = random.pick(['guessEpoch', 'deleteOpenOffset', 'skipFirstBatch'] as const)
     actions.push({ at, do: 'transactOnce', id: `once/${at}`, story })
   }
   return actions

@@ -216,16 +216,19 @@ export function createDiskFaults(ports: DiskFaultPorts): Pick<Performed, DiskFau
       // The fault is counted when a read returns old data.
       return false
     },
-    diskError({ node: target, directory, firstIn, operation, code, share, forMs }) {
+    diskError({ node: target, directory, firstIn, after = '', operation, code, share, forMs }) {
       const node = find(target)
       if (node === undefined) return false
       const { faults } = node.disk
       let { path: failing } = node.directories[directory % node.directories.length]!
       let awaited = firstIn
+      let lastPath = ''
       const check: typeof faults.check = (called, path, isHeard = true) => {
         if (called !== operation) return
         if (awaited !== undefined) {
-          if (!path.includes(awaited)) return
+          const isAwaited = path.includes(awaited) && lastPath.includes(after)
+          lastPath = path
+          if (!isAwaited) return
           failing = node.directories.find((each) => path.startsWith(`${each.path}/`))!.path
           awaited = undefined
         }

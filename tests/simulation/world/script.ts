@@ -77,6 +77,8 @@ export type Fault = { as?: string } & (
       directory: number
       /** The failure begins with a call for a path that contains this, and hits the directory of that path. */
       firstIn?: string
+      /** The path of the call before that one must contain this. */
+      after?: string
       operation: 'read' | 'write' | 'sync'
       code: 'EIO' | 'ENOSPC' | 'EROFS'
       /** The share of the data that is written before the error. */
@@ -184,11 +186,11 @@ export type TransactionOperation =
   /** An old producer sends offsets for a while. Its id belongs to this partition of `__transaction_state`. */
   | { do: 'commitAsOldProducer'; partition: number }
   | SingleTransaction
-/** A producer goes on with the epoch that fences it, or an offset is deleted before its transaction commits. */
+/** A new producer makes one unusual transaction. */
 export type SingleTransaction = {
   do: 'transactOnce'
   id: string
-  story: 'guessEpoch' | 'deleteOpenOffset'
+  story: 'guessEpoch' | 'deleteOpenOffset' | 'skipFirstBatch'
 }
 /** The producer `suspect` begins a transaction, and this much later an ACL denies it one resource. */
 export type Denial = {
