@@ -48,8 +48,10 @@ async function syncAll(log: LogState): Promise<number> {
   log.lastFlushMs = log.shared.clock.now()
   // Otherwise a log could be closed with the marker of its truncation.
   if (log.truncation !== undefined) await log.truncation.syncing
+  // A snapshot that is written from now on waits for the next flush, which syncs its name, too.
+  const snapshots = [...log.unsyncedSnapshots]
   if (log.namesChanged) await syncNames(log)
-  if (log.unsyncedSnapshots.size > 0) await syncSnapshots(log)
+  if (snapshots.length > 0) await syncSnapshots(log, snapshots)
   // A recovery does not read batches below the recovery point again, so their epochs must be in the
   // file.
   if (log.epochs.changed && log.hasFolder) await syncEpochs(log)
@@ -102,8 +104,8 @@ export async function syncFolder(log: LogState) {
   log.isFolderNew = false
 }
 
-async function syncSnapshots(log: LogState) {
-  for (const offset of [...log.unsyncedSnapshots]) {
+async function syncSnapshots(log: LogState, offsets: number[]) {
+  for (const offset of offsets) {
     const file = closedFile(log.directory.disk, joinPath(log.path, snapshotName(offset)))
     if (!log.unsyncedSnapshots.delete(offset)) continue
     // A snapshot that is written from now on is in the set again, and gets a sync of its own.

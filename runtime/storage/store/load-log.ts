@@ -194,7 +194,9 @@ async function verifyFrom(
   for (const segment of log.segments.slice(0, firstUnflushed)) trust(log, segment)
   const before = log.segments[firstUnflushed - 1]
   if (before !== undefined) {
-    await cutOverlap(log, before, segmentAt(log, firstUnflushed), pause)
+    const next = segmentAt(log, firstUnflushed)
+    if (next.baseOffset === log.recoveryPoint) checkIndexEnds(log, before)
+    await cutOverlap(log, before, next, pause)
     // A truncation of this segment may not be durable either.
     before.dirty = true
     before.indexesDirty = true
@@ -367,6 +369,17 @@ function trust(log: LogState, segment: Segment) {
   const indexed = lastIndexedTime(segment.times, files)
   segment.maxTimestamp = indexed?.timestamp ?? -1
   segment.maxTimestampOffset = segment.baseOffset + (indexed?.relativeOffset ?? -1)
+}
+
+/**
+ * The records of a segment may be synced before it rolls, but its indexes only after. A power cut in
+ * between leaves them short, or leaves those of an earlier segment with the same name.
+ */
+function checkIndexEnds(log: LogState, segment: Segment) {
+  const indexedMax = segment.maxTimestamp
+  const { position } = restoreTimestamps(segment, log.shared.files, isOwnOf(log, segment))
+  if (position < segment.sizeBytes || segment.maxTimestamp > indexedMax)
+    rebuildIndexes(log, segment)
 }
 
 function areIndexesSound(log: LogState, segment: Segment): boolean {

@@ -13,6 +13,8 @@ import { beginLogLife, steps } from './log-life.ts'
 const foundBugs = [114, 132, 968]
 /** In these, the log start moved during a cleaning, and a power cut lost a producer (I1). */
 const startsDuringCleaning = [120, 183, 384, 453, 637]
+/** In these, a power cut after a roll left an old index, or lost the name of a synced snapshot. */
+const cutsAfterRoll = [155, 534]
 /** From this seed on, idle logs are closed, too. */
 const firstClosingSeed = 2_000
 const seeds = process.env['SEED']
@@ -21,6 +23,7 @@ const seeds = process.env['SEED']
       ...Array.from({ length: 38 }, (_, index) => index + 1),
       ...Array.from({ length: 12 }, (_, index) => firstClosingSeed + index),
       ...foundBugs,
+      ...cutsAfterRoll,
       ...startsDuringCleaning,
     ]
 
