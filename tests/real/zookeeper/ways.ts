@@ -24,7 +24,9 @@ async function toDualWrites(cluster: Migrating): Promise<Tenant[]> {
     await addGuest(cluster, id)
     await setBackoff(cluster, id, BEFORE_MS)
   }
-  await samsa('migrate', 'check', cluster.fileOf(1, 'zookeeper'))
+  // The check has no file of the other brokers, so it must ask them for their release.
+  const checked = await samsa('migrate', 'check', cluster.fileOf(1, 'zookeeper'))
+  assert.ok(checked.includes('inter.broker.protocol.version=3.9'), checked.join('\n'))
   await cluster.startControllers()
   for (const id of BROKERS) await cluster.restart(id, 'migrating', 'kafka')
   await cluster.reach('dual-write')
