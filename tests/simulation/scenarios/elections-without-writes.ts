@@ -41,6 +41,8 @@ export const scenario: Scenario = {
     const isSettled = () => harness.entries(former).length === held && former.parts !== undefined
     harness.intercept(({ from, to, what }) => {
       if (from === former.id && to === leader.id && what === 'Fetch') {
+        // While the truncation is synced, a fetch only takes the partition out of the session.
+        if (harness.row(former).log?.truncating() !== undefined) return false
         harness.checker.logs.refresh()
         if (!isSettled() || harness.entries(former).at(-1)!.epoch < 5) fetches++
       }
