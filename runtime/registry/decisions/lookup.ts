@@ -124,7 +124,10 @@ const printsAs = matcher(async (parsed, stored) => [
 const hasCopy = matcher(async (parsed, stored, parse) => {
   const copies = withinLimits(() => parsed.copies?.()) ?? []
   const isNormalized =
-    copies.length > 0 && withinLimits(() => parsed.normalized()) === servedText(stored)
+    copies.length > 0 &&
+    withinLimits(() =>
+      [parsed.normalized(), parsed.formerText?.(true)].includes(servedText(stored)),
+    )
   const texts = []
   for (const schema of copies) {
     const copy = await parsedOrWhyNot(parse, { ...stored, schema })

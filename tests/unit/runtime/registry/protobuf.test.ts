@@ -146,8 +146,9 @@ test('the texts that earlier releases have stored keep their ids', async () => {
     await idOf('normalized-group', withGroup, '?normalize=true'),
     await idOf('order', `message O { ${ITEM} ${ITEMS} }`),
     await idOf('order', `message O { ${ITEMS} ${ITEM} }`),
+    await idOf('normalized-group', `${A} message B {} extend A {}`, '?normalize=true'),
   ]
-  assert.deepEqual(ids, [901, 902, 903, 904, 905, 906])
+  assert.deepEqual(ids, [901, 902, 903, 904, 905, 906, 904])
   assert.match(String((await ok('GET /schemas/ids/901')).schema), /default = 7e22/)
   assert.equal((await ok('GET /schemas/ids/903')).schema, head + group('A'))
 })
