@@ -110,7 +110,7 @@ export function createParser(state: State, { clock, parserOf }: Ports): Parse {
       const step = orInvalid(() => steps.next())
       if (step.done) return step.value
       slice.characters += step.value
-      await pauseIfDue()
+      if (slice.characters >= SLICE_MAX.characters) await pauseIfDue()
     }
   }
 

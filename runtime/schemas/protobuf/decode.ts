@@ -26,7 +26,7 @@ export type Decoding = Reading & {
 }
 
 /** Buf's library converts a timestamp or the like, which takes as long as reading many values. */
-const STEPS_PER_OWN_FORM = 16
+const STEPS_PER_OWN_FORM = 8
 
 /** @param parts one message, whose parts are merged */
 export function decodeMessage(type: Message, parts: Scalar[], d: Decoding, depth = 1): unknown {

@@ -6,7 +6,7 @@ import {
   type ServiceDescriptorProto,
   FieldDescriptorProto_Type as Type,
 } from '@bufbuild/protobuf/wkt'
-import { DEPTH_MAX } from '../common/schema.ts'
+import { DEPTH_MAX, type Steps } from '../common/schema.ts'
 import {
   type Declaration,
   type Enum,
@@ -26,7 +26,11 @@ import {
 const FULL_NAME_MAX = 512
 
 /** @param imports the files that `source` imports, by their names */
-export function link(source: Source, root: Package, imports: ReadonlyMap<string, File>): File {
+export function* link(
+  source: Source,
+  root: Package,
+  imports: ReadonlyMap<string, File>,
+): Steps<File> {
   const { proto } = source
   const file: File = {
     ...source,
@@ -52,9 +56,16 @@ export function link(source: Source, root: Package, imports: ReadonlyMap<string,
   file.enums = proto.enumType.map((one) => declareEnum(file, file.package, one))
   file.extensions = proto.extension.map((one) => declareField(file, file.package, one))
   file.services = proto.service.map((one) => declareService(file, one))
-  for (const one of file.declared) if (one.kind === 'field') resolveField(one)
+  for (const one of file.declared) {
+    if (one.kind !== 'field') continue
+    yield lookUpCost(one.proto.typeName)
+    resolveField(one)
+  }
   return file
 }
+
+/** In characters of parsing. Each part of a name may be tried in each of many scopes. */
+export const lookUpCost = (name: string): number => 8 * name.length
 
 /** Looks for a name in the scope, and then in each scope around it. */
 export function lookUp<T extends Declaration>(

@@ -83,9 +83,9 @@ export function* loadInSteps(text: string, references: readonly Referenced[]): S
       }
       imports.set(name, file)
     }
-    const file = link(source, root, imports)
+    const file = yield* link(source, root, imports)
     yield characters
-    interpretOptions(file, standard)
+    yield* interpretOptions(file, standard)
     yield characters
     complete(file)
     yield characters

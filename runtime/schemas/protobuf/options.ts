@@ -5,8 +5,8 @@
 import { fromBinary, toBinary } from '@bufbuild/protobuf'
 import { BinaryWriter } from '@bufbuild/protobuf/wire'
 import * as pb from '@bufbuild/protobuf/wkt'
-import { DEPTH_MAX } from '../common/schema.ts'
-import { isMessageType, lookUp } from './link.ts'
+import { DEPTH_MAX, type Steps } from '../common/schema.ts'
+import { isMessageType, lookUp, lookUpCost } from './link.ts'
 import { sortedBy } from './lists.ts'
 import {
   type Declaration,
@@ -42,7 +42,7 @@ const optionsType = (file: File, name: string, standard: Standard): Message | un
   lookUp(file.root, name, isMessageType) ?? lookUp(standard(), name, isMessageType)
 
 /** Moves the options of the text into the descriptor. */
-export function interpretOptions(file: File, standard: Standard): void {
+export function* interpretOptions(file: File, standard: Standard): Steps<void> {
   for (const { elements, schema, options } of file.written) {
     const type = optionsType(file, schema.typeName, standard)
     const place = { file, scope: file.scopes.get(elements[0] ?? file.proto) ?? file.package }
@@ -58,6 +58,7 @@ export function interpretOptions(file: File, standard: Standard): void {
       // Confluent's registry takes options that nothing declares.
       if (!field) undeclared.push(option)
       else within(file, option, () => writeLiteral(place, writer, field, value))
+      yield lookUpCost(first)
     }
     const bytes = writer.finish()
     const interpreted = within(file, options[0] ?? file.proto, () => fromBinary(schema, bytes))

@@ -13,7 +13,7 @@ import { type File, isMapEntry, type Message, shortened } from './model.ts'
 const GUESSES_MAX = 8
 /** A record may give this many fields, and one more for each of its bytes. */
 const FIELDS_PER_RECORD = 500_000
-/** A real record needs at most about two steps for each byte, if it holds only timestamps. */
+/** Enough for a record of any size that holds only timestamps, or messages of four bytes. */
 const STEPS = { free: 1_000_000, perByte: 2.5 }
 /** A field's tag is at least this, since fields count from 1. */
 const TAG_MIN = 8

@@ -31,6 +31,7 @@ export type Reading = {
 
 /** The end of a group is found by reading all of it, and that again at each level of groups. */
 const GROUP_BYTES_PER_STEP = 4
+const STEPS_PER_MESSAGE = 8
 
 type Codec = {
   wireType: WireType
@@ -42,7 +43,7 @@ const { Varint, Bit32, Bit64, LengthDelimited, StartGroup, EndGroup } = WireType
 const NO_BYTES = Buffer.alloc(0)
 
 export const bufferOf = (bytes: Uint8Array): Buffer =>
-  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+  bytes.length === 0 ? NO_BYTES : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 
 export const bytesOf = (value: Scalar | undefined): Buffer =>
   Buffer.isBuffer(value) ? value : NO_BYTES
@@ -115,6 +116,7 @@ export const isZero = (value: Scalar): boolean =>
  */
 export function readFields(message: Message, parts: Scalar[], reading: Reading = {}): Fields {
   const { onUnknown, spend } = reading
+  spend?.(STEPS_PER_MESSAGE)
   const fields: Fields = new Map()
   const chosen: Field[] = []
   const add = (field: Field, value: Scalar) => {
