@@ -275,7 +275,8 @@ export function hostBroker(ports: BrokerPorts): Broker {
       shareState.stop()
       const highWatermarks = [...replicas.highWatermarks()]
       replicas.stop()
-      await store.closeCleanly(brokerEpoch(), highWatermarks)
+      // Without an epoch, the next start continues as after a crash.
+      await store.closeCleanly(replicas.mayLackRecords() ? -1 : brokerEpoch(), highWatermarks)
     },
     abandon() {
       end = 'ended'

@@ -32,6 +32,7 @@ export function createHosting(ports: Ports) {
   let state: 'starting' | 'completing' | 'running' | 'stopped' = 'starting'
   const isStopped = () => state === 'stopped'
   serveReplicas({ ...ports, isStopped })
+  let hasAsked = false
   let hasLoadedLogs = false
   /** While the first image is applied, each row comes from that image or a later one. */
   let areRowsNew = true
@@ -129,6 +130,7 @@ export function createHosting(ports: Ports) {
     state = 'completing'
     copyMissingRecords({ ...ports, logs, settingsOf, isStopped }, () => {
       state = 'running'
+      hasAsked = true
       steps.run()
     })
   }
@@ -164,6 +166,7 @@ export function createHosting(ports: Ports) {
       table.find(of) ?? (state === 'running' ? loading.describe(of) : undefined),
     isUnloaded: (of: TopicIdPartition): boolean => hasLoadedLogs && table.find(of) === undefined,
     isUnusedIn,
+    mayLackRecords: () => !hasAsked,
     stop(): void {
       state = 'stopped'
       steps.stop()

@@ -108,6 +108,8 @@ export type Replicas = ReplicaManager & {
    */
   stop(): void
   abandon(): void
+  /** True until the start has copied the records that its logs lack (P27). */
+  mayLackRecords(): boolean
   highWatermarks(): Iterable<TopicPartition & { offset: number }>
   directories(): LogDirectory[]
   space: LogStore['space']
@@ -310,6 +312,7 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
         row.log = undefined
       }
     },
+    mayLackRecords: hosting.mayLackRecords,
     highWatermarks: table.highWatermarks,
     directories: () => store.directories(),
     space: (directoryId) => store.space(directoryId),
