@@ -58,6 +58,10 @@ const appliers: { [T in MetadataRecord['type']]: Applier<RecordOf<T>> } = {
   },
   RegisterBrokerRecord(state, record, changes) {
     const { brokerId: id, brokerEpoch: epoch } = record
+    const former = state.brokers.get(id)
+    if (former?.incarnationId !== record.incarnationId) {
+      setEntry(state, state.formerEpochs, id, former?.epoch)
+    }
     setEntry(state, state.brokers, id, {
       id,
       epoch,

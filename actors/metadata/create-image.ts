@@ -78,6 +78,7 @@ export function createImage(): MutableImage {
     state,
     features: () => state.features,
     brokers: () => state.brokers,
+    formerEpochOf: (brokerId) => state.formerEpochs.get(brokerId),
     controllers: () => state.controllers,
     credentials: () => state.credentials,
     topicByName: (name) => state.topicsByName.get(name),

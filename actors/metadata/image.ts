@@ -109,6 +109,8 @@ export type MetadataImage = {
   /** Feature name → finalized level, including metadata.version. */
   features(): ReadonlyMap<string, number>
   brokers(): ReadonlyMap<number, BrokerState>
+  /** The epoch of the incarnation before the registered one. A snapshot does not hold it. */
+  formerEpochOf(brokerId: number): number | undefined
   controllers(): ReadonlyMap<number, ControllerState>
   credentials(): Credentials
   topicByName(name: string): TopicView | undefined

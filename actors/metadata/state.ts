@@ -27,6 +27,7 @@ export type ImageState = {
   timestampMs: number
   readonly features: Map<string, number>
   readonly brokers: Map<number, BrokerState>
+  readonly formerEpochs: Map<number, number>
   readonly controllers: Map<number, ControllerState>
   readonly topicsById: Map<string, TopicRow>
   readonly topicsByName: Map<string, TopicRow>
@@ -55,6 +56,7 @@ export function createState(): ImageState {
     timestampMs: -1,
     features: new Map(),
     brokers: new Map(),
+    formerEpochs: new Map(),
     controllers: new Map(),
     topicsById: new Map(),
     topicsByName: new Map(),

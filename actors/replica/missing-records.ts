@@ -103,8 +103,11 @@ class SilentReplicaError extends Error {}
 
 /** Calls `then` in this turn if there is nothing to ask, and never if the broker gives up. */
 export function copyMissingRecords(ports: Ports & Halting, then: () => void): void {
-  const { store, isStopped } = ports
-  const isProved = store.sinceLastRun().found === 'unchanged'
+  const { nodeId, image, store, isStopped } = ports
+  // A backup has a marker that fits its logs, too, but from an earlier run.
+  const isProved =
+    store.sinceLastRun().found === 'unchanged' &&
+    store.previousBrokerEpoch() === image().formerEpochOf(nodeId)
   const batches = isProved ? [].values() : awaitedReplicas(ports)
   const peers = createPeers(ports)
   function next() {

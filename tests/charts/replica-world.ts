@@ -153,6 +153,7 @@ export async function world({ leader, isr, fails }: Start): Promise<BrokerWorld>
     checkpointedHighWatermark: () => 0,
     settleCopies() {},
     sinceLastRun: () => ({ found: 'unchanged' }),
+    previousBrokerEpoch: () => -1,
     acceptChanges() {},
     mayBeOffline: () => false,
     onDirectoryFailure(listener: typeof tellFailure) {

@@ -195,6 +195,7 @@ function imageOf({ topics, logs, brokers }: World): MetadataImage {
         ['share.version', 2],
       ]),
     brokers: () => brokers,
+    formerEpochOf: () => undefined,
     controllers: () => nothing,
     acls: createAclTable,
     credentials: createCredentials,
