@@ -229,7 +229,10 @@ async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[]):
     if (store.get(assigned)?.isSuspect() && assigned.state.replicas.some(peers.isSilent)) continue
     // An outdated replica may end in records that a later leader has replaced.
     found.sort((a, b) => b.lastEpoch - a.lastEpoch || b.endOffset - a.endOffset)
-    for (const source of found) await copy(ports, peers, assigned, source)
+    for (const source of found) {
+      await copy(ports, peers, assigned, source)
+      if (store.get(assigned)?.isSuspect() && peers.isSilent(source.brokerId)) break
+    }
   }
 }
 
