@@ -46,7 +46,7 @@ const BYTES_MAX = 1024 * 1024
 const TIMEOUT_MS = 2_000
 const RETRY_MS = 200
 /** A request may get lost, or meet a broker that is busy with its own start. */
-const TRIES = 2
+const SILENCE_MS = 2 * TIMEOUT_MS
 /** If logs are certainly missing. `startCluster` waits 30 s, and should learn the reason before. */
 const WAIT_MS = 20_000
 
@@ -171,24 +171,28 @@ function createPeers({ link, clock, log, store, image, isStopped }: Ports) {
 
     /** @returns nothing if the broker does not answer; then it is not asked again */
     async read(brokerId: number, all: readonly Assigned[], maxBytes = 0): Promise<Longer[]> {
-      const since = clock.monotonic()
+      let since = clock.monotonic()
+      let wasCutOff = false
       for (let tries = 1; !silent.has(brokerId) && !isStopped(); tries++) {
         const answer = await tryOnce(brokerId, all, maxBytes)
         if (typeof answer !== 'string') return answer
         if (isStopped()) break
         const isHopeless = answer === 'cannotAnswer'
+        // A link that is down tells nothing about the other broker, which may also reconnect later.
+        if (!link.isUp()) [since, wasCutOff] = [clock.monotonic(), true]
+        const waitedMs = clock.monotonic() - since
         if (proof === undefined) {
-          if (isHopeless || answer === 'noResponders' || tries === TRIES) silent.add(brokerId)
-          continue
-        }
-        if (isHopeless || clock.monotonic() - since >= WAIT_MS) {
+          const isStoppedThere = answer === 'noResponders' && !wasCutOff
+          if (isHopeless || isStoppedThere || waitedMs >= SILENCE_MS) break
+        } else if (isHopeless || waitedMs >= WAIT_MS) {
           throw new SilentReplicaError(
             explain(present(all[0], 'a replica'), brokerId, proof, isHopeless),
           )
-        }
-        if (tries === 1) log.warn({ brokerId }, 'logs are missing; waiting for another replica')
-        await sleep(clock, RETRY_MS)
+        } else if (tries === 1)
+          log.warn({ brokerId }, 'logs are missing; waiting for another replica')
+        if (answer !== 'timeout') await sleep(clock, RETRY_MS)
       }
+      silent.add(brokerId)
       return []
     },
   }

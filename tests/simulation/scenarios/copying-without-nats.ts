@@ -1,0 +1,43 @@
+import { quietScript, type Scenario } from '../world/harness.ts'
+import { restarts } from '../world/restart-setup.ts'
+
+export const scenario: Scenario = {
+  lesson:
+    'P27: a power cut takes the records of the last in-sync replica. NATS goes down while its ' +
+    'broker asks the others. They still run, so it must ask again when NATS is back.',
+  script: quietScript(416, {
+    controllers: 1,
+    replicas: [1, 2, 3],
+    nats: { maxPayload: 1024 * 1024 },
+    config: { 'min.insync.replicas': '1' },
+  }),
+  async play(harness) {
+    const { cluster } = harness
+    const { until, untilWhole, write, stop, start } = restarts(harness)
+    const last = cluster.node(1)
+    await write('a', 'b')
+    await stop(2, 3)
+    harness.cutPower(last, 'lost')
+    last.isSuspect = true
+    start(2, 3)
+    await until('the others run', () => [2, 3].map(cluster.node).every(harness.isUnfenced))
+
+    let hasAsked = false
+    harness.intercept(({ what }) => {
+      hasAsked ||= what === 'ReadReplicas'
+      return what === 'ReadReplicas'
+    })
+    start(1)
+    await until('broker 1 asks', () => hasAsked)
+    cluster.network.serverDown()
+    harness.intercept(() => false)
+    await harness.pass(6_000)
+    cluster.network.serverUp()
+    await until(
+      'broker 1 leads',
+      () => harness.isUnfenced(last) && harness.partition().leader === 1,
+    )
+    harness.require(harness.row(last).log?.endOffset() === 2, 'it has all records')
+    await untilWhole()
+  },
+}
