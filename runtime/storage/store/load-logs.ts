@@ -16,7 +16,7 @@ import { LOG_LIST, partitionName } from '../files/checkpoints.ts'
 import { NO_BROKER_EPOCH } from '../files/clean-marker.ts'
 import { PARTITION_METADATA, readTopicId } from '../files/partition-metadata.ts'
 import { pauseOf } from '../files/pause.ts'
-import { firstSegment } from '../log/state.ts'
+import { type Damage, firstSegment } from '../log/state.ts'
 import { fitsFiles, parseListed } from '../log/summary.ts'
 import { closedLog, describeFiles, isClosed, originOf } from './closed-log.ts'
 import type { Directories } from './directories.ts'
@@ -87,6 +87,7 @@ async function loadDirectory(logs: StoredLogs, place: DirectoryLogs, configOf: C
           (await load(logs, place, folder.of, config)))
     if (log === undefined) continue
     missing.delete(log.name)
+    if (folder.kind === 'log') noteDisplaced(place, log)
     const known = Math.min(place.left.highWatermarks.get(log.name) ?? 0, log.endOffset())
     log.highWatermark = Math.max(known, log.startOffset())
     if (++loaded % LOADS_PER_PAUSE === 0) await pause()
@@ -149,12 +150,24 @@ function keepLost(
   const folder = folderOf(name)
   if (folder.kind !== 'log') return
   const { topicId } = parseListed(text)
-  const { recoveryPoints, highWatermarks } = place.left
+  const form = closedLog(place, configOf(folder.of.topic))
+  form.damage = lossOf(place, name)
+  keep(logs, place, { ...folder.of, topicId }, form).listed = topicId
+}
+
+function lossOf({ left: { recoveryPoints, highWatermarks } }: DirectoryLogs, name: string): Damage {
   const heldEnd = recoveryPoints.get(name) ?? 0
   const recoveryPoint = Math.max(1, heldEnd, highWatermarks.get(name) ?? 0)
-  const form = closedLog(place, configOf(folder.of.topic))
-  form.damage = { endOffset: 0, recoveryPoint, heldEnd }
-  keep(logs, place, { ...folder.of, topicId }, form).listed = topicId
+  return { endOffset: 0, recoveryPoint, heldEnd }
+}
+
+/** Either the list is outdated, or a folder of an earlier topic was restored. The metadata tells. */
+function noteDisplaced(place: DirectoryLogs, log: StoredLog) {
+  const text = place.left.list.get(log.name)
+  if (text === undefined || text.startsWith(log.topicId) || !isLost(place, log.name)) return
+  const { topicId } = parseListed(text)
+  log.displaced = { topicId, damage: lossOf(place, log.name) }
+  log.listed = topicId
 }
 
 function setUnnamedAside({ logger, random }: StoredLogs, place: DirectoryLogs, of: TopicPartition) {

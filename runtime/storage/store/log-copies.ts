@@ -4,7 +4,18 @@
  */
 import { present } from '../../../actors/common/invariant.ts'
 import type { Log } from '../../../actors/ports/partition-log.ts'
-import { discard, isOnline, putAside, type StoredLog, type StoredLogs } from './stored-logs.ts'
+import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
+import { closedLog } from './closed-log.ts'
+import { CHECKPOINTS } from './store-checkpoints.ts'
+import {
+  type DirectoryLogs,
+  discard,
+  isOnline,
+  keep,
+  putAside,
+  type StoredLog,
+  type StoredLogs,
+} from './stored-logs.ts'
 
 /**
  * A missing folder is not lost if it was moved to another log directory while the node was down. A
@@ -34,6 +45,34 @@ export function settleCopies(logs: StoredLogs, directoryOf: (copy: Log) => strin
     logs.byName.set(name, chosen)
   }
   logs.copies.clear()
+}
+
+/** If the folder of a deleted topic lies in the place of a listed log, that log is lost (S18). */
+export function settleDisplaced(logs: StoredLogs, directoryOf: (log: Log) => string | undefined) {
+  const changed = new Set<DirectoryLogs>()
+  for (const log of logs.byName.values()) {
+    const { displaced, place, name, topic, partition } = log
+    if (displaced === undefined || !isOnline(place)) continue
+    log.displaced = undefined
+    log.listed = undefined
+    if (directoryOf(log) !== undefined) continue
+    const fields = { log: name, directory: place.directory.path, topicId: log.topicId }
+    logs.logger.warn(fields, 'log of another topic with the same name set aside')
+    const form = closedLog(place, log.config())
+    form.damage = displaced.damage
+    logs.byName.delete(name)
+    discard(logs, log, 'stray')
+    const { topicId } = displaced
+    keep(logs, place, { topic, partition, topicId }, form).listed = topicId
+    changed.add(place)
+  }
+  for (const { checkpoints } of changed) {
+    try {
+      for (const name of CHECKPOINTS) checkpoints[name].write()
+    } catch (error) {
+      ignoreOffline(error)
+    }
+  }
 }
 
 /** The copy in the directory that the controller knows, or else the most advanced one. */

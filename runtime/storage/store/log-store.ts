@@ -25,7 +25,7 @@ import { createFuture } from './future-log.ts'
 import { compareWithLastRun, digestOf } from './last-run.ts'
 import { loadLogs } from './load-logs.ts'
 import { logOf } from './log.ts'
-import { settleCopies } from './log-copies.ts'
+import { settleCopies, settleDisplaced } from './log-copies.ts'
 import { settleFutures, takeOver } from './settle-futures.ts'
 import { closeShared, createShared } from './shared.ts'
 import { CHECKPOINTS, checkpointFiles, readCheckpoints } from './store-checkpoints.ts'
@@ -132,6 +132,7 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
     },
     settleCopies(directoryOf) {
       settleCopies(logs, directoryOf)
+      settleDisplaced(logs, directoryOf)
       settleFutures(logs, directoryOf, hasOfflineDirectory())
       reportLost(logs, directoryOf)
     },

@@ -13,7 +13,7 @@ import {
   type DirectoryCheckpoints,
   partitionName,
 } from '../files/checkpoints.ts'
-import type { LogState, Shared } from '../log/state.ts'
+import type { Damage, LogState, Shared } from '../log/state.ts'
 import { dropTail } from '../log/tail-cache.ts'
 import { closeSegment } from '../segment/segment.ts'
 import { type Held, type Home, isClosed } from './closed-log.ts'
@@ -42,6 +42,8 @@ export type StoredLog = Log &
     highWatermark: number | undefined
     /** The text for the list of logs. undefined until the folder is durable. */
     listed: string | undefined
+    /** At the start, the list named a log of another topic with this name. */
+    displaced?: { topicId: string; damage: Damage } | undefined
     /** It is the copy of a log that moves. `byName` has it only while that log may be offline. */
     readonly isFuture: boolean
   }

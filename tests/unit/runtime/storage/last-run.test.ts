@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { LogStore } from '../../../../actors/ports/partition-log.ts'
-import { append, type Bench, batchOf, logIn, withStorage } from './support.ts'
+import { append, type Bench, batchOf, logConfig, logIn, of, withStorage } from './support.ts'
 
 const verdict = (store: LogStore) => [store.sinceLastRun().found, store.previousBrokerEpoch()]
 
@@ -85,6 +85,30 @@ test('the marker of Kafka or of an older release counts as a clean stop, but pro
     await writeAndStop(bench)
     writeFileSync(join(bench.folder, '.kafka_cleanshutdown'), '{"version":0,"brokerEpoch":42}')
     assert.equal(verdict(await bench.start()), ['unknown', 42])
+  })
+})
+
+test('after a crash, the folder of an earlier topic does not hide that a log is lost', async () => {
+  await withStorage(async (bench) => {
+    const [folder, copy] = [join(bench.folder, 'orders-0'), join(bench.folder, 'backup')]
+    const secondId = 'c2Vjb25kLXRvcGljLWlkIQ'
+    await writeAndStop(bench)
+    cpSync(folder, copy, { recursive: true })
+    let store = await bench.start()
+    store.remove(of)
+    append(store.create(of, secondId, logConfig), batchOf(['b']))
+    await store.checkpointFolders()
+    bench.crash()
+    rmSync(folder, { recursive: true })
+    renameSync(copy, folder)
+
+    for (const run of ['first', 'second']) {
+      store = await bench.start()
+      store.settleCopies((log) => (log.topicId === secondId ? log.directoryId : undefined))
+      assert.equal([store.get(of)?.topicId, store.get(of)?.isSuspect()], [secondId, true], run)
+      bench.crash()
+    }
+    assert.is(readdirSync(bench.folder).filter((name) => name.endsWith('-stray')).length, 1)
   })
 })
 
