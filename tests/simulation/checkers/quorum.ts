@@ -95,8 +95,8 @@ export function checkQuorum(
     if (watcher === undefined) continue
     const path = `${node.directory}/${METADATA}`
     watcher.namesSynced = (directory) => {
-      // A node that may refuse to start may lack this very file.
-      if (directory !== path || node.refused !== undefined) return
+      // A node that may refuse to start may lack this very file, until it has read it.
+      if (directory !== path || (node.refused !== undefined && node.parts === undefined)) return
       const content = disk.file(`${path}/${QUORUM_STATE}`)?.durable
       if (content === undefined) return
       const text = content.toString('utf8')
