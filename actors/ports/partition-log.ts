@@ -174,6 +174,8 @@ export type Log = TopicPartition & {
    * the last records, and must not be used before `LogStore.promote`.
    */
   readonly isFuture?: boolean
+  /** The start has found that records are missing in its middle. `settleHole` ends this. */
+  readonly hasHole?: boolean
   /**
    * False until the log stores something: its first records, or a log start above 0. True for a log
    * whose folder was lost, which is empty and suspect (S18).
@@ -378,6 +380,8 @@ export type LogStore = {
   sinceLastRun(): SinceLastRun
   /** No partition counts on missing records of this broker any more. */
   acceptChanges(): void
+  /** `replace` sets the log aside, and leaves an empty one that is suspect. */
+  settleHole(of: TopicPartition, how: 'keep' | 'replace'): void
   logs(): Iterable<Log>
   get(of: TopicPartition): Log | undefined
   /**

@@ -130,7 +130,7 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
       if (isLastInSync && own !== undefined && isDamaged(assigned, own)) {
         log.error(
           { topic, partition },
-          'the last in-sync replica is damaged: it must not lead; an unclean election lets another replica lead',
+          'the last in-sync replica is damaged: it must not lead; an unclean election lets the first running replica lead, so put the one with the newest records first',
         )
         return { log: undefined, isWithheld: true, isDamaged: true }
       }
@@ -146,6 +146,16 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
       const place = wishedFor(assigned) ?? directoryId
       const opened = own ?? store.create({ topic, partition }, topicId, settings, place)
       return { log: opened, isWithheld: false, isDamaged: false }
+    },
+
+    /** A follower copies such a log anew. A replica that the partition counts on keeps what it has. */
+    settleHoles(image: MetadataImage): void {
+      for (const own of [...store.logs()].filter(({ hasHole }) => hasHole)) {
+        const state = stateOf(image, own)
+        const isNeeded =
+          state === undefined || state.replicas.length < 2 || isAwaited(state, nodeId)
+        orOffline(() => store.settleHole(own, isNeeded ? 'keep' : 'replace'))
+      }
     },
 
     /**

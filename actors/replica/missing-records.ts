@@ -18,7 +18,7 @@ import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import { type Log, type LogStore, StorageError } from '../ports/partition-log.ts'
-import { type Assigned, assignedTo } from './assignments.ts'
+import { type Assigned, assignedTo, orOffline } from './assignments.ts'
 import { isAwaited, type LocalLogs } from './local-logs.ts'
 import { byTopic, createPartitionMap } from './partition-map.ts'
 import { empty, readRecords } from './read.ts'
@@ -50,14 +50,15 @@ const SILENCE_MS = 2 * TIMEOUT_MS
 /** If logs are certainly missing. `startCluster` waits 30 s, and should learn the reason before. */
 const WAIT_MS = 20_000
 
+/** A log with a hole counts as empty: it needs the whole log of another replica, and serves none. */
 const endOf = (own: Log | undefined): End => {
-  const endOffset = own?.endOffset() ?? 0
+  const endOffset = own === undefined || own.hasHole ? 0 : own.endOffset()
   return { endOffset, lastEpoch: own?.epochAt(endOffset - 1) ?? -1 }
 }
 
 /** Two logs with a record of the same epoch at the same offset are equal up to it (KIP-101). */
 function continues(own: Log, { endOffset, lastEpoch }: End): boolean {
-  if (own.endOffset() <= endOffset) return false
+  if (endOf(own).endOffset <= endOffset) return false
   const start = own.startOffset()
   if (endOffset > start) return lastEpoch >= 0 && own.epochAt(endOffset - 1) === lastEpoch
   // The other log has only deleted records, unless an unclean election has let it go on from there.
@@ -114,6 +115,7 @@ export function copyMissingRecords(ports: Ports & Halting, then: () => void): vo
     if (isStopped()) return
     const batch = batches.next()
     if (!batch.done) return void complete(ports, peers, batch.value).then(next).catch(fail)
+    ports.logs.settleHoles(ports.image())
     store.acceptChanges()
     then()
   }
@@ -230,9 +232,15 @@ async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[]):
     const found = sources.get(assigned)
     if (found === undefined || ports.isStopped()) continue
     // With a part of its records, the log might pass for whole, although a silent replica has more.
-    if (store.get(assigned)?.isSuspect() && assigned.state.replicas.some(peers.isSilent)) continue
+    const own = store.get(assigned)
+    if ((own?.isSuspect() || own?.hasHole) && assigned.state.replicas.some(peers.isSilent)) continue
     // An outdated replica may end in records that a later leader has replaced.
     found.sort((a, b) => b.lastEpoch - a.lastEpoch || b.endOffset - a.endOffset)
+    if (own?.hasHole) {
+      const committed = store.checkpointedHighWatermark(assigned)
+      if (found.every(({ endOffset }) => endOffset < committed)) continue
+      orOffline(() => store.settleHole(assigned, 'replace'))
+    }
     for (const source of found) {
       await copy(ports, peers, assigned, source)
       if (store.get(assigned)?.isSuspect() && peers.isSilent(source.brokerId)) break

@@ -150,7 +150,7 @@ function hasGap(records: Buffer, bytes: number, begin: number): boolean {
  * so before the first gap is acknowledged. A new broker's first fetches can bring a thousand such
  * logs at once, so they share one write.
  */
-function expectGaps(log: LogState) {
+export function expectGaps(log: LogState) {
   log.cleanedTo = log.startOffset
   log.checkpoints.cleanerOffsets.writeSoon()
 }

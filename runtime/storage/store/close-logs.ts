@@ -42,7 +42,7 @@ export async function closeIdleLogs(place: DirectoryLogs) {
   const idle = openLogs(place, (log, state) => {
     const { isUsed } = log
     log.isUsed = false
-    return !isUsed && !log.isFuture && isAtRest(state) && !hasStateInMemory(state)
+    return !isUsed && !log.isFuture && !log.hasHole && isAtRest(state) && !hasStateInMemory(state)
   })
   await forEachLog(place, idle, async ({ log, state }) => {
     const isWanted = () => !state.isGone && !log.isUsed
@@ -55,7 +55,7 @@ export async function closeAllLogs(place: DirectoryLogs) {
   const all = openLogs(place, (_, { hasFolder }) => hasFolder)
   await forEachLog(place, all, async ({ log, state }) => {
     await closeLogCleanly(state, all.length >= MANY_LOGS, () => !state.isGone)
-    if (state.isGone || log.isFuture) return
+    if (state.isGone || log.isFuture || log.hasHole) return
     list(place, log, log.topicId)
     shrink(place, log, state)
   })

@@ -15,9 +15,9 @@ import { type DirectoryLogs, isOnline } from './stored-logs.ts'
  */
 export function digestOf({ logs }: DirectoryLogs): number {
   let sum = 0
-  for (const { name, topicId, isFuture, form } of logs) {
+  for (const { name, topicId, isFuture, hasHole, form } of logs) {
     const end = Math.max(form.endOffset, form.damage?.recoveryPoint ?? 0)
-    if (end > 0 && !isFuture) sum += crc32c(Buffer.from(`${name} ${topicId} ${end}`))
+    if (end > 0 && !isFuture && !hasHole) sum += crc32c(Buffer.from(`${name} ${topicId} ${end}`))
   }
   return sum
 }
@@ -61,7 +61,8 @@ function compare(places: readonly DirectoryLogs[]): SinceLastRun {
   return { found: isProved ? 'unchanged' : 'unknown' }
 }
 
-const hasSuspectLog = ({ logs }: DirectoryLogs): boolean => [...logs].some((log) => log.isSuspect())
+const hasSuspectLog = ({ logs }: DirectoryLogs): boolean =>
+  [...logs].some((log) => log.isSuspect() || log.hasHole)
 
 /** One directory without the marker is enough: acknowledged records may be missing there. */
 function commonEpoch(places: readonly DirectoryLogs[]): number {

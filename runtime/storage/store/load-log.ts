@@ -19,6 +19,7 @@ import { dropSegments } from '../log/drop-segments.ts'
 import { flush } from '../log/flush.ts'
 import {
   assignEpoch,
+  epochAt,
   type LeaderEpochs,
   latestEpoch,
   truncateEpochsFromEnd,
@@ -138,6 +139,8 @@ function trustAll(origin: LogOrigin, left: LogAsLeft): LogState | undefined {
   log.endOffset = left.recoveryPoint
   try {
     for (const segment of log.segments) trust(log, segment)
+    const isTableOld = epochsKnown && left.epochs === undefined && lacksEpochs(log, log.segments)
+    if (isTableOld) return undefined
     const active = activeSegment(log)
     const { endOffset, position } = findEnd(log)
     if (position < active.sizeBytes || left.recoveryPoint > endOffset) return undefined
@@ -213,7 +216,8 @@ async function verifyFrom(
   }
   settle(log, left.recoveryPoint, heldEnd)
   // A recovery that begins at the first segment finds all epochs itself.
-  if (!epochsKnown && firstUnflushed > 0) rebuildEpochs(log)
+  const trusted = log.segments.slice(0, firstUnflushed)
+  if (firstUnflushed > 0 && (!epochsKnown || lacksEpochs(log, trusted))) rebuildEpochs(log)
   // Raise the recovery point above the gap: the next start may find no sign of its cause.
   if (hasForeignGap) await flush(log)
   return log
@@ -458,6 +462,20 @@ function isWithoutEpoch(log: LogState, offset: number): boolean {
     return false
   })
   return epoch === NONE
+}
+
+/** Whether the table is older than the last batch of these segments, as one from a backup may be. */
+function lacksEpochs(log: LogState, segments: readonly Segment[]): boolean {
+  const segment = segments.findLast(({ sizeBytes }) => sizeBytes > 0)
+  if (segment === undefined) return false
+  const from = lastIndexedOffset(segment.offsets, log.shared.files)?.position ?? 0
+  let isOlder = false
+  walkBatches(segment, log.shared.files, from, 'headers', (bytes, at) => {
+    const known = epochAt(log.epochs, storedOffset(bytes, at))
+    isOlder = known !== undefined && known < partitionLeaderEpoch(bytes, at)
+    return true
+  })
+  return isOlder
 }
 
 /** Reads the epochs from the batches below `upTo`. */

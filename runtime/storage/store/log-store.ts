@@ -22,6 +22,7 @@ import { closeAllLogs, closeIdleLogs, listNewFolders } from './close-logs.ts'
 import { closedLog } from './closed-log.ts'
 import type { Directories } from './directories.ts'
 import { createFuture } from './future-log.ts'
+import { keepWithHole, replaceByEmpty } from './holes.ts'
 import { compareWithLastRun, digestOf } from './last-run.ts'
 import { loadLogs } from './load-logs.ts'
 import { logOf } from './log.ts'
@@ -137,6 +138,11 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
       reportLost(logs, directoryOf)
     },
     promote: (of) => takeOver(logs, present(byName.get(partitionName(of)), 'the copy is stored')),
+    settleHole(of, how) {
+      const log = present(byName.get(partitionName(of)), 'a log with a hole is stored')
+      if (how === 'keep') keepWithHole(logs, log)
+      else replaceByEmpty(logs, log)
+    },
     remove: (of) => take(logs, of, 'delete'),
     setAside: (of) => take(logs, of, 'stray'),
     checkpointedHighWatermark: (of) => byName.get(partitionName(of))?.highWatermark ?? 0,

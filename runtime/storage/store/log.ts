@@ -42,7 +42,10 @@ function ifOpen(log: Held): LogState | undefined {
   return isClosed(form) ? undefined : form
 }
 
-type Methods = Omit<Log, 'topic' | 'partition' | 'topicId' | 'directoryId' | 'future' | 'isFuture'>
+type Methods = Omit<
+  Log,
+  'topic' | 'partition' | 'topicId' | 'directoryId' | 'future' | 'isFuture' | 'hasHole'
+>
 
 const methods: Methods & ThisType<Held & Log> = {
   hasFolder() {

@@ -44,6 +44,7 @@ export type StoredLog = Log &
     listed: string | undefined
     /** At the start, the list named a log of another topic with this name. */
     displaced?: { topicId: string; damage: Damage } | undefined
+    hasHole?: boolean
     /** It is the copy of a log that moves. `byName` has it only while that log may be offline. */
     readonly isFuture: boolean
   }

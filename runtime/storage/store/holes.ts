@@ -1,0 +1,75 @@
+/**
+ * Finds logs that lack records in their middle, because somebody has deleted or shortened a rolled
+ * segment (S20). Kafka serves such a log as it is. Here it makes way for the log of another replica,
+ * and stays only if there is none.
+ */
+
+import { nextOffset } from '../../../transport/records/batch.ts'
+import type { Pause } from '../files/pause.ts'
+import { expectGaps } from '../log/append.ts'
+import { showsCompaction } from '../log/gaps.ts'
+import { sizeOf } from '../log/retention.ts'
+import { firstSegment, type LogState, mayHaveGaps, segmentAt } from '../log/state.ts'
+import type { Summary } from '../log/summary.ts'
+import { lastIndexedOffset } from '../segment/offset-index.ts'
+import { READS_MAX } from '../segment/read-batches.ts'
+import type { Segment } from '../segment/segment.ts'
+import { walkBatches } from '../segment/walk.ts'
+import { closedLog, use } from './closed-log.ts'
+import { CHECKPOINTS } from './store-checkpoints.ts'
+import { keep, type StoredLog, type StoredLogs, take } from './stored-logs.ts'
+
+/** @param left the summary from a clean stop. Only this shows a hole in a compacted log */
+export async function hasHole(log: LogState, left: Summary | undefined, pause: Pause) {
+  if (left?.endOffset === log.endOffset && left.firstOffset === firstSegment(log).baseOffset) {
+    return left.sizeBytes !== sizeOf(log)
+  }
+  if (mayHaveGaps(log)) return false
+  for (let at = 1; at < log.segments.length; at++) {
+    if (reaches(log, segmentAt(log, at - 1), segmentAt(log, at).baseOffset)) continue
+    return !(await showsCompaction(log, log.segments, pause))
+  }
+  return false
+}
+
+/** Reads the end of the segment. If that seems too early, an index or a read may have been wrong. */
+function reaches({ shared: { files } }: LogState, segment: Segment, offset: number): boolean {
+  let from = lastIndexedOffset(segment.offsets, files)?.position ?? 0
+  for (let reads = 0; reads < READS_MAX; reads++, from = 0) {
+    let end = segment.baseOffset
+    walkBatches(segment, files, from, 'headers', (bytes, at) => {
+      end = nextOffset(bytes, at)
+      return true
+    })
+    if (end >= offset) return true
+  }
+  return false
+}
+
+/** Renames the folder to `*-stray`. The replica continues as if its folder had been lost (S18). */
+export function replaceByEmpty(logs: StoredLogs, log: StoredLog) {
+  const { place, topic, partition, topicId, name, highWatermark = 0 } = log
+  const form = closedLog(place, log.config())
+  form.damage = {
+    endOffset: 0,
+    recoveryPoint: Math.max(1, highWatermark),
+    heldEnd: log.endOffset(),
+  }
+  take(logs, log, 'stray')
+  keep(logs, place, { topic, partition, topicId }, form).listed = topicId
+  for (const each of CHECKPOINTS) place.checkpoints[each].write()
+  logs.logger.error(
+    { log: name, directory: place.directory.path },
+    'records are missing in the middle of a log; its folder is renamed to *-stray, and another replica restores it',
+  )
+}
+
+export function keepWithHole({ logger }: StoredLogs, log: StoredLog) {
+  const state = use(log)
+  log.hasHole = false
+  if (state.cleanedTo === undefined) expectGaps(state)
+  logger.warn(
+    { log: log.name, directory: log.place.directory.path },
+    'records are missing in the middle of a log, and no other replica has offered them; readers skip them',
+  )
+}

@@ -1,0 +1,58 @@
+import { type Harness, quietScript, type Scenario } from '../world/harness.ts'
+import type { SimNode } from '../world/node.ts'
+
+const script = quietScript(620, { controllers: 1, replicas: [1, 2, 3] })
+script.workload.topics[0]!.configs = { 'segment.ms': '100' }
+
+const isDown = ({ end }: SimNode) => end === undefined
+
+function deleteSecondSegment({ checker }: Harness, node: SimNode): void {
+  const folder = `${node.directory}/first-0`
+  const [, second] = node.disk.names(folder).filter((name) => name.endsWith('.log'))
+  node.disk.wipe(`${folder}/${second}`)
+  node.isSuspect = true
+  checker.lost(node.id)
+}
+
+export const scenario: Scenario = {
+  lesson:
+    'S20: somebody deletes a segment in the middle of a log, which still ends where it did. First it ' +
+    'is that of a follower after a crash, then that of the last in-sync replica after a clean stop. ' +
+    'Each must get the whole log back before it counts as in sync.',
+  script,
+  async play(harness) {
+    const { cluster } = harness
+    const [last, ...others] = [cluster.node(1), cluster.node(2), cluster.node(3)] as const
+    for (const value of ['a', 'b', 'c', 'd']) {
+      await harness.within(5_000, 'a record is answered', harness.send([value]))
+      await harness.pass(200)
+    }
+    async function isRestored(node: SimNode) {
+      const areInSync = () => harness.isUnfenced(node) && harness.partition().isr.length === 3
+      await harness.until('S20', 'all replicas are in sync', 20_000, areInSync)
+      harness.require(harness.entries(node).length === 4, 'the log is whole', { node: node.id })
+    }
+
+    // The clean stop raises the recovery point, so that the start after the crash trusts the segments.
+    const [follower] = others
+    cluster.stop(follower)
+    await harness.until('scenario', 'the follower stops', 10_000, () => isDown(follower))
+    cluster.start(follower)
+    await isRestored(follower)
+    cluster.kill(follower)
+    deleteSecondSegment(harness, follower)
+    cluster.start(follower)
+    await isRestored(follower)
+
+    for (const node of others) cluster.kill(node)
+    const isAlone = () => harness.partition().isr.join() === '1'
+    await harness.until('scenario', 'the leader is alone in the ISR', 15_000, isAlone)
+    cluster.stop(last)
+    await harness.until('scenario', 'the leader stops', 10_000, () => isDown(last))
+    deleteSecondSegment(harness, last)
+    cluster.start(last)
+    await harness.pass(2_000)
+    for (const node of others) cluster.start(node)
+    await isRestored(last)
+  },
+}
