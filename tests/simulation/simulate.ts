@@ -66,6 +66,7 @@ const bounds = {
   // A slow sync may outlast the faults.
   compactionMs: 60_000,
   stopMs: 30_000,
+  filesMs: 300_000,
 }
 
 export const simulate = (options: SimulationOptions): Promise<Result> =>
@@ -167,6 +168,8 @@ async function playFaults(world: World, clients: Clients, script: Script): Promi
   faults.setNetwork(script.network)
   await world.pass(script.faultyMs)
   for (const task of tasks) scheduler.cancel(task)
+  const isDone = () => !faults.isChangingFiles()
+  if (!isDone()) await world.until('S20', 'the changed broker is back', bounds.filesMs, isDone)
 }
 
 const operations: readonly string[] = [
@@ -197,6 +200,8 @@ const operations: readonly string[] = [
 export const isOperation = (action: Action): action is Operation => operations.includes(action.do)
 
 export function perform(world: World, clients: Clients, action: Action): void {
+  // A broker does not wait for the records of one that is unregistered.
+  if (action.do === 'unregisterBroker' && world.faults.isChangingFiles()) return
   if (isOperation(action)) clients.perform(action)
   else world.faults.perform(action satisfies Fault)
 }

@@ -11,7 +11,14 @@ import { checkDeletions, type DeletionChecker } from './deletion.ts'
 import { checkHandOvers } from './handover.ts'
 import { checkIdle } from './idle.ts'
 import { checkLogMoves } from './log-moves.ts'
-import { createLogs, type Entry, type Logs, type LogView, topicOf } from './logs.ts'
+import {
+  createLogs,
+  type Entry,
+  type Logs,
+  type LogView,
+  type PartitionOf,
+  topicOf,
+} from './logs.ts'
 import { checkMessages } from './message.ts'
 import { checkMetadata, type MetadataChecker } from './metadata.ts'
 import { checkOffsets, type OffsetsChecker } from './offsets.ts'
@@ -47,6 +54,10 @@ export type Checker = {
   lost(nodeId: number): void
   /** The disk of the node was set back to an earlier content. */
   restored(node: SimNode): void
+  /** The highest high watermark that a leader ever had. */
+  committedEnd(partition: PartitionOf): number
+  /** An operator asks for one unclean election. */
+  allowUncleanElection(partition: PartitionOf): void
   /** After each step; throws a Violation. */
   step(): void
   sometimes(): void
@@ -288,6 +299,8 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
       logs.forget(nodeId)
       partitions.lost()
     },
+    committedEnd: replicas.committedEnd,
+    allowUncleanElection: metadata.allowUncleanElection,
     step() {
       logs.refresh()
       if (found !== undefined) throw found

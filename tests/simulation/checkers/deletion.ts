@@ -12,6 +12,8 @@ import { must } from './violation.ts'
 export type DeletionChecker = {
   /** A client got the answer that all records below this offset are deleted. */
   removed(partition: PartitionOf, below: number): void
+  /** The files of a broker have changed. It may have lost its log starts, or copy from an unaware replica. */
+  filesChanged(nodeId: number, hasLostStarts: boolean): void
   sometimes(): void
 }
 
@@ -67,6 +69,9 @@ export function checkDeletions(cluster: SimCluster, nowMs: () => number): Deleti
       const wasFenced = (id: number) => nowMs() - (fencedMs.get(id) ?? -Infinity) < ANSWER_MS_MAX
       const unaware = state?.replicas.filter((id) => !state.isr.includes(id) && wasFenced(id)) ?? []
       known.push({ ...of, below, unaware })
+    },
+    filesChanged(nodeId, hasLostStarts) {
+      for (const { unaware } of known) if (hasLostStarts || unaware.length > 0) unaware.push(nodeId)
     },
     sometimes() {
       noteFenced()

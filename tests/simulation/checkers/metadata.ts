@@ -56,6 +56,8 @@ export type MetadataChecker = {
   broker(id: number): KnownBroker | undefined
   /** The leader of a partition in this leader epoch. Undefined if there was none. */
   leaderOf(topicId: string, index: number, leaderEpoch: number): number | undefined
+  /** An operator asks for one unclean election. */
+  allowUncleanElection(of: { topicId: string; partition: number }): void
   /** Leader changes seen so far. */
   leaderChanges(): number
 }
@@ -85,6 +87,8 @@ export function checkMetadata(
   const leaders = new Map<string, number>()
   /** The topics whose configuration allows unclean elections. */
   const uncleanTopics = new Set<string>()
+  /** The partitions for which an operator has asked for an unclean election. */
+  const asked = new Set<string>()
   const elrs = createElrChecker()
   let transaction: [MetadataRecord, offset: number][] | undefined
   let next = 0
@@ -268,8 +272,9 @@ export function checkMetadata(
       leaderChanges++
       const isAlone = leader >= 0 && isr.length === 1
       const isUnclean = isAlone && !before.isr.includes(leader) && !isHandedOver(now, before)
+      const isAsked = leader >= 0 && asked.delete(keyOf(topicId, partition))
       must(
-        !isUnclean || isNextInLine(before, leader) || uncleanTopics.has(now.topic),
+        !isUnclean || isAsked || isNextInLine(before, leader) || uncleanTopics.has(now.topic),
         'P18',
         'a leader comes from the ISR or the ELR or is the last one, unless its topic allows unclean elections',
         details,
@@ -364,6 +369,7 @@ export function checkMetadata(
     partitions: () => partitions.values(),
     broker: (id) => brokers.get(id),
     leaderOf: (topicId, index, epoch) => leaders.get(`${keyOf(topicId, index)}@${epoch}`),
+    allowUncleanElection: ({ topicId, partition }) => void asked.add(keyOf(topicId, partition)),
     leaderChanges: () => leaderChanges,
   }
 }

@@ -30,6 +30,8 @@ export type ReplicaChecker = {
   /** Batches were truncated from a log in this step. */
   truncated(view: LogView): void
   changed(now: KnownPartition, before: KnownPartition | undefined): void
+  /** The highest high watermark that a leader ever had. */
+  committedEnd(partition: PartitionOf): number
   /** The leader epoch after the last step. */
   leaderEpoch(node: SimNode, row: Partition): number | undefined
 }
@@ -427,6 +429,7 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
         )
       }
     },
+    committedEnd: ({ topicId, partition }) => highest.get(`${topicId}/${partition}`) ?? 0,
     leaderEpoch: (node, row) => watched.get(node)?.find((each) => each.row === row)?.leaderEpoch,
   }
 }

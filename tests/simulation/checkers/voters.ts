@@ -47,8 +47,10 @@ export function checkVoters(
       offset < start
         ? isCommitted(entry)
         : entries.some(({ base, epoch }) => base === entry.base && epoch === entry.epoch)
-    const newest = written.find(isHeld)?.keys ?? first
     const inForce = keysOf(set.voters)
+    // A broker whose metadata log was deleted knows no voters until it has fetched them.
+    if (inForce.length === 0 && !node.isController && !written.some(isHeld)) return
+    const newest = written.find(isHeld)?.keys ?? first
     must(
       inForce.join() === newest.join(),
       'R21',

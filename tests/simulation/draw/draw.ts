@@ -19,7 +19,14 @@ import {
   type Timed,
   type TopicSpec,
 } from '../world/script.ts'
-import { drawFaults, drawWholeStops, type FaultName, faultNames } from './faults.ts'
+import { drawChangedFiles } from './changed-files.ts'
+import {
+  drawFaults,
+  drawWholeStops,
+  type FaultName,
+  faultNames,
+  mixedFaultNames,
+} from './faults.ts'
 import { drawLogMoves } from './log-moves.ts'
 import { drawMigration } from './migration.ts'
 import { drawNats, drawShape, type ShapeOptions } from './shape.ts'
@@ -191,7 +198,7 @@ export function drawScript(options: DrawOptions): Script {
     ...drawMembers({ groups: hasShares ? [workers] : [], faultyMs, random: random.fork('shares') }),
     ...(grows ? drawGrowth(faultyMs, random.fork('growth')) : []),
     ...(isLarge ? drawWholeStops(faultyMs, large) : []),
-    ...faultNames.flatMap((name) =>
+    ...mixedFaultNames.flatMap((name) =>
       drawFaults(name, {
         shape,
         topics,
@@ -221,6 +228,17 @@ export function drawScript(options: DrawOptions): Script {
   }
   const registersSchemas =
     parts.has('schemas') && (options.workload !== undefined || random.fork('schemas').chance(0.5))
+  const changed = drawChangedFiles({
+    shape,
+    faultyMs,
+    meanMs: ledger?.without.includes('powerCut') ? undefined : meanMs.changeFiles,
+    random: random.fork('changed files'),
+  })
+  if (changed !== undefined) {
+    allTopics.push(changed.topic)
+    producers.push(changed.producer)
+    actions.push(...changed.actions.filter(({ at }) => at >= (ledger?.calmMs ?? 0)))
+  }
   const leadMs = sparse[0]?.leadMs ?? 0
   for (const action of actions) action.at += leadMs
   actions.sort((a, b) => a.at - b.at)
@@ -254,17 +272,20 @@ export function drawScript(options: DrawOptions): Script {
 function drawMix(random: SeededRandom): FaultMix {
   const meanMs: FaultMix['meanMs'] = {}
   const pace = random.pick([700, 2_000, 3_000])
-  for (const name of faultNames) {
+  for (const name of mixedFaultNames) {
     if (random.chance(0.4)) meanMs[name] = pace * random.between(1, 7)
   }
   const isQuiet = random.chance(0.3)
-  return {
+  const mix = {
     meanMs,
     lossRate: isQuiet || random.chance(0.5) ? 0 : random.between(0, 0.2),
     repeatRate: isQuiet || random.chance(0.6) ? 0 : random.between(0, 0.3),
     delayMs: random.chance(0.6) ? 0.3 : random.exponential(10),
     stallRate: isQuiet || random.chance(0.6) ? 0 : random.between(0, 0.005),
   }
+  // No other fault happens while an operator changes files, so only few seeds have this one.
+  if (random.chance(0.15)) meanMs.changeFiles = 20_000
+  return mix
 }
 
 function withRates(mix: FaultMix, rates: FaultRates): FaultMix {

@@ -41,12 +41,17 @@ export const faultNames = [
   'namesake',
   'changeVoters',
   'lastReplicaLoses',
+  'changeFiles',
 ] as const
 export type FaultName = (typeof faultNames)[number]
 
 type FaultDraw = Times & { shape: ClusterShape; topics: readonly TopicSpec[] }
 
-export function drawFaults(name: FaultName, draw: FaultDraw): Timed<Fault>[] {
+/** `changed-files.ts` draws the remaining fault, together with a topic. */
+export const mixedFaultNames = faultNames.filter((name) => name !== 'changeFiles')
+type MixedName = (typeof mixedFaultNames)[number]
+
+export function drawFaults(name: MixedName, draw: FaultDraw): Timed<Fault>[] {
   const faults = [...times(draw)].flatMap((at): Timed<Fault>[] => {
     switch (name) {
       case 'crashLoop':
@@ -110,7 +115,7 @@ function drawCuts(name: 'pair' | 'bridge', { shape, random }: FaultDraw): Fault[
   ]
 }
 
-type SingleName = Exclude<FaultName, 'crashLoop' | 'flapping' | 'pair' | 'bridge' | LinkFaultName>
+type SingleName = Exclude<MixedName, 'crashLoop' | 'flapping' | 'pair' | 'bridge' | LinkFaultName>
 
 function drawFault(name: SingleName, draw: FaultDraw): Fault {
   const { shape, random } = draw

@@ -130,6 +130,7 @@ export const coverage: readonly Entry[] = [
     what: 'one of several log directories fails',
     names: ['diskError', 'replaceDirectory'],
   },
+  { id: 'FD12', what: 'an operator changes the files of a stopped broker', names: ['changeFiles'] },
   { id: 'FC1', what: 'random bytes', names: ['hostile'] },
   {
     id: 'FC2',

@@ -20,7 +20,7 @@ export type DiskFaultPorts = FaultPorts & {
   operator: Operator
   lasting(ms: number, end: () => void): true
   startLater(node: SimNode, ms: number): true
-  /** All faults have ended. */
+  /** All faults have ended, for good or while an operator changes files. */
   isHealed(): boolean
   /** Counts a fault that was started earlier and takes effect now. */
   happened(name: DiskFaultName): void

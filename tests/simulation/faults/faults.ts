@@ -5,7 +5,8 @@
  * A disk loses data only in a calm moment, and only if an intact copy of each record remains in the
  * ISR. No other fault happens until its broker has registered again, which tells the controller of
  * the loss. The ISR might otherwise shrink to the replica that lost its data, and the eligible
- * replicas be killed. `last-replica.ts` takes the data of an ISR's last member.
+ * replicas be killed. `last-replica.ts` and `change-files.ts` take the data of an
+ * ISR's last member.
  */
 import type { Checker } from '../checkers/checker.ts'
 import type { Client } from '../clients/client.ts'
@@ -16,6 +17,7 @@ import { type NetworkFaults, quietNetwork } from '../world/paths.ts'
 import type { Scheduler } from '../world/scheduler.ts'
 import type { Fault, Target } from '../world/script.ts'
 import type { Trace } from '../world/trace.ts'
+import { createChangeFilesFault } from './change-files.ts'
 import { createClientFaults } from './client-faults.ts'
 import { createDiskFaults } from './disk-faults.ts'
 import { createLastReplicaFault } from './last-replica.ts'
@@ -34,6 +36,8 @@ export type Faults = {
   isHealed(): boolean
   /** Some fault has not ended yet. */
   isLasting(): boolean
+  /** An operator changes files. The faults must not heal before that has ended. */
+  isChangingFiles(): boolean
   /** Counts a fault that was performed elsewhere. */
   happened(name: string): void
   injected(): ReadonlyMap<string, number>
@@ -95,6 +99,12 @@ export function createFaults(ports: FaultPorts): Faults {
   const find = (target: Target) => resolve(cluster, target)
   const operator = createOperator({ ...ports, find })
 
+  function endAll(): void {
+    for (const end of [...endings]) end()
+  }
+
+  const files = createChangeFilesFault({ ...ports, endOthers: endAll, happened })
+
   /** Whether the disk of this node may lose unsynced data. */
   function mayLose(node: SimNode): boolean {
     const { lossRate, stallRate } = network.faults
@@ -148,10 +158,11 @@ export function createFaults(ports: FaultPorts): Faults {
       operator,
       lasting,
       startLater,
-      isHealed: () => isHealed,
+      isHealed: () => isHealed || files.isRunning(),
       happened,
     }),
     lastReplicaLoses: lastReplica.perform,
+    changeFiles: files.perform,
     stop({ node: target, forMs }) {
       const node = find(target)
       if (node?.running === undefined) return false
@@ -260,7 +271,8 @@ export function createFaults(ports: FaultPorts): Faults {
       network.faults = { ...faults }
     },
     perform(fault) {
-      if (lastReplica.isRunning() || nodes.some(({ isSuspect }) => isSuspect)) return false
+      if (lastReplica.isRunning() || files.isRunning()) return false
+      if (nodes.some(({ isSuspect }) => isSuspect)) return false
       // A fault may change who its target is, so the mark is made first.
       const mark = trace.detail && markOfFault(fault, (target) => find(target)?.id)
       if (!performed[fault.do](fault as never)) return false
@@ -271,7 +283,7 @@ export function createFaults(ports: FaultPorts): Faults {
     heal() {
       isHealed = true
       network.faults = { ...quietNetwork }
-      for (const end of [...endings]) end()
+      endAll()
       network.healAll()
       network.gapMsMax = 0
       network.intercept = undefined
@@ -282,6 +294,7 @@ export function createFaults(ports: FaultPorts): Faults {
       trace.note('healed', {}, HEALED)
     },
     isHealed: () => isHealed,
+    isChangingFiles: files.isRunning,
     isLasting: () => endings.size > 0,
     happened,
     injected: () => counts,

@@ -1,8 +1,17 @@
 /** Mutants of the precautions against files that were lost or changed while a broker was stopped. */
-import { instead, type Mutant } from './mutant.ts'
+import { instead, type Mutant, restless } from './mutant.ts'
 
 const copying = 'actors/replica/missing-records.ts'
 const lastReplica = { scenario: 'last-replica-copies-missing-records' }
+const withChangedFiles = {
+  brokers: 3,
+  controllers: 1,
+  faultyMs: 6_000,
+  sendEveryMs: 200,
+  workload: [],
+  config: { 'internal.slice.partitions': '2' },
+  mix: restless({ changeFiles: 2_000 }),
+}
 
 export const changedFileMutants: Mutant[] = [
   {
@@ -42,5 +51,31 @@ export const changedFileMutants: Mutant[] = [
     rules: ['P2', 'scenario'],
     patches: [instead('actors/replica/local-logs.ts', 'waitsForDirectory', '() => false')],
     run: { scenario: 'directory-unreadable-without-a-leader' },
+  },
+  {
+    name: 'a broker resumes with files that an operator has changed',
+    rules: ['P2', 'P1', 'P4', 'P26'],
+    patches: [
+      instead('runtime/storage/store/last-run.ts', 'compare', "() => ({ found: 'unchanged' })"),
+    ],
+    run: withChangedFiles,
+  },
+  {
+    name: 'the last replica leads with files that an operator has changed',
+    rules: ['P2', 'P3', 'P10'],
+    patches: [instead(copying, 'continues', '() => false')],
+    run: withChangedFiles,
+  },
+  {
+    name: 'an unclean election chooses a replica that began anew beside an unreadable directory',
+    rules: ['P2', 'P3', 'P10', 'R11'],
+    patches: [instead('actors/replica/local-logs.ts', 'waitsForDirectory', '() => false')],
+    run: withChangedFiles,
+  },
+  {
+    name: 'a start misses no segment in the middle of a log',
+    rules: ['P1', 'P10', 'P15', 'scenario'],
+    patches: [instead('runtime/storage/store/holes.ts', 'hasHole', 'async () => false')],
+    run: { scenario: 'segment-in-the-middle-deleted' },
   },
 ]

@@ -50,6 +50,7 @@ export type SimCluster = {
   readonly clusterId: string
   /** The nodes use the production link, over a simulated NATS server. */
   readonly isOverNats: boolean
+  readonly isOverTcp: boolean
   /** `broker.session.timeout.ms` */
   readonly sessionMs: number
   node(id: number): SimNode
@@ -255,7 +256,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
 
   /** The node ended by itself, which is correct if its disk failed. */
   function failed(node: SimNode, isCurrent: boolean, why: unknown): void {
-    const { isStricken, refused } = node
+    const { isStricken, refused = node.mayRefuse } = node
     node.endedBy = why
     if (isCurrent) ended(node)
     if (isCurrent && refused !== undefined && !isStricken) {
@@ -416,6 +417,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     sockets,
     clusterId,
     isOverNats: shape.nats !== undefined,
+    isOverTcp: tcp !== undefined,
     sessionMs: Number(shape.config['broker.session.timeout.ms'] ?? 9_000),
     node: (id) => nodes[id - 1]!,
     start,

@@ -43,6 +43,8 @@ export type SimNode = {
    * the error; the next start has to succeed.
    */
   refused: ((why: unknown) => void) | undefined
+  /** Like `refused`, but for every start until it is unset, and also while the broker catches up. */
+  mayRefuse?: ((why: unknown) => void) | undefined
   /** Ends the other processes with the same node id. */
   readonly duplicates: Set<() => void>
   /** The error of the latest life that ended by itself. */

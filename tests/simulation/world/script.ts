@@ -6,6 +6,7 @@
  */
 
 import type { TransactionProtocol } from '../clients/transaction-requests.ts'
+import type { ChangeFiles } from '../faults/change-files.ts'
 import type { ClientFaultName } from '../faults/client-faults.ts'
 import type { Damage } from '../faults/damage.ts'
 import type { ZombieFault } from '../faults/zombie-faults.ts'
@@ -113,6 +114,7 @@ export type Fault = { as?: string } & (
    * current data. The node keeps running.
    */
   | { do: 'staleRead'; node: Target; seed: number; forMs: number }
+  | ChangeFiles
   | ZombieFault
   /** Clients that behave badly, see client-faults.ts. */
   | { do: ClientFaultName; node: Target; forMs: number }

@@ -1,0 +1,67 @@
+/** Draws how an operator changes the files of stopped brokers, and a topic that suits these faults. */
+import type { ChangeFiles } from '../faults/change-files.ts'
+import { fileChanges } from '../faults/file-changes.ts'
+import type { ClusterShape } from '../world/cluster.ts'
+import { type SeededRandom, someOf } from '../world/random.ts'
+import type { ProducerSpec, TopicSpec } from '../world/script.ts'
+import { type Times, times } from './times.ts'
+import { drawSends } from './workload.ts'
+
+/**
+ * This topic has two replicas, and commits a record only on both. So even an unclean election must
+ * lose nothing. Its logs have many segments.
+ */
+const PAIRED = 'paired'
+
+export function drawChangedFiles(draw: Times & { shape: ClusterShape }) {
+  const { shape, faultyMs, random } = draw
+  if (draw.meanMs === undefined || shape.brokers < 2) return undefined
+  // Such a cluster resumes after a clean stop of all nodes.
+  if (random.chance(0.5)) shape.config['internal.slice.partitions'] ??= '2'
+  const directoriesOf = (id: number) => shape.directories?.[id - 1] ?? 1
+  const brokers = Array.from({ length: shape.brokers }, (_, index) => index + 1)
+  const pair = someOf(brokers, brokers.length, random)
+    .sort((a, b) => directoriesOf(b) - directoriesOf(a))
+    .slice(0, 2)
+  const topic: TopicSpec = {
+    name: PAIRED,
+    partitions: 2,
+    configs: { 'min.insync.replicas': '2', 'segment.ms': '2000' },
+    replicas: [pair, [...pair].reverse()],
+  }
+  const producer: ProducerSpec = { name: 'of-paired', acks: -1, inFlightMax: 5 }
+  const sends = { producer, index: 0, topics: [topic], faultyMs, random, sendEveryMs: 400 }
+  const uncleanRate = directoriesOf(pair[0]!) > 1 ? 0.3 : 0
+  const faults = [...times(draw)].map((at) => ({
+    at,
+    ...(random.chance(uncleanRate) ? drawWithUnclean(pair, random) : drawChange(brokers, random)),
+  }))
+  return { topic, producer, actions: [...drawSends(sends), ...faults] }
+}
+
+const drawCommon = (random: SeededRandom) =>
+  ({
+    do: 'changeFiles',
+    how: random.chance(0.7) ? 'stop' : 'kill',
+    seed: random.below(2 ** 32),
+  }) as const
+
+function drawChange(brokers: number[], random: SeededRandom): ChangeFiles {
+  const inTurn = someOf(brokers, random.pick([1, 2, brokers.length, brokers.length]), random)
+  return {
+    ...drawCommon(random),
+    // The broker that stops last is the last in-sync replica.
+    node: random.chance(0.7) ? inTurn.at(-1)! : random.pick(inTurn),
+    stops: random.chance(0.4) ? 'all' : inTurn,
+    changes: Array.from({ length: random.pick([1, 1, 2, 3]) }, () => random.pick(fileChanges)),
+  }
+}
+
+/** An unclean election may choose a replica whose files were deleted, so no file changes here. */
+const drawWithUnclean = (pair: number[], random: SeededRandom): ChangeFiles => ({
+  ...drawCommon(random),
+  node: pair[0]!,
+  stops: random.chance(0.7) ? pair : [...pair].reverse(),
+  changes: ['makeUnreadable'],
+  uncleanTopic: PAIRED,
+})

@@ -1,0 +1,344 @@
+/**
+ * An operator stops nodes, changes the files of one broker, and starts the nodes again. While an
+ * untouched replica has a committed record, that record is served again, or the node refuses to start
+ * and says why (S20). So the broker may also be the last in-sync replica.
+ *
+ * All other faults end first, and none begins until each partition of that broker has a leader again.
+ */
+import type { PartitionState } from '../../../actors/metadata/image.ts'
+import { LOG_STARTS } from '../../../runtime/storage/files/checkpoints.ts'
+import { META_PROPERTIES } from '../../../runtime/storage/files/meta-properties.ts'
+import { ElectLeaders } from '../../../transport/schemas/43-elect-leaders.ts'
+import { IncrementalAlterConfigs } from '../../../transport/schemas/44-incremental-alter-configs.ts'
+import { AlterPartitionReassignments } from '../../../transport/schemas/45-alter-partition-reassignments.ts'
+import { type Entry, entryIn, type PartitionOf } from '../checkers/logs.ts'
+import { must, Violation } from '../checkers/violation.ts'
+import { type Client, NoAnswerError } from '../clients/client.ts'
+import type { SimNode } from '../world/cluster.ts'
+import { calmCheck, DiskError } from '../world/disk.ts'
+import { type SeededRandom, seededRandom, someOf } from '../world/random.ts'
+import type { FaultPorts } from './faults.ts'
+import {
+  type Backup,
+  backUp,
+  changeFiles,
+  type FileChange,
+  isLossVisible,
+  looksCompacted,
+  parentOf,
+} from './file-changes.ts'
+
+export type ChangeFiles = {
+  do: 'changeFiles'
+  node: number
+  /** The brokers that stop one after the other, or all nodes together. */
+  stops: number[] | 'all'
+  how: 'stop' | 'kill'
+  changes: FileChange[]
+  /** This topic allows unclean elections meanwhile. Each of its replicas must have all committed records. */
+  uncleanTopic?: string
+  /** Chooses the files, the order of the starts, and all delays. */
+  seed: number
+}
+
+type Replicated = { of: PartitionOf; state: PartitionState }
+type Ports = FaultPorts & { endOthers(): void; happened(name: string): void }
+
+const UNCLEAN = 'unclean.leader.election.enable'
+const NO_ENTRY = { epoch: -1, last: -1 }
+const LOOK_MS = 100
+const CALM_MS = 15_000
+const SERVED_MS = 60_000
+/** The operator follows the advice for a damaged replica if the cluster has not helped itself by then. */
+const PATIENCE_MS = 10_000
+
+/** An old copy of a log ends in a record that was truncated since. */
+function hasDiverged(restored: readonly Entry[], former: readonly Entry[]): boolean {
+  const end = restored.at(-1)
+  const later = end && former.find(({ last }) => last >= end.last)
+  return later !== undefined && later.base <= end!.last && later.epoch !== end!.epoch
+}
+
+export function createChangeFilesFault(ports: Ports) {
+  const { scheduler, trace, cluster, checker, fail } = ports
+  const { nodes, network } = cluster
+  /** From the last time when the broker was down. They fit only the directories with these ids. */
+  const backups = new Map<string, Backup>()
+  let client: Client | undefined
+  let isRunning = false
+  let failing: { node: SimNode; directory: string } | undefined
+
+  const sleep = (ms: number) => new Promise<void>((done) => void scheduler.after(ms, done))
+
+  async function within(ms: number, holds: () => boolean): Promise<boolean> {
+    const end = scheduler.now() + ms
+    while (!holds() && scheduler.now() < end) await sleep(LOOK_MS)
+    return holds()
+  }
+
+  async function ask(request: (admin: Client) => Promise<unknown>): Promise<void> {
+    client ??= ports.client('operator of files')
+    await request(client).catch((why: unknown) => {
+      if (!(why instanceof NoAnswerError)) throw why
+    })
+  }
+
+  function start(node: SimNode): void {
+    if (node.end !== undefined) return
+    if (failing?.node === node) node.offline.add(failing.directory)
+    cluster.start(node)
+  }
+
+  function serves({ id, running, parts, isBroker, isStopping, machine }: SimNode): boolean {
+    if (running === undefined || isStopping || machine.isPaused()) return false
+    const known = cluster.newestImage()?.brokers().get(id)
+    const isUnfenced = !known?.fenced && known?.incarnationId === parts?.endpoint.incarnationId
+    return !isBroker || isUnfenced
+  }
+
+  function partitionsOf({ id }: SimNode): Replicated[] {
+    return [...(cluster.newestImage()?.topics() ?? [])].flatMap((topic) =>
+      Array.from({ length: topic.partitionCount() }, (_, partition) => ({
+        of: { topicId: topic.id, topic: topic.name, partition },
+        state: topic.partition(partition)!,
+      })).filter(({ state }) => state.replicas.includes(id)),
+    )
+  }
+
+  /** The other replicas that have each committed record of this broker. */
+  function holders(node: SimNode, { of, state }: Replicated): number[] {
+    const { logs } = checker
+    const end = checker.committedEnd(of)
+    const last = logs.viewOf(node.id, of)?.entries.findLast((entry) => entry.last < end)
+    function hasAll(id: number): boolean {
+      if (last === undefined || state.isr.includes(id) || state.elr.includes(id)) return true
+      // A replica that is being added goes away if its reassignment is cancelled.
+      const view = state.addingReplicas.includes(id) ? undefined : logs.viewOf(id, of)
+      return view !== undefined && entryIn(view, last.base)?.crc === last.crc
+    }
+    return state.replicas.filter((id) => id !== node.id && hasAll(id))
+  }
+
+  /** No other replica is ready to lead, so this broker may come back as the last in-sync replica. */
+  const mayBeLast = (node: SimNode, { state }: Replicated): boolean =>
+    !state.isr.some((id) => id !== node.id && serves(cluster.node(id)))
+
+  const isInSync = (node: SimNode, topic: string | undefined) =>
+    partitionsOf(node).every(
+      ({ of, state }) => of.topic !== topic || state.isr.length === state.replicas.length,
+    )
+
+  async function allowUnclean(name: string, value: string): Promise<void> {
+    const configs = [{ name: UNCLEAN, configOperation: 0, value }]
+    const body = {
+      resources: [{ resourceType: 2, resourceName: name, configs }],
+      validateOnly: false,
+    }
+    const isSet = () =>
+      cluster.newestImage()?.configs({ type: 'topic', name }).get(UNCLEAN) === value
+    do await ask((admin) => admin.request(admin.anyAddress(), IncrementalAlterConfigs, 1, body))
+    while (!(await within(1_000, isSet)))
+  }
+
+  async function stop({ stops, how }: ChangeFiles, random: SeededRandom): Promise<void> {
+    const groups = stops === 'all' ? [nodes] : stops.map((id) => [cluster.node(id)])
+    for (const group of groups) {
+      // The controller notices a killed broker only when its session ends.
+      if (group !== groups[0]) await sleep(random.between(0, how === 'kill' ? 12_000 : 500))
+      if (how === 'stop' && stops === 'all')
+        for (const node of group) node.running?.stopController()
+      if (how === 'stop') for (const node of group) cluster.stop(node, stops === 'all' ? 0 : 2_000)
+      const areDown = () => group.every(({ end }) => end === undefined)
+      if (how === 'stop') await within(CALM_MS, areDown)
+      for (const node of group) if (node.end !== undefined) cluster.kill(node)
+    }
+  }
+
+  function makeUnreadable(node: SimNode, directory: string): void {
+    node.disk.faults.check = (_, path) => {
+      if (`${path}/`.startsWith(`${directory}/`)) throw new DiskError('EACCES', path)
+    }
+    failing = { node, directory }
+  }
+
+  function makeReadable(node: SimNode): void {
+    node.disk.faults.check = calmCheck
+    failing = undefined
+  }
+
+  /** The operator repairs what the message names: a directory that is unreadable, or a small file. */
+  function repairIfRefused(node: SimNode, changed: readonly string[], before: Backup): void {
+    node.mayRefuse = (why) => {
+      const text = String(why)
+      // It waits for other brokers or for an election, and `serveAgain` starts it.
+      if (text.includes('logs were removed or replaced')) return
+      const named = changed.filter(
+        (path) =>
+          text.includes(path) ||
+          text.replace(' is not formatted', `/${META_PROPERTIES}`).includes(path),
+      )
+      if (named.length === 0) {
+        const details = { node: node.id, changed, why: text }
+        return fail(new Violation('S20', 'a node that refuses to start says why', details))
+      }
+      if (named.some((path) => parentOf(path) === '')) makeReadable(node)
+      for (const path of named) if (before.has(path)) node.disk.putBack(before.get(path)!)
+      checker.lost(node.id)
+      const left = changed.filter((path) => !named.includes(path))
+      repairIfRefused(node, left, before)
+      scheduler.after(200, () => start(node))
+    }
+  }
+
+  /** @returns whether the broker may start before the other replicas */
+  function change(node: SimNode, changes: FileChange[], backup: Backup, random: SeededRandom) {
+    const before = backUp(node)
+    const partitions = partitionsOf(node)
+    const entriesOf = ({ of }: Replicated) => checker.logs.viewOf(node.id, of)?.entries ?? []
+    const former = partitions.map(entriesOf)
+    const changed: string[] = []
+    let unreadable: string[] = []
+    node.disk.syncAll()
+    for (const each of changes) {
+      const paths = changeFiles(node, each, { backup, random })
+      trace.note('files changed', { node: node.id, change: each, paths })
+      if (each === 'makeUnreadable') unreadable = paths
+      else changed.push(...paths)
+    }
+    checker.restored(node)
+    checker.logs.refresh()
+    const isVisible = isLossVisible(node, changed)
+    // Over TCP, a broker cannot ask the others for records. And it never truncates to make room for them.
+    const isHelpless = (each: Replicated, at: number) =>
+      mayBeLast(node, each) &&
+      ((cluster.isOverTcp && !isVisible) || hasDiverged(entriesOf(each), former[at]!))
+    if (partitions.some(isHelpless) || looksCompacted(node, changed)) {
+      changeFiles(node, 'restoreAll', { backup: before, random })
+      checker.restored(node)
+      trace.note('files put back', { node: node.id })
+      return true
+    }
+    for (const directory of unreadable) makeUnreadable(node, directory)
+    checker.deletions.filesChanged(
+      node.id,
+      changed.some((path) => path.endsWith(LOG_STARTS)),
+    )
+    node.isSuspect = true
+    repairIfRefused(node, [...changed, ...unreadable], before)
+    backups.set(JSON.stringify(node.directories), before)
+    ports.happened('changeFiles')
+    return isVisible
+  }
+
+  async function startAll(last: SimNode | undefined, random: SeededRandom): Promise<void> {
+    const down = nodes.filter((node) => node.end === undefined && node !== last).map(({ id }) => id)
+    // A broker resumes only if it is back before the controller misses it.
+    const gapMsMax = random.pick([10, 10, 1_000, 4_000])
+    for (const id of someOf(down, down.length, random)) {
+      await sleep(random.between(0, gapMsMax))
+      start(cluster.node(id))
+    }
+    if (last === undefined) return
+    await within(SERVED_MS, () => nodes.every((node) => node === last || serves(node)))
+    start(last)
+  }
+
+  /** Asks for the unclean election that the broker advises if it gives up, or finds a replica damaged. */
+  async function electOthers(node: SimNode): Promise<void> {
+    for (const { of, state } of partitionsOf(node)) {
+      const isWithheld = node.parts?.broker?.host.replicas.peek(of)?.isWithheld
+      const hasGivenUp = node.end === undefined && cluster.isOverTcp
+      if (state.leader >= 0 || !(isWithheld || hasGivenUp)) continue
+      const lastOf = (id: number) => checker.logs.viewOf(id, of)?.entries.at(-1) ?? NO_ENTRY
+      const others = state.replicas.filter((id) => id !== node.id)
+      others.sort((a, b) => lastOf(b).epoch - lastOf(a).epoch || lastOf(b).last - lastOf(a).last)
+      const replicas = [...others, node.id]
+      const topics = [{ name: of.topic, partitions: [{ partitionIndex: of.partition, replicas }] }]
+      const order = { timeoutMs: 5_000, allowReplicationFactorChange: true, topics }
+      await ask((admin) => admin.request(admin.anyAddress(), AlterPartitionReassignments, 1, order))
+      const now = () => cluster.newestImage()?.topicById(of.topicId)?.partition(of.partition)
+      if (!(await within(1_000, () => now()?.replicas[0] === replicas[0]))) continue
+      trace.note('unclean election', { ...of, replicas })
+      checker.allowUncleanElection(of)
+      const topicPartitions = [{ topic: of.topic, partitions: [of.partition] }]
+      const body = { electionType: 1, topicPartitions, timeoutMs: 5_000 }
+      await ask((admin) => admin.request(admin.anyAddress(), ElectLeaders, 2, body))
+    }
+  }
+
+  async function serveAgain(node: SimNode, { uncleanTopic }: ChangeFiles, random: SeededRandom) {
+    if (failing !== undefined) {
+      await within(CALM_MS, () => nodes.every(serves))
+      await sleep(random.between(0, 3_000))
+      if (node.end !== undefined) cluster.kill(node)
+      makeReadable(node)
+      node.isSuspect = true
+      start(node)
+    }
+    const leaderless = () => partitionsOf(node).filter(({ state }) => state.leader < 0)
+    const isServed = () =>
+      nodes.every(serves) && leaderless().length === 0 && isInSync(node, uncleanTopic)
+    const end = scheduler.now() + SERVED_MS
+    while (!(await within(PATIENCE_MS, isServed))) {
+      must(scheduler.now() < end, 'S20', 'changed partitions are served again', () => ({
+        node: node.id,
+        waiting: nodes.filter((each) => !serves(each)).map(({ id }) => id),
+        leaderless: leaderless(),
+      }))
+      if (!nodes.every((each) => each === node || serves(each))) continue
+      await electOthers(node)
+      start(node)
+    }
+    node.mayRefuse = undefined
+  }
+
+  /** The other nodes can elect a controller without this one. */
+  function isSpare(node: SimNode): boolean {
+    const voters = node.parts?.quorum.voters() ?? []
+    const others = voters.filter(
+      ({ id, directoryId }) => id !== node.id && cluster.node(id).directoryId === directoryId,
+    )
+    return others.length * 2 > voters.length
+  }
+
+  async function run(node: SimNode, fault: ChangeFiles): Promise<void> {
+    const { uncleanTopic, changes } = fault
+    const random = seededRandom(fault.seed)
+    ports.endOthers()
+    const isCalm = () => {
+      for (const each of nodes) start(each)
+      const isWell = (each: SimNode) => serves(each) && each.offline.size === 0 && !each.isStricken
+      return nodes.every(isWell) && isInSync(node, uncleanTopic)
+    }
+    if (!(await within(CALM_MS, isCalm))) return
+    const backup = backups.get(JSON.stringify(node.directories)) ?? backUp(node)
+    if (uncleanTopic) await allowUnclean(uncleanTopic, 'true')
+    await sleep(random.between(0, 3_000))
+    const mayWait = isSpare(node) && isCalm()
+    await stop(fault, random)
+    const isCopied = partitionsOf(node).every((each) => holders(node, each).length > 0)
+    const isChanged = mayWait && node.end === undefined && isCopied
+    const mayBeFirst = !isChanged || change(node, changes, backup, random)
+    // Only a replica that comes back first can win an unclean election.
+    if (uncleanTopic) start(node)
+    await startAll(mayBeFirst ? undefined : node, random)
+    await serveAgain(node, fault, random)
+    if (uncleanTopic) await allowUnclean(uncleanTopic, 'false')
+  }
+
+  return {
+    isRunning: () => isRunning,
+    perform(fault: ChangeFiles): boolean {
+      const { faults } = network
+      isRunning = true
+      network.faults = { ...faults, lossRate: Math.min(faults.lossRate, 0.05), stallRate: 0 }
+      trace.note('operator begins', fault)
+      run(cluster.node(fault.node), fault).then(() => {
+        isRunning = false
+        network.faults = faults
+      }, fail)
+      // The fault is counted when the files change.
+      return false
+    },
+  }
+}

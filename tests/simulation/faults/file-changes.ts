@@ -1,0 +1,176 @@
+/** What an operator may do to the log directories of a broker that is down. */
+import {
+  CLEANER_OFFSETS,
+  LOG_LIST,
+  RECOVERY_POINTS,
+} from '../../../runtime/storage/files/checkpoints.ts'
+import { CLEAN_MARKER } from '../../../runtime/storage/files/clean-marker.ts'
+import { METADATA } from '../checkers/quorum.ts'
+import type { SimNode } from '../world/cluster.ts'
+import type { DiskCopy } from '../world/disk.ts'
+import type { SeededRandom } from '../world/random.ts'
+
+export const fileChanges = [
+  'deleteFile',
+  'deleteFolder',
+  'deleteFolders',
+  /** `rm -r *-*`, which also matches the checkpoints. */
+  'deleteNamesWithDash',
+  'deleteFolderAndList',
+  'deleteFolderAndLines',
+  'deleteSegment',
+  'shortenSegment',
+  'emptyCheckpoint',
+  'restoreFile',
+  'restoreFolder',
+  'restoreAll',
+  'makeUnreadable',
+] as const
+export type FileChange = (typeof fileChanges)[number]
+
+/** Copies of files and folders, by their paths. */
+export type Backup = ReadonlyMap<string, DiskCopy>
+
+export const parentOf = (path: string) => path.slice(0, path.lastIndexOf('/'))
+const nameOf = (path: string) => path.slice(path.lastIndexOf('/') + 1)
+const isMetadata = (path: string) => path.includes(METADATA)
+const isFolder = (path: string) => /-\d+(\.\w+-future)?$/.test(path) && !isMetadata(path)
+const isSegment = (path: string) => path.endsWith('.log')
+const inside = ({ disk }: SimNode, path: string) => disk.names(path).map((at) => `${path}/${at}`)
+
+/** The files and folders in the log directories. A controller must never forget its votes. */
+const topOf = (node: SimNode): string[] =>
+  node.directories
+    .flatMap(({ path }) => inside(node, path))
+    .filter((path) => !node.isController || !isMetadata(path))
+
+const foldersOf = (node: SimNode) => topOf(node).filter(isFolder)
+
+/** `fileLost` covers the files of the metadata log. */
+const filesOf = (node: SimNode): string[] =>
+  [...topOf(node), ...foldersOf(node).flatMap((path) => inside(node, path))].filter(
+    (path) => node.disk.file(path) !== undefined,
+  )
+
+/** A log without its oldest segment looks as if retention had deleted that. */
+function isOldestOfSeveral(node: SimNode, path: string): boolean {
+  const segments = inside(node, parentOf(path)).filter(isSegment)
+  return segments.length > 1 && segments[0] === path
+}
+
+export const backUp = (node: SimNode): Backup =>
+  new Map([...topOf(node), ...filesOf(node)].map((path) => [path, node.disk.copy(path)]))
+
+/** @returns the paths that have changed. For `makeUnreadable`, the directory that the caller must let fail */
+export function changeFiles(
+  node: SimNode,
+  change: FileChange,
+  { backup, random }: { backup: Backup; random: SeededRandom },
+): string[] {
+  const { disk } = node
+  const oneOf = (paths: string[]) => (paths.length === 0 ? [] : [random.pick(paths)])
+  const each = (paths: string[], act: (path: string) => void) => {
+    for (const path of paths) act(path)
+    disk.syncAll()
+    return paths
+  }
+  const remove = (paths: string[]) => each(paths, disk.wipe)
+  const restore = (paths: string[]) => each(paths, (path) => disk.putBack(backup.get(path)!))
+  // As in Kafka, a start after a clean stop trusts an index that fits its segment, and misses no `.txnindex`.
+  const deletable = () =>
+    filesOf(node).filter((path) => !isOldestOfSeveral(node, path) && !path.endsWith('.txnindex'))
+  const checkpoints = () => topOf(node).filter((path) => path.endsWith('-checkpoint'))
+  switch (change) {
+    case 'deleteFile':
+      return remove(oneOf(deletable()))
+    case 'deleteFolder':
+      return remove(oneOf(foldersOf(node)))
+    case 'deleteFolders':
+      return remove(foldersOf(node))
+    case 'deleteNamesWithDash':
+      return remove(topOf(node).filter((path) => nameOf(path).includes('-')))
+    case 'deleteFolderAndList':
+      return remove(oneOf(foldersOf(node)).flatMap((at) => [at, `${parentOf(at)}/${LOG_LIST}`]))
+    case 'deleteFolderAndLines':
+      return remove(oneOf(foldersOf(node))).flatMap((folder) => {
+        const beside = checkpoints().filter(
+          (path) => parentOf(path) === parentOf(folder) && path.endsWith('-offset-checkpoint'),
+        )
+        return [folder, ...each(beside, (path) => removeLine(node, path, folder))]
+      })
+    case 'deleteSegment':
+      return remove(oneOf(deletable().filter(isSegment)))
+    case 'shortenSegment':
+      return each(oneOf(filesOf(node).filter(isSegment)), (path) => {
+        const { data } = disk.file(path)!
+        disk.writeFile(path, Buffer.from(data.subarray(0, random.below(data.length))))
+      })
+    case 'emptyCheckpoint':
+      return each(oneOf(checkpoints()), (path) => disk.writeFile(path, Buffer.alloc(0)))
+    case 'restoreFile':
+      return restore(
+        oneOf(filesOf(node).filter((path) => backup.has(path) && !path.endsWith('index'))),
+      )
+    case 'restoreFolder':
+      return restore(oneOf([...backup.keys()].filter(isFolder)))
+    case 'restoreAll': {
+      const isTop = (path: string) => node.directories.some((at) => at.path === parentOf(path))
+      return [...remove(topOf(node)), ...restore([...backup.keys()].filter(isTop))]
+    }
+    case 'makeUnreadable': {
+      // Without the first directory the node only refuses to start, so the others are more likely.
+      const paths = node.directories.map(({ path }) => path)
+      return oneOf(paths.length > 1 && random.chance(0.9) ? paths.slice(1) : paths)
+    }
+  }
+}
+
+const linesOf = ({ disk }: SimNode, path: string) =>
+  disk.file(path)?.data.toString('utf8').split('\n').filter(Boolean) ?? []
+
+const isLineOf = (folder: string) => (line: string) =>
+  line.startsWith(`${nameOf(folder).replace(/-(\d+)$/, ' $1')} `)
+
+function removeLine(node: SimNode, path: string, folder: string): void {
+  const [version, , ...lines] = linesOf(node, path)
+  if (version === undefined) return
+  const left = lines.filter((line) => !isLineOf(folder)(line))
+  node.disk.writeFile(path, Buffer.from(`${[version, left.length, ...left].join('\n')}\n`))
+}
+
+/**
+ * Whether the broker can tell from its own disk that it may have lost records: the markers of a clean
+ * stop are as it left them, or only folders are missing, and the checkpoints still name them.
+ */
+export function isLossVisible(node: SimNode, changed: readonly string[]): boolean {
+  const markers = node.directories.map(({ path }) => `${path}/${CLEAN_MARKER}`)
+  if (markers.every((path) => node.disk.file(path) && !changed.includes(path))) return true
+  const isNamed = (folder: string) =>
+    [LOG_LIST, RECOVERY_POINTS].every((name) =>
+      linesOf(node, `${parentOf(folder)}/${name}`).some(isLineOf(folder)),
+    )
+  return changed.every((path) => isFolder(path) && !node.disk.stat(path) && isNamed(path))
+}
+
+/**
+ * Whether a rolled segment of a compacted log has changed, and no summary from a clean stop shows it.
+ * Compaction leaves such gaps, too.
+ */
+export function looksCompacted(node: SimNode, changed: readonly string[]): boolean {
+  return changed.filter(isSegment).some((segment) => {
+    const folder = parentOf(segment)
+    const lineIn = (name: string) =>
+      linesOf(node, `${parentOf(folder)}/${name}`).find(isLineOf(folder))
+    if (
+      !node.disk.stat(folder) ||
+      !inside(node, folder).some((at) => isSegment(at) && at > segment)
+    )
+      return false
+    const isSummed =
+      changed.length === 1 && isLossVisible(node, changed) && lineIn(LOG_LIST)?.includes(',')
+    return (
+      !isSummed &&
+      (/\/(compacted|balances|_schemas)-/.test(folder) || lineIn(CLEANER_OFFSETS) !== undefined)
+    )
+  })
+}
