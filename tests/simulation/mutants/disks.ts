@@ -37,6 +37,11 @@ export const diskMutants: Mutant[] = [
         'isAway',
         '(assigned, own) => own === undefined && original(assigned, own)',
       ),
+      instead(
+        'actors/replica/local-logs.ts',
+        'waitsForDirectory',
+        '(assigned) => hasNone(assigned) && original(assigned)',
+      ),
     ],
     run: { scenario: 'old-copy-while-the-last-is-away' },
   },

@@ -60,7 +60,7 @@ export const nodeMutants: Mutant[] = [
       instead(
         'runtime/storage/files/clean-marker.ts',
         'takeCleanMarker',
-        '(disk, directory) => original({ ...disk, unlink() {} }, directory)',
+        '(disk, directory) => original({ ...disk, unlink() {}, rename() {} }, directory)',
       ),
     ],
     run: { ...kills, faultyMs: 25_000, mix: restless({ stop: 3_000 }) },
