@@ -76,9 +76,10 @@ export function createChangeFilesFault(ports: Ports) {
     return holds()
   }
 
-  async function ask(request: (admin: Client) => Promise<unknown>): Promise<void> {
+  async function ask(request: (admin: Client, address: string) => Promise<unknown>): Promise<void> {
     client ??= ports.client('operator of files')
-    await request(client).catch((why: unknown) => {
+    const broker = nodes.find((node) => node.isBroker && serves(node)) ?? nodes[0]!
+    await request(client, broker.address).catch((why: unknown) => {
       if (!(why instanceof NoAnswerError)) throw why
     })
   }
@@ -136,7 +137,7 @@ export function createChangeFilesFault(ports: Ports) {
     }
     const isSet = () =>
       cluster.newestImage()?.configs({ type: 'topic', name }).get(UNCLEAN) === value
-    do await ask((admin) => admin.request(admin.anyAddress(), IncrementalAlterConfigs, 1, body))
+    do await ask((admin, address) => admin.request(address, IncrementalAlterConfigs, 1, body))
     while (!(await within(1_000, isSet)))
   }
 
@@ -255,14 +256,14 @@ export function createChangeFilesFault(ports: Ports) {
       const replicas = [...others, node.id]
       const topics = [{ name: of.topic, partitions: [{ partitionIndex: of.partition, replicas }] }]
       const order = { timeoutMs: 5_000, allowReplicationFactorChange: true, topics }
-      await ask((admin) => admin.request(admin.anyAddress(), AlterPartitionReassignments, 1, order))
+      await ask((admin, address) => admin.request(address, AlterPartitionReassignments, 1, order))
       const now = () => cluster.newestImage()?.topicById(of.topicId)?.partition(of.partition)
       if (!(await within(1_000, () => now()?.replicas[0] === replicas[0]))) continue
       trace.note('unclean election', { ...of, replicas })
       checker.allowUncleanElection(of)
       const topicPartitions = [{ topic: of.topic, partitions: [of.partition] }]
       const body = { electionType: 1, topicPartitions, timeoutMs: 5_000 }
-      await ask((admin) => admin.request(admin.anyAddress(), ElectLeaders, 2, body))
+      await ask((admin, address) => admin.request(address, ElectLeaders, 2, body))
     }
   }
 
