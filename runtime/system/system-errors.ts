@@ -45,6 +45,12 @@ export function fileErrorLine(code = ''): string | undefined {
   return found && `${found[0]} (${code}); ${found[1]()}`
 }
 
+/** Undefined unless a file stands where a folder is needed. */
+export function inTheWayLine({ code, path }: SystemError): string | undefined {
+  if (code === 'EEXIST') return `${path} is in the way; move it away`
+  return code === 'ENOTDIR' ? `${path} leads through a file; move that file away` : undefined
+}
+
 const isAboutProcess = (code: string) => code === 'EMFILE' || code === 'ENFILE'
 
 function systemErrorLine(error: SystemError): string | undefined {
@@ -61,8 +67,8 @@ function systemErrorLine(error: SystemError): string | undefined {
   if (code === 'EACCES' && port !== undefined) {
     return `no permission to listen on port ${port}; choose one above 1023`
   }
-  if (code === 'EEXIST') return `${path} is in the way; choose another folder`
-  if (code === 'ENOTDIR') return `${path} leads through a file; choose another folder`
+  const blocked = inTheWayLine(error)
+  if (blocked !== undefined) return `${blocked}, ${ANOTHER_FOLDER}`
   const line = fileErrorLine(code)
   return line === undefined || path === undefined || isAboutProcess(code)
     ? line

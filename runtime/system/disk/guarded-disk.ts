@@ -6,7 +6,7 @@
  * the call is repeated.
  */
 import { StorageError } from '../../../actors/ports/partition-log.ts'
-import { fileErrorLine } from '../system-errors.ts'
+import { fileErrorLine, inTheWayLine } from '../system-errors.ts'
 import type { Disk } from './disk.ts'
 
 export type GuardedDisk = Disk & {
@@ -117,7 +117,7 @@ function reasonOf(cause: unknown, isDirectoryThere: () => boolean): string {
       : 'No such file or directory; do not remove it while the node runs'
   }
   const line = fileErrorLine(code)
-  if (line === undefined) return message
+  if (line === undefined) return inTheWayLine(cause) ?? message
   return path !== undefined && isOfOneFile(code) ? `${path}: ${line}` : line
 }
 

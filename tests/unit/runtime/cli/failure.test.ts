@@ -36,6 +36,16 @@ test('any other disk error is reported without a stack trace', () => {
   assert.match(lineOf(inFolder(systemError('ESTALE', file))), 'ESTALE: failed')
 })
 
+test('if a file stands in the place of a folder, the line says to move it away', () => {
+  const folder = `${directory}/orders-0`
+  const errors = [systemError('EEXIST', folder), systemError('ENOTDIR', file)]
+  for (const error of errors) {
+    for (const line of [lineOf(error), lineOf(inFolder(error))]) {
+      assert.match(line, /\/data\/node-1\/orders-0.*; move .* away/)
+    }
+  }
+})
+
 test('a wrong call of a disk function, and a missing file outside the data folder, are bugs', () => {
   assert.is(failureLine(inFolder(new TypeError('not a function'))), undefined)
   assert.is(failureLine(systemError('ENOENT', '/somewhere')), undefined)
