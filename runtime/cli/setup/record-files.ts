@@ -102,7 +102,11 @@ export async function recordsInFile(
   const text = textOf(file)
   // `jq ... > orders.json` leaves one object after the other, and no list.
   const isSequence = /^\s*\{/.test(text) && /\}[ \t]*[\r\n]\s*\{/.test(text)
-  return /\.json$/i.test(file) && !isSequence
-    ? recordsInList(file, field)
-    : recordsInLines(file, text, field, topic)
+  if (!/\.json$/i.test(file) || isSequence) return recordsInLines(file, text, field, topic)
+  if (/^\s*[{"\d]/.test(text)) {
+    throw new UserError(
+      `${file}:1: the file is no list; write a list of ${field}, or name it .jsonl to take each object or line as one`,
+    )
+  }
+  return recordsInList(file, field)
 }

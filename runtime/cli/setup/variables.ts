@@ -11,6 +11,7 @@ type Refuse = (why: string) => never
 
 /** `$$` alone stays as it is, unlike in Compose files, because passwords contain it. */
 const notation = /\$\$\{|\$\{(?:([a-z_]\w*)(?:(:?)([-?])((?:(?!\$\{)[^}])*))?\})?/gi
+const BRACES = 'a variable needs braces, as in ${NAME}'
 const LITERALLY = 'for the characters ${ themselves, write $${'
 
 /** Records and schemas are the user's data, in which `${name}` may be a template's own text. */
@@ -18,12 +19,18 @@ const isData = ([first, , field, ...rest]: Path): boolean =>
   first === 'schemas' ||
   (first === 'topics' && (field === 'records' || field === 'values') && rest.length > 0)
 
-function filled(text: string, [first]: Path, environment: Environment, refuse: Refuse): string {
+/** `orders: 6` is short for the partitions. */
+const isCount = ([first, , field = 'partitions']: Path): boolean =>
+  first === 'topics' && (field === 'partitions' || field === 'replicationFactor')
+
+function filled(text: string, path: Path, environment: Environment, refuse: Refuse): string {
+  const [first] = path
   const variable = (name: string) =>
     Object.hasOwn(environment, name) ? environment[name] : undefined
-  const [, bare] = (first === 'users' && /^\$([A-Z][A-Z\d_]*)$/.exec(text)) || []
-  if (bare !== undefined && (bare.includes('_') || variable(bare) !== undefined)) {
-    refuse('a variable needs braces, as in ${NAME}; if this is the text itself, put it into one')
+  const [, bare] = /^\$([A-Z][A-Z\d_]*)$/.exec(text) ?? []
+  if (bare !== undefined && isCount(path)) refuse(BRACES)
+  if (bare && first === 'users' && (bare.includes('_') || variable(bare) !== undefined)) {
+    refuse(`${BRACES}; if the $ belongs to the password, pass the password in a variable`)
   }
   return text.replace(notation, (found, name?: string, colon = '', sign = '', rest = '') => {
     if (found === '$${') return '${'

@@ -81,6 +81,25 @@ test('broken JSON among the values is refused with its line', async () => {
   }
 })
 
+test('a .json file that is no list is refused, and works under the advised name', async () => {
+  const cases: [string, string, number][] = [
+    ['records', asJq({ value: 'a' }), 1],
+    ['values', asJq({ id: 1 }), 1],
+    ['values', asJq('a', 'b'), 2],
+    ['values', asJq(1, 2, 3), 3],
+  ]
+  for (const [field, text, count] of cases) {
+    assert.match(await refusal(recordsOf(field, 'v.json', text)), /^v.json:1: .*name it .jsonl/)
+    assert.is((await recordsOf(field, 'v.jsonl', text)).length, count)
+  }
+})
+
+test('a variable without braces in the place of a number is named as the mistake', async () => {
+  for (const topic of ['$COUNT', '{ partitions: $COUNT }', '{ replicationFactor: $COUNT }']) {
+    assert.match(await refusal(setupOf(`topics:\n  a: ${topic}`)), /^a.yaml:2: .*braces/)
+  }
+})
+
 test('a timestamp may be a time with its zone, or a day', async () => {
   const at = (time: string) =>
     `topics:\n  a:\n    records:\n      - { value: a, timestamp: ${time} }`
