@@ -85,7 +85,7 @@ export function watchLostLog(node: NodeConfig, log: Logger) {
   if (!node.roles.controller || hasMetadata(node) || !hasServed(node)) return undefined
   if (node.staticVoters.map(({ id }) => id).join() === String(node.nodeId))
     checkMetadataLeft([node])
-  const alone = `If this is the only controller, ${lostLogAdvice(node)}, and format the node again`
+  const alone = `If no controller has it, ${lostLogAdvice(node)}, and format the node again`
   log.warn({}, `${lostLogLine(node)}; the node waits for a copy from another controller. ${alone}`)
   return ({ quorum, clock }: Started, fail: (why: Error) => void): void => {
     if (!knowsOnlyItself(node)) return
