@@ -17,6 +17,11 @@ const METADATA_TOPIC = '__cluster_metadata'
 /** A deleted topic may leave thousands of logs, so the warning names only some. */
 const STRAYS_NAMED = 10
 
+/** Advice for a partition whose last in-sync replica lacks its records. */
+export const ELECT_UNCLEANLY =
+  'run an unclean election, for example with unclean.leader.election.enable=true on the topic. ' +
+  'It lets the first running replica lead, so put the one with the newest records first'
+
 type Ports = {
   nodeId: number
   store: LogStore
@@ -130,13 +135,16 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
       if (isLastInSync && own !== undefined && isDamaged(assigned, own)) {
         log.error(
           { topic, partition },
-          'the last in-sync replica is damaged: it must not lead; an unclean election lets the first running replica lead, so put the one with the newest records first',
+          `the last in-sync replica is damaged, so it must not lead; ${ELECT_UNCLEANLY}`,
         )
         return { log: undefined, isWithheld: true, isDamaged: true }
       }
       if (isLastInSync && isAway(assigned, own)) {
         const fields = { topic, partition, directoryId }
-        log.error(fields, 'the log directory of the last in-sync replica is offline')
+        log.error(
+          fields,
+          `the log directory of the last in-sync replica is offline; repair it and restart the broker. If it is lost, ${ELECT_UNCLEANLY}`,
+        )
         return { log: undefined, isWithheld: true, isDamaged: false }
       }
       if (waitsForDirectory(assigned))

@@ -19,7 +19,7 @@ import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import { type Log, type LogStore, StorageError } from '../ports/partition-log.ts'
 import { type Assigned, assignedTo, orOffline } from './assignments.ts'
-import { isAwaited, type LocalLogs } from './local-logs.ts'
+import { ELECT_UNCLEANLY, isAwaited, type LocalLogs } from './local-logs.ts'
 import { byTopic, createPartitionMap } from './partition-map.ts'
 import { empty, readRecords } from './read.ts'
 import type { TopicSettings } from './topic-settings.ts'
@@ -206,13 +206,13 @@ function explain(
   proof: string,
   isHopeless: boolean,
 ) {
-  const elect = 'leave this broker stopped until an unclean election has chosen other leaders'
+  // With a broker gone and this one stopped, the quorum may lack the majority for any election.
   const advice = isHopeless
-    ? `cannot be asked for them. To keep its records, ${elect}`
-    : `does not answer. Start it, and then this broker again. If it is gone, unregister it, or ${elect}`
+    ? `cannot be asked for them. To keep them, leave this broker stopped and ${ELECT_UNCLEANLY}. To accept their loss instead, delete ${proof}`
+    : `does not answer. Start it, and then this broker again. If it is gone, start the other replicas and delete ${proof}: this broker then copies what they have, and the rest is lost`
   return (
     `logs were removed or replaced while this broker was stopped. It is the last in-sync replica of ${topic}-${partition}, ` +
-    `and broker ${brokerId}, which may have the records, ${advice}. To accept their loss instead, delete ${proof}`
+    `and broker ${brokerId}, which may have the records, ${advice}`
   )
 }
 
