@@ -169,7 +169,7 @@ async function playFaults(world: World, clients: Clients, script: Script): Promi
   await world.pass(script.faultyMs)
   for (const task of tasks) scheduler.cancel(task)
   const isDone = () => !faults.isChangingFiles()
-  if (!isDone()) await world.until('S20', 'the changed broker is back', bounds.filesMs, isDone)
+  if (!isDone()) await world.until('S22', 'the changed broker is back', bounds.filesMs, isDone)
 }
 
 const operations: readonly string[] = [

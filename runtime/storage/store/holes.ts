@@ -1,6 +1,6 @@
 /**
  * Finds logs that lack records in their middle, because somebody has deleted or shortened a rolled
- * segment (S20). Kafka serves such a log as it is. Here it makes way for the log of another replica,
+ * segment (S22). Kafka serves such a log as it is. Here it makes way for the log of another replica,
  * and stays only if there is none.
  */
 

@@ -1,7 +1,7 @@
 /**
  * An operator stops nodes, changes the files of one broker, and starts the nodes again. While an
  * untouched replica has a committed record, that record is served again, or the node refuses to start
- * and says why (S20). So the broker may also be the last in-sync replica.
+ * and says why (S22). So the broker may also be the last in-sync replica.
  *
  * All other faults end first, and none begins until each partition of that broker has a leader again.
  */
@@ -180,7 +180,7 @@ export function createChangeFilesFault(ports: Ports) {
       )
       if (named.length === 0) {
         const details = { node: node.id, changed, why: text }
-        return fail(new Violation('S20', 'a node that refuses to start says why', details))
+        return fail(new Violation('S22', 'a node that refuses to start says why', details))
       }
       if (named.some((path) => parentOf(path) === '')) makeReadable(node)
       for (const path of named) if (before.has(path)) node.disk.putBack(before.get(path)!)
@@ -281,7 +281,7 @@ export function createChangeFilesFault(ports: Ports) {
       nodes.every(serves) && leaderless().length === 0 && isInSync(node, uncleanTopic)
     const end = scheduler.now() + SERVED_MS
     while (!(await within(PATIENCE_MS, isServed))) {
-      must(scheduler.now() < end, 'S20', 'changed partitions are served again', () => ({
+      must(scheduler.now() < end, 'S22', 'changed partitions are served again', () => ({
         node: node.id,
         waiting: nodes.filter((each) => !serves(each)).map(({ id }) => id),
         leaderless: leaderless(),

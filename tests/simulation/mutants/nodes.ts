@@ -131,6 +131,8 @@ export const nodeMutants: Mutant[] = [
         '(log, endAtBegin) => Math.min(endAtBegin, log.endOffset)',
       ),
       instead('actors/quorum/metadata-log.ts', 'wasTruncatedSince', '() => false'),
+      // Without this patch, the follower would wait for the sync of its truncation, too.
+      instead('runtime/storage/log/sync-truncation.ts', 'beginTruncation', '() => {}'),
       // Without this patch, the follower would not fetch during a sync, and so would not truncate.
       instead(
         'actors/quorum/fetcher.ts',

@@ -16,7 +16,7 @@ function deleteSecondSegment({ checker }: Harness, node: SimNode): void {
 
 export const scenario: Scenario = {
   lesson:
-    'S20: somebody deletes a segment in the middle of a log, which still ends where it did. First it ' +
+    'S22: somebody deletes a segment in the middle of a log, which still ends where it did. First it ' +
     'is that of a follower after a crash, then that of the last in-sync replica after a clean stop. ' +
     'Each must get the whole log back before it counts as in sync.',
   script,
@@ -29,7 +29,7 @@ export const scenario: Scenario = {
     }
     async function isRestored(node: SimNode) {
       const areInSync = () => harness.isUnfenced(node) && harness.partition().isr.length === 3
-      await harness.until('S20', 'all replicas are in sync', 20_000, areInSync)
+      await harness.until('S22', 'all replicas are in sync', 20_000, areInSync)
       harness.require(harness.entries(node).length === 4, 'the log is whole', { node: node.id })
     }
 

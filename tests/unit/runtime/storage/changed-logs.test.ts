@@ -1,4 +1,4 @@
-/** S20: a start finds a log whose rolled segment was deleted or shortened, or whose epoch table is old. */
+/** S22: a start finds a log whose rolled segment was deleted or shortened, or whose epoch table is old. */
 import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
