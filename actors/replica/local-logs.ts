@@ -94,7 +94,11 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
   /** A log with this name waits for its row, or belongs to a deleted topic and waits for its end. */
   const hasNone = (assigned: Assigned): boolean => store.get(assigned) === undefined
 
+  /** Logs that were reported as lost, and have got records from the other replicas since. */
+  const repaired = new WeakSet<Log>()
+
   return {
+    repaired,
     onlineDirectories,
     hasNone,
 
@@ -132,10 +136,10 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
         )
         return { log: undefined, isWithheld: true, isDamaged: false }
       }
-      if (isLastInSync && own !== undefined && isDamaged(assigned, own)) {
+      if (isLastInSync && own !== undefined && isDamaged(assigned, own, repaired.has(own))) {
         log.error(
           { topic, partition },
-          `the last in-sync replica is damaged, so it must not lead; ${ELECT_UNCLEANLY}`,
+          `the last in-sync replica is damaged, so it must not lead; start all other replicas, and then restart this broker, so that it copies their records. If that does not help, ${ELECT_UNCLEANLY}`,
         )
         return { log: undefined, isWithheld: true, isDamaged: true }
       }
@@ -210,5 +214,5 @@ const stateOf = (image: MetadataImage, { topicId, partition }: Log): PartitionSt
  * The log lacks data that should be there, or an earlier run has reported it as lost. If there are
  * no other replicas, the rest of the data is better than nothing.
  */
-const isDamaged = ({ directoryId, state }: Assigned, own: Log): boolean =>
-  state.replicas.length > 1 && (own.isSuspect() || directoryId === LOST_DIRECTORY)
+const isDamaged = ({ directoryId, state }: Assigned, own: Log, isRepaired: boolean): boolean =>
+  state.replicas.length > 1 && (own.isSuspect() || (directoryId === LOST_DIRECTORY && !isRepaired))

@@ -12,7 +12,7 @@ import { KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { ReadReplicas } from '../../transport/schemas/read-replicas.ts'
 import { sleep } from '../../transport/timers.ts'
 import { InvariantError, present } from '../common/invariant.ts'
-import { isOnlineDirectory } from '../metadata/directory-ids.ts'
+import { isOnlineDirectory, LOST_DIRECTORY } from '../metadata/directory-ids.ts'
 import { provesLogs } from '../metadata/features.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -127,19 +127,25 @@ export function copyMissingRecords(ports: Ports & Halting, then: () => void): vo
 }
 
 /** The replicas that may be elected without an unclean election, in batches. */
-function* awaitedReplicas({ nodeId, image, logs }: Ports): Generator<Assigned[]> {
+function* awaitedReplicas(ports: Ports): Generator<Assigned[]> {
+  const { nodeId, image } = ports
   let batch: Assigned[] = []
   for (const { topicId, partition } of image().walkPartitions({ by: 'leader', brokerId: -1 })) {
     if (partition.replicas.length < 2 || !isAwaited(partition, nodeId)) continue
     const assigned = assignedTo(nodeId, image(), { topicId, partition: partition.partition })
-    // A replica without its directory is not elected.
-    if (!assigned || !isOnlineDirectory(assigned.directoryId, logs.onlineDirectories())) continue
+    if (assigned === undefined || !mayTakeRecords(ports, assigned)) continue
     if (batch.push(assigned) < PARTITIONS_MAX) continue
     yield batch
     batch = []
   }
   if (batch.length > 0) yield batch
 }
+
+/** A replica without its directory is not elected. One that an earlier run has given up may be repaired. */
+const mayTakeRecords = ({ store, logs }: Ports, assigned: Assigned): boolean =>
+  assigned.directoryId === LOST_DIRECTORY
+    ? store.get(assigned) !== undefined
+    : isOnlineDirectory(assigned.directoryId, logs.onlineDirectories())
 
 type Peers = ReturnType<typeof createPeers>
 
@@ -233,7 +239,8 @@ async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[]):
     if (found === undefined || ports.isStopped()) continue
     // With a part of its records, the log might pass for whole, although a silent replica has more.
     const own = store.get(assigned)
-    if ((own?.isSuspect() || own?.hasHole) && assigned.state.replicas.some(peers.isSilent)) continue
+    const isDamaged = own?.isSuspect() || own?.hasHole || assigned.directoryId === LOST_DIRECTORY
+    if (isDamaged && assigned.state.replicas.some(peers.isSilent)) continue
     // An outdated replica may end in records that a later leader has replaced.
     found.sort((a, b) => b.lastEpoch - a.lastEpoch || b.endOffset - a.endOffset)
     if (own?.hasHole) {
@@ -243,7 +250,7 @@ async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[]):
     }
     for (const source of found) {
       await copy(ports, peers, assigned, source)
-      if (store.get(assigned)?.isSuspect() && peers.isSilent(source.brokerId)) break
+      if (isDamaged && peers.isSilent(source.brokerId)) break
     }
   }
 }
@@ -268,7 +275,9 @@ async function copy(ports: Ports, peers: Peers, assigned: Assigned, source: Sour
     const fields = { topic, partition, from, to: own.endOffset(), brokerId: source.brokerId }
     log.info(fields, 'records copied from another replica, whose log was longer')
     // A suspect log passes for whole once its former records are durable.
-    if (own.endOffset() >= source.endOffset) await own.flush()
+    if (own.endOffset() < source.endOffset) return
+    await own.flush()
+    if (assigned.directoryId === LOST_DIRECTORY) ports.logs.repaired.add(own)
   } catch (error) {
     // The directory's own listener reports its failure.
     if (error instanceof StorageError) return
@@ -278,10 +287,12 @@ async function copy(ports: Ports, peers: Peers, assigned: Assigned, source: Sour
 }
 
 /** @returns undefined if the replica cannot take records */
-function ownLog({ store, logs, settingsOf }: Ports, assigned: Assigned): Log | undefined {
+function ownLog(ports: Ports, assigned: Assigned): Log | undefined {
+  const { store, settingsOf } = ports
   const { topic, topicId, directoryId } = assigned
-  if (!isOnlineDirectory(directoryId, logs.onlineDirectories())) return undefined
-  if (store.mayBeOffline(assigned, topicId, directoryId)) return undefined
+  if (!mayTakeRecords(ports, assigned)) return undefined
+  const isNew = store.get(assigned) === undefined
+  if (isNew && store.mayBeOffline(assigned, topicId, directoryId)) return undefined
   const settings = settingsOf(topic).log
   const own = store.get(assigned) ?? store.create(assigned, topicId, settings, directoryId)
   if (own.topicId !== topicId || own.isFuture) return undefined
