@@ -49,7 +49,7 @@ export function nodeRegistry(log: Logger): NodeRegistry {
 }
 
 function openAt(parts: NodeParts, log: Logger): Promise<RunningRegistry> {
-  const { node, config, clock, transitions } = parts
+  const { node, config, clock, transitions, halt } = parts
   const brokers: BrokerPorts = { node: () => parts, local: () => [parts], isEmbedded: false }
   const { listener: name, protocol, login } = registryChannelOf(node)
   const own = parts.listeners().find((each) => each.name === name)
@@ -63,7 +63,7 @@ function openAt(parts: NodeParts, log: Logger): Promise<RunningRegistry> {
     ...(login && { credentials: login }),
   })
   return openRegistry({
-    ...{ client, brokers, log, transitions },
+    ...{ client, brokers, log, transitions, halt },
     addresses: registryAddressesOf(node),
     // The first broker of a new cluster would otherwise create `_schemas` with a single replica.
     minReplicas: config.int('offsets.topic.replication.factor'),

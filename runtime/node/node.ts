@@ -108,7 +108,7 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
   const obstacles: NodeParts['obstacles'] = createTap(base.log)
   const authorizer = broker && brokerAuthorizer(base, loader, obstacles)
   const parts: NodeParts = {
-    ...{ node, config, clock, link, quorum, loader, broker },
+    ...{ node, config, clock, link, quorum, loader, broker, halt },
     endpoint: base.self,
     clusterId: base.formatting.clusterId,
     startedAtMs: clock.now(),

@@ -95,6 +95,10 @@ export function prepareRegistry(
       isOnlyWriter: true,
       // The console lists charts by node, so this one appears at the first node until that ends.
       transitions: kit.nodes()[0]?.transitions,
+      // This registry belongs to all nodes.
+      halt(why) {
+        for (const node of kit.nodes()) node.halt(why)
+      },
       intercept: withFaults(kit),
       brokers: {
         isEmbedded: true,

@@ -38,6 +38,8 @@ export type NodeParts = {
   startedAtMs: number
   /** The node has stopped, failed or was killed. */
   isOver(): boolean
+  /** Ends the node. This is for a broken invariant of its Schema Registry. */
+  halt(why: unknown): void
   link: Link
   quorum: HostedQuorum
   loader: MetadataLoader

@@ -18,7 +18,7 @@ export const SCHEMAS_TOPIC = '_schemas'
 
 /** The log closes the client when it is closed itself. */
 export type SchemaLogPorts = Omit<TopicOptions, 'topic'> &
-  Partial<Omit<ChartPorts, 'clock'>> & {
+  Omit<ChartPorts, 'clock'> & {
     /** Absent: that of the client. */
     clock?: Clock
     random?: Random
@@ -48,8 +48,7 @@ export type SchemaLog = {
 export function openSchemaLog(options: SchemaLogOptions): SchemaLog {
   const { client, log, clock = client.clock, random = systemRandom, timeoutMs = 15_000 } = options
   const topic = SCHEMAS_TOPIC
-  const halt = options.halt ?? ((err) => log.error({ err }, 'the writer of schemas has failed'))
-  const ports = { ...options, clock, random, timeoutMs, topic, halt }
+  const ports = { ...options, clock, random, timeoutMs, topic }
 
   function take(record: RecordEntry): void {
     const { key, value, offset } = record

@@ -1,5 +1,5 @@
 /** Queues the writes of a registry, and hosts the chart that carries out one after the other. */
-import { invariant, present } from '../../../actors/common/invariant.ts'
+import { InvariantError, invariant, present } from '../../../actors/common/invariant.ts'
 import { type ChartPorts, hostChart } from '../../../actors/hosting/host-chart.ts'
 import type { Random } from '../../../actors/ports/random.ts'
 import { schemaWriter, type WriterEvent } from '../../../machines/schema-writer.ts'
@@ -94,7 +94,10 @@ function hostWriter(options: WriterOptions, queue: Set<Write>) {
     const write = running()
     work(write).then(
       (event) => write === current && actor.send(event),
-      (why) => fail(write, why),
+      (why) => {
+        fail(write, why)
+        if (why instanceof InvariantError) options.halt(why)
+      },
     )
   }
 

@@ -1,6 +1,7 @@
 /** Several registries share `_schemas` on one cluster. Their state here is a map of keys and values. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { InvariantError } from '../../../../actors/common/invariant.ts'
 import type { Logger } from '../../../../actors/ports/logger.ts'
 import type { Client } from '../../../../runtime/client/client.ts'
 import { alterConfigs } from '../../../../runtime/client/configs.ts'
@@ -26,6 +27,7 @@ function open(ports: Partial<SchemaLogPorts> = {}) {
   const schemas = openSchemaLog({
     client: openClient({ bootstrapServers: cluster.bootstrapServers }),
     log,
+    halt: (why) => assert.unreachable(String(why)),
     timeoutMs: HANG_MS,
     ...ports,
     apply(key, value) {
@@ -150,6 +152,14 @@ test('a failed write does not stop the next one', async () => {
   const own = new Error('incompatible')
   assert.is(await one.write(() => Promise.reject(own)).catch((why) => why), own)
   assert.is(await one.nextId(), 1)
+})
+
+test('a broken invariant in a write ends the node', async () => {
+  const halted: unknown[] = []
+  const one = open({ halt: (why) => halted.push(why) })
+  const broken = new InvariantError('a claim')
+  assert.is(await one.write(() => Promise.reject(broken)).catch((why) => why), broken)
+  assert.equal(halted, [broken])
 })
 
 test('the queue of writes is bounded, and closing answers all who wait', async () => {
