@@ -5,6 +5,7 @@
  * Source: KIP-858 (log directories), Kafka's LogManager (stray logs).
  */
 
+import { fewErrors } from '../common/few-errors.ts'
 import { directoryOn, isOnlineDirectory, LOST_DIRECTORY } from '../metadata/directory-ids.ts'
 import type { MetadataImage, PartitionState } from '../metadata/image.ts'
 import type { Logger } from '../ports/logger.ts'
@@ -43,6 +44,7 @@ export type Opened = {
 export type LocalLogs = ReturnType<typeof createLocalLogs>
 
 export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Ports) {
+  const logError = fewErrors(log)
   /** Each replica asks for these, and they change only when a directory fails. */
   let online: string[] | undefined
   store.onDirectoryFailure(() => {
@@ -130,14 +132,14 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
       if (findOwn(assigned)?.isFuture && mayLackRecords) store.promote(assigned)
       const own = store.get(assigned)
       if (own?.isFuture) {
-        log.error(
+        logError(
           { topic, partition },
           'the last in-sync replica was moving, and its log may be in an offline directory; repair that directory, or remove it from log.dirs to continue with the copy',
         )
         return { log: undefined, isWithheld: true, isDamaged: false }
       }
       if (isLastInSync && own !== undefined && isDamaged(assigned, own, repaired.has(own))) {
-        log.error(
+        logError(
           { topic, partition },
           `the last in-sync replica is damaged, so it must not lead; start all other replicas, and then restart this broker, so that it copies their records. If that does not help, ${ELECT_UNCLEANLY}`,
         )
@@ -145,7 +147,7 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
       }
       if (isLastInSync && isAway(assigned, own)) {
         const fields = { topic, partition, directoryId }
-        log.error(
+        logError(
           fields,
           `the log directory of the last in-sync replica is offline; repair it and restart the broker. If it is lost, ${ELECT_UNCLEANLY}`,
         )

@@ -4,6 +4,7 @@
  * If a directory fails, its logs go offline and the others continue (S8).
  */
 
+import { fewErrors } from '../../../actors/common/few-errors.ts'
 import { present } from '../../../actors/common/invariant.ts'
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Logger } from '../../../actors/ports/logger.ts'
@@ -199,9 +200,10 @@ async function emptyStore(options: LogStoreOptions): Promise<StoredLogs> {
 
 /** The list may still name a log that was removed just before a crash. Such a log is not missed. */
 function reportLost({ byName, logger }: StoredLogs, directoryOf: (log: Log) => string | undefined) {
+  const logError = fewErrors(logger)
   for (const log of byName.values()) {
     if (log.form.hasFolder || !log.isSuspect() || directoryOf(log) === undefined) continue
-    logger.error(
+    logError(
       { log: log.name, directory: log.place.directory.path, ...log.damage() },
       'the folder of a log is missing: its records are lost here, other replicas may have them',
     )
