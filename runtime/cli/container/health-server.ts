@@ -39,9 +39,11 @@ export function stateOf(nodes: readonly NodeParts[]): string[] {
   if (broker === undefined) return [READY]
   const shortages = shortagesOf(capacityOf(broker))
   // One container of several must not wait for the others, since they may wait for its health.
-  const isAlone = broker.quorum
-    .voters()
-    .every(({ id }) => nodes.some(({ node }) => node.nodeId === id))
+  const ids = [
+    ...broker.quorum.voters().map(({ id }) => id),
+    ...broker.loader.image().brokers().keys(),
+  ]
+  const isAlone = ids.every((id) => nodes.some(({ node }) => node.nodeId === id))
   const grave = shortages.find(({ stopsGroups }) => stopsGroups && isAlone)
   return [
     grave?.text ?? READY,

@@ -170,6 +170,9 @@ test('health notices too few replicas in sync, and a broker without a quorum', a
   await cluster.node(2).stop()
   await untilSaid(() => asked(['orders']), 'groups cannot work', 'writes with acks=all fail')
   await untilSaid(async () => stateOf(broker), 'ready', 'groups cannot work')
+  // The container of broker 2 may wait for the health of the one with the only voter.
+  const withVoter = nodes.filter(({ node }) => node.nodeId !== 2)
+  await untilSaid(async () => stateOf(withVoter), 'ready', 'groups cannot work')
   cluster.node(3).kill()
   await untilSaid(async () => stateOf(broker), 'The metadata quorum has no leader.')
 })
