@@ -53,7 +53,7 @@ export const recordFields = () => ({
   timestamp: v.optional(
     tolerating(
       either(
-        'a Date, a time with its zone such as 2024-01-02T03:04:05Z, or milliseconds since 1970',
+        'a time with its zone such as 2024-01-02T03:04:05Z, a day such as 2024-01-02, or milliseconds since 1970',
         numeral(whole(-1, Number.MAX_SAFE_INTEGER)),
         date(),
       ),

@@ -109,7 +109,7 @@ test('a timestamp may be a time with its zone, or a day', async () => {
   const line = '{"value":"a","timestamp":"2024-01-02T03:04:05Z"}'
   assert.is(await refusal(recordsOf('records', 'r.jsonl', line)), 'accepted')
   for (const time of ['2024-01-02T03:04:05', '2024-02-30', '01/02/2024', '1969-12-31']) {
-    assert.match(await refusal(setupOf(at(time))), /^a.yaml:4: .*a time with its zone/)
+    assert.match(await refusal(setupOf(at(time))), /^a.yaml:4: .*a time with its zone.*a day such/)
   }
 })
 
