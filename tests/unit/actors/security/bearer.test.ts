@@ -81,6 +81,15 @@ const withKeysAt = (url: string) =>
     'sasl.oauthbearer.expected.audience': 'streams, kafka',
   })
 
+test('a file of keys may begin with a byte-order mark', async () => {
+  const file = join(folder, 'marked.json')
+  for (const encoding of ['utf8', 'utf16le'] as const) {
+    writeFileSync(file, `\ufeff${keySet(old)}`, encoding)
+    const logIn = await withKeysAt(`file:${file}`)
+    assert.is(await logIn(old.sign()), 'User:ann')
+  }
+})
+
 test('a token needs a known signature, issuer and audience, a subject, and must be current', async () => {
   const file = join(folder, 'keys.json')
   assert.match(

@@ -104,6 +104,16 @@ test('JSON lines copy the bytes, or are encoded anew by a subject', async () => 
   assert.deepEqual(await printed('consume copy'), ['{"total":1}', '{"total":1,"note":""}', ''])
 })
 
+test('indented JSON is one record with a subject, and causes a warning without one', async () => {
+  const file = saved('indented.json', `${JSON.stringify({ total: 1 }, null, 2)}\n`.repeat(2))
+  await printed(`produce indented -f ${file} --subject orders-value --schema-version 1`)
+  assert.deepEqual(await printed('consume indented'), ['{"total":1}', '{"total":1}'])
+  const { code, errors } = await samsa(`produce unjoined -f ${file}`)
+  assert.equal(code, 0)
+  assert.match(errors.join('\n'), /^warning: each line becomes a record[^\n]*jq -c$/)
+  assert.equal((await cluster.records('unjoined')).length, 6)
+})
+
 test('bytes that cannot be decoded are printed as they are, with one warning', async () => {
   const pill = { value: Buffer.from('\0\0\0\0cake') }
   await cluster.produce('pills', [pill, { value: 'plain' }, pill])
