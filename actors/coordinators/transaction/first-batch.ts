@@ -40,6 +40,9 @@ const guardOf = (
   baseSequence: number,
 ) => log?.startVerification({ ...producer, baseSequence, raisesEpoch: !verifyOnly })
 
+const fenced = ({ producerId }: Producer) =>
+  new KafkaError('INVALID_PRODUCER_EPOCH', `producer ${producerId} has a later epoch`)
+
 /**
  * The partition must be refused even if this broker leads it at the append, since the coordinator
  * was not asked about it.
@@ -96,9 +99,13 @@ export function permissions(
   }
   const isLed = ({ partition }: (typeof batches)[number]) => partition.role === 'leader'
   const asked = batches.filter((each) => isLed(each) && each.batch.guard?.mustAsk === true)
-  if (asked.length === 0 && batches.every(isLed)) return undefined
+  const isFenced = ({ batch }: (typeof batches)[number]) => batch.guard?.isFenced === true
+  if (asked.length === 0 && batches.every(isLed) && !batches.some(isFenced)) return undefined
   const refused = new Map<number, KafkaError>()
-  for (const each of batches) if (!isLed(each)) refused.set(each.index, notLed(each.partition))
+  for (const each of batches) {
+    if (!isLed(each)) refused.set(each.index, notLed(each.partition))
+    else if (isFenced(each)) refused.set(each.index, fenced(producer))
+  }
   if (asked.length === 0) return Promise.resolve(refused)
   const partitions = asked.map(({ partition }) => partition)
   return joinTransaction(host, { ...permission, producer, partitions }).then((refusals) => {
@@ -124,9 +131,7 @@ export async function askForOne(
   if (partition.role !== 'leader') throw notLed(partition)
   if (!isVerified(host, permission)) return undefined
   const guard = guardOf(partition, permission, producer, 0)
-  if (guard?.isFenced === true) {
-    refuse('INVALID_PRODUCER_EPOCH', `producer ${producer.producerId} has a later epoch`)
-  }
+  if (guard?.isFenced === true) throw fenced(producer)
   if (guard?.mustAsk !== true) return guard
   const [refusal] = await joinTransaction(host, {
     ...permission,
