@@ -79,7 +79,7 @@ export const unusedMutants: Mutant[] = [
     name: 'a leader asks an unused follower only once',
     rules: ['L2', 'P19'],
     patches: [instead('actors/replica/unused-isrs.ts', 'retryLater', '() => {}')],
-    run: races,
+    run: { scenario: 'unused-follower-is-asked-again' },
   },
   {
     name: 'a chart sends the proposal that it takes over while the first request is open',
