@@ -12,8 +12,8 @@ import { KAFKA } from '../../../config/plug-ins.ts'
 import { readProperties } from '../../../config/properties.ts'
 import { edited, type Facts, mechanismIn } from './plan.ts'
 import { type BrokerFile, settingIn } from './quorum.ts'
-import { PROTOCOL_VERSION, UPGRADE } from './releases.ts'
 import type { Findings, Plan } from './report.ts'
+import { PROTOCOL_VERSION, UPGRADE } from './upgrade.ts'
 
 const ACL_AUTHORIZER = 'kafka.security.authorizer.AclAuthorizer'
 const POLICIES = ['create.topic.policy.class.name', 'alter.config.policy.class.name']

@@ -10,9 +10,10 @@ import type { Properties, StaticVoter } from '../../../config/types.ts'
 import { shellWord } from '../../daily/names.ts'
 import type { Contents } from './contents.ts'
 import { type BrokerFile, protocolsIn, type Quorum, settingIn } from './quorum.ts'
-import { PROTOCOL_VERSION, RELEASE, type Releases } from './releases.ts'
+import type { Releases } from './releases.ts'
 import type { Edit, Line, Plan } from './report.ts'
 import type { Signs } from './survey.ts'
+import { PROTOCOL_VERSION, RELEASE } from './upgrade.ts'
 
 export type Facts = {
   clusterId: string

@@ -9,12 +9,7 @@ import type { Address } from '../../../../transport/tcp/socket.ts'
 import { systemClock } from '../../../system/clock.ts'
 import { type BrokerFile, settingIn } from './quorum.ts'
 import { type Findings, Tally } from './report.ts'
-
-export const RELEASE = '3.9'
-export const PROTOCOL_VERSION = 'inter.broker.protocol.version'
-
-/** A broker with the new protocol could not talk to one of the old release, so this takes two rounds. */
-export const UPGRADE = `Upgrade all brokers to Kafka ${RELEASE}, with ${PROTOCOL_VERSION} set to the version that they use now. Then restart them with ${PROTOCOL_VERSION}=${RELEASE}.`
+import { PROTOCOL_VERSION, RELEASE, UPGRADE } from './upgrade.ts'
 
 /** Kafka 3.9 is the first release that offers it, whatever its inter.broker.protocol.version is. */
 const FETCH_VERSION = 17

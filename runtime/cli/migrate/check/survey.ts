@@ -35,8 +35,8 @@ import {
 import type { ZooKeeper } from '../../../../transport/zookeeper/zookeeper.ts'
 import { systemRandom as random } from '../../../system/random.ts'
 import { Contents } from './contents.ts'
-import { UPGRADE } from './releases.ts'
 import { type Findings, Tally } from './report.ts'
+import { UPGRADE } from './upgrade.ts'
 
 /** What the znodes show of the brokers' static settings. */
 export type Signs = {

@@ -2,8 +2,8 @@
 import pc from 'picocolors'
 import { printable } from '../../../system/printable.ts'
 import { counted, table } from '../../daily/table.ts'
-import { RELEASE } from './releases.ts'
 import type { Edit, Line, Report } from './report.ts'
+import { RELEASE } from './upgrade.ts'
 
 /** Java reads property files as Latin-1. */
 const escaped = (text: string): string =>
