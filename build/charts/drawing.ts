@@ -18,7 +18,7 @@ import type { LayOut } from './layouts.ts'
 import { insideOf, pathOf } from './picture.ts'
 
 /** The compact picture shows a second level only if both levels together have no more states. */
-const COMPACT_STATES_MAX = 10
+const COMPACT_STATES_MAX = 11
 
 export async function drawCharts(layOut: LayOut): Promise<Drawing[]> {
   const drawings: Drawing[] = []
