@@ -1,4 +1,4 @@
-import type { Logger } from '../ports/logger.ts'
+type LogError = (fields: Record<string, unknown>, message: string) => void
 
 const ALIKE_MAX = 10
 
@@ -6,7 +6,7 @@ const ALIKE_MAX = 10
  * For errors that a lost directory causes once for each of its partitions. After the first ten with
  * one message, only the 100th, the 1,000th and so on are logged, with their `count`.
  */
-export function fewErrors(log: Logger): Logger['error'] {
+export function fewErrors(log: { error: LogError }): LogError {
   const counts = new Map<string, number>()
   return (fields, message) => {
     const count = (counts.get(message) ?? 0) + 1
