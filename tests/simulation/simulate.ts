@@ -283,14 +283,18 @@ export async function comeRight(world: World, clients: Clients): Promise<void> {
 
 /** Stops the clients. Then the partitions must become idle. */
 export async function comeToRest(
-  { checker, cluster, until }: World,
+  { checker, cluster, faults, until }: World,
   clients: Clients,
 ): Promise<void> {
   clients.stop()
+  // A producer that has ended may have left a transaction open, which times out by the wall clock.
+  const delayMs = checker.restless().some(({ stable, highWatermark }) => stable < highWatermark)
+    ? faults.steppedMs()
+    : 0
   await until(
     'L4',
     'idle partitions reach last stable = high watermark = log end',
-    bounds.restMs,
+    bounds.restMs + delayMs,
     () => checker.restless().length === 0,
     () => ({ restless: checker.restless() }),
   )

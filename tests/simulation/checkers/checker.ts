@@ -27,7 +27,7 @@ import { checkPositions } from './position.ts'
 import { checkProducers, type ProducerChecker } from './producer.ts'
 import { checkQuorum, METADATA, type QuorumChecker } from './quorum.ts'
 import { checkReassignments } from './reassignment.ts'
-import { checkReplicas } from './replica.ts'
+import { checkReplicas, type ReplicaChecker } from './replica.ts'
 import { checkSessions } from './session.ts'
 import { checkSize } from './size.ts'
 import { checkSnapshots } from './snapshot.ts'
@@ -62,7 +62,7 @@ export type Checker = {
   step(): void
   sometimes(): void
   /** The replicas that hold uncommitted records, or do not know yet that theirs are committed. */
-  restless(): object[]
+  restless: ReplicaChecker['restless']
   /** All nodes have stopped cleanly. */
   stopped(): void
 }
