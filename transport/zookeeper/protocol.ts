@@ -66,7 +66,7 @@ export const ACLS: Record<Access, Acl[]> = {
   private: [creator],
 }
 
-/** What an ACL allows without a login. An address is no login. */
+/** Tells which access an ACL grants without a login. An IP address does not count as a login. */
 export function accessIn(acl: readonly Acl[]): Access {
   const allows = (permission: number) =>
     acl.some(({ scheme, permissions }) => /^(world|ip)$/.test(scheme) && permissions & permission)

@@ -36,7 +36,7 @@ export type Schema = {
   checkFields?(): void
   /** The text for `normalize=true`. */
   normalized(): string
-  /** What serializers send after they have fetched this schema, where that has another `text`. */
+  /** Serializers print a fetched schema anew. Returns those prints that differ from `text`. */
   copies?(): string[]
   /** A request counts as one of the `copies` only if both have the same form. */
   readonly form?: string

@@ -1,4 +1,4 @@
-/** What Confluent's Java classes change in a value when they parse a text and print it again. */
+/** Changes a value as Confluent's Java classes do when they parse a text and print it again. */
 import { isUtf8 } from 'node:buffer'
 import { grouped } from './lists.ts'
 import type { Literal } from './model.ts'

@@ -61,7 +61,9 @@ function readMarker(disk: Disk, path: string) {
   let fields: { brokerEpoch?: unknown; samsaLogs?: unknown } | null = null
   try {
     fields = JSON.parse(content.toString('utf8'))
-  } catch {}
+  } catch {
+    // The start then continues as after a crash.
+  }
   return {
     brokerEpoch: wholeNumber(fields?.brokerEpoch),
     logsDigest: wholeNumber(fields?.samsaLogs),

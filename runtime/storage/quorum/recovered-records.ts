@@ -20,7 +20,7 @@ const PARTITION_EPOCHS_AHEAD = 100_000
 const PRODUCER_IDS_AHEAD = 1_000_000_000
 
 /**
- * What is left of a partition. `behind`: a replica outside the ISR. `partial`: one that a reassignment
+ * Names the best replica that has survived. `behind`: a replica outside the ISR. `partial`: one that a reassignment
  * was still filling. `offline`: one in a failed directory. `gone`: nothing.
  */
 export type Risk = 'behind' | 'partial' | 'offline' | 'gone'

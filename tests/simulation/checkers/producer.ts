@@ -18,7 +18,7 @@ type Kept = {
   batches: Batch[]
   /** From this time on, the log may forget the producer. It never does while a transaction is open. */
   expiresAt: number
-  /** Of the last marker. */
+  /** The coordinator wrote the last marker in this epoch. */
   coordinatorEpoch: number
 }
 

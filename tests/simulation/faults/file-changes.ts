@@ -1,4 +1,4 @@
-/** What an operator may do to the log directories of a broker that is down. */
+/** Changes the log directories of a stopped broker, as an operator may. */
 import {
   CLEANER_OFFSETS,
   LOG_LIST,

@@ -38,7 +38,7 @@ import { Contents } from './contents.ts'
 import { type Findings, Tally } from './report.ts'
 import { UPGRADE } from './upgrade.ts'
 
-/** What the znodes show of the brokers' static settings. */
+/** The znodes reveal these static settings of the brokers. */
 export type Signs = {
   /** `zookeeper.set.acl` */
   isProtected: boolean

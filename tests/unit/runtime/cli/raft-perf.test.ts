@@ -20,7 +20,7 @@ test.after(() => rmSync(folder, { recursive: true }))
 
 const small = ['--record-size', '100', '--throughput', '500', '--seconds', '1', '--warm-up', '0']
 
-/** What the command reports if the machine lets its voters stand still. */
+/** The command prints one of these if the machine stalls its voters. */
 const STALLED = /the leader changed|nothing was committed within|did not answer within|"records":0,/
 
 /** Measures again after a stall, as a user does. Any other error fails at once. */
