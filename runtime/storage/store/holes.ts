@@ -15,9 +15,9 @@ import { lastIndexedOffset } from '../segment/offset-index.ts'
 import { READS_MAX } from '../segment/read-batches.ts'
 import type { Segment } from '../segment/segment.ts'
 import { walkBatches } from '../segment/walk.ts'
-import { closedLog, use } from './closed-log.ts'
+import { use } from './closed-log.ts'
 import { CHECKPOINTS } from './store-checkpoints.ts'
-import { keep, type StoredLog, type StoredLogs, take } from './stored-logs.ts'
+import { keepEmpty, type StoredLog, type StoredLogs, take } from './stored-logs.ts'
 
 /** @param left the summary from a clean stop. Only this shows a hole in a compacted log */
 export async function hasHole(log: LogState, left: Summary | undefined, pause: Pause) {
@@ -49,14 +49,13 @@ function reaches({ shared: { files } }: LogState, segment: Segment, offset: numb
 /** Renames the folder to `*-stray`. The replica continues as if its folder had been lost (S18). */
 export function replaceByEmpty(logs: StoredLogs, log: StoredLog) {
   const { place, topic, partition, topicId, name, highWatermark = 0 } = log
-  const form = closedLog(place, log.config())
-  form.damage = {
+  const damage = {
     endOffset: 0,
     recoveryPoint: Math.max(1, highWatermark),
     heldEnd: log.endOffset(),
   }
   take(logs, log, 'stray')
-  keep(logs, place, { topic, partition, topicId }, form).listed = topicId
+  keepEmpty(logs, place, { topic, partition, topicId }, log.config(), damage)
   for (const each of CHECKPOINTS) place.checkpoints[each].write()
   logs.logger.error(
     { log: name, directory: place.directory.path },

@@ -29,6 +29,7 @@ import {
   type DirectoryLogs,
   isOnline,
   keep,
+  keepEmpty,
   keepFuture,
   renameFolder,
   type StoredLog,
@@ -151,9 +152,7 @@ function keepLost(
   const folder = folderOf(name)
   if (folder.kind !== 'log') return
   const { topicId } = parseListed(text)
-  const form = closedLog(place, configOf(folder.of.topic))
-  form.damage = lossOf(place, name)
-  keep(logs, place, { ...folder.of, topicId }, form).listed = topicId
+  keepEmpty(logs, place, { ...folder.of, topicId }, configOf(folder.of.topic), lossOf(place, name))
 }
 
 function lossOf({ left: { recoveryPoints, highWatermarks } }: DirectoryLogs, name: string): Damage {

@@ -5,13 +5,12 @@
 import { present } from '../../../actors/common/invariant.ts'
 import type { Log } from '../../../actors/ports/partition-log.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
-import { closedLog } from './closed-log.ts'
 import { CHECKPOINTS } from './store-checkpoints.ts'
 import {
   type DirectoryLogs,
   discard,
   isOnline,
-  keep,
+  keepEmpty,
   putAside,
   type StoredLog,
   type StoredLogs,
@@ -58,12 +57,10 @@ export function settleDisplaced(logs: StoredLogs, directoryOf: (log: Log) => str
     if (directoryOf(log) !== undefined) continue
     const fields = { log: name, directory: place.directory.path, topicId: log.topicId }
     logs.logger.warn(fields, 'log of another topic with the same name set aside')
-    const form = closedLog(place, log.config())
-    form.damage = displaced.damage
     logs.byName.delete(name)
     discard(logs, log, 'stray')
-    const { topicId } = displaced
-    keep(logs, place, { topic, partition, topicId }, form).listed = topicId
+    const { topicId, damage } = displaced
+    keepEmpty(logs, place, { topic, partition, topicId }, log.config(), damage)
     changed.add(place)
   }
   for (const { checkpoints } of changed) {

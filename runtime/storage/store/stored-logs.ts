@@ -4,7 +4,7 @@
  */
 import { invariant } from '../../../actors/common/invariant.ts'
 import type { Logger } from '../../../actors/ports/logger.ts'
-import type { Log, TopicPartition } from '../../../actors/ports/partition-log.ts'
+import type { Log, LogConfig, TopicPartition } from '../../../actors/ports/partition-log.ts'
 import type { Random } from '../../../actors/ports/random.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
@@ -16,7 +16,7 @@ import {
 import type { Damage, LogState, Shared } from '../log/state.ts'
 import { dropTail } from '../log/tail-cache.ts'
 import { closeSegment } from '../segment/segment.ts'
-import { type Held, type Home, isClosed } from './closed-log.ts'
+import { closedLog, type Held, type Home, isClosed } from './closed-log.ts'
 import type { OpenDirectory } from './directories.ts'
 import { logOf } from './log.ts'
 import { uniqueName } from './log-folders.ts'
@@ -79,6 +79,19 @@ export function keep(
   if (byName.has(name)) copies.set(name, [...(copies.get(name) ?? []), log])
   else byName.set(name, log)
   return log
+}
+
+/** Adds an empty log in the place of a lost one. It stays in the list, and is suspect (S18). */
+export function keepEmpty(
+  logs: StoredLogs,
+  place: DirectoryLogs,
+  of: Named,
+  config: LogConfig,
+  damage: Damage,
+) {
+  const form = closedLog(place, config)
+  form.damage = damage
+  keep(logs, place, of, form).listed = of.topicId
 }
 
 export const keepFuture = (place: DirectoryLogs, of: Named, state: LogState): StoredLog =>
