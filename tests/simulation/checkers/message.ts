@@ -54,6 +54,8 @@ export function checkMessages(
   const leading = new Map<string, number>()
   /** The epochs that are durable on the disks. */
   const storedEpochs = new Map<SimNode, number>()
+  /** The last vote that became durable for each candidate, by voter and candidate. */
+  const storedVotes = new Map<string, Stored>()
   let before: string | undefined
   let leaderChanges = 0
   let changedAt = 0
@@ -95,7 +97,12 @@ export function checkMessages(
       preVotes.set(key, granting.add(node.id))
       return
     }
-    const stored = durable(node)
+    const latest = durable(node)
+    // The only voter stores its vote and then its own election, before the answer leaves.
+    const stored =
+      latest !== undefined && latest.leaderEpoch > replicaEpoch
+        ? storedVotes.get(`${node.id} ${replicaId}`)
+        : latest
     const isDurable =
       stored?.leaderEpoch === replicaEpoch &&
       stored.votedId === replicaId &&
@@ -227,7 +234,9 @@ export function checkMessages(
         else if (api === Fetch.name && isUnsettled()) checkFetch(node, request, answer)
       })
     },
-    stored(node, { leaderEpoch, votedId }) {
+    stored(node, state) {
+      const { leaderEpoch, votedId } = state
+      storedVotes.set(`${node.id} ${votedId}`, state)
       const known = storedEpochs.get(node) ?? 0
       storedEpochs.set(node, leaderEpoch)
       if (leaderEpoch <= known || votedId !== node.id) return
