@@ -36,6 +36,15 @@ function leaverOf(record: MetadataRecord): number | undefined {
   }
 }
 
+/**
+ * Whether the reassignment only waited for a larger ISR, and now one member leaves and none joins.
+ * That member has another cause: it lags, its directory has failed, or its broker is being fenced.
+ */
+const leavesByItself = (before: Known, now: Known): boolean =>
+  before.adding.every((id) => before.isr.includes(id) || before.removing.includes(id)) &&
+  now.isr.length === before.isr.length - 1 &&
+  now.isr.every((id) => before.isr.includes(id))
+
 export function checkReassignments(minIsrOf: (topic: string) => number): ReassignmentChecker {
   const topics = new Map<string, string>()
   const partitions = new Map<string, Known>()
@@ -61,7 +70,9 @@ export function checkReassignments(minIsrOf: (topic: string) => number): Reassig
       isMoving || isCancelled ? [] : before.removing.filter((id) => !now.replicas.includes(id))
     const removed = ended.filter((id) => before.isr.includes(id) && !leavers.has(id))
     must(
-      removed.length === 0 || now.isr.length >= Math.min(minIsrOf(now.topic), now.replicas.length),
+      removed.length === 0 ||
+        leavesByItself(before, now) ||
+        now.isr.length >= Math.min(minIsrOf(now.topic), now.replicas.length),
       'P19',
       'the end of a reassignment leaves min.insync.replicas members in the ISR',
       details,
