@@ -15,6 +15,7 @@ import { DELETED_SUFFIX } from '../files/deletions.ts'
 import { closedFile } from '../files/open-files.ts'
 import { isStopped } from '../log/cleaning.ts'
 import { hideSegments } from '../log/drop-segments.ts'
+import { writeChecksums } from '../log/index-checksums.ts'
 import { dropProducerSnapshots } from '../log/reload-producers.ts'
 import { setFileAside } from '../log/set-aside.ts'
 import { type Cleaning, type LogState, segmentAt } from '../log/state.ts'
@@ -57,6 +58,7 @@ export async function replaceSegments(
   log.cursors = []
   dropTail(log.tail) // it still holds the records that were just removed
   const hidden = hideSegments(log, old)
+  writeChecksums(log, [draft])
   await syncNames(log)
   if (log.isGone) return false
   if (!draft.isDropped) renameAll(log, draft, SWAP, '')

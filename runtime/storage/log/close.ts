@@ -5,13 +5,14 @@ import { LEADER_EPOCHS } from '../files/checkpoints.ts'
 import { entryCount } from '../files/entry-file.ts'
 import { closeIndexes } from '../segment/segment.ts'
 import { abortCleaning } from './cleaning.ts'
-import { flush, syncIndexes } from './flush.ts'
+import { flush, syncFolder, syncIndexes } from './flush.ts'
+import { writeChecksums } from './index-checksums.ts'
 import { writeProducerSnapshot } from './producer-snapshot.ts'
 import { dropProducerSnapshots, producerSnapshotOffsets } from './reload-producers.ts'
 import { activeSegment, type LogState } from './state.ts'
 
 /**
- * @param isOneOfMany a tiny log then gets no indexes, epoch table or snapshot. Creating these four
+ * @param isOneOfMany a tiny log then gets no indexes, epoch table or snapshot. Creating these
  * files takes longer than reading the whole log. Kafka rebuilds all of them if the index is missing.
  * @param isWanted false as soon as the log is used again, or removed
  */
@@ -30,8 +31,12 @@ export async function closeLogCleanly(
     segment.indexesDirty = false
     closeIndexes(segment, log.shared.files)
     await syncIndexes(log, segment, () => !log.isGone && !segment.isDropped)
+    // The file may be new. Unlike the other indexes, it would not be missed after a power cut.
+    if (segment.aborted !== undefined) await syncFolder(log)
   }
-  if (isWanted()) replaceLastSnapshot(log)
+  if (!isWanted()) return
+  writeChecksums(log, [segment])
+  replaceLastSnapshot(log)
 }
 
 /** The log has one segment, which is too short for an index entry, and no other files yet. */

@@ -13,7 +13,7 @@ import { PARTITION_METADATA } from '../files/partition-metadata.ts'
 import { replaceFileBy, replaceFileLater } from '../files/small-files.ts'
 import { type Segment, writeIndexes } from '../segment/segment.ts'
 import { snapshotName } from './producer-snapshot.ts'
-import { activeSegment, checkOrder, type LogState, segmentAt, segmentIndexAt } from './state.ts'
+import { activeSegment, checkOrder, type LogState, segmentIndexAt } from './state.ts'
 
 /** @returns the offset below which all records are durable */
 export function flush(log: LogState): Promise<number> {
@@ -71,14 +71,10 @@ async function syncAll(log: LogState): Promise<number> {
 const durableEnd = ({ lowestEnd }: LogState, endAtBegin: number): number =>
   Math.min(endAtBegin, lowestEnd)
 
-/**
- * The segment before the recovery point counts, too, if its indexes were completed since the last
- * sync.
- */
+/** A segment before the recovery point counts, too, if its indexes were completed or rebuilt since. */
 function firstUnsynced(log: LogState): number {
-  let first = Math.max(0, segmentIndexAt(log, log.recoveryPoint))
-  while (first > 0 && isUnsynced(segmentAt(log, first - 1))) first--
-  return first
+  const first = Math.max(0, segmentIndexAt(log, log.recoveryPoint))
+  return log.segments.findIndex((segment, at) => at === first || isUnsynced(segment))
 }
 
 const isUnsynced = ({ dirty, indexesDirty }: Segment) => dirty || indexesDirty

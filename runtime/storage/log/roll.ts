@@ -11,6 +11,7 @@ import {
 } from '../segment/segment.ts'
 import { isCompacted } from '../validation/client-batch.ts'
 import { flushInBackground } from './flush.ts'
+import { writeChecksums } from './index-checksums.ts'
 import { replaceProducerSnapshot, writeProducerSnapshot } from './producer-snapshot.ts'
 import { activeSegment, type LogState } from './state.ts'
 import { syncTruncationNow } from './sync-truncation.ts'
@@ -71,6 +72,7 @@ export function roll(log: LogState, nowMs: number, next = log.endOffset) {
   // If a power cut kept only the second segment, the log would seem to start there.
   if (log.isFolderNew && log.segments.length === 1) directory.disk.syncDirectory(path)
   closeIndexes(full, shared.files)
+  writeChecksums(log, [full])
   // The next start drops all segments below the log start. Then only this snapshot knows their
   // producers, so it must be durable now.
   const write = baseOffset <= log.startOffset ? replaceProducerSnapshot : writeProducerSnapshot

@@ -16,6 +16,7 @@ import { type CompletedTransaction, type Producers, updateProducers } from '../p
 import { endVerifications } from '../producers/verification.ts'
 import { type AbortedTransaction, abortedFrom } from '../segment/aborted-index.ts'
 import { noteAborted, type Segment } from '../segment/segment.ts'
+import { newestSnapshot } from './reload-producers.ts'
 import { type LogState, segmentAt, segmentIndexAt } from './state.ts'
 import { walkLog } from './walk.ts'
 
@@ -41,21 +42,19 @@ export function noteTransactional(log: LogState, b: Buffer, at: number) {
 }
 
 /**
- * Finds the aborted transactions of all segments from this one on. Their first records may be in earlier
- * segments, so the producers at the begin of the segment are needed.
- *
- * @param producers as they were at `from`, which is at or below the begin of the segment
+ * Finds the aborted transactions of these segments. Their first records may be in earlier segments, so
+ * the walk begins at a snapshot of the producers.
  */
-export function rebuildAborted(
-  log: LogState,
-  first: number,
-  { producers, offset: from }: { producers: Producers; offset: number },
-) {
+export function rebuildAborted(log: LogState, segments: readonly Segment[]) {
+  const [first] = segments
+  if (first === undefined) return
+  const { producers, offset: from } = newestSnapshot(log, first.baseOffset)
   log.producers = producers
   log.transactions = { open: openIn(producers), ended: [] }
-  for (let at = Math.max(0, segmentIndexAt(log, from)); at < log.segments.length; at++) {
+  const left = new Set(segments)
+  for (let at = Math.max(0, segmentIndexAt(log, from)); left.size > 0; at++) {
     const segment = segmentAt(log, at)
-    const isRebuilt = at >= first
+    const isRebuilt = left.delete(segment)
     if (isRebuilt && segment.aborted !== undefined) clearEntries(segment.aborted)
     walkLog(log, segment, 0, 'headers', (b, position) => {
       if (storedOffset(b, position) >= from)

@@ -49,6 +49,8 @@ export type Segment = {
   times: EntryFile
   /** Created with the first aborted transaction. */
   aborted: EntryFile | undefined
+  /** The checksum of the indexes when they were last complete; undefined if it is not known. */
+  checksum: number | undefined
   bytesSinceIndexed: number
   /** -1 if there is none. */
   maxTimestamp: number
@@ -147,6 +149,7 @@ export function openSegment(
       of.abortedBytes === undefined
         ? undefined
         : entryFile(disk, path + ABORTED_INDEX_SUFFIX, ABORTED_ENTRY_BYTES, of.abortedBytes),
+    checksum: undefined,
     bytesSinceIndexed: 0,
     maxTimestamp: -1,
     maxTimestampOffset: -1,
@@ -268,6 +271,7 @@ export function truncateSegment(
 ) {
   segment.dirty = true
   segment.indexesDirty = true
+  segment.checksum = undefined
   segment.log.disk.truncate(files.fd(segment.log), sizeBytes)
   segment.sizeBytes = sizeBytes
   truncateOffsets(segment.offsets, files, sizeBytes)
@@ -307,6 +311,7 @@ export function restoreTimestamps(segment: Segment, files: OpenFiles, isOwn: IsO
 /** Empties the indexes of offsets and of timestamps, so that they can be rebuilt. */
 export function clearIndexes(segment: Segment) {
   segment.indexesDirty = true
+  segment.checksum = undefined
   clearEntries(segment.offsets)
   clearEntries(segment.times)
   segment.bytesSinceIndexed = 0

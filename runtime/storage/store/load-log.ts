@@ -1,7 +1,7 @@
 /** Creates a log, or loads one from its folder. */
 import { present } from '../../../actors/common/invariant.ts'
 import type { LogConfig, TopicPartition } from '../../../actors/ports/partition-log.ts'
-import { KafkaError, refuse } from '../../../transport/protocol/errors.ts'
+import { KafkaError } from '../../../transport/protocol/errors.ts'
 import {
   baseOffset,
   NONE,
@@ -12,11 +12,11 @@ import { joinPath } from '../../system/disk/disk.ts'
 import { CLEANED, finishSwaps, SWAP } from '../cleaner/swap.ts'
 import { type EpochEntry, readEpochs } from '../files/checkpoints.ts'
 import { DELETED_SUFFIX } from '../files/deletions.ts'
-import { entryCount } from '../files/entry-file.ts'
 import type { Pause } from '../files/pause.ts'
 import { keepUnreadable, MalformedFileError, TEMPORARY } from '../files/small-files.ts'
 import { dropSegments } from '../log/drop-segments.ts'
 import { flush } from '../log/flush.ts'
+import { INDEX_CHECKSUMS, readChecksums, writeChecksums } from '../log/index-checksums.ts'
 import {
   assignEpoch,
   epochAt,
@@ -25,11 +25,11 @@ import {
   truncateEpochsFromEnd,
   truncateEpochsFromStart,
 } from '../log/leader-epochs.ts'
+import { loadIndexes } from '../log/load-indexes.ts'
 import { recover } from '../log/recovery.ts'
 import {
   dropProducerSnapshots,
   loadProducers,
-  newestSnapshot,
   producerSnapshotOffsets,
 } from '../log/reload-producers.ts'
 import { jitterOf } from '../log/roll.ts'
@@ -48,17 +48,13 @@ import { syncTruncation, syncTruncationNow, TRUNCATION_MARKER } from '../log/syn
 import { emptyTail } from '../log/tail-cache.ts'
 import { rebuildAborted, restoreTransactions } from '../log/transactions.ts'
 import { cutOverlap, truncateFullyAndStartAt } from '../log/truncate.ts'
-import { findPosition, isOwnOf, walkLog } from '../log/walk.ts'
-import { isAbortedIndexSound } from '../segment/aborted-index.ts'
+import { findPosition, isOwnOf } from '../log/walk.ts'
 import { lastIndexedOffset } from '../segment/offset-index.ts'
 import { READS_MAX } from '../segment/read-batches.ts'
 import {
   ABORTED_INDEX_SUFFIX,
-  clearIndexes,
-  closeIndexes,
   createSegment,
   emptySegment,
-  indexBatch,
   LOG_SUFFIX,
   OFFSET_INDEX_SUFFIX,
   offsetName,
@@ -67,7 +63,6 @@ import {
   type Segment,
   TIME_INDEX_SUFFIX,
 } from '../segment/segment.ts'
-import { lastIndexedTime } from '../segment/time-index.ts'
 import { walkBatches } from '../segment/walk.ts'
 
 export type LogOrigin = TopicPartition & {
@@ -87,6 +82,8 @@ export type LogAsLeft = {
   cleanedTo: number | undefined
   /** The node stopped cleanly, so the files can be trusted. */
   isClean: boolean
+  /** The marker of the clean stop has a digest, so neither Kafka nor an older Samsa wrote it. */
+  hasOwnMarker?: boolean
   /** The log is never compacted. */
   isDense?: boolean
   /** The table of a closed log. A tiny one has no file for it. */
@@ -125,6 +122,10 @@ function complete(log: LogState): LogState {
   truncateEpochsFromStart(log.epochs, firstSegment(log).baseOffset)
   log.producers = loadProducers(log)
   restoreTransactions(log)
+  const unknown = log.segments.slice(0, -1).filter(({ checksum }) => checksum === undefined)
+  writeChecksums(log, unknown)
+  // A rebuild may have created a `.txnindex`.
+  log.namesChanged ||= unknown.length > 0
   log.rollJitterMs = jitterOf(log, log)
   return log
 }
@@ -138,10 +139,11 @@ function trustAll(origin: LogOrigin, left: LogAsLeft): LogState | undefined {
   // The log should end at its recovery point. A batch above it may be stale, so it is read again.
   log.endOffset = left.recoveryPoint
   try {
-    for (const segment of log.segments) trust(log, segment)
+    const active = activeSegment(log)
+    // The folder may be a copy from a running node, which keeps the last entries in memory.
+    loadIndexes(log, log.segments, left.hasOwnMarker ? active : undefined)
     const isTableOld = epochsKnown && left.epochs === undefined && lacksEpochs(log, log.segments)
     if (isTableOld) return undefined
-    const active = activeSegment(log)
     const { endOffset, position } = findEnd(log)
     if (position < active.sizeBytes || left.recoveryPoint > endOffset) return undefined
     log.endOffset = endOffset
@@ -194,11 +196,10 @@ async function verifyFrom(
   log.namesChanged = true
   log.isFolderNew = left.recoveryPoint === 0
   const firstUnflushed = firstUnflushedSegment(log)
-  for (const segment of log.segments.slice(0, firstUnflushed)) trust(log, segment)
-  const before = log.segments[firstUnflushed - 1]
+  const trusted = log.segments.slice(0, firstUnflushed)
+  const [before, next] = [trusted.at(-1), segmentAt(log, firstUnflushed)]
+  loadIndexes(log, trusted, next.baseOffset === log.recoveryPoint ? before : undefined)
   if (before !== undefined) {
-    const next = segmentAt(log, firstUnflushed)
-    if (next.baseOffset === log.recoveryPoint) checkIndexEnds(log, before)
     await cutOverlap(log, before, next, pause)
     // A truncation of this segment may not be durable either.
     before.dirty = true
@@ -209,14 +210,11 @@ async function verifyFrom(
   dropStaleSnapshots(log)
   log.unsyncedSnapshots = new Set(producerSnapshotOffsets(log))
   // An index may be newer than its segment, and name transactions whose records got lost.
-  const isIndexed = log.segments.slice(firstUnflushed).some(({ aborted }) => aborted !== undefined)
-  if (log.transactions !== undefined || isIndexed) {
-    const { baseOffset: begin } = segmentAt(log, firstUnflushed)
-    rebuildAborted(log, firstUnflushed, newestSnapshot(log, begin))
-  }
+  const recovered = log.segments.slice(firstUnflushed)
+  const isIndexed = recovered.some(({ aborted }) => aborted !== undefined)
+  if (log.transactions !== undefined || isIndexed) rebuildAborted(log, recovered)
   settle(log, left.recoveryPoint, heldEnd)
   // A recovery that begins at the first segment finds all epochs itself.
-  const trusted = log.segments.slice(0, firstUnflushed)
   if (firstUnflushed > 0 && (!epochsKnown || lacksEpochs(log, trusted))) rebuildEpochs(log)
   // Raise the recovery point above the gap: the next start may find no sign of its cause.
   if (hasForeignGap) await flush(log)
@@ -315,7 +313,8 @@ const OWN_FILE = /^(\d{20}[.-]|set-aside-|([a-z-]+-checkpoint|quorum-state|parti
 function findSegments(log: LogState) {
   const { disk } = log.directory
   const leftovers: string[] = []
-  for (const name of disk.readdir(log.path)) {
+  const names = disk.readdir(log.path)
+  for (const name of names) {
     if (name === TRUNCATION_MARKER) log.truncation = { syncing: undefined }
     if (!OWN_FILE.test(name)) continue
     if (/^\d{20}\.log$/.test(name)) log.segments.push(segmentOf(log, name))
@@ -328,6 +327,7 @@ function findSegments(log: LogState) {
     } else if (name.endsWith(DELETED_SUFFIX)) leftovers.push(path)
   }
   log.shared.deletions.later(disk, leftovers, 0)
+  if (names.includes(INDEX_CHECKSUMS)) readChecksums(log)
 }
 
 /** Drops whole segments below the log start. After a power cut, some of them may be back (P15). */
@@ -358,55 +358,6 @@ const firstUnflushedSegment = (log: LogState) =>
     0,
     log.segments.findLastIndex(({ baseOffset }) => baseOffset <= log.recoveryPoint),
   )
-
-/**
- * Uses the indexes of a segment as they are, unless they cannot belong to it.
- *
- * @throws KafkaError if only a recovery of the whole log can rebuild them
- */
-function trust(log: LogState, segment: Segment) {
-  const { files } = log.shared
-  if (segment.aborted !== undefined && !isAbortedIndexSound(segment.aborted, files)) {
-    refuse('CORRUPT_MESSAGE', `${segment.aborted.file.path} has an unknown format`)
-  }
-  if (!areIndexesSound(log, segment)) return rebuildIndexes(log, segment)
-  const indexed = lastIndexedTime(segment.times, files)
-  segment.maxTimestamp = indexed?.timestamp ?? -1
-  segment.maxTimestampOffset = segment.baseOffset + (indexed?.relativeOffset ?? -1)
-}
-
-/**
- * The records of a segment may be synced before it rolls, but its indexes only after. A power cut in
- * between leaves them short, or leaves those of an earlier segment with the same name.
- */
-function checkIndexEnds(log: LogState, segment: Segment) {
-  const indexedMax = segment.maxTimestamp
-  const { position } = restoreTimestamps(segment, log.shared.files, isOwnOf(log, segment))
-  if (position < segment.sizeBytes || segment.maxTimestamp > indexedMax)
-    rebuildIndexes(log, segment)
-}
-
-function areIndexesSound(log: LogState, segment: Segment): boolean {
-  const { files } = log.shared
-  const { offsets, times, sizeBytes } = segment
-  if (!offsets.exists || !times.exists) return false
-  const isNeeded = sizeBytes > 0
-  const offset = lastIndexedOffset(offsets, files)
-  const time = lastIndexedTime(times, files)
-  if (offset === undefined) return !isNeeded || (time !== undefined && entryCount(times) <= 1)
-  if (offset.relativeOffset <= 0 && entryCount(offsets) > 1) return false
-  return offset.position < sizeBytes && (time === undefined || time.relativeOffset >= 0)
-}
-
-function rebuildIndexes(log: LogState, segment: Segment) {
-  const { files } = log.shared
-  clearIndexes(segment)
-  walkLog(log, segment, 0, 'headers', (bytes, at, position) => {
-    indexBatch(segment, files, bytes, at, position, log.config.indexIntervalBytes)
-    return true
-  })
-  if (segment !== activeSegment(log)) closeIndexes(segment, files)
-}
 
 /**
  * Drops snapshots that may be wrong. Those above the recovery point may describe batches that a

@@ -229,4 +229,5 @@ const asLeft = ({ directory, left }: DirectoryLogs, name: string): LogAsLeft => 
   recoveryPoint: left.recoveryPoints.get(name) ?? 0,
   cleanedTo: left.cleanerOffsets.get(name),
   isClean: directory.previousBrokerEpoch !== NO_BROKER_EPOCH,
+  hasOwnMarker: directory.logsDigest !== undefined,
 })

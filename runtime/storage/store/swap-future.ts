@@ -9,6 +9,7 @@ import { formatEpochs, LEADER_EPOCHS } from '../files/checkpoints.ts'
 import { closedFile } from '../files/open-files.ts'
 import { PARTITION_METADATA } from '../files/partition-metadata.ts'
 import { replaceFile } from '../files/small-files.ts'
+import { writeChecksums } from '../log/index-checksums.ts'
 import { replaceProducerSnapshot, syncProducerSnapshot } from '../log/producer-snapshot.ts'
 import { producerSnapshotOffsets } from '../log/reload-producers.ts'
 import { roll } from '../log/roll.ts'
@@ -73,6 +74,7 @@ function seal(log: LogState) {
   const { directory, path, shared, checkpoints } = log
   if (endsInGap(log)) roll(log, shared.clock.now())
   closeIndexes(activeSegment(log), shared.files)
+  writeChecksums(log, [activeSegment(log)])
   syncRest(log)
   replaceProducerSnapshot(log, log.endOffset, log.producers)
   replaceFile(directory.disk, path, LEADER_EPOCHS, formatEpochs(log.epochs.entries))

@@ -134,13 +134,7 @@ export const transactionMutants: Mutant[] = [
   {
     name: 'the index of aborted transactions is not rebuilt after a crash',
     rules: ['T2', 'scenario'],
-    patches: [
-      instead(
-        'runtime/storage/log/transactions.ts',
-        'rebuildAborted',
-        '(log, first, from) => original(log, Number.MAX_SAFE_INTEGER, from)',
-      ),
-    ],
+    patches: [instead('runtime/storage/log/transactions.ts', 'rebuildAborted', '() => {}')],
     run: { scenario: 'aborted-index-lost' },
   },
   {

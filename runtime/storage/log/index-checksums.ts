@@ -1,0 +1,63 @@
+/**
+ * Kafka's indexes have no checksums, and nothing shows that a `.txnindex` is missing. So the folder of
+ * a log has a file with one checksum for each segment whose indexes are complete (S7). Kafka ignores it.
+ *
+ * The file is never synced: a wrong line costs only a rebuild, and without a line the indexes are
+ * trusted as in Kafka.
+ */
+import { TOPIC_NAME } from '../../../actors/quorum/replica.ts'
+import { crc32c } from '../../../transport/records/crc32c.ts'
+import { joinPath } from '../../system/disk/disk.ts'
+import type { EntryFile } from '../files/entry-file.ts'
+import type { OpenFiles } from '../files/open-files.ts'
+import { type Segment, writeIndexes } from '../segment/segment.ts'
+import type { LogState } from './state.ts'
+
+export const INDEX_CHECKSUMS = 'samsa-index-checkpoint'
+
+/** Only the end of a large index is read, because a log may have thousands of them. */
+const SPARSE_BYTES_MAX = 4096
+const ABORTED_BYTES_MAX = 64 * 1024
+
+/** Covers the size of the segment, and the size and the last entries of each index. */
+export function checksumOf({ sizeBytes, offsets, times, aborted }: Segment, files: OpenFiles) {
+  function describe({ file, written, entryBytes }: EntryFile, bytesMax: number) {
+    if (written === 0) return ''
+    const size = written * entryBytes
+    const bytes = Buffer.alloc(Math.min(size, bytesMax))
+    file.disk.read(files.fd(file), bytes, 0, bytes.length, size - bytes.length)
+    return `${size} ${crc32c(bytes)}`
+  }
+  const sparse = [offsets, times].map((index) => describe(index, SPARSE_BYTES_MAX))
+  const parts = [sizeBytes, ...sparse, aborted ? describe(aborted, ABORTED_BYTES_MAX) : '']
+  return crc32c(Buffer.from(parts.join()))
+}
+
+export function readChecksums({ directory, path, segments }: LogState) {
+  const text = directory.disk.readFile(joinPath(path, INDEX_CHECKSUMS))?.toString('latin1') ?? ''
+  const lines = text.matchAll(/^(\d+) (\d+)\n/gm)
+  const found = new Map(Array.from(lines, ([, offset, sum]) => [Number(offset), Number(sum)]))
+  for (const segment of segments) segment.checksum = found.get(segment.baseOffset)
+}
+
+/** @param completed the segments whose indexes now match their batches */
+export function writeChecksums(log: LogState, completed: readonly Segment[]) {
+  // Each start rebuilds all indexes of the metadata log.
+  if (log.topic === TOPIC_NAME) return
+  let isChanged = false
+  for (const segment of completed) {
+    writeIndexes(segment, log.shared.files)
+    const checksum = checksumOf(segment, log.shared.files)
+    isChanged ||= checksum !== segment.checksum
+    segment.checksum = checksum
+  }
+  if (!isChanged) return
+  const lines = log.segments.map(({ baseOffset, checksum }) =>
+    checksum === undefined ? '' : `${baseOffset} ${checksum}\n`,
+  )
+  const { disk } = log.directory
+  const path = joinPath(log.path, INDEX_CHECKSUMS)
+  // Truncating the file would have to wait while the disk is writing it.
+  if (disk.stat(path) !== undefined) disk.unlink(path)
+  disk.writeFile(path, Buffer.from(lines.join('')))
+}

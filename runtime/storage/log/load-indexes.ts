@@ -1,0 +1,86 @@
+/** Checks the indexes of the segments that a load does not recover, and rebuilds wrong ones (S7). */
+import { refuse } from '../../../transport/protocol/errors.ts'
+import { isTransactional } from '../../../transport/records/batch.ts'
+import { entryCount } from '../files/entry-file.ts'
+import { isAbortedIndexSound } from '../segment/aborted-index.ts'
+import { lastIndexedOffset } from '../segment/offset-index.ts'
+import {
+  clearIndexes,
+  closeIndexes,
+  indexBatch,
+  restoreTimestamps,
+  type Segment,
+  writeIndexes,
+} from '../segment/segment.ts'
+import { lastIndexedTime } from '../segment/time-index.ts'
+import { checksumOf } from './index-checksums.ts'
+import { activeSegment, type LogState } from './state.ts'
+import { rebuildAborted } from './transactions.ts'
+import { isOwnOf, walkLog } from './walk.ts'
+
+/**
+ * @param unsynced one of the segments, whose indexes may not have reached the disk
+ * @throws KafkaError if only a recovery of the whole log can rebuild the indexes
+ */
+export function loadIndexes(log: LogState, segments: readonly Segment[], unsynced?: Segment) {
+  const withTransactions: Segment[] = []
+  for (const segment of segments) {
+    if (trust(log, segment) && (segment !== unsynced || areIndexesComplete(log, segment))) continue
+    const { hasTransactions } = rebuildIndexes(log, segment)
+    if (hasTransactions || segment.aborted !== undefined) withTransactions.push(segment)
+  }
+  rebuildAborted(log, withTransactions)
+  for (const segment of withTransactions) writeIndexes(segment, log.shared.files)
+  // The load reads the open transactions from the producers later.
+  log.transactions = undefined
+}
+
+/** Uses the indexes as they are. @returns false if they cannot belong to the segment */
+function trust(log: LogState, segment: Segment): boolean {
+  const { files } = log.shared
+  if (segment.aborted !== undefined && !isAbortedIndexSound(segment.aborted, files)) {
+    refuse('CORRUPT_MESSAGE', `${segment.aborted.file.path} has an unknown format`)
+  }
+  if (!areIndexesSound(log, segment)) return false
+  const indexed = lastIndexedTime(segment.times, files)
+  segment.maxTimestamp = indexed?.timestamp ?? -1
+  segment.maxTimestampOffset = segment.baseOffset + (indexed?.relativeOffset ?? -1)
+  return segment.checksum === undefined || segment.checksum === checksumOf(segment, files)
+}
+
+/**
+ * The records of a segment may be synced before it rolls, but its indexes only after. A power cut in
+ * between leaves them short, or leaves those of an earlier segment with the same name. Only the
+ * checksum shows that no aborted transaction is missing.
+ */
+function areIndexesComplete(log: LogState, segment: Segment): boolean {
+  if (segment.checksum === undefined) return false
+  const indexedMax = segment.maxTimestamp
+  const { position } = restoreTimestamps(segment, log.shared.files, isOwnOf(log, segment))
+  return position === segment.sizeBytes && segment.maxTimestamp === indexedMax
+}
+
+function areIndexesSound(log: LogState, segment: Segment): boolean {
+  const { files } = log.shared
+  const { offsets, times, sizeBytes } = segment
+  if (!offsets.exists || !times.exists) return false
+  const isNeeded = sizeBytes > 0
+  const offset = lastIndexedOffset(offsets, files)
+  const time = lastIndexedTime(times, files)
+  if (offset === undefined) return !isNeeded || (time !== undefined && entryCount(times) <= 1)
+  if (offset.relativeOffset <= 0 && entryCount(offsets) > 1) return false
+  return offset.position < sizeBytes && (time === undefined || time.relativeOffset >= 0)
+}
+
+function rebuildIndexes(log: LogState, segment: Segment) {
+  const { files } = log.shared
+  let hasTransactions = false
+  clearIndexes(segment)
+  walkLog(log, segment, 0, 'headers', (bytes, at, position) => {
+    indexBatch(segment, files, bytes, at, position, log.config.indexIntervalBytes)
+    hasTransactions ||= isTransactional(bytes, at)
+    return true
+  })
+  if (segment !== activeSegment(log)) closeIndexes(segment, files)
+  return { hasTransactions }
+}

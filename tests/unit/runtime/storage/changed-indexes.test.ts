@@ -1,0 +1,106 @@
+/** S7: an index that was deleted, damaged or replaced by an old copy is rebuilt. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { Log } from '../../../../actors/ports/partition-log.ts'
+import { writeCleanMarker } from '../../../../runtime/storage/files/clean-marker.ts'
+import type { SimDisk } from '../../../simulation/world/disk.ts'
+import { seededRandom } from '../../../simulation/world/random.ts'
+import { simulatedStorage } from './simulated-storage.ts'
+import { batchOf, logConfig, logIn } from './support.ts'
+import { append, nowMs, writer } from './transaction-model.ts'
+
+const config = { ...logConfig, indexIntervalBytes: 100 }
+const folder = '/data/orders-0'
+
+const indexesOn = (disk: SimDisk) => [...disk.files()].filter((path) => path.endsWith('index'))
+const contentOf = (disk: SimDisk) =>
+  Object.fromEntries(indexesOn(disk).map((path) => [path, disk.file(path)!.data.toString('hex')]))
+const abortedIn = (log: Log) => log.abortedTransactions(0, log.endOffset())
+
+/** Three segments with aborted transactions, of which some begin in the segment before. */
+async function written(seed = 1) {
+  const storage = simulatedStorage(seededRandom(seed), config)
+  const store = await storage.start()
+  const log = logIn(store, config)
+  const write = writer()
+  for (let step = 1; step < 12; step++) {
+    write.data(log, 1)
+    if (step % 4 === 0) log.roll()
+    append(log, batchOf(['later'], { time: nowMs + step }))
+    write.end(log, 1, step % 4 === 1 ? 'commit' : 'abort')
+  }
+  await storage.until(log.flush())
+  await storage.until(store.checkpointRecoveryPoints())
+  return { storage, store, log, disk: storage.disk, aborted: abortedIn(log) }
+}
+
+const entryBytes = (path: string) => (/txn/.test(path) ? 34 : /time/.test(path) ? 12 : 8)
+
+const changes: Record<string, (disk: SimDisk, path: string) => void> = {
+  'is deleted': (disk, path) => disk.wipe(path),
+  'is emptied': (disk, path) => disk.writeFile(path, Buffer.alloc(0)),
+  'lacks its last entry': (disk, path) =>
+    disk.writeFile(path, Buffer.from(disk.file(path)!.data.subarray(0, -entryBytes(path)))),
+  'has a flipped bit': (disk, path) => disk.flip(path, 7, 6),
+}
+
+for (const [what, change] of Object.entries(changes)) {
+  for (const end of ['clean stop', 'crash']) {
+    test(`an index that ${what} after a ${end} is rebuilt`, async () => {
+      const { storage, store, disk, aborted } = await written()
+      await storage.until(store.closeCleanly(7, []))
+      const intact = contentOf(disk)
+      assert.is(indexesOn(disk).length, 9)
+      for (const path of indexesOn(disk)) {
+        await storage.kill()
+        if (end === 'crash') disk.wipe('/data/.kafka_cleanshutdown')
+        change(disk, path)
+        const again = await storage.start()
+        assert.equal(abortedIn(logIn(again)), aborted, path)
+        await storage.until(again.closeCleanly(7, []))
+        assert.equal(contentOf(disk), intact, path)
+      }
+    })
+  }
+}
+
+for (const what of ['roll', 'clean stop']) {
+  test(`a power cut just after a ${what} loses no aborted transaction`, async () => {
+    for (let seed = 1; seed <= 80; seed++) {
+      const { storage, store, log, aborted } = await written(seed)
+      if (what === 'roll') log.roll()
+      else await storage.until(store.closeCleanly(7, []))
+      await storage.cutPower()
+      assert.equal(abortedIn(logIn(await storage.start())), aborted, `seed ${seed}`)
+    }
+  })
+}
+
+test('a folder that was copied while the node ran gets whole indexes after a clean stop', async () => {
+  const { storage, store, log, disk, aborted } = await written()
+  for (let step = 20; step < 120; step++) append(log, batchOf(['later'], { time: nowMs + step }))
+  const copy = disk.copy(folder)
+  await storage.until(store.closeCleanly(7, []))
+  await storage.kill()
+  disk.putBack(copy)
+  assert.equal(abortedIn(logIn(await storage.start())), aborted)
+})
+
+test('intact indexes are not rebuilt, nor those of Kafka, which have no checksums', async () => {
+  const { storage, store, disk } = await written()
+  await storage.until(store.closeCleanly(7, []))
+  const rebuilt: string[] = []
+  disk.faults.check = (call, path) => {
+    if (call === 'write' && path.endsWith('index')) rebuilt.push(path)
+  }
+  for (const lost of ['/data/samsa-logs-checkpoint', `${folder}/samsa-index-checkpoint`]) {
+    await storage.kill()
+    disk.wipe(lost)
+    // The marker of Kafka has no digest.
+    if (lost.startsWith(folder)) writeCleanMarker(disk, '/data', 7)
+    await storage.until((await storage.start()).closeCleanly(7, []))
+  }
+  assert.equal(rebuilt, [])
+})
+
+test.run()
