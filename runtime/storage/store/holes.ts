@@ -19,16 +19,23 @@ import { use } from './closed-log.ts'
 import { CHECKPOINTS } from './store-checkpoints.ts'
 import { keepEmpty, type StoredLog, type StoredLogs, take } from './stored-logs.ts'
 
-/** @param left the summary from a clean stop. Only this shows a hole in a compacted log */
+/**
+ * Sets `cleanedTo` if it takes a gap for the work of compaction, since the next start may find no sign
+ * of that.
+ *
+ * @param left the summary from a clean stop. Only this shows a hole in a compacted log
+ */
 export async function hasHole(log: LogState, left: Summary | undefined, pause: Pause) {
   if (left?.endOffset === log.endOffset && left.firstOffset === firstSegment(log).baseOffset) {
     return left.sizeBytes !== sizeOf(log)
   }
-  if (mayHaveGaps(log)) return false
-  for (let at = 1; at < log.segments.length; at++) {
-    if (reaches(log, segmentAt(log, at - 1), segmentAt(log, at).baseOffset)) continue
-    return !(await showsCompaction(log, log.segments, pause))
-  }
+  if (log.isForeign ? log.cleanedTo !== undefined : mayHaveGaps(log)) return false
+  const followsGap = ({ baseOffset }: Segment, at: number) =>
+    at > 0 && !reaches(log, segmentAt(log, at - 1), baseOffset)
+  if (!log.segments.some(followsGap)) return false
+  // Kafka's checkpoint names neither a formerly compacted log, nor one whose gaps came from its leader.
+  if (!log.isForeign && !(await showsCompaction(log, log.segments, pause))) return true
+  log.cleanedTo = log.startOffset
   return false
 }
 

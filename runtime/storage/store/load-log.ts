@@ -16,6 +16,7 @@ import type { Pause } from '../files/pause.ts'
 import { keepUnreadable, MalformedFileError, TEMPORARY } from '../files/small-files.ts'
 import { dropSegments } from '../log/drop-segments.ts'
 import { flush } from '../log/flush.ts'
+import { isLeftByKilledKafka } from '../log/gaps.ts'
 import { INDEX_CHECKSUMS, readChecksums, writeChecksums } from '../log/index-checksums.ts'
 import {
   assignEpoch,
@@ -232,6 +233,7 @@ function findFiles(log: LogState, left: LogAsLeft): boolean {
     log.segments.push(newSegment(log, left.startOffset))
     log.namesChanged = true
   }
+  log.isForeign = left.isClean ? left.hasOwnMarker === false : isLeftByKilledKafka(log)
   log.startOffset = Math.max(left.startOffset, firstSegment(log).baseOffset)
   log.recoveryPoint = Math.max(left.recoveryPoint, firstSegment(log).baseOffset)
   // The last run may have removed files without syncing their names, even if it stopped cleanly.
@@ -262,6 +264,7 @@ function blankLog(origin: LogOrigin): LogState {
     checkpointedRecoveryPoint: 0,
     damage: undefined,
     cleanedTo: undefined,
+    isForeign: false,
     cleaning: undefined,
     epochs: { entries: [], changed: false },
     producers: new Map(),

@@ -103,7 +103,11 @@ async function loadDirectory(logs: StoredLogs, place: DirectoryLogs, configOf: C
     !isClosed(form) &&
     form.recoveryPoint >
       Math.max(place.left.recoveryPoints.get(name) ?? 0, firstSegment(form).baseOffset)
-  if ([...place.logs].some(isAhead)) place.checkpoints.recoveryPoints.write()
+  const all = [...place.logs]
+  if (all.some(isAhead)) place.checkpoints.recoveryPoints.write()
+  const hasNewGaps = ({ name, form }: StoredLog) =>
+    form.cleanedTo !== undefined && !place.left.cleanerOffsets.has(name)
+  if (all.some(hasNewGaps)) place.checkpoints.cleanerOffsets.write()
   place.isListChanged = missing.size > lost.length
   for (const values of Object.values(place.left)) values.clear()
 }

@@ -150,7 +150,7 @@ function keepsGaps(what: string, segments: Record<number, number[]>, more = {}, 
       const all = run(...Object.values(segments).flat())
       for (let starts = 0; starts < 2; starts++) {
         const log = (await bench.start()).get(of)!
-        assert.equal([log.damage(), aside(path)], [undefined, []])
+        assert.equal([log.damage(), log.hasHole, aside(path)], [undefined, undefined, []])
         assert.equal(readAll(log), all)
         log.roll()
         bench.crash()
