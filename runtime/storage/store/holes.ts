@@ -63,7 +63,7 @@ export function replaceByEmpty(logs: StoredLogs, log: StoredLog) {
   }
   take(logs, log, 'stray')
   keepEmpty(logs, place, { topic, partition, topicId }, log.config(), damage)
-  for (const each of CHECKPOINTS) place.checkpoints[each].write()
+  for (const each of CHECKPOINTS) place.checkpoints[each].writeSoon()
   logs.logger.error(
     { log: name, directory: place.directory.path },
     'records are missing in the middle of a log; its folder is renamed to *-stray, and another replica restores it',

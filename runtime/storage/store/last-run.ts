@@ -25,7 +25,8 @@ export function digestOf({ logs }: DirectoryLogs): number {
 /** Call it when the logs are loaded, and before any of them is written. */
 export function compareWithLastRun(all: readonly DirectoryLogs[]) {
   const places = all.filter(isOnline)
-  const sinceLastRun = compare(places)
+  const suspect = all.filter(hasSuspectLog)
+  const sinceLastRun = compare(places, suspect.some(isOnline))
   const removeMarkers = () => {
     for (const { directory } of places) {
       try {
@@ -39,12 +40,12 @@ export function compareWithLastRun(all: readonly DirectoryLogs[]) {
   const isChanged = sinceLastRun.found === 'changed'
   if (!isChanged) removeMarkers()
   const acceptChanges = isChanged ? removeMarkers : () => {}
-  const isWhole = !isChanged && !all.some(hasSuspectLog)
+  const isWhole = !isChanged && suspect.length === 0
   const epoch = isWhole ? commonEpoch(all) : NO_BROKER_EPOCH
   return { sinceLastRun: () => sinceLastRun, acceptChanges, previousBrokerEpoch: () => epoch }
 }
 
-function compare(places: readonly DirectoryLogs[]): SinceLastRun {
+function compare(places: readonly DirectoryLogs[], isAnySuspect: boolean): SinceLastRun {
   if (places.every(({ directory }) => directory.logsDigest === undefined))
     return { found: 'unknown' }
   const digests = places.map((place) => ({ ...place.directory, now: digestOf(place) }))
@@ -57,7 +58,7 @@ function compare(places: readonly DirectoryLogs[]): SinceLastRun {
   const isProved =
     digests.every(({ logsDigest }) => logsDigest !== undefined) &&
     commonEpoch(places) !== NO_BROKER_EPOCH &&
-    !places.some(hasSuspectLog)
+    !isAnySuspect
   return { found: isProved ? 'unchanged' : 'unknown' }
 }
 
