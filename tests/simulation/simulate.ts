@@ -10,6 +10,7 @@ import { areMoved } from './checkers/reassignment.ts'
 import { startSchemaUsers } from './clients/schema-users.ts'
 import { type Clients, createClients } from './clients/workload.ts'
 import { type DrawOptions, drawScript } from './draw/draw.ts'
+import { useDamagedLogs } from './faults/damage.ts'
 import { migrate } from './migration/story.ts'
 import type { MessageFault } from './world/paths.ts'
 import type { Action, Fault, Operation, Script } from './world/script.ts'
@@ -310,6 +311,7 @@ export async function comeToRest(
 
 /** Stops all nodes, and checks that the files on their disks are complete. */
 async function stopAll({ cluster, checker, until }: World): Promise<void> {
+  for (const node of cluster.nodes) useDamagedLogs(node)
   for (const node of cluster.nodes) cluster.stop(node)
   const areStopped = () => cluster.nodes.every(({ end }) => end === undefined)
   await until('L1', 'all nodes stop when asked to', bounds.stopMs, areStopped)

@@ -37,7 +37,9 @@ export function checkStored({ cluster, logs, intervalBytes, isCompacted }: Store
     for (const [file, entries] of bySegment(view)) checkIndexes(node, file, entries, interval)
     if (view.name === METADATA) continue
     checkEpochs(node, view)
-    if (!isCompacted(view)) checkProducers(node, view)
+    if (isCompacted(view)) continue
+    checkProducers(node, view)
+    checkAborted(node, view)
   }
 }
 
@@ -100,6 +102,36 @@ function checkIndexes(node: SimNode, file: string, entries: readonly Entry[], in
     'the time index matches the batches',
     details(times, wanted),
   )
+}
+
+/** A transaction may have begun in records that were deleted, so its entry may name an earlier offset. */
+function checkAborted(node: SimNode, view: LogView): void {
+  const begun = new Map<number, number>()
+  const start = view.entries[0]?.base ?? 0
+  for (const [file, entries] of bySegment(view)) {
+    const found = read(node, file.replace(/log$/, 'txnindex'), 34, (bytes, at) => ({
+      producerId: Number(bytes.readBigInt64BE(at + 2)),
+      first: Number(bytes.readBigInt64BE(at + 10)),
+      last: Number(bytes.readBigInt64BE(at + 18)),
+    }))
+    const wanted: typeof found = []
+    for (const { producerId, base, last, marker, isTransactional } of entries) {
+      if (marker === undefined) {
+        if (isTransactional && !begun.has(producerId)) begun.set(producerId, base)
+        continue
+      }
+      const deleted = found.find((each) => each.last === last && each.first < start)
+      const first = deleted?.first ?? begun.get(producerId)
+      if (marker.type === 'abort' && first !== undefined) wanted.push({ producerId, first, last })
+      begun.delete(producerId)
+    }
+    must(
+      JSON.stringify(found) === JSON.stringify(wanted),
+      'S7',
+      'the index of aborted transactions matches the batches',
+      () => ({ node: node.id, file, found, wanted }),
+    )
+  }
 }
 
 function read<T>(

@@ -22,6 +22,8 @@ export type Damage = {
 }
 
 const crcAt = 17
+/** The paths of the indexes and snapshots in which a bit has flipped. */
+const flipped = new WeakMap<SimNode, string[]>()
 
 export type Done = {
   told: object
@@ -55,7 +57,21 @@ export function damageDisk(
   const position = random.below(sizeOf(node, path))
   const bytes = Buffer.from(node.disk.file(path)!.data)
   node.disk.flip(path, position, random.below(8))
+  flipped.set(node, [...(flipped.get(node) ?? []), path])
   return { told: { path, position }, lost: { path, bytes } }
+}
+
+/** A flipped bit changes no size and no time, so a closed log finds it only at its next use. */
+export function useDamagedLogs(node: SimNode): void {
+  for (const path of flipped.get(node) ?? []) {
+    const [, topic, partition] = /([^/]+)-(\d+)\/[^/]+$/.exec(path) ?? []
+    if (topic === undefined) continue
+    const log = node.parts?.broker?.host.replicas.peekByName({
+      topic,
+      partition: Number(partition),
+    })?.log
+    if (log?.isOpen() === false) log.producers()
+  }
 }
 
 const sizeOf = ({ disk }: SimNode, path: string) => disk.file(path)!.data.length

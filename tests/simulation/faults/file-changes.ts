@@ -1,10 +1,12 @@
 /** Changes the log directories of a stopped broker, as an operator may. */
+import { extname } from 'node:path'
 import {
   CLEANER_OFFSETS,
   LOG_LIST,
   RECOVERY_POINTS,
 } from '../../../runtime/storage/files/checkpoints.ts'
 import { CLEAN_MARKER } from '../../../runtime/storage/files/clean-marker.ts'
+import { INDEX_CHECKSUMS } from '../../../runtime/storage/log/index-checksums.ts'
 import { METADATA } from '../checkers/quorum.ts'
 import type { SimNode } from '../world/cluster.ts'
 import type { DiskCopy } from '../world/disk.ts'
@@ -46,10 +48,10 @@ const topOf = (node: SimNode): string[] =>
 
 const foldersOf = (node: SimNode) => topOf(node).filter(isFolder)
 
-/** `fileLost` covers the files of the metadata log. */
+/** `fileLost` covers the files of the metadata log, and the checksums that show a changed index. */
 const filesOf = (node: SimNode): string[] =>
   [...topOf(node), ...foldersOf(node).flatMap((path) => inside(node, path))].filter(
-    (path) => node.disk.file(path) !== undefined,
+    (path) => node.disk.file(path) !== undefined && nameOf(path) !== INDEX_CHECKSUMS,
   )
 
 /** A log without its oldest segment looks as if retention had deleted that. */
@@ -76,13 +78,16 @@ export function changeFiles(
   }
   const remove = (paths: string[]) => each(paths, disk.wipe)
   const restore = (paths: string[]) => each(paths, (path) => disk.putBack(backup.get(path)!))
-  // As in Kafka, a start after a clean stop trusts an index that fits its segment, and misses no `.txnindex`.
-  const deletable = () =>
-    filesOf(node).filter((path) => !isOldestOfSeveral(node, path) && !path.endsWith('.txnindex'))
+  // Choose the suffix first, because few of the files are a `.txnindex`.
+  const oneFileOf = (paths: string[]) => {
+    const [suffix] = oneOf([...new Set(paths.map((path) => extname(path)))])
+    return oneOf(paths.filter((path) => extname(path) === suffix))
+  }
+  const deletable = () => filesOf(node).filter((path) => !isOldestOfSeveral(node, path))
   const checkpoints = () => topOf(node).filter((path) => path.endsWith('-checkpoint'))
   switch (change) {
     case 'deleteFile':
-      return remove(oneOf(deletable()))
+      return remove(oneFileOf(deletable()))
     case 'deleteFolder':
       return remove(oneOf(foldersOf(node)))
     case 'deleteFolders':
@@ -108,9 +113,7 @@ export function changeFiles(
     case 'emptyCheckpoint':
       return each(oneOf(checkpoints()), (path) => disk.writeFile(path, Buffer.alloc(0)))
     case 'restoreFile':
-      return restore(
-        oneOf(filesOf(node).filter((path) => backup.has(path) && !path.endsWith('index'))),
-      )
+      return restore(oneFileOf(filesOf(node).filter((path) => backup.has(path))))
     case 'restoreFolder':
       return restore(oneOf([...backup.keys()].filter(isFolder)))
     case 'restoreAll': {
