@@ -1,4 +1,5 @@
 /** Keys and certificates as text (RFC 7468), as people paste them into property files. */
+import { readFileSync } from 'node:fs'
 import { misconfigured } from './config-error.ts'
 import { decodeText, trimmedLines } from './file-text.ts'
 
@@ -19,6 +20,13 @@ export const pemIn = (bytes: Buffer): string =>
     .replace(/(-----END [^-]+-----)[ \t]*(?=-----BEGIN )/g, '$1\n')
     .replace(/^-----BEGIN [^-]+-----[\w+/=\s]+-----END [^-]+-----/gm, withLineBreaks)
     .trimEnd()
+
+export function readPem(path: string): string {
+  const text = pemIn(readFileSync(path))
+  // With an empty text, Node would trust its built-in authorities.
+  if (!text.includes('-----BEGIN ')) throw new Error(`${path} is not in the PEM format`)
+  return text
+}
 
 /** The last block begins and does not end. */
 export const isCutPem = (text: string): boolean =>

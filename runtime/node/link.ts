@@ -7,6 +7,7 @@ import type { NatsOptions } from '../../transport/links/nats/servers.ts'
 import { linkOver } from '../../transport/links/rpc.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { readText, trimmedLines } from '../config/file-text.ts'
+import { readPem } from '../config/pem.ts'
 import type { NatsSettings } from '../config/types.ts'
 import { UserError } from '../system/user-error.ts'
 import type { TcpPorts } from './tcp/link.ts'
@@ -97,7 +98,9 @@ function natsOptionsOf(settings: NatsSettings): NatsOptions {
     isSenderInSubject: settings.isSenderInSubject,
     ...defined({ user, pass: password, token }),
     ...(credsFile !== null && { creds: () => trimmedLines(readText(credsFile)) }),
-    ...((handshakeFirst || Object.keys(files).length > 0) && { tls: { ...files, handshakeFirst } }),
+    ...((handshakeFirst || Object.keys(files).length > 0) && {
+      tls: { ...files, handshakeFirst, readPem },
+    }),
   }
 }
 

@@ -6,14 +6,20 @@
  * slow and answers later, that socket would become a second connection.
  */
 import { isIP } from 'node:net'
-import type { ConnectionOptions, NatsConnection } from 'nats'
+import type { ConnectionOptions, NatsConnection, TlsOptions } from 'nats'
 import type { Address, Credentials } from './address.ts'
 import { DialError, reasonOf } from './dial-errors.ts'
 import { loadNats, type Transport } from './private.ts'
 import { readDirectly } from './reading.ts'
 import { writeDirectly } from './writing.ts'
 
-export type TlsFiles = { caFile?: string; certFile?: string; keyFile?: string }
+export type TlsFiles = {
+  caFile?: string
+  certFile?: string
+  keyFile?: string
+  /** Reads them for each dial. If absent, nats.js takes their bytes as they are. */
+  readPem?: (path: string) => string
+}
 
 export type DialOptions = {
   /** Shown in the server's monitoring. */
@@ -50,7 +56,8 @@ export function dial(address: Address, options: DialOptions): Dial {
     const nats = await loadNats()
     const settings = settingsFor(address, options)
     if (options.creds !== undefined) {
-      settings.authenticator = nats.credsAuthenticator(textOf(options.creds))
+      const creds = textOf('nats.creds.file', options.creds)
+      settings.authenticator = nats.credsAuthenticator(new TextEncoder().encode(creds))
     }
     try {
       const live = await nats.connect(settings, (made) => {
@@ -78,11 +85,22 @@ export function dial(address: Address, options: DialOptions): Dial {
   return { connected: connect(), giveUp }
 }
 
-function textOf(creds: () => string): Uint8Array {
+function textOf(setting: string, read: () => string): string {
   try {
-    return new TextEncoder().encode(creds())
+    return read()
   } catch (error) {
-    throw new DialError(`nats.creds.file: ${error instanceof Error ? error.message : error}`, true)
+    throw new DialError(`${setting}: ${error instanceof Error ? error.message : error}`, true)
+  }
+}
+
+function withPemTexts({ readPem, ...tls }: NonNullable<DialOptions['tls']>): TlsOptions {
+  if (readPem === undefined) return tls
+  const { caFile, certFile, keyFile, ...others } = tls
+  return {
+    ...others,
+    ...(caFile && { ca: textOf('nats.tls.ca.file', () => readPem(caFile)) }),
+    ...(certFile && { cert: textOf('nats.tls.cert.file', () => readPem(certFile)) }),
+    ...(keyFile && { key: textOf('nats.tls.key.file', () => readPem(keyFile)) }),
   }
 }
 
@@ -113,7 +131,10 @@ function settingsFor(
     // nats.js passes these options to Node's TLS. It compares a certificate with the name of the
     // server, or with its address if it has no name.
     ...(tls && {
-      tls: { ...tls, ...(isIP(tlsName) ? { host: tlsName } : { servername: tlsName }) },
+      tls: {
+        ...withPemTexts(tls),
+        ...(isIP(tlsName) ? { host: tlsName } : { servername: tlsName }),
+      },
     }),
   }
 }

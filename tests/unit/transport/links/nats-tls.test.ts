@@ -1,10 +1,11 @@
 /** TLS to a NATS server: accepted certificates, and the messages for refused ones. */
 import { randomBytes } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, connect } from 'node:net'
 import { createServer as createTlsServer } from 'node:tls'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { readPem } from '../../../../runtime/config/pem.ts'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import { RefusalError } from '../../../../transport/links/nats/connection.ts'
 import { natsLink } from '../../../../transport/links/nats/nats.ts'
@@ -60,6 +61,26 @@ async function outcome(
 }
 
 if (hasNatsServer() && skipUnless('openssl')) {
+  test('the files may be indented and saved as UTF-16, but not empty', async () => {
+    const saved = (file: string, text = readFileSync(file, 'utf8')) => {
+      writeFileSync(`${file}.saved`, `\ufeff${text.replaceAll('\n', '\r\n  ')}`, 'utf16le')
+      return `${file}.saved`
+    }
+    const { caFile } = authority
+    const { certFile, keyFile } = authority.issue('DNS:node1')
+    const tls = {
+      caFile: saved(caFile),
+      certFile: saved(certFile),
+      keyFile: saved(keyFile),
+      readPem,
+    }
+    assert.is(await outcome({ more: `ca_file: "${caFile}", verify: true` }, tls), 'connected')
+    assert.match(
+      await outcome({}, { caFile: saved(caFile, ''), readPem }),
+      /nats.tls.ca.file: .* is not in the PEM format/,
+    )
+  })
+
   test('the certificate may name the host or the IP address of the server', async () => {
     const trusting = { caFile: authority.caFile }
     assert.is(await outcome({ names: 'IP:127.0.0.1' }, trusting), 'connected')
