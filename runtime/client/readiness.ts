@@ -85,8 +85,9 @@ export async function whyUnready(
     const reason = (await Promise.all(answers)).find(Boolean) ?? (await whyNoLeader(client))
     if (reason !== undefined) return reason
     const shortages = shortagesOf(await capacityOf(client, expected.topic ?? []), expected.topic)
-    for (const { text, stopsGroups } of shortages) if (!stopsGroups) warn(text)
-    return shortages.find(({ stopsGroups }) => stopsGroups)?.text
+    // The missing brokers may start only when this one is ready.
+    for (const { text } of shortages) warn(text)
+    return undefined
   } catch (why) {
     if (why instanceof KafkaError || why instanceof UserError) return why.message
     throw why

@@ -19,6 +19,12 @@ type NewTopic = Request<typeof CreateTopics>['topics'][number]
 /** For each broker, the topics for which it waits for the controller's answer. */
 const creating = new WeakMap<Creator, Set<string>>()
 
+const refused = new WeakMap<Creator, Set<string>>()
+
+/** Whether a client of this broker has needed the topic, while there were too few brokers for it. */
+export const wasRefused = (host: Creator, name: string): boolean =>
+  refused.get(host)?.has(name) ?? false
+
 /** Asks the controller to create the topic, without waiting for it. */
 export function createInternalTopic(host: Creator, topic: NewTopic): void {
   const { config, log, controller } = host
@@ -38,6 +44,8 @@ export function createInternalTopic(host: Creator, topic: NewTopic): void {
       for (const { errorCode, errorMessage: why } of topics) {
         const error = errorName(errorCode)
         const isThere = error === 'NONE' || error === 'TOPIC_ALREADY_EXISTS'
+        if (error === 'INVALID_REPLICATION_FACTOR')
+          refused.set(host, new Set(refused.get(host)).add(name))
         if (isThere) log.info({ topic: name }, 'topic created')
         else log.warn({ topic: name, error, why }, `the controller refused to create ${name}`)
       }

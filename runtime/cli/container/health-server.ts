@@ -1,6 +1,8 @@
 /** Answers `samsa health` in a container. */
 import { createServer } from 'node:net'
 import { topicInt } from '../../../actors/config/topic-config.ts'
+import { wasRefused } from '../../../actors/coordinators/base/create-topic.ts'
+import { OFFSETS_TOPIC } from '../../../actors/coordinators/group/types.ts'
 import { type Capacity, shortagesOf } from '../../client/shortages.ts'
 import { whyNotReady } from '../../metrics/endpoints.ts'
 import type { NodeParts } from '../../observe/common/parts.ts'
@@ -29,7 +31,7 @@ function capacityOf({ config, loader }: NodeParts): Capacity {
 }
 
 /** @returns `READY` or the reason, and then the warnings */
-export function stateOf(nodes: readonly NodeParts[]): string[] {
+export function stateOf(nodes: readonly NodeParts[], { wasReady = true } = {}): string[] {
   const running = nodes.filter((node) => !node.isOver())
   if (running.length === 0) return ['No node runs.']
   const [reason] = running.flatMap((node) => whyNotReady(node) ?? [])
@@ -44,7 +46,11 @@ export function stateOf(nodes: readonly NodeParts[]): string[] {
     ...broker.loader.image().brokers().keys(),
   ]
   const isAlone = ids.every((id) => nodes.some(({ node }) => node.nodeId === id))
-  const grave = shortages.find(({ stopsGroups }) => stopsGroups && isAlone)
+  // At the first start, the others are unknown. So be ready at least once, and until a client needs a group.
+  const hasGroups =
+    broker.loader.image().topicByName(OFFSETS_TOPIC) !== undefined ||
+    running.some((node) => node.broker && wasRefused(node.broker.host, OFFSETS_TOPIC))
+  const grave = shortages.find(({ stopsGroups }) => stopsGroups && isAlone && wasReady && hasGroups)
   return [
     grave?.text ?? READY,
     ...shortages.filter((each) => each !== grave).map(({ text }) => text),
@@ -53,9 +59,12 @@ export function stateOf(nodes: readonly NodeParts[]): string[] {
 
 /** Call it when the start is complete, with the topics and the registry. */
 export function serveHealth(nodes: () => readonly NodeParts[]): void {
-  createServer((socket) =>
-    socket.on('error', () => {}).end(stateOf(nodes()).join('\n'), () => socket.destroy()),
-  )
+  let wasReady = false
+  createServer((socket) => {
+    const lines = stateOf(nodes(), { wasReady })
+    wasReady ||= lines[0] === READY
+    socket.on('error', () => {}).end(lines.join('\n'), () => socket.destroy())
+  })
     // If a second Samsa starts in the container, the first one keeps the socket.
     .on('error', () => {})
     .listen(healthSocket())

@@ -17,11 +17,12 @@ export function addHealth(program: Command, { running }: Shared): void {
       'each partition of this topic must have a leader; repeatable',
       collect,
     )
+    .option('--strict', 'a warning, such as too few brokers for groups, means not ready')
     .addHelpText(
       'after',
       `
-A cluster is ready if its metadata quorum has a leader, each broker answers at the address that it
-advertises, and it has enough brokers for groups. Too few for transactions, share groups or new
+A cluster is ready if its metadata quorum has a leader, and each broker answers at the address that
+it advertises. Too few brokers for groups, transactions, share groups, schemas or the replicas of new
 topics give a warning. In Samsa's image, the command asks the process of its own container instead,
 which needs no address and no login, and is ready when its topics and its registry are.
 

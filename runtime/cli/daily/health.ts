@@ -4,7 +4,12 @@ import { printable } from '../../system/printable.ts'
 import { askContainer, READY } from '../container/health-socket.ts'
 import type { CommonOptions } from './with-client.ts'
 
-type HealthOptions = CommonOptions & { wait?: number | true; brokers?: number; topic?: string[] }
+type HealthOptions = CommonOptions & {
+  wait?: number | true
+  brokers?: number
+  topic?: string[]
+  strict?: boolean
+}
 
 /** @returns why the cluster is not ready; undefined if it is */
 type Look = (timeoutMs: number, warn: (text: string) => void) => Promise<string | undefined>
@@ -34,7 +39,7 @@ async function lookAtBrokers(options: HealthOptions): Promise<Look> {
 
 async function lookOf(options: HealthOptions): Promise<Look> {
   const { env } = process
-  const { json: _, wait: __, ...aboutBrokers } = options
+  const { json: _, wait: __, strict: ___, ...aboutBrokers } = options
   if (!env['SAMSA_CONTAINER'] || Object.keys(aboutBrokers).length > 0) return lookAtBrokers(options)
   // A container of the image may also be a client that waits for another one.
   const namesCluster =
@@ -52,13 +57,14 @@ async function lookOf(options: HealthOptions): Promise<Look> {
 
 /** @throws UserError */
 export async function health(options: HealthOptions): Promise<void> {
-  const { wait = 0, json } = options
+  const { wait = 0, json, strict } = options
   const deadline = performance.now() + (wait === true ? WAIT_SECONDS : wait) * 1_000
   const lookOnce = await lookOf(options)
   let warnings: string[] = []
-  function look() {
+  async function look() {
     warnings = []
-    return lookOnce(LOOK_MS, (text) => warnings.push(text))
+    const reason = await lookOnce(LOOK_MS, (text) => warnings.push(text))
+    return reason ?? (strict ? warnings.shift() : undefined)
   }
   let reason = await look()
   if (reason !== undefined && wait !== 0 && process.stderr.isTTY) {
@@ -70,6 +76,7 @@ export async function health(options: HealthOptions): Promise<void> {
   }
   for (const warning of warnings) console.error(`warning: ${printable(warning)}`)
   const line = reason === undefined ? 'ready' : `not ready: ${reason}`
-  console.log(printable(json ? JSON.stringify({ ready: reason === undefined, reason }) : line))
+  const answer = { ready: reason === undefined, reason, ...(warnings.length > 0 && { warnings }) }
+  console.log(printable(json ? JSON.stringify(answer) : line))
   if (reason !== undefined) process.exitCode = 1
 }

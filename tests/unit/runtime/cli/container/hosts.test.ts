@@ -13,6 +13,7 @@ import type { ClusterOptions } from '../../../../../runtime/index.ts'
 import { startCluster } from '../../../../../runtime/index.ts'
 import type { NodeParts } from '../../../../../runtime/observe/common/parts.ts'
 import { createLogger } from '../../../../../runtime/system/logging.ts'
+import { FindCoordinator } from '../../../../../transport/schemas/10-find-coordinator.ts'
 import { eventually } from '../../../../support/hang.ts'
 import { openClient } from '../../../../support/patient/client.ts'
 import { samsaOn } from '../support/daily.ts'
@@ -138,7 +139,7 @@ async function observed(options: ClusterOptions) {
 
 const heads = (lines: string[]) => lines.map((line) => line.replace(/:.*/, ''))
 
-test('one broker is not ready if groups need three, and warns of the other factors', async () => {
+test('the first of three brokers is ready with warnings, until a group is refused', async () => {
   const factors = [
     'offsets.topic',
     'transaction.state.log',
@@ -148,14 +149,32 @@ test('one broker is not ready if groups need three, and warns of the other facto
   const config = Object.fromEntries(factors.map((of) => [`${of}.replication.factor`, 3]))
   await using one = await observed({ brokers: 1, config })
   const lines = await one.asked()
-  assert.match(lines[0]!, 'offsets.topic.replication.factor is 3, but the cluster has 1 broker')
+  assert.match(lines[1]!, 'offsets.topic.replication.factor is 3, but the cluster has 1 broker')
   assert.equal(heads(lines), [
+    'ready',
     'groups cannot work',
     'transactions cannot work',
     'share groups cannot work',
     'new topics need a replication factor of their own',
   ])
   assert.equal(stateOf(one.nodes), lines)
+  const { bootstrapServers } = one.cluster
+  const [, reason, ...warnings] = lines
+  const strict = await samsaOn(bootstrapServers)(['health', '--strict', '--json'])
+  assert.equal(
+    [strict.code, JSON.parse(strict.lines.join())],
+    [1, { ready: false, reason, warnings }],
+  )
+
+  const client = openClient({ bootstrapServers })
+  await client.request(FindCoordinator, { coordinatorKeys: ['billing'] }).finally(client.close)
+  await eventually(
+    'the refusal counts',
+    async () => stateOf(one.nodes),
+    ([first]) => first === reason,
+  )
+  // An early client must not keep the other containers from starting.
+  assert.equal(stateOf(one.nodes, { wasReady: false }), lines)
 })
 
 test('health notices too few replicas in sync, and a broker without a quorum', async () => {
@@ -168,7 +187,12 @@ test('health notices too few replicas in sync, and a broker without a quorum', a
     eventually(expected.join(), look, (lines) => heads(lines).join() === expected.join())
   await untilSaid(() => asked(['orders']), 'ready')
   await cluster.node(2).stop()
-  await untilSaid(() => asked(['orders']), 'groups cannot work', 'writes with acks=all fail')
+  await untilSaid(
+    () => asked(['orders']),
+    'ready',
+    'groups cannot work',
+    'writes with acks=all fail',
+  )
   await untilSaid(async () => stateOf(broker), 'ready', 'groups cannot work')
   // The container of broker 2 may wait for the health of the one with the only voter.
   const withVoter = nodes.filter(({ node }) => node.nodeId !== 2)
