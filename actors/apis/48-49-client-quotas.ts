@@ -3,14 +3,14 @@
  * active controller (KIP-546).
  *
  * - Removing a quota that does not exist succeeds.
- * - An `ip` is an address or `localhost`. Kafka also resolves other host names.
+ * - An `ip` is an address or a host name that the controller can resolve.
  */
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { DescribeClientQuotas } from '../../transport/schemas/48-describe-client-quotas.ts'
 import { AlterClientQuotas } from '../../transport/schemas/49-alter-client-quotas.ts'
 import { errorOf } from '../controller/cluster.ts'
-import { alterQuotas } from '../controller/quotas.ts'
+import { alterQuotas, resolvableHosts } from '../controller/quotas.ts'
 import { entityTypes, type QuotaEntity, quotaRows } from '../metadata/quotas.ts'
 import { handler } from '../requests/handler.ts'
 import { forwarded } from './common/forwarded.ts'
@@ -94,10 +94,11 @@ const failed = (
 export const alterClientQuotas = handler<typeof AlterClientQuotas, ControllerHost>(
   AlterClientQuotas,
   { versions: [0, 1], needs: { 'Cluster:AlterConfigs': true } },
-  async (request, _, { controller }) => ({
-    throttleTimeMs: 0,
-    entries: await controller.write((cluster) => alterQuotas(cluster, request)),
-  }),
+  async (request, _, { controller, resolveHost }) => {
+    const hosts = await resolvableHosts(request, resolveHost)
+    const entries = await controller.write((cluster) => alterQuotas(cluster, request, hosts))
+    return { throttleTimeMs: 0, entries }
+  },
   failed,
 )
 

@@ -47,6 +47,13 @@ export function ipAddressOf(text: string): string | undefined {
   return /^::ffff:\w+:\w+$/.test(address) ? addressBytes(address).subarray(12).join('.') : address
 }
 
+/** @returns undefined if the host is unknown */
+export type ResolveHost = (name: string) => Promise<string | undefined>
+
+/** Whether only a name service can tell its address. A mistyped address is no name. */
+export const isHostName = (text: string): boolean =>
+  /^(?![\d.]+$)[\w.-]{1,254}$/.test(text) && ipAddressOf(text) === undefined
+
 /** Whether two endpoints are the same, as far as that is known without a name service. */
 export function isSameAddress(a: HostAndPort, b: HostAndPort): boolean {
   const spelled = ({ host }: HostAndPort) => ipAddressOf(host) ?? host.toLowerCase()

@@ -3,7 +3,7 @@ import type { Request, Response } from '../../transport/protocol/api.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import type { AlterClientQuotas } from '../../transport/schemas/49-alter-client-quotas.ts'
-import { ipAddressOf } from '../common/addresses.ts'
+import { ipAddressOf, isHostName, type ResolveHost } from '../common/addresses.ts'
 import { ipDefinitions, userClientDefinitions } from '../config/definitions.ts'
 import type { Definition } from '../config/types.ts'
 import { entityKey, entityTypes, type QuotaEntity, tableOf } from '../metadata/quotas.ts'
@@ -20,8 +20,27 @@ type Quotas = ReadonlyMap<string, Definition>
 
 const invalid = (why: string): never => refuse('INVALID_REQUEST', why)
 
+const ipOf = (entity: QuotaEntity) =>
+  entity.findLast(({ entityType }) => entityType === 'ip')?.entityName
+
+/** Looks the host names of a request up before it is decided, because a decision cannot wait. */
+export async function resolvableHosts(
+  { entries }: AlterQuotasRequest,
+  resolveHost: ResolveHost | undefined,
+): Promise<Set<string>> {
+  const found = new Set<string>()
+  for (const ip of new Set(entries.map(({ entity }) => ipOf(entity)))) {
+    if (ip && isHostName(ip) && (await resolveHost?.(ip))) found.add(ip)
+  }
+  return found
+}
+
 /** @throws KafkaError POLICY_VIOLATION if the request needs too many records */
-export function alterQuotas(cluster: Cluster, request: AlterQuotasRequest): Decision<Result[]> {
+export function alterQuotas(
+  cluster: Cluster,
+  request: AlterQuotasRequest,
+  hosts: ReadonlySet<string>,
+): Decision<Result[]> {
   const records: MetadataRecord[] = []
   const results = new Map<string, Result>()
   for (const { entity: parts, ops } of request.entries) {
@@ -30,7 +49,7 @@ export function alterQuotas(cluster: Cluster, request: AlterQuotasRequest): Deci
     const key = entityKey(entity)
     const outcome = attempt<Omit<Result, 'entity'>>(() => {
       if (results.has(key)) invalid('Ignoring duplicate entity: only its first entry counts.')
-      const changes = changesOf(cluster, { entity, ops })
+      const changes = changesOf(cluster, { entity, ops }, hosts)
       checkStorable(cluster, changes)
       records.push(...changes)
       return noError
@@ -41,11 +60,20 @@ export function alterQuotas(cluster: Cluster, request: AlterQuotasRequest): Deci
   return { records: request.validateOnly ? [] : records, answer: [...results.values()] }
 }
 
-function changesOf({ image }: Cluster, { entity, ops }: Entry): MetadataRecord[] {
+function changesOf(
+  { image }: Cluster,
+  { entity, ops }: Entry,
+  hosts: ReadonlySet<string>,
+): MetadataRecord[] {
   const [repeated] = repeatedIn(ops.map(({ key }) => key))
   if (repeated !== undefined) invalid(`Duplicate quota key ${repeated}`)
   const quotas = quotasFor(entity)
   const current = tableOf(image.quotas(), entity).get(entityKey(entity))?.values
+  const ip = ipOf(entity)
+  // Unlike in Kafka, a quota can be removed after its host has gone.
+  const isRemoval = current !== undefined && ops.every(({ remove }) => remove)
+  if (ip && !ipAddressOf(ip) && !hosts.has(ip) && !isRemoval)
+    invalid(`${ip} is not a valid IP or resolvable host.`)
   return ops.flatMap(({ key, value, remove }) => {
     if (!remove) checkValue(quotas, key, value)
     if (current?.get(key) === (remove ? undefined : value)) return []
@@ -59,13 +87,9 @@ function quotasFor(entity: QuotaEntity): Quotas {
     if (!entityTypes.includes(type)) invalid(`Unhandled client quota entity type: ${type}`)
     if (name === '') invalid(`Empty ${type} not supported`)
   }
-  const ip = entity.find(({ entityType }) => entityType === 'ip')?.entityName
-  if (ip === undefined) return userClientDefinitions
+  if (ipOf(entity) === undefined) return userClientDefinitions
   if (entity.length > 1)
     invalid('Invalid quota entity combination: ip excludes user and client-id.')
-  if (ip !== null && ipAddressOf(ip) === undefined) {
-    invalid(`${ip} is not a valid IP or resolvable host. Name the host by its IP address.`)
-  }
   return ipDefinitions
 }
 

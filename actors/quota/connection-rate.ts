@@ -18,11 +18,14 @@ const NO_LIMIT = 2 ** 31 - 1
 /** The most connections that wait at one listener, and the most that are held before closing. */
 export const WAITING_MAX = 1_024
 
+type Hosts = { addressOfQuota(row: QuotaRow): string | undefined }
+export type RatePorts = QuotaPorts & { ipLimits: Hosts }
+
 type Arrival = { address: string; decide(isAdmitted: boolean): void; timer?: Timer }
 type Verdict = { isAdmitted: boolean; afterMs: number }
 
 /** @returns a function that gives each listener of one broker or controller its admission */
-export function createConnectionRates({ quotas, config, clock }: QuotaPorts) {
+export function createConnectionRates({ quotas, config, clock, ipLimits }: RatePorts) {
   const window = windowOf(config)
   const ofBroker = createRate(window)
   const ofAddress = createAccounts(() => createRate(window))
@@ -40,7 +43,7 @@ export function createConnectionRates({ quotas, config, clock }: QuotaPorts) {
 
   /** A connection that its address may not open counts for no rate. */
   function chargeAddress(address: string): number {
-    const perSecond = rateOfAddress(quotas(), address)
+    const perSecond = rateOfAddress(quotas(), ipLimits, address)
     if (perSecond === undefined) return 0
     const rate = ofAddress(address, clock.monotonic())
     return throttleMs(rate, perSecond) || charge(rate, perSecond)
@@ -107,17 +110,9 @@ function inTurn(clock: QuotaPorts['clock'], judge: (address: string) => Verdict)
   }
 }
 
-/** Each row's address is parsed once. */
-const addresses = new WeakMap<QuotaRow, string | undefined>()
-
-function addressOf(row: QuotaRow): string | undefined {
-  if (!addresses.has(row)) addresses.set(row, ipAddressOf(row.entity[0]?.entityName ?? ''))
-  return addresses.get(row)
-}
-
-function rateOfAddress({ ips }: QuotaTables, address: string): number | undefined {
+function rateOfAddress({ ips }: QuotaTables, hosts: Hosts, address: string): number | undefined {
   if (ips.size === 0) return undefined
   const wanted = ipAddressOf(address) ?? address
-  const own = [...ips.values()].find((row) => addressOf(row) === wanted)
+  const own = [...ips.values()].find((row) => hosts.addressOfQuota(row) === wanted)
   return (own ?? ips.get(keyPart('ip', null)))?.values.get('connection_creation_rate')
 }

@@ -71,6 +71,7 @@ export function openController(
     nodeId: node.nodeId,
     clusterId: formatting.clusterId,
     mutationQuotaOf: createMutationQuotas({ quotas: () => loader.image().quotas(), config, clock }),
+    resolveHost: base.resolveHost,
     authorizer: controllerAuthorizer(base, controller),
     activeControllerId: () => quorum.leaderAndEpoch().leaderId,
     ...featuresOf(features, loader.image, kraftVersion),

@@ -1,6 +1,7 @@
-/** The limit of connections for each address: `max.connections.per.ip` and its overrides. */
-import { ipAddressOf } from '../../actors/common/addresses.ts'
+/** The limits for each address, which may name it by its host: `max.connections.per.ip` and `ip` quotas. */
+import { ipAddressOf, isHostName } from '../../actors/common/addresses.ts'
 import type { Config } from '../../actors/config/config.ts'
+import type { QuotaRow, QuotaTables } from '../../actors/metadata/quotas.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
 import type { World } from './world.ts'
 
@@ -20,7 +21,35 @@ const entriesOf = (text: string) =>
       return { host: entry.slice(0, at).trim(), max: Number(entry.slice(at + 1)) }
     })
 
-export function createIpLimits({ config, log, resolveHost }: Ports) {
+async function lookUp({ log, resolveHost }: Ports, source: string, host: string) {
+  const found = await resolveHost?.(host)
+  if (found === undefined)
+    log.warn({ host }, `${source}: the host ${host} is unknown, so its limit has no effect`)
+  return found && ipAddressOf(found)
+}
+
+/** Like Kafka, looks a name up once for each value of its quota. */
+function createQuotaAddresses(ports: Ports) {
+  const addresses = new WeakMap<QuotaRow, string | undefined>()
+
+  async function find(row: QuotaRow): Promise<void> {
+    const host = row.entity[0]?.entityName ?? ''
+    addresses.set(row, ipAddressOf(host))
+    if (isHostName(host)) addresses.set(row, await lookUp(ports, 'connection_creation_rate', host))
+  }
+
+  return {
+    followQuotas: ({ ips }: QuotaTables) =>
+      Promise.all([...ips.values()].filter((row) => !addresses.has(row)).map(find)),
+    addressOfQuota(row: QuotaRow): string | undefined {
+      if (!addresses.has(row)) void find(row)
+      return addresses.get(row)
+    },
+  }
+}
+
+export function createIpLimits(ports: Ports) {
+  const { config } = ports
   let text = ''
   /** The addresses of the host names. A name keeps its address while it is looked up again. */
   let named = new Map<string, string | undefined>()
@@ -32,13 +61,6 @@ export function createIpLimits({ config, log, resolveHost }: Ports) {
     limits = new Map(entriesOf(text).map(({ host, max }) => [addressOf(host), max]))
   }
 
-  async function lookUp(host: string): Promise<[string, string | undefined]> {
-    const found = await resolveHost?.(host)
-    if (found === undefined)
-      log.warn({ host }, `${OVERRIDES}: the host ${host} is unknown, so its limit has no effect`)
-    return [host, found && ipAddressOf(found)]
-  }
-
   /** Like Kafka, looks the names up once for each value of the setting. */
   function refresh(): Promise<void> {
     const now = config.text(OVERRIDES) ?? ''
@@ -46,7 +68,9 @@ export function createIpLimits({ config, log, resolveHost }: Ports) {
     text = now
     apply()
     const names = entriesOf(now).flatMap(({ host }) => (ipAddressOf(host) ? [] : host))
-    resolved = Promise.all(names.map(lookUp)).then((found) => {
+    resolved = Promise.all(
+      names.map(async (host) => [host, await lookUp(ports, OVERRIDES, host)] as const),
+    ).then((found) => {
       if (text !== now) return
       named = new Map(found)
       apply()
@@ -55,6 +79,7 @@ export function createIpLimits({ config, log, resolveHost }: Ports) {
   }
 
   return {
+    ...createQuotaAddresses(ports),
     refresh,
     of(address: string): number {
       void refresh()

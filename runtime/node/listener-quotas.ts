@@ -1,12 +1,12 @@
 /** The quotas of a node's listeners. Its broker and its controller each count for themselves. */
-import { createConnectionRates } from '../../actors/quota/connection-rate.ts'
-import { createMeters, type Meters, type QuotaPorts } from '../../actors/quota/meter.ts'
+import { createConnectionRates, type RatePorts } from '../../actors/quota/connection-rate.ts'
+import { createMeters, type Meters } from '../../actors/quota/meter.ts'
 import type { Admission } from '../../transport/tcp/socket.ts'
 
 export type ListenerQuotas = (name: string) => { meters: Meters; admission: Admission }
 
 /** @param listeners all listeners of one role */
-export function listenerQuotas(ports: QuotaPorts, listeners: readonly unknown[]): ListenerQuotas {
+export function listenerQuotas(ports: RatePorts, listeners: readonly unknown[]): ListenerQuotas {
   const { config } = ports
   const meters = createMeters(ports)
   const admissionOf = createConnectionRates(ports)

@@ -174,7 +174,8 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
 /** Host names are looked up before their clients connect. */
 async function followIpLimits(base: NodeBase, { config, loader }: NodeMetadata): Promise<IpLimits> {
   const limits = createIpLimits({ config, log: base.log, resolveHost: base.resolveHost })
-  loader.listen((_, { fromSnapshot, changedConfigs }) => {
+  loader.listen((image, { fromSnapshot, changedConfigs }) => {
+    void limits.followQuotas(image.quotas())
     if (fromSnapshot || changedConfigs.length > 0) void limits.refresh()
   })
   await base.lifecycle.unlessHalted(limits.refresh())

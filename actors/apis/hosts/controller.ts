@@ -1,5 +1,6 @@
 /** The interface between a controller and its handlers, over the link and on a listener. */
 
+import type { ResolveHost } from '../../common/addresses.ts'
 import type { LayeredConfig } from '../../config/config.ts'
 import type { Controller } from '../../controller/controller.ts'
 import type { Features } from '../../metadata/features.ts'
@@ -20,6 +21,7 @@ export type ControllerHost = Features &
     /** Only a controller with `zookeeper.metadata.migration.enable` has this. */
     readonly migration?: MigrationView | undefined
     readonly mutationQuotaOf: MutationQuotas
+    readonly resolveHost?: ResolveHost | undefined
     /** Checks clients, also those whose requests a broker forwards. */
     readonly authorizer?: Authorizer | undefined
     /** If absent, the node has no loggers whose levels can change. */

@@ -11,7 +11,7 @@ const naming = (command: Command): Command =>
     .option('--user-defaults', 'each user that has no quota of its own')
     .option('-c, --client <id>', 'a client id, alone or of that user')
     .option('--client-defaults', 'each client id that has no quota of its own')
-    .option('--ip <address>', 'an IP address')
+    .option('--ip <address>', 'an IP address or a host name')
     .option('--ip-defaults', 'each address that has no quota of its own')
 
 export function addQuotas(program: Command, { running }: Shared): void {

@@ -1,5 +1,4 @@
 /** Counts the records that a migration would copy, and finds those that deserve attention. */
-import { ipAddressOf } from '../../../../actors/common/addresses.ts'
 import { isOnlyForFile } from '../../../../actors/config/broker-config.ts'
 import { isKnown, topicConfigDefinition } from '../../../../actors/config/definitions.ts'
 import { notBuiltAmong } from '../../../../actors/config/effects.ts'
@@ -35,7 +34,6 @@ export class Contents {
   readonly #invalidConfigs = new Tally()
   readonly #protocolMaps = new Tally()
   readonly #onlyForFile = new Tally()
-  readonly #hostNames = new Tally()
   readonly #ranges = new Tally()
   /** The records of a topic or a user follow each other. */
   #topic = ''
@@ -61,9 +59,6 @@ export class Contents {
         break
       case 'ClientQuotaRecord':
         counts.quotas++
-        for (const { entityType, entityName: name } of record.entity) {
-          if (entityType === 'ip' && name !== null && !ipAddressOf(name)) this.#hostNames.add(name)
-        }
         break
       case 'AccessControlEntryRecord':
         counts.acls++
@@ -144,10 +139,6 @@ export class Contents {
       this.#onlyForFile.finding(
         "Samsa takes these dynamic configurations only from a broker's file",
         "Write them there before the broker runs as Samsa. Samsa's controllers can delete them, but not change them.",
-      ),
-      this.#hostNames.finding(
-        'Quotas name hosts, which Samsa does not resolve',
-        'Set them for IP addresses instead.',
       ),
       this.#ranges.finding(
         'ACLs name ranges of addresses',

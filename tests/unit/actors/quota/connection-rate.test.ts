@@ -1,13 +1,20 @@
 /** The rates of new connections, on a fake clock. */
+
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { alterQuotas, resolvableHosts } from '../../../../actors/controller/quotas.ts'
 import { WAITING_MAX } from '../../../../actors/quota/connection-rate.ts'
+import { createIpLimits } from '../../../../runtime/node/ip-limits.ts'
 import { listenerQuotas } from '../../../../runtime/node/listener-quotas.ts'
-import { quotaWorld } from './support.ts'
+import { loggedTo } from '../../../support/logger.ts'
+import { entryOf, quotaWorld } from './support.ts'
+
+const resolveHost = async (name: string) => (name === 'app.example' ? '192.0.2.1' : undefined)
 
 function broker(properties: Record<string, string> = {}) {
   const world = quotaWorld(properties)
-  const quotasOf = listenerQuotas(world, ['PLAINTEXT', 'A', 'B'])
+  const ipLimits = createIpLimits({ ...world, log: loggedTo([]), resolveHost })
+  const quotasOf = listenerQuotas({ ...world, ipLimits }, ['PLAINTEXT', 'A', 'B'])
   function listener(name: string) {
     const { admission } = quotasOf(name)
     function dial(count: number, address = '192.0.2.1') {
@@ -19,7 +26,7 @@ function broker(properties: Record<string, string> = {}) {
     }
     return { dial, close: admission.refuseWaiting }
   }
-  return { ...world, listener }
+  return { ...world, listener, ipLimits }
 }
 
 test('above the broker’s rate, connections wait in turn, except at the inter-broker listener', async () => {
@@ -57,6 +64,32 @@ test('above its own rate, an address is held and closed, and delays nobody', asy
   assert.equal(flood, { admitted: 10, closed: 5 })
   await clock.advance(10_000)
   assert.is(dial(10).admitted, 10)
+})
+
+test('the quota of a host name limits its address', async () => {
+  const { listener, set, ipLimits, quotas } = broker()
+  for (const ip of ['gone.example', 'app.example']) set({ ip }, { connection_creation_rate: 1 })
+  await ipLimits.followQuotas(quotas())
+  assert.is(listener('A').dial(15).admitted, 10)
+  assert.is(listener('A').dial(15, '192.0.2.2').admitted, 15)
+})
+
+test('the controller takes a name that resolves, and removes the quota of one that is gone', async () => {
+  const { image, set } = quotaWorld()
+  set({ ip: 'gone.example' }, { connection_creation_rate: 1 })
+  const entries = Object.entries({ 'app.example': 1, 'gone.example': null, 'typo.example': 1 }).map(
+    ([ip, rate]) => entryOf({ ip }, { connection_creation_rate: rate }),
+  )
+  const request = { entries, validateOnly: false }
+  const { answer } = alterQuotas(
+    { image } as never,
+    request,
+    await resolvableHosts(request, resolveHost),
+  )
+  assert.equal(
+    answer.map(({ errorMessage }) => errorMessage),
+    [null, null, 'typo.example is not a valid IP or resolvable host.'],
+  )
 })
 
 test.run()

@@ -32,6 +32,7 @@ export const filterOf = (names: Names) =>
 export function quotaWorld(properties: Record<string, string> = {}) {
   const image = createImage()
   return {
+    image,
     quotas: image.quotas,
     clock: fakeClock(),
     config: layeredConfig(new Map(Object.entries(properties))),

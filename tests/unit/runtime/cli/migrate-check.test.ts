@@ -162,7 +162,6 @@ test('one run reports all obstacles and notes', async () => {
     /removed.*message\.format\.version of topic orders/,
     /refuses.*segment\.bytes of topic orders/,
     /only from a broker's file: listeners of broker 1/,
-    /name hosts.*gateway/,
     /ranges.*10\.0\.0\.0\/8/,
     /assume INTERNAL/,
     /know no ACLs/,
