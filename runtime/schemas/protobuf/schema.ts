@@ -78,7 +78,8 @@ function* inSteps(given: string, references: readonly Referenced[]): Steps<Schem
     type: 'PROTOBUF',
     text,
     checkFields: () => checkFields(text === given ? file : load(given, references)),
-    normalized: () => print(file, 'normalized'),
+    // A proto2 file without declarations would have an empty text, which cannot be stored.
+    normalized: () => print(file, 'normalized') || text,
     form: formOf(given),
     copies: () => copiesOf(file, text),
     formerText(isNormalized) {

@@ -153,4 +153,9 @@ test('the texts that earlier releases have stored keep their ids', async () => {
   assert.equal((await ok('GET /schemas/ids/903')).schema, head + group('A'))
 })
 
+test('a file that declares nothing is stored, also if it is normalized', async () => {
+  const { id } = await ok('POST /subjects/a/versions?normalize=true', proto('syntax = "proto2";'))
+  assert.equal((await ok(`GET /schemas/ids/${id}`)).schema, 'syntax = "proto2";\n')
+})
+
 test.run()
