@@ -53,13 +53,22 @@ export function printJson(
   json: Json,
   printNumber: (number: JsonNumber) => string = ({ digits }) => digits,
 ): string {
-  if (json instanceof JsonNumber) return printNumber(json)
-  if (Array.isArray(json)) return `[${json.map((each) => printJson(each, printNumber)).join(',')}]`
-  if (!(json instanceof Map)) return JSON.stringify(json)
-  const members = [...json].map(
-    ([key, value]) => `${JSON.stringify(key)}:${printJson(value, printNumber)}`,
-  )
-  return `{${members.join(',')}}`
+  // One list for all levels, since a join at each level would copy a deep text again and again.
+  const parts: string[] = []
+  function add(before: string, value: Json): void {
+    if (value instanceof JsonNumber) parts.push(before + printNumber(value))
+    else if (value === null || typeof value !== 'object') parts.push(before + JSON.stringify(value))
+    else {
+      const isList = Array.isArray(value)
+      const start = parts.push(before + (isList ? '[' : '{'))
+      for (const [key, each] of value.entries()) {
+        add((parts.length > start ? ',' : '') + (isList ? '' : `${JSON.stringify(key)}:`), each)
+      }
+      parts.push(isList ? ']' : '}')
+    }
+  }
+  add('', json)
+  return parts.join('')
 }
 
 /** Sorts the keys at every level. */
@@ -127,6 +136,8 @@ function take(cursor: Cursor, pattern: RegExp): string | undefined {
 
 /** Moves to the next character that is no space and no comment. */
 function peek(cursor: Cursor): string | undefined {
+  const next = cursor.text[cursor.at]
+  if (next !== undefined && next > ' ' && next !== '/') return next
   while (take(cursor, SPACE) !== undefined);
   return cursor.text[cursor.at]
 }

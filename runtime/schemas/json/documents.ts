@@ -1,6 +1,6 @@
 /** Finds the target of a `$ref` in a schema and its references. No address is ever fetched. */
 import { type Json, type JsonObject, readJson } from '../common/json-text.ts'
-import { InvalidSchema, type Referenced } from '../common/schema.ts'
+import { InvalidSchema, type Referenced, type Steps } from '../common/schema.ts'
 import { shortened } from './values.ts'
 
 export type Draft = 4 | 6 | 7 | 2019 | 2020
@@ -23,6 +23,9 @@ export type Documents = {
   /** @throws InvalidSchema */
   resolve(ref: string, from: Located, isDynamic: boolean): Located
 }
+
+/** The work for one part of a schema, in the characters that `Steps` count. */
+export const PART_COST = 30
 
 /** Relative names need a base, also if the schema has no `$id`. */
 const DEFAULT_BASE = 'schema://registry/'
@@ -94,10 +97,20 @@ function documentOf(
 }
 
 /** Enters the schemas that have an `$id` or an anchor. The first one of a name counts. */
-function index(schema: Located, named: Map<string, Located>): void {
+function* index(document: Located, named: Map<string, Located>): Steps<void> {
+  // A stack, since each step of nested generators would pass through all of them.
+  const open: Iterator<Located, unknown>[] = [[document].values()]
+  for (let parts = open.pop(); parts !== undefined; parts = open.pop()) {
+    const { done, value: part } = parts.next()
+    if (done) continue
+    enter(part, named)
+    open.push(parts, partsOf(part))
+    yield PART_COST
+  }
+}
+
+function enter(schema: Located, named: Map<string, Located>): void {
   const { json, base, draft } = schema
-  const visit = (key: string, child: Json) => index(below(schema, key, child), named)
-  if (Array.isArray(json)) for (const [at, child] of json.entries()) visit(String(at), child)
   if (!(json instanceof Map)) return
   // Kafka Connect writes the `id` of draft 4 without naming that draft.
   const anchors = [
@@ -110,10 +123,18 @@ function index(schema: Located, named: Map<string, Located>): void {
     if (name !== base) spend(schema, name.length)
     if (!named.has(name)) named.set(name, schema)
   }
-  for (const [key, child] of json) {
-    if (holdsValues.has(key) || typeof child !== 'object') continue
-    if (!(holdsNames.has(key) && child instanceof Map)) visit(key, child)
-    else for (const [name, each] of child) visit(`${key}/${name}`, each)
+}
+
+const hasParts = (json: Json) => json instanceof Map || Array.isArray(json)
+
+function* partsOf(schema: Located): Generator<Located> {
+  if (!hasParts(schema.json)) return
+  for (const [at, child] of schema.json.entries()) {
+    if (!hasParts(child)) continue
+    const key = String(at)
+    if (holdsValues.has(key)) continue
+    if (!(holdsNames.has(key) && child instanceof Map)) yield below(schema, key, child)
+    else for (const [name, each] of child) yield below(schema, `${key}/${name}`, each)
   }
 }
 
@@ -131,7 +152,7 @@ function follow(start: Located, pointer: string): Located | undefined {
     const key = step.replaceAll('~1', '/').replaceAll('~0', '~')
     const { json } = here
     const next = json instanceof Map ? json.get(key) : Array.isArray(json) && json[Number(key)]
-    if (next === undefined || !(json instanceof Map || Array.isArray(json))) return undefined
+    if (next === undefined || !hasParts(json)) return undefined
     here = below(here, key, next)
   }
   return here
@@ -150,17 +171,18 @@ function readReference({ name, text }: Referenced): Json {
   }
 }
 
-export function documentsOf(json: Json, references: readonly Referenced[]): Documents {
+export function* documentsOf(json: Json, references: readonly Referenced[]): Steps<Documents> {
   const budget = { charactersLeft: ADDRESSES_LENGTH_MAX }
   const root = documentOf(json, '', { base: DEFAULT_BASE, draft: 7, budget })
   const named = new Map<string, Located>()
   const byReference = new Map<string, Located>()
-  index(root, named)
+  yield* index(root, named)
   for (const reference of references) {
     const document = documentOf(readReference(reference), reference.name, root)
     const [name] = split(reference.name)
     byReference.set(name, document).set(absolute(name, root), document)
-    index(document, named)
+    yield reference.text.length
+    yield* index(document, named)
   }
   function find(ref: string, from: Located, isDynamic: boolean): Located | undefined {
     const [name, written] = split(ref)

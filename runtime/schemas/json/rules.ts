@@ -3,8 +3,8 @@
  * unknown keywords and unused definitions, and refuses known keywords of the wrong type.
  */
 import { type Json, JsonNumber, type JsonObject, printJson } from '../common/json-text.ts'
-import { InvalidSchema } from '../common/schema.ts'
-import { below, type Documents, type Draft, type Located } from './documents.ts'
+import { InvalidSchema, type Steps } from '../common/schema.ts'
+import { below, type Documents, type Draft, type Located, PART_COST } from './documents.ts'
 import { jsonTypes, keyOf, shortened } from './values.ts'
 import { isPattern } from './work.ts'
 
@@ -66,7 +66,11 @@ function readerOf(schema: Located, keyword: string, rulesAt: (schema: Located) =
   const one = (json: Json, key?: string | number) =>
     rulesAt(below(schema, key === undefined ? keyword : `${keyword}/${key}`, json))
   return {
-    ...{ refuse, text, list, members, one },
+    refuse,
+    text,
+    list,
+    members,
+    one,
     number: (json: Json) => (json instanceof JsonNumber ? json : refuse('a number', json)),
     pattern: (json: Json) =>
       isPattern(text(json)) ? text(json) : refuse('a regular expression', json),
@@ -133,7 +137,7 @@ function inDraft7(keyword: string, json: Json, source: JsonObject, draft: Draft)
 }
 
 /** @throws InvalidSchema */
-export function rulesOf({ root, resolve }: Documents): Rules {
+export function* rulesOf({ root, resolve }: Documents): Steps<Rules> {
   const known = new Map<JsonObject, Rules>()
   // A queue, since a chain of references can be longer than the stack is deep.
   const unread: [Located, JsonObject, Rules][] = []
@@ -144,8 +148,10 @@ export function rulesOf({ root, resolve }: Documents): Rules {
       const text = shortened(printJson(source))
       throw new InvalidSchema(`The schema at ${path} must be an object or a boolean, not ${text}`)
     }
-    const rules = known.get(source) ?? { source }
-    if (!known.has(source)) unread.push([schema, source, rules])
+    const seen = known.get(source)
+    if (seen !== undefined) return seen
+    const rules = { source }
+    if (source.size > 0) unread.push([schema, source, rules])
     known.set(source, rules)
     return rules
   }
@@ -163,6 +169,7 @@ export function rulesOf({ root, resolve }: Documents): Rules {
         rules.ref = rulesAt(resolve(ref, schema, keyword !== '$ref'))
       }
     }
+    yield PART_COST * (1 + source.size)
   }
   return first
 }

@@ -1,7 +1,15 @@
 /** JSON Schema, drafts 4 to 2020-12. Draft 7 applies if `$schema` names no other. */
 import { isUtf8 } from 'node:buffer'
 import { printJson, readJson, withSortedKeys } from '../common/json-text.ts'
-import { InvalidSchema, InvalidValue, type ParseSchema, type Schema } from '../common/schema.ts'
+import {
+  atOnce,
+  InvalidSchema,
+  InvalidValue,
+  type ParseSchema,
+  type Referenced,
+  type Schema,
+  type Steps,
+} from '../common/schema.ts'
 import { incompatibilities } from './compare.ts'
 import { documentsOf } from './documents.ts'
 import { type Rules, rulesOf } from './rules.ts'
@@ -20,10 +28,16 @@ function decode(payload: Buffer): unknown {
   }
 }
 
-export const parseJsonSchema: ParseSchema = (given, references) => {
+export const parseJsonSchema: ParseSchema = (given, references) =>
+  atOnce(inSteps(given, references))
+parseJsonSchema.inSteps = inSteps
+
+function* inSteps(given: string, references: readonly Referenced[]): Steps<Schema> {
   const json = readJson(given)
-  const rules = rulesOf(documentsOf(json, references))
+  yield given.length
+  const rules = yield* rulesOf(yield* documentsOf(json, references))
   const text = printJson(json, asBigDecimal)
+  yield text.length
   const schema: Schema = {
     type: 'JSON',
     text,

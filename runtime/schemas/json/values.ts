@@ -18,6 +18,7 @@ function decimalOf({ digits }: JsonNumber) {
 
 /** Prints as Java's BigDecimal does, and thus Confluent's registry and serializers: 1E-7, 1.50, 1E+3. */
 export function asBigDecimal(number: JsonNumber): string {
+  if (/^(0|-?[1-9]\d*)(\.\d{1,6})?$/.test(number.digits)) return number.digits
   const decimal = decimalOf(number)
   if (decimal === undefined) return number.digits
   const { units, exponent } = decimal

@@ -55,4 +55,10 @@ test('a field may have the JSON name __proto__', () => {
   assert.equal(JSON.stringify(schema.decode(Buffer.from([0, 8, 1]))), '{"__proto__":1}')
 })
 
+test('a large JSON Schema is parsed in many steps', () => {
+  const text = JSON.stringify({ anyOf: Array.from({ length: 5_000 }, () => ({ not: {} })) })
+  const steps = [...(parseJsonSchema.inSteps?.(text, []) ?? [])]
+  assert.ok(steps.length > 10_000, `${steps.length} steps`)
+})
+
 test.run()
