@@ -12,7 +12,7 @@ import { SchemaLogError } from './log/failure.ts'
 import { openSchemaLog, type SchemaLogPorts } from './log/schema-log.ts'
 import type { Call } from './routes/call.ts'
 import { routeOf } from './routes/router.ts'
-import { applyRecord, clearState, createState } from './state/state.ts'
+import { applyRecord, clearState, createState, keepIds, lostIdRecords } from './state/state.ts'
 
 export type RegistryPorts = SchemaLogPorts & {
   clusterId?: string
@@ -47,20 +47,48 @@ const PATIENCE_MS = 1_000
 
 function openStore(ports: RegistryPorts) {
   const { isOnlyWriter = false, clock = ports.client.clock } = ports
-  const state = createState()
+  let wasDeleted = false
+  const state = createState(({ id, subject }) => {
+    if (wasDeleted)
+      ports.log.error(
+        { id, subject },
+        `the id ${id} now names another schema than before _schemas was deleted; older records with this id are decoded wrongly`,
+      )
+  })
+  let isReserving = false
   let isComplete = false
   const log = openSchemaLog({
     ...ports,
     apply: (key, value) => applyRecord(state, { key, value }),
-    clear() {
+    clear(isDeleted) {
+      if (isDeleted) keepIds(state)
+      wasDeleted ||= isDeleted
       isComplete = false
       clearState(state)
     },
   })
 
+  /** No request waits for this, because reads must go on while the topic takes no records. */
+  function reserveLostIds(): void {
+    if (isReserving || lostIdRecords(state).length === 0) return
+    isReserving = true
+    log
+      .write(() => ({ records: lostIdRecords(state), result: undefined }))
+      .catch((err) =>
+        ports.log.warn(
+          { err },
+          'the highest schema id is not stored; the next request tries again',
+        ),
+      )
+      .finally(() => {
+        isReserving = false
+      })
+  }
+
   async function caughtUp(): Promise<void> {
     await log.caughtUp()
     isComplete = true
+    reserveLostIds()
   }
 
   const read: Call['read'] = async (look, isLasting = false) => {
@@ -76,7 +104,7 @@ function openStore(ports: RegistryPorts) {
     return isLasting ? Promise.resolve().then(look).catch(again) : again()
   }
 
-  const write: Call['write'] = (decide) => log.write(async () => decide())
+  const write: Call['write'] = (decide) => log.write(async () => decide()).finally(reserveLostIds)
   const parse = createParser(state, { clock, parserOf: ports.parserOf ?? parserOf })
   return { state, parse, read, write, caughtUp, close: log.close }
 }
@@ -120,9 +148,7 @@ export function createRegistry(ports: RegistryPorts): SchemaRegistry {
         return errorAnswer(500, err instanceof Error ? err.message : String(err))
       }),
     caughtUp,
-    keepIds() {
-      for (const version of state.versions.all()) state.former.keep(version, state.versions)
-    },
+    keepIds: () => keepIds(state),
     async clear() {
       for (let isDone = false; !isDone; ) isDone = await store.write(() => removalOfSome(state))
     },

@@ -21,7 +21,10 @@ import {
 } from './requests.ts'
 import { findLeader, isDeposed, type Leader, type TopicOptions } from './topic.ts'
 
-export type ReaderOptions = TopicOptions & { take(record: RecordEntry): void; clear(): void }
+export type ReaderOptions = TopicOptions & {
+  take(record: RecordEntry): void
+  clear(isDeleted: boolean): void
+}
 
 /** One pass through the log. A new object replaces it when the reader starts again. */
 export type Position = {
@@ -42,7 +45,7 @@ export type Reader = {
 }
 
 const DELETED =
-  'the topic of schemas was deleted; a registry that starts now may give the old ids to other schemas, and old records would be decoded wrongly; import the old schemas, or one with a higher id'
+  'the topic of schemas was deleted; this registry serves the schemas that it knows by their ids only until it stops; register them here again, or import them'
 
 export function createReader(options: ReaderOptions): Reader {
   const { client, log, topic } = options
@@ -50,18 +53,18 @@ export function createReader(options: ReaderOptions): Reader {
   let target: Target | undefined
   let position: Position | undefined
 
-  function forget(reason: string): void {
+  function forget(reason: string, { isDeleted = false } = {}): void {
     if (position === undefined) return
     log.info({ topic, reason }, 'reads the schemas again')
     position = undefined
-    options.clear()
+    options.clear(isDeleted)
   }
 
   async function connect(): Promise<Target> {
     const found = await findLeader(options, leader)
     if (found.topicId !== leader?.topicId) {
       if (position?.offset) log.warn({ topic }, DELETED)
-      forget('the topic was created again')
+      forget('the topic was created again', { isDeleted: true })
     }
     leader = found
     if (leader.node < 0) throw noLeader(topic, 0)

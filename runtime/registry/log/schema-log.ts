@@ -29,8 +29,8 @@ export type SchemaLogPorts = Omit<TopicOptions, 'topic'> &
 export type SchemaLogOptions = SchemaLogPorts & {
   /** Gets each record once, in order. The record is skipped if this throws. */
   apply(key: string, value: string | null, offset: number): void
-  /** Drops the state, because the log is read again from its start. */
-  clear(): void
+  /** Drops the state, because the log is read again from its start. `isDeleted`: the topic is a new one. */
+  clear(isDeleted: boolean): void
 }
 
 /** Both methods create the topic if it is missing, and throw SchemaLogError. */

@@ -1,6 +1,6 @@
 /**
- * The schemas from before a `reset()`. Clients cache ids, and many outlive a test. So these ids still
- * resolve, and a schema that is registered again gets its old id.
+ * The schemas from before a `reset()` or a deletion of the topic. Clients cache ids, and records carry
+ * them. So these ids still resolve, and a schema that is registered again gets its old id.
  */
 import { contextOf } from '../common/subjects.ts'
 import { type Content, identityOf } from './content.ts'
@@ -12,7 +12,10 @@ const FORMER_MAX = { count: 10_000, characters: 32_000_000 }
 const referredIds = (versions: Versions, subject: string, { references }: Content): string =>
   references.map((each) => versions.at(targetOf(each, subject), each.version)?.id).join()
 
-export function createFormer() {
+/** Hears of a version whose id has named another schema. */
+export type OnReuse = (version: Version) => void
+
+export function createFormer(onReuse?: OnReuse) {
   const { add, remove, withId, withIdentity, withGuid } = createIds()
   /** The oldest comes first. */
   const kept = new Map<Version, { size: number; referredIds: string }>()
@@ -33,8 +36,10 @@ export function createFormer() {
       )
     },
     /** Call it when a subject has this id again. */
-    forget({ subject, id }: Version): void {
-      for (const each of withId(contextOf(subject), id)) drop(each)
+    forget(version: Version): void {
+      const all = withId(contextOf(version.subject), version.id)
+      if (all.some(({ schema }) => schema !== version.schema)) onReuse?.(version)
+      for (const each of all) drop(each)
     },
     keep(version: Version, versions: Versions): void {
       if (kept.has(version)) return

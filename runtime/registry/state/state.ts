@@ -3,7 +3,7 @@ import { type Fields, flagOf, objectOf, textOf, wholeOf } from '../common/fields
 import { contextOf, DEFAULT_CONTEXT, inContext, isWithin, qualified } from '../common/subjects.ts'
 import type { SchemaRecord } from '../log/batch.ts'
 import { asUuid, contentOf, guidOf, identityOf } from './content.ts'
-import { createFormer } from './former.ts'
+import { createFormer, type OnReuse } from './former.ts'
 import { HIGHEST_ID, keys, recordOf } from './records.ts'
 import { configOf, levels, modes, type Settings } from './settings.ts'
 import { createVersions, type Version, type Versions } from './versions.ts'
@@ -12,6 +12,8 @@ type Stored = Settings & {
   versions: Versions
   /** All but the default one. */
   contexts: Set<string>
+  /** By context, the highest id that a new reader of the topic finds. */
+  storedIds: Map<string, number>
   /** Other writers may spell a key differently. By our spelling. */
   spellings: Map<string, Set<string>>
 }
@@ -27,13 +29,14 @@ const nothingStored = (): Stored => ({
   configs: new Map(),
   modes: new Map(),
   contexts: new Set(),
+  storedIds: new Map(),
   spellings: new Map(),
 })
 
-export const createState = (): State => ({
+export const createState = (onReuse?: OnReuse): State => ({
   ...nothingStored(),
   highestIds: new Map(),
-  former: createFormer(),
+  former: createFormer(onReuse),
 })
 
 /** Call it before the topic is read from its beginning. */
@@ -54,6 +57,16 @@ export function tombstonesOf(state: State, going: readonly Version[]): SchemaRec
   ]
 }
 
+/** The records that tell other registries of the ids that the topic has lost. */
+export const lostIdRecords = ({ highestIds, storedIds }: State): SchemaRecord[] =>
+  [...highestIds]
+    .filter(([context, id]) => id > (storedIds.get(context) ?? 0))
+    .map(([context, id]) => recordOf(keys.highestId(context), { id }))
+
+export function keepIds({ versions, former }: State): void {
+  for (const version of versions.all()) former.keep(version, versions)
+}
+
 function needed<T>(value: T | undefined, name: string): T {
   if (value === undefined) throw new Error(`${name} is missing`)
   return value
@@ -64,8 +77,8 @@ function known(name: string, names: readonly string[]): string {
   return name
 }
 
-function noteId({ highestIds }: State, context: string, id: number): void {
-  if (id > (highestIds.get(context) ?? 0)) highestIds.set(context, id)
+function noteId({ highestIds, storedIds }: State, context: string, id: number): void {
+  for (const ids of [highestIds, storedIds]) if (id > (ids.get(context) ?? 0)) ids.set(context, id)
 }
 
 function putSchema(state: State, subject: string, version: number, stored: Fields): void {

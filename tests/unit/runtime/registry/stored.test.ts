@@ -66,13 +66,40 @@ test("the records have the form of Confluent's", async () => {
   )
 })
 
+async function deleteSchemas(): Promise<void> {
+  const client = openClient({ bootstrapServers: cluster.bootstrapServers })
+  await deleteTopics(client, ['_schemas']).finally(() => client.close())
+  await until(async () => (await answerTo('GET /subjects')).text === '[]')
+}
+
+test('a registry that outlives _schemas serves the old ids, and keeps them from its successors', async () => {
+  await startWith([])
+  for (const name of ['a', 'b', 'c']) await register(name, order(name))
+  await deleteSchemas()
+  await ok('GET /schemas/ids/3')
+  await cluster.until.records('_schemas', 1)
+  assert.equal(await register('b', order('b')), 2)
+  await startCompacted()
+  assert.equal(await register('d', order('d')), 4)
+})
+
+test('a registry that outlives _schemas reports an id that another one has given again', async () => {
+  const lines: LogLine[] = []
+  await startWith([], { log: loggedTo(lines) })
+  await register('a', order('a'))
+  await deleteSchemas()
+  const [key, value] = schemaRecord('b', 1, { id: 1, schema: '"int"' })
+  await cluster.produce('_schemas', [{ key, value }])
+  await until(async () => (await answerTo('GET /subjects')).text === '["b"]')
+  assert.match(JSON.stringify(lines), /the id 1 now names another schema/)
+  assert.equal(await register('a', order('a')), 2)
+})
+
 test('after _schemas was deleted, a registry warns, and an imported id keeps the old ones free', async () => {
   const lines: LogLine[] = []
   await startWith([], { log: loggedTo(lines) })
   await register('a', order('a'))
-  const client = openClient({ bootstrapServers: cluster.bootstrapServers })
-  await deleteTopics(client, ['_schemas']).finally(() => client.close())
-  await until(async () => (await answerTo('GET /subjects')).text === '[]')
+  await deleteSchemas()
   assert.ok(lines.some((line) => JSON.stringify(line).includes('topic of schemas was deleted')))
   assert.equal(await register('b', order('b')), 2)
 
