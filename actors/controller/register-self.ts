@@ -28,6 +28,7 @@ export function registerSelf(of: {
   channel: Pick<ControllerChannel, 'call'>
   clock: Clock
   log: Logger
+  halt(why: unknown): void
   registration: Request<typeof ControllerRegistration>
 }): SelfRegistration {
   const { channel, clock, log, registration } = of
@@ -67,7 +68,7 @@ export function registerSelf(of: {
       return
     }
     log.warn({ controllerId, why }, 'controller not registered yet')
-    timer = clock.setTimeout(() => void ask(), RETRY_MS)
+    timer = clock.setTimeout(() => ask().catch(of.halt), RETRY_MS)
   }
 
   return {
@@ -82,7 +83,7 @@ export function registerSelf(of: {
       // Wait for the bootstrap records, or for an upgrade of an old cluster.
       if (metadataVersion(image) < REGISTERS_CONTROLLERS) return
       shown = now
-      if (state === 'idle') void ask()
+      if (state === 'idle') ask().catch(of.halt)
       else {
         // If two processes with one id are alive, neither may make the log grow fast.
         const why =
@@ -91,7 +92,7 @@ export function registerSelf(of: {
             : 'another process registered as this controller'
         log.warn({ controllerId, incarnationId: now }, why)
         state = 'asking'
-        timer = clock.setTimeout(() => void ask(), RETRY_MS)
+        timer = clock.setTimeout(() => ask().catch(of.halt), RETRY_MS)
       }
     },
     stop() {

@@ -34,9 +34,10 @@ export async function openBase(options: BaseOptions) {
   const { random, openListener, dial, nodesInProcess = 1, ...world } = options.world ?? systemWorld
   const formatting = checkFormatted(node, world.disk, random)
   const lifecycle = createNodeLifecycle(log)
-  const clock = killableClock(world.clock, lifecycle)
-  const dataClock =
-    world.dataClock === undefined ? clock : killableClock(world.dataClock, lifecycle)
+  const own = (shared: World['clock']) =>
+    killableClock(shared, lifecycle, world.isEmbedded ? lifecycle.halt : undefined)
+  const clock = own(world.clock)
+  const dataClock = world.dataClock === undefined ? clock : own(world.dataClock)
   const disk = killableDisk(world.disk, lifecycle)
   const directories = openDirectories({
     disk,

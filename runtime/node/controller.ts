@@ -96,6 +96,7 @@ export function joinControllers(
     channel: createControllerChannel({ link, clock, leader }),
     clock,
     log,
+    halt: base.halt,
     registration: {
       controllerId: self.nodeId,
       incarnationId: self.incarnationId,

@@ -2,6 +2,7 @@
  * `kill -9` for a node that shares its process with others. After the kill, its timers never fire,
  * its disk accepts no writes, and its open promises never settle. Data that it wrote before stays.
  */
+import { InvariantError } from '../../actors/common/invariant.ts'
 import type { Clock } from '../../actors/ports/clock.ts'
 import type { Timer } from '../../transport/timers.ts'
 import type { Disk } from '../system/disk/disk.ts'
@@ -22,7 +23,12 @@ export function createKillSwitch(): KillSwitch {
   }
 }
 
-export function killableClock(clock: Clock, killSwitch: KillSwitch): Clock {
+/** With `halt`, a broken invariant in a timer ends this node, and not the process. */
+export function killableClock(
+  clock: Clock,
+  killSwitch: KillSwitch,
+  halt?: (why: unknown) => void,
+): Clock {
   let pending = new Set<Timer>()
   let addedSinceCopy = 0
   killSwitch.onEnd(() => {
@@ -36,7 +42,12 @@ export function killableClock(clock: Clock, killSwitch: KillSwitch): Clock {
       if (killSwitch.isOver()) return clock.setTimeout(() => {}, 0)
       const timer = clock.setTimeout(() => {
         pending.delete(timer)
-        fn()
+        try {
+          fn()
+        } catch (why) {
+          if (!(why instanceof InvariantError && halt)) throw why
+          halt(why)
+        }
       }, ms)
       pending.add(timer)
       // A Set in V8's old generation leaves its former tables there as garbage. A copy is young again.

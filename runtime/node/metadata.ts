@@ -82,7 +82,13 @@ async function joinQuorum(
 ): Promise<HostedQuorum> {
   const { node, formatting, lifecycle, clock, log, link, halt } = base
   const isJoining = store.snapshots().length === 0 && node.staticVoters.length === 0
-  const finder = findQuorum(node.bootstrapServers, { clock, log, link, knowsVoters: !isJoining })
+  const finder = findQuorum(node.bootstrapServers, {
+    clock,
+    log,
+    link,
+    halt,
+    knowsVoters: !isJoining,
+  })
   lifecycle.onEnd(finder.stop)
   const endpoints = node.listeners.advertisedController.map(async (listener) => ({
     ...listener,

@@ -35,6 +35,7 @@ export type QuorumFinder = { ids(): readonly number[]; stop(): void }
 type Ports = {
   clock: Clock
   log: Logger
+  halt(why: unknown): void
   link: Pick<Link, 'self' | 'isUp' | 'inboxes' | 'askBootstrapServer'>
   /** If true, nothing is asked before the first call of `ids`, and then rarely. */
   knowsVoters?: boolean
@@ -96,10 +97,10 @@ export function findQuorum(servers: string[], ports: Ports): QuorumFinder {
       knowsVoters ? RETRY_WITH_VOTERS_MS : RETRY_MS,
     )
   }
-  if (!knowsVoters) void ask()
+  if (!knowsVoters) ask().catch(ports.halt)
   return {
     ids() {
-      void ask()
+      ask().catch(ports.halt)
       return known()
     },
     stop() {

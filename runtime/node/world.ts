@@ -31,6 +31,8 @@ export type World = {
   resolveHost?: ((name: string) => Promise<string | undefined>) | undefined
   /** How many nodes run in this process; absent: one. */
   nodesInProcess?: number
+  /** The process belongs to a program that must outlive a failure of the node. */
+  isEmbedded?: boolean
 }
 
 const openFiles = {

@@ -120,6 +120,7 @@ async function start(
     disk,
     random: withSeededPlacement(systemWorld.random, seed),
     nodesInProcess: brokers + controllers,
+    isEmbedded: true,
   }
   const draw = splitmix32(seed)
   const chance = () => draw() / 2 ** 32

@@ -33,6 +33,7 @@ test('a controller registers after the bootstrap records, and retries only after
   const clock = fakeClock()
   let asked = 0
   const self = registerSelf({
+    halt: () => assert.unreachable(),
     clock,
     log: silentLogger,
     registration,
@@ -60,6 +61,7 @@ test('a controller registers again when another process has replaced its registr
   const it = await active()
   const clock = fakeClock()
   const self = registerSelf({
+    halt: () => assert.unreachable(),
     clock,
     log: silentLogger,
     registration,
@@ -93,6 +95,7 @@ test('a stopped controller sends no more registrations', async () => {
   const clock = fakeClock()
   let asked = 0
   const self = registerSelf({
+    halt: () => assert.unreachable(),
     clock,
     log: silentLogger,
     registration,

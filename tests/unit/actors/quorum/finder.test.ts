@@ -1,6 +1,8 @@
 /** A joining node finds the quorum by address, and can do so again. */
+
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { InvariantError } from '../../../../actors/common/invariant.ts'
 import { findQuorum } from '../../../../runtime/node/quorum-finder.ts'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
@@ -15,7 +17,12 @@ test('the finder asks again if the leader that it found has ended', async () => 
     askBootstrapServer: async () => answers.shift() ?? [2],
   }
   const clock = fakeClock()
-  const finder = findQuorum(['127.0.0.1:1'], { clock, log: silentLogger, link })
+  const finder = findQuorum(['127.0.0.1:1'], {
+    clock,
+    log: silentLogger,
+    halt: () => assert.unreachable(),
+    link,
+  })
   const seen = new Set<string>()
   try {
     for (let passedMs = 0; passedMs < 30_000 && !seen.has('2'); passedMs += 20) {
@@ -42,7 +49,12 @@ test('nodes are found over the link where no address is known, whatever their id
       },
     },
   }
-  const finder = findQuorum([], { clock: systemClock, log: silentLogger, link })
+  const finder = findQuorum([], {
+    clock: systemClock,
+    log: silentLogger,
+    halt: () => assert.unreachable(),
+    link,
+  })
   try {
     await until(() => finder.ids().length > 0)
     assert.equal(finder.ids(), [3000, 3001])
@@ -51,6 +63,20 @@ test('nodes are found over the link where no address is known, whatever their id
   } finally {
     finder.stop()
   }
+})
+
+test('a broken invariant ends the node', async () => {
+  const broken = new InvariantError('a claim')
+  const link = {
+    self: { nodeId: 1, incarnationId: '' },
+    isUp: () => false,
+    inboxes: undefined,
+    askBootstrapServer: () => Promise.reject(broken),
+  }
+  const why = await new Promise((halt) =>
+    findQuorum(['127.0.0.1:1'], { clock: systemClock, log: silentLogger, halt, link }),
+  )
+  assert.is(why, broken)
 })
 
 test.run()
