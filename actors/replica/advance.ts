@@ -86,6 +86,7 @@ function raise(partition: Partition, next: number): boolean {
   if (next === partition.highWatermark) return false
   invariant(next > partition.highWatermark, 'P5: the high watermark never goes back', { next })
   partition.highWatermark = next
+  partition.isHighWatermarkInDoubt = false
   return true
 }
 

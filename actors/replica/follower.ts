@@ -130,9 +130,10 @@ export function createFollowing(ports: Ports) {
   function keepsRecords(partition: Partition, commonEnd: number): boolean {
     const { topic, highWatermark, context } = partition
     if (commonEnd >= highWatermark || !context.isr.includes(nodeId)) return false
+    if (partition.isHighWatermarkInDoubt) return false
     log.error(
       { topic, partition: partition.partition, leader: context.leader, commonEnd, highWatermark },
-      'the leader has lost committed records, so this replica keeps its log and stops fetching; stop the leader, and run an unclean election if no other replica is elected',
+      'the leader has lost committed records, so this replica keeps its log and stops fetching; stop the leader, and run an unclean election if no other replica is elected. To give up these records instead, restart this broker',
     )
     send(partition, { type: 'leaderLacksRecords' })
     return true
@@ -199,6 +200,7 @@ function takeBounds(partition: Partition, own: Log, data: FetchedData): void {
   const highWatermark = highWatermarkIn(own, data.highWatermark)
   const moved = highWatermark !== partition.highWatermark
   partition.highWatermark = highWatermark
+  partition.isHighWatermarkInDoubt = false
   partition.fetchLag = Math.max(0, data.highWatermark - own.endOffset())
   if (data.logStartOffset > own.startOffset() && data.logStartOffset <= highWatermark) {
     own.advanceStartOffset(data.logStartOffset)

@@ -79,6 +79,7 @@ export function createLoading(ports: LoadingPorts) {
     wishes.forget(of)
     const row = newPartition(of, topicId, opened?.log, store.checkpointedHighWatermark(of))
     row.isWithheld = opened?.isWithheld ?? false
+    row.isHighWatermarkInDoubt = !assigned.state.isr.includes(nodeId)
     table.add(row)
     unloading.loaded(row)
     moves.resume(row)

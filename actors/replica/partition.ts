@@ -96,6 +96,11 @@ export type Partition = TopicPartition & {
    */
   joining: readonly { id: number; brokerEpoch: number }[]
   highWatermark: number
+  /**
+   * The replica has started outside the ISR, and no leader has confirmed its checkpoint yet. That may
+   * be older than a truncation, and so too high.
+   */
+  isHighWatermarkInDoubt: boolean
   /** How far this follower's log ended below the leader's high watermark after its last fetch. */
   fetchLag: number
   /** This leader has sent consumers to followers (KIP-392). */
@@ -155,6 +160,7 @@ export function newPartition(
     highWatermark: log
       ? Math.max(log.startOffset(), Math.min(checkpointedHighWatermark, log.endOffset()))
       : -1,
+    isHighWatermarkInDoubt: false,
     fetchLag: 0,
     isReadAtFollowers: false,
     epochStart: 0,

@@ -47,6 +47,18 @@ export const changedFileMutants: Mutant[] = [
     run: { scenario: 'follower-keeps-committed-records' },
   },
   {
+    name: 'a follower trusts its checkpointed high watermark after a crash',
+    rules: ['P28'],
+    patches: [
+      instead(
+        'actors/replica/follower.ts',
+        'keepsRecords',
+        '(row, end) => { row.isHighWatermarkInDoubt = false; return original(row, end) }',
+      ),
+    ],
+    run: { scenario: 'high-watermark-is-too-high' },
+  },
+  {
     name: 'a replica of an unreadable directory begins anew in another one',
     rules: ['P2', 'scenario'],
     patches: [instead('actors/replica/local-logs.ts', 'waitsForDirectory', '() => false')],
