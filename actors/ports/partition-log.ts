@@ -258,6 +258,11 @@ export type Log = TopicPartition & {
    * whole batch is removed, so the log may end lower.
    */
   truncateTo(offset: number): void
+  /**
+   * Copies the records from `offset` on into a set-aside file, in slices, as long as `isWanted`. It
+   * only warns if the disk has no room for them, or if they are damaged.
+   */
+  saveTail(offset: number, isWanted: () => boolean): Promise<void>
   /** Removes all records. The empty log begins at `offset`. */
   truncateFullyAndStartAt(offset: number): void
   /**

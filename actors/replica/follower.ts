@@ -110,9 +110,33 @@ export function createFollowing(ports: Ports) {
   }
 
   function takeDivergence(partition: Partition, own: Log, data: FetchedData): Taken {
+    const offset = commonEnd(own, data.divergingEpoch)
+    if (keepsRecords(partition, offset)) return 'gone'
+    if (!losesCommitted(partition, own, offset)) return truncateToLeader(partition, own, data)
+    const still = stillFollows(partition)
+    own
+      .saveTail(offset, still)
+      .then(() => still() && truncateToLeader(partition, own, data))
+      .catch((cause: unknown) => {
+        // The directory's own listener reports its failure.
+        if (!(cause instanceof StorageError)) halt(cause)
+      })
+    return 'gone'
+  }
+
+  /** The returned function tells whether the replica still follows its present leader. */
+  function stillFollows(partition: Partition): () => boolean {
+    const { leaderEpoch } = partition.context
+    return () =>
+      !stopped &&
+      !partition.removed &&
+      partition.role === 'follower' &&
+      partition.context.leaderEpoch === leaderEpoch
+  }
+
+  function truncateToLeader(partition: Partition, own: Log, data: FetchedData): Taken {
     const end = own.endOffset()
     const epoch = own.latestEpoch()
-    if (keepsRecords(partition, commonEnd(own, data.divergingEpoch))) return 'gone'
     send(partition, { type: 'diverged', ...data.divergingEpoch })
     // All remaining records lie before the leader's log, so nobody can tell whether the leader had
     // them.
@@ -155,13 +179,14 @@ export function createFollowing(ports: Ports) {
    * This log does not overlap with the leader's: it begins after its end, or ends before its start.
    */
   async function reposition(partition: Partition, own: Log): Promise<void> {
-    const { leader, leaderEpoch } = partition.context
-    const still = () =>
-      !stopped && !partition.removed && partition.context.leaderEpoch === leaderEpoch
+    const { leader } = partition.context
+    const still = stillFollows(partition)
     try {
       const end = await leaderOffset(partition, LATEST)
       const start = await leaderOffset(partition, EARLIEST)
-      if (!still() || (partition.role === 'follower' && keepsRecords(partition, end))) return
+      if (!still() || keepsRecords(partition, end)) return
+      if (losesCommitted(partition, own, end)) await own.saveTail(end, still)
+      if (!still()) return
       if (end < own.endOffset()) truncation.truncateTo(partition, own, end)
       else if (start > own.endOffset()) truncation.beginAnew(partition, own, start)
     } catch (cause) {
@@ -172,7 +197,7 @@ export function createFollowing(ports: Ports) {
         clock.setTimeout(resolve, Math.min(1_000, settings.backoffMsMax)),
       )
     }
-    if (still() && partition.role === 'follower') fetcherOf(leader).add(partition)
+    if (still()) fetcherOf(leader).add(partition)
   }
 
   return {
@@ -195,6 +220,10 @@ export function createFollowing(ports: Ports) {
     },
   }
 }
+
+/** An election has chosen a leader without these records, so this may be their last copy. */
+const losesCommitted = ({ highWatermark }: Partition, own: Log, offset: number): boolean =>
+  Math.max(offset, own.startOffset()) < highWatermark
 
 function takeBounds(partition: Partition, own: Log, data: FetchedData): void {
   const highWatermark = highWatermarkIn(own, data.highWatermark)

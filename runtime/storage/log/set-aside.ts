@@ -40,12 +40,15 @@ export async function setAside(
     await copy(log, rest, path, pause)
     kept.push(path)
   }
-  finish(log, why, [...kept, ...files.map((file) => move(log, number, file))])
+  finishSetAside(log, why, [...kept, ...files.map((file) => move(log, number, file))])
 }
 
 export function setFileAside(log: LogState, why: string, file: WholeFile) {
-  finish(log, why, [move(log, nextNumber(log), file)])
+  finishSetAside(log, why, [move(log, nextNumber(log), file)])
 }
+
+export const newSetAsidePath = (log: LogState, offset: number) =>
+  pathOf(log, nextNumber(log), offset)
 
 const pathOf = (log: LogState, number: number, offset: number) =>
   joinPath(log.path, `set-aside-${number}-${offsetName(offset)}.batches`)
@@ -65,7 +68,7 @@ function move(log: LogState, number: number, { path, offset }: WholeFile): strin
   return to
 }
 
-function finish(log: LogState, why: string, keptAs: string[]) {
+export function finishSetAside(log: LogState, why: string, keptAs: string[]) {
   const { disk } = log.directory
   const { logger, deletions } = log.shared
   disk.syncDirectory(log.path)

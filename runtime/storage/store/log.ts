@@ -33,6 +33,7 @@ import { truncateFullyAndStartAt, truncateTo } from '../log/truncate.ts'
 import { expireProducers, type ProducerEntry } from '../producers/state.ts'
 import { expireVerifications, startVerification } from '../producers/verification.ts'
 import { type Held, isClosed, usableForm, use } from './closed-log.ts'
+import { saveTail } from './save-tail.ts'
 
 const NO_RECORDS = Buffer.alloc(0)
 
@@ -124,6 +125,9 @@ const methods: Methods & ThisType<Held & Log> = {
   truncateFullyAndStartAt(offset) {
     truncateFullyAndStartAt(use(this), offset)
     this.future?.follow()
+  },
+  saveTail(offset, isWanted) {
+    return saveTail(this, offset, isWanted)
   },
   truncating() {
     return isClosed(this.form) ? undefined : syncTruncation(this.form)

@@ -2,8 +2,10 @@
  * A follower's log becomes equal to its leader's, however they diverged. The histories come from
  * bugs of Kafka and others.
  */
+import { readFileSync } from 'node:fs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { until } from '../../../support/hang.ts'
 import { change } from './changes.ts'
 import { fetchedPartition, fetchFrom, producedError, produceTo } from './clients.ts'
 import {
@@ -67,6 +69,30 @@ test('bound-before-truncation: a diverged follower never shows uncommitted recor
       seen = Math.max(seen, shown.length)
     }
     assert.is(seen, committed.length)
+  })
+})
+
+test('a follower sets committed records aside before it truncates them', async () => {
+  await withBrokers([1, 2], async (rig) => {
+    const topicId = rig.createTopic('orders')
+    await rig.clock.advance(600)
+    await produced(rig, 1, batchOf(['shared']))
+    rig.network.partition([[1, 100], [2]])
+    rig.apply(change(topicId, 0, { isr: [1] }))
+    rig.fence(2, 1)
+    for (const letter of 'abc') await produced(rig, 1, batchOf([letter.repeat(600_000)]))
+    assert.is(rowAt(rig, 1).highWatermark, 4)
+    const lost = Buffer.from(logAt(rig, 1).read(1, 2_000_000, 4, true))
+    rig.fence(2, -1)
+    rig.apply(change(topicId, 0, { isr: [2], leader: 2 }))
+    rig.network.heal()
+    await until(async () => {
+      await rig.clock.advance(100)
+      return rig.partition('orders').isr.length === 2
+    })
+    assert.equal(endsAt(rig, [1, 2]), [1, 1])
+    const file = `${rig.node(1).folder}/orders-0/set-aside-1-00000000000000000001.batches`
+    assert.ok(readFileSync(file).equals(lost))
   })
 })
 

@@ -153,6 +153,7 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
       durableEnd = Math.min(durableEnd, end())
     },
     truncating: () => undefined,
+    saveTail: async () => {},
     truncateFullyAndStartAt(offset) {
       held = []
       assigned = []
