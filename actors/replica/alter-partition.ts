@@ -96,8 +96,10 @@ export function createAlterPartitions(ports: Ports) {
   const wanted = new Map<Partition, Proposal>()
   const leftCopies = new WeakMap<Partition, LeftCopy>()
   const committed: IsrChanges = { shrinks: 0, expands: 0 }
+  /** Orders all requests, also those for unused replicas, which do not pass through `wanted`. */
   let lastRequest: Promise<unknown> = Promise.resolve()
-  let asking = false
+  /** New proposals gather in `wanted` meanwhile, and share the next request. */
+  let isDraining = false
   let stopped = false
 
   const registeredEpoch = (id: number) => ports.image().brokers().get(id)?.epoch ?? -1
@@ -199,7 +201,7 @@ export function createAlterPartitions(ports: Ports) {
   }
 
   async function askAll(): Promise<void> {
-    asking = true
+    isDraining = true
     // Collect all proposals of this turn in one request.
     await null
     while (wanted.size > 0 && !stopped) {
@@ -210,7 +212,7 @@ export function createAlterPartitions(ports: Ports) {
         if (!stopped) report(proposal, present(answers[index], 'each proposal has an answer'))
       }
     }
-    asking = false
+    isDraining = false
   }
 
   return {
@@ -219,7 +221,7 @@ export function createAlterPartitions(ports: Ports) {
     /** Sends the proposal that is in the partition's context now. */
     propose(row: Partition): void {
       wanted.set(row, proposalOf(row))
-      if (!asking) askAll().catch(halt)
+      if (!isDraining) askAll().catch(halt)
     },
     stop(): void {
       stopped = true

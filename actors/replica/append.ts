@@ -192,7 +192,8 @@ export function createAppends({ clock, log: logger, leading, progress }: Ports) 
         const waiter: CommitWaiter = {
           offset: end,
           gone: false,
-          done: (committed) => answer(index, outcome(partition, committed)),
+          // The high watermark stands still below min ISR, so a commit had enough replicas (P8).
+          done: (committed) => answer(index, committed ? 'NONE' : 'NOT_LEADER_OR_FOLLOWER'),
         }
         waiting.set(index, waiter)
         waitForCommit(partition, waiter)
@@ -256,11 +257,3 @@ export function createAppends({ clock, log: logger, leading, progress }: Ports) 
 /** The high watermark has not reached the batch yet. */
 const isPending = (partition: Partition | undefined, end: number): partition is Partition =>
   partition !== undefined && partition.role !== 'offline' && partition.highWatermark < end
-
-/** The ISR may have shrunk between the append and its commit (P16: the outcome is unknown). */
-function outcome(partition: Partition, committed: boolean): ErrorName {
-  if (!committed) return 'NOT_LEADER_OR_FOLLOWER'
-  return partition.maximalIsr.length < partition.minIsr
-    ? 'NOT_ENOUGH_REPLICAS_AFTER_APPEND'
-    : 'NONE'
-}

@@ -67,25 +67,19 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
   }
 
   /**
-   * The newest data may lie in a directory that is offline. Do not create an empty log: as the last
-   * member of the ISR, this replica could be elected, and the others would truncate their logs to
-   * nothing. A copy in another directory is outdated, because the replica has moved since.
+   * The newest records may lie in a directory that is offline. As in Kafka, such a replica does not
+   * begin anew elsewhere: an election could choose the empty log, and the copies of a whole directory
+   * could fill the other disks. A copy in another directory is outdated, since the replica has moved.
+   *
+   * @param isLastInSync this replica also waits for a directory that was replaced or removed
    */
-  function isAway({ directoryId, state }: Assigned, own: Log | undefined): boolean {
-    if (isOnlineDirectory(directoryId, onlineDirectories())) return false
-    const isGivenUp = own !== undefined && directoryId === LOST_DIRECTORY
-    return !isGivenUp && (state.replicas.length > 1 || store.hasOfflineDirectory())
-  }
-
-  /**
-   * As in Kafka, such a replica does not begin anew elsewhere. An unclean election could choose the
-   * empty log, and the copies of a whole directory could fill the other disks.
-   */
-  function waitsForDirectory(assigned: Assigned): boolean {
-    const { topicId, directoryId } = assigned
+  function waitsForDirectory(assigned: Assigned, isLastInSync: boolean): boolean {
+    const { topicId, directoryId, state } = assigned
     if (isOnlineDirectory(directoryId, onlineDirectories())) return false
     const isGivenUp = directoryId === LOST_DIRECTORY && !hasNone(assigned)
-    return !isGivenUp && store.mayBeOffline(assigned, topicId, directoryId)
+    if (isGivenUp) return false
+    if (isLastInSync && (state.replicas.length > 1 || store.hasOfflineDirectory())) return true
+    return store.mayBeOffline(assigned, topicId, directoryId)
   }
 
   function wishedFor(assigned: Assigned): string | undefined {
@@ -114,8 +108,7 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
       if (onlineDirectories().includes(assigned.directoryId)) {
         return wished === assigned.directoryId ? undefined : wished
       }
-      if (isAwaited(assigned.state, nodeId) && isAway(assigned, undefined)) return undefined
-      if (waitsForDirectory(assigned)) return undefined
+      if (waitsForDirectory(assigned, isAwaited(assigned.state, nodeId))) return undefined
       if (wished !== undefined) return wished
       const working = store.directories().filter((each) => each.online)
       const open = working.filter(({ cordoned }) => !cordoned)
@@ -145,16 +138,15 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
         )
         return { log: undefined, isWithheld: true, isDamaged: true }
       }
-      if (isLastInSync && isAway(assigned, own)) {
-        const fields = { topic, partition, directoryId }
-        logError(
-          fields,
-          `the log directory of the last in-sync replica is offline; repair it and restart the broker. If it is lost, ${ELECT_UNCLEANLY}`,
-        )
-        return { log: undefined, isWithheld: true, isDamaged: false }
+      if (waitsForDirectory(assigned, isLastInSync)) {
+        if (isLastInSync) {
+          logError(
+            { topic, partition, directoryId },
+            `the log directory of the last in-sync replica is offline; repair it and restart the broker. If it is lost, ${ELECT_UNCLEANLY}`,
+          )
+        }
+        return { log: undefined, isWithheld: isLastInSync, isDamaged: false }
       }
-      if (waitsForDirectory(assigned))
-        return { log: undefined, isWithheld: false, isDamaged: false }
       const settings = settingsOf(topic).log
       own?.reconfigure(settings)
       const place = wishedFor(assigned) ?? directoryId
@@ -164,7 +156,8 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
 
     /** A follower copies such a log anew. A replica that the partition counts on keeps what it has. */
     settleHoles(image: MetadataImage): void {
-      for (const own of [...store.logs()].filter(({ hasHole }) => hasHole)) {
+      for (const own of store.logs()) {
+        if (!own.hasHole) continue
         const state = stateOf(image, own)
         const isNeeded =
           state === undefined || state.replicas.length < 2 || isAwaited(state, nodeId)

@@ -11,7 +11,7 @@ import type { Response } from '../../transport/protocol/api.ts'
 import { KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { ReadReplicas } from '../../transport/schemas/read-replicas.ts'
 import { sleep } from '../../transport/timers.ts'
-import { InvariantError, present } from '../common/invariant.ts'
+import { present } from '../common/invariant.ts'
 import { isOnlineDirectory, LOST_DIRECTORY } from '../metadata/directory-ids.ts'
 import { provesLogs } from '../metadata/features.ts'
 import type { MetadataImage } from '../metadata/image.ts'
@@ -20,7 +20,7 @@ import type { Logger } from '../ports/logger.ts'
 import { type Log, type LogStore, StorageError } from '../ports/partition-log.ts'
 import { type Assigned, assignedTo, orOffline } from './assignments.ts'
 import { ELECT_UNCLEANLY, isAwaited, type LocalLogs } from './local-logs.ts'
-import { byTopic, createPartitionMap } from './partition-map.ts'
+import { byTopic, checkSize, createPartitionMap } from './partition-map.ts'
 import { empty, readRecords } from './read.ts'
 import type { TopicSettings } from './topic-settings.ts'
 
@@ -35,6 +35,7 @@ type Ports = {
   settingsOf(topic: string): TopicSettings
   isStopped(): boolean
   giveUp(why: string): void
+  halt(why: unknown): void
 }
 
 type End = { endOffset: number; lastEpoch: number }
@@ -66,29 +67,19 @@ function continues(own: Log, { endOffset, lastEpoch }: End): boolean {
 }
 
 /** Answers from the logs alone, since this broker may be starting, too. */
-export function serveReplicas(ports: Pick<Ports, 'link' | 'store' | 'isStopped'> & Halting): void {
+export function serveReplicas(ports: Pick<Ports, 'link' | 'store' | 'isStopped'>): void {
   ports.link.serve(ReadReplicas, [0, 0], ({ maxBytes, topics }) => {
-    const asked = topics.flatMap(({ partitions, ...topic }) =>
-      partitions.map((each) => ({ ...topic, ...each })),
-    )
-    if (asked.length > (maxBytes > 0 ? 1 : PARTITIONS_MAX)) {
-      refuse('INVALID_REQUEST', `${asked.length} partitions are too many`)
-    }
+    checkSize(topics, maxBytes > 0 ? 1 : PARTITIONS_MAX)
     if (ports.isStopped()) refuse('BROKER_NOT_AVAILABLE', 'the broker has stopped')
-    try {
-      const logs = asked.flatMap((of) => {
-        const own = ports.store.get(of)
-        return own?.topicId === of.topicId && continues(own, of) ? longer(own, of, maxBytes) : []
-      })
-      return { logs }
-    } catch (error) {
-      if (error instanceof InvariantError) ports.halt(error)
-      throw error
-    }
+    const logs = topics.flatMap(({ topic, topicId, partitions }) =>
+      partitions.flatMap((other) => {
+        const own = ports.store.get({ topic, partition: other.partition })
+        return own?.topicId === topicId && continues(own, other) ? longer(own, other, maxBytes) : []
+      }),
+    )
+    return { logs }
   })
 }
-
-type Halting = { halt(why: unknown): void }
 
 function longer(own: Log, other: End, maxBytes: number): Longer {
   const { topicId, partition } = own
@@ -103,7 +94,7 @@ function longer(own: Log, other: End, maxBytes: number): Longer {
 class SilentReplicaError extends Error {}
 
 /** Calls `then` in this turn if there is nothing to ask, and never if the broker gives up. */
-export function copyMissingRecords(ports: Ports & Halting, then: () => void): void {
+export function copyMissingRecords(ports: Ports, then: () => void): void {
   const { nodeId, image, store, isStopped } = ports
   // A backup has a marker that fits its logs, too, but from an earlier run.
   const isProved =
@@ -174,34 +165,36 @@ function createPeers({ link, clock, log, store, image, isStopped }: Ports) {
     }
   }
 
+  /** @returns the answer, or the last failure when the wait is over */
+  async function keepTrying(brokerId: number, all: readonly Assigned[], maxBytes: number) {
+    const mustAnswer = proof !== undefined
+    let since = clock.monotonic()
+    let wasCutOff = false
+    for (let tries = 1; !isStopped(); tries++) {
+      const answer = await tryOnce(brokerId, all, maxBytes)
+      if (typeof answer !== 'string' || answer === 'cannotAnswer' || isStopped()) return answer
+      // A link that is down tells nothing about the other broker, which may also reconnect later.
+      if (!link.isUp()) [since, wasCutOff] = [clock.monotonic(), true]
+      if (!mustAnswer && answer === 'noResponders' && !wasCutOff) return answer
+      if (clock.monotonic() - since >= (mustAnswer ? WAIT_MS : SILENCE_MS)) return answer
+      if (mustAnswer && tries === 1)
+        log.warn({ brokerId }, 'logs are missing; waiting for another replica')
+      if (answer !== 'timeout') await sleep(clock, RETRY_MS)
+    }
+    return []
+  }
+
   return {
     isSilent: (brokerId: number) => silent.has(brokerId),
 
     /** @returns nothing if the broker does not answer; then it is not asked again */
     async read(brokerId: number, all: readonly Assigned[], maxBytes = 0): Promise<Longer[]> {
-      let since = clock.monotonic()
-      let wasCutOff = false
-      for (let tries = 1; !silent.has(brokerId) && !isStopped(); tries++) {
-        const answer = await tryOnce(brokerId, all, maxBytes)
-        if (typeof answer !== 'string') return answer
-        if (isStopped()) break
-        const isHopeless = answer === 'cannotAnswer'
-        // A link that is down tells nothing about the other broker, which may also reconnect later.
-        if (!link.isUp()) [since, wasCutOff] = [clock.monotonic(), true]
-        const waitedMs = clock.monotonic() - since
-        if (proof === undefined) {
-          const isStoppedThere = answer === 'noResponders' && !wasCutOff
-          if (isHopeless || isStoppedThere || waitedMs >= SILENCE_MS) break
-        } else if (isHopeless || waitedMs >= WAIT_MS) {
-          throw new SilentReplicaError(
-            explain(present(all[0], 'a replica'), brokerId, proof, isHopeless),
-          )
-        } else if (tries === 1)
-          log.warn({ brokerId }, 'logs are missing; waiting for another replica')
-        if (answer !== 'timeout') await sleep(clock, RETRY_MS)
-      }
+      const answer = silent.has(brokerId) ? [] : await keepTrying(brokerId, all, maxBytes)
+      if (typeof answer !== 'string') return answer
       silent.add(brokerId)
-      return []
+      if (proof === undefined || isStopped()) return []
+      const first = present(all[0], 'a replica')
+      throw new SilentReplicaError(explain(first, brokerId, proof, answer === 'cannotAnswer'))
     },
   }
 }

@@ -1,4 +1,5 @@
 /** Collections of partitions. They build no string for a key, since there may be millions. */
+import { refuse } from '../../transport/protocol/errors.ts'
 
 export type TopicIdPartition = { topicId: string; partition: number }
 
@@ -49,4 +50,14 @@ export function take<Key, Value>(
     if (taken.push(value) === count) break
   }
   return taken
+}
+
+/** Refuses a request of another broker that names more partitions than one turn can handle. */
+export function checkSize(
+  topics: readonly { partitions: readonly unknown[] }[],
+  max: number,
+): void {
+  const count = topics.reduce((sum, { partitions }) => sum + partitions.length, 0)
+  if (count > max)
+    refuse('INVALID_REQUEST', `${count} partitions are more than the limit of ${max}`)
 }

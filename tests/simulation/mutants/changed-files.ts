@@ -3,6 +3,11 @@ import { instead, type Mutant, restless } from './mutant.ts'
 
 const copying = 'actors/replica/missing-records.ts'
 const lastReplica = { scenario: 'last-replica-copies-missing-records' }
+const onlyTheLastWaits = instead(
+  'actors/replica/local-logs.ts',
+  'waitsForDirectory',
+  '(assigned, isLast) => isLast && original(assigned, true)',
+)
 const withChangedFiles = {
   brokers: 3,
   controllers: 1,
@@ -61,7 +66,7 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'a replica of an unreadable directory begins anew in another one',
     rules: ['P2', 'scenario'],
-    patches: [instead('actors/replica/local-logs.ts', 'waitsForDirectory', '() => false')],
+    patches: [onlyTheLastWaits],
     run: { scenario: 'directory-unreadable-without-a-leader' },
   },
   {
@@ -81,7 +86,7 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'an unclean election chooses a replica that began anew beside an unreadable directory',
     rules: ['P2', 'P3', 'P10', 'R11'],
-    patches: [instead('actors/replica/local-logs.ts', 'waitsForDirectory', '() => false')],
+    patches: [onlyTheLastWaits],
     run: withChangedFiles,
   },
   {

@@ -34,13 +34,8 @@ export const diskMutants: Mutant[] = [
     patches: [
       instead(
         'actors/replica/local-logs.ts',
-        'isAway',
-        '(assigned, own) => own === undefined && original(assigned, own)',
-      ),
-      instead(
-        'actors/replica/local-logs.ts',
         'waitsForDirectory',
-        '(assigned) => hasNone(assigned) && original(assigned)',
+        '(assigned, isLast) => hasNone(assigned) && original(assigned, isLast)',
       ),
     ],
     run: { scenario: 'old-copy-while-the-last-is-away' },

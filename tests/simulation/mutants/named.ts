@@ -149,7 +149,13 @@ export const namedMutants: Mutant[] = [
   {
     name: 'the last member of an ISR leads after it lost its disk',
     rules: ['P2', 'P1', 'scenario'],
-    patches: [instead('actors/replica/local-logs.ts', 'isAway', '() => false')],
+    patches: [
+      instead(
+        'actors/replica/local-logs.ts',
+        'waitsForDirectory',
+        '(assigned) => original(assigned, false)',
+      ),
+    ],
     run: { scenario: 'last-replica-standing' },
   },
   {
