@@ -2,9 +2,9 @@
  * Copies missing records from the other replicas, before a broker that starts may be elected (P27).
  *
  * The last in-sync replica leads again with whatever its disk holds, and in Kafka the others then
- * truncate their logs to it. Here it first takes the longest log that continues its own. It never
- * truncates for that, so it keeps all committed records. What it gains without having lost it was
- * never committed, and any leader may commit such records.
+ * truncate their logs to it. Here it first takes the longest log that continues its own. It
+ * truncates only records that a later leader has certainly replaced. Records that it gains without
+ * having lost them were never committed, and any leader may commit such records.
  */
 import { type Link, LinkError } from '../../transport/links/link.ts'
 import type { Response } from '../../transport/protocol/api.ts'
@@ -21,8 +21,10 @@ import { type Log, type LogStore, StorageError } from '../ports/partition-log.ts
 import { type Assigned, assignedTo, orOffline } from './assignments.ts'
 import { ELECT_UNCLEANLY, isAwaited, type LocalLogs } from './local-logs.ts'
 import { byTopic, checkSize, createPartitionMap } from './partition-map.ts'
-import { empty, readRecords } from './read.ts'
+import { empty, endOfEpoch, readRecords } from './read.ts'
+import type { ReplicaTable } from './table.ts'
 import type { TopicSettings } from './topic-settings.ts'
+import { commonEnd } from './truncation.ts'
 
 type Ports = {
   nodeId: number
@@ -31,6 +33,7 @@ type Ports = {
   log: Logger
   store: LogStore
   logs: LocalLogs
+  table: ReplicaTable
   image(): MetadataImage
   settingsOf(topic: string): TopicSettings
   isStopped(): boolean
@@ -39,6 +42,7 @@ type Ports = {
 }
 
 type End = { endOffset: number; lastEpoch: number }
+type Asking = End & { latestEpoch: number; leaderEpoch: number }
 type Longer = Response<typeof ReadReplicas>['logs'][number]
 type Source = Longer & { brokerId: number }
 
@@ -66,15 +70,34 @@ function continues(own: Log, { endOffset, lastEpoch }: End): boolean {
   return lastEpoch <= (own.epochAt(start) ?? own.latestEpoch() ?? -1)
 }
 
+/**
+ * Whether this log proves that the end of the other one is outdated. A later epoch alone does not: a
+ * still later leader may have committed that end, without a record of its own. So the later record must
+ * be committed, or come from the last leader. `latestEpoch` shows an unclean election of the other log.
+ */
+function replaces(own: Log, highWatermark: number, other: Asking): boolean {
+  if (own.hasHole || other.lastEpoch < 0 || other.leaderEpoch < 0) return false
+  const { lastEpoch } = endOf(own)
+  // The epoch has risen once more when the partition lost its leader.
+  const isOfLastLeader = lastEpoch >= other.leaderEpoch - 1
+  return (isOfLastLeader ? lastEpoch : (own.epochAt(highWatermark - 1) ?? -1)) > other.latestEpoch
+}
+
 /** Answers from the logs alone, since this broker may be starting, too. */
-export function serveReplicas(ports: Pick<Ports, 'link' | 'store' | 'isStopped'>): void {
+export function serveReplicas(ports: Pick<Ports, 'link' | 'store' | 'table' | 'isStopped'>): void {
   ports.link.serve(ReadReplicas, [0, 0], ({ maxBytes, topics }) => {
     checkSize(topics, maxBytes > 0 ? 1 : PARTITIONS_MAX)
     if (ports.isStopped()) refuse('BROKER_NOT_AVAILABLE', 'the broker has stopped')
     const logs = topics.flatMap(({ topic, topicId, partitions }) =>
       partitions.flatMap((other) => {
         const own = ports.store.get({ topic, partition: other.partition })
-        return own?.topicId === topicId && continues(own, other) ? longer(own, other, maxBytes) : []
+        if (own?.topicId !== topicId) return []
+        if (continues(own, other)) return longer(own, other, maxBytes)
+        const committed =
+          ports.table.find(own)?.highWatermark ?? ports.store.checkpointedHighWatermark(own)
+        if (!replaces(own, committed, other)) return []
+        const { epoch, endOffset } = endOfEpoch(own, other.lastEpoch)
+        return { ...longer(own, other, 0), divergingEpoch: epoch, divergingEnd: endOffset }
       }),
     )
     return { logs }
@@ -87,7 +110,15 @@ function longer(own: Log, other: End, maxBytes: number): Longer {
   const from = Math.max(other.endOffset, startOffset)
   const bytes = Math.min(maxBytes, BYTES_MAX)
   const records = bytes > 0 ? readRecords(own, from, bytes, own.endOffset(), true).records : empty
-  return { topicId, partition, ...endOf(own), startOffset, records }
+  return {
+    topicId,
+    partition,
+    ...endOf(own),
+    startOffset,
+    records,
+    divergingEpoch: -1,
+    divergingEnd: -1,
+  }
 }
 
 /** Logs are certainly missing, and a broker that may have their records does not answer. */
@@ -146,7 +177,12 @@ function createPeers({ link, clock, log, store, image, isStopped }: Ports) {
 
   function ask(brokerId: number, all: readonly Assigned[], maxBytes: number) {
     const names = new Map(all.map(({ topicId, topic }) => [topicId, topic]))
-    const ends = byTopic(all, (of) => ({ partition: of.partition, ...endOf(store.get(of)) }))
+    const ends = byTopic(all, (of) => ({
+      partition: of.partition,
+      ...endOf(store.get(of)),
+      latestEpoch: store.get(of)?.latestEpoch() ?? -1,
+      leaderEpoch: of.state.leaderEpoch,
+    }))
     const topics = ends.map((each) => ({ ...each, topic: names.get(each.topicId) ?? '' }))
     const options = { timeoutMs: TIMEOUT_MS, lane: 'bulk', mayLackInbox: true } as const
     return link.call(ReadReplicas, 0, brokerId, { maxBytes, topics }, options)
@@ -248,20 +284,27 @@ async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[]):
   }
 }
 
+/** Replication throttles do not apply: they spare in-sync replicas, and the whole broker waits. */
 async function copy(ports: Ports, peers: Peers, assigned: Assigned, source: Source): Promise<void> {
   const { log, store, isStopped } = ports
   const { topic, partition } = assigned
   const from = endOf(store.get(assigned)).endOffset
   let own: Log | undefined
   try {
-    for (let end = from; end < source.endOffset; ) {
+    let mayDiverge = source.divergingEnd >= 0
+    for (let end = from; mayDiverge || end < source.endOffset; ) {
       const [more] = await peers.read(source.brokerId, [assigned], BYTES_MAX)
       if (more === undefined || isStopped()) break
       own = ownLog(ports, assigned)
       if (own === undefined) break
-      if (end < more.startOffset) own.truncateFullyAndStartAt(more.startOffset)
+      const epoch = own.latestEpoch()
+      mayDiverge = more.divergingEnd >= 0
+      if (mayDiverge) await truncateOutdated(ports, own, more)
+      else if (end < more.startOffset) own.truncateFullyAndStartAt(more.startOffset)
+      await own.truncating()
+      if (isStopped() || store.get(assigned) !== own) return
       own.appendAsFollower(more.records, more.lastEpoch, true)
-      if (own.endOffset() === end) break
+      if (own.endOffset() === end && own.latestEpoch() === epoch) break
       end = own.endOffset()
     }
     if (own === undefined || isStopped()) return
@@ -277,6 +320,17 @@ async function copy(ports: Ports, peers: Peers, assigned: Assigned, source: Sour
     if (!(error instanceof KafkaError)) throw error
     log.warn({ topic, partition, err: error }, 'the records of another replica are invalid')
   }
+}
+
+/** The records are set aside, since they may have been committed before an unclean election. */
+async function truncateOutdated({ store, isStopped }: Ports, own: Log, other: Longer) {
+  const offset = commonEnd(own, { epoch: other.divergingEpoch, endOffset: other.divergingEnd })
+  const isWanted = () => !isStopped() && store.get(own) === own
+  await own.saveTail(offset, isWanted)
+  if (!isWanted()) return
+  // Records before the start of the other log cannot be compared.
+  if (offset <= other.startOffset) own.truncateFullyAndStartAt(other.startOffset)
+  else own.truncateTo(offset)
 }
 
 /** @returns undefined if the replica cannot take records */

@@ -3,14 +3,23 @@
  * its partitions. It travels only over the link, so no listener serves it, and its key is not Kafka's.
  */
 import { api } from '../protocol/api.ts'
-import { array, int32, int64, records, string, uuid } from '../protocol/schema.ts'
+import { array, int32, int64, records, string, tagged, uuid } from '../protocol/schema.ts'
 
 /** `lastEpoch` is the leader epoch of the record before `endOffset`, or -1 if that is not known. */
 const end = { partition: int32, endOffset: int64, lastEpoch: int32 }
 
-/** The answer names the logs that continue those in the request, with `maxBytes` of their records. */
+/** The newest epoch that the log knows, even without records, and the epoch of the partition. */
+const epochs = { latestEpoch: tagged(0, int32, -1), leaderEpoch: tagged(1, int32, -1) }
+
+/** As in Fetch. It is set in place of records if the log in the request must be truncated first. */
+const diverging = { divergingEpoch: tagged(0, int32, -1), divergingEnd: tagged(1, int64, -1) }
+
+/** The answer names the logs that continue or replace those in the request, with `maxBytes` of their records. */
 export const ReadReplicas = api(
   { key: 10_003, name: 'ReadReplicas', versions: [0, 0], flexible: 0, listeners: [] },
-  { maxBytes: int32, topics: array({ topic: string, topicId: uuid, partitions: array(end) }) },
-  { logs: array({ topicId: uuid, ...end, startOffset: int64, records }) },
+  {
+    maxBytes: int32,
+    topics: array({ topic: string, topicId: uuid, partitions: array({ ...end, ...epochs }) }),
+  },
+  { logs: array({ topicId: uuid, ...end, startOffset: int64, records, ...diverging }) },
 )

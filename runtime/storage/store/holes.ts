@@ -5,9 +5,11 @@
  */
 
 import { nextOffset } from '../../../transport/records/batch.ts'
+import type { EpochEntry } from '../files/checkpoints.ts'
 import type { Pause } from '../files/pause.ts'
 import { expectGaps } from '../log/append.ts'
 import { showsCompaction } from '../log/gaps.ts'
+import { epochAt } from '../log/leader-epochs.ts'
 import { sizeOf } from '../log/retention.ts'
 import { firstSegment, type LogState, mayHaveGaps, segmentAt } from '../log/state.ts'
 import type { Summary } from '../log/summary.ts'
@@ -51,6 +53,13 @@ function reaches({ shared: { files } }: LogState, segment: Segment, offset: numb
     if (end >= offset) return true
   }
   return false
+}
+
+/** An old copy can have the end and the size of the log, if a producer has sent its last batch again. */
+export function endsInOtherEpoch(log: LogState, { endOffset }: Summary, entries: EpochEntry[]) {
+  const left = epochAt({ entries, changed: false }, endOffset - 1)
+  const found = epochAt(log.epochs, endOffset - 1)
+  return endOffset === log.endOffset && left !== undefined && found !== undefined && left !== found
 }
 
 /** Renames the folder to `*-stray`. The replica continues as if its folder had been lost (S18). */

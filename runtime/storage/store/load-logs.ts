@@ -20,7 +20,7 @@ import { type Damage, firstSegment } from '../log/state.ts'
 import { fitsFiles, parseListed } from '../log/summary.ts'
 import { closedLog, describeFiles, isClosed, originOf } from './closed-log.ts'
 import type { Directories } from './directories.ts'
-import { hasHole } from './holes.ts'
+import { endsInOtherEpoch, hasHole } from './holes.ts'
 import { type LogAsLeft, loadLog } from './load-log.ts'
 import { forgetMoved } from './log-copies.ts'
 import { folderOf, listFolders, METADATA_PARTITION, uniqueName } from './log-folders.ts'
@@ -203,6 +203,8 @@ async function load(logs: StoredLogs, place: DirectoryLogs, of: TopicPartition, 
   const isListed = text?.startsWith(topicId) === true
   const atStop = isListed && directory.logsDigest !== undefined ? parseListed(text) : undefined
   if (await hasHole(state, atStop?.summary, pauseOf(logs.shared.clock))) log.hasHole = true
+  if (atStop?.summary !== undefined && endsInOtherEpoch(state, atStop.summary, atStop.epochs))
+    log.hasHole = true
   // The summary stays, so that the next start finds the hole, too.
   if (isListed) log.listed = log.hasHole ? text : topicId
   return log

@@ -64,6 +64,20 @@ export const changedFileMutants: Mutant[] = [
     run: { scenario: 'high-watermark-is-too-high' },
   },
   {
+    name: 'the last replica keeps records that a later leader has replaced',
+    rules: ['P2', 'P10', 'scenario'],
+    patches: [instead(copying, 'replaces', '() => false')],
+    run: { scenario: 'old-copy-ends-in-truncated-records' },
+  },
+  {
+    name: 'the last replica gives way to uncommitted records of a later epoch',
+    rules: ['P2', 'P3', 'scenario'],
+    patches: [
+      instead(copying, 'replaces', '(own, _, other) => original(own, own.endOffset(), other)'),
+    ],
+    run: { scenario: 'later-epoch-was-never-committed' },
+  },
+  {
     name: 'a replica of an unreadable directory begins anew in another one',
     rules: ['P2', 'scenario'],
     patches: [onlyTheLastWaits],
