@@ -1,17 +1,22 @@
 /** Draws how an operator changes the files of stopped brokers, and a topic that suits these faults. */
 import type { ChangeFiles } from '../faults/change-files.ts'
-import { fileChanges } from '../faults/file-changes.ts'
+import { type FileChange, fileChanges } from '../faults/file-changes.ts'
 import type { ClusterShape } from '../world/cluster.ts'
 import { type SeededRandom, someOf } from '../world/random.ts'
 import type { ProducerSpec, TopicSpec } from '../world/script.ts'
 import { type Times, times } from './times.ts'
-import { drawSends } from './workload.ts'
+import { drawDeletions, drawSends } from './workload.ts'
 
 /**
  * This topic has two replicas, and commits a record only on both. So even an unclean election must
  * lose nothing. Its logs have many segments.
  */
 const PAIRED = 'paired'
+/** From this time on, its logs have a segment in their middle. */
+const GROWN_MS = 6_000
+
+/** These changes leave a hole, a suspect log or an old log. */
+const losses: FileChange[] = ['deleteSegment', 'shortenSegment', 'deleteFolders', 'restoreAll']
 
 export function drawChangedFiles(draw: Times & { shape: ClusterShape }) {
   const { shape, faultyMs, random } = draw
@@ -32,11 +37,22 @@ export function drawChangedFiles(draw: Times & { shape: ClusterShape }) {
   const producer: ProducerSpec = { name: 'of-paired', acks: -1, inFlightMax: 5 }
   const sends = { producer, index: 0, topics: [topic], faultyMs, random, sendEveryMs: 400 }
   const uncleanRate = directoriesOf(pair[0]!) > 1 ? 0.3 : 0
-  const faults = [...times(draw)].map((at) => ({
+  const drawn = [...times(draw)].map((at) => ({
     at,
     ...(random.chance(uncleanRate) ? drawWithUnclean(pair, random) : drawChange(brokers, random)),
   }))
-  return { topic, producer, actions: [...drawSends(sends), ...faults] }
+  const sent = [...drawSends(sends)]
+  const faults = drawn.map((fault) => {
+    const isAimed = fault.at >= GROWN_MS && !fault.uncleanTopic && random.chance(0.5)
+    return isAimed
+      ? { at: fault.at, ...drawLastReplica(random.pick(pair), brokers, random) }
+      : fault
+  })
+  // A copy of such a log begins above offset 0.
+  const deletions = random.chance(0.5)
+    ? drawDeletions({ topics: [topic], faultyMs, random }).filter(({ at }) => at >= GROWN_MS)
+    : []
+  return { topic, producer, actions: [...sent, ...faults, ...deletions] }
 }
 
 const drawCommon = (random: SeededRandom) =>
@@ -54,6 +70,19 @@ function drawChange(brokers: number[], random: SeededRandom): ChangeFiles {
     node: random.chance(0.7) ? inTurn.at(-1)! : random.pick(inTurn),
     stops: random.chance(0.4) ? 'all' : inTurn,
     changes: Array.from({ length: random.pick([1, 1, 2, 3]) }, () => random.pick(fileChanges)),
+  }
+}
+
+function drawLastReplica(node: number, brokers: number[], random: SeededRandom): ChangeFiles {
+  const change = random.pick(losses)
+  return {
+    ...drawCommon(random),
+    // After a clean stop, the other replicas are often eligible, and one of them leads instead.
+    how: random.pick(['stop', 'kill'] as const),
+    node,
+    stops: [...brokers.filter((id) => id !== node), node],
+    changes: change.endsWith('Segment') ? [change, change] : [change],
+    isBackupOutdated: change === 'restoreAll',
   }
 }
 

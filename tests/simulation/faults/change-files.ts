@@ -6,7 +6,7 @@
  * All other faults end first, and none begins until each partition of that broker has a leader again.
  */
 import type { PartitionState } from '../../../actors/metadata/image.ts'
-import { LOG_STARTS } from '../../../runtime/storage/files/checkpoints.ts'
+import { HIGH_WATERMARKS, LOG_STARTS } from '../../../runtime/storage/files/checkpoints.ts'
 import { META_PROPERTIES } from '../../../runtime/storage/files/meta-properties.ts'
 import { ElectLeaders } from '../../../transport/schemas/43-elect-leaders.ts'
 import { IncrementalAlterConfigs } from '../../../transport/schemas/44-incremental-alter-configs.ts'
@@ -35,6 +35,8 @@ export type ChangeFiles = {
   stops: number[] | 'all'
   how: 'stop' | 'kill'
   changes: FileChange[]
+  /** The broker first crashes with records that no follower has, and the backup is made then. */
+  isBackupOutdated?: boolean
   /** This topic allows unclean elections meanwhile. Each of its replicas must have all committed records. */
   uncleanTopic?: string
   /** Chooses the files, the order of the starts, and all delays. */
@@ -57,6 +59,13 @@ function hasDiverged(restored: readonly Entry[], former: readonly Entry[]): bool
   const end = restored.at(-1)
   const later = end && former.find(({ last }) => last >= end.last)
   return later !== undefined && later.base <= end!.last && later.epoch !== end!.epoch
+}
+
+/** The high watermark in the memory of a broker, or in the checkpoint beside its log. */
+function highWatermarkAt({ parts, disk }: SimNode, of: PartitionOf, folder: string): number {
+  const text = disk.file(`${parentOf(folder)}/${HIGH_WATERMARKS}`)?.data.toString('utf8')
+  const line = text?.split('\n').find((each) => each.startsWith(`${of.topic} ${of.partition} `))
+  return parts?.broker?.host.replicas.peek(of)?.highWatermark ?? Number(line?.split(' ')[2] ?? 0)
 }
 
 export function createChangeFilesFault(ports: Ports) {
@@ -123,6 +132,16 @@ export function createChangeFilesFault(ports: Ports) {
   /** No other replica is ready to lead, so this broker may come back as the last in-sync replica. */
   const mayBeLast = (node: SimNode, { state }: Replicated): boolean =>
     !state.isr.some((id) => id !== node.id && serves(cluster.node(id)))
+
+  /** Another replica knows that a record of a later epoch than this broker's last one is committed. */
+  function isProvedOutdated(node: SimNode, each: Replicated): boolean {
+    const own = checker.logs.viewOf(node.id, each.of)?.entries.at(-1) ?? NO_ENTRY
+    return each.state.replicas.some((id) => {
+      const view = checker.logs.viewOf(id, each.of)
+      const end = view ? highWatermarkAt(cluster.node(id), each.of, view.folder) : 0
+      return view?.entries.some(({ epoch, last }) => epoch > own.epoch && last < end)
+    })
+  }
 
   const isInSync = (node: SimNode, topic: string | undefined) =>
     partitionsOf(node).every(
@@ -209,10 +228,11 @@ export function createChangeFilesFault(ports: Ports) {
     checker.restored(node)
     checker.logs.refresh()
     const isVisible = isLossVisible(node, changed)
-    // Over TCP, a broker cannot ask the others for records. And it never truncates to make room for them.
+    // Over TCP, a broker cannot ask the others for records. And it truncates only on proof.
     const isHelpless = (each: Replicated, at: number) =>
       mayBeLast(node, each) &&
-      ((cluster.isOverTcp && !isVisible) || hasDiverged(entriesOf(each), former[at]!))
+      ((cluster.isOverTcp && !isVisible) ||
+        (hasDiverged(entriesOf(each), former[at]!) && !isProvedOutdated(node, each)))
     if (partitions.some(isHelpless) || looksCompacted(node, changed)) {
       changeFiles(node, 'restoreAll', { backup: before, random })
       checker.restored(node)
@@ -302,6 +322,15 @@ export function createChangeFilesFault(ports: Ports) {
     return others.length * 2 > voters.length
   }
 
+  async function backUpUncommitted(node: SimNode): Promise<void> {
+    const { intercept } = network
+    network.intercept = ({ what, from }) => what === 'Fetch answer' && from === node.id
+    await sleep(1_000)
+    network.intercept = intercept
+    if (node.end !== undefined) cluster.kill(node)
+    backups.set(JSON.stringify(node.directories), backUp(node))
+  }
+
   async function run(node: SimNode, fault: ChangeFiles): Promise<void> {
     const { uncleanTopic, changes } = fault
     const random = seededRandom(fault.seed)
@@ -312,6 +341,10 @@ export function createChangeFilesFault(ports: Ports) {
       return nodes.every(isWell) && isInSync(node, uncleanTopic)
     }
     if (!(await within(CALM_MS, isCalm))) return
+    if (fault.isBackupOutdated) {
+      await backUpUncommitted(node)
+      if (!(await within(CALM_MS, isCalm))) return
+    }
     const backup = backups.get(JSON.stringify(node.directories)) ?? backUp(node)
     if (uncleanTopic) await allowUnclean(uncleanTopic, 'true')
     await sleep(random.between(0, 3_000))
