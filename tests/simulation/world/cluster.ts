@@ -3,6 +3,7 @@
  * node. It keeps the disk, and its node may crash, restart or pause.
  */
 
+import { InvariantError } from '../../../actors/common/invariant.ts'
 import type { Intercept } from '../../../actors/connection/intercept.ts'
 import type { MetadataImage } from '../../../actors/metadata/image.ts'
 import type { ReplicaKey } from '../../../actors/quorum/types.ts'
@@ -259,7 +260,9 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     const { isStricken, refused = node.mayRefuse } = node
     node.endedBy = why
     if (isCurrent) ended(node)
-    if (isCurrent && refused !== undefined && !isStricken) {
+    // No fault excuses a broken invariant.
+    if (why instanceof InvariantError) ports.onFailure(node, why)
+    else if (isCurrent && refused !== undefined && !isStricken) {
       node.refused = undefined
       trace.note(
         'refused to start',
