@@ -372,4 +372,5 @@ function createAll(names: string[], caller: Caller, host: BrokerHost): void {
     .finally(() => {
       for (const name of fresh) underway.delete(name)
     })
+    .catch(host.halt)
 }

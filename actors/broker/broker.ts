@@ -161,7 +161,7 @@ export function hostBroker(ports: BrokerPorts): Broker {
     transitions,
   })
   const groups = ports.groups(replicas, shareState.persister)
-  const producerIds = createProducerIds({ nodeId, brokerEpoch, controller })
+  const producerIds = createProducerIds({ nodeId, brokerEpoch, controller, halt })
   const brokers = createAskBroker({
     link,
     handlers: betweenBrokers,
@@ -187,6 +187,7 @@ export function hostBroker(ports: BrokerPorts): Broker {
   const host: BrokerHost = {
     ...{ nodeId, clusterId, config, clock, random, log, image, brokerEpoch, controller, groups },
     ...(ports.logLevels && { logLevels: ports.logLevels }),
+    halt,
     replicas,
     producerIds,
     transactions,

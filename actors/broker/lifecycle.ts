@@ -79,7 +79,7 @@ export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
     actions: {
       sendRegistration: ({ context }) => void register(context.sent),
       sendHeartbeat: ({ context }, wants) =>
-        void sendHeartbeat(context.sent, context.brokerEpoch, wants),
+        void sendHeartbeat(context.sent, context.brokerEpoch, wants).catch(ports.halt),
       reportUnregistered: () =>
         ports.giveUp(
           `broker ${nodeId} could not register within ${registrationTimeoutMs} ms ` +

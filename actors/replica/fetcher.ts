@@ -87,7 +87,7 @@ export function createFetcher(ports: FetcherPorts) {
     // The first answer of a session comes at once, so wait for it.
     if (state === 'fetching' && !session.stands) return
     state = 'due'
-    void Promise.resolve().then(fetch)
+    Promise.resolve().then(fetch).catch(halt)
   }
 
   function backOff(ms: number) {
@@ -148,7 +148,7 @@ export function createFetcher(ports: FetcherPorts) {
     } catch (error) {
       return halt(error)
     }
-    void fetch()
+    fetch().catch(halt)
   }
 
   const pauseMs = () =>

@@ -24,6 +24,7 @@ export async function openBroker(
       clock: dataClock,
       random,
       logger: loggers.of('storage'),
+      halt,
       nodesInProcess: base.nodesInProcess,
       configOf: (topic) =>
         effectiveTopicConfig(config, loader.image().configs({ type: 'topic', name: topic })),

@@ -33,6 +33,7 @@ export async function openMetadata(base: NodeBase) {
       directories: base.directories,
       clock,
       logger: base.log,
+      halt: base.halt,
       config: metadataLogConfig(node),
     }),
   )

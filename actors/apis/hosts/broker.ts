@@ -31,6 +31,8 @@ export type BrokerHost = Features & {
   readonly clock: Clock
   readonly random: Random
   readonly log: Logger
+  /** Ends the node, after a bug in work that no request waits for. */
+  halt(why: unknown): void
   /** If absent, the node has no loggers whose levels can change. */
   readonly logLevels?: LogLevels
   /** The address of the Schema Registry in this process, which starts after the broker. */

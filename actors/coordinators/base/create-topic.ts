@@ -13,6 +13,7 @@ export type Creator = {
   readonly config: Config
   readonly log: Logger
   readonly controller: ControllerChannel
+  halt(why: unknown): void
 }
 type NewTopic = Request<typeof CreateTopics>['topics'][number]
 
@@ -55,4 +56,5 @@ export function createInternalTopic(host: Creator, topic: NewTopic): void {
       log.warn({ err: error }, `${name} could not be created; the next client asks again`)
     })
     .finally(() => underWay.delete(name))
+    .catch(host.halt)
 }

@@ -85,7 +85,7 @@ export function createTransactionCoordinator(ports: TransactionPorts): Transacti
   const host = hostTransactions({
     ...ports,
     transactionVersion: () => transactionVersion(image()),
-    markers: createMarkers({ clock, log, image, write: ports.writeMarkers }),
+    markers: createMarkers({ clock, log, image, halt, write: ports.writeMarkers }),
     locate(transactionalId) {
       const shard = topic.find(transactionalId)
       const entry = shard?.entries.get(transactionalId)

@@ -20,6 +20,7 @@ type MarkersRequest = Request<typeof WriteTxnMarkers>
 export type MarkerPorts = {
   clock: Clock
   log: Logger
+  halt(why: unknown): void
   image(): MetadataImage
   /** Asks a broker, perhaps this one. Rejects if there is no answer. */
   write(
@@ -73,7 +74,7 @@ export function isLateCopyHarmless({ markers }: MarkersRequest): boolean {
 type Sending = { job: MarkerJob; left: Set<TopicPartition>; timeoutMs: number }
 type Part = { sending: Sending; partitions: TopicPartition[] }
 
-export function createMarkers({ clock, log, image, write }: MarkerPorts) {
+export function createMarkers({ clock, log, image, write, halt }: MarkerPorts) {
   const queues = new Map<number, Part[]>()
 
   /** @returns undefined if the partition was deleted, -1 if it has no leader now */
@@ -115,7 +116,7 @@ export function createMarkers({ clock, log, image, write }: MarkerPorts) {
     queues.set(leader, parts)
     clock.setTimeout(() => {
       queues.delete(leader)
-      void send(leader, parts)
+      send(leader, parts).catch(halt)
     }, 0)
   }
 

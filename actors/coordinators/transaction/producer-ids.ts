@@ -10,7 +10,12 @@ import { AllocateProducerIds } from '../../../transport/schemas/67-allocate-prod
 import { rethrowIfBroken } from '../../common/invariant.ts'
 import type { ControllerChannel } from '../../requests/controller-channel.ts'
 
-type Ports = { nodeId: number; brokerEpoch(): number; controller: ControllerChannel }
+type Ports = {
+  nodeId: number
+  brokerEpoch(): number
+  controller: ControllerChannel
+  halt(why: unknown): void
+}
 type Block = { next: number; end: number; prefetchFrom: number }
 
 export type ProducerIds = {
@@ -22,7 +27,7 @@ const TIMEOUT_MS = 5_000
 /** The next block is requested when this share of the current one is used. */
 const PREFETCH_AT = 0.9
 
-export function createProducerIds({ nodeId, brokerEpoch, controller }: Ports): ProducerIds {
+export function createProducerIds({ nodeId, brokerEpoch, controller, halt }: Ports): ProducerIds {
   let current: Block = { next: 0, end: 0, prefetchFrom: 0 }
   let following: Block | undefined
   let asking: Promise<void> | undefined
@@ -61,7 +66,7 @@ export function createProducerIds({ nodeId, brokerEpoch, controller }: Ports): P
     const id = current.next++
     // Ignore a failure here: the next client that needs the block requests it again.
     if (current.next >= current.prefetchFrom && following === undefined)
-      prefetch().catch(rethrowIfBroken)
+      prefetch().catch(rethrowIfBroken).catch(halt)
     return id
   }
 

@@ -8,7 +8,7 @@ import { type LinePorts, lineTo } from './line.ts'
 import { failedReplicas, refusals, SEE_ITS_LOG } from './refusals.ts'
 import { type Order, partitionsIn } from './requests.ts'
 
-export type QueuePorts = LinePorts & { log: Logger }
+export type QueuePorts = LinePorts & { log: Logger; halt(why: unknown): void }
 
 /** Beyond these, it is cheaper to send everything again. */
 const REQUESTS_MAX = 1_000
@@ -129,20 +129,21 @@ function senderOf(row: Row, broker: BrokerState, ports: QueuePorts) {
       return error.message
     })
     if (isClosed()) return
-    if (why === undefined) return void next()
+    if (why === undefined) return sendNext()
     if (why !== row.failure?.why)
       log.warn({ why }, 'a request to a ZooKeeper-mode broker has failed')
     const { since = clock.monotonic(), count = 0 } = row.failure ?? {}
     row.failure = { why, since, count: count + 1 }
-    timer = clock.setTimeout(() => void next(), Math.min(BACKOFF_MS_MAX, BACKOFF_MS * 2 ** count))
+    timer = clock.setTimeout(sendNext, Math.min(BACKOFF_MS_MAX, BACKOFF_MS * 2 ** count))
   }
+  const sendNext = (): void => void next().catch(ports.halt)
   const isClosed = () => state === 'closed'
 
   return {
     replicas,
     isBusy: () => state === 'busy',
     wake(): void {
-      if (state === 'idle') void next()
+      if (state === 'idle') sendNext()
     },
     close(): void {
       state = 'closed'

@@ -8,7 +8,9 @@ import { protocolMapOf } from '../../config/listeners.ts'
 import { channelAt, interBrokerListenerOf } from '../../config/node-channels.ts'
 import { channelOf, type TcpPorts } from '../tcp/link.ts'
 
-export type NodePorts = Pick<TcpPorts, 'node' | 'clock' | 'random' | 'log' | 'dial'>
+export type NodePorts = Pick<TcpPorts, 'node' | 'clock' | 'random' | 'log' | 'dial'> & {
+  halt(why: unknown): void
+}
 
 /**
  * Call it at the start of the node, so that a wrong configuration shows before the migration begins.
@@ -35,6 +37,7 @@ export function oldBrokersOf(ports: NodePorts): (zkControllerEpoch: number) => O
       zkControllerEpoch,
       clock,
       log,
+      halt: ports.halt,
       listener,
       channel,
       timeoutMs,

@@ -29,7 +29,7 @@ export function flush(log: LogState): Promise<number> {
 
 /** If the flush fails, the directory goes offline, and its listeners handle that. */
 export function flushInBackground(log: LogState) {
-  flush(log).catch(rethrowIfBroken)
+  flush(log).catch(rethrowIfBroken).catch(log.shared.halt)
 }
 
 function begin(log: LogState): Promise<number> {

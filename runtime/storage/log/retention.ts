@@ -97,7 +97,7 @@ function dropFirst(log: LogState, count: number, nowMs: number) {
   truncateEpochsFromStart(log.epochs, end)
   checkOrder(log)
   log.leaving.push(dropped)
-  removeFiles(log, dropped, end).catch(ignoreOffline)
+  removeFiles(log, dropped, end).catch(ignoreOffline).catch(log.shared.halt)
 }
 
 /**

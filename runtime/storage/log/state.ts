@@ -22,6 +22,8 @@ import type { LogTail, TailCache } from './tail-cache.ts'
 export type Shared = {
   clock: Clock
   logger: Logger
+  /** Ends the node after a bug in background work. Without it, such a bug ends the process. */
+  halt?: ((why: unknown) => void) | undefined
   files: OpenFiles
   syncs: SyncQueue
   tail: TailCache

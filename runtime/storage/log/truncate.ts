@@ -46,7 +46,7 @@ export function truncateTo(log: LogState, offset: number) {
   // Not earlier: the steps above need the epochs to recognise the log's own batches.
   truncateEpochsFromEnd(log.epochs, end)
   log.endOffset = end
-  void syncTruncation(log)
+  syncTruncation(log)?.catch(log.shared.halt)
   dropProducerSnapshots(log, (of) => of > end)
   restoreProducers(log, end)
   checkOrder(log)
@@ -140,7 +140,7 @@ function restartAt(log: LogState, endOffset: number, startOffset: number) {
   dropProducerSnapshots(log, () => true)
   log.startOffset = startOffset
   log.endOffset = endOffset
-  void syncTruncation(log)
+  syncTruncation(log)?.catch(log.shared.halt)
   // Records below the new log start are not needed, so they no longer count as lost.
   if (log.damage !== undefined && log.damage.recoveryPoint <= startOffset) log.damage = undefined
 }

@@ -56,6 +56,7 @@ export type QuorumStoreOptions = {
   directories: Directories
   clock: Clock
   logger?: Logger
+  halt?: (why: unknown) => void
   /** `metadata.log.segment.bytes` and similar ones. If absent: Kafka's defaults. */
   config?: Partial<LogConfig>
 }
@@ -73,6 +74,7 @@ export async function openQuorumStore(options: QuorumStoreOptions): Promise<Open
   const { disk, id } = directory
   const path = joinPath(directory.path, partitionName(METADATA_PARTITION))
   const shared = createShared({
+    halt: options.halt,
     clock,
     logger: options.logger ?? silentLogger,
     openFilesMax: OPEN_FILES_MAX,

@@ -57,6 +57,7 @@ export type LogStoreOptions = {
   clock: Clock
   random: Random
   logger: Logger
+  halt?: (why: unknown) => void
   /** The configuration of a log until the metadata image is known and the log is reconfigured. */
   configOf: (topic: string) => LogConfig
   /** Whether this log directory must not get new replicas. If absent: none is cordoned. */
@@ -176,6 +177,7 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
 async function emptyStore(options: LogStoreOptions): Promise<StoredLogs> {
   const { clock, directories, logger, random } = options
   const shared = createShared({
+    halt: options.halt,
     clock,
     logger,
     openFilesMax: options.openFilesMax ?? openFilesMax(options),
@@ -191,7 +193,7 @@ async function emptyStore(options: LogStoreOptions): Promise<StoredLogs> {
   for (const directory of directories.logs) {
     const logs = new Set<StoredLog>()
     const left = await readCheckpoints(directory, logger, pause)
-    const checkpoints = checkpointFiles({ directory, logs, pause }, left)
+    const checkpoints = checkpointFiles({ directory, logs, pause, halt: shared.halt }, left)
     const jobs = { isListChanged: false, isClosed: false, lastJob: Promise.resolve() }
     places.push({ shared, directory, left, checkpoints, logs, ...jobs })
   }

@@ -11,6 +11,7 @@ import { createTailCache } from '../log/tail-cache.ts'
 export type SharedOptions = {
   clock: Clock
   logger: Logger
+  halt: Shared['halt']
   /** How many files may be open at a time. */
   openFilesMax: number
   /** How many bytes of the newest records stay in memory. */
@@ -30,6 +31,7 @@ export type SharedOptions = {
 export const createShared = (options: SharedOptions): Shared => ({
   clock: options.clock,
   logger: options.logger,
+  halt: options.halt,
   files: createOpenFiles(options.openFilesMax),
   syncs: createSyncQueue(options.syncsMax),
   tail: createTailCache(options.tailBytesMax),

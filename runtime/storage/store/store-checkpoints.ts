@@ -5,6 +5,7 @@
  * again, and a recovery point that is too low only costs time. Two changes are written at once: a
  * truncation below the recovery point, and a log start that DeleteRecords moved (P23).
  */
+
 import { InvariantError } from '../../../actors/common/invariant.ts'
 import type { Logger } from '../../../actors/ports/logger.ts'
 import { StorageError } from '../../../actors/ports/partition-log.ts'
@@ -32,6 +33,7 @@ import {
   replaceFileLater,
 } from '../files/small-files.ts'
 import { isSnapshotDurable } from '../log/producer-snapshot.ts'
+import type { Shared } from '../log/state.ts'
 import {
   firstSegment,
   type LogState,
@@ -94,10 +96,15 @@ const areSame = (a: Entries, b: Entries | undefined): boolean =>
 const linesOf = ({ logs, values }: Entries, from = 0, to = logs.length): string[] =>
   logs.slice(from, to).map((log, at) => `${log.topic} ${log.partition} ${values[from + at]}`)
 
-type Source = { directory: StorageDirectory; logs: ReadonlySet<StoredLog>; pause: Pause }
+type Source = {
+  directory: StorageDirectory
+  logs: ReadonlySet<StoredLog>
+  pause: Pause
+  halt: Shared['halt']
+}
 
 function checkpointFile(
-  { directory: { disk, path }, logs: all, pause }: Source,
+  { directory: { disk, path }, logs: all, pause, halt }: Source,
   name: string,
   atStart: ReadonlyMap<string, Value>,
   valueFor: (log: StoredLog) => Value | undefined,
@@ -154,7 +161,7 @@ function checkpointFile(
     writeSoon() {
       if (isDue) return
       isDue = true
-      Promise.resolve().then(writeDue).catch(ignoreOffline)
+      Promise.resolve().then(writeDue).catch(ignoreOffline).catch(halt)
     },
     writeLater,
   }

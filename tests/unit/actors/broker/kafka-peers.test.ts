@@ -21,6 +21,7 @@ test('the results of markers belong to their producers, in whichever order they 
   const clock = fakeClock()
   const topic = { partition: () => ({ leader: 2 }) }
   const markers = createMarkers({
+    halt: () => assert.unreachable(),
     ...{ clock, log },
     image: () => ({ topicByName: () => topic }) as unknown as MetadataImage,
     write: async (_, request) => ({
@@ -84,7 +85,13 @@ test('a broker that may reach Kafka creates an internal topic with its own login
   }
   const controller = { mayReachKafka: true, call } as unknown as ControllerChannel
   createInternalTopic(
-    { nodeId: 1, config: layeredConfig(new Map()), log, controller },
+    {
+      halt: () => assert.unreachable(),
+      nodeId: 1,
+      config: layeredConfig(new Map()),
+      log,
+      controller,
+    },
     {
       name: '__consumer_offsets',
       numPartitions: 1,

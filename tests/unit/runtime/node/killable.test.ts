@@ -5,6 +5,7 @@ import { runInNewContext } from 'node:vm'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { invariant } from '../../../../actors/common/invariant.ts'
+import { createTransactionTopic } from '../../../../actors/coordinators/transaction/transaction-topic.ts'
 import { startObservedCluster } from '../../../../runtime/embedded/cluster/cluster.ts'
 import { createKillSwitch, killableDisk } from '../../../../runtime/node/killable.ts'
 import type { NodeParts } from '../../../../runtime/observe/common/parts.ts'
@@ -39,15 +40,33 @@ test('the memory of a killed node is freed, even if the node was waiting for its
   assert.is(held.deref(), undefined)
 })
 
-test('a broken invariant in a timer ends only its node', async () => {
-  const nodes: NodeParts[] = []
-  const options = { brokers: 2, controllers: 1, log: silentLogger }
-  const cluster = await startObservedCluster(options, (parts) => nodes.push(parts))
-  const broken = nodes.find(({ node }) => node.nodeId === 2)!
-  broken.clock.setTimeout(() => invariant(false, 'a claim'), 0)
-  await until(broken.isOver)
-  assert.is(nodes.filter((each) => each.isOver()).length, 1)
-  await cluster.close().catch((why) => assert.match(why.message, 'a claim'))
-})
+const breakIt = () => invariant(false, 'a claim') as never
+const backgroundWork = {
+  'a timer': ({ clock }: NodeParts) => clock.setTimeout(breakIt, 0),
+  'the creation of an internal topic'({ broker }: NodeParts) {
+    broker!.host.controller.forward = async () => breakIt()
+    createTransactionTopic(broker!.host)
+  },
+  async 'the request for the next producer ids'({ broker }: NodeParts) {
+    const { producerIds, controller } = broker!.host
+    await producerIds.next()
+    controller.call = async (api) =>
+      api.name === 'AllocateProducerIds' ? breakIt() : new Promise<never>(() => {})
+    for (let taken = 0; taken < 900; taken++) void producerIds.next()
+  },
+}
+
+for (const [name, begin] of Object.entries(backgroundWork)) {
+  test(`a broken invariant in ${name} ends only its node`, async () => {
+    const nodes: NodeParts[] = []
+    const options = { brokers: 2, controllers: 1, log: silentLogger }
+    const cluster = await startObservedCluster(options, (parts) => nodes.push(parts))
+    const broken = nodes.find(({ node }) => node.nodeId === 2)!
+    await begin(broken)
+    await until(broken.isOver)
+    assert.is(nodes.filter((each) => each.isOver()).length, 1)
+    await cluster.close().catch((why) => assert.match(why.message, 'a claim'))
+  })
+}
 
 test.run()

@@ -11,7 +11,12 @@ test('if the controller refuses a block, the client may try again, and the broke
     { errorCode: errorCodes.NONE, producerIdStart: 3_000, producerIdLen: 1_000 },
   ]
   const controller = { call: async () => answers.shift() } as unknown as ControllerChannel
-  const ids = createProducerIds({ nodeId: 1, brokerEpoch: () => 5, controller })
+  const ids = createProducerIds({
+    nodeId: 1,
+    brokerEpoch: () => 5,
+    controller,
+    halt: () => assert.unreachable(),
+  })
   const next = () => Promise.resolve(ids.next()).catch(({ code }: KafkaError) => code)
   assert.is(await next(), 'COORDINATOR_LOAD_IN_PROGRESS')
   assert.is(await next(), 3_000)

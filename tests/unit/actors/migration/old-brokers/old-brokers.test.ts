@@ -18,6 +18,7 @@ async function cluster({
   const mocks = mockBrokers()
   const { image, commit } = metadata()
   const old = driveOldBrokers({
+    halt: () => assert.unreachable(),
     ...{ nodeId: 9, zkControllerEpoch: 5, clock, log: loggedTo([]), listener },
     ...{ timeoutMs: 3_000, requestBytesMax },
     channel: {
