@@ -418,18 +418,23 @@ function isWithoutEpoch(log: LogState, offset: number): boolean {
   return epoch === NONE
 }
 
-/** Whether the table is older than the last batch of these segments, as one from a backup may be. */
+/** Whether the table lacks the epoch of the last batch of these segments. Either may be from a backup. */
 function lacksEpochs(log: LogState, segments: readonly Segment[]): boolean {
   const segment = segments.findLast(({ sizeBytes }) => sizeBytes > 0)
   if (segment === undefined) return false
   const from = lastIndexedOffset(segment.offsets, log.shared.files)?.position ?? 0
-  let isOlder = false
-  walkBatches(segment, log.shared.files, from, 'headers', (bytes, at) => {
-    const known = epochAt(log.epochs, storedOffset(bytes, at))
-    isOlder = known !== undefined && known < partitionLeaderEpoch(bytes, at)
-    return true
-  })
-  return isOlder
+  let differs = true
+  // A single read may return the bytes from before a truncation.
+  for (let reads = 0; differs && reads < READS_MAX; reads++) {
+    differs = false
+    walkBatches(segment, log.shared.files, from, 'headers', (bytes, at) => {
+      const known = epochAt(log.epochs, storedOffset(bytes, at))
+      const epoch = partitionLeaderEpoch(bytes, at)
+      differs = known !== undefined && epoch !== NONE && known !== epoch
+      return true
+    })
+  }
+  return differs
 }
 
 /** Reads the epochs from the batches below `upTo`. */

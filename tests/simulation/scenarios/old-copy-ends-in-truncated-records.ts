@@ -13,7 +13,7 @@ export const scenario: Scenario = {
   }),
   async play(harness) {
     const { cluster } = harness
-    const { until, untilWhole, write, stop, start, remove } = restarts(harness)
+    const { until, untilWhole, write, stop, start } = restarts(harness)
     const last = cluster.node(1)
     const folder = `${last.directory}/first-0`
     await write('a')
@@ -21,20 +21,22 @@ export const scenario: Scenario = {
     const sent = harness.send(['sent twice'])
     await until('broker 1 has the record', () => harness.entries(last).length === 2)
     await stop(1)
-    const backup = last.disk.copy(folder)
+    const segment = `${folder}/00000000000000000000.log`
+    const backups = new Map([folder, segment].map((path) => [path, last.disk.copy(path)]))
     harness.intercept(() => false)
     await harness.within(20_000, 'the next leader stores the record', sent)
     start(1)
     await untilWhole()
 
-    async function restore(end: () => unknown) {
+    async function restore(end: () => unknown, path = folder) {
       const epochs = () => harness.entries(last).map(({ epoch }) => epoch)
       const before = epochs()
       await harness.pass(1_000)
       await stop(2, 3)
       await end()
-      remove(last, /^first-0$/)
-      last.disk.putBack(backup)
+      last.disk.wipe(path)
+      last.disk.putBack(backups.get(path)!)
+      last.isSuspect = true
       harness.checker.restored(last)
       start(2, 3)
       await until('the others run', () => [2, 3].map(cluster.node).every(harness.isUnfenced))
@@ -44,6 +46,7 @@ export const scenario: Scenario = {
     }
 
     await restore(() => stop(1))
+    await restore(() => stop(1), segment)
     await restore(() => cluster.kill(last))
     await write('b')
     await restore(() => stop(1))
