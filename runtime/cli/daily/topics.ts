@@ -19,12 +19,15 @@ import { counted, lines, table } from './table.ts'
 import { type CommonOptions, show, withClient } from './with-client.ts'
 
 const topicKind = { what: 'topic', verbs: ['create', 'alter', 'delete'] }
+/** A Schema Registry needs this topic, with one partition, but Kafka does not count it as internal. */
+const OF_REGISTRY = ['_schemas']
 
 /** `delete "*"` must not take the offsets of all groups with it. */
 export async function namedTopics(
   client: Client,
   names: string[],
   internal = false,
+  spared: readonly string[] = [],
 ): Promise<string[]> {
   // The list of all topics may be long. Only patterns and the hint for a wrong name need it.
   if (!names.some(isPattern)) {
@@ -34,7 +37,7 @@ export async function namedTopics(
   const { topics } = await client.metadata()
   const namesOf = (some: typeof topics) => some.flatMap(({ name }) => name ?? [])
   const hidden = internal ? [] : namesOf(topics.filter(({ isInternal }) => isInternal))
-  return chosen(names, namesOf(topics), { ...topicKind, hidden })
+  return chosen(names, namesOf(topics), { ...topicKind, hidden: [...hidden, ...spared] })
 }
 
 function recordCount({ partitions }: TopicDescription): number | null {
@@ -167,7 +170,7 @@ export type AlterOptions = CommonOptions & { partitions: number }
 export const alter = (names: string[], options: AlterOptions): Promise<void> =>
   withClient(options, async (client) => {
     const { partitions } = options
-    const found = await namedTopics(client, names)
+    const found = await namedTopics(client, names, false, OF_REGISTRY)
     for (const topic of found) await setPartitionCount(client, topic, partitions)
     const changed = found.map((topic) => ({ topic, partitions }))
     const messages = found.map((topic) => `${topic} has ${counted(partitions, 'partition')} now`)
@@ -176,6 +179,6 @@ export const alter = (names: string[], options: AlterOptions): Promise<void> =>
 
 export const remove = (names: string[], options: CommonOptions): Promise<void> =>
   withClient(options, async (client) => {
-    const found = await namedTopics(client, names)
+    const found = await namedTopics(client, names, false, OF_REGISTRY)
     showOutcomes(options, await deleteTopics(client, found), ({ topic }) => `deleted ${topic}`)
   })
