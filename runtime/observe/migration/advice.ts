@@ -96,7 +96,8 @@ function byPhase(facts: Facts): Advice {
 /** Brokers with the same reason share a sentence. @returns undefined if none was refused */
 export function onRefusals(
   refusals: readonly { brokerId: number; reason: string }[],
-): Pick<MigrationReport, 'problem' | 'next'> | undefined {
+  otherProblem: string | null,
+): Partial<Pick<MigrationReport, 'problem' | 'next'>> | undefined {
   if (refusals.length === 0) return undefined
   const all = refusals
     .map(({ brokerId: id, reason }) => ({ id, reason }))
@@ -105,6 +106,9 @@ export function onRefusals(
     const alike = all.filter((each) => each.reason === reason)
     return `The controller has refused ${named('broker', alike)}: ${reason}.`
   })
+  if (otherProblem !== null) {
+    return { problem: [otherProblem.replace(/\.?$/, '.'), ...sentences].join(' ') }
+  }
   return {
     problem: sentences.join(' '),
     next: `Remove the cause of the problem, and start ${named('broker', all)} again. Restart no other broker until all replicas are in sync.`,

@@ -64,6 +64,6 @@ export function reportOf(answer: Described, failure?: string): MigrationReport {
   return {
     ...facts,
     ...adviceOn(facts),
-    ...(facts.problem === null && onRefusals(status?.refusals ?? [])),
+    ...onRefusals(status?.refusals ?? [], facts.problem),
   }
 }

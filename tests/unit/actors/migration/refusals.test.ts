@@ -63,4 +63,11 @@ test('a refusal is forgotten after a while, unless the migration waits for that 
   assert.match(report().problem ?? '', /^[^.]* broker 2: [^.]*\.$/)
 })
 
+test('another problem does not hide a refusal', async () => {
+  const { tracker, report, register } = await waiting()
+  tracker.failed('ZooKeeper does not answer')
+  await register(2, 19)
+  assert.match(report().problem ?? '', /^ZooKeeper does not answer\. .* refused broker 2/)
+})
+
 test.run()
