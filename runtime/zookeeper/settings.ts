@@ -18,6 +18,8 @@ const CONNECT = 'zookeeper.connect'
 const JAAS = 'zookeeper.sasl.jaas.config'
 const DIGEST = 'zookeeper.digest.credentials'
 const DEFAULT_PORT = 2181
+export const LOGIN_EXAMPLE =
+  'org.apache.zookeeper.server.auth.DigestLoginModule required username="NAME" password="PASSWORD";'
 
 function serverOf(text: string): Address {
   const [, ipv6, name, port = DEFAULT_PORT] =
@@ -46,7 +48,8 @@ function ensembleOf(address: string): { servers: Address[]; chroot: string } {
 function saslOf(config: Config): Credentials | undefined {
   const line = config.text(JAAS)
   if (!line) return undefined
-  const { name, options } = loginModuleOf(JAAS, line)
+  const [, module = line] = /^Client\s*\{(.*)\}[\s;]*$/s.exec(line) ?? []
+  const { name, options } = loginModuleOf(JAAS, module)
   const [username, password] = [options.get('username'), options.get('password')]
   if (name.endsWith('Krb5LoginModule')) {
     misconfigured(
@@ -55,7 +58,7 @@ function saslOf(config: Config): Credentials | undefined {
   }
   if (username === undefined || password === undefined) {
     return misconfigured(
-      `${JAAS}: copy the section Client of the brokers' JAAS file, as in org.apache.zookeeper.server.auth.DigestLoginModule required username="NAME" password="PASSWORD";`,
+      `${JAAS}: copy the section Client of the brokers' JAAS file, as in ${LOGIN_EXAMPLE}`,
     )
   }
   return { username, password }
@@ -106,7 +109,7 @@ export function zooKeeperOf(
   const hasCertificate = hasTls && config.text('zookeeper.ssl.keystore.location')
   if (setsAcls && !session.sasl && !session.digest && !hasCertificate) {
     misconfigured(
-      `zookeeper.set.acl: it needs the brokers' login; set ${JAAS} to the section Client of their JAAS file, or zookeeper.ssl.keystore.location`,
+      `zookeeper.set.acl: it needs the brokers' login; set ${JAAS} to the section Client of their JAAS file, on one line, or set zookeeper.ssl.keystore.location; samsa migrate check takes them from --command-config FILE`,
     )
   }
   return {

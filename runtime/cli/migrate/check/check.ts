@@ -15,7 +15,7 @@ import type { Properties } from '../../../config/types.ts'
 import { systemClock } from '../../../system/clock.ts'
 import { systemRandom } from '../../../system/random.ts'
 import { UserError } from '../../../system/user-error.ts'
-import { zooKeeperOf } from '../../../zookeeper/settings.ts'
+import { LOGIN_EXAMPLE, zooKeeperOf } from '../../../zookeeper/settings.ts'
 import { status } from '../../daily/progress.ts'
 import { counted } from '../../daily/table.ts'
 import { show } from '../../daily/with-client.ts'
@@ -43,13 +43,13 @@ const OF_BROKERS = [
 ]
 const CHROOTS_TRIED = 50
 
+const isForAccess = (name: string) => isOfZooKeeper(name) || name.startsWith('config.providers')
+
 /** The settings for ZooKeeper as they are written, with the providers that they may refer to. */
-function accessOf({ zookeeper, commandConfig }: CheckOptions, [file]: BrokerFile[]): Properties {
+function accessOf({ zookeeper }: CheckOptions, [file]: BrokerFile[], own: Properties): Properties {
   const ofBroker = [...(file?.properties ?? [])].filter(([name]) => !OF_BROKERS.includes(name))
-  const all = [...ofBroker, ...(commandConfig === undefined ? [] : readProperties(commandConfig))]
-  const access = new Map(
-    all.filter(([name]) => isOfZooKeeper(name) || name.startsWith('config.providers')),
-  )
+  const all = [...ofBroker, ...own]
+  const access = new Map(all.filter(([name]) => isForAccess(name)))
   if (zookeeper !== undefined) access.set(CONNECT, zookeeper)
   if (access.get(CONNECT)) return access
   throw new UserError(`give --zookeeper HOST:PORT/chroot, or a property file that has ${CONNECT}`)
@@ -85,6 +85,14 @@ function ofChroot(address: string): Findings {
   return { obstacles: [], notes: [note] }
 }
 
+/** The brokers' JAAS file is a valid property file, too. */
+function ofCommandConfig(path: string | undefined, own: Properties): string[] {
+  if (path === undefined || [...own.keys()].some(isForAccess)) return []
+  return [
+    `${path} has no effect, since it has no zookeeper.* or password.encoder.* property. For a login, give a file with the line zookeeper.sasl.jaas.config=${LOGIN_EXAMPLE}`,
+  ]
+}
+
 /** @throws UserError if ZooKeeper cannot be reached, or has no cluster */
 export async function checkMigration(
   options: CheckOptions,
@@ -94,7 +102,9 @@ export async function checkMigration(
   // A mistake in an option must show before minutes of reading.
   if (options.controllers !== undefined) votersOf(options.controllers)
   const files = options.files.map(readBrokerFile)
-  const access = accessOf(options, files)
+  const { commandConfig } = options
+  const own: Properties = commandConfig === undefined ? new Map() : readProperties(commandConfig)
+  const access = accessOf(options, files, own)
   const ports = { dial, clock: systemClock, random: systemRandom }
   const { connect, settings, address } = zooKeeperOf(configOf(access), ports)
   const zk = connect()
@@ -114,7 +124,7 @@ export async function checkMigration(
       releasesAreKnown: releases.notes.length === 0,
       counts: found.contents.counts,
       obstacles: parts.flatMap(({ obstacles }) => obstacles),
-      notes: parts.flatMap(({ notes }) => notes),
+      notes: [...parts.flatMap(({ notes }) => notes), ...ofCommandConfig(commandConfig, own)],
       plan,
     }
   } catch (error) {

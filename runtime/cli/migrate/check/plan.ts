@@ -121,7 +121,7 @@ function zooKeeperLines({ access, signs }: Facts): Line[] {
   lines.push(line(SET_ACL, 'true'))
   if (LOGINS.some((name) => access.get(name))) return lines
   const hint =
-    "the section Client of the brokers' JAAS file; if they log in with a certificate, copy their zookeeper.ssl.* instead"
+    "the section Client of the brokers' JAAS file, on one line; if they log in with a certificate, copy their zookeeper.ssl.* instead"
   return [...lines, toFill(JAAS, hint)]
 }
 

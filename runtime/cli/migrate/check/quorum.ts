@@ -64,7 +64,7 @@ function interBrokerListenerOf({ brokers }: Survey, file: BrokerFile | undefined
     name,
     notes: named === undefined && common.length !== 1 ? [guess] : [],
     obstacles: new Tally(lacking(name).map(({ id }) => id)).finding(
-      `Brokers do not advertise the inter-broker listener ${name}`,
+      `The brokers with these ids do not advertise the inter-broker listener ${name}`,
       'Name the right one with --inter-broker-listener.',
     ),
   }

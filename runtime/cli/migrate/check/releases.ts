@@ -84,9 +84,9 @@ export async function releasesOf(
   const unknown = new Tally(idsWith(undefined).filter((id) => !fileSaysSo(id)))
   return {
     areCurrent: brokers.length > 0 && old.count + unknown.count === 0,
-    obstacles: old.finding(`Brokers are older than Kafka ${RELEASE}`, UPGRADE),
+    obstacles: old.finding(`The brokers with these ids are older than Kafka ${RELEASE}`, UPGRADE),
     notes: unknown.finding(
-      'Brokers do not answer at a listener without TLS, so their release is unknown',
+      'The brokers with these ids do not answer at a listener without TLS, so their release is unknown',
       `They must run Kafka ${RELEASE}. Look for "Kafka version" in their logs.`,
     ),
   }

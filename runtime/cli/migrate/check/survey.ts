@@ -61,6 +61,7 @@ function obstacleList() {
       const advice = message.slice(message.lastIndexOf('. ') + 2)
       const alike = byAdvice.get(advice) ?? { count: 0, messages: [] }
       byAdvice.set(advice, alike)
+      if (alike.messages.includes(message)) return
       if (alike.count++ < ALIKE_MAX) alike.messages.push(message)
     },
     all: () =>
@@ -164,7 +165,7 @@ async function ofControllers(
     'An earlier migration has left the znode /migration. Stop its controllers, empty their folders, and delete /migration with zookeeper-shell.sh.'
   const missing = [...withReplicas].filter((id) => !brokers.some((broker) => broker.id === id))
   const dead = new Tally(missing.sort((a, b) => a - b)).finding(
-    'Brokers have replicas, but do not run',
+    'The brokers with these ids have replicas, but do not run',
     'The controller waits for each of them. Start them, or reassign their partitions.',
   )
   if (migration !== undefined && migration.position.offset >= 0) {
@@ -179,7 +180,10 @@ async function ofControllers(
 async function ofProtocol(source: Source, brokers: ZkBroker[]): Promise<string[]> {
   const old = new Tally(brokers.filter(({ version }) => version < 5).map(({ id }) => id))
   if (old.count > 0) {
-    return old.finding('Brokers have an inter.broker.protocol.version below 2.7', UPGRADE)
+    return old.finding(
+      'The brokers with these ids have an inter.broker.protocol.version below 2.7',
+      UPGRADE,
+    )
   }
   // zookeeper-security-migration.sh creates it without data.
   const version = await readOne(source, '/feature', (data) =>

@@ -315,7 +315,7 @@ test('inter.broker.protocol.version=3.9 is printed only for brokers that start w
   const LINE = /^inter\.broker\.protocol\.version=3\.9$/m
   assert.match(pasted(await check(cluster()), '# Broker'), LINE)
   const old = await check(cluster(), {}, dialOf(cluster(), 16))
-  assertFindings(old.obstacles, [/older than Kafka 3\.9: 1, 102\. Upgrade all/])
+  assertFindings(old.obstacles, [/these ids are older than Kafka 3\.9: 1, 102\. Upgrade all/])
   assert.not.match(reportText(old), LINE)
   const withTls = cluster({ INSIDE: 'SSL' })
   const unknown = reportText(await check(withTls))
@@ -350,6 +350,28 @@ test('what would stop the claim of new controllers shows in the check', async ()
   const { obstacles, notes } = await check(tree)
   assertFindings(obstacles, [/"\/controller_epoch" cannot be read/])
   assert.match(notes[0] ?? '', 'have begun a copy')
+})
+
+test('an unreadable znode is one obstacle, and the advice names the file for the login', async () => {
+  const tree = cluster()
+  tree.put('/config/users', '', { acl: OWNED })
+  assertFindings((await check(tree)).obstacles, [/read "\/config\/users".*--command-config/])
+  const files = [file('protected', 'broker.id=1', 'zookeeper.set.acl=true')]
+  assert.match(await failure(check(tree, { files })), '--command-config')
+})
+
+test('the login may be pasted with the braces of its section', async () => {
+  const tree = cluster()
+  tree.put('/config/users', '', { acl: OWNED })
+  const commandConfig = file('section', `zookeeper.sasl.jaas.config=Client { ${ZK_LOGIN} };`)
+  assert.equal((await check(tree, { commandConfig })).obstacles, [])
+})
+
+test('a JAAS file in the place of --command-config gets a note', async () => {
+  const commandConfig = file('jaas', 'Client {', ZK_LOGIN, '};')
+  const text = reportText(await check(cluster(), { commandConfig }))
+  assert.match(text, /jaas has no effect.*zookeeper\.sasl\.jaas\.config=/)
+  assert.not.match(text, 'hidden')
 })
 
 test.run()
