@@ -32,6 +32,13 @@ const loads = [
     of: 'p50',
     flags: { n: 1_500, s: 100, linger: 0 },
   },
+  {
+    // A transaction becomes visible with its markers.
+    title: 'median until a commit is read',
+    command: 'transact',
+    of: 'p50',
+    flags: { n: 10_000, s: 100, producers: 1 },
+  },
 ].map((each) => ({ ...each, ratios: [] as number[], cpuRatios: [] as number[] }))
 type Load = (typeof loads)[number]
 
