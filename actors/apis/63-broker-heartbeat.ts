@@ -18,10 +18,11 @@ export const brokerHeartbeat = handler<typeof BrokerHeartbeat, ControllerHost>(
   BrokerHeartbeat,
   { versions: [0, 2], needs: { 'Cluster:ClusterAction': true } },
   async (request, _, { controller }) => {
-    const [answer] = await Promise.all([
-      controller.heartbeat(request),
+    const [, answer] = await Promise.all([
+      // This comes first, so that an unfencing elects no replica in a failed directory.
       request.offlineLogDirs.length > 0 &&
         controller.startJob((cluster) => reportOfflineDirectories(cluster, request), 'first'),
+      controller.heartbeat(request),
       request.cordonedLogDirs !== null &&
         controller.write((cluster) => reportCordonedDirectories(cluster, request)),
     ])
