@@ -388,6 +388,10 @@ export type LogStore = {
   /** `replace` sets the log aside, and leaves an empty one that is suspect. */
   settleHole(of: TopicPartition, how: 'keep' | 'replace'): void
   logs(): Iterable<Log>
+  /** The logs with a folder whose directory has failed since the start. */
+  failedLogs(): Iterable<TopicPartition & { topicId: string }>
+  /** The directory of such a log. */
+  failedDirectoryOf(of: TopicPartition, topicId: string): string | undefined
   get(of: TopicPartition): Log | undefined
   /**
    * Adds an empty log to `directoryId`, or to the directory with the fewest logs. The disk is not

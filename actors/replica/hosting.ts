@@ -4,7 +4,6 @@
  * request may have loaded the replica from a later image meanwhile.
  */
 import type { Link } from '../../transport/links/link.ts'
-import { isOnlineDirectory } from '../metadata/directory-ids.ts'
 import type { MetadataDelta, MetadataImage } from '../metadata/image.ts'
 import { assignedTo, orOffline } from './assignments.ts'
 import { createLoading, type LoadingPorts } from './loading.ts'
@@ -38,7 +37,7 @@ export function createHosting(ports: Ports) {
   let areRowsNew = true
 
   function* applyLogs(): Generator<void> {
-    for (const { topic, topicId, partition } of [...store.logs()]) {
+    for (const { topic, topicId, partition } of [...store.logs(), ...store.failedLogs()]) {
       yield loading.start({ topic, topicId, partition })
     }
   }
@@ -141,8 +140,7 @@ export function createHosting(ports: Ports) {
     if (state !== 'running' || assigned?.state.leaderEpoch !== leaderEpoch) return false
     const row = table.find(of)
     if (row !== undefined) return row.log?.isUnused() === true
-    const isOnline = isOnlineDirectory(assigned.directoryId, logs.onlineDirectories())
-    return isOnline && logs.hasNone(assigned)
+    return logs.isOnline(assigned) && logs.hasNone(assigned)
   }
 
   return {

@@ -6,7 +6,7 @@
  */
 import type { Link } from '../../transport/links/link.ts'
 import type { Config } from '../config/config.ts'
-import { directoryOn, isOnlineDirectory, LOST_DIRECTORY } from '../metadata/directory-ids.ts'
+import { directoryOn, LOST_DIRECTORY } from '../metadata/directory-ids.ts'
 import { unloadsReplicas } from '../metadata/features.ts'
 import type { MetadataImage, Shareable } from '../metadata/image.ts'
 import { tracksDirectories } from '../metadata/metadata-version.ts'
@@ -84,7 +84,8 @@ export function createLoading(ports: LoadingPorts) {
     unloading.loaded(row)
     moves.resume(row)
     if (row.log === undefined) charts.send(row, { type: 'goOffline' })
-    if (opened?.isDamaged && directoryId !== LOST_DIRECTORY) reportDirectory(row, LOST_DIRECTORY)
+    const actual = opened?.isDamaged ? LOST_DIRECTORY : logs.directoryOf(assigned)
+    if (actual !== directoryId) reportDirectory(row, actual)
     return row
   }
 
@@ -268,7 +269,7 @@ export function createLoading(ports: LoadingPorts) {
       if (assigned === undefined || !logs.hasNone(assigned)) return undefined
       const { topic, topicId, state, directoryId } = assigned
       const settings = settingsOf(topic)
-      const isOnline = isOnlineDirectory(directoryId, logs.onlineDirectories())
+      const isOnline = logs.isOnline(assigned)
       const blank = isOnline ? store.blank(assigned, topicId, settings.log, directoryId) : undefined
       const row = newPartition(assigned, topicId, blank, 0)
       row.replicas = state.replicas

@@ -56,6 +56,16 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
     return online
   }
 
+  /** During a move, the controller may know another directory than the one that holds the log. */
+  function directoryOf(assigned: Assigned): string {
+    const { topicId, directoryId } = assigned
+    if (!isOnlineDirectory(directoryId, onlineDirectories())) return directoryId
+    return store.failedDirectoryOf(assigned, topicId) ?? directoryId
+  }
+
+  const isOnline = (assigned: Assigned): boolean =>
+    isOnlineDirectory(directoryOf(assigned), onlineDirectories())
+
   /** Sets the log of a deleted topic aside if it has the same name. */
   function findOwn({ topic, partition, topicId }: Assigned): Log | undefined {
     const found = store.get({ topic, partition })
@@ -75,7 +85,7 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
    */
   function waitsForDirectory(assigned: Assigned, isLastInSync: boolean): boolean {
     const { topicId, directoryId, state } = assigned
-    if (isOnlineDirectory(directoryId, onlineDirectories())) return false
+    if (isOnline(assigned)) return false
     const isGivenUp = directoryId === LOST_DIRECTORY && !hasNone(assigned)
     if (isGivenUp) return false
     if (isLastInSync && (state.replicas.length > 1 || store.hasOfflineDirectory())) return true
@@ -97,6 +107,8 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
     repaired,
     onlineDirectories,
     hasNone,
+    directoryOf,
+    isOnline,
 
     /**
      * Chooses a directory for a replica without a log, if a request has named one, or if the

@@ -155,6 +155,8 @@ export async function world({ leader, isr, fails }: Start): Promise<BrokerWorld>
     sinceLastRun: () => ({ found: 'unchanged' }),
     previousBrokerEpoch: () => -1,
     acceptChanges() {},
+    failedLogs: () => [],
+    failedDirectoryOf: () => undefined,
     mayBeOffline: () => false,
     onDirectoryFailure(listener: typeof tellFailure) {
       tellFailure = listener

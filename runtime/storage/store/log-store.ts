@@ -73,8 +73,6 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
   const logs = await emptyStore(options)
   const { byName, logger, places, shared } = logs
   await loadLogs(logs, directories, configOf)
-  const loaded = places.filter(isOnline).map(({ directory }) => directory.id)
-  const isAllLoaded = directories.failed.length === 0 && loaded.length === places.length
 
   const hasOfflineDirectory = () => directories.failed.length > 0 || !places.every(isOnline)
 
@@ -106,11 +104,7 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
         return undefined
       }
     },
-    mayBeOffline(of, topicId, directoryId) {
-      const found = byName.get(partitionName(of))
-      if (found?.topicId === topicId && found.hasFolder() && !isOnline(found.place)) return true
-      return !isAllLoaded && !loaded.includes(directoryId)
-    },
+    ...offlineLogs(logs, directories),
     ...compareWithLastRun(places),
     *logs() {
       for (const log of byName.values()) if (isOnline(log.place)) yield log
@@ -171,6 +165,26 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
       for (const place of places) place.isClosed = true
       closeShared(shared, formsIn(places))
     },
+  }
+}
+
+/** Tells which records may lie in offline directories. Call it when the logs are loaded. */
+function offlineLogs({ byName, places }: StoredLogs, directories: Directories) {
+  const loaded = places.filter(isOnline).map(({ directory }) => directory.id)
+  const isAllLoaded = directories.failed.length === 0 && loaded.length === places.length
+  const hasFailed = (log: StoredLog) => !isOnline(log.place) && log.hasFolder()
+
+  function failedDirectoryOf(of: TopicPartition, topicId: string) {
+    const found = places.every(isOnline) ? undefined : byName.get(partitionName(of))
+    return found?.topicId === topicId && hasFailed(found) ? found.place.directory.id : undefined
+  }
+
+  return {
+    failedLogs: () => (places.every(isOnline) ? [] : [...byName.values()].filter(hasFailed)),
+    failedDirectoryOf,
+    mayBeOffline: (of: TopicPartition, topicId: string, directoryId: string) =>
+      failedDirectoryOf(of, topicId) !== undefined ||
+      (!isAllLoaded && !loaded.includes(directoryId)),
   }
 }
 

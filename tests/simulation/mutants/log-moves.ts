@@ -66,6 +66,12 @@ export const logMoveMutants: Mutant[] = [
     run: { scenario: 'copy-is-behind-an-offline-log' },
   },
   {
+    name: 'a moving replica begins empty if its old directory fails during the start',
+    rules: ['P2', 'P10', 'R11', 'scenario'],
+    patches: [instead('actors/replica/local-logs.ts', 'directoryOf', '(of) => of.directoryId')],
+    run: { scenario: 'moving-log-fails-during-a-start' },
+  },
+  {
     name: 'a future log does not take over from a log that is gone',
     rules: ['S19', 'P2', 'P3'],
     patches: [instead('runtime/storage/store/settle-futures.ts', 'isOnlyWholeOne', '() => false')],
