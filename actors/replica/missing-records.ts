@@ -48,11 +48,16 @@ type Source = Longer & { brokerId: number }
 
 const PARTITIONS_MAX = 2_000
 const BYTES_MAX = 1024 * 1024
+const BYTES_MIN = 512
+const GROWTH = 1.25
 const TIMEOUT_MS = 2_000
 const RETRY_MS = 200
 /** A request may get lost, or meet a broker that is busy with its own start. */
 const SILENCE_MS = 2 * TIMEOUT_MS
-/** If logs are certainly missing. `startCluster` waits 30 s, and should learn the reason before. */
+/**
+ * If logs are certainly missing, or the other broker is known to run. `startCluster` waits 30 s, and
+ * should learn the reason before.
+ */
 const WAIT_MS = 20_000
 
 /** A log with a hole counts as empty: it needs the whole log of another replica, and serves none. */
@@ -169,11 +174,15 @@ const mayTakeRecords = ({ store, logs }: Ports, assigned: Assigned): boolean =>
     ? store.get(assigned) !== undefined
     : isOnlineDirectory(assigned.directoryId, logs.onlineDirectories())
 
+const smaller = (bytes: number): number => Math.max(BYTES_MIN, bytes >> 3)
+
 type Peers = ReturnType<typeof createPeers>
 
 function createPeers({ link, clock, log, store, image, isStopped }: Ports) {
   const { proof } = store.sinceLastRun()
   const silent = new Set<number>()
+  /** For each broker that has answered, the most bytes to ask for. A slow link carries fewer in time. */
+  const sizes = new Map<number, number>()
 
   function ask(brokerId: number, all: readonly Assigned[], maxBytes: number) {
     const names = new Map(all.map(({ topicId, topic }) => [topicId, topic]))
@@ -193,13 +202,22 @@ function createPeers({ link, clock, log, store, image, isStopped }: Ports) {
     const broker = image().brokers().get(brokerId)
     if (broker === undefined) return []
     if (!link.carriesOwnApis || !provesLogs(broker)) return 'cannotAnswer'
+    const size = sizes.get(brokerId) ?? BYTES_MAX
     try {
-      return (await ask(brokerId, all, maxBytes)).logs
+      const { logs } = await ask(brokerId, all, Math.min(maxBytes, size))
+      sizes.set(brokerId, Math.min(BYTES_MAX, Math.ceil(size * GROWTH)))
+      return logs
     } catch (error) {
-      if (error instanceof LinkError) return error.failure
-      throw error
+      if (!(error instanceof LinkError)) throw error
+      if (maxBytes > 0 && error.failure === 'timeout') sizes.set(brokerId, smaller(size))
+      return error.failure
     }
   }
+
+  /** The controller soon fences a broker that has ended. One that starts is fenced, but answers. */
+  const seemsToRun = (brokerId: number, failure: string): boolean =>
+    image().brokers().get(brokerId)?.fenced === false ||
+    (failure === 'timeout' && sizes.has(brokerId))
 
   /** @returns the answer, or the last failure when the wait is over */
   async function keepTrying(brokerId: number, all: readonly Assigned[], maxBytes: number) {
@@ -211,8 +229,9 @@ function createPeers({ link, clock, log, store, image, isStopped }: Ports) {
       if (typeof answer !== 'string' || answer === 'cannotAnswer' || isStopped()) return answer
       // A link that is down tells nothing about the other broker, which may also reconnect later.
       if (!link.isUp()) [since, wasCutOff] = [clock.monotonic(), true]
-      if (!mustAnswer && answer === 'noResponders' && !wasCutOff) return answer
-      if (clock.monotonic() - since >= (mustAnswer ? WAIT_MS : SILENCE_MS)) return answer
+      const isExpected = mustAnswer || seemsToRun(brokerId, answer)
+      if (!isExpected && answer === 'noResponders' && !wasCutOff) return answer
+      if (clock.monotonic() - since >= (isExpected ? WAIT_MS : SILENCE_MS)) return answer
       if (mustAnswer && tries === 1)
         log.warn({ brokerId }, 'logs are missing; waiting for another replica')
       if (answer !== 'timeout') await sleep(clock, RETRY_MS)
@@ -228,6 +247,11 @@ function createPeers({ link, clock, log, store, image, isStopped }: Ports) {
       const answer = silent.has(brokerId) ? [] : await keepTrying(brokerId, all, maxBytes)
       if (typeof answer !== 'string') return answer
       silent.add(brokerId)
+      if (answer === 'timeout')
+        log.warn(
+          { brokerId },
+          'another replica does not answer, so no missing records come from it',
+        )
       if (proof === undefined || isStopped()) return []
       const first = present(all[0], 'a replica')
       throw new SilentReplicaError(explain(first, brokerId, proof, answer === 'cannotAnswer'))
@@ -244,9 +268,9 @@ function explain(
   // With a broker gone and this one stopped, the quorum may lack the majority for any election.
   const advice = isHopeless
     ? `cannot be asked for them. To keep them, leave this broker stopped and ${ELECT_UNCLEANLY}. To accept their loss instead, delete ${proof}`
-    : `does not answer. Start it, and then this broker again. If it is gone, start the other replicas and delete ${proof}: this broker then copies what they have, and the rest is lost`
+    : `does not answer. Start broker ${brokerId}, and then this broker again. If it is gone, start the other replicas and delete ${proof}: this broker then copies what they have, and the rest is lost`
   return (
-    `logs were removed or replaced while this broker was stopped. It is the last in-sync replica of ${topic}-${partition}, ` +
+    `logs were removed or replaced while this broker was stopped. It cannot tell which. It is the last in-sync replica of ${topic}-${partition}, ` +
     `and broker ${brokerId}, which may have the records, ${advice}`
   )
 }

@@ -34,6 +34,18 @@ export const changedFileMutants: Mutant[] = [
     run: lastReplica,
   },
   {
+    name: 'the last replica takes a broker for stopped after two lost answers',
+    rules: ['P2', 'P10', 'scenario'],
+    patches: [instead(copying, 'seemsToRun', '() => false')],
+    run: { scenario: 'copying-over-a-bad-link' },
+  },
+  {
+    name: 'the last replica asks for more bytes than its link carries in time',
+    rules: ['P2', 'P10', 'scenario'],
+    patches: [instead(copying, 'smaller', '(bytes) => bytes')],
+    run: { scenario: 'copying-over-a-bad-link' },
+  },
+  {
     name: 'a second start forgets that logs are missing',
     rules: ['P2', 'P10', 'scenario'],
     patches: [
