@@ -2,14 +2,15 @@
  * Kafka's indexes have no checksums, and nothing shows that a `.txnindex` is missing. So the folder of
  * a log has a file with one checksum for each segment whose indexes are complete (S7). Kafka ignores it.
  *
- * The file is never synced: a wrong line costs only a rebuild, and without a line the indexes are
- * trusted as in Kafka.
+ * The file is synced only before a rebuild: a wrong line costs only a rebuild, and without a line the
+ * indexes are trusted as in Kafka.
  */
 import { TOPIC_NAME } from '../../../actors/quorum/replica.ts'
 import { crc32c } from '../../../transport/records/crc32c.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import type { EntryFile } from '../files/entry-file.ts'
 import type { OpenFiles } from '../files/open-files.ts'
+import { replaceFile } from '../files/small-files.ts'
 import { type Segment, writeIndexes } from '../segment/segment.ts'
 import type { LogState } from './state.ts'
 
@@ -18,6 +19,7 @@ export const INDEX_CHECKSUMS = 'samsa-index-checkpoint'
 /** Only the end of a large index is read, because a log may have thousands of them. */
 const SPARSE_BYTES_MAX = 4096
 const ABORTED_BYTES_MAX = 64 * 1024
+const NEVER_MATCHES = 2 ** 32
 
 /** Covers the size of the segment, and the size and the last entries of each index. */
 export function checksumOf({ sizeBytes, offsets, times, aborted }: Segment, files: OpenFiles) {
@@ -52,12 +54,19 @@ export function writeChecksums(log: LogState, completed: readonly Segment[]) {
     segment.checksum = checksum
   }
   if (!isChanged) return
-  const lines = log.segments.map(({ baseOffset, checksum }) =>
-    checksum === undefined ? '' : `${baseOffset} ${checksum}\n`,
-  )
   const { disk } = log.directory
   const path = joinPath(log.path, INDEX_CHECKSUMS)
   // Truncating the file would have to wait while the disk is writing it.
   if (disk.stat(path) !== undefined) disk.unlink(path)
-  disk.writeFile(path, Buffer.from(lines.join('')))
+  disk.writeFile(path, Buffer.from(log.segments.map(lineOf).join('')))
 }
+
+/** Makes the next load rebuild these indexes, too. Those of an interrupted rebuild look plausible. */
+export function markWrong(log: LogState, segments: readonly Segment[]) {
+  if (log.topic === TOPIC_NAME || segments.length === 0) return
+  for (const segment of segments) segment.checksum = NEVER_MATCHES
+  replaceFile(log.directory.disk, log.path, INDEX_CHECKSUMS, log.segments.map(lineOf).join(''))
+}
+
+const lineOf = ({ baseOffset, checksum }: Segment) =>
+  checksum === undefined ? '' : `${baseOffset} ${checksum}\n`

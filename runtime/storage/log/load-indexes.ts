@@ -10,10 +10,11 @@ import {
   indexBatch,
   restoreTimestamps,
   type Segment,
+  segmentFiles,
   writeIndexes,
 } from '../segment/segment.ts'
 import { lastIndexedTime } from '../segment/time-index.ts'
-import { checksumOf } from './index-checksums.ts'
+import { checksumOf, markWrong } from './index-checksums.ts'
 import { activeSegment, type LogState } from './state.ts'
 import { rebuildAborted } from './transactions.ts'
 import { isOwnOf, walkLog } from './walk.ts'
@@ -23,16 +24,30 @@ import { isOwnOf, walkLog } from './walk.ts'
  * @throws KafkaError if only a recovery of the whole log can rebuild the indexes
  */
 export function loadIndexes(log: LogState, segments: readonly Segment[], unsynced?: Segment) {
+  const wrong = segments.filter(
+    (segment) =>
+      !trust(log, segment) || (segment === unsynced && !areIndexesComplete(log, segment)),
+  )
+  // After a crash, the active segment is recovered anyway.
+  const rolled = wrong.filter((segment) => segment !== activeSegment(log))
+  markWrong(log, rolled)
   const withTransactions: Segment[] = []
-  for (const segment of segments) {
-    if (trust(log, segment) && (segment !== unsynced || areIndexesComplete(log, segment))) continue
+  for (const segment of wrong) {
     const { hasTransactions } = rebuildIndexes(log, segment)
     if (hasTransactions || segment.aborted !== undefined) withTransactions.push(segment)
   }
   rebuildAborted(log, withTransactions)
   for (const segment of withTransactions) writeIndexes(segment, log.shared.files)
+  if (rolled.length > 0) syncRebuilt(log, rolled)
   // The load reads the open transactions from the producers later.
   log.transactions = undefined
+}
+
+/** Their checksums are written next. A power cut may lose that file, and then the indexes are trusted. */
+function syncRebuilt({ directory: { disk }, shared, path }: LogState, segments: Segment[]) {
+  const indexes = segments.flatMap((segment) => segmentFiles(segment).slice(1))
+  for (const index of indexes) disk.sync(shared.files.fd(index))
+  disk.syncDirectory(path)
 }
 
 /** Uses the indexes as they are. @returns false if they cannot belong to the segment */

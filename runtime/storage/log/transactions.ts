@@ -43,24 +43,29 @@ export function noteTransactional(log: LogState, b: Buffer, at: number) {
 
 /**
  * Finds the aborted transactions of these segments. Their first records may be in earlier segments, so
- * the walk begins at a snapshot of the producers.
+ * the walk to each begins at the nearest snapshot of the producers.
  */
 export function rebuildAborted(log: LogState, segments: readonly Segment[]) {
-  const [first] = segments
-  if (first === undefined) return
-  const { producers, offset: from } = newestSnapshot(log, first.baseOffset)
-  log.producers = producers
-  log.transactions = { open: openIn(producers), ended: [] }
-  const left = new Set(segments)
-  for (let at = Math.max(0, segmentIndexAt(log, from)); left.size > 0; at++) {
-    const segment = segmentAt(log, at)
-    const isRebuilt = left.delete(segment)
-    if (isRebuilt && segment.aborted !== undefined) clearEntries(segment.aborted)
-    walkLog(log, segment, 0, 'headers', (b, position) => {
-      if (storedOffset(b, position) >= from)
-        noteBatch(log, b, position, isRebuilt ? segment : undefined)
-      return true
-    })
+  let from = 0
+  /** The place of the next segment to read. */
+  let at = -1
+  for (const wanted of segments) {
+    const place = segmentIndexAt(log, wanted.baseOffset)
+    const snapshot = at < place ? newestSnapshot(log, wanted.baseOffset) : undefined
+    if (snapshot !== undefined && segmentIndexAt(log, snapshot.offset) > at) {
+      from = snapshot.offset
+      at = segmentIndexAt(log, from)
+      log.producers = snapshot.producers
+      log.transactions = { open: openIn(log.producers), ended: [] }
+    }
+    if (wanted.aborted !== undefined) clearEntries(wanted.aborted)
+    for (; at <= place; at++) {
+      const rebuilt = at === place ? wanted : undefined
+      walkLog(log, segmentAt(log, at), 0, 'headers', (b, position) => {
+        if (storedOffset(b, position) >= from) noteBatch(log, b, position, rebuilt)
+        return true
+      })
+    }
   }
 }
 

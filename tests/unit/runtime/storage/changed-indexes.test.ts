@@ -103,4 +103,56 @@ test('intact indexes are not rebuilt, nor those of Kafka, which have no checksum
   assert.equal(rebuilt, [])
 })
 
+/** As an operator leaves a folder of Kafka to have its indexes rebuilt. */
+async function withoutIndexes(seed?: number) {
+  const all = await written(seed)
+  const { storage, store, disk } = all
+  await storage.until(store.closeCleanly(7, []))
+  await storage.kill()
+  for (const path of [...indexesOn(disk), `${folder}/samsa-index-checkpoint`]) disk.wipe(path)
+  writeCleanMarker(disk, '/data', 7)
+  disk.syncAll()
+  return all
+}
+
+test('a rebuild that ends at any write is done again', async () => {
+  for (let writes = 0, left = -1; left < 0; writes++) {
+    const { storage, disk, aborted } = await withoutIndexes()
+    left = writes
+    disk.faults.check = (call, path) => {
+      if (call === 'write' && path.startsWith(folder) && --left < 0) throw new Error('interrupted')
+    }
+    await storage.start().catch(() => {})
+    await storage.kill()
+    disk.faults.check = () => {}
+    assert.equal(abortedIn(logIn(await storage.start())), aborted, `after ${writes} writes`)
+  }
+})
+
+test('a power cut just after a rebuild loses no aborted transaction', async () => {
+  for (let seed = 1; seed <= 80; seed++) {
+    const { storage, aborted } = await withoutIndexes(seed)
+    await storage.start()
+    await storage.cutPower()
+    assert.equal(abortedIn(logIn(await storage.start())), aborted, `seed ${seed}`)
+  }
+})
+
+test('a rebuild does not read the segments between two wrong indexes', async () => {
+  async function readsOfSecondSegment(wrong: number[]) {
+    const { storage, store, disk, aborted } = await written()
+    await storage.until(store.closeCleanly(7, []))
+    await storage.kill()
+    const segments = [...disk.files()].filter((path) => path.endsWith('.log')).sort()
+    for (const at of wrong) disk.wipe(segments[at]!.replace('.log', '.txnindex'))
+    let reads = 0
+    disk.faults.check = (call, path) => {
+      if (call === 'read' && path === segments[1]) reads++
+    }
+    assert.equal(abortedIn(logIn(await storage.start())), aborted)
+    return reads
+  }
+  assert.is(await readsOfSecondSegment([0, 2]), await readsOfSecondSegment([0]))
+})
+
 test.run()
