@@ -43,6 +43,8 @@ type Ports = {
 
 type End = { endOffset: number; lastEpoch: number }
 type Asking = End & { latestEpoch: number; leaderEpoch: number }
+/** `instead` asks about the log of a third replica, in place of this broker's. */
+type Asked = Assigned & { instead?: Omit<Asking, 'leaderEpoch'> }
 type Longer = Response<typeof ReadReplicas>['logs'][number]
 type Source = Longer & { brokerId: number }
 
@@ -97,21 +99,26 @@ export function serveReplicas(ports: Pick<Ports, 'link' | 'store' | 'table' | 'i
       partitions.flatMap((other) => {
         const own = ports.store.get({ topic, partition: other.partition })
         if (own?.topicId !== topicId) return []
-        if (continues(own, other)) return longer(own, other, maxBytes)
         const committed =
           ports.table.find(own)?.highWatermark ?? ports.store.checkpointedHighWatermark(own)
+        if (continues(own, other)) return longer(own, committed, other, maxBytes)
         if (!replaces(own, committed, other)) return []
         const { epoch, endOffset } = endOfEpoch(own, other.lastEpoch)
-        return { ...longer(own, other, 0), divergingEpoch: epoch, divergingEnd: endOffset }
+        return {
+          ...longer(own, committed, other, 0),
+          divergingEpoch: epoch,
+          divergingEnd: endOffset,
+        }
       }),
     )
     return { logs }
   })
 }
 
-function longer(own: Log, other: End, maxBytes: number): Longer {
+function longer(own: Log, highWatermark: number, other: End, maxBytes: number): Longer {
   const { topicId, partition } = own
   const startOffset = own.startOffset()
+  const committedEnd = Math.min(highWatermark, own.endOffset())
   const from = Math.max(other.endOffset, startOffset)
   const bytes = Math.min(maxBytes, BYTES_MAX)
   const records = bytes > 0 ? readRecords(own, from, bytes, own.endOffset(), true).records : empty
@@ -123,6 +130,8 @@ function longer(own: Log, other: End, maxBytes: number): Longer {
     records,
     divergingEpoch: -1,
     divergingEnd: -1,
+    committedEnd,
+    committedEpoch: own.epochAt(committedEnd - 1) ?? -1,
   }
 }
 
@@ -184,13 +193,14 @@ function createPeers({ link, clock, log, store, image, isStopped }: Ports) {
   /** For each broker that has answered, the most bytes to ask for. A slow link carries fewer in time. */
   const sizes = new Map<number, number>()
 
-  function ask(brokerId: number, all: readonly Assigned[], maxBytes: number) {
+  function ask(brokerId: number, all: readonly Asked[], maxBytes: number) {
     const names = new Map(all.map(({ topicId, topic }) => [topicId, topic]))
     const ends = byTopic(all, (of) => ({
       partition: of.partition,
       ...endOf(store.get(of)),
       latestEpoch: store.get(of)?.latestEpoch() ?? -1,
       leaderEpoch: of.state.leaderEpoch,
+      ...of.instead,
     }))
     const topics = ends.map((each) => ({ ...each, topic: names.get(each.topicId) ?? '' }))
     const options = { timeoutMs: TIMEOUT_MS, lane: 'bulk', mayLackInbox: true } as const
@@ -198,7 +208,7 @@ function createPeers({ link, clock, log, store, image, isStopped }: Ports) {
   }
 
   /** @returns why the broker has not answered, or its answer */
-  async function tryOnce(brokerId: number, all: readonly Assigned[], maxBytes: number) {
+  async function tryOnce(brokerId: number, all: readonly Asked[], maxBytes: number) {
     const broker = image().brokers().get(brokerId)
     if (broker === undefined) return []
     if (!link.carriesOwnApis || !provesLogs(broker)) return 'cannotAnswer'
@@ -220,7 +230,7 @@ function createPeers({ link, clock, log, store, image, isStopped }: Ports) {
     (failure === 'timeout' && sizes.has(brokerId))
 
   /** @returns the answer, or the last failure when the wait is over */
-  async function keepTrying(brokerId: number, all: readonly Assigned[], maxBytes: number) {
+  async function keepTrying(brokerId: number, all: readonly Asked[], maxBytes: number) {
     const mustAnswer = proof !== undefined
     let since = clock.monotonic()
     let wasCutOff = false
@@ -243,7 +253,7 @@ function createPeers({ link, clock, log, store, image, isStopped }: Ports) {
     isSilent: (brokerId: number) => silent.has(brokerId),
 
     /** @returns nothing if the broker does not answer; then it is not asked again */
-    async read(brokerId: number, all: readonly Assigned[], maxBytes = 0): Promise<Longer[]> {
+    async read(brokerId: number, all: readonly Asked[], maxBytes = 0): Promise<Longer[]> {
       const answer = silent.has(brokerId) ? [] : await keepTrying(brokerId, all, maxBytes)
       if (typeof answer !== 'string') return answer
       silent.add(brokerId)
@@ -288,14 +298,14 @@ async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[]):
   const sources = createPartitionMap<Source[]>()
   for (const each of answers.flat()) sources.set(each, [...(sources.get(each) ?? []), each])
   for (const assigned of batch) {
-    const found = sources.get(assigned)
-    if (found === undefined || ports.isStopped()) continue
+    const offers = sources.get(assigned)
+    if (offers === undefined) continue
+    const found = await bestFirst(ports, peers, assigned, offers)
+    if (ports.isStopped()) return
     // With a part of its records, the log might pass for whole, although a silent replica has more.
     const own = store.get(assigned)
     const isDamaged = own?.isSuspect() || own?.hasHole || assigned.directoryId === LOST_DIRECTORY
     if (isDamaged && assigned.state.replicas.some(peers.isSilent)) continue
-    // An outdated replica may end in records that a later leader has replaced.
-    found.sort((a, b) => b.lastEpoch - a.lastEpoch || b.endOffset - a.endOffset)
     if (own?.hasHole) {
       const committed = store.checkpointedHighWatermark(assigned)
       if (found.every(({ endOffset }) => endOffset < committed)) continue
@@ -306,6 +316,28 @@ async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[]):
       if (isDamaged && peers.isSilent(source.brokerId)) break
     }
   }
+}
+
+/**
+ * An outdated replica may end in records that a later leader has replaced, so the latest epoch comes
+ * first. But its records may never have been committed. So a log comes last if it neither continues
+ * nor replaces the committed records of another one.
+ */
+async function bestFirst(ports: Ports, peers: Peers, assigned: Assigned, sources: Source[]) {
+  sources.sort((a, b) => b.lastEpoch - a.lastEpoch || b.endOffset - a.endOffset)
+  // Here an election may have given up committed records.
+  if (ports.settingsOf(assigned.topic).mayElectUncleanly) return sources
+  const [furthest] = sources.toSorted(
+    (a, b) => b.committedEpoch - a.committedEpoch || b.committedEnd - a.committedEnd,
+  )
+  if (furthest === undefined || furthest.committedEpoch < 0) return sources
+  const { committedEnd: endOffset, committedEpoch: epoch } = furthest
+  const asked = { ...assigned, instead: { endOffset, lastEpoch: epoch, latestEpoch: epoch } }
+  const outdated: Source[] = []
+  for (const source of sources.filter(({ lastEpoch }) => lastEpoch > furthest.lastEpoch)) {
+    if ((await peers.read(source.brokerId, [asked])).length === 0) outdated.push(source)
+  }
+  return [...sources.filter((source) => !outdated.includes(source)), ...outdated]
 }
 
 /** Replication throttles do not apply: they spare in-sync replicas, and the whole broker waits. */

@@ -14,6 +14,9 @@ const epochs = { latestEpoch: tagged(0, int32, -1), leaderEpoch: tagged(1, int32
 /** As in Fetch. It is set in place of records if the log in the request must be truncated first. */
 const diverging = { divergingEpoch: tagged(0, int32, -1), divergingEnd: tagged(1, int64, -1) }
 
+/** The high watermark as far as the replica knows it, and the epoch of the record before it. */
+const committed = { committedEnd: tagged(2, int64, -1), committedEpoch: tagged(3, int32, -1) }
+
 /** The answer names the logs that continue or replace those in the request, with `maxBytes` of their records. */
 export const ReadReplicas = api(
   { key: 10_003, name: 'ReadReplicas', versions: [0, 0], flexible: 0, listeners: [] },
@@ -21,5 +24,7 @@ export const ReadReplicas = api(
     maxBytes: int32,
     topics: array({ topic: string, topicId: uuid, partitions: array({ ...end, ...epochs }) }),
   },
-  { logs: array({ topicId: uuid, ...end, startOffset: int64, records, ...diverging }) },
+  {
+    logs: array({ topicId: uuid, ...end, startOffset: int64, records, ...diverging, ...committed }),
+  },
 )
