@@ -8,6 +8,7 @@ import { fewErrors } from '../../../actors/common/few-errors.ts'
 import { present } from '../../../actors/common/invariant.ts'
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Logger } from '../../../actors/ports/logger.ts'
+import type { TopicPartition } from '../../../actors/ports/partition-log.ts'
 import {
   type Log,
   type LogConfig,
