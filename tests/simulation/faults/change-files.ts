@@ -301,6 +301,8 @@ export function createChangeFilesFault(ports: Ports) {
       nodes.every(serves) && leaderless().length === 0 && isInSync(node, uncleanTopic)
     const end = scheduler.now() + SERVED_MS
     while (!(await within(PATIENCE_MS, isServed))) {
+      // With small payloads, few large answers survive a loss of messages. No time limit holds then.
+      if (end - scheduler.now() < SERVED_MS / 2) network.faults = { ...network.faults, lossRate: 0 }
       must(scheduler.now() < end, 'S22', 'changed partitions are served again', () => ({
         node: node.id,
         waiting: nodes.filter((each) => !serves(each)).map(({ id }) => id),
