@@ -213,9 +213,11 @@ export const isAwaited = ({ isr, leader, elr, lastKnownElr }: PartitionState, no
 
 const belongsTo = (log: Log, topicId: string): boolean => log.topicId === topicId
 
-/** Undefined if the topic was deleted, even if there is a new one with its name. */
-const stateOf = (image: MetadataImage, { topicId, partition }: Log): PartitionState | undefined =>
-  image.topicById(topicId)?.partition(partition)
+/** Undefined if the topic was deleted, even if there is a new one with its name, and for a renamed folder. */
+function stateOf(image: MetadataImage, own: Log): PartitionState | undefined {
+  const topic = image.topicById(own.topicId)
+  return topic?.name === own.topic ? topic.partition(own.partition) : undefined
+}
 
 /**
  * The log lacks data that should be there, or an earlier run has reported it as lost. If there are

@@ -146,6 +146,21 @@ test('S11: when a directory returns, its old copy is not used', async () => {
   })
 })
 
+test('S11: a copy of a folder under the name of another topic is set aside', async () => {
+  await withBrokers([1, 2], async (rig) => {
+    rig.createTopic('orders')
+    await rig.clock.advance(50)
+    await fill(rig, 1, 2)
+    const { folder } = rig.node(2)
+    rig.node(2).kill()
+    cpSync(join(folder, 'orders-0'), join(folder, 'backup-orders-0'), { recursive: true })
+    await rig.start(2)
+    await rig.clock.advance(500)
+    assert.match(readdirSync(folder).join(), /backup-orders-0\.\w{32}-stray/)
+    assert.is(endOf(rig, 2), 2)
+  })
+})
+
 test('S11: an old copy does not replace the last in-sync replica while its directory is offline', async () => {
   await withBrokers([1, 2], async (rig) => {
     const topicId = rig.createTopic('orders')
