@@ -21,19 +21,29 @@ import { isOwnOf, walkLog } from './walk.ts'
 
 /**
  * @param unsynced one of the segments, whose indexes may not have reached the disk
+ * @param hadChecksums the last run has left a checksum for each segment, so a missing one was deleted
  * @throws KafkaError if only a recovery of the whole log can rebuild the indexes
  */
-export function loadIndexes(log: LogState, segments: readonly Segment[], unsynced?: Segment) {
+export function loadIndexes(
+  log: LogState,
+  segments: readonly Segment[],
+  unsynced?: Segment,
+  hadChecksums = false,
+) {
   const wrong = segments.filter(
     (segment) =>
-      !trust(log, segment) || (segment === unsynced && !areIndexesComplete(log, segment)),
+      !trust(log, segment) ||
+      (hadChecksums && segment.checksum === undefined) ||
+      (segment === unsynced && !areIndexesComplete(log, segment)),
   )
   // After a crash, the active segment is recovered anyway.
   const rolled = wrong.filter((segment) => segment !== activeSegment(log))
   markWrong(log, rolled)
   const withTransactions: Segment[] = []
   for (const segment of wrong) {
-    const { hasTransactions } = rebuildIndexes(log, segment)
+    const { hasTransactions, isWhole } = rebuildIndexes(log, segment)
+    // Only the old index knows of the markers behind damage.
+    if (!isWhole && segment.aborted !== undefined) continue
     if (hasTransactions || segment.aborted !== undefined) withTransactions.push(segment)
   }
   rebuildAborted(log, withTransactions)
@@ -91,11 +101,11 @@ function rebuildIndexes(log: LogState, segment: Segment) {
   const { files } = log.shared
   let hasTransactions = false
   clearIndexes(segment)
-  walkLog(log, segment, 0, 'headers', (bytes, at, position) => {
+  const end = walkLog(log, segment, 0, 'headers', (bytes, at, position) => {
     indexBatch(segment, files, bytes, at, position, log.config.indexIntervalBytes)
     hasTransactions ||= isTransactional(bytes, at)
     return true
   })
   if (segment !== activeSegment(log)) closeIndexes(segment, files)
-  return { hasTransactions }
+  return { hasTransactions, isWhole: end === segment.sizeBytes }
 }

@@ -142,7 +142,7 @@ function trustAll(origin: LogOrigin, left: LogAsLeft): LogState | undefined {
   try {
     const active = activeSegment(log)
     // The folder may be a copy from a running node, which keeps the last entries in memory.
-    loadIndexes(log, log.segments, left.hasOwnMarker ? active : undefined)
+    loadIndexes(log, log.segments, left.hasOwnMarker ? active : undefined, left.hasOwnMarker)
     const isTableOld = epochsKnown && left.epochs === undefined && lacksEpochs(log, log.segments)
     if (isTableOld) return undefined
     const { endOffset, position } = findEnd(log)

@@ -86,6 +86,25 @@ test('a folder that was copied while the node ran gets whole indexes after a cle
   assert.equal(abortedIn(logIn(await storage.start())), aborted)
 })
 
+test('a .txnindex that is deleted with the checksums after a clean stop is rebuilt', async () => {
+  const { storage, store, disk, aborted } = await written()
+  await storage.until(store.closeCleanly(7, []))
+  await storage.kill()
+  for (const name of disk.names(folder)) {
+    if (/(txnindex|checkpoint)$/.test(name)) disk.wipe(`${folder}/${name}`)
+  }
+  assert.equal(abortedIn(logIn(await storage.start())), aborted)
+})
+
+test('a rebuild keeps the aborted transactions whose markers lie behind damage', async () => {
+  const { storage, store, disk, aborted } = await written()
+  await storage.until(store.closeCleanly(7, []))
+  await storage.kill()
+  const first = `${folder}/${'0'.repeat(20)}.log`
+  disk.writeFile(first, Buffer.from(disk.file(first)!.data.subarray(0, -200)))
+  assert.equal(abortedIn(logIn(await storage.start())), aborted)
+})
+
 test('intact indexes are not rebuilt, nor those of Kafka, which have no checksums', async () => {
   const { storage, store, disk } = await written()
   await storage.until(store.closeCleanly(7, []))
