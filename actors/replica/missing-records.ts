@@ -12,7 +12,7 @@ import { KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { ReadReplicas } from '../../transport/schemas/read-replicas.ts'
 import { sleep } from '../../transport/timers.ts'
 import { present } from '../common/invariant.ts'
-import { isOnlineDirectory, LOST_DIRECTORY } from '../metadata/directory-ids.ts'
+import { LOST_DIRECTORY } from '../metadata/directory-ids.ts'
 import { provesLogs } from '../metadata/features.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -51,8 +51,8 @@ type Source = Longer & { brokerId: number }
 const PARTITIONS_MAX = 2_000
 const BYTES_MAX = 1024 * 1024
 const BYTES_MIN = 512
-const GROWTH = 1.25
 const TIMEOUT_MS = 2_000
+const TIMEOUT_MS_MAX = 10_000
 const RETRY_MS = 200
 /** A request may get lost, or meet a broker that is busy with its own start. */
 const SILENCE_MS = 2 * TIMEOUT_MS
@@ -61,6 +61,8 @@ const SILENCE_MS = 2 * TIMEOUT_MS
  * should learn the reason before.
  */
 const WAIT_MS = 20_000
+/** If an unfenced broker has offered records. */
+const OFFER_MS = 60_000
 
 /** A log with a hole counts as empty: it needs the whole log of another replica, and serves none. */
 const endOf = (own: Log | undefined): End => {
@@ -181,53 +183,72 @@ function* awaitedReplicas(ports: Ports): Generator<Assigned[]> {
 const mayTakeRecords = ({ store, logs }: Ports, assigned: Assigned): boolean =>
   assigned.directoryId === LOST_DIRECTORY
     ? store.get(assigned) !== undefined
-    : isOnlineDirectory(assigned.directoryId, logs.onlineDirectories())
+    : logs.isOnline(assigned)
 
-const smaller = (bytes: number): number => Math.max(BYTES_MIN, bytes >> 3)
+/** The limits of a read. An answer has at least one whole batch, so a slow link needs more time, too. */
+type Limits = { bytes: number; timeoutMs: number }
+
+const FIRST_LIMITS: Limits = { bytes: BYTES_MAX, timeoutMs: TIMEOUT_MS }
+
+const afterTimeout = ({ bytes, timeoutMs }: Limits): Limits => ({
+  bytes: Math.max(BYTES_MIN, bytes >> 3),
+  timeoutMs: Math.min(TIMEOUT_MS_MAX, Math.ceil(timeoutMs * 1.5)),
+})
+
+const afterAnswer = ({ bytes }: Limits, tookMs: number): Limits => ({
+  bytes: Math.min(BYTES_MAX, Math.ceil(bytes * 1.25)),
+  timeoutMs: Math.min(TIMEOUT_MS_MAX, Math.max(TIMEOUT_MS, Math.ceil(2 * tookMs))),
+})
+
+function ask({ link, store }: Ports, brokerId: number, all: readonly Asked[], limits: Limits) {
+  const names = new Map(all.map(({ topicId, topic }) => [topicId, topic]))
+  const ends = byTopic(all, (of) => ({
+    partition: of.partition,
+    ...endOf(store.get(of)),
+    latestEpoch: store.get(of)?.latestEpoch() ?? -1,
+    leaderEpoch: of.state.leaderEpoch,
+    ...of.instead,
+  }))
+  const topics = ends.map((each) => ({ ...each, topic: names.get(each.topicId) ?? '' }))
+  const options = { timeoutMs: limits.timeoutMs, lane: 'bulk', mayLackInbox: true } as const
+  return link.call(ReadReplicas, 0, brokerId, { maxBytes: limits.bytes, topics }, options)
+}
 
 type Peers = ReturnType<typeof createPeers>
 
-function createPeers({ link, clock, log, store, image, isStopped }: Ports) {
+function createPeers(ports: Ports) {
+  const { link, clock, log, store, image, isStopped } = ports
   const { proof } = store.sinceLastRun()
   const silent = new Set<number>()
-  /** For each broker that has answered, the most bytes to ask for. A slow link carries fewer in time. */
-  const sizes = new Map<number, number>()
-
-  function ask(brokerId: number, all: readonly Asked[], maxBytes: number) {
-    const names = new Map(all.map(({ topicId, topic }) => [topicId, topic]))
-    const ends = byTopic(all, (of) => ({
-      partition: of.partition,
-      ...endOf(store.get(of)),
-      latestEpoch: store.get(of)?.latestEpoch() ?? -1,
-      leaderEpoch: of.state.leaderEpoch,
-      ...of.instead,
-    }))
-    const topics = ends.map((each) => ({ ...each, topic: names.get(each.topicId) ?? '' }))
-    const options = { timeoutMs: TIMEOUT_MS, lane: 'bulk', mayLackInbox: true } as const
-    return link.call(ReadReplicas, 0, brokerId, { maxBytes, topics }, options)
-  }
+  /** For each broker that has answered. */
+  const limits = new Map<number, Limits>()
 
   /** @returns why the broker has not answered, or its answer */
   async function tryOnce(brokerId: number, all: readonly Asked[], maxBytes: number) {
     const broker = image().brokers().get(brokerId)
     if (broker === undefined) return []
     if (!link.carriesOwnApis || !provesLogs(broker)) return 'cannotAnswer'
-    const size = sizes.get(brokerId) ?? BYTES_MAX
+    const limit = limits.get(brokerId) ?? FIRST_LIMITS
+    const askedAt = clock.monotonic()
     try {
-      const { logs } = await ask(brokerId, all, Math.min(maxBytes, size))
-      sizes.set(brokerId, Math.min(BYTES_MAX, Math.ceil(size * GROWTH)))
+      const { logs } = await ask(ports, brokerId, all, {
+        ...limit,
+        bytes: Math.min(maxBytes, limit.bytes),
+      })
+      limits.set(brokerId, afterAnswer(limit, clock.monotonic() - askedAt))
       return logs
     } catch (error) {
       if (!(error instanceof LinkError)) throw error
-      if (maxBytes > 0 && error.failure === 'timeout') sizes.set(brokerId, smaller(size))
+      if (maxBytes > 0 && error.failure === 'timeout') limits.set(brokerId, afterTimeout(limit))
       return error.failure
     }
   }
 
+  const isUnfenced = (brokerId: number) => image().brokers().get(brokerId)?.fenced === false
+
   /** The controller soon fences a broker that has ended. One that starts is fenced, but answers. */
   const seemsToRun = (brokerId: number, failure: string): boolean =>
-    image().brokers().get(brokerId)?.fenced === false ||
-    (failure === 'timeout' && sizes.has(brokerId))
+    isUnfenced(brokerId) || (failure === 'timeout' && limits.has(brokerId))
 
   /** @returns the answer, or the last failure when the wait is over */
   async function keepTrying(brokerId: number, all: readonly Asked[], maxBytes: number) {
@@ -241,7 +262,8 @@ function createPeers({ link, clock, log, store, image, isStopped }: Ports) {
       if (!link.isUp()) [since, wasCutOff] = [clock.monotonic(), true]
       const isExpected = mustAnswer || seemsToRun(brokerId, answer)
       if (!isExpected && answer === 'noResponders' && !wasCutOff) return answer
-      if (clock.monotonic() - since >= (isExpected ? WAIT_MS : SILENCE_MS)) return answer
+      const waitMs = maxBytes > 0 && isUnfenced(brokerId) ? OFFER_MS : WAIT_MS
+      if (clock.monotonic() - since >= (isExpected ? waitMs : SILENCE_MS)) return answer
       if (mustAnswer && tries === 1)
         log.warn({ brokerId }, 'logs are missing; waiting for another replica')
       if (answer !== 'timeout') await sleep(clock, RETRY_MS)

@@ -42,7 +42,13 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'the last replica asks for more bytes than its link carries in time',
     rules: ['P2', 'P10', 'scenario'],
-    patches: [instead(copying, 'smaller', '(bytes) => bytes')],
+    patches: [
+      instead(
+        copying,
+        'afterTimeout',
+        '(limits) => ({ ...original(limits), bytes: limits.bytes })',
+      ),
+    ],
     run: { scenario: 'copying-over-a-bad-link' },
   },
   {

@@ -28,6 +28,8 @@ export const scenario: Scenario = {
     let asked = 0
     harness.intercept(({ to, what }) => what === 'ReadReplicas' && to === 2 && ++asked > 1)
     start(1)
+    await harness.pass(59_000)
+    harness.require(!harness.isUnfenced(last), 'it waits a minute for the offered records')
     await until('broker 1 is back', () => harness.isUnfenced(last))
     await harness.pass(2_000)
     harness.require(harness.partition().leader < 0, 'the damaged replica does not lead')
