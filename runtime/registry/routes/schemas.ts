@@ -32,10 +32,11 @@ function withId(call: Call, withFormer = true): Found {
   const { state, args, query, context } = call
   const id = /^\d+$/.test(args[0] ?? '') ? Number(args[0]) : Number.NaN
   const named = behindAlias(state, qualified(query.get('subject') ?? '', context))
-  const inContextOf = (subject: string) =>
-    [state.versions, ...(withFormer ? [state.former] : [])]
-      .map((each) => each.withId(contextOf(subject), id))
-      .find((all) => all.length > 0) ?? []
+  const inContextOf = (subject: string) => {
+    const { versions, former } = state
+    const found = versions.withId(contextOf(subject), id)
+    return found.length > 0 || !withFormer ? found : former.withId(versions, contextOf(subject), id)
+  }
   const candidates = partsOf(named).name === '' ? [] : inAllContexts(call, named)
   const subject =
     candidates.find((each) => inContextOf(each).some((found) => found.subject === each)) ?? named
@@ -49,7 +50,7 @@ function withId(call: Call, withFormer = true): Found {
 function withGuid(call: Call): Found {
   const guid = call.args[0]?.toLowerCase() ?? ''
   const { versions, former } = call.state
-  return readable(call, [...versions.withGuid(guid), ...former.withGuid(guid)])
+  return readable(call, [...versions.withGuid(guid), ...former.withGuid(versions, guid)])
 }
 
 async function schemaWithId(call: Call) {

@@ -27,8 +27,18 @@ export function createFormer(onReuse?: OnReuse) {
     remove(version)
   }
 
+  /** A client would decode wrong values if a reference now names another schema. */
+  const hasSameReferences = (versions: Versions) => (version: Version) => {
+    const before = kept.get(version)?.referredIds.split(',') ?? []
+    const now = referredIds(versions, version.subject, version).split(',')
+    return now.every((id, at) => id === '' || id === before[at])
+  }
+
   return {
-    ...{ withId, withGuid },
+    withId: (versions: Versions, context: string, id: number) =>
+      withId(context, id).filter(hasSameReferences(versions)),
+    withGuid: (versions: Versions, guid: string) =>
+      withGuid(guid).filter(hasSameReferences(versions)),
     equalTo(versions: Versions, subject: string, content: Content): Version | undefined {
       const referred = referredIds(versions, subject, content)
       return withIdentity(contextOf(subject), identityOf(content)).find(

@@ -83,6 +83,16 @@ test('a registry that outlives _schemas serves the old ids, and keeps them from 
   assert.equal(await register('d', order('d')), 4)
 })
 
+test('an old id is not served once its reference names another schema', async () => {
+  await startWith([])
+  await register('common', record('Common', 'a'))
+  const references = [{ name: 'Common', subject: 'common', version: 1 }]
+  const id = await register('list', { schema: '{"type":"array","items":"Common"}', references })
+  await deleteSchemas()
+  await register('common', record('Common', 'b'))
+  assert.equal((await answerTo(`GET /schemas/ids/${id}`)).status, 404)
+})
+
 test('a registry that outlives _schemas reports an id that another one has given again', async () => {
   const lines: LogLine[] = []
   await startWith([], { log: loggedTo(lines) })
