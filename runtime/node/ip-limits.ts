@@ -32,15 +32,27 @@ async function lookUp({ log, resolveHost }: Ports, source: string, host: string)
 function createQuotaAddresses(ports: Ports) {
   const addresses = new WeakMap<QuotaRow, string | undefined>()
 
+  /** A name keeps its address while it is looked up again, and if that fails. */
+  let named = new Map<string, string | undefined>()
+  const hostOf = (row: QuotaRow) => row.entity[0]?.entityName ?? ''
+
   async function find(row: QuotaRow): Promise<void> {
-    const host = row.entity[0]?.entityName ?? ''
-    addresses.set(row, ipAddressOf(host))
-    if (isHostName(host)) addresses.set(row, await lookUp(ports, 'connection_creation_rate', host))
+    const host = hostOf(row)
+    addresses.set(row, ipAddressOf(host) ?? named.get(host))
+    const found = isHostName(host) && (await lookUp(ports, 'connection_creation_rate', host))
+    if (!found) return
+    addresses.set(row, found)
+    named.set(host, found)
   }
 
   return {
-    followQuotas: ({ ips }: QuotaTables) =>
-      Promise.all([...ips.values()].filter((row) => !addresses.has(row)).map(find)),
+    async followQuotas({ ips }: QuotaTables): Promise<void> {
+      const changed = [...ips.values()].filter((row) => !addresses.has(row))
+      if (changed.length === 0) return
+      // Forget the names that have no quota any more.
+      named = new Map([...ips.values()].map(hostOf).map((host) => [host, named.get(host)]))
+      await Promise.all(changed.map(find))
+    },
     addressOfQuota(row: QuotaRow): string | undefined {
       if (!addresses.has(row)) void find(row)
       return addresses.get(row)

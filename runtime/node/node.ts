@@ -171,7 +171,7 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
   return serve(base, { metadata, controller, broker, listeners })
 }
 
-/** Host names are looked up before their clients connect. */
+/** The host names in the node's file are looked up before clients connect, and others as they come. */
 async function followIpLimits(base: NodeBase, { config, loader }: NodeMetadata): Promise<IpLimits> {
   const limits = createIpLimits({ config, log: base.log, resolveHost: base.resolveHost })
   loader.listen((image, { fromSnapshot, changedConfigs }) => {

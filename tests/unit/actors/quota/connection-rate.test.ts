@@ -74,6 +74,14 @@ test('the quota of a host name limits its address', async () => {
   assert.is(listener('A').dial(15, '192.0.2.2').admitted, 15)
 })
 
+test('a host name keeps its address while its changed quota is looked up', async () => {
+  const { listener, set, ipLimits, quotas } = broker()
+  set({ ip: 'app.example' }, { connection_creation_rate: 5 })
+  await ipLimits.followQuotas(quotas())
+  set({ ip: 'app.example' }, { connection_creation_rate: 1 })
+  assert.is(listener('A').dial(15).admitted, 10)
+})
+
 test('the controller takes a name that resolves, and removes the quota of one that is gone', async () => {
   const { image, set } = quotaWorld()
   set({ ip: 'gone.example' }, { connection_creation_rate: 1 })
