@@ -1,7 +1,7 @@
 /** `@platformatic/kafka` in the client matrix; needs Node 22.22 or later: node platformatic.mjs BOOTSTRAP */
 import { bootstrap, hangMs, peer, print, serve } from './serve.mjs'
 
-const { Admin, Consumer, Producer, stringDeserializers, stringSerializers, version } =
+const { Admin, Consumer, Producer, findErrorBy, stringDeserializers, stringSerializers, version } =
   peer('@platformatic/kafka')
 
 const common = {
@@ -9,7 +9,8 @@ const common = {
   bootstrapBrokers: bootstrap.split(','),
   connectTimeout: hangMs,
   retries: hangMs / 100,
-  retryDelay: 100,
+  // The client looks for a new leader only after all retries of ListOffsets have gone to the old one.
+  retryDelay: (_, operation) => (operation === 'listOffsets' ? 0 : 100),
 }
 const admin = new Admin(common)
 const producer = new Producer({ ...common, idempotent: true, serializers: stringSerializers })
@@ -48,7 +49,10 @@ async function offsetsOf(topic, partitions, timestamp) {
 async function leave(member) {
   const { consumer, stream } = members.get(member)
   members.delete(member)
-  await stream.close()
+  await stream.close().catch((error) => {
+    // The closed stream ends the subscription, so a heartbeat may revoke the partitions of its last commit.
+    if (!findErrorBy(error, 'apiId', 'STALE_MEMBER_EPOCH')) throw error
+  })
   await consumer.close()
 }
 
