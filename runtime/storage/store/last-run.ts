@@ -2,6 +2,7 @@
  * Tells whether a start has found the logs that the last clean stop left (S21). A replica without a
  * folder counts as one without records, so the absence of files alone proves nothing.
  */
+import type { Logger } from '../../../actors/ports/logger.ts'
 import type { SinceLastRun } from '../../../actors/ports/partition-log.ts'
 import { crc32c } from '../../../transport/records/crc32c.ts'
 import { joinPath } from '../../system/disk/disk.ts'
@@ -23,7 +24,7 @@ export function digestOf({ logs }: DirectoryLogs): number {
 }
 
 /** Call it when the logs are loaded, and before any of them is written. */
-export function compareWithLastRun(all: readonly DirectoryLogs[]) {
+export function compareWithLastRun(all: readonly DirectoryLogs[], logger: Logger) {
   const places = all.filter(isOnline)
   const suspect = all.filter(hasSuspectLog)
   const sinceLastRun = compare(places, suspect.some(isOnline))
@@ -38,7 +39,8 @@ export function compareWithLastRun(all: readonly DirectoryLogs[]) {
     }
   }
   const isChanged = sinceLastRun.found === 'changed'
-  if (!isChanged) removeMarkers()
+  if (isChanged) logger.warn({}, 'the logs are not those that the last clean stop has left')
+  else removeMarkers()
   const acceptChanges = isChanged ? removeMarkers : () => {}
   const isWhole = !isChanged && suspect.length === 0
   const epoch = isWhole ? commonEpoch(all) : NO_BROKER_EPOCH

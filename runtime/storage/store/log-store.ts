@@ -106,7 +106,7 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
       }
     },
     ...offlineLogs(logs, directories),
-    ...compareWithLastRun(places),
+    ...compareWithLastRun(places, logger),
     *logs() {
       for (const log of byName.values()) if (isOnline(log.place)) yield log
     },

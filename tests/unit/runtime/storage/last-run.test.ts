@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { LogStore } from '../../../../actors/ports/partition-log.ts'
+import { type LogLine, loggedTo } from '../../../support/logger.ts'
 import { append, type Bench, batchOf, logConfig, logIn, of, withStorage } from './support.ts'
 
 const verdict = (store: LogStore) => [store.sinceLastRun().found, store.previousBrokerEpoch()]
@@ -28,6 +29,19 @@ test('logs that are as they were left prove the clean stop, also without their c
     bench.crash()
     assert.equal(verdict(await bench.start()), ['unknown', -1])
   })
+})
+
+test('a start warns if its logs have changed', async () => {
+  const lines: LogLine[] = []
+  await withStorage(
+    async (bench) => {
+      await writeAndStop(bench)
+      remove(bench.folder, /-/)
+      await bench.start()
+    },
+    { logger: loggedTo(lines) },
+  )
+  assert.match(JSON.stringify(lines), 'the logs are not those')
 })
 
 test('a folder that is gone with the files that name it is missed, until the broker accepts that', async () => {
