@@ -7,8 +7,8 @@ const tellers: MutantRun = { ...settled, faultyMs: 20_000, mix: calm, workload: 
 const verification = 'runtime/storage/producers/verification.ts'
 
 /** A mutant that seeds must find, and that its scenario must find, too. */
-const inBoth = (mutant: Omit<Mutant, 'run'>, scenario: string): Mutant[] => [
-  { ...mutant, run: tellers },
+const inBoth = (mutant: Omit<Mutant, 'run'>, scenario: string, run = tellers): Mutant[] => [
+  { ...mutant, run },
   { ...mutant, name: `${mutant.name} (scenario)`, rules: ['scenario'], run: { scenario } },
 ]
 
@@ -34,6 +34,8 @@ export const transactionMutants: Mutant[] = [
       patches: [instead(verification, 'checkLowestSequence', '() => {}')],
     },
     'first-batch-not-verified',
+    // Some verifications time out, and the next ones succeed.
+    { ...tellers, mix: { ...calm, delayMs: 10 }, config: { 'request.timeout.ms': '40' } },
   ),
   {
     name: 'a lost marker is sent again only after the request timeout',
