@@ -307,8 +307,7 @@ function explain(
   )
 }
 
-async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[]): Promise<void> {
-  const { nodeId, store } = ports
+async function offersFor({ nodeId }: Ports, peers: Peers, batch: readonly Assigned[]) {
   const others = new Set(batch.flatMap(({ state }) => state.replicas))
   others.delete(nodeId)
   const answers = await Promise.all(
@@ -319,6 +318,12 @@ async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[]):
   )
   const sources = createPartitionMap<Source[]>()
   for (const each of answers.flat()) sources.set(each, [...(sources.get(each) ?? []), each])
+  return sources
+}
+
+async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[], isRepeat = false) {
+  const { store } = ports
+  const sources = await offersFor(ports, peers, batch)
   for (const assigned of batch) {
     const offers = sources.get(assigned)
     if (offers === undefined) continue
@@ -333,8 +338,15 @@ async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[]):
       if (found.every(({ endOffset }) => endOffset < committed)) continue
       orOffline(() => store.settleHole(assigned, 'replace'))
     }
+    const [best] = found
+    if (!isRepeat && best !== undefined && best.divergingEnd >= 0) {
+      // A replica that cannot prove the end outdated offers its records only when that end is gone.
+      await copy(ports, peers, assigned, best, 0)
+      await complete(ports, peers, [assigned], true)
+      continue
+    }
     for (const source of found) {
-      await copy(ports, peers, assigned, source)
+      await copy(ports, peers, assigned, source, BYTES_MAX)
       if (isDamaged && peers.isSilent(source.brokerId)) break
     }
   }
@@ -362,8 +374,12 @@ async function bestFirst(ports: Ports, peers: Peers, assigned: Assigned, sources
   return [...sources.filter((source) => !outdated.includes(source)), ...outdated]
 }
 
-/** Replication throttles do not apply: they spare in-sync replicas, and the whole broker waits. */
-async function copy(ports: Ports, peers: Peers, assigned: Assigned, source: Source): Promise<void> {
+/**
+ * Replication throttles do not apply: they spare in-sync replicas, and the whole broker waits.
+ *
+ * @param bytes the limit of each read. With 0, it only truncates an outdated end
+ */
+async function copy(ports: Ports, peers: Peers, assigned: Assigned, source: Source, bytes: number) {
   const { log, store, isStopped } = ports
   const { topic, partition } = assigned
   const from = endOf(store.get(assigned)).endOffset
@@ -371,13 +387,14 @@ async function copy(ports: Ports, peers: Peers, assigned: Assigned, source: Sour
   try {
     let mayDiverge = source.divergingEnd >= 0
     for (let end = from; mayDiverge || end < source.endOffset; ) {
-      const [more] = await peers.read(source.brokerId, [assigned], BYTES_MAX)
+      const [more] = await peers.read(source.brokerId, [assigned], bytes)
       if (more === undefined || isStopped()) break
       own = ownLog(ports, assigned)
       if (own === undefined) break
       const epoch = own.latestEpoch()
       mayDiverge = more.divergingEnd >= 0
       if (mayDiverge) await truncateOutdated(ports, own, more)
+      else if (bytes === 0) break
       else if (end < more.startOffset) own.truncateFullyAndStartAt(more.startOffset)
       await own.truncating()
       if (isStopped() || store.get(assigned) !== own) return
@@ -385,7 +402,7 @@ async function copy(ports: Ports, peers: Peers, assigned: Assigned, source: Sour
       if (own.endOffset() === end && own.latestEpoch() === epoch) break
       end = own.endOffset()
     }
-    if (own === undefined || isStopped()) return
+    if (own === undefined || bytes === 0 || isStopped()) return
     const fields = { topic, partition, from, to: own.endOffset(), brokerId: source.brokerId }
     log.info(fields, 'records copied from another replica, whose log was longer')
     // A suspect log passes for whole once its former records are durable.
