@@ -67,6 +67,10 @@ export function attachFuture(logs: StoredLogs, log: StoredLog, copy: StoredLog):
     if (log.hasFolder() && !state.hasFolder) makeFolder(state)
     cutCopy(state, log.form)
     copy.advanceStartOffset(log.startOffset())
+    takeHighWatermark()
+  }
+
+  function takeHighWatermark() {
     copy.highWatermark = log.highWatermark && Math.min(log.highWatermark, state.endOffset)
   }
 
@@ -128,6 +132,8 @@ export function attachFuture(logs: StoredLogs, log: StoredLog, copy: StoredLog):
       if (!state.hasFolder) return
       await copy.flush().catch(ignoreOffline)
       if (state.isGone) return
+      // The last slice has made room for a higher one.
+      takeHighWatermark()
       await Promise.all([recoveryPoints.writeLater(), highWatermarks.writeLater()]).catch(
         ignoreOffline,
       )
