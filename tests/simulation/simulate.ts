@@ -208,7 +208,9 @@ export function perform(world: World, clients: Clients, action: Action): void {
 }
 
 /** A low rate would keep followers from catching up in time. A request may fail, so repeat it. */
-async function liftThrottles({ cluster, pass }: World, clients: Clients): Promise<void> {
+async function liftThrottles({ cluster, pass, until }: World, clients: Clients): Promise<void> {
+  // A request that still waits for its turn may set a throttle.
+  await until('L3', 'each operation ends', bounds.replicasMs, clients.isAdminIdle)
   for (let attempt = 0; attempt < 20; attempt++) {
     const image = cluster.newestImage()
     const lists = [...(image?.configResources() ?? [])].flatMap((resource) =>

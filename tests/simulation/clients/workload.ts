@@ -45,6 +45,7 @@ export type Clients = {
   /** Sends one batch. The checker gets the outcome. */
   send(producer: string, topic: string, partition: number, values: string[]): Promise<Outcome>
   inFlight(): number
+  isAdminIdle(): boolean
   /** All groups are stable. */
   areSettled(): boolean
   /** Sends one record to each partition, with a producer of this name. */
@@ -274,6 +275,7 @@ export function createClients(world: World, workload: Workload): Clients {
     send: (producer, topic, partition, values) =>
       send(producer, { topic, partition, keyOf: keyed.get(topic) }, values),
     inFlight,
+    isAdminIdle: () => admin.inFlight() === 0,
     probe(name) {
       bookkeeper?.finish()
       startProducer({ name, acks: -1, inFlightMax: 1 })
