@@ -15,19 +15,22 @@ function assignedDirectory(cluster: SimCluster, node: SimNode, { topicId, partit
 
 export function checkLogMoves(cluster: SimCluster, logs: Logs) {
   /**
-   * Whether a future log may be behind in the directory that the controller knows. Only one that a
-   * start has found may, until its broker has corrected the controller and serves clients.
+   * Why a future log may be behind in the directory that the controller knows. One that a start has
+   * found may, until its broker serves clients. So may one that begins before the controller has
+   * heard where the log itself lies. Both excuses end when the controller is corrected.
    */
-  const mayBeBehind = new WeakMap<FutureLog, boolean>()
+  const excuses = new WeakMap<FutureLog, 'found' | 'unreported' | 'none'>()
 
   function checkMirror(node: SimNode, row: Partition) {
     const future = row.log?.future
     if (future === undefined || future.failure() !== undefined) return
     const isAssigned = assignedDirectory(cluster, node, row) === future.directoryId
     const isStarting = node.parts?.broker?.state() !== 'running'
-    mayBeBehind.set(future, isAssigned && isStarting && (mayBeBehind.get(future) ?? true))
+    const excuse = excuses.get(future) ?? (isStarting ? 'found' : 'unreported')
+    const isExcused = isAssigned && (excuse === 'unreported' || (excuse === 'found' && isStarting))
+    excuses.set(future, isExcused ? excuse : 'none')
     must(
-      !isAssigned || future.lag() === 0 || mayBeBehind.get(future) === true,
+      !isAssigned || future.lag() === 0 || isExcused,
       'S19',
       'a future log in the directory that the controller knows has all records',
       () => ({ node: node.id, topic: row.topic, partition: row.partition, lag: future.lag() }),
