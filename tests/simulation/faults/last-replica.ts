@@ -21,6 +21,7 @@ export function createLastReplicaFault(ports: Ports) {
   const { scheduler, cluster, checker, find, mayLose, lasting, startLater, happened } = ports
   const { network } = cluster
   let running: object | undefined
+  let cannotCopy: SimNode | undefined
 
   const partitionsOf = ({ id }: SimNode) =>
     Array.from(
@@ -65,6 +66,7 @@ export function createLastReplicaFault(ports: Ports) {
       () => {
         cluster.powerCut(node)
         checker.lost(node.id)
+        if (cluster.isOverTcp) cannotCopy = node
         happened('lastReplicaLoses')
         startLater(node, forMs)
         when(() => isBack(node), end)
@@ -74,5 +76,13 @@ export function createLastReplicaFault(ports: Ports) {
     return false
   }
 
-  return { perform, isRunning: () => running !== undefined }
+  /** Over TCP, as in Kafka, the records are lost if the eligible replicas crash before one of them leads. */
+  function isRunning(): boolean {
+    if (running !== undefined) return true
+    if (cannotCopy && partitionsOf(cannotCopy).some(({ leader }) => leader < 0)) return true
+    cannotCopy = undefined
+    return false
+  }
+
+  return { perform, isRunning }
 }
