@@ -85,8 +85,10 @@ async function syncNames(log: LogState) {
 
 /**
  * At the start: finishes replacements that a crash interrupted. Missing indexes are rebuilt later.
+ *
+ * @returns the names in the folder afterwards
  */
-export function finishSwaps(log: LogState) {
+export function finishSwaps(log: LogState): string[] {
   const { directory, path } = log
   const { disk } = directory
   const names = disk.readdir(path)
@@ -95,7 +97,7 @@ export function finishSwaps(log: LogState) {
   // Kafka may replace segments by several. It renames the last one first, and needs all of them.
   const [unfinished] = named(CLEANED)
   const swaps = named(SWAP).filter((name) => unfinished === undefined || name < unfinished)
-  if (swaps.length === 0) return
+  if (swaps.length === 0) return names
   for (const swap of swaps) {
     const base = Number(swap.slice(0, 20))
     const { end, isIntact } = readSwap(log, joinPath(path, swap), base)
@@ -113,6 +115,7 @@ export function finishSwaps(log: LogState) {
     disk.rename(joinPath(path, swap), joinPath(path, swap.slice(0, -SWAP.length)))
   }
   disk.syncDirectory(path)
+  return disk.readdir(path)
 }
 
 /** @returns where the intact batches of a swap file end */

@@ -26,11 +26,14 @@ export function producerSnapshotOffsets(log: Pick<LogState, 'directory' | 'path'
     .map((name) => Number(name.slice(0, -SNAPSHOT_SUFFIX.length)))
 }
 
+/** @returns the offsets of those that stay */
 export function dropProducerSnapshots(log: LogState, isUnwanted: (offset: number) => boolean) {
-  for (const offset of producerSnapshotOffsets(log).filter(isUnwanted)) {
+  const offsets = producerSnapshotOffsets(log)
+  for (const offset of offsets.filter(isUnwanted)) {
     log.unsyncedSnapshots.delete(offset)
     log.directory.disk.unlink(joinPath(log.path, snapshotName(offset)))
   }
+  return offsets.filter((offset) => !isUnwanted(offset))
 }
 
 export function loadProducers(log: LogState): Producers {

@@ -10,7 +10,7 @@ import {
 } from '../../../transport/records/batch.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { CLEANED, finishSwaps, SWAP } from '../cleaner/swap.ts'
-import { type EpochEntry, readEpochs } from '../files/checkpoints.ts'
+import { type EpochEntry, LEADER_EPOCHS, readEpochs } from '../files/checkpoints.ts'
 import { DELETED_SUFFIX } from '../files/deletions.ts'
 import type { Pause } from '../files/pause.ts'
 import { keepUnreadable, MalformedFileError, TEMPORARY } from '../files/small-files.ts'
@@ -28,11 +28,7 @@ import {
 } from '../log/leader-epochs.ts'
 import { loadIndexes } from '../log/load-indexes.ts'
 import { recover } from '../log/recovery.ts'
-import {
-  dropProducerSnapshots,
-  loadProducers,
-  producerSnapshotOffsets,
-} from '../log/reload-producers.ts'
+import { dropProducerSnapshots, loadProducers } from '../log/reload-producers.ts'
 import { jitterOf } from '../log/roll.ts'
 import {
   activeSegment,
@@ -208,8 +204,7 @@ async function verifyFrom(
   }
   const { recoveryPoint, isDense = false } = left
   const { heldEnd, hasForeignGap } = await recover(log, { recoveryPoint, isDense, pause })
-  dropStaleSnapshots(log)
-  log.unsyncedSnapshots = new Set(producerSnapshotOffsets(log))
+  log.unsyncedSnapshots = new Set(dropStaleSnapshots(log))
   // An index may be newer than its segment, and name transactions whose records got lost.
   const recovered = log.segments.slice(firstUnflushed)
   const isIndexed = recovered.some(({ aborted }) => aborted !== undefined)
@@ -224,9 +219,10 @@ async function verifyFrom(
 
 /** @returns whether the epoch table could be read */
 function findFiles(log: LogState, left: LogAsLeft): boolean {
-  const epochsKnown = restoreEpochs(log) || takeEpochs(log, left)
-  finishSwaps(log)
-  findSegments(log)
+  const names = finishSwaps(log)
+  // Reading a missing file costs an exception, and thousands of new logs may lack this one.
+  const epochsKnown = (names.includes(LEADER_EPOCHS) && restoreEpochs(log)) || takeEpochs(log, left)
+  findSegments(log, names)
   dropBelow(log, left.startOffset)
   log.cleanedTo = left.cleanedTo
   if (log.segments.length === 0) {
@@ -313,10 +309,9 @@ function takeEpochs(log: LogState, { epochs }: LogAsLeft): boolean {
 /** How the names begin that Samsa or Kafka give to files. All other files are left alone (S16). */
 const OWN_FILE = /^(\d{20}[.-]|set-aside-|([a-z-]+-checkpoint|quorum-state|partition\.metadata)\.)/
 
-function findSegments(log: LogState) {
+function findSegments(log: LogState, names: readonly string[]) {
   const { disk } = log.directory
   const leftovers: string[] = []
-  const names = disk.readdir(log.path)
   for (const name of names) {
     if (name === TRUNCATION_MARKER) log.truncation = { syncing: undefined }
     if (!OWN_FILE.test(name)) continue
