@@ -38,10 +38,12 @@ function withdrawal(cluster: Cluster, brokerId: number, isUnclean = false): Deci
     const { partition } = of
     const leaves = (id: number) =>
       id === brokerId || leavingRank(withdrawing, partition, id) !== undefined
-    const leaving = inLeavingOrder(partition.isr.filter(leaves), partition, withdrawing)
-    const isr = partition.isr.filter((id) => !leaving.includes(id))
+    // V8 filters a copy several times faster than a frozen list of the image.
+    const members = [...partition.isr]
+    const leaving = inLeavingOrder(members.filter(leaves), partition, withdrawing)
+    const isr = members.filter((id) => !leaving.includes(id))
     const keepsLast = isr.length === 0 && leaving.length > 1 && !isElrEnabled(cluster.image)
-    const unclean = partition.replicas.filter(mayHaveLost)
+    const unclean = [...partition.replicas].filter(mayHaveLost)
     return change(of, { isr: keepsLast ? leaving.slice(-1) : isr, leaving, unclean })
   }
 }

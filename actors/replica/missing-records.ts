@@ -201,14 +201,16 @@ const afterAnswer = ({ bytes }: Limits, tookMs: number): Limits => ({
 })
 
 function ask({ link, store }: Ports, brokerId: number, all: readonly Asked[], limits: Limits) {
-  const names = new Map(all.map(({ topicId, topic }) => [topicId, topic]))
-  const ends = byTopic(all, (of) => ({
-    partition: of.partition,
-    ...endOf(store.get(of)),
-    latestEpoch: store.get(of)?.latestEpoch() ?? -1,
-    leaderEpoch: of.state.leaderEpoch,
-    ...of.instead,
-  }))
+  const names = new Map<string, string>()
+  const ends = byTopic(all, (of) => {
+    names.set(of.topicId, of.topic)
+    const own = store.get(of)
+    const { endOffset, lastEpoch } = of.instead ?? endOf(own)
+    const latestEpoch = of.instead?.latestEpoch ?? own?.latestEpoch() ?? -1
+    // Only a log with records can be outdated, and a tagged field is costly for a million others.
+    const leaderEpoch = lastEpoch < 0 ? -1 : of.state.leaderEpoch
+    return { partition: of.partition, endOffset, lastEpoch, latestEpoch, leaderEpoch }
+  })
   const topics = ends.map((each) => ({ ...each, topic: names.get(each.topicId) ?? '' }))
   const options = { timeoutMs: limits.timeoutMs, lane: 'bulk', mayLackInbox: true } as const
   return link.call(ReadReplicas, 0, brokerId, { maxBytes: limits.bytes, topics }, options)
@@ -308,7 +310,8 @@ function explain(
 }
 
 async function offersFor({ nodeId }: Ports, peers: Peers, batch: readonly Assigned[]) {
-  const others = new Set(batch.flatMap(({ state }) => state.replicas))
+  // Partitions in the same state share one list.
+  const others = new Set([...new Set(batch.map(({ state }) => state.replicas))].flat())
   others.delete(nodeId)
   const answers = await Promise.all(
     Array.from(others, async (brokerId) => {
