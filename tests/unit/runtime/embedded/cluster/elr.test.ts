@@ -141,6 +141,22 @@ test('a wait for a partition without a leader names the eligible replica', () =>
     await node(2).start()
   }))
 
+test('the option may change at a start that has to elect thousands of leaders', async () => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'samsa-elr-'))
+  try {
+    await withCluster({ brokers: 1, dataDir }, async (cluster) => {
+      await cluster.createTopic('many', { partitions: 9_000 })
+      cluster.node(1).kill()
+    })
+    const config = { [MIN_ISR]: '2', 'internal.slice.partitions': '50' }
+    await withCluster({ brokers: 1, dataDir, config }, async (cluster) => {
+      assert.equal(await minIsrOf(cluster), '2')
+    })
+  } finally {
+    rmSync(dataDir, { recursive: true })
+  }
+})
+
 test('a cluster has ELR from kafkaVersion 4.1 on', async () => {
   await withCluster({ brokers: 1, kafkaVersion: '4.0' }, async (cluster) => {
     assert.equal(await minIsrOf(cluster, null), '1')
