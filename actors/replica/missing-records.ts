@@ -337,8 +337,7 @@ async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[], 
     const isDamaged = own?.isSuspect() || own?.hasHole || assigned.directoryId === LOST_DIRECTORY
     if (isDamaged && assigned.state.replicas.some(peers.isSilent)) continue
     if (own?.hasHole) {
-      const committed = store.checkpointedHighWatermark(assigned)
-      if (found.every(({ endOffset }) => endOffset < committed)) continue
+      if (!found.some((source) => hasCommitted(ports, own, source))) continue
       orOffline(() => store.settleHole(assigned, 'replace'))
     }
     const [best] = found
@@ -353,6 +352,15 @@ async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[], 
       if (isDamaged && peers.isSilent(source.brokerId)) break
     }
   }
+}
+
+/** Whether the other log has all that is known to be committed in this one. */
+function hasCommitted({ store, settingsOf }: Ports, own: Log, other: End): boolean {
+  // Without a checkpoint, any record may be one that only this replica has acknowledged.
+  const unknown = settingsOf(own.topic).minIsr < 2 ? own.endOffset() : 0
+  const end = store.checkpointedHighWatermark(own) || unknown
+  // A former leader may reach that offset with records that were never committed.
+  return other.endOffset >= end && other.lastEpoch >= (own.epochAt(end - 1) ?? -1)
 }
 
 /**
