@@ -5,42 +5,24 @@
  */
 import type { ErrorName } from '../../transport/protocol/errors.ts'
 import type { MetadataImage } from '../metadata/image.ts'
-import { tracksDirectories } from '../metadata/metadata-version.ts'
 import type { LogStore, TopicPartition } from '../ports/partition-log.ts'
 import { orOffline } from './assignments.ts'
-import type { DirectoryAssignments } from './directories.ts'
 import type { Hosting } from './hosting.ts'
 import type { LogMoves } from './log-moves.ts'
-import type { TopicIdPartition } from './partition-map.ts'
 import type { WishedDirectories } from './wished-directories.ts'
 
 type Ports = {
-  nodeId: number
   store: LogStore
   image(): MetadataImage
   hosting: Hosting
   moves: LogMoves
   wishes: WishedDirectories
-  directoryAssignments: DirectoryAssignments
 }
 
 /** A folder's name has at most 255 characters, and that of a future log ends in `.<32 digits>-future`. */
 const NAME_CHARACTERS_MAX = 255 - 40
 
-export function alterLogDirs(ports: Ports) {
-  const { nodeId, store, image, hosting, moves, wishes, directoryAssignments } = ports
-
-  /** A replica without records and without a row moves in the metadata alone. */
-  function movesUnloaded(of: TopicPartition & TopicIdPartition, directoryId: string): boolean {
-    if (!hosting.isUnloaded(of) || !tracksDirectories(image(), nodeId) || wishes.isFull()) {
-      return false
-    }
-    // The wish counts if the replica is loaded before the image shows the new directory.
-    wishes.set(of, directoryId)
-    directoryAssignments.report(of, directoryId)
-    return true
-  }
-
+export function alterLogDirs({ store, image, hosting, moves, wishes }: Ports) {
   return (named: TopicPartition, path: string): ErrorName => {
     if (`${named.topic}-${named.partition}`.length > NAME_CHARACTERS_MAX) {
       return 'INVALID_TOPIC_EXCEPTION'
@@ -63,7 +45,7 @@ export function alterLogDirs(ports: Ports) {
     if (isKnown && log.future === undefined && wishes.get(of) === undefined) return 'NONE'
     // The offline directory may hold another future log of this replica.
     if (!isKnown && store.hasOfflineDirectory()) return 'KAFKA_STORAGE_ERROR'
-    if (movesUnloaded(of, directory.id)) return 'NONE'
+    // An unused replica needs a future log, too: its first record may come during the move.
     const row = hosting.find(of)
     if (row === undefined) return 'REPLICA_NOT_AVAILABLE'
     orOffline(() => moves.moveTo(row, directory.id))

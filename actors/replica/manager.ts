@@ -223,7 +223,7 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     moves,
     wishes,
   })
-  const alterLogDir = alterLogDirs({ ...ports, hosting, moves, wishes, directoryAssignments })
+  const alterLogDir = alterLogDirs({ ...ports, hosting, moves, wishes })
   serveLeaders({ ...ports, hosting })
 
   /** The chart is still handling an event, so send the next one afterwards. */

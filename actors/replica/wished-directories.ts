@@ -28,7 +28,6 @@ export function createWishedDirectories() {
   return {
     get: ({ topic, partition }: TopicPartition) => topics.get(topic)?.get(partition),
     hasTopic: (topic: string): boolean => topics.has(topic),
-    isFull: (): boolean => count >= WISHES_MAX,
     set(of: TopicPartition, directoryId: string): void {
       forget(of)
       const [oldest = ''] = topics.keys()

@@ -72,6 +72,6 @@ const fieldsOf = ({ name, place }: StoredLog) => ({ log: name, directory: place.
 const mayBeBehind = (log: StoredLog | undefined, hasOfflineDirectory: boolean): boolean =>
   log === undefined && hasOfflineDirectory
 
-/** A copy gets every append as long as the controller may know its directory (S19). */
+/** A copy gets every append as long as the controller may know of its move (S19). */
 const isOnlyWholeOne = (copy: StoredLog, log: StoredLog | undefined): boolean =>
   log === undefined || (log.isSuspect() && copy.endOffset() >= (log.damage()?.recoveryPoint ?? 0))

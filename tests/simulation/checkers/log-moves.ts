@@ -16,19 +16,22 @@ function assignedDirectory(cluster: SimCluster, node: SimNode, { topicId, partit
 export function checkLogMoves(cluster: SimCluster, logs: Logs) {
   /**
    * Why a future log may be behind in the directory that the controller knows. One that a start has
-   * found may, until its broker serves clients. So may one that begins before the controller has
-   * heard where the log itself lies. Both excuses end when the controller is corrected.
+   * found may, until its broker serves clients. So may the first one of a new replica, if the
+   * controller has not heard where that lies. Both excuses end when the controller is corrected.
    */
   const excuses = new WeakMap<FutureLog, 'found' | 'unreported' | 'none'>()
+  const reported = new WeakSet<Partition>()
 
   function checkMirror(node: SimNode, row: Partition) {
     const future = row.log?.future
     if (future === undefined || future.failure() !== undefined) return
     const isAssigned = assignedDirectory(cluster, node, row) === future.directoryId
     const isStarting = node.parts?.broker?.state() !== 'running'
-    const excuse = excuses.get(future) ?? (isStarting ? 'found' : 'unreported')
+    const first = reported.has(row) ? 'none' : 'unreported'
+    const excuse = excuses.get(future) ?? (isStarting ? 'found' : first)
     const isExcused = isAssigned && (excuse === 'unreported' || (excuse === 'found' && isStarting))
     excuses.set(future, isExcused ? excuse : 'none')
+    if (isAssigned && !isExcused) reported.add(row)
     must(
       !isAssigned || future.lag() === 0 || isExcused,
       'S19',

@@ -191,6 +191,8 @@ for (const loadedMax of ['500', '0']) {
       await moved()
       await rig.clock.advance(50)
       assert.equal([await described(), existsSync(`${spare}/orders-0`)], [['spare'], false])
+      // The move has loaded the replica, until it is idle.
+      await rig.clock.advance(11_000)
       assert.is([...rig.node(1).broker.host.replicas.rows()].length, loadedMax === '0' ? 0 : 1)
       await write(1)
       assert.ok(existsSync(`${spare}/orders-0`))
