@@ -59,6 +59,22 @@ const setAsideFilesIn = ({ directory, path }: LogState) =>
     return number === undefined ? [] : [{ number: Number(number), path: joinPath(path, name) }]
   })
 
+/** Moves the files out of a folder that is about to be deleted. They may be the last copy of their records. */
+export function rescueSetAside(log: LogState, newFolder: () => string) {
+  const files = setAsideFilesIn(log)
+  if (files.length === 0) return
+  const { disk } = log.directory
+  const folder = joinPath(log.directory.path, newFolder())
+  disk.mkdir(folder)
+  disk.syncDirectory(log.directory.path)
+  for (const { path } of files) disk.rename(path, folder + path.slice(log.path.length))
+  disk.syncDirectory(folder)
+  log.shared.logger.warn(
+    { log: partitionName(log), folder },
+    'the set-aside files of a moved log stay behind; delete this folder if their records are not needed',
+  )
+}
+
 const nextNumber = (log: LogState) =>
   setAsideFilesIn(log).reduce((last, { number }) => Math.max(last, number), 0) + 1
 

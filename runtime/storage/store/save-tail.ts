@@ -18,7 +18,11 @@ function usableBytes({ disk, path }: StorageDirectory): number {
   }
 }
 
-export async function saveTail(log: Held & Log, offset: number, isWanted: () => boolean) {
+export async function saveTail(
+  log: Held & Log,
+  offset: number,
+  isWanted: () => boolean,
+): Promise<void> {
   const state = use(log)
   const { directory, shared } = state
   const { disk } = directory
@@ -66,6 +70,8 @@ export async function saveTail(log: Held & Log, offset: number, isWanted: () => 
     }
     if (path !== undefined && isUnchanged())
       finishSetAside(state, `the log of another replica differs from offset ${offset} on`, [path])
+    const hasMoved = log.form !== state && !log.form.isGone
+    if (hasMoved && isWanted()) await saveTail(log, offset, isWanted)
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error
     warn(error.message)

@@ -5,6 +5,7 @@
  * Source: Kafka's LogManager.replaceCurrentWithFutureLog.
  */
 import { joinPath } from '../../system/disk/disk.ts'
+import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import { formatEpochs, LEADER_EPOCHS } from '../files/checkpoints.ts'
 import { closedFile } from '../files/open-files.ts'
 import { PARTITION_METADATA } from '../files/partition-metadata.ts'
@@ -13,6 +14,7 @@ import { writeChecksums } from '../log/index-checksums.ts'
 import { replaceProducerSnapshot, syncProducerSnapshot } from '../log/producer-snapshot.ts'
 import { producerSnapshotOffsets } from '../log/reload-producers.ts'
 import { roll } from '../log/roll.ts'
+import { rescueSetAside } from '../log/set-aside.ts'
 import { activeSegment, type LogState, mayHaveGaps, segmentIndexAt } from '../log/state.ts'
 import { summaryOf } from '../log/summary.ts'
 import { endsInGap } from '../log/truncate.ts'
@@ -42,6 +44,9 @@ export function replaceLog(logs: StoredLogs, log: StoredLog, copy: StoredLog) {
   const state = reopen(log)
   handOver(old, state)
   if (!old.hasFolder) return
+  // The checkpoint of the old directory may have got a higher one while the move waited.
+  log.place.checkpoints.highWatermarks.writeLater().catch(ignoreOffline).catch(logs.shared.halt)
+  rescueSetAside(old, () => uniqueName(log, logs.random.uuid(), 'stray'))
   const { disk, path } = source.directory
   const aside = renameFolder(source, old.path, uniqueName(log, logs.random.uuid(), 'delete'))
   // Kafka refuses to start if two directories have a folder for one partition.

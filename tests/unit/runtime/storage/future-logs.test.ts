@@ -407,4 +407,15 @@ for (const end of ['kill', 'cutPower'] as const) {
   })
 }
 
+test('records that are being set aside during the swap are set aside in the new directory', async () => {
+  const { storage, store, log, target } = await begin()
+  const future = store.createFuture(of, target, false)
+  copyAll(log)
+  const saved = log.saveTail(0, () => true)
+  assert.ok(future.replace())
+  await storage.until(saved)
+  const file = storage.disk.file(`/new/orders-0/set-aside-1-${'0'.repeat(20)}.batches`)
+  assert.is(file?.data.length, log.sizeBytes())
+})
+
 test.run()
