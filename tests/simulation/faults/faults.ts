@@ -271,7 +271,7 @@ export function createFaults(ports: FaultPorts): Faults {
       network.faults = { ...faults }
     },
     perform(fault) {
-      if (lastReplica.isRunning() || files.isRunning()) return false
+      if (lastReplica.isRunning() || lastReplica.forbids(fault) || files.isRunning()) return false
       if (nodes.some(({ isSuspect }) => isSuspect)) return false
       // A fault may change who its target is, so the mark is made first.
       const mark = trace.detail && markOfFault(fault, (target) => find(target)?.id)

@@ -6,6 +6,7 @@
 import { isElrEnabled } from '../../../actors/metadata/elr-version.ts'
 import type { SimNode } from '../world/cluster.ts'
 import type { Message } from '../world/network.ts'
+import type { Fault } from '../world/script.ts'
 import type { DiskFaultPorts } from './disk-faults.ts'
 import type { Performed } from './faults.ts'
 
@@ -77,12 +78,12 @@ export function createLastReplicaFault(ports: Ports) {
   }
 
   /** Over TCP, as in Kafka, the records are lost if the eligible replicas crash before one of them leads. */
-  function isRunning(): boolean {
-    if (running !== undefined) return true
-    if (cannotCopy && partitionsOf(cannotCopy).some(({ leader }) => leader < 0)) return true
-    cannotCopy = undefined
-    return false
+  function forbids(fault: Fault): boolean {
+    const waiting = cannotCopy ? partitionsOf(cannotCopy).filter(({ leader }) => leader < 0) : []
+    if (waiting.length === 0) cannotCopy = undefined
+    if (fault.do === 'stopAll' || fault.do === 'changeFiles') return waiting.length > 0
+    return waiting.some(({ elr }) => 'node' in fault && elr.includes(find(fault.node)?.id ?? -1))
   }
 
-  return { perform, isRunning }
+  return { perform, forbids, isRunning: () => running !== undefined }
 }
