@@ -126,7 +126,10 @@ function coordinatorOf(
   const topic = image.topicByName(kind.topic)
   if (topic === undefined) {
     kind.create(host)
-    refuse('COORDINATOR_NOT_AVAILABLE', `${kind.topic} is being created`)
+    refuse(
+      'COORDINATOR_NOT_AVAILABLE',
+      `${kind.topic} is being created, if enough brokers run for its replication factor`,
+    )
   }
   const partition = kind.partitionFor(host, key)
   const leader = image.brokers().get(topic.partition(partition)?.leader ?? -1)

@@ -22,9 +22,9 @@ const UNUSED_PER_STEP = 64
 export type Hosting = ReturnType<typeof createHosting>
 
 export function createHosting(ports: Ports) {
-  const { nodeId, log, image, store, table, leading, fetchStarts, unusedIsrs } = ports
+  const { nodeId, image, store, table, leading, fetchStarts, unusedIsrs } = ports
   const settingsOf = topicSettings(ports.config, image)
-  const logs = createLocalLogs({ nodeId, store, log, settingsOf, wishes: ports.wishes })
+  const logs = createLocalLogs({ ...ports, settingsOf, canCopy: ports.link.carriesOwnApis })
   const loading = createLoading({ ...ports, logs, settingsOf })
   const steps = inSlices(ports.clock, ports.halt, ports.config.int('internal.slice.partitions'))
   /** Until the logs are settled and complete, a replica without a row may have records. */

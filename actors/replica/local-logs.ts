@@ -23,12 +23,17 @@ export const ELECT_UNCLEANLY =
   'run an unclean election, for example with unclean.leader.election.enable=true on the topic. ' +
   'It lets the first running replica lead, so put the one with the newest records first'
 
+const RESTART_TO_COPY =
+  'restart this broker, so that it copies their records. If that does not help, '
+
 type Ports = {
   nodeId: number
   store: LogStore
   log: Logger
   settingsOf(topic: string): TopicSettings
   wishes: WishedDirectories
+  /** The link lets a starting broker copy records from the other replicas. */
+  canCopy: boolean
 }
 
 /** The log of a new replica. */
@@ -43,7 +48,7 @@ export type Opened = {
 
 export type LocalLogs = ReturnType<typeof createLocalLogs>
 
-export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Ports) {
+export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCopy }: Ports) {
   const logError = fewErrors(log)
   /** Each replica asks for these, and they change only when a directory fails. */
   let online: string[] | undefined
@@ -146,7 +151,7 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes }: Port
       if (isLastInSync && own !== undefined && isDamaged(assigned, own, repaired.has(own))) {
         logError(
           { topic, partition },
-          `the last in-sync replica is damaged, so it must not lead; start all other replicas, and then restart this broker, so that it copies their records. If that does not help, ${ELECT_UNCLEANLY}`,
+          `the last in-sync replica is damaged, so it must not lead; start all other replicas, and then ${canCopy ? RESTART_TO_COPY : ''}${ELECT_UNCLEANLY}`,
         )
         return { log: undefined, isWithheld: true, isDamaged: true }
       }

@@ -14,6 +14,7 @@ test('a thousand last replicas in a lost directory give a dozen errors', async (
     const lines: LogLine[] = []
     const ports = { nodeId: 1, store: await start(), log: loggedTo(lines) }
     const logs = createLocalLogs({
+      canCopy: true,
       ...ports,
       settingsOf: () => ({}) as never,
       wishes: createWishedDirectories(),
