@@ -11,6 +11,7 @@ import { ShareGroupDescribe } from '../../../transport/schemas/77-share-group-de
 import { AlterShareGroupOffsets } from '../../../transport/schemas/91-alter-share-group-offsets.ts'
 import { DeleteShareGroupOffsets } from '../../../transport/schemas/92-delete-share-group-offsets.ts'
 import { must } from '../checkers/violation.ts'
+import { SUSPECT } from '../world/script.ts'
 import type { World } from '../world/world.ts'
 import { type Client, NoAnswerError } from './client.ts'
 import { groupRequests } from './group-requests.ts'
@@ -92,7 +93,9 @@ export function startGroupRemover(world: World, { hasShares }: { hasShares: bool
   // A request without an answer ends its round, because it may still create the group at any time.
   async function round(): Promise<number> {
     const names = Array.from(world.cluster.newestImage()?.topics() ?? [], ({ name }) => name)
-    const topic = random.pick(['first', ...names.filter((name) => !name.startsWith('__'))])
+    // An ACL may hide the offsets of SUSPECT for good.
+    const usable = names.filter((name) => !name.startsWith('__') && name !== SUSPECT)
+    const topic = random.pick(['first', ...usable])
     const groupId = `passing-${rounds++}`
     const remove = hasShares && random.chance(0.5) ? removeShareGroup : removeOffsets
     const look = await remove(client, { groupId, topic })
