@@ -142,7 +142,8 @@ function writeKey(state: Shareable): number {
   if (addingReplicas.length + removingReplicas.length + elr.length + lastKnownElr.length === 0) {
     return at
   }
-  return [addingReplicas, removingReplicas, elr, lastKnownElr].reduce(appendList, at)
+  const elrAt = appendList(appendList(at, addingReplicas), removingReplicas)
+  return appendList(appendList(elrAt, elr), lastKnownElr)
 }
 
 const mix = (hash: number, value: number): number =>

@@ -97,24 +97,25 @@ export function serveReplicas(ports: Pick<Ports, 'link' | 'store' | 'table' | 'i
   ports.link.serve(ReadReplicas, [0, 0], ({ maxBytes, topics }) => {
     checkSize(topics, maxBytes > 0 ? 1 : PARTITIONS_MAX)
     if (ports.isStopped()) refuse('BROKER_NOT_AVAILABLE', 'the broker has stopped')
-    const logs = topics.flatMap(({ topic, topicId, partitions }) =>
-      partitions.flatMap((other) => {
+    const logs: Longer[] = []
+    // Most of a million replicas have no log, and `flatMap` would take seconds to skip them.
+    for (const { topic, topicId, partitions } of topics) {
+      for (const other of partitions) {
         const own = ports.store.get({ topic, partition: other.partition })
-        if (own?.topicId !== topicId) return []
+        if (own?.topicId !== topicId) continue
         const committed =
           ports.table.find(own)?.highWatermark ?? ports.store.checkpointedHighWatermark(own)
-        if (continues(own, other)) return longer(own, committed, other, maxBytes)
-        if (!replaces(own, committed, other)) return []
-        const { epoch, endOffset } = endOfEpoch(own, other.lastEpoch)
-        return {
-          ...longer(own, committed, other, 0),
-          divergingEpoch: epoch,
-          divergingEnd: endOffset,
-        }
-      }),
-    )
+        if (continues(own, other)) logs.push(longer(own, committed, other, maxBytes))
+        else if (replaces(own, committed, other)) logs.push(diverging(own, committed, other))
+      }
+    }
     return { logs }
   })
+}
+
+function diverging(own: Log, highWatermark: number, other: End): Longer {
+  const { epoch, endOffset } = endOfEpoch(own, other.lastEpoch)
+  return { ...longer(own, highWatermark, other, 0), divergingEpoch: epoch, divergingEnd: endOffset }
 }
 
 function longer(own: Log, highWatermark: number, other: End, maxBytes: number): Longer {
