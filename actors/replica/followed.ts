@@ -64,8 +64,11 @@ export function createFollowed(ports: Ports) {
   let changed = new Set<Following>()
   /** Partitions to remove from the leader's session. */
   const forgotten = new Map<string, { topicId: string; partition: number }>()
-  /** Partitions that failed, until they are followed again. */
-  const retries = new Map<Partition, Timer>()
+  /**
+   * Partitions that failed, by the length of their pause. They share its timer, since each timer
+   * causes a fetch, whose answer repeats the errors of all partitions that have joined before.
+   */
+  const retries = new Map<number, { waiting: Map<Partition, Following>; timer: Timer }>()
   /** Partitions that wait for the throttle, until `pause` ends. */
   const throttled = new Map<Partition, Following>()
   let pause: Timer | undefined
@@ -116,11 +119,18 @@ export function createFollowed(ports: Ports) {
     remove(partition)
     const ms = Math.min(backoffMsMax, RETRY_MS * 2 ** Math.min(following.failures, 10))
     const again = { ...following, ...notNamed, failures: following.failures + 1 }
+    const waiting = retries.get(ms)?.waiting ?? beginRetry(ms)
+    waiting.set(partition, again)
+  }
+
+  function beginRetry(ms: number) {
+    const waiting = new Map<Partition, Following>()
     const timer = clock.setTimeout(() => {
-      retries.delete(partition)
-      join(again)
+      retries.delete(ms)
+      for (const following of waiting.values()) join(following)
     }, ms)
-    retries.set(partition, timer)
+    retries.set(ms, { waiting, timer })
+    return waiting
   }
 
   function endPause(): void {
@@ -162,9 +172,11 @@ export function createFollowed(ports: Ports) {
 
     /** The partition is no longer followed, nor tried again. */
     leave(partition: Partition): void {
-      const timer = retries.get(partition)
-      if (timer !== undefined) clock.clearTimeout(timer)
-      retries.delete(partition)
+      for (const [ms, { waiting, timer }] of retries) {
+        if (!waiting.delete(partition) || waiting.size > 0) continue
+        clock.clearTimeout(timer)
+        retries.delete(ms)
+      }
       throttled.delete(partition)
       truncating.delete(partition)
       remove(partition)
@@ -254,7 +266,7 @@ export function createFollowed(ports: Ports) {
     },
 
     clear(): void {
-      for (const timer of retries.values()) clock.clearTimeout(timer)
+      for (const { timer } of retries.values()) clock.clearTimeout(timer)
       if (pause !== undefined) clock.clearTimeout(pause)
       retries.clear()
       throttled.clear()

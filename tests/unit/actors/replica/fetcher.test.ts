@@ -330,4 +330,19 @@ test('S12: the memory of an answer is reused only after its last partition was t
   assert.is(roomFor(message.length).buffer, message.buffer)
 })
 
+test('partitions that have failed together come back in one fetch', async () => {
+  const all = Array.from({ length: 50 }, (_, index) => replicaOf(`topic-${index}`))
+  const { fetcher, sent, settled, clock, verdict } = await parked(...all)
+  for (const replica of all.slice(1)) fetcher.add(replica)
+  await settled()
+  verdict.of = () => 'retry'
+  sent[2]!.answer(answerOf(Object.fromEntries(all.map(({ topicId }) => [topicId, 0]))))
+  await settled()
+  const before = sent.length
+  fetcher.remove(all[0]!)
+  await clock.advance(20)
+  const named = sent.slice(before).map(({ request }) => request.topics.length)
+  assert.equal(named, [49])
+})
+
 test.run()
