@@ -52,7 +52,8 @@ const LOWEST_RANK = Number.MIN_SAFE_INTEGER
 
 /** @returns undefined if no job removes this member. One in a failed directory ranks lowest. */
 function leavingRank(withdrawing: Withdrawing, partition: PartitionState, id: number) {
-  const hasFailed = withdrawing.directories.has(directoryOn(partition, id) ?? '')
+  const { directories } = withdrawing
+  const hasFailed = directories.size > 0 && directories.has(directoryOn(partition, id) ?? '')
   return hasFailed ? LOWEST_RANK : withdrawing.brokers.get(id)?.rank
 }
 
