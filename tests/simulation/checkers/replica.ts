@@ -348,7 +348,8 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
         if (!node.machine.isTouched()) continue
         const { offset } = node.parts.loader.image()
         hasNews = images.get(node) !== offset || !watched.has(node)
-        if (hasNews) watch(node)
+        // A broker that starts creates its replicas over several turns, without a new image.
+        if (hasNews || node.parts.broker.state() !== 'running') watch(node)
         images.set(node, offset)
         for (const replica of watched.get(node)!) {
           const { row } = replica
