@@ -165,7 +165,7 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
 
   const isChanging = (brokerId: number): boolean => jobs.isRunning(changeJobName(brokerId))
 
-  function track(broker: BrokerState, registrationOffset: number, lastHeartbeatAt?: number): void {
+  function track(broker: BrokerState, registrationOffset: number, isInherited = false): void {
     drop(broker.id)
     const { id: brokerId, epoch: brokerEpoch, fenced, inControlledShutdown } = broker
     rows.set(brokerId, {
@@ -180,8 +180,9 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
       }),
       replayedOffset: -1,
       handOverOffset: cluster.image.offset,
-      lastHeartbeatAt,
-      hasNoHeartbeat: lastHeartbeatAt !== undefined,
+      // A broker that resumes is unfenced before its first heartbeat, and its id is taken, too.
+      lastHeartbeatAt: fenced ? undefined : clock.monotonic(),
+      hasNoHeartbeat: isInherited && !fenced,
     })
   }
 
@@ -194,10 +195,7 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
 
   /** The brokers of the image begin with a full session. */
   function trackRegistered(): void {
-    const now = clock.monotonic()
-    for (const broker of cluster.image.brokers().values()) {
-      track(broker, broker.epoch, broker.fenced ? undefined : now)
-    }
+    for (const broker of cluster.image.brokers().values()) track(broker, broker.epoch, true)
   }
 
   const isDone = ({ actor }: Row): boolean => actor.getSnapshot().status !== 'active'
