@@ -6,7 +6,7 @@
  */
 
 import { UNASSIGNED_DIRECTORY } from '../metadata/directory-ids.ts'
-import type { MetadataImage, PartitionState } from '../metadata/image.ts'
+import type { MetadataImage, PartitionRef, PartitionState } from '../metadata/image.ts'
 import { StorageError, type TopicPartition } from '../ports/partition-log.ts'
 import type { TopicIdPartition } from './partition-map.ts'
 
@@ -28,10 +28,18 @@ export function assignedTo(
 ): Assigned | undefined {
   const topic = image.topicById(topicId)
   const state = topic?.partition(partition)
-  const place = state?.replicas.indexOf(nodeId) ?? -1
-  if (topic === undefined || state === undefined || place < 0) return undefined
+  if (topic === undefined || state === undefined) return undefined
+  return replicaOn(nodeId, { topicId: topic.id, topicName: topic.name, partition: state })
+}
+
+export function replicaOn(
+  nodeId: number,
+  { topicId, topicName: topic, partition: state }: PartitionRef,
+): Assigned | undefined {
+  const place = state.replicas.indexOf(nodeId)
+  if (place < 0) return undefined
   const directoryId = state.directories[place] ?? UNASSIGNED_DIRECTORY
-  return { topic: topic.name, topicId: topic.id, partition, state, directoryId }
+  return { topic, topicId, partition: state.partition, state, directoryId }
 }
 
 /**

@@ -18,7 +18,7 @@ import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import { type Log, type LogStore, StorageError } from '../ports/partition-log.ts'
-import { type Assigned, assignedTo, orOffline } from './assignments.ts'
+import { type Assigned, orOffline, replicaOn } from './assignments.ts'
 import { ELECT_UNCLEANLY, isAwaited, type LocalLogs } from './local-logs.ts'
 import { byTopic, checkSize, createPartitionMap } from './partition-map.ts'
 import { empty, endOfEpoch, readRecords } from './read.ts'
@@ -169,9 +169,9 @@ export function copyMissingRecords(ports: Ports, then: () => void): void {
 function* awaitedReplicas(ports: Ports): Generator<Assigned[]> {
   const { nodeId, image } = ports
   let batch: Assigned[] = []
-  for (const { topicId, partition } of image().walkPartitions({ by: 'leader', brokerId: -1 })) {
-    if (partition.replicas.length < 2 || !isAwaited(partition, nodeId)) continue
-    const assigned = assignedTo(nodeId, image(), { topicId, partition: partition.partition })
+  for (const of of image().walkPartitions({ by: 'leader', brokerId: -1 })) {
+    if (of.partition.replicas.length < 2 || !isAwaited(of.partition, nodeId)) continue
+    const assigned = replicaOn(nodeId, of)
     if (assigned === undefined || !mayTakeRecords(ports, assigned)) continue
     if (batch.push(assigned) < PARTITIONS_MAX) continue
     yield batch

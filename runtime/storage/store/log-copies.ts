@@ -16,32 +16,37 @@ import {
   type StoredLogs,
 } from './stored-logs.ts'
 
+const withStored = ({ byName }: StoredLogs, copies: readonly StoredLog[]): StoredLog[] => [
+  present(copies[0] && byName.get(copies[0]), 'a copy is one of a stored log'),
+  ...copies,
+]
+
 /**
  * A missing folder is not lost if it was moved to another log directory while the node was down. A
  * copy that lacks records which were durable is an outdated one, so it does not count (S18).
  */
 export function forgetMoved(logs: StoredLogs) {
   for (const [name, others] of logs.copies) {
-    const all = [present(logs.byName.get(name), 'a copy is one of a stored log'), ...others]
+    const all = withStored(logs, others)
     const found = all.filter(({ form, place }) => form.hasFolder && isOnline(place))
     const isMoved = ({ form, topicId }: StoredLog) =>
       !form.hasFolder &&
       found.some((log) => log.topicId === topicId && log.endOffset() >= (form.damage?.heldEnd ?? 0))
     for (const log of all.filter(isMoved)) putAside(logs, log, 'delete')
     const [first, ...rest] = all.filter(({ form }) => !form.isGone)
-    logs.byName.set(name, present(first, 'a moved log has a folder'))
-    logs.copies.set(name, rest)
+    logs.byName.set(present(first, 'a moved log has a folder'))
+    if (rest.length > 0) logs.copies.set(name, rest)
+    else logs.copies.delete(name)
   }
 }
 
 /** @param directoryOf the directory that the controller knows for a log; undefined if it has none */
 export function settleCopies(logs: StoredLogs, directoryOf: (copy: Log) => string | undefined) {
   for (const [name, others] of logs.copies) {
-    const first = present(logs.byName.get(name), 'a copy is one of a stored log')
-    const all = [first, ...others]
+    const all = withStored(logs, others)
     const chosen = chosenAmong(all, directoryOf)
     for (const copy of all) if (copy !== chosen) setCopyAside(logs, name, copy)
-    logs.byName.set(name, chosen)
+    logs.byName.set(chosen)
   }
   logs.copies.clear()
 }
@@ -57,7 +62,7 @@ export function settleDisplaced(logs: StoredLogs, directoryOf: (log: Log) => str
     if (directoryOf(log) !== undefined) continue
     const fields = { log: name, directory: place.directory.path, topicId: log.topicId }
     logs.logger.warn(fields, 'log of another topic with the same name set aside')
-    logs.byName.delete(name)
+    logs.byName.delete(log)
     discard(logs, log, 'stray')
     const { topicId, damage } = displaced
     keepEmpty(logs, place, { topic, partition, topicId }, log.config(), damage)

@@ -17,7 +17,7 @@ import {
 } from '../../../actors/ports/partition-log.ts'
 import type { Random } from '../../../actors/ports/random.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
-import { type CheckpointFiles, type OffsetEntry, partitionName } from '../files/checkpoints.ts'
+import type { CheckpointFiles, OffsetEntry } from '../files/checkpoints.ts'
 import { writeCleanMarker } from '../files/clean-marker.ts'
 import { pauseOf } from '../files/pause.ts'
 import { closeAllLogs, closeIdleLogs, listNewFolders } from './close-logs.ts'
@@ -29,6 +29,7 @@ import { compareWithLastRun, digestOf } from './last-run.ts'
 import { loadLogs } from './load-logs.ts'
 import { logOf } from './log.ts'
 import { settleCopies, settleDisplaced } from './log-copies.ts'
+import { createLogIndex } from './log-index.ts'
 import { settleFutures, takeOver } from './settle-futures.ts'
 import { closeShared, createShared } from './shared.ts'
 import { CHECKPOINTS, checkpointFiles, readCheckpoints } from './store-checkpoints.ts'
@@ -79,7 +80,7 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
 
   function noteHighWatermarks(given: Iterable<OffsetEntry>) {
     for (const entry of given) {
-      const log = byName.get(partitionName(entry))
+      const log = byName.get(entry)
       if (log !== undefined) log.highWatermark = entry.offset
     }
   }
@@ -111,7 +112,7 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
       for (const log of byName.values()) if (isOnline(log.place)) yield log
     },
     get(of) {
-      const found = byName.get(partitionName(of))
+      const found = byName.get(of)
       return found !== undefined && isOnline(found.place) ? found : undefined
     },
     create({ topic, partition }, topicId, config, directoryId) {
@@ -124,7 +125,7 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
       return logOf(closedLog(place, config), { topic, partition, topicId })
     },
     createFuture(of, directoryId, needsFolder) {
-      const log = present(byName.get(partitionName(of)), 'a log that moves is stored')
+      const log = present(byName.get(of), 'a log that moves is stored')
       const place = places.find(({ directory }) => directory.id === directoryId)
       return createFuture(logs, log, present(place, 'a log moves to a log directory'), needsFolder)
     },
@@ -134,15 +135,15 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
       settleFutures(logs, directoryOf, hasOfflineDirectory())
       reportLost(logs, directoryOf)
     },
-    promote: (of) => takeOver(logs, present(byName.get(partitionName(of)), 'the copy is stored')),
+    promote: (of) => takeOver(logs, present(byName.get(of), 'the copy is stored')),
     settleHole(of, how) {
-      const log = present(byName.get(partitionName(of)), 'a log with a hole is stored')
+      const log = present(byName.get(of), 'a log with a hole is stored')
       if (how === 'keep') keepWithHole(logs, log)
       else replaceByEmpty(logs, log)
     },
     remove: (of) => take(logs, of, 'delete'),
     setAside: (of) => take(logs, of, 'stray'),
-    checkpointedHighWatermark: (of) => byName.get(partitionName(of))?.highWatermark ?? 0,
+    checkpointedHighWatermark: (of) => byName.get(of)?.highWatermark ?? 0,
     checkpointHighWatermarks(given) {
       noteHighWatermarks(given)
       return checkpointAll(places, 'highWatermarks')
@@ -176,7 +177,7 @@ function offlineLogs({ byName, places }: StoredLogs, directories: Directories) {
   const hasFailed = (log: StoredLog) => !isOnline(log.place) && log.hasFolder()
 
   function failedDirectoryOf(of: TopicPartition, topicId: string) {
-    const found = places.every(isOnline) ? undefined : byName.get(partitionName(of))
+    const found = places.every(isOnline) ? undefined : byName.get(of)
     return found?.topicId === topicId && hasFailed(found) ? found.place.directory.id : undefined
   }
 
@@ -212,7 +213,15 @@ async function emptyStore(options: LogStoreOptions): Promise<StoredLogs> {
     const jobs = { isListChanged: false, isClosed: false, lastJob: Promise.resolve() }
     places.push({ shared, directory, left, checkpoints, logs, ...jobs })
   }
-  return { shared, random, logger, places, byName: new Map(), copies: new Map(), futures: [] }
+  return {
+    shared,
+    random,
+    logger,
+    places,
+    byName: createLogIndex(),
+    copies: new Map(),
+    futures: [],
+  }
 }
 
 /** The list may still name a log that was removed just before a crash. Such a log is not missed. */

@@ -35,12 +35,12 @@ function settle(
   hasOfflineDirectory: boolean,
 ) {
   if (assigned === undefined) return discard(logs, copy, 'delete')
-  const found = logs.byName.get(copy.name)
+  const found = logs.byName.get(copy)
   const log = found?.topicId === copy.topicId && isOnline(found.place) ? found : undefined
   if (log?.place === copy.place || log?.future !== undefined) return discard(logs, copy, 'delete')
   if (assigned === copy.directoryId && isOnlyWholeOne(copy, log)) {
     if (found !== undefined) discard(logs, found, 'stray')
-    logs.byName.set(copy.name, copy)
+    logs.byName.set(copy)
     if (!mayBeBehind(log, hasOfflineDirectory)) takeOver(logs, copy)
     return
   }
@@ -59,7 +59,7 @@ export function takeOver(logs: StoredLogs, copy: StoredLog) {
     'the log of a replica that was moving is gone; its copy takes over',
   )
   copy.future?.drop()
-  logs.byName.delete(copy.name)
+  logs.byName.delete(copy)
   promote(logs, copy)
 }
 

@@ -20,6 +20,7 @@ import { closedLog, type Held, type Home, isClosed } from './closed-log.ts'
 import type { OpenDirectory } from './directories.ts'
 import { logOf } from './log.ts'
 import { uniqueName } from './log-folders.ts'
+import type { LogIndex } from './log-index.ts'
 
 /** A log directory and its logs. */
 export type DirectoryLogs = Home & {
@@ -49,14 +50,13 @@ export type StoredLog = Log &
     readonly isFuture: boolean
   }
 
-/** All maps have the names of partitions as their keys. */
 export type StoredLogs = {
   readonly shared: Shared
   readonly random: Random
   readonly logger: Logger
   readonly places: readonly DirectoryLogs[]
-  readonly byName: Map<string, StoredLog>
-  /** Further copies of logs that are also in `byName`. */
+  readonly byName: LogIndex<StoredLog>
+  /** Further copies of logs that are also in `byName`, by the names of their partitions. */
   readonly copies: Map<string, StoredLog[]>
   /** The future logs that the start has found, until they are settled. */
   readonly futures: StoredLog[]
@@ -76,8 +76,8 @@ export function keep(
 ): StoredLog {
   const log = addTo(place, of, form, false)
   const { name } = log
-  if (byName.has(name)) copies.set(name, [...(copies.get(name) ?? []), log])
-  else byName.set(name, log)
+  if (byName.get(log)) copies.set(name, [...(copies.get(name) ?? []), log])
+  else byName.set(log)
   return log
 }
 
@@ -110,9 +110,9 @@ export type Aside = 'delete' | 'stray'
 
 /** Takes a log out of the store and renames its folder. */
 export function take(logs: StoredLogs, of: TopicPartition, why: Aside) {
-  const log = logs.byName.get(partitionName(of))
+  const log = logs.byName.get(of)
   if (log === undefined) return
-  logs.byName.delete(log.name)
+  logs.byName.delete(log)
   putAside(logs, log, why)
 }
 
@@ -167,10 +167,9 @@ export function renameFolder({ directory }: DirectoryLogs, from: string, name: s
 
 /** Forgets a partition in a failed directory. Its files stay there. */
 export function forgetOffline(logs: StoredLogs, of: TopicPartition) {
-  const name = partitionName(of)
-  const found = logs.byName.get(name)
+  const found = logs.byName.get(of)
   if (found === undefined) return
   invariant(!isOnline(found.place), 'a partition is created once', { of })
   leave(found)
-  logs.byName.delete(name)
+  logs.byName.delete(of)
 }
