@@ -35,6 +35,7 @@ export function replaceLog(logs: StoredLogs, log: StoredLog, copy: StoredLog) {
   // Compaction may have removed the first records of an epoch, or all of them.
   next.epochs = old.epochs
   seal(next)
+  if (old.hasFolder) rescueSetAside(old, () => uniqueName(log, logs.random.uuid(), 'stray'))
   // The copy may have its new name even if the renaming fails. So the old log must not grow any more.
   leave(log)
   Object.assign(log, { place: copy.place, directoryId: copy.directoryId })
@@ -46,7 +47,6 @@ export function replaceLog(logs: StoredLogs, log: StoredLog, copy: StoredLog) {
   if (!old.hasFolder) return
   // The checkpoint of the old directory may have got a higher one while the move waited.
   log.place.checkpoints.highWatermarks.writeLater().catch(ignoreOffline).catch(logs.shared.halt)
-  rescueSetAside(old, () => uniqueName(log, logs.random.uuid(), 'stray'))
   const { disk, path } = source.directory
   const aside = renameFolder(source, old.path, uniqueName(log, logs.random.uuid(), 'delete'))
   // Kafka refuses to start if two directories have a folder for one partition.
