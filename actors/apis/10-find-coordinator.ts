@@ -11,6 +11,7 @@
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes, KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { FindCoordinator } from '../../transport/schemas/10-find-coordinator.ts'
+import { whyMissing } from '../coordinators/base/create-topic.ts'
 import { createOffsetsTopic } from '../coordinators/group/offsets-topic.ts'
 import { OFFSETS_TOPIC } from '../coordinators/group/types.ts'
 import { createShareStateTopic } from '../coordinators/share-state/state-topic.ts'
@@ -126,10 +127,7 @@ function coordinatorOf(
   const topic = image.topicByName(kind.topic)
   if (topic === undefined) {
     kind.create(host)
-    refuse(
-      'COORDINATOR_NOT_AVAILABLE',
-      `${kind.topic} is being created, if enough brokers run for its replication factor`,
-    )
+    refuse('COORDINATOR_NOT_AVAILABLE', whyMissing(kind.topic))
   }
   const partition = kind.partitionFor(host, key)
   const leader = image.brokers().get(topic.partition(partition)?.leader ?? -1)

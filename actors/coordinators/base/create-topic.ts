@@ -26,6 +26,9 @@ const refused = new WeakMap<Creator, Set<string>>()
 export const wasRefused = (host: Creator, name: string): boolean =>
   refused.get(host)?.has(name) ?? false
 
+export const whyMissing = (name: string): string =>
+  `${name} is being created, if enough brokers run for its replication factor`
+
 /** Asks the controller to create the topic, without waiting for it. */
 export function createInternalTopic(host: Creator, topic: NewTopic): void {
   const { config, log, controller } = host
@@ -45,8 +48,11 @@ export function createInternalTopic(host: Creator, topic: NewTopic): void {
       for (const { errorCode, errorMessage: why } of topics) {
         const error = errorName(errorCode)
         const isThere = error === 'NONE' || error === 'TOPIC_ALREADY_EXISTS'
-        if (error === 'INVALID_REPLICATION_FACTOR')
+        if (error === 'INVALID_REPLICATION_FACTOR') {
+          // Clients ask again and again, and one warning is enough.
+          if (wasRefused(host, name)) continue
           refused.set(host, new Set(refused.get(host)).add(name))
+        }
         if (isThere) log.info({ topic: name }, 'topic created')
         else log.warn({ topic: name, error, why }, `the controller refused to create ${name}`)
       }

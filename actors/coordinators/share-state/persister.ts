@@ -2,6 +2,7 @@
  * Reads and writes the state of share partitions at whichever broker coordinates them. While the
  * coordinator moves, loads or does not answer, a call is repeated for up to request.timeout.ms.
  */
+
 import { LinkError } from '../../../transport/links/link.ts'
 import { type ErrorName, KafkaError, refuse } from '../../../transport/protocol/errors.ts'
 import type { Timer } from '../../../transport/timers.ts'
@@ -9,6 +10,7 @@ import type { Config } from '../../config/config.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { AskBroker } from '../../requests/ask-broker.ts'
+import { whyMissing } from '../base/create-topic.ts'
 import { partitionOf } from '../base/partition.ts'
 import { remoteCoordinator } from './remote.ts'
 import { checkExists } from './requests.ts'
@@ -91,7 +93,7 @@ function createCalls(ports: PersisterPorts, local: Persister) {
     const topic = image().topicByName(SHARE_STATE_TOPIC)
     if (topic === undefined) {
       ports.createTopic()
-      refuse('COORDINATOR_NOT_AVAILABLE', `${SHARE_STATE_TOPIC} is being created`)
+      refuse('COORDINATOR_NOT_AVAILABLE', whyMissing(SHARE_STATE_TOPIC))
     }
     const partition = partitionOf(coordinatorKey(key), topic.partitionCount())
     const leader = topic.partition(partition)?.leader ?? -1
