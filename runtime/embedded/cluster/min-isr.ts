@@ -22,7 +22,7 @@ const RETRY_MS = 2_000
 const optionOf = (kit: Kit): string =>
   staticMinIsr(present(kit.brokers()[0], 'a ready cluster has a broker').config)
 
-export async function restoreMinIsr(kit: Kit): Promise<void> {
+async function setOption(kit: Kit): Promise<void> {
   const image = kit.image()
   const option = optionOf(kit)
   if (image === undefined || !isElrEnabled(image) || clusterMinIsr(image) === option) return
@@ -30,12 +30,12 @@ export async function restoreMinIsr(kit: Kit): Promise<void> {
 }
 
 /** After a crash, a cluster is ready before all leaders are elected, and the controller may refuse until then. */
-async function restoreAfterElections(kit: Kit): Promise<void> {
+export async function restoreMinIsr(kit: Kit): Promise<void> {
   const leaderless = () => kit.image()?.countPartitions({ by: 'leader', brokerId: -1 }) ?? 0
   for (;;) {
     const before = leaderless()
     try {
-      return await restoreMinIsr(kit)
+      return await setOption(kit)
     } catch (why) {
       if (!(why instanceof KafkaError && why.code === 'POLICY_VIOLATION')) throw why
       await sleep(systemClock, RETRY_MS)
@@ -49,6 +49,6 @@ export async function applyChangedMinIsr(kit: Kit, disk: Disk, folder: string): 
   const file = join(folder, FILE_NAME)
   const option = optionOf(kit)
   if (option === (existsSync(file) ? readProperties(file).get(MIN_ISR) : '1')) return
-  await restoreAfterElections(kit)
+  await restoreMinIsr(kit)
   disk.writeFile(file, Buffer.from(`${MIN_ISR}=${option}\n`))
 }
