@@ -1,9 +1,9 @@
 import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { AlterPartition } from '../../../transport/schemas/56-alter-partition.ts'
-import { BrokerRegistration } from '../../../transport/schemas/62-broker-registration.ts'
 import { BrokerHeartbeat } from '../../../transport/schemas/63-broker-heartbeat.ts'
 import { quietScript, type Scenario } from '../world/harness.ts'
+import { registerAgain } from '../world/second-process-setup.ts'
 
 export const scenario: Scenario = {
   lesson:
@@ -21,29 +21,10 @@ export const scenario: Scenario = {
       const asked: Promise<Response<A>> = controller.call(api, version, request, 5_000)
       return harness.within(6_000, `${api.name} is answered`, asked)
     }
-    const register = async (): Promise<number> => {
-      const { endpoints, features } = known()
-      const { errorCode } = await ask(BrokerRegistration, 4, {
-        brokerId: first.id,
-        clusterId: cluster.clusterId,
-        incarnationId: harness.random.uuid(),
-        listeners: endpoints.map((endpoint) => ({ ...endpoint })),
-        features: features.map(({ name, min, max }) => ({
-          name,
-          minSupportedVersion: min,
-          maxSupportedVersion: max,
-        })),
-        rack: null,
-        isMigratingZkBroker: false,
-        logDirs: [harness.random.uuid()],
-        previousBrokerEpoch: -1,
-      })
-      return errorCode
-    }
     const former = known().epoch
     for (let turn = 0; turn < 5; turn++) {
-      const error = await register()
-      const isRefused = error === errorCodes.DUPLICATE_BROKER_REGISTRATION
+      const error = await registerAgain(harness, first)
+      const isRefused = error === 'DUPLICATE_BROKER_REGISTRATION'
       harness.require(isRefused, 'the second process is refused while the first one lives', {
         turn,
         error,
