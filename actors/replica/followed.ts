@@ -66,7 +66,8 @@ export function createFollowed(ports: Ports) {
   const forgotten = new Map<string, { topicId: string; partition: number }>()
   /**
    * Partitions that failed, by the length of their pause. They share its timer, since each timer
-   * causes a fetch, whose answer repeats the errors of all partitions that have joined before.
+   * causes a fetch, whose answer repeats the errors of all partitions that have joined before. So
+   * the pause is shorter for one that fails while the timer runs.
    */
   const retries = new Map<number, { waiting: Map<Partition, Following>; timer: Timer }>()
   /** Partitions that wait for the throttle, until `pause` ends. */

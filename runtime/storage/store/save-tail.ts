@@ -70,8 +70,9 @@ export async function saveTail(
     }
     if (path !== undefined && isUnchanged())
       finishSetAside(state, `the log of another replica differs from offset ${offset} on`, [path])
-    const hasMoved = log.form !== state && !log.form.isGone
-    if (hasMoved && isWanted()) await saveTail(log, offset, isWanted)
+    // A log that has moved or was closed meanwhile still needs its copy.
+    const wasInterrupted = log.form !== state && !log.form.isGone
+    if (wasInterrupted && isWanted()) await saveTail(log, offset, isWanted)
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error
     warn(error.message)

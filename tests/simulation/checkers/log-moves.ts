@@ -16,8 +16,9 @@ function assignedDirectory(cluster: SimCluster, node: SimNode, { topicId, partit
 export function checkLogMoves(cluster: SimCluster, logs: Logs) {
   /**
    * Why a future log may be behind in the directory that the controller knows. One that a start has
-   * found may, until its broker serves clients. So may the first one of a new replica, if the
-   * controller has not heard where that lies. Both excuses end when the controller is corrected.
+   * found may, until its broker serves clients. So may one that begins there before its replica has
+   * reported any move: the controller has not heard where the log lies. Both excuses end when the
+   * controller is corrected.
    */
   const excuses = new WeakMap<FutureLog, 'found' | 'unreported' | 'none'>()
   const reported = new WeakSet<Partition>()
