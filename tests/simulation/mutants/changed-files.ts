@@ -88,6 +88,14 @@ export const changedFileMutants: Mutant[] = [
     run: { scenario: 'old-copy-ends-in-truncated-records' },
   },
   {
+    name: 'the last replica asks only once, although it drops an outdated end',
+    rules: ['P2', 'P3', 'P10', 'scenario'],
+    patches: [
+      instead(copying, 'complete', '(ports, peers, all) => original(ports, peers, all, true)'),
+    ],
+    run: { scenario: 'only-a-shorter-log-has-the-proof' },
+  },
+  {
     name: 'the last replica gives way to uncommitted records of a later epoch',
     rules: ['P2', 'P3', 'scenario'],
     patches: [

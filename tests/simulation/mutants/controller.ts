@@ -6,6 +6,18 @@ const resuming = { scenario: 'whole-cluster-resumes' }
 
 export const controllerMutants: Mutant[] = [
   {
+    name: 'a resumed broker has no session before its first heartbeat',
+    rules: ['scenario', 'N6', 'N7'],
+    patches: [
+      instead(
+        'actors/controller/registrations.ts',
+        'track',
+        '(broker, at, isInherited) => { original(broker, at, isInherited); if (!isInherited) rows.get(broker.id).lastHeartbeatAt = undefined }',
+      ),
+    ],
+    run: { scenario: 'second-process-meets-a-resumed-broker' },
+  },
+  {
     name: 'a broker resumes its leaderships after a crash',
     rules: ['P1', 'P2', 'scenario'],
     patches: [instead('actors/controller/brokers.ts', 'hasStoppedCleanly', '() => true')],

@@ -12,6 +12,12 @@ export const logMoveMutants: Mutant[] = [
     run: { scenario: 'log-move-cancelled-late' },
   },
   {
+    name: 'a move deletes the set-aside files of its log',
+    rules: ['scenario'],
+    patches: [instead('runtime/storage/log/set-aside.ts', 'rescueSetAside', '() => {}')],
+    run: { scenario: 'move-keeps-set-aside-files' },
+  },
+  {
     name: 'a move that ends late does not report the old directory again',
     rules: ['S19'],
     patches: [
