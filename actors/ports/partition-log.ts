@@ -176,6 +176,8 @@ export type Log = TopicPartition & {
   readonly isFuture?: boolean
   /** The start has found that records are missing in its middle. `settleHole` ends this. */
   readonly hasHole?: boolean
+  /** For a log with a hole: its epochs at the last clean stop. Its files may be an old copy. */
+  readonly epochAtStop?: (offset: number) => number | undefined
   /**
    * False until the log stores something: its first records, or a log start above 0. True for a log
    * whose folder was lost, which is empty and suspect (S18).

@@ -331,14 +331,15 @@ async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[], 
   for (const assigned of batch) {
     const offers = sources.get(assigned)
     if (offers === undefined) continue
-    const found = await bestFirst(ports, peers, assigned, offers)
+    const usable = await withCommitted(ports, peers, assigned, offers)
+    const found = await bestFirst(ports, peers, assigned, usable)
     if (ports.isStopped()) return
     // With a part of its records, the log might pass for whole, although a silent replica has more.
     const own = store.get(assigned)
     const isDamaged = own?.isSuspect() || own?.hasHole || assigned.directoryId === LOST_DIRECTORY
     if (isDamaged && assigned.state.replicas.some(peers.isSilent)) continue
     if (own?.hasHole) {
-      if (!found.some((source) => hasCommitted(ports, own, source))) continue
+      if (found.length === 0) continue
       orOffline(() => store.settleHole(assigned, 'replace'))
     }
     const [best] = found
@@ -355,13 +356,24 @@ async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[], 
   }
 }
 
-/** Whether the other log has all that is known to be committed in this one. */
-function hasCommitted({ store, settingsOf }: Ports, own: Log, other: End): boolean {
+/** A log with a hole makes way only for those that have all that is known to be committed in it. */
+async function withCommitted(ports: Ports, peers: Peers, assigned: Assigned, offers: Source[]) {
+  const { store, settingsOf } = ports
+  const own = store.get(assigned)
+  if (!own?.hasHole) return offers
   // Without a checkpoint, any record may be one that only this replica has acknowledged.
   const unknown = settingsOf(own.topic).minIsr < 2 ? own.endOffset() : 0
   const end = store.checkpointedHighWatermark(own) || unknown
   // A former leader may reach that offset with records that were never committed.
-  return other.endOffset >= end && other.lastEpoch >= (own.epochAt(end - 1) ?? -1)
+  const epoch = own.epochAtStop?.(end - 1) ?? own.epochAt(end - 1) ?? -1
+  const asked = { ...assigned, instead: { endOffset: end, lastEpoch: epoch, latestEpoch: epoch } }
+  const usable: Source[] = []
+  for (const other of offers) {
+    if (other.endOffset < end || other.lastEpoch < epoch) continue
+    const isSame = epoch < 0 || other.lastEpoch === epoch
+    if (isSame || (await peers.read(other.brokerId, [asked])).length > 0) usable.push(other)
+  }
+  return usable
 }
 
 /**

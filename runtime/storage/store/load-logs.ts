@@ -16,6 +16,7 @@ import { LOG_LIST, partitionName } from '../files/checkpoints.ts'
 import { NO_BROKER_EPOCH } from '../files/clean-marker.ts'
 import { PARTITION_METADATA, readTopicId } from '../files/partition-metadata.ts'
 import { pauseOf } from '../files/pause.ts'
+import { epochAt } from '../log/leader-epochs.ts'
 import { type Damage, firstSegment } from '../log/state.ts'
 import { fitsFiles, parseListed } from '../log/summary.ts'
 import { closedLog, describeFiles, isClosed, originOf } from './closed-log.ts'
@@ -205,6 +206,8 @@ async function load(logs: StoredLogs, place: DirectoryLogs, of: TopicPartition, 
   if (await hasHole(state, atStop?.summary, pauseOf(logs.shared.clock))) log.hasHole = true
   if (atStop?.summary !== undefined && endsInOtherEpoch(state, atStop.summary, atStop.epochs))
     log.hasHole = true
+  if (log.hasHole && atStop?.summary !== undefined)
+    log.epochAtStop = (offset) => epochAt({ entries: atStop.epochs, changed: false }, offset)
   // The summary stays, so that the next start finds the hole, too.
   if (isListed) log.listed = log.hasHole ? text : topicId
   return log

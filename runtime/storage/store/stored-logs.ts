@@ -46,6 +46,7 @@ export type StoredLog = Log &
     /** At the start, the list named a log of another topic with this name. */
     displaced?: { topicId: string; damage: Damage } | undefined
     hasHole?: boolean
+    epochAtStop?: (offset: number) => number | undefined
     /** It is the copy of a log that moves. `byName` has it only while that log may be offline. */
     readonly isFuture: boolean
   }

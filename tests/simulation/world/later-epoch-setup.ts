@@ -1,0 +1,24 @@
+import type { Harness } from './harness.ts'
+import { restarts } from './restart-setup.ts'
+
+/**
+ * For the replicas [3, 2, 1]. Broker 1 commits a fifth record of epoch 0, and is left alone. Broker 2
+ * has an uncommitted record of a later epoch at that offset.
+ */
+export async function leaveLaterEpoch(harness: Harness) {
+  const { cluster } = harness
+  const { until, write } = restarts(harness)
+  for (const value of ['a', 'b', 'c', 'd']) {
+    await write(value)
+    await harness.pass(200)
+  }
+  harness.intercept(({ what, from, to }) => what === 'Fetch answer' && [from, to].includes(2))
+  const sent = harness.send(['sent three times'])
+  await until('broker 1 has the record', () => harness.entries(cluster.node(1)).length === 5)
+  cluster.kill(cluster.node(3))
+  await until('broker 2 has it in its epoch', () => harness.entries(cluster.node(2)).length === 5)
+  cluster.kill(cluster.node(2))
+  const { acked } = await harness.within(20_000, 'broker 1 answers', sent)
+  harness.require(acked, 'the record is committed')
+  harness.intercept(() => false)
+}
