@@ -389,6 +389,8 @@ export type LogStore = {
   acceptChanges(): void
   /** `replace` sets the log aside, and leaves an empty one that is suspect. */
   settleHole(of: TopicPartition, how: 'keep' | 'replace'): void
+  /** A suspect log stays suspect until it reaches this offset, also after a restart. */
+  expectEnd(of: TopicPartition, endOffset: number): Promise<void>
   logs(): Iterable<Log>
   /** The logs with a folder whose directory has failed since the start. */
   failedLogs(): Iterable<TopicPartition & { topicId: string }>

@@ -349,6 +349,8 @@ async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[], 
       await complete(ports, peers, [assigned], true)
       continue
     }
+    // The checkpoints may be too low, and a copy that is interrupted must not pass for whole.
+    if (isDamaged && best !== undefined) await store.expectEnd(assigned, best.endOffset)
     for (const source of found) {
       await copy(ports, peers, assigned, source, BYTES_MAX)
       if (isDamaged && peers.isSilent(source.brokerId)) break
@@ -430,7 +432,7 @@ async function copy(ports: Ports, peers: Peers, assigned: Assigned, source: Sour
     const fields = { topic, partition, from, to: own.endOffset(), brokerId: source.brokerId }
     log.info(fields, 'records copied from another replica, whose log was longer')
     // A suspect log passes for whole once its former records are durable.
-    if (own.endOffset() < source.endOffset) return
+    if (own.endOffset() < source.endOffset || peers.isSilent(source.brokerId)) return
     await own.flush()
     if (assigned.directoryId === LOST_DIRECTORY) ports.logs.repaired.add(own)
   } catch (error) {

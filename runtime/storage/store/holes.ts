@@ -5,6 +5,7 @@
  */
 
 import { nextOffset } from '../../../transport/records/batch.ts'
+import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import type { EpochEntry } from '../files/checkpoints.ts'
 import type { Pause } from '../files/pause.ts'
 import { expectGaps } from '../log/append.ts'
@@ -77,6 +78,13 @@ export function replaceByEmpty(logs: StoredLogs, log: StoredLog) {
     { log: name, directory: place.directory.path },
     'records are missing in the middle of a log; its folder is renamed to *-stray, and another replica restores it',
   )
+}
+
+export async function expectEnd(log: StoredLog | undefined, endOffset: number) {
+  const damage = log?.form.damage
+  if (!log?.isSuspect() || damage === undefined || damage.recoveryPoint >= endOffset) return
+  log.form.damage = { ...damage, recoveryPoint: endOffset }
+  await log.place.checkpoints.recoveryPoints.writeLater().catch(ignoreOffline)
 }
 
 export function keepWithHole({ logger }: StoredLogs, log: StoredLog) {

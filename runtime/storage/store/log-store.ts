@@ -24,7 +24,7 @@ import { closeAllLogs, closeIdleLogs, listNewFolders } from './close-logs.ts'
 import { closedLog } from './closed-log.ts'
 import type { Directories } from './directories.ts'
 import { createFuture } from './future-log.ts'
-import { keepWithHole, replaceByEmpty } from './holes.ts'
+import { expectEnd, keepWithHole, replaceByEmpty } from './holes.ts'
 import { compareWithLastRun, digestOf } from './last-run.ts'
 import { loadLogs } from './load-logs.ts'
 import { logOf } from './log.ts'
@@ -141,6 +141,7 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
       if (how === 'keep') keepWithHole(logs, log)
       else replaceByEmpty(logs, log)
     },
+    expectEnd: (of, endOffset) => expectEnd(byName.get(of), endOffset),
     remove: (of) => take(logs, of, 'delete'),
     setAside: (of) => take(logs, of, 'stray'),
     checkpointedHighWatermark: (of) => byName.get(of)?.highWatermark ?? 0,

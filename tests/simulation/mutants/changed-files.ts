@@ -96,6 +96,18 @@ export const changedFileMutants: Mutant[] = [
     run: { scenario: 'only-a-shorter-log-has-the-proof' },
   },
   {
+    name: 'a log with a hole makes way for any other log',
+    rules: ['P2', 'P3', 'P10', 'scenario'],
+    patches: [instead(copying, 'withCommitted', 'async (_, __, ___, offers) => offers')],
+    run: { scenario: 'hole-meets-a-later-uncommitted-epoch' },
+  },
+  {
+    name: 'a log that is copied in part passes for whole',
+    rules: ['P10', 'scenario'],
+    patches: [instead('runtime/storage/store/holes.ts', 'expectEnd', 'async () => {}')],
+    run: { scenario: 'hole-is-copied-in-part' },
+  },
+  {
     name: 'the last replica gives way to uncommitted records of a later epoch',
     rules: ['P2', 'P3', 'scenario'],
     patches: [
