@@ -18,11 +18,8 @@ export const scenario: Scenario = {
     const former = transactor.self()
     const written = await harness.within(20_000, 'a record is written', transactor.write(0, 'a'))
     harness.require(written === errorCodes.NONE, 'the record is stored', { written })
-    await harness.until(
-      'T6',
-      'it times out',
-      90_000,
-      () => harness.checker.transactions.open().length === 0,
+    await harness.until('T6', 'it times out', 90_000, () =>
+      harness.entries(harness.cluster.node(1)).some(({ marker }) => marker !== undefined),
     )
     const at = await harness.within(20_000, 'a coordinator is named', transactor.coordinator())
     const abort = async () => {
