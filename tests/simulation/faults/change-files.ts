@@ -68,6 +68,22 @@ function highWatermarkAt({ parts, disk }: SimNode, of: PartitionOf, folder: stri
   return parts?.broker?.host.replicas.peek(of)?.highWatermark ?? Number(line?.split(' ')[2] ?? 0)
 }
 
+/** Orders replicas for an unclean election. Retention may have left no record in the best log. */
+export function bestFirst(
+  { logs, committedEnd }: Ports['checker'],
+  of: PartitionOf,
+  ids: number[],
+) {
+  const lastOf = (id: number) => logs.viewOf(id, of)?.entries.at(-1) ?? NO_ENTRY
+  const reachOf = (id: number) => Math.min(logs.viewOf(id, of)?.end ?? 0, committedEnd(of))
+  return ids.toSorted(
+    (a, b) =>
+      reachOf(b) - reachOf(a) ||
+      lastOf(b).epoch - lastOf(a).epoch ||
+      lastOf(b).last - lastOf(a).last,
+  )
+}
+
 export function createChangeFilesFault(ports: Ports) {
   const { scheduler, trace, cluster, checker, fail } = ports
   const { nodes, network } = cluster
@@ -121,9 +137,10 @@ export function createChangeFilesFault(ports: Ports) {
     const end = checker.committedEnd(of)
     const last = logs.viewOf(node.id, of)?.entries.findLast((entry) => entry.last < end)
     function hasAll(id: number): boolean {
-      if (last === undefined || state.isr.includes(id) || state.elr.includes(id)) return true
+      if (end === 0 || state.isr.includes(id) || state.elr.includes(id)) return true
       // A replica that is being added goes away if its reassignment is cancelled.
       const view = state.addingReplicas.includes(id) ? undefined : logs.viewOf(id, of)
+      if (last === undefined) return (view?.end ?? 0) >= end
       return view !== undefined && entryIn(view, last.base)?.crc === last.crc
     }
     return state.replicas.filter((id) => id !== node.id && hasAll(id))
@@ -270,10 +287,8 @@ export function createChangeFilesFault(ports: Ports) {
       const isWithheld = node.parts?.broker?.host.replicas.peek(of)?.isWithheld
       const hasGivenUp = node.end === undefined && cluster.isOverTcp
       if (state.leader >= 0 || !(isWithheld || hasGivenUp)) continue
-      const lastOf = (id: number) => checker.logs.viewOf(id, of)?.entries.at(-1) ?? NO_ENTRY
       const others = state.replicas.filter((id) => id !== node.id)
-      others.sort((a, b) => lastOf(b).epoch - lastOf(a).epoch || lastOf(b).last - lastOf(a).last)
-      const replicas = [...others, node.id]
+      const replicas = [...bestFirst(checker, of, others), node.id]
       const topics = [{ name: of.topic, partitions: [{ partitionIndex: of.partition, replicas }] }]
       const order = { timeoutMs: 5_000, allowReplicationFactorChange: true, topics }
       await ask((admin, address) => admin.request(address, AlterPartitionReassignments, 1, order))
