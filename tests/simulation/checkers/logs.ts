@@ -144,6 +144,8 @@ export function createLogs(
    * finds the damage.
    */
   const spoiled = new Set<LogView>()
+  /** The segments behind such damage. They stay unread while they only shrink. */
+  const unread = new WeakMap<LogView, Set<string>>()
   /** The entries of segments that were removed since the last refresh. */
   const gone = new Map<LogView, Entry[]>()
   /**
@@ -281,8 +283,11 @@ export function createLogs(
 
   function reread(nodeId: number, path: string, from: number): void {
     const view = viewAt(nodeId, path)
-    if (spoiled.has(view)) return
     const content = disks.get(nodeId)!.file(path)?.data ?? Buffer.alloc(0)
+    const isShortened = from === content.length && from > 0 && unread.get(view)?.has(path)
+    if (spoiled.has(view)) unread.set(view, (unread.get(view) ?? new Set<string>()).add(path))
+    if (spoiled.has(view) || isShortened) return
+    unread.get(view)?.delete(path)
     const { entries } = view
     // Appended data is at the end, so only the entries from this position on are read again.
     let kept = entries.length
@@ -304,6 +309,7 @@ export function createLogs(
           : entry === 'damaged' || (previous !== undefined && !follows(view, previous, entry))
       if (isSpoiled && fresh.has(view)) {
         spoiled.add(view)
+        if (at === 0) unread.set(view, new Set([path]))
         break
       }
       if (entry === undefined) break
