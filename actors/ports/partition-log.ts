@@ -277,6 +277,8 @@ export type Log = TopicPartition & {
    * below it.
    */
   advanceStartOffset(offset: number): void
+  /** The log start that outlasts a crash. Retention stores its own later, `advanceStartOffset` at once. */
+  storedStartOffset(): number
 
   /** The first record with this timestamp or a later one, in the order of offsets, or undefined. */
   offsetForTimestamp(timestamp: number, upTo: number): FileOffset | undefined

@@ -22,7 +22,7 @@ export function createDeletions({ clock, image }: Ports) {
       .filter(({ id }) => brokers.get(id)?.fenced === false)
       // No log starts below 0, so a follower of an unused partition need not have fetched.
       .map(({ logStartOffset }) => Math.max(0, logStartOffset))
-    return Math.min(log?.startOffset() ?? -1, ...starts)
+    return Math.min(log?.storedStartOffset() ?? -1, ...starts)
   }
 
   /** @returns undefined while a live replica has not followed yet */
@@ -65,7 +65,7 @@ export function createDeletions({ clock, image }: Ports) {
 
 function advanceStart(partition: Partition, offset: number): void {
   const { log } = partition
-  if (log === undefined || offset <= log.startOffset()) return
+  if (log === undefined || offset <= log.storedStartOffset()) return
   log.advanceStartOffset(offset)
   wakeAllFetches(partition)
 }

@@ -45,7 +45,9 @@ export function createTakeAnswer({ partitions: followed, find, take }: TakeAnswe
     if (taken === 'retry') followed.retryLater(following)
     else if (taken === 'gone') followed.remove(partition)
     else following.failures = 0
-    if (taken === 'progressed') followed.nameNext(following)
+    // A DeleteRecords may wait until this replica reports the leader's log start (KIP-107).
+    const isStartDue = taken === 'nothingNew' && following.sentStart < data.logStartOffset
+    if (taken === 'progressed' || isStartDue) followed.nameNext(following)
   }
 
   /** The part of the last answer that waits for a later turn of the event loop. */

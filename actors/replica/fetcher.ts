@@ -218,7 +218,6 @@ export function createFetcher(ports: FetcherPorts) {
       if (!stopped) partitions.add(partition)
     },
     remove: partitions.leave,
-    startMoved: partitions.startMoved,
     isEmpty: partitions.isEmpty,
     stop(): void {
       stopped = true

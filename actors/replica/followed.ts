@@ -24,6 +24,8 @@ export type Following = {
   readonly leaderEpoch: number
   /** The offset in the last request; -1 if the leader's session does not know the partition yet. */
   sentOffset: number
+  /** The log start in the last request. */
+  sentStart: number
   /**
    * The first and the last round that named the partition. Earlier answers belong to another
    * leadership or offset.
@@ -53,7 +55,7 @@ type Ports = {
 /** The pause after the first failure. It doubles with each further one. */
 export const RETRY_MS = 20
 
-const notNamed = { sentOffset: -1, namedIn: Number.POSITIVE_INFINITY, sentIn: 0 }
+const notNamed = { sentOffset: -1, sentStart: 0, namedIn: Number.POSITIVE_INFINITY, sentIn: 0 }
 
 export type Followed = ReturnType<typeof createFollowed>
 
@@ -207,12 +209,6 @@ export function createFollowed(ports: Ports) {
       following.place = places++
     },
 
-    /** The log start moved, so the next fetch names the partition. */
-    startMoved(partition: Partition): void {
-      const following = followed.get(partition)
-      if (following !== undefined) changed.add(following)
-    },
-
     /** The next fetch starts a session. */
     nameAll(): void {
       forgotten.clear()
@@ -236,6 +232,7 @@ export function createFollowed(ports: Ports) {
         const { partition } = following
         if (partition.log === undefined) continue
         following.sentOffset = partition.log.endOffset()
+        following.sentStart = partition.log.storedStartOffset()
         following.sentIn = round
         following.namedIn = Math.min(following.namedIn, round)
         if (forgotten.size > 0) forgotten.delete(keyOf(partition))
@@ -244,7 +241,7 @@ export function createFollowed(ports: Ports) {
           currentLeaderEpoch: following.leaderEpoch,
           fetchOffset: following.sentOffset,
           lastFetchedEpoch: partition.log.latestEpoch() ?? -1,
-          logStartOffset: partition.log.startOffset(),
+          logStartOffset: following.sentStart,
           partitionMaxBytes: partitionBytesMax,
           replicaDirectoryId: ZERO_UUID,
           highWatermark: LONG_MAX,

@@ -86,7 +86,6 @@ export function createFollowing(ports: Ports) {
       if (error !== 'NONE') return takeError(partition, own, error)
       if (isDiverging(data)) return takeDivergence(partition, own, data)
       const before = own.endOffset()
-      const startBefore = own.startOffset()
       const records = data.records ?? empty
       ports.throttle.record(partition, records.length)
       // If the same gap arrives again, it is in the leader's log, because the topic was compacted
@@ -95,8 +94,7 @@ export function createFollowing(ports: Ports) {
       if (progress.hasListeners)
         progress.report({ step: 'received', partition, from: before, to: own.endOffset() })
       takeBounds(partition, own, data)
-      const moved = own.endOffset() > before || own.startOffset() > startBefore
-      return moved ? 'progressed' : 'nothingNew'
+      return own.endOffset() > before ? 'progressed' : 'nothingNew'
     } catch (cause) {
       if (cause instanceof StorageError) return 'gone'
       if (!(cause instanceof KafkaError)) throw cause
@@ -208,10 +206,6 @@ export function createFollowing(ports: Ports) {
     stop(partition: Partition): void {
       for (const fetcher of fetchers.values()) fetcher.remove(partition)
     },
-    /** Local retention moved the log start. Report it to the leader (KIP-107). */
-    startMoved(partition: Partition): void {
-      for (const fetcher of fetchers.values()) fetcher.startMoved(partition)
-    },
     truncate: truncation.truncate,
     stopAll(): void {
       stopped = true
@@ -231,7 +225,7 @@ function takeBounds(partition: Partition, own: Log, data: FetchedData): void {
   partition.highWatermark = highWatermark
   partition.isHighWatermarkInDoubt = false
   partition.fetchLag = Math.max(0, data.highWatermark - own.endOffset())
-  if (data.logStartOffset > own.startOffset() && data.logStartOffset <= highWatermark) {
+  if (data.logStartOffset > own.storedStartOffset() && data.logStartOffset <= highWatermark) {
     own.advanceStartOffset(data.logStartOffset)
   }
   if (moved) wakeConsumerFetches(partition)

@@ -206,10 +206,7 @@ export function createReplicas(ports: ReplicaPorts): Replicas {
     clock: ports.dataClock,
     table,
     leading,
-    changed: (partition) => {
-      wakeAllFetches(partition)
-      following.startMoved(partition)
-    },
+    changed: wakeAllFetches,
   })
   const hosting = createHosting({
     ...ports,

@@ -37,6 +37,7 @@ export function applyRetention(log: LogState, highWatermark: number, nowMs: numb
       : 0,
   )
   if (count > 0) {
+    log.formerStart ??= log.startOffset
     dropFirst(log, count, nowMs)
     const { baseOffset } = firstSegment(log)
     invariant(baseOffset <= highWatermark, 'S10: retention removes only committed records', {
@@ -114,6 +115,7 @@ async function removeFiles(log: LogState, dropped: Segment[], end: number) {
   const place = log.leaving.indexOf(dropped)
   if (log.isGone || place < 0) return
   log.leaving.splice(place, 1)
+  if (log.leaving.length === 0) log.formerStart = undefined
   log.namesChanged = true
   log.dropsUnsynced = true
   log.recoveryPoint = Math.max(log.recoveryPoint, end)

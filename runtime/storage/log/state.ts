@@ -127,6 +127,8 @@ export type LogState = TopicPartition & {
    * dropped.
    */
   leaving: Segment[][]
+  /** The log start that a crash would bring back, while retention has not stored the new one. */
+  formerStart: number | undefined
   /** Segments were removed at the start of the log, and a power cut may bring back some of them. */
   dropsUnsynced: boolean
   truncation: UnsyncedTruncation | undefined

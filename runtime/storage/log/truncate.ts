@@ -129,6 +129,7 @@ function restartAt(log: LogState, endOffset: number, startOffset: number) {
   beforeEndMoves(log, Math.min(endOffset, log.endOffset))
   abortCleaning(log)
   // Include segments that are being removed: the new segment may have the name of one of them.
+  log.formerStart = undefined
   dropSegments(log, [...log.leaving.splice(0).flat(), ...log.segments], 0)
   log.dropsUnsynced = true
   log.segments = [createSegment(shared.files, directory.disk, path, endOffset, shared.clock.now())]

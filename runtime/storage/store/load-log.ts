@@ -273,6 +273,7 @@ function blankLog(origin: LogOrigin): LogState {
     unsyncedSnapshots: new Set(),
     syncingSnapshot: undefined,
     leaving: [],
+    formerStart: undefined,
     dropsUnsynced: false,
     truncation: undefined,
     lowestEnd: 0,

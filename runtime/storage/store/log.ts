@@ -58,6 +58,9 @@ const methods: Methods & ThisType<Held & Log> = {
   isOpen() {
     return !isClosed(this.form)
   },
+  storedStartOffset() {
+    return storedStartOf(this.form)
+  },
   startOffset() {
     return this.form.startOffset
   },
@@ -133,7 +136,7 @@ const methods: Methods & ThisType<Held & Log> = {
     return isClosed(this.form) ? undefined : syncTruncation(this.form)
   },
   advanceStartOffset(offset) {
-    if (offset <= usableForm(this).startOffset) return
+    if (offset <= storedStartOf(usableForm(this))) return
     const log = use(this)
     advanceStartOffset(log, offset, log.shared.clock.now())
     storeStartOffset(log)
@@ -214,7 +217,11 @@ function storeStartOffset(log: LogState) {
   const first = segmentIndexAt(log, log.startOffset)
   if (first > 0) syncProducerSnapshot(log, segmentAt(log, first).baseOffset)
   log.checkpoints.logStarts.writeSoon()
+  log.formerStart = undefined
 }
+
+const storedStartOf = (form: Held['form']): number =>
+  isClosed(form) ? form.startOffset : (form.formerStart ?? form.startOffset)
 
 const describe = (entry: ProducerEntry) => ({
   producerId: entry.producerId,

@@ -161,6 +161,9 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
       empty = offset
       durableEnd = offset
     },
+    storedStartOffset() {
+      return this.startOffset()
+    },
     advanceStartOffset(offset) {
       const epoch = log.epochAt(offset) ?? log.latestEpoch()
       start = offset

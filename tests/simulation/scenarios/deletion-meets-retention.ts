@@ -1,0 +1,44 @@
+import { DeleteRecords } from '../../../transport/schemas/21-delete-records.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
+import { restarts } from '../world/restart-setup.ts'
+
+const script = quietScript(439, {
+  controllers: 1,
+  replicas: [1, 2, 3],
+  config: { 'log.retention.check.interval.ms': '1000' },
+})
+script.workload.topics[0]!.configs = { 'retention.ms': '100' }
+
+export const scenario: Scenario = {
+  lesson:
+    'P23: retention has moved the log start on all replicas, but slow disks have not stored it. ' +
+    'A DeleteRecords up to there has nothing left to move. Its answer must still outlast a ' +
+    'crash.',
+  script,
+  async play(harness) {
+    const { cluster } = harness
+    const { until, write, start } = restarts(harness)
+    const brokers = [1, 2, 3].map(cluster.node)
+    const starts = () => brokers.map((node) => harness.row(node).log?.startOffset())
+    for (const { id } of brokers)
+      harness.act({ do: 'slowSync', node: id, syncMs: 30_000, forMs: 3_000 })
+    await write('a', 'b')
+    await until('retention removes the records', () => starts().join() === '2,2,2')
+    const topics = [{ name: 'first', partitions: [{ partitionIndex: 0, offset: 2 }] }]
+    const asked = harness
+      .client('deleter')
+      .request(brokers[0]!.address, DeleteRecords, 2, { topics, timeoutMs: 3_000 })
+    const answer = (await harness.within(5_000, 'it is answered', asked)).topics[0]!.partitions[0]!
+    harness.require(answer.lowWatermark === 2, 'the records are deleted', answer)
+    for (const node of brokers) cluster.kill(node)
+    const stored = brokers.map(({ disk, directory }) =>
+      disk.file(`${directory}/log-start-offset-checkpoint`)?.durable?.toString(),
+    )
+    harness.require(
+      stored.every((text) => text?.includes('first 0 2\n')),
+      'each replica has stored its log start',
+      { stored },
+    )
+    start(1, 2, 3)
+  },
+}
