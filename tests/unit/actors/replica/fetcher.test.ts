@@ -21,6 +21,7 @@ const replicaOf = (name: string, isOpen = true): Partition => {
   const log = {
     isOpen: () => isOpen,
     endOffset: () => 5,
+    startOffset: () => 0,
     storedStartOffset: () => 0,
     latestEpoch: () => 0,
     truncating: () => undefined,
