@@ -18,7 +18,7 @@ import {
   type VerificationGuard,
 } from '../ports/partition-log.ts'
 import { appendInSlices } from './append-in-slices.ts'
-import type { Leading } from './leader.ts'
+import { type Leading, LOG_IS_AHEAD } from './leader.ts'
 import {
   type CommitWaiter,
   dropGoneWaiters,
@@ -118,6 +118,8 @@ export function createAppends({ clock, log: logger, leading, progress }: Ports) 
       return notWritten(refused('KAFKA_STORAGE_ERROR'))
     }
     if (partition.role !== 'leader') return notWritten(refused('NOT_LEADER_OR_FOLLOWER'))
+    if (partition.isLogAhead)
+      return notWritten(refusedBy(log, new KafkaError('KAFKA_STORAGE_ERROR', LOG_IS_AHEAD)))
     if (options.requiredAcks === -1 && !hasMinIsr(partition)) {
       const tooFew =
         `The size of the current ISR ${context.isr.length} is insufficient to satisfy the ` +

@@ -5,6 +5,7 @@
  * Source: Kafka's Partition; KIP-497, 903, 966.
  */
 import type { ErrorName } from '../../transport/protocol/errors.ts'
+import { fewErrors } from '../common/few-errors.ts'
 import type { Tap } from '../common/tap.ts'
 import { unloadsReplicas } from '../metadata/features.ts'
 import type { MetadataImage } from '../metadata/image.ts'
@@ -42,6 +43,9 @@ type Ports = {
   fetchStarts: FetchStarts
 }
 
+export const LOG_IS_AHEAD =
+  'the log has a higher leader epoch than its partition, so it can only be read: its files were copied, or the metadata log is an old one. Restore matching files, or copy its records to a new topic'
+
 export type Leading = ReturnType<typeof createLeading>
 
 export function createLeading(ports: Ports) {
@@ -73,6 +77,8 @@ export function createLeading(ports: Ports) {
     send(partition, { type: 'caughtUp', replicas: ready.map(({ id }) => id) })
   }
 
+  const logError = fewErrors(ports.log)
+
   return {
     advance,
     reviewJoiners,
@@ -81,7 +87,14 @@ export function createLeading(ports: Ports) {
       const { log: own, context, replicas } = partition
       if (own === undefined) return
       const end = own.endOffset()
-      if ((own.latestEpoch() ?? -1) < context.leaderEpoch) own.assignEpoch(context.leaderEpoch, end)
+      const [logEpoch, { leaderEpoch }] = [own.latestEpoch() ?? -1, context]
+      if (logEpoch < leaderEpoch) own.assignEpoch(leaderEpoch, end)
+      partition.isLogAhead = logEpoch > leaderEpoch
+      if (partition.isLogAhead)
+        logError(
+          { topic: own.topic, partition: own.partition, logEpoch, leaderEpoch },
+          LOG_IS_AHEAD,
+        )
       const now = clock.monotonic()
       partition.epochStart = end
       partition.joining = []

@@ -79,6 +79,8 @@ export type Partition = TopicPartition & {
    * offline while it is in the ISR.
    */
   isWithheld: boolean
+  /** The log had a higher epoch when this replica began to lead, so an append would break P14. */
+  isLogAhead: boolean
   /** From the chart, after each event. */
   role: Role
   context: ReplicaContext
@@ -148,6 +150,7 @@ export function newPartition(
     topicId,
     log,
     isWithheld: false,
+    isLogAhead: false,
     role: 'assigned',
     context,
     maximalIsr: maximalIsr(context),

@@ -85,7 +85,7 @@ export function checkAnyVoterWhole(started: readonly NodeParts[]): void {
     return
   const logs = controllers.map(({ node }) => join(node.metadataLogDir, METADATA_FOLDER))
   throw new UserError(
-    `the metadata log in ${listed(logs)} has lost records, and no other controller has them; put its files back, or restore the data from a backup. To go on without these records, which may include all topics, remove ${RECOVERY_POINTS} from there`,
+    `the metadata log in ${listed(logs)} has lost records, and no other controller has them; put its files back, or restore all data folders from one backup. To go on without these records, which may include all topics, remove ${RECOVERY_POINTS} from there`,
   )
 }
 

@@ -36,7 +36,7 @@ export const hasServed = (node: NodeConfig): boolean =>
 /** @param nodes those whose folders a new cluster would replace */
 export function lostLogAdvice(controller: NodeConfig, nodes = [controller]): string {
   const folders = new Set(nodes.flatMap((node) => [node.metadataLogDir, ...node.logDirs]))
-  return `put ${logOf(controller)} back, or restore the data from a backup. To begin a cluster without any topics, move ${[...folders].join(', ')} away`
+  return `put ${logOf(controller)} back as it last was, or restore all data folders from one backup. To begin a cluster without any topics, move ${[...folders].join(', ')} away`
 }
 
 export const lostLogLine = (controller: NodeConfig): string =>
