@@ -1,8 +1,10 @@
 /** Creates the topics of the options at a start. A data folder may have them from an earlier one. */
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { effectiveTopicConfig } from '../../../actors/config/topic-config.ts'
 import type { MetadataImage } from '../../../actors/metadata/image.ts'
 import { KafkaError } from '../../../transport/protocol/errors.ts'
+import { zonedTimeOf } from '../../client/time.ts'
 import type { Disk } from '../../system/disk/disk.ts'
 import { UserError } from '../../system/user-error.ts'
 import type { Kit } from '../kit/kit.ts'
@@ -59,6 +61,25 @@ export async function createFirstTopics(
     throw Object.assign(new UserError(why.message, { cause: why }), { code: why.code })
   }
   finish()
+  for (const [name] of missing.filter(([name, wanted]) => hasExpiredRecords(kit, name, wanted))) {
+    warn(
+      `the topic ${name} has records that are older than its retention, so they may be deleted soon; give it the config retention.ms: -1, or newer timestamps (a number means milliseconds)`,
+    )
+  }
+}
+
+function hasExpiredRecords(kit: Kit, name: string, { records = [] }: TopicOptions): boolean {
+  const times = records.flatMap(({ timestamp }) => timestamp ?? [])
+  const [[broker], image] = [kit.brokers(), kit.image()]
+  if (times.length === 0 || broker === undefined || image === undefined) return false
+  const { retentionMs, cleanupPolicy, messageTimestampType } = effectiveTopicConfig(
+    broker.config,
+    image.configs({ type: 'topic', name }),
+  )
+  if (retentionMs < 0 || !cleanupPolicy.includes('delete') || messageTimestampType !== 'CreateTime')
+    return false
+  const oldestMs = kit.clock.steady.now() - retentionMs
+  return times.some((time) => (zonedTimeOf(time) ?? Number(time)) < oldestMs)
 }
 
 /** It asks the controller, because the image may not have a new topic yet. */
