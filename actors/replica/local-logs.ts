@@ -6,7 +6,12 @@
  */
 
 import { fewErrors } from '../common/few-errors.ts'
-import { directoryOn, isOnlineDirectory, LOST_DIRECTORY } from '../metadata/directory-ids.ts'
+import {
+  directoryOn,
+  isOnlineDirectory,
+  isReservedDirectory,
+  LOST_DIRECTORY,
+} from '../metadata/directory-ids.ts'
 import type { MetadataImage, PartitionState } from '../metadata/image.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { Log, LogStore } from '../ports/partition-log.ts'
@@ -188,6 +193,7 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
      * aside: they are kept, but never served.
      */
     settle(image: MetadataImage): void {
+      warnOfMissingDirectories({ nodeId, store, log }, image)
       store.settleCopies((copy) => {
         const state = stateOf(image, copy)
         return state && directoryOn(state, nodeId)
@@ -215,6 +221,26 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
  */
 export const isAwaited = ({ isr, leader, elr, lastKnownElr }: PartitionState, nodeId: number) =>
   isr.includes(nodeId) || (leader < 0 && (elr.includes(nodeId) || lastKnownElr.includes(nodeId)))
+
+/** The lists of lost logs lie in their directory, so nothing else tells of this loss. */
+function warnOfMissingDirectories(
+  { nodeId, store, log }: Pick<Ports, 'nodeId' | 'store' | 'log'>,
+  image: MetadataImage,
+) {
+  // An unreadable directory has its own error, and no known id.
+  if (store.unreadablePaths().length > 0) return
+  const missing = new Set<string>()
+  for (const state of image.distinctStates()) {
+    const id = directoryOn(state, nodeId)
+    if (id !== undefined && !isReservedDirectory(id)) missing.add(id)
+  }
+  for (const { id } of store.directories()) missing.delete(id)
+  if (missing.size === 0) return
+  log.warn(
+    { directoryIds: [...missing] },
+    'replicas of this broker were in a directory that is not in log.dirs, or was replaced. Those without a folder copy their records from other replicas, or begin empty if there are none',
+  )
+}
 
 const belongsTo = (log: Log, topicId: string): boolean => log.topicId === topicId
 

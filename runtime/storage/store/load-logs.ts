@@ -178,9 +178,11 @@ function noteDisplaced(place: DirectoryLogs, log: StoredLog) {
 function setUnnamedAside({ logger, random }: StoredLogs, place: DirectoryLogs, of: TopicPartition) {
   const path = joinPath(place.directory.path, partitionName(of))
   const keptAs = renameFolder(place, path, uniqueName(of, random.uuid(), 'stray'))
+  const listed = place.left.list.get(partitionName(of))
+  const topicId = listed && parseListed(listed).topicId
   logger.warn(
-    { directory: place.directory.path, log: partitionName(of), keptAs },
-    `folder of a partition set aside: its ${PARTITION_METADATA} names no topic id; other replicas restore the partition. To read the records of this folder, create a topic with one replica on this node, write one record to it, stop the node, remove all files but ${PARTITION_METADATA} from the folder of that topic, and copy the .log files into it`,
+    { directory: place.directory.path, log: partitionName(of), keptAs, topicId },
+    `folder of a partition set aside: its ${PARTITION_METADATA} names no topic id; other replicas, if there are any, restore the partition. If it stays empty, stop the node, write the lines "version: 0" and "topic_id: ${topicId ?? '<id of the topic>'}" into that file, and put this folder in the place of the empty one. To only read its records, create a topic with one replica on this node, write one record to it, stop the node, remove all files but ${PARTITION_METADATA} from the folder of that topic, and copy the .log files into it`,
   )
 }
 

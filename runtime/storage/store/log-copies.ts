@@ -102,6 +102,9 @@ function compare(a: readonly number[], b: readonly number[]): number {
 function setCopyAside(logs: StoredLogs, name: string, copy: StoredLog) {
   const { directory } = copy.place
   if (!isOnline(copy.place)) return
-  logs.logger.warn({ log: name, directory: directory.path }, 'second copy of a log set aside')
+  logs.logger.warn(
+    { log: name, directory: directory.path, endOffset: copy.endOffset() },
+    'second copy of a log set aside as *-stray; it may have records that the other copy lacks',
+  )
   discard(logs, copy, 'stray')
 }

@@ -7,6 +7,7 @@ import {
   mkdirSync,
   mkdtempSync,
   readdirSync,
+  renameSync,
   rmSync,
   statSync,
   truncateSync,
@@ -236,6 +237,64 @@ test('the records of a folder that was set aside can be read in a new topic', as
   await using cluster = await startCluster(options)
   assert.equal(await texts(cluster, 'rescued'), ['only here'])
   assert.equal(await texts(cluster, 'alone'), ['written since'])
+})
+
+test('the only replica gets its folder back once that names its topic id', async () => {
+  const { options, node, logged } = stopped(1)
+  truncateSync(join(node(1), 'alone-0/partition.metadata'))
+  await (await startCluster(options)).close()
+  const { keptAs, topicId } = logged.find(({ message }) => message.includes('topic_id: '))!.fields
+  writeFileSync(join(`${keptAs}`, 'partition.metadata'), `version: 0\ntopic_id: ${topicId}\n`)
+  rmSync(join(node(1), 'alone-0'), { recursive: true })
+  renameSync(`${keptAs}`, join(node(1), 'alone-0'))
+  await using cluster = await startCluster(options)
+  await cluster.produce('alone', [{ value: 'later' }])
+  assert.equal(await texts(cluster, 'alone'), ['only here', 'later'])
+})
+
+test('a log that is newer than the metadata refuses writes, and its records can be copied', async () => {
+  const { options, node, logged } = stopped(1)
+  const later = stopped(1)
+  for (const value of ['1', '2', '3']) {
+    await using cluster = await startCluster(later.options)
+    await cluster.node(1).kill()
+    await cluster.node(1).start()
+    await cluster.produce('alone', [{ value }])
+  }
+  cpSync(join(later.node(1), 'alone-0'), join(node(1), 'alone-0'), { recursive: true })
+  await using cluster = await startCluster(options)
+  await cluster.produce('alone', [{ value: 'refused' }], { acks: 0 })
+  await cluster.produce('copy', await cluster.records('alone'))
+  assert.equal(await texts(cluster, 'copy'), ['only here', '1', '2', '3'])
+  assert.ok(logged.some(({ message }) => message.includes('copy its records to a new topic')))
+})
+
+test('a start warns of first records that retention will delete', async () => {
+  const { options, logged } = stopped(1)
+  const old = [{ value: 'a', timestamp: new Date('2024-01-02') }]
+  const topics = {
+    old: { records: old },
+    kept: { records: old, config: { 'retention.ms': -1 } },
+    fresh: { records: [{ value: 'a' }] },
+  }
+  await (await startCluster({ ...options, topics })).close()
+  const warned = logged.flatMap(
+    ({ message }) => /topic (\w+) .*retention.ms/.exec(message)?.[1] ?? [],
+  )
+  assert.equal(warned, ['old'])
+})
+
+test('a broker warns if log.dirs lacks the directory of its replicas', async () => {
+  const logged: LogLine[] = []
+  const dataDir = mkdtempSync(join(scratch, 'replaced-'))
+  const options = { dataDir, brokers: 1, controllers: 1, log: loggedTo(logged) }
+  const warnings = () => logged.filter(({ message }) => message.includes('not in log.dirs'))
+  await (await startCluster({ ...options, topics: { orders: {} } })).close()
+  await (await startCluster(options)).close()
+  assert.equal(warnings(), [])
+  rmSync(join(dataDir, 'node-1'), { recursive: true })
+  await (await startCluster(options)).close()
+  assert.is(warnings().length, 1)
 })
 
 test('a single controller whose log has lost its end serves again once that is accepted', async () => {
