@@ -187,8 +187,9 @@ async function repeated<T>(
     try {
       return await work()
     } catch (why) {
-      if (!mayRepeat(why) || clock.monotonic() + waitMs > deadline) throw why
+      if (!mayRepeat(why) || clock.monotonic() >= deadline) throw why
     }
-    await sleep(clock, waitMs)
+    // If this gave up early, a caller with the same timeout would begin it again.
+    await sleep(clock, Math.min(waitMs, Math.ceil(deadline - clock.monotonic())))
   }
 }
