@@ -166,8 +166,8 @@ export const describeBrokerConfigs = (config: LayeredConfig): DescribedConfig[] 
 ]
 
 /** Replication throttles are not in the node's file. They are shown only if they are set. */
-const isThrottle = (name: string): boolean =>
-  name.endsWith('.replication.throttled.rate') ||
+export const isThrottle = (name: string): boolean =>
+  /^(leader|follower)\.replication\.throttled\.rate$/.test(name) ||
   name === 'replica.alter.log.dirs.io.max.bytes.per.second'
 
 /** The dynamic values that apply to all brokers (resource name ''). */

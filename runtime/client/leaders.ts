@@ -40,6 +40,8 @@ export async function leadersOf(client: Client, topic: string, create = false): 
     { newTopic: true },
   )
   if (leaders !== undefined) return leaders
-  const hint = create ? ', and the cluster does not create it (auto.create.topics.enable)' : ''
+  const hint = create
+    ? ', and the cluster does not create it: auto.create.topics.enable is off, or too few brokers run for default.replication.factor'
+    : ''
   return refuse('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic} does not exist${hint}`)
 }

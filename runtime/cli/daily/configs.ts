@@ -1,4 +1,5 @@
 /** `samsa configs`: shows, sets and deletes configurations of topics, brokers and groups. */
+import { isThrottle } from '../../../actors/config/describe.ts'
 import type { Client } from '../../client/client.ts'
 import {
   alterConfigs,
@@ -76,6 +77,7 @@ async function checkNames(client: Client, resource: Resource, changes: Changes):
   const known = await knownTo(client, resource)
   for (const [name, value] of unchecked) {
     if (known.some((each) => each.name === name)) continue
+    if (resource.type === 'broker' && isThrottle(name)) continue
     if (value === null) throw new UserError(unknown(name, known, resource))
     warn(unknown(name, known, resource))
   }

@@ -65,13 +65,20 @@ export const missingReference = (name: string, subject: string, version: number)
   )
 
 /** Lets the errors of a format through as the registry's own. */
-export function orInvalid<T>(work: () => T): T {
+export function orInvalid<T>(work: () => T, advice = () => ''): T {
   try {
     return work()
   } catch (why) {
-    if (why instanceof InvalidSchema) invalid(why.message)
+    if (why instanceof InvalidSchema) invalid(why.message + advice())
     throw why
   }
+}
+
+/** A request without a `schemaType` means Avro. */
+function typeAdvice({ schemaType, schema }: Source): string {
+  const isJson = /"(\$schema"|type" ?: ?"object")/.test(schema)
+  if (schemaType !== 'AVRO' || !(isJson || /\bmessage \w+\s?\{/.test(schema))) return ''
+  return `. If this is not Avro, add "schemaType": "${isJson ? 'JSON' : 'PROTOBUF'}" to the request`
 }
 
 /** A stored schema that another registry has accepted may be invalid here. @returns the reason then */
@@ -135,7 +142,12 @@ export function createParser(state: State, { clock, parserOf }: Ports): Parse {
     const steps = size > AT_ONCE_MAX && parse.inSteps?.(source.schema, references)
     const schema =
       cache.get(key)?.schema ??
-      (steps ? await inTurn(key, steps) : orInvalid(() => parse(source.schema, references)))
+      (steps
+        ? await inTurn(key, steps)
+        : orInvalid(
+            () => parse(source.schema, references),
+            () => typeAdvice(source),
+          ))
     keep(key, schema, size)
     return schema
   }

@@ -48,7 +48,8 @@ function parseMetaProperties(disk: Disk, path: string): MetaProperties | undefin
   const content = disk.readFile(path)
   if (content === undefined) return undefined
   const found = parse(plainTextOf(content)) as Record<string, string | undefined>
-  const version = found['version'] ?? '0'
+  const version = found['version'] ?? ('broker.id' in found ? '0' : undefined)
+  if (version === undefined) throw new MalformedFileError(path, 'version is missing')
   if (version !== '0' && version !== VERSION) {
     throw new MalformedFileError(path, `version '${version}', not 0 or ${VERSION}`)
   }

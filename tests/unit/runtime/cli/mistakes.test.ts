@@ -68,6 +68,16 @@ test("a later option of run replaces a script's own, and a warning says so", asy
   assert.match(lines.join(), /^[\d.:]+$/)
 })
 
+test('a throttle is a configuration, although brokers list it only when it is set', async () => {
+  const { code, errors } = await samsa([
+    'configs',
+    'broker',
+    '1',
+    'leader.replication.throttled.rate=9000000',
+  ])
+  assert.equal([code, errors], [0, []])
+})
+
 test('a tab separates keys, and a header may occur twice', async () => {
   const produce = ['produce', 'tabs', '-K', '\\t', '-H', 'via=a', '-H', 'via=b']
   await succeeded(samsa(produce, '\ufeffk\tx\\ty\r\n\r\n'))

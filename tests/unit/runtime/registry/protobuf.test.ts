@@ -158,4 +158,15 @@ test('a file that declares nothing is stored, also if it is normalized', async (
   assert.equal((await ok(`GET /schemas/ids/${id}`)).schema, 'syntax = "proto2";\n')
 })
 
+test('a schema of another format gets the advice to name its schemaType', async () => {
+  for (const [type, schema] of [
+    ['PROTOBUF', ITEM],
+    ['JSON', '{"type": "object"}'],
+  ] as const) {
+    const message = await refused(42201, 'POST /subjects/s/versions', { schema })
+    assert.ok(message.includes(`"schemaType": "${type}"`), message)
+    await register(type, { schema, schemaType: type })
+  }
+})
+
 test.run()
