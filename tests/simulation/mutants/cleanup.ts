@@ -15,6 +15,14 @@ const blindToLaterMarkers = instead(
 
 export const cleanupMutants: Mutant[] = [
   {
+    name: 'DeleteRecords counts on a log start that retention has not stored',
+    rules: ['scenario', 'P23'],
+    patches: [
+      instead('runtime/storage/store/log.ts', 'storedStartOf', '(form) => form.startOffset'),
+    ],
+    run: { scenario: 'deletion-meets-retention' },
+  },
+  {
     name: 'a log belongs to the name of a topic, not to its id',
     rules: ['P17', 'P4', 'P6'],
     patches: [
