@@ -182,7 +182,7 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
         if (!own.hasHole) continue
         const state = stateOf(image, own)
         const isNeeded =
-          state === undefined || state.replicas.length < 2 || isAwaited(state, nodeId)
+          state === undefined || state.replicas.length < 2 || leadsNext(state, nodeId)
         orOffline(() => store.settleHole(own, isNeeded ? 'keep' : 'replace'))
       }
     },
@@ -221,6 +221,10 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
  */
 export const isAwaited = ({ isr, leader, elr, lastKnownElr }: PartitionState, nodeId: number) =>
   isr.includes(nodeId) || (leader < 0 && (elr.includes(nodeId) || lastKnownElr.includes(nodeId)))
+
+/** An eligible replica is elected before the last leader, if that one has crashed or lost records. */
+const leadsNext = (state: PartitionState, nodeId: number): boolean =>
+  isAwaited(state, nodeId) && state.elr.every((id) => id === nodeId)
 
 /** The lists of lost logs lie in their directory, so nothing else tells of this loss. */
 function warnOfMissingDirectories(

@@ -250,7 +250,16 @@ export function createChangeFilesFault(ports: Ports) {
       mayBeLast(node, each) &&
       ((cluster.isOverTcp && !isVisible) ||
         (hasDiverged(entriesOf(each), former[at]!) && !isProvedOutdated(node, each)))
-    if (partitions.some(isHelpless) || looksCompacted(node, changed)) {
+    // No other replica needs to have uncommitted records, so a hole between them may stay.
+    const keepsHole = (each: Replicated, at: number) =>
+      mayBeLast(node, each) &&
+      checker.committedEnd(each.of) === 0 &&
+      former[at]!.some(({ file }) => changed.includes(file))
+    if (
+      partitions.some(isHelpless) ||
+      partitions.some(keepsHole) ||
+      looksCompacted(node, changed)
+    ) {
       changeFiles(node, 'restoreAll', { backup: before, random })
       checker.restored(node)
       trace.note('files put back', { node: node.id })

@@ -108,6 +108,14 @@ export const changedFileMutants: Mutant[] = [
     run: { scenario: 'hole-is-copied-in-part' },
   },
   {
+    name: 'the last leader keeps a hole, although an eligible replica leads next',
+    rules: ['scenario', 'P10', 'I4'],
+    patches: [
+      instead('actors/replica/local-logs.ts', 'leadsNext', '(state, id) => isAwaited(state, id)'),
+    ],
+    run: { scenario: 'hole-beside-an-eligible-replica' },
+  },
+  {
     name: 'the last replica gives way to uncommitted records of a later epoch',
     rules: ['P2', 'P3', 'scenario'],
     patches: [
