@@ -91,6 +91,7 @@ function paperLog(say: (line: string) => void, whenCut: () => void): Log {
     topicId,
     directoryId: directory.id,
     startOffset: () => 0,
+    storedStartOffset: () => 0,
     endOffset: () => end,
     isSuspect: () => false,
     config: () => ({ flushMessages: 0 }),
@@ -151,6 +152,7 @@ export async function world({ leader, isr, fails }: Start): Promise<BrokerWorld>
       return log
     },
     checkpointedHighWatermark: () => 0,
+    unreadablePaths: () => [],
     settleCopies() {},
     sinceLastRun: () => ({ found: 'unchanged' }),
     previousBrokerEpoch: () => -1,
