@@ -7,7 +7,7 @@
  * having lost them were never committed, and any leader may commit such records.
  */
 import { type Link, LinkError } from '../../transport/links/link.ts'
-import type { Response } from '../../transport/protocol/api.ts'
+import type { Request, Response } from '../../transport/protocol/api.ts'
 import { KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { ReadReplicas } from '../../transport/schemas/read-replicas.ts'
 import { sleep } from '../../transport/timers.ts'
@@ -20,7 +20,7 @@ import type { Logger } from '../ports/logger.ts'
 import { type Log, type LogStore, StorageError } from '../ports/partition-log.ts'
 import { type Assigned, orOffline, replicaOn } from './assignments.ts'
 import { ELECT_UNCLEANLY, isAwaited, type LocalLogs } from './local-logs.ts'
-import { byTopic, checkSize, createPartitionMap } from './partition-map.ts'
+import { checkSize, createPartitionMap } from './partition-map.ts'
 import { empty, endOfEpoch, readRecords } from './read.ts'
 import type { ReplicaTable } from './table.ts'
 import type { TopicSettings } from './topic-settings.ts'
@@ -45,9 +45,11 @@ type End = { endOffset: number; lastEpoch: number }
 type Asking = End & { latestEpoch: number; leaderEpoch: number }
 /** `instead` asks about the log of a third replica, in place of this broker's. */
 type Asked = Assigned & { instead?: Omit<Asking, 'leaderEpoch'> }
+type AskedTopic = Request<typeof ReadReplicas>['topics'][number]
 type Longer = Response<typeof ReadReplicas>['logs'][number]
 type Source = Longer & { brokerId: number }
 
+const NO_LOG: Asking = { endOffset: 0, lastEpoch: -1, latestEpoch: -1, leaderEpoch: -1 }
 const PARTITIONS_MAX = 2_000
 const BYTES_MAX = 1024 * 1024
 const BYTES_MIN = 512
@@ -95,19 +97,21 @@ function replaces(own: Log, highWatermark: number, other: Asking): boolean {
 /** Answers from the logs alone, since this broker may be starting, too. */
 export function serveReplicas(ports: Pick<Ports, 'link' | 'store' | 'table' | 'isStopped'>): void {
   ports.link.serve(ReadReplicas, [0, 0], ({ maxBytes, topics }) => {
-    checkSize(topics, maxBytes > 0 ? 1 : PARTITIONS_MAX)
+    const lists = topics.flatMap((each) => [each, { partitions: each.empty }])
+    checkSize(lists, maxBytes > 0 ? 1 : PARTITIONS_MAX)
     if (ports.isStopped()) refuse('BROKER_NOT_AVAILABLE', 'the broker has stopped')
     const logs: Longer[] = []
-    // Most of a million replicas have no log, and `flatMap` would take seconds to skip them.
-    for (const { topic, topicId, partitions } of topics) {
-      for (const other of partitions) {
-        const own = ports.store.get({ topic, partition: other.partition })
-        if (own?.topicId !== topicId) continue
-        const committed =
-          ports.table.find(own)?.highWatermark ?? ports.store.checkpointedHighWatermark(own)
-        if (continues(own, other)) logs.push(longer(own, committed, other, maxBytes))
-        else if (replaces(own, committed, other)) logs.push(diverging(own, committed, other))
-      }
+    function compare({ topic, topicId }: AskedTopic, partition: number, other: Asking) {
+      const own = ports.store.get({ topic, partition })
+      if (own?.topicId !== topicId) return
+      const committed =
+        ports.table.find(own)?.highWatermark ?? ports.store.checkpointedHighWatermark(own)
+      if (continues(own, other)) logs.push(longer(own, committed, other, maxBytes))
+      else if (replaces(own, committed, other)) logs.push(diverging(own, committed, other))
+    }
+    for (const each of topics) {
+      for (const other of each.partitions) compare(each, other.partition, other)
+      for (const partition of each.empty) compare(each, partition, NO_LOG)
     }
     return { logs }
   })
@@ -202,17 +206,20 @@ const afterAnswer = ({ bytes }: Limits, tookMs: number): Limits => ({
 })
 
 function ask({ link, store }: Ports, brokerId: number, all: readonly Asked[], limits: Limits) {
-  const names = new Map<string, string>()
-  const ends = byTopic(all, (of) => {
-    names.set(of.topicId, of.topic)
+  const byId = new Map<string, AskedTopic>()
+  for (const of of all) {
+    const { topic, topicId, partition } = of
+    let named = byId.get(topicId)
+    if (named === undefined) {
+      named = { topic, topicId, partitions: [], empty: [] }
+      byId.set(topicId, named)
+    }
     const own = store.get(of)
-    const { endOffset, lastEpoch } = of.instead ?? endOf(own)
-    const latestEpoch = of.instead?.latestEpoch ?? own?.latestEpoch() ?? -1
-    // Only a log with records can be outdated, and a tagged field is costly for a million others.
-    const leaderEpoch = lastEpoch < 0 ? -1 : of.state.leaderEpoch
-    return { partition: of.partition, endOffset, lastEpoch, latestEpoch, leaderEpoch }
-  })
-  const topics = ends.map((each) => ({ ...each, topic: names.get(each.topicId) ?? '' }))
+    const end = of.instead ?? (own && { ...endOf(own), latestEpoch: own.latestEpoch() ?? -1 })
+    if (end === undefined) named.empty.push(partition)
+    else named.partitions.push({ partition, ...end, leaderEpoch: of.state.leaderEpoch })
+  }
+  const topics = [...byId.values()]
   const options = { timeoutMs: limits.timeoutMs, lane: 'bulk', mayLackInbox: true } as const
   return link.call(ReadReplicas, 0, brokerId, { maxBytes: limits.bytes, topics }, options)
 }

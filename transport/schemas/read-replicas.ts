@@ -22,7 +22,13 @@ export const ReadReplicas = api(
   { key: 10_003, name: 'ReadReplicas', versions: [0, 0], flexible: 0, listeners: [] },
   {
     maxBytes: int32,
-    topics: array({ topic: string, topicId: uuid, partitions: array({ ...end, ...epochs }) }),
+    topics: array({
+      topic: string,
+      topicId: uuid,
+      partitions: array({ ...end, ...epochs }),
+      /** Further partitions, which have no log. There may be a million, so they are only numbers. */
+      empty: array(int32),
+    }),
   },
   {
     logs: array({ topicId: uuid, ...end, startOffset: int64, records, ...diverging, ...committed }),
