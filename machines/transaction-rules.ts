@@ -230,7 +230,7 @@ function endedWithEpochBump(of: Transaction, producer: Producer, end: End): Outc
     default:
       if (!isRepeated && !isCurrent) return 'PRODUCER_FENCED'
       // Below version 2, fencing takes no new id. Kafka then gives the client the last epoch (T9).
-      if (of.producerEpoch === EPOCH_MAX && !end.isCommit)
+      if (of.producerEpoch === EPOCH_MAX && of.state === 'CompleteAbort' && !end.isCommit)
         return decided({ ...of, producerEpoch }, end)
       if (isRepeated) return of.state === `Complete${wanted}` ? repeated : 'INVALID_TXN_STATE'
       // A client that does not know whether it has begun a transaction aborts it in any case.
