@@ -158,10 +158,15 @@ export function createLoading(ports: LoadingPorts) {
     if (own?.isSuspect() && state.isr.includes(nodeId)) orOffline(() => own.trust())
   }
 
+  /**
+   * A withheld replica may start with an empty log and follow when its partition no longer waits for
+   * it. A log with a hole only waits for an election.
+   */
+  const isReleased = (assigned: Assigned): boolean =>
+    store.get(assigned)?.hasHole ? assigned.state.leader >= 0 : !isAwaited(assigned.state, nodeId)
+
   function applyToRow(known: Partition | undefined, assigned: Assigned) {
-    if (known === undefined || (known.isWithheld && !isAwaited(assigned.state, nodeId))) {
-      // The partition no longer waits for a withheld replica, so it may start with an empty log and
-      // follow.
+    if (known === undefined || (known.isWithheld && isReleased(assigned))) {
       if (known !== undefined) endRow(known, charts.remove)
       directoryAssignments.forget(assigned)
       const row = createRow(assigned)

@@ -145,6 +145,10 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
       // The controller knows a working directory, so it would elect no other replica uncleanly.
       const mayLackRecords = !isLastInSync || settingsOf(topic).mayElectUncleanly
       if (findOwn(assigned)?.isFuture && mayLackRecords) store.promote(assigned)
+      if (store.get(assigned)?.hasHole) {
+        if (state.leader < 0) return { log: undefined, isWithheld: true, isDamaged: false }
+        store.settleHole(assigned, state.leader === nodeId ? 'keep' : 'replace')
+      }
       const own = store.get(assigned)
       if (own?.isFuture) {
         logError(
@@ -183,6 +187,8 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
         const state = stateOf(image, own)
         const isNeeded =
           state === undefined || state.replicas.length < 2 || leadsNext(state, nodeId)
+        // The eligible replicas may be damaged, too. So `open` decides, after the election.
+        if (!isNeeded && isAwaited(state, nodeId)) continue
         orOffline(() => store.settleHole(own, isNeeded ? 'keep' : 'replace'))
       }
     },

@@ -59,4 +59,39 @@ test('without a checkpoint of the high watermark, a shorter log does not win', a
   assert.match(keys, /,c,d$/)
 })
 
+for (const [damaged, expected] of [
+  [[1], 'a,b,c,d'],
+  [[1, 2], 'a,c,d'],
+] as const) {
+  test(`the last leader waits for the eligible replica if a segment is gone on ${damaged}`, async () => {
+    const dataDir = mkdtempSync(join(tmpdir(), 'samsa-segment-'))
+    await withCluster({ brokers: 2, controllers: 1, dataDir }, async (cluster) => {
+      const config = { 'segment.bytes': 1_048_576, 'min.insync.replicas': 2 }
+      await cluster.createTopic('orders', { replicas: [[1, 2]], config })
+      await write(cluster, 'a', 'b', 'c')
+      const [last, eligible] = [cluster.node(1), cluster.node(2)]
+      await eligible.stop()
+      // The clean stop raises the recovery point.
+      await last.stop()
+      await last.start()
+      await cluster.until.leader('orders', 0, { is: 1 })
+      last.kill()
+      for (const id of damaged)
+        rmSync(join(dataDir, `node-${id}/orders-0/${'1'.padStart(20, '0')}.log`))
+      await last.start()
+      // The hole must still be known after another restart.
+      await last.stop()
+      await last.start()
+      await eligible.start()
+      await cluster.until.inSync('orders')
+      await cluster.moveLeader('orders', 0, 1)
+      await write(cluster, 'd')
+      assert.equal(
+        (await cluster.records('orders')).map((record) => record.keyText()).join(),
+        expected,
+      )
+    }).finally(() => rmSync(dataDir, { recursive: true }))
+  })
+}
+
 test.run()
