@@ -6,7 +6,7 @@
  */
 import type { Link } from '../../transport/links/link.ts'
 import type { Config } from '../config/config.ts'
-import { directoryOn, LOST_DIRECTORY } from '../metadata/directory-ids.ts'
+import { directoryOn } from '../metadata/directory-ids.ts'
 import { unloadsReplicas } from '../metadata/features.ts'
 import type { MetadataImage, Shareable } from '../metadata/image.ts'
 import { tracksDirectories } from '../metadata/metadata-version.ts'
@@ -18,8 +18,7 @@ import { type ReplicaCharts, restoreRole } from './charts.ts'
 import type { DirectoryAssignments } from './directories.ts'
 import type { Followers } from './follower.ts'
 import type { Leading } from './leader.ts'
-
-import { isAwaited, type LocalLogs } from './local-logs.ts'
+import type { LocalLogs } from './local-logs.ts'
 import type { LogMoves } from './log-moves.ts'
 import { newPartition, type Partition } from './partition.ts'
 import type { TopicIdPartition } from './partition-map.ts'
@@ -84,7 +83,7 @@ export function createLoading(ports: LoadingPorts) {
     unloading.loaded(row)
     moves.resume(row)
     if (row.log === undefined) charts.send(row, { type: 'goOffline' })
-    const actual = opened?.isDamaged ? LOST_DIRECTORY : logs.directoryOf(assigned)
+    const actual = opened?.report ?? logs.directoryOf(assigned)
     if (actual !== directoryId) reportDirectory(row, actual)
     return row
   }
@@ -158,15 +157,8 @@ export function createLoading(ports: LoadingPorts) {
     if (own?.isSuspect() && state.isr.includes(nodeId)) orOffline(() => own.trust())
   }
 
-  /**
-   * A withheld replica may start with an empty log and follow when its partition no longer waits for
-   * it. A log with a hole only waits for an election.
-   */
-  const isReleased = (assigned: Assigned): boolean =>
-    store.get(assigned)?.hasHole ? assigned.state.leader >= 0 : !isAwaited(assigned.state, nodeId)
-
   function applyToRow(known: Partition | undefined, assigned: Assigned) {
-    if (known === undefined || (known.isWithheld && isReleased(assigned))) {
+    if (known === undefined || (known.isWithheld && logs.isReleased(assigned))) {
       if (known !== undefined) endRow(known, charts.remove)
       directoryAssignments.forget(assigned)
       const row = createRow(assigned)

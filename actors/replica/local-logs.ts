@@ -28,8 +28,13 @@ export const ELECT_UNCLEANLY =
   'run an unclean election, for example with unclean.leader.election.enable=true on the topic. ' +
   'It lets the first running replica lead, so put the one with the newest records first'
 
-const RESTART_TO_COPY =
-  'restart this broker, so that it copies their records. If that does not help, '
+function explainDamage(own: Log, canCopy: boolean): string {
+  const copy = 'restart this broker, so that it copies their records. If that does not help, '
+  const advice = `the last in-sync replica is damaged, so it must not lead; start all other replicas, and then ${canCopy ? copy : ''}${ELECT_UNCLEANLY}`
+  return own.hasHole && !own.isSuspect()
+    ? `records are missing in the middle of a log: ${advice}. To serve this log without them instead, set that option while the other replicas are stopped, and restart this broker`
+    : advice
+}
 
 type Ports = {
   nodeId: number
@@ -47,8 +52,8 @@ export type Opened = {
   log: Log | undefined
   /** This replica must not lead: it is the last in-sync one, and lacks data or its directory. */
   isWithheld: boolean
-  /** The data is on this disk, but damaged. */
-  isDamaged: boolean
+  /** The directory to tell the controller. It elects no replica in the lost directory. */
+  report?: string | undefined
 }
 
 export type LocalLogs = ReturnType<typeof createLocalLogs>
@@ -110,8 +115,23 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
   /** A log with this name waits for its row, or belongs to a deleted topic and waits for its end. */
   const hasNone = (assigned: Assigned): boolean => store.get(assigned) === undefined
 
-  /** Logs that were reported as lost, and have got records from the other replicas since. */
+  /** Damaged logs that have all the records that the other replicas could give them. */
   const repaired = new WeakSet<Log>()
+
+  /**
+   * A leader keeps a log with a hole, and a follower copies the log anew.
+   *
+   * @returns whether the replica may be elected, and waits for that election. Otherwise a hole that
+   * remains counts as damage, since a replica that has not answered may have the records
+   */
+  function settleHole(assigned: Assigned, own: Log): boolean {
+    const { topic, state } = assigned
+    const leads = state.leader === nodeId || state.replicas.length < 2
+    if (!leads && isAwaited(state, nodeId))
+      return !own.isSuspect() && (repaired.has(own) || settingsOf(topic).mayElectUncleanly)
+    store.settleHole(assigned, leads ? 'keep' : 'replace')
+    return false
+  }
 
   return {
     repaired,
@@ -119,6 +139,12 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
     hasNone,
     directoryOf,
     isOnline,
+
+    /** Whether a withheld replica may open its log now: to follow, or to lead with a hole. */
+    isReleased(assigned: Assigned): boolean {
+      if (assigned.state.leader === nodeId && store.get(assigned)?.hasHole) return true
+      return !isAwaited(assigned.state, nodeId)
+    },
 
     /**
      * Chooses a directory for a replica without a log, if a request has named one, or if the
@@ -145,9 +171,10 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
       // The controller knows a working directory, so it would elect no other replica uncleanly.
       const mayLackRecords = !isLastInSync || settingsOf(topic).mayElectUncleanly
       if (findOwn(assigned)?.isFuture && mayLackRecords) store.promote(assigned)
-      if (store.get(assigned)?.hasHole) {
-        if (state.leader < 0) return { log: undefined, isWithheld: true, isDamaged: false }
-        store.settleHole(assigned, state.leader === nodeId ? 'keep' : 'replace')
+      const found = store.get(assigned)
+      if (found?.hasHole && settleHole(assigned, found)) {
+        const report = directoryId === LOST_DIRECTORY ? found.directoryId : undefined
+        return { log: undefined, isWithheld: true, report }
       }
       const own = store.get(assigned)
       if (own?.isFuture) {
@@ -155,14 +182,11 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
           { topic, partition },
           'the last in-sync replica was moving, and its log may be in an offline directory; repair that directory, or remove it from log.dirs to continue with the copy',
         )
-        return { log: undefined, isWithheld: true, isDamaged: false }
+        return { log: undefined, isWithheld: true }
       }
       if (isLastInSync && own !== undefined && isDamaged(assigned, own, repaired.has(own))) {
-        logError(
-          { topic, partition },
-          `the last in-sync replica is damaged, so it must not lead; start all other replicas, and then ${canCopy ? RESTART_TO_COPY : ''}${ELECT_UNCLEANLY}`,
-        )
-        return { log: undefined, isWithheld: true, isDamaged: true }
+        logError({ topic, partition }, explainDamage(own, canCopy))
+        return { log: undefined, isWithheld: true, report: LOST_DIRECTORY }
       }
       if (waitsForDirectory(assigned, isLastInSync)) {
         if (isLastInSync) {
@@ -171,26 +195,13 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
             `the log directory of the last in-sync replica is offline; repair it and restart the broker. If it is lost, ${ELECT_UNCLEANLY}`,
           )
         }
-        return { log: undefined, isWithheld: isLastInSync, isDamaged: false }
+        return { log: undefined, isWithheld: isLastInSync }
       }
       const settings = settingsOf(topic).log
       own?.reconfigure(settings)
       const place = wishedFor(assigned) ?? directoryId
       const opened = own ?? store.create({ topic, partition }, topicId, settings, place)
-      return { log: opened, isWithheld: false, isDamaged: false }
-    },
-
-    /** A follower copies such a log anew. A replica that the partition counts on keeps what it has. */
-    settleHoles(image: MetadataImage): void {
-      for (const own of store.logs()) {
-        if (!own.hasHole) continue
-        const state = stateOf(image, own)
-        const isNeeded =
-          state === undefined || state.replicas.length < 2 || leadsNext(state, nodeId)
-        // The eligible replicas may be damaged, too. So `open` decides, after the election.
-        if (!isNeeded && isAwaited(state, nodeId)) continue
-        orOffline(() => store.settleHole(own, isNeeded ? 'keep' : 'replace'))
-      }
+      return { log: opened, isWithheld: false }
     },
 
     /**
@@ -228,10 +239,6 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
 export const isAwaited = ({ isr, leader, elr, lastKnownElr }: PartitionState, nodeId: number) =>
   isr.includes(nodeId) || (leader < 0 && (elr.includes(nodeId) || lastKnownElr.includes(nodeId)))
 
-/** An eligible replica is elected before the last leader, if that one has crashed or lost records. */
-const leadsNext = (state: PartitionState, nodeId: number): boolean =>
-  isAwaited(state, nodeId) && state.elr.every((id) => id === nodeId)
-
 /** The lists of lost logs lie in their directory, so nothing else tells of this loss. */
 function warnOfMissingDirectories(
   { nodeId, store, log }: Pick<Ports, 'nodeId' | 'store' | 'log'>,
@@ -265,4 +272,5 @@ function stateOf(image: MetadataImage, own: Log): PartitionState | undefined {
  * no other replicas, the rest of the data is better than nothing.
  */
 const isDamaged = ({ directoryId, state }: Assigned, own: Log, isRepaired: boolean): boolean =>
-  state.replicas.length > 1 && (own.isSuspect() || (directoryId === LOST_DIRECTORY && !isRepaired))
+  state.replicas.length > 1 &&
+  (own.isSuspect() || own.hasHole || (directoryId === LOST_DIRECTORY && !isRepaired))

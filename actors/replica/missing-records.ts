@@ -158,7 +158,6 @@ export function copyMissingRecords(ports: Ports, then: () => void): void {
     if (isStopped()) return
     const batch = batches.next()
     if (!batch.done) return void complete(ports, peers, batch.value).then(next).catch(fail)
-    ports.logs.settleHoles(ports.image())
     store.acceptChanges()
     then()
   }
@@ -336,8 +335,8 @@ async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[], 
   const { store } = ports
   const sources = await offersFor(ports, peers, batch)
   for (const assigned of batch) {
-    const offers = sources.get(assigned)
-    if (offers === undefined) continue
+    const offers = sources.get(assigned) ?? []
+    if (offers.length === 0 && !store.get(assigned)?.hasHole) continue
     const usable = await withCommitted(ports, peers, assigned, offers)
     const found = await bestFirst(ports, peers, assigned, usable)
     if (ports.isStopped()) return
@@ -346,23 +345,29 @@ async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[], 
     const isDamaged = own?.isSuspect() || own?.hasHole || assigned.directoryId === LOST_DIRECTORY
     if (isDamaged && assigned.state.replicas.some(peers.isSilent)) continue
     if (own?.hasHole) {
-      if (found.length === 0) continue
-      orOffline(() => store.settleHole(assigned, 'replace'))
+      if (found.length === 0) ports.logs.repaired.add(own)
+      else orOffline(() => store.settleHole(assigned, 'replace'))
     }
     const [best] = found
     if (!isRepeat && best !== undefined && best.divergingEnd >= 0) {
       // A replica that cannot prove the end outdated offers its records only when that end is gone.
-      await copy(ports, peers, assigned, best, 0)
+      await copy(ports, peers, assigned, best, 'onlyTruncate')
       await complete(ports, peers, [assigned], true)
       continue
     }
     // The checkpoints may be too low, and a copy that is interrupted must not pass for whole.
     if (isDamaged && best !== undefined) await store.expectEnd(assigned, best.endOffset)
     for (const source of found) {
-      await copy(ports, peers, assigned, source, BYTES_MAX)
+      await copy(ports, peers, assigned, source, 'all')
       if (isDamaged && peers.isSilent(source.brokerId)) break
     }
   }
+}
+
+/** Whether the other log continues or replaces one that ends at this offset, in this epoch. */
+async function goesBeyond(peers: Peers, other: Source, of: Assigned, end: number, epoch: number) {
+  const instead = { endOffset: end, lastEpoch: epoch, latestEpoch: epoch }
+  return (await peers.read(other.brokerId, [{ ...of, instead }])).length > 0
 }
 
 /** A log with a hole makes way only for those that have all that is known to be committed in it. */
@@ -375,12 +380,11 @@ async function withCommitted(ports: Ports, peers: Peers, assigned: Assigned, off
   const end = store.checkpointedHighWatermark(own) || unknown
   // A former leader may reach that offset with records that were never committed.
   const epoch = own.epochAtStop?.(end - 1) ?? own.epochAt(end - 1) ?? -1
-  const asked = { ...assigned, instead: { endOffset: end, lastEpoch: epoch, latestEpoch: epoch } }
   const usable: Source[] = []
   for (const other of offers) {
     if (other.endOffset < end || other.lastEpoch < epoch) continue
     const isSame = epoch < 0 || other.lastEpoch === epoch
-    if (isSame || (await peers.read(other.brokerId, [asked])).length > 0) usable.push(other)
+    if (isSame || (await goesBeyond(peers, other, assigned, end, epoch))) usable.push(other)
   }
   return usable
 }
@@ -398,21 +402,18 @@ async function bestFirst(ports: Ports, peers: Peers, assigned: Assigned, sources
     (a, b) => b.committedEpoch - a.committedEpoch || b.committedEnd - a.committedEnd,
   )
   if (furthest === undefined || furthest.committedEpoch < 0) return sources
-  const { committedEnd: endOffset, committedEpoch: epoch } = furthest
-  const asked = { ...assigned, instead: { endOffset, lastEpoch: epoch, latestEpoch: epoch } }
+  const { committedEnd: end, committedEpoch: epoch } = furthest
   const outdated: Source[] = []
   for (const source of sources.filter(({ lastEpoch }) => lastEpoch > furthest.lastEpoch)) {
-    if ((await peers.read(source.brokerId, [asked])).length === 0) outdated.push(source)
+    if (!(await goesBeyond(peers, source, assigned, end, epoch))) outdated.push(source)
   }
   return [...sources.filter((source) => !outdated.includes(source)), ...outdated]
 }
 
-/**
- * Replication throttles do not apply: they spare in-sync replicas, and the whole broker waits.
- *
- * @param bytes the limit of each read. With 0, it only truncates an outdated end
- */
-async function copy(ports: Ports, peers: Peers, assigned: Assigned, source: Source, bytes: number) {
+type Extent = 'all' | 'onlyTruncate'
+
+/** Replication throttles do not apply: they spare in-sync replicas, and the whole broker waits. */
+async function copy(ports: Ports, peers: Peers, assigned: Assigned, source: Source, how: Extent) {
   const { log, store, isStopped } = ports
   const { topic, partition } = assigned
   const from = endOf(store.get(assigned)).endOffset
@@ -420,14 +421,14 @@ async function copy(ports: Ports, peers: Peers, assigned: Assigned, source: Sour
   try {
     let mayDiverge = source.divergingEnd >= 0
     for (let end = from; mayDiverge || end < source.endOffset; ) {
-      const [more] = await peers.read(source.brokerId, [assigned], bytes)
+      const [more] = await peers.read(source.brokerId, [assigned], how === 'all' ? BYTES_MAX : 0)
       if (more === undefined || isStopped()) break
       own = ownLog(ports, assigned)
       if (own === undefined) break
       const epoch = own.latestEpoch()
       mayDiverge = more.divergingEnd >= 0
       if (mayDiverge) await truncateOutdated(ports, own, more)
-      else if (bytes === 0) break
+      else if (how === 'onlyTruncate') break
       else if (end < more.startOffset) own.truncateFullyAndStartAt(more.startOffset)
       await own.truncating()
       if (isStopped() || store.get(assigned) !== own) return
@@ -435,7 +436,7 @@ async function copy(ports: Ports, peers: Peers, assigned: Assigned, source: Sour
       if (own.endOffset() === end && own.latestEpoch() === epoch) break
       end = own.endOffset()
     }
-    if (own === undefined || bytes === 0 || isStopped()) return
+    if (own === undefined || how === 'onlyTruncate' || isStopped()) return
     const fields = { topic, partition, from, to: own.endOffset(), brokerId: source.brokerId }
     log.info(fields, 'records copied from another replica, whose log was longer')
     // A suspect log passes for whole once its former records are durable.

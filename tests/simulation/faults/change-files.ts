@@ -254,7 +254,7 @@ export function createChangeFilesFault(ports: Ports) {
     const keepsHole = (each: Replicated, at: number) =>
       mayBeLast(node, each) &&
       checker.committedEnd(each.of) === 0 &&
-      former[at]!.some(({ file }) => changed.includes(file))
+      former[at]!.some(({ file }) => changed.includes(file) && file !== former[at]!.at(-1)!.file)
     if (
       partitions.some(isHelpless) ||
       partitions.some(keepsHole) ||

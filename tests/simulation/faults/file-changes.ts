@@ -143,7 +143,7 @@ function removeLine(node: SimNode, path: string, folder: string): void {
 
 /**
  * Whether the broker can tell from its own disk that it may have lost records: the markers of a clean
- * stop are as it left them, or only folders are missing, and the checkpoints still name them.
+ * stop are as it left them, or the checkpoints still name each missing folder, or a log has a hole.
  */
 export function isLossVisible(node: SimNode, changed: readonly string[]): boolean {
   const markers = node.directories.map(({ path }) => `${path}/${CLEAN_MARKER}`)
@@ -152,7 +152,20 @@ export function isLossVisible(node: SimNode, changed: readonly string[]): boolea
     [LOG_LIST, RECOVERY_POINTS].every((name) =>
       linesOf(node, `${parentOf(folder)}/${name}`).some(isLineOf(folder)),
     )
-  return changed.every((path) => isFolder(path) && !node.disk.stat(path) && isNamed(path))
+  return changed.every((path) =>
+    isFolder(path) ? !node.disk.stat(path) && isNamed(path) : leavesHole(node, path),
+  )
+}
+
+/** The segment lies between two others, and below the recovery point. */
+function leavesHole(node: SimNode, path: string): boolean {
+  const folder = parentOf(path)
+  if (!isSegment(path) || !node.disk.stat(folder)) return false
+  const segments = inside(node, folder).filter(isSegment)
+  const next = segments.find((each) => each > path)
+  if (next === undefined || segments[0]! >= path) return false
+  const line = linesOf(node, `${parentOf(folder)}/${RECOVERY_POINTS}`).find(isLineOf(folder))
+  return Number.parseInt(nameOf(next), 10) < Number(line?.split(' ')[2] ?? 0)
 }
 
 /**

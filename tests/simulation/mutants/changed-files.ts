@@ -108,12 +108,12 @@ export const changedFileMutants: Mutant[] = [
     run: { scenario: 'hole-is-copied-in-part' },
   },
   {
-    name: 'the last leader keeps a hole, although an eligible replica leads next',
+    name: 'the last leader keeps a hole, although another replica is stopped',
     rules: ['scenario', 'P10', 'I4'],
     patches: [
-      instead('actors/replica/local-logs.ts', 'leadsNext', '(state, id) => isAwaited(state, id)'),
+      instead(copying, 'createPeers', '(ports) => ({ ...original(ports), isSilent: () => false })'),
     ],
-    run: { scenario: 'hole-beside-an-eligible-replica' },
+    run: { scenario: 'hole-meets-a-stopped-replica' },
   },
   {
     name: 'the last replica gives way to uncommitted records of a later epoch',

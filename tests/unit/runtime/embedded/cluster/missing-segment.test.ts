@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import type { Cluster } from '../../../../../runtime/index.ts'
-import { withCluster } from '../kit/support.ts'
+import { kafkaOf, withCluster } from '../kit/support.ts'
 
 /** Each record gets a segment of its own. */
 async function write(cluster: Cluster, ...keys: string[]) {
@@ -59,39 +59,63 @@ test('without a checkpoint of the high watermark, a shorter log does not win', a
   assert.match(keys, /,c,d$/)
 })
 
-for (const [damaged, expected] of [
-  [[1], 'a,b,c,d'],
-  [[1, 2], 'a,c,d'],
-] as const) {
-  test(`the last leader waits for the eligible replica if a segment is gone on ${damaged}`, async () => {
-    const dataDir = mkdtempSync(join(tmpdir(), 'samsa-segment-'))
-    await withCluster({ brokers: 2, controllers: 1, dataDir }, async (cluster) => {
-      const config = { 'segment.bytes': 1_048_576, 'min.insync.replicas': 2 }
-      await cluster.createTopic('orders', { replicas: [[1, 2]], config })
-      await write(cluster, 'a', 'b', 'c')
-      const [last, eligible] = [cluster.node(1), cluster.node(2)]
-      await eligible.stop()
-      // The clean stop raises the recovery point.
-      await last.stop()
-      await last.start()
-      await cluster.until.leader('orders', 0, { is: 1 })
-      last.kill()
-      for (const id of damaged)
-        rmSync(join(dataDir, `node-${id}/orders-0/${'1'.padStart(20, '0')}.log`))
-      await last.start()
-      // The hole must still be known after another restart.
-      await last.stop()
-      await last.start()
-      await eligible.start()
-      await cluster.until.inSync('orders')
-      await cluster.moveLeader('orders', 0, 1)
-      await write(cluster, 'd')
-      assert.equal(
-        (await cluster.records('orders')).map((record) => record.keyText()).join(),
-        expected,
-      )
-    }).finally(() => rmSync(dataDir, { recursive: true }))
-  })
+async function restartLast(cluster: Cluster) {
+  await cluster.node(1).stop()
+  await cluster.node(1).start()
 }
+
+/** The last leader starts alone after a crash. The second segment is gone on the `damaged` nodes. */
+async function keysWithHole(damaged: number[], repair: (cluster: Cluster) => Promise<unknown>) {
+  const dataDir = mkdtempSync(join(tmpdir(), 'samsa-segment-'))
+  let keys = ''
+  await withCluster({ brokers: 2, controllers: 1, dataDir }, async (cluster) => {
+    const config = { 'segment.bytes': 1_048_576, 'min.insync.replicas': 2 }
+    await cluster.createTopic('orders', { replicas: [[1, 2]], config })
+    await write(cluster, 'a', 'b', 'c')
+    const last = cluster.node(1)
+    await cluster.node(2).stop()
+    // The clean stop raises the recovery point.
+    await restartLast(cluster)
+    await cluster.until.leader('orders', 0, { is: 1 })
+    last.kill()
+    for (const id of damaged)
+      rmSync(join(dataDir, `node-${id}/orders-0/${'1'.padStart(20, '0')}.log`))
+    await last.start()
+    // The hole must still be known after another restart.
+    await restartLast(cluster)
+    await repair(cluster)
+    await cluster.until.inSync('orders')
+    await cluster.moveLeader('orders', 0, 1)
+    await write(cluster, 'd')
+    keys = (await cluster.records('orders')).map((record) => record.keyText()).join()
+  }).finally(() => rmSync(dataDir, { recursive: true }))
+  return keys
+}
+
+test('the last leader waits for the eligible replica, and copies its log', async () => {
+  assert.equal(await keysWithHole([1], (cluster) => cluster.node(2).start()), 'a,b,c,d')
+})
+
+test('the last leader keeps its log once it has learned that the other lacks the segment, too', async () => {
+  const keys = await keysWithHole([1, 2], async (cluster) => {
+    await cluster.node(2).start()
+    await restartLast(cluster)
+  })
+  assert.equal(keys, 'a,c,d')
+})
+
+test('with unclean elections, the last leader serves its log while the other is stopped', async () => {
+  const keys = await keysWithHole([1], async (cluster) => {
+    const admin = kafkaOf(cluster).admin()
+    const configEntries = [{ name: 'unclean.leader.election.enable', value: 'true' }]
+    const resources = [{ type: 2, name: 'orders', configEntries }]
+    await admin.connect()
+    await admin.alterConfigs({ validateOnly: false, resources }).finally(() => admin.disconnect())
+    await restartLast(cluster)
+    await cluster.until.leader('orders', 0, { is: 1 })
+    await cluster.node(2).start()
+  })
+  assert.equal(keys, 'a,c,d')
+})
 
 test.run()
