@@ -84,6 +84,27 @@ export function bestFirst(
   )
 }
 
+/** The other replicas that have each committed record of this broker. */
+export function holders(
+  checker: Ports['checker'],
+  node: SimNode,
+  { of, state }: Replicated,
+): number[] {
+  const { logs } = checker
+  const end = checker.committedEnd(of)
+  const last = logs.viewOf(node.id, of)?.entries.findLast((entry) => entry.last < end)
+  function hasAll(id: number): boolean {
+    // The stop of such a replica completes its reassignment, which may be committed much later.
+    if (end > 0 && state.removingReplicas.includes(id)) return false
+    if (end === 0 || state.isr.includes(id) || state.elr.includes(id)) return true
+    // A replica that is being added goes away if its reassignment is cancelled.
+    const view = state.addingReplicas.includes(id) ? undefined : logs.viewOf(id, of)
+    if (last === undefined) return (view?.end ?? 0) >= end
+    return view !== undefined && entryIn(view, last.base)?.crc === last.crc
+  }
+  return state.replicas.filter((id) => id !== node.id && hasAll(id))
+}
+
 export function createChangeFilesFault(ports: Ports) {
   const { scheduler, trace, cluster, checker, fail } = ports
   const { nodes, network } = cluster
@@ -129,21 +150,6 @@ export function createChangeFilesFault(ports: Ports) {
         state: topic.partition(partition)!,
       })).filter(({ state }) => state.replicas.includes(id)),
     )
-  }
-
-  /** The other replicas that have each committed record of this broker. */
-  function holders(node: SimNode, { of, state }: Replicated): number[] {
-    const { logs } = checker
-    const end = checker.committedEnd(of)
-    const last = logs.viewOf(node.id, of)?.entries.findLast((entry) => entry.last < end)
-    function hasAll(id: number): boolean {
-      if (end === 0 || state.isr.includes(id) || state.elr.includes(id)) return true
-      // A replica that is being added goes away if its reassignment is cancelled.
-      const view = state.addingReplicas.includes(id) ? undefined : logs.viewOf(id, of)
-      if (last === undefined) return (view?.end ?? 0) >= end
-      return view !== undefined && entryIn(view, last.base)?.crc === last.crc
-    }
-    return state.replicas.filter((id) => id !== node.id && hasAll(id))
   }
 
   /** No other replica is ready to lead, so this broker may come back as the last in-sync replica. */
@@ -376,7 +382,7 @@ export function createChangeFilesFault(ports: Ports) {
     await sleep(random.between(0, 3_000))
     const mayWait = isSpare(node) && isCalm()
     await stop(fault, random)
-    const isCopied = partitionsOf(node).every((each) => holders(node, each).length > 0)
+    const isCopied = partitionsOf(node).every((each) => holders(checker, node, each).length > 0)
     const isChanged = mayWait && node.end === undefined && isCopied
     const mayBeFirst = !isChanged || change(node, changes, backup, random)
     // Only a replica that comes back first can win an unclean election.
