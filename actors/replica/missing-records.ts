@@ -308,7 +308,7 @@ function explain(
 ) {
   // With a broker gone and this one stopped, the quorum may lack the majority for any election.
   const advice = isHopeless
-    ? `cannot be asked for them. To keep them, leave this broker stopped and ${ELECT_UNCLEANLY}. To accept their loss instead, delete ${proof}`
+    ? `cannot be asked for them. To keep them, leave this broker stopped and ${ELECT_UNCLEANLY}. That election gives up the records that only this broker has. To continue with the logs of this broker instead, delete ${proof}`
     : `does not answer. Start broker ${brokerId}, and then this broker again. If it is gone, start the other replicas and delete ${proof}: this broker then copies what they have, and the rest is lost`
   return (
     `logs were removed or replaced while this broker was stopped. It cannot tell which. It is the last in-sync replica of ${topic}-${partition}, ` +
