@@ -1,4 +1,5 @@
 import { quietScript, type Scenario } from '../world/harness.ts'
+import { leaveLaterEpoch } from '../world/later-epoch-setup.ts'
 import { restarts } from '../world/restart-setup.ts'
 
 export const scenario: Scenario = {
@@ -13,25 +14,15 @@ export const scenario: Scenario = {
   }),
   async play(harness) {
     const { cluster } = harness
-    const { until, untilWhole, write, start } = restarts(harness)
+    const { until, untilWhole, start } = restarts(harness)
     const [last, between] = [cluster.node(1), cluster.node(2)]
-    await write('a')
-    harness.intercept(({ what, from, to }) => what === 'Fetch answer' && [from, to].includes(2))
-    const sent = harness.send(['sent three times'])
-    await until('broker 1 has the record', () => harness.entries(last).length === 2)
-    cluster.kill(cluster.node(3))
-    await until('broker 2 has it in its own epoch', () => harness.entries(between).length === 2)
-    cluster.kill(between)
-    const { acked } = await harness.within(20_000, 'broker 1 answers', sent)
-    harness.require(acked, 'the record is committed')
-
+    await leaveLaterEpoch(harness)
     cluster.kill(last)
-    harness.intercept(() => false)
     start(2)
     await until('broker 2 runs', () => harness.isUnfenced(between))
     start(1)
     await until('broker 1 runs', () => harness.isUnfenced(last))
-    harness.require(harness.entries(last)[1]?.epoch === 0, 'the committed record stays')
+    harness.require(harness.entries(last)[4]?.epoch === 0, 'the committed record stays')
     start(3)
     await untilWhole()
   },
