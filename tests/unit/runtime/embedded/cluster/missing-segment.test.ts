@@ -4,8 +4,10 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
+import { alterConfigs } from '../../../../../runtime/client/configs.ts'
 import type { Cluster } from '../../../../../runtime/index.ts'
-import { kafkaOf, withCluster } from '../kit/support.ts'
+import { openClient } from '../../../../support/patient/client.ts'
+import { withCluster } from '../kit/support.ts'
 
 /** Each record gets a segment of its own. */
 async function write(cluster: Cluster, ...keys: string[]) {
@@ -106,11 +108,9 @@ test('the last leader keeps its log once it has learned that the other lacks the
 
 test('with unclean elections, the last leader serves its log while the other is stopped', async () => {
   const keys = await keysWithHole([1], async (cluster) => {
-    const admin = kafkaOf(cluster).admin()
-    const configEntries = [{ name: 'unclean.leader.election.enable', value: 'true' }]
-    const resources = [{ type: 2, name: 'orders', configEntries }]
-    await admin.connect()
-    await admin.alterConfigs({ validateOnly: false, resources }).finally(() => admin.disconnect())
+    const client = openClient({ bootstrapServers: cluster.brokers })
+    const changes = new Map([['unclean.leader.election.enable', 'true']])
+    await alterConfigs(client, { type: 'topic', name: 'orders' }, changes).finally(client.close)
     await restartLast(cluster)
     await cluster.until.leader('orders', 0, { is: 1 })
     await cluster.node(2).start()
