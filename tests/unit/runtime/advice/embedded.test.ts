@@ -18,6 +18,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { produce } from '../../../../runtime/client/produce.ts'
 import {
   type Cluster,
   type ClusterOptions,
@@ -26,6 +27,7 @@ import {
 } from '../../../../runtime/index.ts'
 import { until } from '../../../support/hang.ts'
 import { type LogLine, loggedTo, loggerTo } from '../../../support/logger.ts'
+import { openClient } from '../../../support/patient/client.ts'
 import {
   damagedBootstrap,
   damagedSnapshot,
@@ -263,8 +265,11 @@ test('a log that is newer than the metadata refuses writes, and its records can 
   }
   cpSync(join(later.node(1), 'alone-0'), join(node(1), 'alone-0'), { recursive: true })
   await using cluster = await startCluster(options)
-  await cluster.produce('alone', [{ value: 'refused' }], { acks: 0 })
   await cluster.produce('copy', await cluster.records('alone'))
+  // This client does not retry.
+  const client = openClient({ bootstrapServers: cluster.brokers, apiTimeoutMs: 0 })
+  const refused = produce(client, 'alone', [{ value: 'refused' }]).finally(client.close)
+  assert.is(await refused.catch(({ code }) => code), 'KAFKA_STORAGE_ERROR')
   assert.equal(await texts(cluster, 'copy'), ['only here', '1', '2', '3'])
   assert.ok(logged.some(({ message }) => message.includes('copy its records to a new topic')))
 })

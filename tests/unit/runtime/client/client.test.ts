@@ -11,6 +11,7 @@ import { createTopic, deleteTopics } from '../../../../runtime/client/topics.ts'
 import type { Cluster } from '../../../../runtime/index.ts'
 import { startCluster } from '../../../../runtime/index.ts'
 import { refuse } from '../../../../transport/protocol/errors.ts'
+import { createMachine, createScheduler } from '../../../simulation/world/scheduler.ts'
 import { NEVER_MS } from '../../../support/hang.ts'
 import { openClient } from '../../../support/patient/client.ts'
 
@@ -168,6 +169,16 @@ test('errors name the address and the probable cause', async () => {
   })
   assert.throws(() => openClient({ bootstrapServers: 'localhost' }), 'write host:port')
   assert.throws(() => openClient({ bootstrapServers: '' }), 'missing')
+})
+
+test('a retry within a retry ends after one timeout', async () => {
+  const scheduler = createScheduler()
+  const clock = createMachine(scheduler)
+  const client = openClient({ bootstrapServers: '127.0.0.1:1', apiTimeoutMs: 60_000, clock })
+  const write = () => client.retrying(async () => refuse('LEADER_NOT_AVAILABLE', 'no leader'))
+  const failedAt = client.retrying(write).catch(scheduler.now)
+  await scheduler.run(() => false, 200_000)
+  assert.is(await failedAt, 60_000)
 })
 
 test.run()
