@@ -83,4 +83,10 @@ export const logMoveMutants: Mutant[] = [
     patches: [instead('runtime/storage/store/settle-futures.ts', 'isOnlyWholeOne', '() => false')],
     run: failedDirectory,
   },
+  {
+    name: 'a future log has no high watermark',
+    rules: ['scenario'],
+    patches: [instead('runtime/storage/store/future-log.ts', 'takeHighWatermark', '() => {}')],
+    run: { scenario: 'moved-log-keeps-its-high-watermark' },
+  },
 ]

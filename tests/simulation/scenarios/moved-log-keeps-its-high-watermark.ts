@@ -13,10 +13,17 @@ export const scenario: Scenario = {
     await replica.move(1)
     await replica.send('a', 'b')
     await harness.pass(6_000)
-    await replica.move(2)
+    function requireCheckpoint() {
+      const { disk, directories } = replica.node
+      const text = `${disk.file(`${directories[2]!.path}/${HIGH_WATERMARKS}`)?.data.toString()}`
+      harness.require(text.includes('first 0 2\n'), 'the checkpoint has moved, too', { text })
+    }
+    // From now on, a start may take the future log.
+    await replica.moveUntilAssigned(2)
+    requireCheckpoint()
+    replica.deliverAll()
+    await replica.settled(2)
     harness.cluster.kill(replica.node)
-    const { disk, directories } = replica.node
-    const text = `${disk.file(`${directories[2]!.path}/${HIGH_WATERMARKS}`)?.data.toString()}`
-    harness.require(text.includes('first 0 2\n'), 'the checkpoint has moved, too', { text })
+    requireCheckpoint()
   },
 }
