@@ -14,6 +14,9 @@ export function topicNameFault(name: string): string | undefined {
 
 export const isValidTopicName = (name: string): boolean => topicNameFault(name) === undefined
 
+/** The Schema Registry keeps its schemas here. Kafka does not count this topic as internal. */
+export const SCHEMAS_TOPIC = '_schemas'
+
 const internalTopics = new Set(['__consumer_offsets', '__transaction_state', '__share_group_state'])
 
 export const isInternal = (topic: string): boolean => internalTopics.has(topic)

@@ -1,4 +1,5 @@
 /** Tells what cannot work because a cluster has too few brokers for its settings. */
+import { SCHEMAS_TOPIC } from '../../actors/metadata/topic-names.ts'
 
 export type Replicated = {
   /** The topic's min.insync.replicas. */
@@ -19,7 +20,6 @@ export type Capacity = {
 export type Shortage = { text: string; stopsGroups: boolean }
 
 const OFFSETS = '__consumer_offsets'
-const SCHEMAS = '_schemas'
 
 /** The topics that are created when they are first needed. */
 const lateTopics = [
@@ -34,7 +34,7 @@ const lateTopics = [
     users: 'share groups',
     factor: 'share.coordinator.state.topic.replication.factor',
   },
-  { name: SCHEMAS, users: 'schemas', factor: 'offsets.topic.replication.factor' },
+  { name: SCHEMAS_TOPIC, users: 'schemas', factor: 'offsets.topic.replication.factor' },
 ]
 
 export const lateTopicNames = lateTopics.map(({ name }) => name)
@@ -61,7 +61,7 @@ export function shortagesOf(capacity: Capacity, topics: readonly string[] = []):
   for (const { name, users, factor } of lateTopics) {
     const topic = capacity.topic(name)
     if (topic === 'missing') {
-      const isWanted = name !== SCHEMAS || capacity.setting('schema.registry.listeners')
+      const isWanted = name !== SCHEMAS_TOPIC || capacity.setting('schema.registry.listeners')
       const why = isWanted && tooFewBrokers(capacity, factor)
       if (why) note(`${users} cannot work: ${why}`, name === OFFSETS)
     } else if (topic !== undefined) {

@@ -1,5 +1,6 @@
 /** `samsa topics`: lists, describes, creates, enlarges and deletes topics. */
 
+import { SCHEMAS_TOPIC } from '../../../actors/metadata/topic-names.ts'
 import type { Client } from '../../client/client.ts'
 import { describeConfigs } from '../../client/configs.ts'
 import { type Eligible, withEligible } from '../../client/eligible.ts'
@@ -20,7 +21,7 @@ import { type CommonOptions, show, withClient } from './with-client.ts'
 
 const topicKind = { what: 'topic', verbs: ['create', 'alter', 'delete'] }
 /** A Schema Registry needs this topic, with one partition, but Kafka does not count it as internal. */
-const OF_REGISTRY = ['_schemas']
+const OF_REGISTRY = [SCHEMAS_TOPIC]
 
 /** `delete "*"` must not take the offsets of all groups with it. */
 export async function namedTopics(

@@ -1,4 +1,6 @@
 /** The Schema Registry of an embedded cluster. It is loaded only if the cluster has the option `schemaRegistry`. */
+
+import { SCHEMAS_TOPIC } from '../../../actors/metadata/topic-names.ts'
 import type { Logger } from '../../../actors/ports/logger.ts'
 import { sleep } from '../../../transport/timers.ts'
 import { httpAddressOf } from '../../config/console.ts'
@@ -6,7 +8,6 @@ import { newestOf } from '../../console/access/rights.ts'
 import type { NodeParts } from '../../observe/common/parts.ts'
 import { errorAnswer } from '../../registry/common/errors.ts'
 import { SchemaLogError } from '../../registry/log/failure.ts'
-import { SCHEMAS_TOPIC } from '../../registry/log/schema-log.ts'
 import { type InterceptRegistry, openRegistry } from '../../registry/open.ts'
 import type { RegistryRequest } from '../../schemas/common/rest.ts'
 import { backgroundClock } from '../../system/clock.ts'

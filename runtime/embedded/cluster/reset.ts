@@ -4,6 +4,7 @@ import { OFFSETS_TOPIC } from '../../../actors/coordinators/group/types.ts'
 import { isElrEnabled, MIN_ISR } from '../../../actors/metadata/elr-version.ts'
 import type { MetadataImage } from '../../../actors/metadata/image.ts'
 import { quotaRows } from '../../../actors/metadata/quotas.ts'
+import { SCHEMAS_TOPIC } from '../../../actors/metadata/topic-names.ts'
 import { AlterClientQuotas } from '../../../transport/schemas/49-alter-client-quotas.ts'
 import { alterConfigs } from '../../client/configs.ts'
 import { check } from '../../client/failures.ts'
@@ -78,7 +79,7 @@ async function renew(kit: Kit, { topics, seeds }: Beginning): Promise<void> {
   const hadGroups = image?.topicByName(OFFSETS_TOPIC) !== undefined
   const kept = image ? await untouchedTopics(topics, image, kit.brokers()) : new Set<string>()
   // The registry clears its topic itself, because that must keep the highest ids.
-  if (kit.registry !== undefined) kept.add('_schemas')
+  if (kit.registry !== undefined) kept.add(SCHEMAS_TOPIC)
   if (image !== undefined) {
     // Quotas go first, because they could throttle the other steps.
     await resetQuotas(kit, image)

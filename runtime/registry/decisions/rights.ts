@@ -2,9 +2,10 @@
  * The rights of a user in the registry, by the cluster's ACLs. Rights on `_schemas` cover everything.
  * Rights on a topic cover its subjects, TOPIC-key and TOPIC-value.
  */
+
+import { SCHEMAS_TOPIC as STORE } from '../../../actors/metadata/topic-names.ts'
 import { may, maySee, type Requester } from '../../../actors/security/authorizer/rights.ts'
 import { refuse } from '../common/errors.ts'
-import { SCHEMAS_TOPIC as STORE } from '../log/schema-log.ts'
 import type { State } from '../state/state.ts'
 
 /** Subjects in other contexts than the default one belong to no topic. */

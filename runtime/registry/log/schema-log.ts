@@ -2,7 +2,9 @@
  * The topic `_schemas`, as one Schema Registry reads and writes it. The registry is a Kafka client of the cluster,
  * and registries never talk to each other. It reads only when it is asked, so it costs nothing while it is idle.
  */
+
 import type { ChartPorts } from '../../../actors/hosting/host-chart.ts'
+import { SCHEMAS_TOPIC } from '../../../actors/metadata/topic-names.ts'
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Random } from '../../../actors/ports/random.ts'
 import type { RecordEntry } from '../../../transport/records/entry.ts'
@@ -13,8 +15,6 @@ import { createReader } from './reader.ts'
 import type { TopicOptions } from './topic.ts'
 import type { Decide } from './write.ts'
 import { createWriter } from './writer.ts'
-
-export const SCHEMAS_TOPIC = '_schemas'
 
 /** The log closes the client when it is closed itself. */
 export type SchemaLogPorts = Omit<TopicOptions, 'topic'> &

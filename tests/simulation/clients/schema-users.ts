@@ -1,5 +1,5 @@
 /** Users who register, look up, delete and import schemas at random registries, amid the faults of a seed. */
-import { SCHEMAS_TOPIC } from '../../../runtime/registry/log/schema-log.ts'
+import { SCHEMAS_TOPIC } from '../../../actors/metadata/topic-names.ts'
 import { must } from '../checkers/violation.ts'
 import type { SimNode } from '../world/cluster.ts'
 import type { World } from '../world/world.ts'
