@@ -115,7 +115,7 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
   /** A log with this name waits for its row, or belongs to a deleted topic and waits for its end. */
   const hasNone = (assigned: Assigned): boolean => store.get(assigned) === undefined
 
-  /** Damaged logs that have all the records that the other replicas could give them. */
+  /** Damaged logs that have all the records that the other replicas could give, or may lead without. */
   const repaired = new WeakSet<Log>()
 
   /**
@@ -127,8 +127,10 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
   function settleHole(assigned: Assigned, own: Log): boolean {
     const { topic, state } = assigned
     const leads = state.leader === nodeId || state.replicas.length < 2
-    if (!leads && isAwaited(state, nodeId))
-      return !own.isSuspect() && (repaired.has(own) || settingsOf(topic).mayElectUncleanly)
+    if (!leads && isAwaited(state, nodeId)) {
+      if (settingsOf(topic).mayElectUncleanly) repaired.add(own)
+      return !own.isSuspect() && repaired.has(own)
+    }
     store.settleHole(assigned, leads ? 'keep' : 'replace')
     return false
   }
@@ -142,7 +144,9 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
 
     /** Whether a withheld replica may open its log now: to follow, or to lead with a hole. */
     isReleased(assigned: Assigned): boolean {
-      if (assigned.state.leader === nodeId && store.get(assigned)?.hasHole) return true
+      const own = store.get(assigned)
+      // A controller that tracks no directories elects a damaged replica, too.
+      if (assigned.state.leader === nodeId && own?.hasHole) return repaired.has(own)
       return !isAwaited(assigned.state, nodeId)
     },
 
@@ -202,6 +206,15 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
       const place = wishedFor(assigned) ?? directoryId
       const opened = own ?? store.create({ topic, partition }, topicId, settings, place)
       return { log: opened, isWithheld: false }
+    },
+
+    /** Call this while the marker of the last stop exists. Only that shows a hole in a compacted log. */
+    replaceHolesOfFollowers(image: MetadataImage): void {
+      for (const own of store.logs()) {
+        const state = own.hasHole ? stateOf(image, own) : undefined
+        if (state === undefined || state.replicas.length < 2 || isAwaited(state, nodeId)) continue
+        orOffline(() => store.settleHole(own, 'replace'))
+      }
     },
 
     /**

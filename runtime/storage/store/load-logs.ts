@@ -210,8 +210,8 @@ async function load(logs: StoredLogs, place: DirectoryLogs, of: TopicPartition, 
     log.hasHole = true
   if (log.hasHole && atStop?.summary !== undefined)
     log.epochAtStop = (offset) => epochAt({ entries: atStop.epochs, changed: false }, offset)
-  // The summary stays, so that the next start finds the hole, too.
-  if (isListed) log.listed = log.hasHole ? text : topicId
+  // The summary stays, so that the next start finds the hole, too. After a crash it may be outdated.
+  if (isListed) log.listed = log.hasHole && atStop !== undefined ? text : topicId
   return log
 }
 

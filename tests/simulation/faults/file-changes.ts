@@ -146,8 +146,7 @@ function removeLine(node: SimNode, path: string, folder: string): void {
  * stop are as it left them, or the checkpoints still name each missing folder, or a log has a hole.
  */
 export function isLossVisible(node: SimNode, changed: readonly string[]): boolean {
-  const markers = node.directories.map(({ path }) => `${path}/${CLEAN_MARKER}`)
-  if (markers.every((path) => node.disk.file(path) && !changed.includes(path))) return true
+  if (hasMarkers(node, changed)) return true
   const isNamed = (folder: string) =>
     [LOG_LIST, RECOVERY_POINTS].every((name) =>
       linesOf(node, `${parentOf(folder)}/${name}`).some(isLineOf(folder)),
@@ -155,6 +154,11 @@ export function isLossVisible(node: SimNode, changed: readonly string[]): boolea
   return changed.every((path) =>
     isFolder(path) ? !node.disk.stat(path) && isNamed(path) : leavesHole(node, path),
   )
+}
+
+function hasMarkers(node: SimNode, changed: readonly string[]): boolean {
+  const markers = node.directories.map(({ path }) => `${path}/${CLEAN_MARKER}`)
+  return markers.every((path) => node.disk.file(path) && !changed.includes(path))
 }
 
 /** The segment lies between two others, and below the recovery point. */
@@ -183,7 +187,7 @@ export function looksCompacted(node: SimNode, changed: readonly string[]): boole
     )
       return false
     const isSummed =
-      changed.length === 1 && isLossVisible(node, changed) && lineIn(LOG_LIST)?.includes(',')
+      changed.length === 1 && hasMarkers(node, changed) && lineIn(LOG_LIST)?.includes(',')
     return (
       !isSummed &&
       (/\/(compacted|balances|_schemas)-/.test(folder) || lineIn(CLEANER_OFFSETS) !== undefined)
