@@ -439,7 +439,7 @@ export type LogStore = {
   ): Promise<void>
   checkpointRecoveryPoints(): Promise<void>
   checkpointLogStarts(): Promise<void>
-  /** Makes new folders durable and lists them, so that the next start notices their loss (S18). */
+  /** Checkpoints new folders and rolled segments, so that the next start notices their loss (S18). */
   checkpointFolders(): Promise<void>
   /** Syncs and closes the logs that were not used since the last call. */
   closeIdle(): Promise<void>

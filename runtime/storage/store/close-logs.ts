@@ -6,7 +6,7 @@ import type { Clock } from '../../../actors/ports/clock.ts'
 import { groupCommit } from '../files/group-commit.ts'
 import { closeLogCleanly } from '../log/close.ts'
 import { syncFolder } from '../log/flush.ts'
-import { isSuspect, type LogState } from '../log/state.ts'
+import { isSuspect, type LogState, segmentIndexAt } from '../log/state.ts'
 import { formatListed, summaryOf } from '../log/summary.ts'
 import { endsInGap } from '../log/truncate.ts'
 import { closedLog, describeFiles, isClosed } from './closed-log.ts'
@@ -35,6 +35,14 @@ export async function listNewFolders(place: DirectoryLogs) {
     if (state.isFolderNew) await syncFolder(state)
     if (!state.isGone) list(place, log, log.topicId)
   })
+}
+
+/** A start takes a missing segment above the stored recovery point for the work of a power cut (S22). */
+export async function checkpointRolledSegments(place: DirectoryLogs) {
+  const hasRolled = (_: StoredLog, log: LogState) =>
+    segmentIndexAt(log, log.recoveryPoint) > segmentIndexAt(log, log.checkpointedRecoveryPoint)
+  if (place.isClosed || openLogs(place, hasRolled).length === 0) return
+  await place.checkpoints.recoveryPoints.writeLater()
 }
 
 /** Closes the logs that were not used since the last call. */

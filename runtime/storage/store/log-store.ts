@@ -20,7 +20,12 @@ import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import type { CheckpointFiles, OffsetEntry } from '../files/checkpoints.ts'
 import { writeCleanMarker } from '../files/clean-marker.ts'
 import { pauseOf } from '../files/pause.ts'
-import { closeAllLogs, closeIdleLogs, listNewFolders } from './close-logs.ts'
+import {
+  checkpointRolledSegments,
+  closeAllLogs,
+  closeIdleLogs,
+  listNewFolders,
+} from './close-logs.ts'
 import { closedLog } from './closed-log.ts'
 import type { Directories } from './directories.ts'
 import { createFuture } from './future-log.ts'
@@ -151,7 +156,10 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
     },
     checkpointRecoveryPoints: () => checkpointAll(places, 'recoveryPoints'),
     checkpointLogStarts: () => checkpointAll(places, 'logStarts'),
-    checkpointFolders: inBackground(logs, listNewFolders),
+    checkpointFolders: inBackground(logs, async (place) => {
+      await listNewFolders(place)
+      await checkpointRolledSegments(place)
+    }),
     closeIdle: inBackground(logs, closeIdleLogs),
     onDirectoryFailure(listener) {
       directories.onFailure((failed, why) => {

@@ -116,6 +116,14 @@ export const changedFileMutants: Mutant[] = [
     run: { scenario: 'hole-meets-a-stopped-replica' },
   },
   {
+    name: 'a missing segment passes for the work of a power cut for a whole minute',
+    rules: ['scenario', 'P2', 'P10'],
+    patches: [
+      instead('runtime/storage/store/close-logs.ts', 'checkpointRolledSegments', 'async () => {}'),
+    ],
+    run: { scenario: 'hole-meets-a-stopped-replica' },
+  },
+  {
     name: 'the last replica gives way to uncommitted records of a later epoch',
     rules: ['P2', 'P3', 'scenario'],
     patches: [

@@ -1,41 +1,16 @@
-import { quietScript, type Scenario } from '../world/harness.ts'
-import { restarts } from '../world/restart-setup.ts'
-
-const script = quietScript(443, {
-  controllers: 1,
-  replicas: [1, 2],
-  features: ['metadata.version=14'],
-})
-script.workload.topics[0]!.configs = { 'segment.ms': '100' }
+import type { Scenario } from '../world/harness.ts'
+import { holeScript, holes } from '../world/hole-setup.ts'
 
 export const scenario: Scenario = {
   lesson: 'S22: a log with a hole is not served, although the controller tracks no directories.',
-  script,
+  script: holeScript(443, { features: ['metadata.version=14'] }),
   async play(harness) {
-    const { cluster, checker } = harness
-    const { until, untilWhole, write, stop, start } = restarts(harness)
-    const [last, other] = [cluster.node(1), cluster.node(2)]
-    for (const value of ['a', 'b', 'c']) {
-      await write(value)
-      await harness.pass(200)
-    }
-    await stop(1)
-    start(1)
-    await untilWhole()
-    cluster.kill(other)
-    await until('broker 2 has left the ISR', () => harness.partition().isr.length === 1)
-    await harness.pass(6_000)
-    cluster.kill(last)
-    last.disk.wipe(harness.entries(last)[1]!.file)
-    last.isSuspect = true
-    checker.lost(last.id)
-    for (const node of [last, other]) {
-      start(node.id)
-      await until('the broker runs', () => harness.isUnfenced(node))
-    }
-    await stop(1)
-    start(1)
-    await untilWhole()
-    harness.require(harness.entries(last).length === 3, 'the log is whole')
+    const steps = holes(harness)
+    await steps.writeSegments('a', 'b', 'c')
+    await steps.killAfter(2)
+    steps.deleteSecondSegment()
+    await steps.startInTurn(1, 2)
+    await steps.restart()
+    steps.requireBatches(3)
   },
 }
