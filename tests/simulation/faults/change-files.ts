@@ -24,6 +24,7 @@ import {
   changeFiles,
   type FileChange,
   isLossVisible,
+  isRolled,
   looksCompacted,
   parentOf,
 } from './file-changes.ts'
@@ -260,7 +261,7 @@ export function createChangeFilesFault(ports: Ports) {
     const keepsHole = (each: Replicated, at: number) =>
       mayBeLast(node, each) &&
       checker.committedEnd(each.of) === 0 &&
-      former[at]!.some(({ file }) => changed.includes(file) && file !== former[at]!.at(-1)!.file)
+      former[at]!.some(({ file }) => changed.includes(file) && isRolled(node, file))
     if (
       partitions.some(isHelpless) ||
       partitions.some(keepsHole) ||

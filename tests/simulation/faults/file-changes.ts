@@ -161,6 +161,11 @@ function hasMarkers(node: SimNode, changed: readonly string[]): boolean {
   return markers.every((path) => node.disk.file(path) && !changed.includes(path))
 }
 
+/** Whether a later segment follows this one, which may be deleted. */
+export const isRolled = (node: SimNode, segment: string): boolean =>
+  node.disk.stat(parentOf(segment)) !== undefined &&
+  inside(node, parentOf(segment)).some((at) => isSegment(at) && at > segment)
+
 /** The segment lies between two others, and below the recovery point. */
 function leavesHole(node: SimNode, path: string): boolean {
   const folder = parentOf(path)
@@ -181,11 +186,7 @@ export function looksCompacted(node: SimNode, changed: readonly string[]): boole
     const folder = parentOf(segment)
     const lineIn = (name: string) =>
       linesOf(node, `${parentOf(folder)}/${name}`).find(isLineOf(folder))
-    if (
-      !node.disk.stat(folder) ||
-      !inside(node, folder).some((at) => isSegment(at) && at > segment)
-    )
-      return false
+    if (!isRolled(node, segment)) return false
     const isSummed =
       changed.length === 1 && hasMarkers(node, changed) && lineIn(LOG_LIST)?.includes(',')
     return (
