@@ -332,32 +332,44 @@ async function offersFor({ nodeId }: Ports, peers: Peers, batch: readonly Assign
   return sources
 }
 
+const isKnownDamaged = (own: Log | undefined, { directoryId }: Assigned): boolean =>
+  own?.isSuspect() || own?.hasHole || directoryId === LOST_DIRECTORY
+
+/** A log with a hole still has its end. So a whole log with that end lacks nothing. */
+const fillsHole = (other: Source | undefined, own: Log | undefined): boolean =>
+  own?.hasHole === true &&
+  !own.isSuspect() &&
+  other?.endOffset === own.endOffset() &&
+  other.lastEpoch === (own.epochAtStop?.(other.endOffset - 1) ?? own.epochAt(other.endOffset - 1))
+
 async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[], isRepeat = false) {
   const { store } = ports
   const sources = await offersFor(ports, peers, batch)
   for (const assigned of batch) {
     const offers = sources.get(assigned) ?? []
-    if (offers.length === 0 && !store.get(assigned)?.hasHole) continue
+    if (offers.length === 0 && !isKnownDamaged(store.get(assigned), assigned)) continue
     const usable = await withCommitted(ports, peers, assigned, offers)
     const found = await bestFirst(ports, peers, assigned, usable)
     if (ports.isStopped()) return
     // With a part of its records, the log might pass for whole, although a silent replica has more.
     const own = store.get(assigned)
-    const isDamaged = own?.isSuspect() || own?.hasHole || assigned.directoryId === LOST_DIRECTORY
-    if (isDamaged && assigned.state.replicas.some(peers.isSilent)) continue
-    if (own?.hasHole) {
-      if (found.length === 0) ports.logs.repaired.add(own)
-      else orOffline(() => store.settleHole(assigned, 'replace'))
-    }
+    const isDamaged = isKnownDamaged(own, assigned)
     const [best] = found
-    if (!isRepeat && best !== undefined && best.divergingEnd >= 0) {
+    if (isDamaged && assigned.state.replicas.some(peers.isSilent) && !fillsHole(best, own)) continue
+    if (best === undefined) {
+      // No replica has a better log. The operator may also have put the missing files back.
+      if (own !== undefined && !own.isSuspect()) ports.logs.repaired.add(own)
+      continue
+    }
+    if (own?.hasHole) orOffline(() => store.settleHole(assigned, 'replace'))
+    if (!isRepeat && best.divergingEnd >= 0) {
       // A replica that cannot prove the end outdated offers its records only when that end is gone.
       await copy(ports, peers, assigned, best, 'onlyTruncate')
       await complete(ports, peers, [assigned], true)
       continue
     }
     // The checkpoints may be too low, and a copy that is interrupted must not pass for whole.
-    if (isDamaged && best !== undefined) await store.expectEnd(assigned, best.endOffset)
+    if (isDamaged) await store.expectEnd(assigned, best.endOffset)
     for (const source of found) {
       await copy(ports, peers, assigned, source, 'all')
       if (isDamaged && peers.isSilent(source.brokerId)) break
