@@ -25,14 +25,14 @@ const STRAYS_NAMED = 10
 
 /** Advice for a partition whose last in-sync replica lacks its records. */
 export const ELECT_UNCLEANLY =
-  'run an unclean election, for example with unclean.leader.election.enable=true on the topic. ' +
-  'It lets the first running replica lead, so put the one with the newest records first'
+  'run an unclean election, for example with unclean.leader.election.enable=true on the topic until it has its leaders. ' +
+  'It lets the first running replica lead, so put the one with the newest records first, with a reassignment'
 
 function explainDamage(own: Log, canCopy: boolean): string {
   const copy = 'restart this broker, so that it copies their records. If that does not help, '
   const advice = `the last in-sync replica is damaged, so it must not lead; start all other replicas, and then ${canCopy ? copy : ''}${ELECT_UNCLEANLY}`
   return own.hasHole && !own.isSuspect()
-    ? `records are missing in the middle of a log: ${advice}. To serve this log without them instead, set that option while the other replicas are stopped, and restart this broker`
+    ? `records are missing in the middle of a log: ${advice}. If the other replicas are gone for good, set that option and restart this broker: readers then skip the missing records`
     : advice
 }
 

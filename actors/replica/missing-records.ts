@@ -309,8 +309,8 @@ function explain(
 ) {
   // With a broker gone and this one stopped, the quorum may lack the majority for any election.
   const advice = isHopeless
-    ? `cannot be asked for them. To keep them, leave this broker stopped and ${ELECT_UNCLEANLY}. That election gives up the records that only this broker has. To continue with the logs of this broker instead, delete ${proof}`
-    : `does not answer. Start broker ${brokerId}, and then this broker again. If it is gone, start the other replicas and delete ${proof}: this broker then copies what they have, and the rest is lost`
+    ? `cannot be asked for them. To keep them, leave this broker stopped and ${ELECT_UNCLEANLY}. That election gives up the records that only this broker has; start it afterwards. To continue with the logs of this broker instead, delete ${proof}: it then logs each partition that still needs your decision`
+    : `does not answer. Start all other brokers, and then this one again. If broker ${brokerId} is gone for good, delete ${proof} first: this broker then copies from those that run, and logs each partition that still needs your decision`
   return (
     `logs were removed or replaced while this broker was stopped. It cannot tell which. It is the last in-sync replica of ${topic}-${partition}, ` +
     `and broker ${brokerId}, which may have the records, ${advice}`

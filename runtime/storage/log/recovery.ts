@@ -128,7 +128,10 @@ async function keep(
   later: Segment[],
   pause: Pause,
 ) {
-  const why = `${segment.log.path} has no intact batch with offset ${offset} at position ${position}`
+  const why =
+    position === segment.sizeBytes
+      ? `no segment continues ${segment.log.path} at offset ${offset}`
+      : `${segment.log.path} has no intact batch with offset ${offset} at position ${position}`
   const files = later.map(({ log: { path }, baseOffset: offset }) => ({ path, offset }))
   for (const file of later.flatMap(segmentFiles)) log.shared.files.close(file)
   for (const { path } of later.flatMap((each) => segmentFiles(each).slice(1))) {

@@ -93,6 +93,6 @@ export function keepWithHole({ logger }: StoredLogs, log: StoredLog) {
   if (state.cleanedTo === undefined) expectGaps(state)
   logger.warn(
     { log: log.name, directory: log.place.directory.path },
-    'records are missing in the middle of a log, and no other replica has offered them; readers skip them',
+    'records are missing in the middle of a log, and no other replica has offered a whole log; readers skip them. If another replica has these records, wait until it is in sync, stop this broker, move the folder of this log away, and start it again',
   )
 }

@@ -31,6 +31,14 @@ async function keysAfter(leaveBehind: (cluster: Cluster, directory: string) => P
       await cluster.node(1).start()
       await cluster.until.inSync('orders')
       keys = (await cluster.records('orders')).map((record) => record.keyText()).join()
+      // The warning advises this.
+      await cluster.node(1).stop()
+      rmSync(folder, { recursive: true })
+      await cluster.node(1).start()
+      await cluster.until.inSync('orders')
+      await cluster.moveLeader('orders', 0, 1)
+      const all = await cluster.records('orders')
+      assert.equal(all.map((record) => record.keyText()).join(), 'a,b,c,d')
     })
   } finally {
     rmSync(dataDir, { recursive: true })
