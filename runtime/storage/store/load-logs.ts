@@ -109,6 +109,11 @@ async function loadDirectory(logs: StoredLogs, place: DirectoryLogs, configOf: C
   const hasNewGaps = ({ name, form }: StoredLog) =>
     form.cleanedTo !== undefined && !place.left.cleanerOffsets.has(name)
   if (all.some(hasNewGaps)) place.checkpoints.cleanerOffsets.write()
+  // The next write outdates the summary, and a crash would then bring deleted records back (P23).
+  const hasUnstoredStart = ({ name, form }: StoredLog) =>
+    isClosed(form) &&
+    form.startOffset > Math.max(form.summary.firstOffset, place.left.logStarts.get(name) ?? 0)
+  if (all.some(hasUnstoredStart)) place.checkpoints.logStarts.write()
   place.isListChanged = missing.size > lost.length
   for (const values of Object.values(place.left)) values.clear()
 }
