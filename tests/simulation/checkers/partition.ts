@@ -3,6 +3,7 @@
  * partition is identified by its topic id, since a deleted topic has nothing in common with a later
  * one of the same name. Clients tell what was acknowledged, and the disks show what is stored.
  */
+import { MIGRATING_DIRECTORY } from '../../../actors/metadata/directory-ids.ts'
 import type { MetadataImage, PartitionState } from '../../../actors/metadata/image.ts'
 import type { Consumed } from '../clients/consumer.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
@@ -151,11 +152,14 @@ export function checkPartitions(
    */
   function awaitsDirectory(node: SimNode, partition: Known, state: PartitionState): boolean {
     const directoryId = state.directories[state.replicas.indexOf(node.id)]
+    const row = () => node.parts?.broker?.host.replicas.peek(partition)
+    // A controller that tracks no directories elects a damaged replica, which then serves nothing.
+    if (directoryId === MIGRATING_DIRECTORY && row()?.isWithheld) return true
     const place = node.directories.find(({ id }) => id === directoryId)
     const isAway = place !== undefined && node.offline.has(place.path)
     // An eligible replica may start anew elsewhere. It leaves the ELR when it reports that.
     if (state.elr.includes(node.id)) return isAway
-    return isAway && node.parts?.broker?.host.replicas.peek(partition)?.log === undefined
+    return isAway && row()?.log === undefined
   }
 
   function checkReplicas(image: MetadataImage): void {
