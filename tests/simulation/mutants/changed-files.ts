@@ -117,7 +117,7 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'a missing segment passes for the work of a power cut for a whole minute',
-    rules: ['scenario', 'P2', 'P10'],
+    rules: ['scenario', 'P3'],
     patches: [
       instead('runtime/storage/store/close-logs.ts', 'checkpointRolledSegments', 'async () => {}'),
     ],
