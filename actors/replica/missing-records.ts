@@ -12,7 +12,7 @@ import { KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { ReadReplicas } from '../../transport/schemas/read-replicas.ts'
 import { sleep } from '../../transport/timers.ts'
 import { present } from '../common/invariant.ts'
-import { LOST_DIRECTORY } from '../metadata/directory-ids.ts'
+import { directoryOn, LOST_DIRECTORY } from '../metadata/directory-ids.ts'
 import { provesLogs } from '../metadata/features.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
@@ -152,7 +152,7 @@ export function copyMissingRecords(ports: Ports, then: () => void): void {
   const isProved =
     store.sinceLastRun().found === 'unchanged' &&
     store.previousBrokerEpoch() === image().formerEpochOf(nodeId)
-  const batches = isProved ? [].values() : awaitedReplicas(ports)
+  const batches = isProved && !hasGivenUpReplica(ports) ? [].values() : awaitedReplicas(ports)
   const peers = createPeers(ports)
   function next() {
     if (isStopped()) return
@@ -167,6 +167,14 @@ export function copyMissingRecords(ports: Ports, then: () => void): void {
     else ports.halt(why)
   }
   next()
+}
+
+/** Only the answers of the others let such a replica lead again, even if its log is whole by now. */
+function hasGivenUpReplica({ nodeId, image }: Ports): boolean {
+  for (const state of image().distinctStates()) {
+    if (state.leader < 0 && directoryOn(state, nodeId) === LOST_DIRECTORY) return true
+  }
+  return false
 }
 
 /** The replicas that may be elected without an unclean election, in batches. */
