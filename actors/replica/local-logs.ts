@@ -31,9 +31,11 @@ export const ELECT_UNCLEANLY =
 function explainDamage(own: Log, canCopy: boolean): string {
   const copy = 'restart this broker, so that it copies their records. If that does not help, '
   const advice = `the last in-sync replica is damaged, so it must not lead; start all other replicas, and then ${canCopy ? copy : ''}${ELECT_UNCLEANLY}`
-  return own.hasHole && !own.isSuspect()
-    ? `records are missing in the middle of a log: ${advice}. If the other replicas are gone for good, set that option and restart this broker: readers then skip the missing records`
-    : advice
+  if (own.isSuspect()) return advice
+  const alone = `${advice}. If the other replicas are gone for good, set that option and restart this broker`
+  return own.hasHole
+    ? `records are missing in the middle of a log: ${alone}: readers then skip the missing records`
+    : alone
 }
 
 type Ports = {
@@ -125,12 +127,9 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
    * remains counts as damage, since a replica that has not answered may have the records
    */
   function settleHole(assigned: Assigned, own: Log): boolean {
-    const { topic, state } = assigned
+    const { state } = assigned
     const leads = state.leader === nodeId || state.replicas.length < 2
-    if (!leads && isAwaited(state, nodeId)) {
-      if (settingsOf(topic).mayElectUncleanly) repaired.add(own)
-      return !own.isSuspect() && repaired.has(own)
-    }
+    if (!leads && isAwaited(state, nodeId)) return !own.isSuspect() && repaired.has(own)
     store.settleHole(assigned, leads ? 'keep' : 'replace')
     return false
   }
@@ -176,6 +175,7 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
       const mayLackRecords = !isLastInSync || settingsOf(topic).mayElectUncleanly
       if (findOwn(assigned)?.isFuture && mayLackRecords) store.promote(assigned)
       const found = store.get(assigned)
+      if (found && isLastInSync && settingsOf(topic).mayElectUncleanly) repaired.add(found)
       if (found?.hasHole && settleHole(assigned, found)) {
         const report = directoryId === LOST_DIRECTORY ? found.directoryId : undefined
         return { log: undefined, isWithheld: true, report }
