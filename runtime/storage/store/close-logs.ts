@@ -5,7 +5,7 @@
 import type { Clock } from '../../../actors/ports/clock.ts'
 import { groupCommit } from '../files/group-commit.ts'
 import { closeLogCleanly } from '../log/close.ts'
-import { syncFolder } from '../log/flush.ts'
+import { flush, syncFolder } from '../log/flush.ts'
 import { isSuspect, type LogState, segmentIndexAt } from '../log/state.ts'
 import { formatListed, summaryOf } from '../log/summary.ts'
 import { endsInGap } from '../log/truncate.ts'
@@ -39,6 +39,13 @@ export async function listNewFolders(place: DirectoryLogs) {
 
 /** A start takes a missing segment above the stored recovery point for the work of a power cut (S22). */
 export async function checkpointRolledSegments(place: DirectoryLogs) {
+  // A roll begins a flush, but the recovery after a crash does not.
+  const isUnflushed = (_: StoredLog, log: LogState) =>
+    log.flushing === undefined &&
+    Math.max(0, segmentIndexAt(log, log.recoveryPoint)) < log.segments.length - 1
+  await forEachLog(place, openLogs(place, isUnflushed), async ({ state }) => {
+    if (!state.isGone) await flush(state)
+  })
   const hasRolled = (_: StoredLog, log: LogState) =>
     segmentIndexAt(log, log.recoveryPoint) > segmentIndexAt(log, log.checkpointedRecoveryPoint)
   if (place.isClosed || openLogs(place, hasRolled).length === 0) return
