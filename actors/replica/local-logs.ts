@@ -208,15 +208,6 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
       return { log: opened, isWithheld: false }
     },
 
-    /** Call this while the marker of the last stop exists. Only that shows a hole in a compacted log. */
-    replaceHolesOfFollowers(image: MetadataImage): void {
-      for (const own of store.logs()) {
-        const state = own.hasHole ? stateOf(image, own) : undefined
-        if (state === undefined || state.replicas.length < 2 || isAwaited(state, nodeId)) continue
-        orOffline(() => store.settleHole(own, 'replace'))
-      }
-    },
-
     /**
      * Call this with the first image. If there are copies of a log, it keeps the one in the
      * directory that the image names. Logs that the image does not assign to this broker are set

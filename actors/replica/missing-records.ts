@@ -158,7 +158,6 @@ export function copyMissingRecords(ports: Ports, then: () => void): void {
     if (isStopped()) return
     const batch = batches.next()
     if (!batch.done) return void complete(ports, peers, batch.value).then(next).catch(fail)
-    ports.logs.replaceHolesOfFollowers(image())
     store.acceptChanges()
     then()
   }

@@ -26,6 +26,8 @@ const FIELDS = [
   'dirtyBytes',
 ] as const
 
+const HOLE_MARK = ',hole'
+
 export type Summary = Readonly<Record<(typeof FIELDS)[number], number>>
 
 function summaryFrom(values: readonly number[]): Summary {
@@ -92,6 +94,11 @@ export function parseListed(text: string): Listed | { topicId: string; summary: 
   }
   return { topicId, summary: summaryFrom(values), epochs }
 }
+
+/** Replaces the checksum. The summary is then that of a clean stop, after which the log lost records. */
+export const withHoleMark = (text: string): string => text.replace(/,[^,]*$/, HOLE_MARK)
+
+export const hasHoleMark = (text: string | undefined): boolean => text?.endsWith(HOLE_MARK) === true
 
 export function fitsFiles(text: string, files: string): boolean {
   const last = text.lastIndexOf(',')

@@ -13,7 +13,7 @@ import { showsCompaction } from '../log/gaps.ts'
 import { epochAt } from '../log/leader-epochs.ts'
 import { sizeOf } from '../log/retention.ts'
 import { firstSegment, type LogState, mayHaveGaps, segmentAt } from '../log/state.ts'
-import type { Summary } from '../log/summary.ts'
+import { hasHoleMark, type Summary } from '../log/summary.ts'
 import { lastIndexedOffset } from '../segment/offset-index.ts'
 import { READS_MAX } from '../segment/read-batches.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -90,6 +90,10 @@ export async function expectEnd(log: StoredLog | undefined, endOffset: number) {
 export function keepWithHole({ logger }: StoredLogs, log: StoredLog) {
   const state = use(log)
   log.hasHole = false
+  if (hasHoleMark(log.listed)) {
+    log.listed = log.topicId
+    log.place.checkpoints.list.writeSoon()
+  }
   if (state.cleanedTo === undefined) expectGaps(state)
   logger.warn(
     { log: log.name, directory: log.place.directory.path },

@@ -18,7 +18,7 @@ import { PARTITION_METADATA, readTopicId } from '../files/partition-metadata.ts'
 import { pauseOf } from '../files/pause.ts'
 import { epochAt } from '../log/leader-epochs.ts'
 import { type Damage, firstSegment } from '../log/state.ts'
-import { fitsFiles, parseListed } from '../log/summary.ts'
+import { fitsFiles, hasHoleMark, parseListed, withHoleMark } from '../log/summary.ts'
 import { closedLog, describeFiles, isClosed, originOf } from './closed-log.ts'
 import type { Directories } from './directories.ts'
 import { endsInOtherEpoch, hasHole } from './holes.ts'
@@ -99,6 +99,13 @@ async function loadDirectory(logs: StoredLogs, place: DirectoryLogs, configOf: C
   for (const [name, text] of lost) keepLost(logs, place, name, text, configOf)
   // The checkpoints still describe the lost logs as they were.
   if (lost.length > 0) for (const name of CHECKPOINTS) place.checkpoints[name].write()
+  updateCheckpoints(place)
+  place.isListChanged = missing.size > lost.length
+  for (const values of Object.values(place.left)) values.clear()
+}
+
+/** Stores what this start has learned, and the next one could not learn again. */
+function updateCheckpoints(place: DirectoryLogs) {
   // Without this, a crash would make the next start read these logs, and take their gaps for damage.
   const isAhead = ({ name, form }: StoredLog) =>
     !isClosed(form) &&
@@ -114,8 +121,9 @@ async function loadDirectory(logs: StoredLogs, place: DirectoryLogs, configOf: C
     isClosed(form) &&
     form.startOffset > Math.max(form.summary.firstOffset, place.left.logStarts.get(name) ?? 0)
   if (all.some(hasUnstoredStart)) place.checkpoints.logStarts.write()
-  place.isListChanged = missing.size > lost.length
-  for (const values of Object.values(place.left)) values.clear()
+  const hasOtherMark = ({ name, listed }: StoredLog) =>
+    hasHoleMark(listed) !== hasHoleMark(place.left.list.get(name))
+  if (all.some(hasOtherMark)) place.checkpoints.list.write()
 }
 
 /** @returns undefined unless the checkpoints and the files agree with the summary of the log */
@@ -209,14 +217,16 @@ async function load(logs: StoredLogs, place: DirectoryLogs, of: TopicPartition, 
   const log = keep(logs, place, origin, state)
   const text = left.list.get(name)
   const isListed = text?.startsWith(topicId) === true
-  const atStop = isListed && directory.logsDigest !== undefined ? parseListed(text) : undefined
+  // After a crash, a summary may be outdated.
+  const isCurrent = directory.logsDigest !== undefined || hasHoleMark(text)
+  const atStop = isListed && isCurrent ? parseListed(text) : undefined
   if (await hasHole(state, atStop?.summary, pauseOf(logs.shared.clock))) log.hasHole = true
   if (atStop?.summary !== undefined && endsInOtherEpoch(state, atStop.summary, atStop.epochs))
     log.hasHole = true
   if (log.hasHole && atStop?.summary !== undefined)
     log.epochAtStop = (offset) => epochAt({ entries: atStop.epochs, changed: false }, offset)
-  // The summary stays, so that the next start finds the hole, too. After a crash it may be outdated.
-  if (isListed) log.listed = log.hasHole && atStop !== undefined ? text : topicId
+  // The summary stays, so that the next start finds the hole, too, even without the marker.
+  if (isListed) log.listed = log.hasHole && atStop !== undefined ? withHoleMark(text) : topicId
   return log
 }
 
