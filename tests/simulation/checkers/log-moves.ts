@@ -13,6 +13,17 @@ function assignedDirectory(cluster: SimCluster, node: SimNode, { topicId, partit
   return state && directoryOn(state, node.id)
 }
 
+/** The replica was removed and is being added again, and its broker has heard of neither. */
+function isOutdated(
+  cluster: SimCluster,
+  { id }: SimNode,
+  { topicId, partition, context }: Partition,
+) {
+  const state = cluster.newestImage()?.topicById(topicId)?.partition(partition)
+  if (!state?.addingReplicas.includes(id) || state.isr.includes(id)) return false
+  return context.leaderEpoch < state.leaderEpoch
+}
+
 export function checkLogMoves(cluster: SimCluster, logs: Logs) {
   /**
    * Why a future log may be behind in the directory that the controller knows. One that a start has
@@ -34,7 +45,7 @@ export function checkLogMoves(cluster: SimCluster, logs: Logs) {
     excuses.set(future, isExcused ? excuse : 'none')
     if (isAssigned && !isExcused) reported.add(row)
     must(
-      !isAssigned || future.lag() === 0 || isExcused,
+      !isAssigned || future.lag() === 0 || isExcused || isOutdated(cluster, node, row),
       'S19',
       'a future log in the directory that the controller knows has all records',
       () => ({ node: node.id, topic: row.topic, partition: row.partition, lag: future.lag() }),
