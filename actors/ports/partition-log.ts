@@ -203,7 +203,7 @@ export type Log = TopicPartition & {
    * must not count as in sync or lead with this log (S2). This survives restarts.
    */
   isSuspect(): boolean
-  /** The replica has caught up with its leader, so the log is no longer suspect. */
+  /** The partition does not count on the missing records, so the log is no longer suspect. */
   trust(): void
   config(): LogConfig
   reconfigure(config: LogConfig): void

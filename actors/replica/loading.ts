@@ -152,9 +152,13 @@ export function createLoading(ports: LoadingPorts) {
     if (store.get(of)?.topicId === of.topicId) orOffline(() => store.remove(of))
   }
 
-  /** A suspect replica in the ISR has caught up, or is the only one. */
-  function trustIfInSync({ log: own }: Partition, { state }: Assigned) {
-    if (own?.isSuspect() && state.isr.includes(nodeId)) orOffline(() => own.trust())
+  /**
+   * A follower outside the ISR and the ELR has to catch up in any case. Its lost records may never have
+   * been committed, so it would stay suspect if it rejoined the ISR and crashed before it heard of that.
+   */
+  function endSuspicion({ log: own }: Partition, { state }: Assigned) {
+    if (!own?.isSuspect() || state.elr.includes(nodeId)) return
+    if (state.leader >= 0 || state.isr.includes(nodeId)) orOffline(() => own.trust())
   }
 
   function applyToRow(known: Partition | undefined, assigned: Assigned) {
@@ -163,9 +167,10 @@ export function createLoading(ports: LoadingPorts) {
       directoryAssignments.forget(assigned)
       const row = createRow(assigned)
       update(row, assigned)
+      endSuspicion(row, assigned)
       return takeOverProposal(row)
     }
-    trustIfInSync(known, assigned)
+    endSuspicion(known, assigned)
     update(known, assigned)
   }
 
@@ -225,7 +230,7 @@ export function createLoading(ports: LoadingPorts) {
       const mayResume = row.log?.latestEpoch() !== undefined
       if (mayResume && ++started > loadedMax) resume(row, assigned)
       else update(row, assigned)
-      trustIfInSync(row, assigned)
+      endSuspicion(row, assigned)
     },
     stop: unloading.stop,
 

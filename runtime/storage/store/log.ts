@@ -7,6 +7,7 @@
  */
 
 import type { Log } from '../../../actors/ports/partition-log.ts'
+import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import { cleanable } from '../cleaner/cleanable.ts'
 import { clean } from '../cleaner/cleaner.ts'
 import { appendAsFollower, appendAsLeader, flushIfDue } from '../log/append.ts'
@@ -80,9 +81,12 @@ const methods: Methods & ThisType<Held & Log> = {
     return isSuspect(this.form)
   },
   trust() {
-    // The next start would miss a lost folder again.
-    if (this.isSuspect() && !this.form.hasFolder) makeFolder(use(this))
-    this.form.damage = undefined
+    if (!this.isSuspect()) return
+    const log = use(this)
+    // The next start would miss a lost folder again, or the records up to the old recovery point.
+    if (!log.hasFolder) makeFolder(log)
+    log.damage = undefined
+    log.checkpoints.recoveryPoints.writeLater().catch(ignoreOffline).catch(log.shared.halt)
   },
   config() {
     return this.form.config

@@ -43,7 +43,7 @@ test('S2: a damaged replica follows if others are in sync, and counts once it ha
     rig.apply(change(topicId, 0, { isr: [1] }))
     rig.node(1).holdMetadata()
     const { store } = await rig.start(2)
-    assert.equal([endOf(rig, 2), store.get(of)!.isSuspect()], [1, true])
+    assert.equal([endOf(rig, 2), rig.partition('orders').isr], [1, [1]])
     rig.node(1).releaseMetadata()
     await rig.clock.advance(2_000)
     assert.is(endOf(rig, 2), 4)

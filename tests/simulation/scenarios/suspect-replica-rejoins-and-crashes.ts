@@ -1,0 +1,32 @@
+import { quietScript, type Scenario } from '../world/harness.ts'
+import { restarts } from '../world/restart-setup.ts'
+
+export const scenario: Scenario = {
+  lesson:
+    'S18: a replica loses its folder, with a record that was never committed. It rejoins the ISR ' +
+    'below its old end, and crashes as the last member. It lacks nothing, so it must lead again.',
+  script: quietScript(447, {
+    controllers: 1,
+    replicas: [1, 2],
+    config: { 'min.insync.replicas': '1' },
+  }),
+  async play(harness) {
+    const { cluster } = harness
+    const { until, untilWhole, write, stop, start, remove } = restarts(harness)
+    const node = cluster.node(1)
+    await write('a')
+    await stop(1)
+    // The checkpoint is that of a log with one more record.
+    const points = Buffer.from('0\n1\nfirst 0 2\n')
+    node.disk.writeFile(`${node.directory}/recovery-point-offset-checkpoint`, points)
+    remove(node, /^first-0$/)
+    start(1)
+    await untilWhole()
+    await stop(2)
+    cluster.kill(node)
+    start(1)
+    await until('broker 1 runs', () => harness.isUnfenced(node))
+    start(2)
+    await untilWhole()
+  },
+}
