@@ -76,7 +76,10 @@ const endOf = (own: Log | undefined): End => {
 function continues(own: Log, { endOffset, lastEpoch }: End): boolean {
   if (endOf(own).endOffset <= endOffset) return false
   const start = own.startOffset()
-  if (endOffset > start) return lastEpoch >= 0 && own.epochAt(endOffset - 1) === lastEpoch
+  // A log that was copied after a compaction does not know where its epochs began.
+  const known = endOfEpoch(own, lastEpoch)
+  if (endOffset > start)
+    return lastEpoch >= 0 && known.epoch === lastEpoch && known.endOffset >= endOffset
   // The other log has only deleted records, unless an unclean election has let it go on from there.
   return lastEpoch <= (own.epochAt(start) ?? own.latestEpoch() ?? -1)
 }
