@@ -109,7 +109,7 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'the last leader keeps a hole, although another replica is stopped',
-    rules: ['scenario', 'P10', 'I4'],
+    rules: ['scenario', 'P2'],
     patches: [
       instead(copying, 'createPeers', '(ports) => ({ ...original(ports), isSilent: () => false })'),
     ],
@@ -122,6 +122,36 @@ export const changedFileMutants: Mutant[] = [
       instead('runtime/storage/store/close-logs.ts', 'checkpointRolledSegments', 'async () => {}'),
     ],
     run: { scenario: 'hole-meets-a-stopped-replica' },
+  },
+  {
+    name: 'a hole is forgotten with the marker of the clean stop',
+    rules: ['scenario', 'P2'],
+    patches: [instead('runtime/storage/log/summary.ts', 'withHoleMark', '(text) => text')],
+    run: { scenario: 'hole-in-a-compacted-log-loses-its-marker' },
+  },
+  {
+    name: 'a follower stays suspect in the ISR',
+    rules: ['scenario'],
+    patches: [instead('actors/replica/loading.ts', 'endSuspicion', '() => {}')],
+    run: { scenario: 'suspect-replica-rejoins-and-crashes' },
+  },
+  {
+    name: 'a follower keeps records that its leader cannot compare',
+    rules: ['P4'],
+    patches: [instead('actors/replica/follower.ts', 'mayHaveDiverged', '() => false')],
+    run: { scenario: 'diverged-log-ends-at-the-log-start' },
+  },
+  {
+    name: 'a source trusts where its epochs begin after a compaction',
+    rules: ['scenario', 'P10'],
+    patches: [
+      instead(
+        copying,
+        'continues',
+        '(own, end) => original(own, end) && own.epochAt(end.endOffset - 1) === end.lastEpoch',
+      ),
+    ],
+    run: { scenario: 'old-copy-ends-in-a-gap-of-its-source' },
   },
   {
     name: 'the last replica gives way to uncommitted records of a later epoch',
