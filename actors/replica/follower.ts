@@ -88,6 +88,7 @@ export function createFollowing(ports: Ports) {
       const before = own.endOffset()
       if (before === data.logStartOffset && mayHaveDiverged(partition, own)) {
         truncation.beginAnew(partition, own, before)
+        // Unlike a retry, this fetches again only when the truncation is synced (S20).
         void reposition(partition, own)
         return 'gone'
       }
