@@ -270,6 +270,7 @@ test('a log that is newer than the metadata refuses writes, and its records can 
   const client = openClient({ bootstrapServers: cluster.brokers, apiTimeoutMs: 0 })
   const refused = produce(client, 'alone', [{ value: 'refused' }]).finally(client.close)
   assert.is(await refused.catch(({ code }) => code), 'KAFKA_STORAGE_ERROR')
+  assert.equal(await texts(cluster, 'alone'), ['only here', '1', '2', '3'])
   assert.equal(await texts(cluster, 'copy'), ['only here', '1', '2', '3'])
   assert.ok(logged.some(({ message }) => message.includes('copy its records to a new topic')))
 })
