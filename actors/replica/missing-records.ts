@@ -7,8 +7,7 @@
  * having lost them were never committed, and any leader may commit such records.
  */
 import { type Link, LinkError } from '../../transport/links/link.ts'
-import type { Request, Response } from '../../transport/protocol/api.ts'
-import { KafkaError, refuse } from '../../transport/protocol/errors.ts'
+import { KafkaError } from '../../transport/protocol/errors.ts'
 import { ReadReplicas } from '../../transport/schemas/read-replicas.ts'
 import { sleep } from '../../transport/timers.ts'
 import { present } from '../common/invariant.ts'
@@ -20,9 +19,15 @@ import type { Logger } from '../ports/logger.ts'
 import { type Log, type LogStore, StorageError } from '../ports/partition-log.ts'
 import { type Assigned, orOffline, replicaOn } from './assignments.ts'
 import { ELECT_UNCLEANLY, isAwaited, type LocalLogs } from './local-logs.ts'
-import { checkSize, createPartitionMap } from './partition-map.ts'
-import { empty, endOfEpoch, readRecords } from './read.ts'
-import type { ReplicaTable } from './table.ts'
+import { createPartitionMap } from './partition-map.ts'
+import {
+  type AskedTopic,
+  type Asking,
+  BYTES_MAX,
+  endOf,
+  type Longer,
+  PARTITIONS_MAX,
+} from './serve-replicas.ts'
 import type { TopicSettings } from './topic-settings.ts'
 import { commonEnd } from './truncation.ts'
 
@@ -33,7 +38,6 @@ type Ports = {
   log: Logger
   store: LogStore
   logs: LocalLogs
-  table: ReplicaTable
   image(): MetadataImage
   settingsOf(topic: string): TopicSettings
   isStopped(): boolean
@@ -41,17 +45,10 @@ type Ports = {
   halt(why: unknown): void
 }
 
-type End = { endOffset: number; lastEpoch: number }
-type Asking = End & { latestEpoch: number; leaderEpoch: number }
 /** `instead` asks about the log of a third replica, in place of this broker's. */
 type Asked = Assigned & { instead?: Omit<Asking, 'leaderEpoch'> }
-type AskedTopic = Request<typeof ReadReplicas>['topics'][number]
-type Longer = Response<typeof ReadReplicas>['logs'][number]
 type Source = Longer & { brokerId: number }
 
-const NO_LOG: Asking = { endOffset: 0, lastEpoch: -1, latestEpoch: -1, leaderEpoch: -1 }
-const PARTITIONS_MAX = 2_000
-const BYTES_MAX = 1024 * 1024
 const BYTES_MIN = 512
 const TIMEOUT_MS = 2_000
 const TIMEOUT_MS_MAX = 10_000
@@ -65,85 +62,6 @@ const SILENCE_MS = 2 * TIMEOUT_MS
 const WAIT_MS = 20_000
 /** If an unfenced broker has offered records. */
 const OFFER_MS = 60_000
-
-/** A log with a hole counts as empty: it needs the whole log of another replica, and serves none. */
-const endOf = (own: Log | undefined): End => {
-  const endOffset = own === undefined || own.hasHole ? 0 : own.endOffset()
-  return { endOffset, lastEpoch: own?.epochAt(endOffset - 1) ?? -1 }
-}
-
-/** Two logs with a record of the same epoch at the same offset are equal up to it (KIP-101). */
-function continues(own: Log, { endOffset, lastEpoch }: End): boolean {
-  if (endOf(own).endOffset <= endOffset) return false
-  const start = own.startOffset()
-  // A log that was copied after a compaction does not know where its epochs began.
-  const known = endOfEpoch(own, lastEpoch)
-  if (endOffset > start)
-    return lastEpoch >= 0 && known.epoch === lastEpoch && known.endOffset >= endOffset
-  // The other log has only deleted records, unless an unclean election has let it go on from there.
-  return lastEpoch <= (own.epochAt(start) ?? own.latestEpoch() ?? -1)
-}
-
-/**
- * Whether this log proves that the end of the other one is outdated. A later epoch alone does not: a
- * still later leader may have committed that end, without a record of its own. So the later record must
- * be committed, or come from the last leader. `latestEpoch` shows an unclean election of the other log.
- */
-function replaces(own: Log, highWatermark: number, other: Asking): boolean {
-  if (own.hasHole || other.lastEpoch < 0 || other.leaderEpoch < 0) return false
-  const { lastEpoch } = endOf(own)
-  // The epoch has risen once more when the partition lost its leader.
-  const isOfLastLeader = lastEpoch >= other.leaderEpoch - 1
-  return (isOfLastLeader ? lastEpoch : (own.epochAt(highWatermark - 1) ?? -1)) > other.latestEpoch
-}
-
-/** Answers from the logs alone, since this broker may be starting, too. */
-export function serveReplicas(ports: Pick<Ports, 'link' | 'store' | 'table' | 'isStopped'>): void {
-  ports.link.serve(ReadReplicas, [0, 0], ({ maxBytes, topics }) => {
-    const lists = topics.flatMap((each) => [each, { partitions: each.empty }])
-    checkSize(lists, maxBytes > 0 ? 1 : PARTITIONS_MAX)
-    if (ports.isStopped()) refuse('BROKER_NOT_AVAILABLE', 'the broker has stopped')
-    const logs: Longer[] = []
-    function compare({ topic, topicId }: AskedTopic, partition: number, other: Asking) {
-      const own = ports.store.get({ topic, partition })
-      if (own?.topicId !== topicId) return
-      const committed =
-        ports.table.find(own)?.highWatermark ?? ports.store.checkpointedHighWatermark(own)
-      if (continues(own, other)) logs.push(longer(own, committed, other, maxBytes))
-      else if (replaces(own, committed, other)) logs.push(diverging(own, committed, other))
-    }
-    for (const each of topics) {
-      for (const other of each.partitions) compare(each, other.partition, other)
-      for (const partition of each.empty) compare(each, partition, NO_LOG)
-    }
-    return { logs }
-  })
-}
-
-function diverging(own: Log, highWatermark: number, other: End): Longer {
-  const { epoch, endOffset } = endOfEpoch(own, other.lastEpoch)
-  return { ...longer(own, highWatermark, other, 0), divergingEpoch: epoch, divergingEnd: endOffset }
-}
-
-function longer(own: Log, highWatermark: number, other: End, maxBytes: number): Longer {
-  const { topicId, partition } = own
-  const startOffset = own.startOffset()
-  const committedEnd = Math.min(highWatermark, own.endOffset())
-  const from = Math.max(other.endOffset, startOffset)
-  const bytes = Math.min(maxBytes, BYTES_MAX)
-  const records = bytes > 0 ? readRecords(own, from, bytes, own.endOffset(), true).records : empty
-  return {
-    topicId,
-    partition,
-    ...endOf(own),
-    startOffset,
-    records,
-    divergingEpoch: -1,
-    divergingEnd: -1,
-    committedEnd,
-    committedEpoch: own.epochAt(committedEnd - 1) ?? -1,
-  }
-}
 
 /** Logs are certainly missing, and a broker that may have their records does not answer. */
 class SilentReplicaError extends Error {}

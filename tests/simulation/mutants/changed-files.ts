@@ -2,6 +2,7 @@
 import { instead, type Mutant, restless } from './mutant.ts'
 
 const copying = 'actors/replica/missing-records.ts'
+const offering = 'actors/replica/serve-replicas.ts'
 const lastReplica = { scenario: 'last-replica-copies-missing-records' }
 const onlyTheLastWaits = instead(
   'actors/replica/local-logs.ts',
@@ -30,7 +31,7 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'the last replica copies no missing records',
     rules: ['P2', 'scenario'],
-    patches: [instead(copying, 'continues', '() => false')],
+    patches: [instead(offering, 'continues', '() => false')],
     run: lastReplica,
   },
   {
@@ -84,7 +85,7 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'the last replica keeps records that a later leader has replaced',
     rules: ['P2', 'P10', 'scenario'],
-    patches: [instead(copying, 'replaces', '() => false')],
+    patches: [instead(offering, 'replaces', '() => false')],
     run: { scenario: 'old-copy-ends-in-truncated-records' },
   },
   {
@@ -146,7 +147,7 @@ export const changedFileMutants: Mutant[] = [
     rules: ['scenario', 'P10'],
     patches: [
       instead(
-        copying,
+        offering,
         'continues',
         '(own, end) => original(own, end) && own.epochAt(end.endOffset - 1) === end.lastEpoch',
       ),
@@ -157,7 +158,7 @@ export const changedFileMutants: Mutant[] = [
     name: 'the last replica gives way to uncommitted records of a later epoch',
     rules: ['P2', 'P3', 'scenario'],
     patches: [
-      instead(copying, 'replaces', '(own, _, other) => original(own, own.endOffset(), other)'),
+      instead(offering, 'replaces', '(own, _, other) => original(own, own.endOffset(), other)'),
     ],
     run: { scenario: 'later-epoch-was-never-committed' },
   },
@@ -178,7 +179,7 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'the last replica leads with files that an operator has changed',
     rules: ['P2', 'P3', 'P10'],
-    patches: [instead(copying, 'continues', '() => false')],
+    patches: [instead(offering, 'continues', '() => false')],
     run: withChangedFiles,
   },
   {
