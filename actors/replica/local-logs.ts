@@ -118,7 +118,7 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
   const hasNone = (assigned: Assigned): boolean => store.get(assigned) === undefined
 
   /** Damaged logs that have all the records that the other replicas could give, or may lead without. */
-  const repaired = new WeakSet<Log>()
+  const electable = new WeakSet<Log>()
 
   /**
    * A leader keeps a log with a hole, and a follower copies the log anew.
@@ -129,13 +129,13 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
   function settleHole(assigned: Assigned, own: Log): boolean {
     const { state } = assigned
     const leads = state.leader === nodeId || state.replicas.length < 2
-    if (!leads && isAwaited(state, nodeId)) return !own.isSuspect() && repaired.has(own)
+    if (!leads && isAwaited(state, nodeId)) return !own.isSuspect() && electable.has(own)
     store.settleHole(assigned, leads ? 'keep' : 'replace')
     return false
   }
 
   return {
-    repaired,
+    electable,
     onlineDirectories,
     hasNone,
     directoryOf,
@@ -145,7 +145,7 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
     isReleased(assigned: Assigned): boolean {
       const own = store.get(assigned)
       // A controller that tracks no directories elects a damaged replica, too.
-      if (assigned.state.leader === nodeId && own?.hasHole) return repaired.has(own)
+      if (assigned.state.leader === nodeId && own?.hasHole) return electable.has(own)
       return !isAwaited(assigned.state, nodeId)
     },
 
@@ -175,7 +175,7 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
       const mayLackRecords = !isLastInSync || settingsOf(topic).mayElectUncleanly
       if (findOwn(assigned)?.isFuture && mayLackRecords) store.promote(assigned)
       const found = store.get(assigned)
-      if (found && isLastInSync && settingsOf(topic).mayElectUncleanly) repaired.add(found)
+      if (found && isLastInSync && settingsOf(topic).mayElectUncleanly) electable.add(found)
       if (found?.hasHole && settleHole(assigned, found)) {
         const report = directoryId === LOST_DIRECTORY ? found.directoryId : undefined
         return { log: undefined, isWithheld: true, report }
@@ -188,7 +188,7 @@ export function createLocalLogs({ nodeId, store, log, settingsOf, wishes, canCop
         )
         return { log: undefined, isWithheld: true }
       }
-      if (isLastInSync && own !== undefined && isDamaged(assigned, own, repaired.has(own))) {
+      if (isLastInSync && own !== undefined && isDamaged(assigned, own, electable.has(own))) {
         logError({ topic, partition }, explainDamage(own, canCopy))
         return { log: undefined, isWithheld: true, report: LOST_DIRECTORY }
       }
@@ -275,6 +275,6 @@ function stateOf(image: MetadataImage, own: Log): PartitionState | undefined {
  * The log lacks data that should be there, or an earlier run has reported it as lost. If there are
  * no other replicas, the rest of the data is better than nothing.
  */
-const isDamaged = ({ directoryId, state }: Assigned, own: Log, isRepaired: boolean): boolean =>
+const isDamaged = ({ directoryId, state }: Assigned, own: Log, isElectable: boolean): boolean =>
   state.replicas.length > 1 &&
-  (own.isSuspect() || own.hasHole || (directoryId === LOST_DIRECTORY && !isRepaired))
+  (own.isSuspect() || own.hasHole || (directoryId === LOST_DIRECTORY && !isElectable))

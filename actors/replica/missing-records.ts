@@ -286,7 +286,7 @@ async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[], 
     if (isDamaged && assigned.state.replicas.some(peers.isSilent) && !fillsHole(best, own)) continue
     if (best === undefined) {
       // No replica has a better log. The operator may also have put the missing files back.
-      if (own !== undefined && !own.isSuspect()) ports.logs.repaired.add(own)
+      if (own !== undefined && !own.isSuspect()) ports.logs.electable.add(own)
       continue
     }
     if (own?.hasHole) orOffline(() => store.settleHole(assigned, 'replace'))
@@ -383,7 +383,7 @@ async function copy(ports: Ports, peers: Peers, assigned: Assigned, source: Sour
     // A suspect log passes for whole once its former records are durable.
     if (own.endOffset() < source.endOffset || peers.isSilent(source.brokerId)) return
     await own.flush()
-    if (assigned.directoryId === LOST_DIRECTORY) ports.logs.repaired.add(own)
+    if (assigned.directoryId === LOST_DIRECTORY) ports.logs.electable.add(own)
   } catch (error) {
     // The directory's own listener reports its failure.
     if (error instanceof StorageError) return
