@@ -39,16 +39,17 @@ export async function listNewFolders(place: DirectoryLogs) {
 
 /** A start takes a missing segment above the stored recovery point for the work of a power cut (S22). */
 export async function checkpointRolledSegments(place: DirectoryLogs) {
-  // A roll begins a flush, but the recovery after a crash does not.
-  const isUnflushed = (_: StoredLog, log: LogState) =>
-    log.flushing === undefined &&
+  const isUnflushed = (log: LogState) =>
     Math.max(0, segmentIndexAt(log, log.recoveryPoint)) < log.segments.length - 1
-  await forEachLog(place, openLogs(place, isUnflushed), async ({ state }) => {
+  const hasRolled = (log: LogState) =>
+    segmentIndexAt(log, log.recoveryPoint) > segmentIndexAt(log, log.checkpointedRecoveryPoint)
+  const due = openLogs(place, (_, log) => isUnflushed(log) || hasRolled(log))
+  // A roll begins a flush, but the recovery after a crash does not.
+  const recovered = due.filter(({ state }) => state.flushing === undefined && isUnflushed(state))
+  await forEachLog(place, recovered, async ({ state }) => {
     if (!state.isGone) await flush(state)
   })
-  const hasRolled = (_: StoredLog, log: LogState) =>
-    segmentIndexAt(log, log.recoveryPoint) > segmentIndexAt(log, log.checkpointedRecoveryPoint)
-  if (place.isClosed || openLogs(place, hasRolled).length === 0) return
+  if (place.isClosed || !due.some(({ state }) => !state.isGone && hasRolled(state))) return
   await place.checkpoints.recoveryPoints.writeLater()
 }
 
