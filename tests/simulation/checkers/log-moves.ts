@@ -13,7 +13,10 @@ function assignedDirectory(cluster: SimCluster, node: SimNode, { topicId, partit
   return state && directoryOn(state, node.id)
 }
 
-/** The replica was removed and is being added again, and its broker has heard of neither. */
+/**
+ * The replica is being added, and its broker lags by a leader epoch. So the broker may have missed
+ * that the replica was removed in between.
+ */
 function isOutdated(
   cluster: SimCluster,
   { id }: SimNode,

@@ -1,4 +1,3 @@
-import { DeleteRecords } from '../../../transport/schemas/21-delete-records.ts'
 import { quietScript, type Scenario } from '../world/harness.ts'
 import { restarts } from '../world/restart-setup.ts'
 
@@ -17,18 +16,14 @@ export const scenario: Scenario = {
   script,
   async play(harness) {
     const { cluster } = harness
-    const { until, write, start } = restarts(harness)
+    const { until, write, deleteBefore, start } = restarts(harness)
     const brokers = [1, 2, 3].map(cluster.node)
     const starts = () => brokers.map((node) => harness.row(node).log?.startOffset())
     for (const { id } of brokers)
       harness.act({ do: 'slowSync', node: id, syncMs: 30_000, forMs: 3_000 })
     await write('a', 'b')
     await until('retention removes the records', () => starts().join() === '2,2,2')
-    const topics = [{ name: 'first', partitions: [{ partitionIndex: 0, offset: 2 }] }]
-    const asked = harness
-      .client('deleter')
-      .request(brokers[0]!.address, DeleteRecords, 2, { topics, timeoutMs: 3_000 })
-    const answer = (await harness.within(5_000, 'it is answered', asked)).topics[0]!.partitions[0]!
+    const answer = await deleteBefore(brokers[0]!, 2)
     harness.require(answer.lowWatermark === 2, 'the records are deleted', answer)
     for (const node of brokers) cluster.kill(node)
     const stored = brokers.map(({ disk, directory }) =>

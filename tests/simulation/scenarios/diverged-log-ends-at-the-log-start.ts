@@ -1,4 +1,3 @@
-import { DeleteRecords } from '../../../transport/schemas/21-delete-records.ts'
 import { quietScript, type Scenario } from '../world/harness.ts'
 import { restarts } from '../world/restart-setup.ts'
 
@@ -12,8 +11,8 @@ export const scenario: Scenario = {
     'with a new epoch. The leader cannot see that they differ, so the follower must begin anew.',
   script,
   async play(harness) {
-    const { cluster, checker } = harness
-    const { until, untilWhole, write, stop, start } = restarts(harness)
+    const { cluster } = harness
+    const { until, untilWhole, write, deleteBefore, stop, start } = restarts(harness)
     const [former, leader] = [cluster.node(1), cluster.node(2)]
     await write('a')
     harness.intercept(({ what, from }) => what === 'Fetch answer' && from === 1)
@@ -25,11 +24,7 @@ export const scenario: Scenario = {
     await stop(2)
     start(2)
     await write('b')
-    checker.partitions.deleting(harness.row(leader), 2)
-    const topics = [{ name: 'first', partitions: [{ partitionIndex: 0, offset: 2 }] }]
-    const body = { topics, timeoutMs: 3_000 }
-    const asked = harness.client('deleter').request(leader.address, DeleteRecords, 2, body)
-    await harness.within(5_000, 'the records are deleted', asked)
+    await deleteBefore(leader, 2)
     start(1)
     await untilWhole()
   },

@@ -1,4 +1,3 @@
-import { DeleteRecords } from '../../../transport/schemas/21-delete-records.ts'
 import { quietScript, type Scenario } from '../world/harness.ts'
 import { restarts } from '../world/restart-setup.ts'
 
@@ -8,16 +7,12 @@ export const scenario: Scenario = {
     'summary of the log. A write outdates that summary, so the checkpoint must be back before.',
   script: quietScript(446, { controllers: 1, replicas: [1] }),
   async play(harness) {
-    const { cluster, checker } = harness
-    const { untilWhole, write, stop, start, remove } = restarts(harness)
+    const { cluster } = harness
+    const { untilWhole, write, deleteBefore, stop, start, remove } = restarts(harness)
     const node = cluster.node(1)
     await write('a')
     await write('b')
-    checker.partitions.deleting(harness.row(node), 1)
-    const topics = [{ name: 'first', partitions: [{ partitionIndex: 0, offset: 1 }] }]
-    const body = { topics, timeoutMs: 3_000 }
-    const asked = harness.client('deleter').request(node.address, DeleteRecords, 2, body)
-    await harness.within(5_000, 'the record is deleted', asked)
+    await deleteBefore(node, 1)
     await stop(1)
     remove(node, /^log-start-offset-checkpoint$/)
     start(1)

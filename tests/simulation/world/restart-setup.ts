@@ -1,4 +1,5 @@
 /** Steps for scenarios in which the files of broker 1 change while it is stopped. */
+import { DeleteRecords } from '../../../transport/schemas/21-delete-records.ts'
 import { METADATA } from '../checkers/quorum.ts'
 import type { SimNode } from './cluster.ts'
 import type { Harness } from './harness.ts'
@@ -22,6 +23,13 @@ export function restarts(harness: Harness) {
     async write(...values: string[]) {
       const { acked } = await harness.within(20_000, 'the write ends', harness.send(values))
       harness.require(acked, 'the records are acknowledged')
+    },
+    async deleteBefore(leader: SimNode, offset: number) {
+      checker.partitions.deleting(harness.row(leader), offset)
+      const topics = [{ name: 'first', partitions: [{ partitionIndex: 0, offset }] }]
+      const body = { topics, timeoutMs: 3_000 }
+      const asked = harness.client('deleter').request(leader.address, DeleteRecords, 2, body)
+      return (await harness.within(5_000, 'the deletion ends', asked)).topics[0]!.partitions[0]!
     },
     async stop(...ids: number[]) {
       for (const node of ids.map(cluster.node)) {
