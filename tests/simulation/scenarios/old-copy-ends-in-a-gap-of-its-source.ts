@@ -1,8 +1,7 @@
-import { backUp, changeFiles } from '../faults/file-changes.ts'
+import { backUp } from '../faults/file-changes.ts'
 import { keyedWriter, topic, valuesOn, withCompacted } from '../world/compacted-setup.ts'
 import { quietScript, type Scenario } from '../world/harness.ts'
 import { holes } from '../world/hole-setup.ts'
-import { seededRandom } from '../world/random.ts'
 
 const quiet = quietScript(450, {
   controllers: 1,
@@ -16,7 +15,7 @@ export const scenario: Scenario = {
     'copy of the last replica ends before that offset, and must still get the missing records.',
   script: withCompacted(quiet, [1, 2], { 'segment.ms': '100' }),
   async play(harness) {
-    const { last, until, stop, start, startInTurn } = holes(harness)
+    const { last, until, stop, start, startInTurn, restore } = holes(harness)
     const { put, roll } = keyedWriter(harness)
     await stop(2)
     await put('k', 'old')
@@ -28,9 +27,7 @@ export const scenario: Scenario = {
     await until('broker 2 is in sync', () => harness.partition(topic).isr.length === 2)
     await stop(2)
     harness.cluster.kill(last)
-    changeFiles(last, 'restoreAll', { backup, random: seededRandom(1) })
-    last.isSuspect = true
-    harness.checker.restored(last)
+    restore(backup)
     await startInTurn(2, 1)
     harness.require(valuesOn(last, 'k').includes('new'), 'the newer record is back')
   },

@@ -1,5 +1,7 @@
-/** Steps for scenarios in which broker 1 loses a segment in the middle of its log. */
+/** Steps for scenarios in which broker 1 loses a segment in the middle of its log, or gets an old copy. */
+import { type Backup, changeFiles } from '../faults/file-changes.ts'
 import { type Harness, quietScript } from './harness.ts'
+import { seededRandom } from './random.ts'
 import { restarts } from './restart-setup.ts'
 
 export function holeScript(seed: number, shape: Parameters<typeof quietScript>[1] = {}) {
@@ -37,6 +39,11 @@ export function holes(harness: Harness) {
       last.isSuspect = true
       checker.lost(last.id)
       return copy
+    },
+    restore(backup: Backup) {
+      changeFiles(last, 'restoreAll', { backup, random: seededRandom(1) })
+      last.isSuspect = true
+      checker.restored(last)
     },
     async startInTurn(...ids: number[]) {
       for (const id of ids) {

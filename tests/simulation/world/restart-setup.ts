@@ -11,8 +11,16 @@ export function restarts(harness: Harness) {
   const untilOff = (nodes: readonly SimNode[]) =>
     until('the nodes have stopped', () => nodes.every(({ end }) => end === undefined))
 
+  async function stop(...ids: number[]) {
+    for (const node of ids.map(cluster.node)) {
+      cluster.stop(node)
+      await untilOff([node])
+    }
+  }
+
   return {
     until,
+    stop,
     untilWhole: () =>
       until('all replicas are in the ISR', () => {
         const { isr, replicas } = harness.partition()
@@ -31,11 +39,16 @@ export function restarts(harness: Harness) {
       const asked = harness.client('deleter').request(leader.address, DeleteRecords, 2, body)
       return (await harness.within(5_000, 'the deletion ends', asked)).topics[0]!.partitions[0]!
     },
-    async stop(...ids: number[]) {
-      for (const node of ids.map(cluster.node)) {
-        cluster.stop(node)
-        await untilOff([node])
-      }
+    /** Kills broker 1 with a record that no follower has. The next leader stores it in its own epoch. */
+    async killWithUncommitted() {
+      const former = cluster.node(1)
+      const before = harness.entries(former).length
+      harness.intercept(({ what, from }) => what === 'Fetch answer' && from === 1)
+      const sent = harness.send(['sent twice'])
+      await until('broker 1 has the record', () => harness.entries(former).length > before)
+      cluster.kill(former)
+      harness.intercept(() => false)
+      await harness.within(20_000, 'the next leader answers', sent)
     },
     /** Stops as an embedded cluster does, without a hand-over. */
     stopAll() {
