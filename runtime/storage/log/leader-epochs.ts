@@ -51,16 +51,14 @@ export function truncateEpochsFromEnd(epochs: LeaderEpochs, endOffset: number) {
 }
 
 /**
- * Removes epochs that ended at or below the start of the first segment. Kafka removes those below
- * the log start. But the batches there are still read, and only their epochs show that they belong
- * to the log.
+ * Removes epochs that ended below the start of the first segment. Kafka removes those below the log
+ * start. But the batches there are still read, and only their epochs show that they belong to the log.
  *
- * The epoch at the start of the first segment keeps its own start offset, while Kafka moves it. So
- * the leader can see that a follower has diverged if its log ends exactly there in an earlier
- * epoch.
+ * The epoch of the last deleted record stays, with its own start offset. So a leader can compare a log
+ * that ends exactly there, and a log without records still knows in which epoch it ends.
  */
 export function truncateEpochsFromStart(epochs: LeaderEpochs, firstOffset: number) {
-  const first = epochs.entries.findLastIndex((entry) => entry.startOffset <= firstOffset)
+  const first = epochs.entries.findLastIndex((entry) => entry.startOffset < firstOffset)
   if (first <= 0) return
   epochs.entries = epochs.entries.slice(first)
   epochs.changed = true
