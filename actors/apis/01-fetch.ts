@@ -89,6 +89,7 @@ function optionsOf(request: FetchRequest, caller: Caller, host: BrokerHost): Fet
         currentLeaderEpoch: each.currentLeaderEpoch,
         lastFetchedEpoch: each.lastFetchedEpoch,
         logStartOffset: each.logStartOffset,
+        highWatermark: each.highWatermark,
         partitionMaxBytes: each.partitionMaxBytes,
       })
     }

@@ -222,6 +222,7 @@ function updatePartition(session: FetchSession, requested: FetchPartition): void
     entry.currentLeaderEpoch = requested.currentLeaderEpoch
     entry.lastFetchedEpoch = requested.lastFetchedEpoch
     entry.logStartOffset = requested.logStartOffset
+    entry.highWatermark = requested.highWatermark
     entry.partitionMaxBytes = requested.partitionMaxBytes
   }
   session.dirty.add(entry)

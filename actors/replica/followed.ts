@@ -12,6 +12,7 @@ import type { Fetch } from '../../transport/schemas/01-fetch.ts'
 import type { Timer } from '../../transport/timers.ts'
 import { rethrowIfBroken } from '../common/invariant.ts'
 import type { Clock } from '../ports/clock.ts'
+import type { Log } from '../ports/partition-log.ts'
 import { isSynced, type Partition } from './partition.ts'
 import type { ReplicationThrottle } from './throttles.ts'
 
@@ -244,7 +245,7 @@ export function createFollowed(ports: Ports) {
           logStartOffset: following.sentStart,
           partitionMaxBytes: partitionBytesMax,
           replicaDirectoryId: ZERO_UUID,
-          highWatermark: LONG_MAX,
+          highWatermark: highWatermarkToSend(partition, partition.log),
         })
       }
       changed = new Set()
@@ -288,3 +289,12 @@ function topicIn(topics: Map<string, FetchedTopic>, topicId: string): FetchedTop
   }
   return topic
 }
+
+/**
+ * The leader needs it only if it cannot compare the end of this log (`cannotCompare` in `read.ts`).
+ * That never happens in its own epoch, so most fetches save the bytes.
+ */
+const highWatermarkToSend = ({ highWatermark, context }: Partition, own: Log): number =>
+  highWatermark < own.endOffset() && own.latestEpoch() !== context.leaderEpoch
+    ? highWatermark
+    : LONG_MAX

@@ -86,12 +86,6 @@ export function createFollowing(ports: Ports) {
       if (error !== 'NONE') return takeError(partition, own, error)
       if (isDiverging(data)) return takeDivergence(partition, own, data)
       const before = own.endOffset()
-      if (before === data.logStartOffset && mayHaveDiverged(partition, own)) {
-        truncation.beginAnew(partition, own, before)
-        // Unlike a retry, this fetches again only when the truncation is synced (S20).
-        void reposition(partition, own)
-        return 'gone'
-      }
       const records = data.records ?? empty
       ports.throttle.record(partition, records.length)
       // If the same gap arrives again, it is in the leader's log, because the topic was compacted
@@ -111,15 +105,6 @@ export function createFollowing(ports: Ports) {
       )
       return 'retry'
     }
-  }
-
-  /**
-   * A leader cannot compare records before its log start. Kafka keeps them. But if they were never
-   * committed, this replica would later take their retries for duplicates.
-   */
-  function mayHaveDiverged({ highWatermark, context }: Partition, own: Log): boolean {
-    if (highWatermark >= own.endOffset() || context.isr.includes(nodeId)) return false
-    return own.latestEpoch() !== context.leaderEpoch
   }
 
   function takeDivergence(partition: Partition, own: Log, data: FetchedData): Taken {

@@ -32,6 +32,8 @@ export type FetchPartition = {
   currentLeaderEpoch: number
   lastFetchedEpoch: number
   logStartOffset: number
+  /** A follower may send its own. Otherwise it is the largest offset. */
+  highWatermark: number
   partitionMaxBytes: number
 }
 

@@ -56,6 +56,20 @@ export const endOfEpoch = (log: Log, epoch: number): Divergence =>
 const hasDiverged = ({ fetchOffset, lastFetchedEpoch }: FetchEntry, known: Divergence): boolean =>
   known.epoch < lastFetchedEpoch || known.endOffset < fetchOffset
 
+/**
+ * A log that has begun anew does not know the epoch before its start. A follower whose log ends there
+ * may have other records than were committed, and would later take their retries for duplicates.
+ * Kafka lets it keep them. A member of the ISR has the committed ones.
+ */
+function cannotCompare(entry: FetchEntry, { context }: Partition, log: Log): boolean {
+  const { fetchOffset, highWatermark, session } = entry
+  if (highWatermark >= fetchOffset || highWatermark < 0 || fetchOffset > log.startOffset())
+    return false
+  if (session.replicaId < 0 || context.isr.includes(session.replicaId)) return false
+  const isSameEpoch = log.epochAt(fetchOffset) === entry.lastFetchedEpoch
+  return !isSameEpoch && log.epochAt(fetchOffset - 1) === undefined
+}
+
 /** Checks the position of an entry without reading records. */
 export function positionOf(entry: FetchEntry, partition: Partition, leaderOnly: boolean): Position {
   const error = checkLeaderEpoch(partition, entry.currentLeaderEpoch, leaderOnly)
@@ -71,6 +85,10 @@ export function positionOf(entry: FetchEntry, partition: Partition, leaderOnly: 
       return refused('OFFSET_OUT_OF_RANGE', partition)
     const known = endOfEpoch(log, lastFetchedEpoch)
     if (hasDiverged(entry, known)) return { kind: 'diverging', partition, diverging: known }
+    if (cannotCompare(entry, partition, log)) {
+      const diverging = { epoch: lastFetchedEpoch, endOffset: entry.highWatermark }
+      return { kind: 'diverging', partition, diverging }
+    }
   }
   if (fetchOffset > log.endOffset()) return refused('OFFSET_OUT_OF_RANGE', partition)
   const upTo = readableEnd(partition, log, entry.session.reads)

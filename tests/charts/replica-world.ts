@@ -271,6 +271,7 @@ export async function world({ leader, isr, fails }: Start): Promise<BrokerWorld>
             currentLeaderEpoch,
             lastFetchedEpoch: -1,
             logStartOffset: 0,
+            highWatermark: log.endOffset(),
             partitionMaxBytes: 1_000,
           },
         ],

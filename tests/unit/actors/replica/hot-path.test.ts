@@ -108,7 +108,7 @@ test('an append checks one partition of a waiting reader, not all of them', asyn
       }
       const position = { fetchOffset: 0, currentLeaderEpoch: -1, lastFetchedEpoch: -1 }
       const wish = { topic: 'orders', topicId: ZERO_UUID, partition, ...position }
-      return { ...wish, logStartOffset: -1, partitionMaxBytes: 1e6 }
+      return { ...wish, logStartOffset: -1, highWatermark: -1, partitionMaxBytes: 1e6 }
     })
     const reading = replicas.fetch({
       ...{ sessionId: 0, sessionEpoch: -1, replicaId: -1, replicaEpoch: -1, usesTopicIds: false },
@@ -182,6 +182,7 @@ test('V8 gives all entries of a fetch session one hidden class', () => {
     currentLeaderEpoch: -1,
     lastFetchedEpoch: -1,
     logStartOffset: -1,
+    highWatermark: -1,
     partitionMaxBytes: 1e6,
   }))
   const { session } = sessions.of({
