@@ -133,6 +133,12 @@ const afterAnswer = ({ bytes }: Limits, tookMs: number): Limits => ({
   timeoutMs: Math.min(TIMEOUT_MS_MAX, Math.max(TIMEOUT_MS, Math.ceil(2 * tookMs))),
 })
 
+const describe = (own: Log): Omit<Asking, 'leaderEpoch'> => ({
+  ...endOf(own),
+  latestEpoch: own.latestEpoch() ?? -1,
+  isEmptied: own.startOffset() > 0 && own.startOffset() === own.endOffset(),
+})
+
 function ask({ link, store }: Ports, brokerId: number, all: readonly Asked[], limits: Limits) {
   const byId = new Map<string, AskedTopic>()
   for (const of of all) {
@@ -143,7 +149,7 @@ function ask({ link, store }: Ports, brokerId: number, all: readonly Asked[], li
       byId.set(topicId, named)
     }
     const own = store.get(of)
-    const end = of.instead ?? (own && { ...endOf(own), latestEpoch: own.latestEpoch() ?? -1 })
+    const end = of.instead ?? (own && describe(own))
     if (end === undefined) named.empty.push(partition)
     else named.partitions.push({ partition, ...end, leaderEpoch: of.state.leaderEpoch })
   }
@@ -307,7 +313,7 @@ async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[], 
 
 /** Whether the other log continues or replaces one that ends at this offset, in this epoch. */
 async function goesBeyond(peers: Peers, other: Source, of: Assigned, end: number, epoch: number) {
-  const instead = { endOffset: end, lastEpoch: epoch, latestEpoch: epoch }
+  const instead = { endOffset: end, lastEpoch: epoch, latestEpoch: epoch, isEmptied: false }
   return (await peers.read(other.brokerId, [{ ...of, instead }])).length > 0
 }
 
@@ -374,6 +380,8 @@ async function copy(ports: Ports, peers: Peers, assigned: Assigned, source: Sour
       await own.truncating()
       if (isStopped() || store.get(assigned) !== own) return
       own.appendAsFollower(more.records, more.lastEpoch, true)
+      // An old copy may have records that were deleted since (P23).
+      if (!mayDiverge) own.advanceStartOffset(Math.min(more.startOffset, own.endOffset()))
       if (own.endOffset() === end && own.latestEpoch() === epoch) break
       end = own.endOffset()
     }

@@ -11,11 +11,17 @@ import type { ReplicaTable } from './table.ts'
 type Ports = { link: Link; store: LogStore; table: ReplicaTable; isStopped(): boolean }
 
 type End = { endOffset: number; lastEpoch: number }
-export type Asking = End & { latestEpoch: number; leaderEpoch: number }
+export type Asking = End & { latestEpoch: number; leaderEpoch: number; isEmptied: boolean }
 export type AskedTopic = Request<typeof ReadReplicas>['topics'][number]
 export type Longer = Response<typeof ReadReplicas>['logs'][number]
 
-const NO_LOG: Asking = { endOffset: 0, lastEpoch: -1, latestEpoch: -1, leaderEpoch: -1 }
+const NO_LOG: Asking = {
+  endOffset: 0,
+  lastEpoch: -1,
+  latestEpoch: -1,
+  leaderEpoch: -1,
+  isEmptied: false,
+}
 export const PARTITIONS_MAX = 2_000
 export const BYTES_MAX = 1024 * 1024
 
@@ -26,14 +32,23 @@ export const endOf = (own: Log | undefined): End => {
 }
 
 /** Two logs with a record of the same epoch at the same offset are equal up to it (KIP-101). */
-function continues(own: Log, { endOffset, lastEpoch }: End): boolean {
+function continues(own: Log, other: Asking): boolean {
+  const { endOffset, lastEpoch } = other
   if (endOf(own).endOffset <= endOffset) return false
+  // A log that has begun anew has nothing to compare, and nothing to lose.
+  if (endOffset === 0 || (other.isEmptied && lastEpoch < 0)) return true
   const start = own.startOffset()
+  if (endOffset < start) return isDeleted(own, other)
+  if (endOffset === start) return lastEpoch >= 0 && own.epochAt(start - 1) === lastEpoch
   // A log that was copied after a compaction does not know where its epochs began.
   const known = endOfEpoch(own, lastEpoch)
-  if (endOffset > start)
-    return lastEpoch >= 0 && known.epoch === lastEpoch && known.endOffset >= endOffset
-  // The other log has only deleted records, unless an unclean election has let it go on from there.
+  return lastEpoch >= 0 && known.epoch === lastEpoch && known.endOffset >= endOffset
+}
+
+/** The other log has only deleted records, unless an unclean election has let it go on from there. */
+function isDeleted(own: Log, { endOffset, lastEpoch }: End): boolean {
+  const start = own.startOffset()
+  if (endOffset > start || endOf(own).endOffset <= endOffset) return false
   return lastEpoch <= (own.epochAt(start) ?? own.latestEpoch() ?? -1)
 }
 
@@ -63,7 +78,8 @@ export function serveReplicas(ports: Ports): void {
       const committed =
         ports.table.find(own)?.highWatermark ?? ports.store.checkpointedHighWatermark(own)
       if (continues(own, other)) logs.push(longer(own, committed, other, maxBytes))
-      else if (replaces(own, committed, other)) logs.push(diverging(own, committed, other))
+      else if (isDeleted(own, other) || replaces(own, committed, other))
+        logs.push(diverging(own, committed, other))
     }
     for (const each of topics) {
       for (const other of each.partitions) compare(each, other.partition, other)

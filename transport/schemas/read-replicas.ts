@@ -3,13 +3,16 @@
  * its partitions. It travels only over the link, so no listener serves it, and its key is not Kafka's.
  */
 import { api } from '../protocol/api.ts'
-import { array, int32, int64, records, string, tagged, uuid } from '../protocol/schema.ts'
+import { array, boolean, int32, int64, records, string, tagged, uuid } from '../protocol/schema.ts'
 
 /** `lastEpoch` is the leader epoch of the record before `endOffset`, or -1 if that is not known. */
 const end = { partition: int32, endOffset: int64, lastEpoch: int32 }
 
 /** The newest epoch that the log knows, even without records, and the epoch of the partition. */
 const epochs = { latestEpoch: tagged(0, int32, -1), leaderEpoch: tagged(1, int32, -1) }
+
+/** The log has no records, although its end is above 0. */
+const emptied = { isEmptied: tagged(2, boolean, false) }
 
 /** As in Fetch. It is set in place of records if the log in the request must be truncated first. */
 const diverging = { divergingEpoch: tagged(0, int32, -1), divergingEnd: tagged(1, int64, -1) }
@@ -25,7 +28,7 @@ export const ReadReplicas = api(
     topics: array({
       topic: string,
       topicId: uuid,
-      partitions: array({ ...end, ...epochs }),
+      partitions: array({ ...end, ...epochs, ...emptied }),
       /** Further partitions, which have no log. There may be a million, so they are only numbers. */
       empty: array(int32),
     }),
