@@ -383,7 +383,7 @@ export type LogStore = {
   space(directoryId: string): { totalBytes: number; usableBytes: number } | undefined
   /**
    * The broker epoch of the last clean shutdown. -1 after an unclean one, at the first start, and
-   * if a log was suspect or has changed.
+   * if a log was suspect, or it or its high watermark has changed.
    */
   previousBrokerEpoch(): number
   sinceLastRun(): SinceLastRun

@@ -2,9 +2,10 @@
  * `.kafka_cleanshutdown`: a clean stop writes this file last. The next run removes it, durably,
  * before it writes anything else (S3). It holds the broker epoch of the run that ended.
  *
- * Samsa adds a digest of the logs, which Kafka ignores. A start renames such a marker to
- * `.samsa_unchecked`, and removes that when the logs have proved to be the same, or when the broker
- * has made up for the difference. So no crash in between makes it forget that logs are missing (S21).
+ * Samsa adds a digest of the logs and the sum of their high watermarks, which Kafka ignores. A start
+ * renames such a marker to `.samsa_unchecked`, and removes that when the logs have proved to be the
+ * same, or when the broker has made up for the difference. So no crash in between makes it forget that
+ * logs are missing (S21).
  */
 import { type Disk, joinPath } from '../../system/disk/disk.ts'
 import { replaceFile } from './small-files.ts'
@@ -18,6 +19,8 @@ export type LastStop = {
   readonly previousBrokerEpoch: number
   /** The digest of the logs at the first clean stop that no start has checked yet. */
   readonly logsDigest: number | undefined
+  /** The sum of the high watermarks at the last stop, if that was clean. */
+  readonly committed: number | undefined
 }
 
 export function takeCleanMarker(disk: Disk, directory: string): LastStop {
@@ -32,6 +35,7 @@ export function takeCleanMarker(disk: Disk, directory: string): LastStop {
   return {
     previousBrokerEpoch: marker?.brokerEpoch ?? NO_BROKER_EPOCH,
     logsDigest: unchecked ?? marker?.logsDigest,
+    committed: marker?.committed,
   }
 }
 
@@ -48,8 +52,10 @@ export function writeCleanMarker(
   directory: string,
   brokerEpoch: number,
   samsaLogs?: number,
+  samsaCommitted?: number,
 ) {
-  replaceFile(disk, directory, CLEAN_MARKER, JSON.stringify({ version: 0, brokerEpoch, samsaLogs }))
+  const fields = { version: 0, brokerEpoch, samsaLogs, samsaCommitted }
+  replaceFile(disk, directory, CLEAN_MARKER, JSON.stringify(fields))
 }
 
 const wholeNumber = (value: unknown) => (Number.isSafeInteger(value) ? Number(value) : undefined)
@@ -58,7 +64,7 @@ const wholeNumber = (value: unknown) => (Number.isSafeInteger(value) ? Number(va
 function readMarker(disk: Disk, path: string) {
   const content = disk.readFile(path)
   if (content === undefined) return undefined
-  let fields: { brokerEpoch?: unknown; samsaLogs?: unknown } | null = null
+  let fields: Record<string, unknown> | null = null
   try {
     fields = JSON.parse(content.toString('utf8'))
   } catch {
@@ -67,5 +73,6 @@ function readMarker(disk: Disk, path: string) {
   return {
     brokerEpoch: wholeNumber(fields?.brokerEpoch),
     logsDigest: wholeNumber(fields?.samsaLogs),
+    committed: wholeNumber(fields?.samsaCommitted),
   }
 }

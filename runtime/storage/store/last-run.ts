@@ -23,6 +23,20 @@ export function digestOf({ logs }: DirectoryLogs): number {
   return sum
 }
 
+/** The sum of the high watermarks. It wraps around, so that it stays exact. */
+export function committedIn({ logs }: DirectoryLogs): number {
+  let sum = 0
+  for (const { isFuture, highWatermark = 0, form } of logs) {
+    const committed = Math.max(form.startOffset, Math.min(highWatermark, form.endOffset))
+    if (!isFuture) sum = (sum + (committed >>> 0)) >>> 0
+  }
+  return sum
+}
+
+/** A leader that resumed with another checkpoint would move its high watermark within its epoch (P5). */
+const hasOtherHighWatermarks = (place: DirectoryLogs): boolean =>
+  place.directory.committed !== undefined && place.directory.committed !== committedIn(place)
+
 /** Call it when the logs are loaded, and before any of them is written. */
 export function compareWithLastRun(all: readonly DirectoryLogs[], logger: Logger) {
   const places = all.filter(isOnline)
@@ -42,7 +56,7 @@ export function compareWithLastRun(all: readonly DirectoryLogs[], logger: Logger
   if (isChanged) logger.warn({}, 'the logs are not those that the last clean stop has left')
   else removeMarkers()
   const acceptChanges = isChanged ? removeMarkers : () => {}
-  const isWhole = !isChanged && suspect.length === 0
+  const isWhole = !isChanged && suspect.length === 0 && !places.some(hasOtherHighWatermarks)
   const epoch = isWhole ? commonEpoch(all) : NO_BROKER_EPOCH
   return { sinceLastRun: () => sinceLastRun, acceptChanges, previousBrokerEpoch: () => epoch }
 }

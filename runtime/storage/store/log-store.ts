@@ -30,7 +30,7 @@ import { closedLog } from './closed-log.ts'
 import type { Directories } from './directories.ts'
 import { createFuture } from './future-log.ts'
 import { expectEnd, keepWithHole, replaceByEmpty } from './holes.ts'
-import { compareWithLastRun, digestOf } from './last-run.ts'
+import { committedIn, compareWithLastRun, digestOf } from './last-run.ts'
 import { loadLogs } from './load-logs.ts'
 import { logOf } from './log.ts'
 import { settleCopies, settleDisplaced } from './log-copies.ts'
@@ -309,7 +309,13 @@ async function closeDirectory(place: DirectoryLogs, brokerEpoch: number) {
   try {
     await closeAllLogs(place)
     for (const name of CHECKPOINTS) await checkpoints[name].writeLater()
-    writeCleanMarker(directory.disk, directory.path, brokerEpoch, digestOf(place))
+    writeCleanMarker(
+      directory.disk,
+      directory.path,
+      brokerEpoch,
+      digestOf(place),
+      committedIn(place),
+    )
   } catch (error) {
     ignoreOffline(error)
   }
