@@ -5,6 +5,7 @@
  * Source: KIP-107; Kafka's DelayedDeleteRecords and lowWatermarkIfLeader.
  */
 import type { ErrorName } from '../../transport/protocol/errors.ts'
+import type { Timer } from '../../transport/timers.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Partition } from './partition.ts'
@@ -13,6 +14,13 @@ import { wakeAllFetches } from './wake-fetches.ts'
 export type Deleted = { error: ErrorName; lowWatermark: number }
 
 type Ports = { clock: Clock; image(): MetadataImage }
+
+const TIMED_OUT: Deleted = { error: 'REQUEST_TIMED_OUT', lowWatermark: -1 }
+/**
+ * How soon a deletion stops waiting for a fenced replica. It does not look at each change of the
+ * metadata: a deposed leader that catches up would see old fencings before it learns of its successor.
+ */
+const LOOK_MS = 500
 
 export function createDeletions({ clock, image }: Ports) {
   /** The lowest log start of all live replicas, including the leader's own. */
@@ -54,10 +62,17 @@ export function createDeletions({ clock, image }: Ports) {
         const now = outcome(partition, offset)
         if (now !== undefined) finish(now)
       }
-      const timer = clock.setTimeout(
-        () => finish({ error: 'REQUEST_TIMED_OUT', lowWatermark: -1 }),
-        timeoutMs,
-      )
+      let leftMs = timeoutMs
+      const wait = (): Timer => {
+        const ms = Math.min(leftMs, LOOK_MS)
+        leftMs -= ms
+        return clock.setTimeout(() => {
+          const now = outcome(partition, offset) ?? (leftMs > 0 ? undefined : TIMED_OUT)
+          if (now === undefined) timer = wait()
+          else finish(now)
+        }, ms)
+      }
+      let timer = wait()
       partition.startWaiters = new Set([...partition.startWaiters, look])
     })
   }

@@ -107,7 +107,6 @@ export function createHosting(ports: Ports) {
       if (row.context.isr.length > row.followers.length) continue
       leading.reviewJoiners(row)
       leading.advance(row)
-      for (const look of row.startWaiters) look()
       yield
     }
   }
