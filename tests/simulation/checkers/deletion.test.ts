@@ -25,6 +25,9 @@ function twoBrokers() {
       Object.assign(now, { ms: now.ms + 10_000, isFenced: second === 'fenced', start })
       checker.removed(orders, start)
     },
+    electSecond() {
+      now.leader = 2
+    },
     electSecondWith: (start: number) => () => {
       Object.assign(now, { isFenced: false, leader: 2, start })
       checker.sometimes()
@@ -44,6 +47,13 @@ test('a replica must not serve the records that were deleted before it was fence
   deleteBelow(10, 'live')
   deleteBelow(20, 'fenced')
   assert.throws(electSecondWith(0), /deleted records do not come back/)
+})
+
+test('a replica may serve the records that a deposed leader deleted while it took it for fenced', () => {
+  const { deleteBelow, electSecond, electSecondWith } = twoBrokers()
+  electSecond()
+  deleteBelow(10, 'fenced')
+  assert.not.throws(electSecondWith(0))
 })
 
 test('a repeated deletion binds a replica that is live again', () => {

@@ -3,7 +3,8 @@
  * change of leader. The check looks at the current leaders.
  *
  * As in Kafka, the answer does not wait for fenced replicas. Such a replica may be elected from the
- * ELR, or uncleanly, before it has heard of the deletion.
+ * ELR, or uncleanly, before it has heard of the deletion. It may even lead already, if a deposed leader
+ * answers by its outdated image.
  */
 import type { SimCluster } from '../world/cluster.ts'
 import type { PartitionOf } from './logs.ts'
@@ -67,8 +68,7 @@ export function checkDeletions(cluster: SimCluster, nowMs: () => number): Deleti
       const state = stateOf(of)
       noteFenced()
       const wasFenced = (id: number) => nowMs() - (fencedMs.get(id) ?? -Infinity) < ANSWER_MS_MAX
-      const unaware = state?.replicas.filter((id) => !state.isr.includes(id) && wasFenced(id)) ?? []
-      known.push({ ...of, below, unaware })
+      known.push({ ...of, below, unaware: state?.replicas.filter(wasFenced) ?? [] })
     },
     filesChanged(nodeId, hasLostStarts) {
       for (const { unaware } of known) if (hasLostStarts || unaware.length > 0) unaware.push(nodeId)
