@@ -242,6 +242,10 @@ export function createLogs(
     disks.set(nodeId, disk)
     dirty.set(nodeId, new Map())
     disk.watcher = {
+      // Without another segment, only the name of this one tells where the log ends.
+      created(path) {
+        if (isLog(path) && !views.has(keyOf(nodeId, folderOf(path)))) soil(nodeId, path, 0)
+      },
       wrote: (path, position) => soil(nodeId, path, position),
       renamed(from, to) {
         if (from.endsWith('-future') && !isAside(`${to}/`)) arrive(nodeId, to)

@@ -43,6 +43,7 @@ export type DiskFaults = {
 
 /** The events that the checker gets. Paths are the current ones. */
 export type DiskWatcher = {
+  created(path: string): void
   wrote(path: string, position: number): void
   renamed(from: string, to: string): void
   removed(path: string): void
@@ -157,6 +158,7 @@ export function createDisk(machine: Machine, random: SeededRandom): SimDisk {
     }
     const file = newFile()
     changeName(parent, { add: name, what: file })
+    disk.watcher?.created(path)
     return file
   }
 
