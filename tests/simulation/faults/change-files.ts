@@ -44,6 +44,7 @@ export type ChangeFiles = {
   seed: number
 }
 
+type Entries = readonly Pick<Entry, 'base' | 'last' | 'epoch'>[]
 type Replicated = { of: PartitionOf; state: PartitionState }
 type Ports = FaultPorts & { endOthers(): void; happened(name: string): void }
 
@@ -55,11 +56,18 @@ const SERVED_MS = 60_000
 /** The operator follows the advice for a damaged replica if the cluster has not helped itself by then. */
 const PATIENCE_MS = 10_000
 
-/** An old copy of a log ends in a record that was truncated since. */
-function hasDiverged(restored: readonly Entry[], former: readonly Entry[]): boolean {
+/**
+ * An old copy of a log ends in a record that was truncated since. The former log may have been shorter,
+ * or may have deleted that offset, so the other replicas are evidence, too.
+ */
+export function hasDiverged(restored: Entries, former: Entries, others: Entries[]): boolean {
   const end = restored.at(-1)
-  const later = end && former.find(({ last }) => last >= end.last)
-  return later !== undefined && later.base <= end!.last && later.epoch !== end!.epoch
+  if (
+    end === undefined ||
+    former.some(({ base, epoch }) => base === end.base && epoch === end.epoch)
+  )
+    return false
+  return [former, ...others].flat().some(({ base, epoch }) => base <= end.last && epoch > end.epoch)
 }
 
 /** The high watermark in the memory of a broker, or in the checkpoint beside its log. */
@@ -97,9 +105,11 @@ export function holders(
   function hasAll(id: number): boolean {
     // The stop of such a replica completes its reassignment, which may be committed much later.
     if (end > 0 && state.removingReplicas.includes(id)) return false
+    // A replica that is being added goes away if its reassignment is cancelled, and an unclean
+    // election prefers the others.
+    if (end > 0 && state.addingReplicas.includes(id)) return false
     if (end === 0 || state.isr.includes(id) || state.elr.includes(id)) return true
-    // A replica that is being added goes away if its reassignment is cancelled.
-    const view = state.addingReplicas.includes(id) ? undefined : logs.viewOf(id, of)
+    const view = logs.viewOf(id, of)
     if (last === undefined) return (view?.end ?? 0) >= end
     return view !== undefined && entryIn(view, last.base)?.crc === last.crc
   }
@@ -238,8 +248,8 @@ export function createChangeFilesFault(ports: Ports) {
   function change(node: SimNode, changes: FileChange[], backup: Backup, random: SeededRandom) {
     const before = backUp(node)
     const partitions = partitionsOf(node)
-    const entriesOf = ({ of }: Replicated) => checker.logs.viewOf(node.id, of)?.entries ?? []
-    const former = partitions.map(entriesOf)
+    const entriesAt = (id: number, { of }: Replicated) => checker.logs.viewOf(id, of)?.entries ?? []
+    const former = partitions.map((each) => entriesAt(node.id, each))
     const changed: string[] = []
     let unreadable: string[] = []
     node.disk.syncAll()
@@ -253,10 +263,13 @@ export function createChangeFilesFault(ports: Ports) {
     checker.logs.refresh()
     const isVisible = isLossVisible(node, changed)
     // Over TCP, a broker cannot ask the others for records. And it truncates only on proof.
+    const isOutdated = (each: Replicated, at: number) => {
+      const others = each.state.replicas.map((id) => entriesAt(id, each))
+      return hasDiverged(entriesAt(node.id, each), former[at]!, others)
+    }
     const isHelpless = (each: Replicated, at: number) =>
       mayBeLast(node, each) &&
-      ((cluster.isOverTcp && !isVisible) ||
-        (hasDiverged(entriesOf(each), former[at]!) && !isProvedOutdated(node, each)))
+      ((cluster.isOverTcp && !isVisible) || (isOutdated(each, at) && !isProvedOutdated(node, each)))
     // No other replica needs to have uncommitted records, so a hole between them may stay.
     const keepsHole = (each: Replicated, at: number) =>
       mayBeLast(node, each) &&
