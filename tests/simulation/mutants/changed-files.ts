@@ -139,8 +139,46 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'a follower keeps records that its leader cannot compare',
     rules: ['P4'],
-    patches: [instead('actors/replica/follower.ts', 'mayHaveDiverged', '() => false')],
-    run: { scenario: 'diverged-log-ends-at-the-log-start' },
+    patches: [instead('actors/replica/read.ts', 'cannotCompare', '() => false')],
+    run: { scenario: 'diverged-log-meets-a-leader-that-began-anew' },
+  },
+  {
+    name: 'a log forgets the epoch of its last deleted record',
+    rules: ['P10', 'scenario'],
+    patches: [
+      instead(
+        'runtime/storage/log/leader-epochs.ts',
+        'truncateEpochsFromStart',
+        '(epochs, first) => original(epochs, first + 1)',
+      ),
+    ],
+    run: { scenario: 'source-has-no-records-left' },
+  },
+  {
+    name: 'an old copy keeps its end before the log start of its source',
+    rules: ['P4'],
+    patches: [
+      instead(
+        offering,
+        'continues',
+        '(own, other) => original(own, other) || isDeleted(own, other)',
+      ),
+    ],
+    run: { scenario: 'old-copy-ends-at-the-log-start' },
+  },
+  {
+    name: 'a log that has begun anew is offered no records',
+    rules: ['P2', 'P3'],
+    patches: [instead(copying, 'describe', '(own) => ({ ...original(own), isEmptied: false })')],
+    run: { scenario: 'emptied-log-has-no-epochs' },
+  },
+  {
+    name: 'a broker resumes with other high watermarks',
+    rules: ['scenario', 'P5'],
+    patches: [
+      instead('runtime/storage/store/last-run.ts', 'hasOtherHighWatermarks', '() => false'),
+    ],
+    run: { scenario: 'leader-resumes-without-its-high-watermarks' },
   },
   {
     name: 'a source trusts where its epochs begin after a compaction',
