@@ -12,6 +12,8 @@ export function abortCleaning(log: LogState, fromOffset = 0) {
   const { cleaning } = log
   if (cleaning === undefined || fromOffset >= cleaning.endOffset) return
   cleaning.isAborted = true
+  // If a power cut brought a `.swap` file back, the log would no longer fit its summary (S22).
+  log.namesChanged = true
   dropDraft(log, cleaning)
 }
 

@@ -9,7 +9,7 @@ import { largestTimestamp } from '../segment/segment.ts'
 import { isCompacted } from '../validation/client-batch.ts'
 import { sizeOf } from './retention.ts'
 import { agingSince, segmentMsOf } from './roll.ts'
-import { activeSegment, firstSegment, type LogState } from './state.ts'
+import { activeSegment, firstSegment, type LogState, segmentIndexAt } from './state.ts'
 
 const FIELDS = [
   'startOffset',
@@ -77,10 +77,18 @@ export type Listed = { topicId: string; summary: Summary; epochs: EpochEntry[] }
  * The topic id, the numbers of the summary, the epochs with their start offsets, and a checksum,
  * joined by commas. The checksum also covers `files`, so the text is valid only beside these files.
  */
-export function formatListed({ topicId, summary, epochs }: Listed, files: string): string {
-  const pairs = epochs.flatMap(({ epoch, startOffset }) => [epoch, startOffset])
+export function formatListed({ topicId, epochs }: LogState, summary: Summary, files: string) {
+  // As at every start, epochs without records are left out.
+  const written = epochs.entries.filter(({ startOffset }) => startOffset < summary.endOffset)
+  const pairs = written.flatMap(({ epoch, startOffset }) => [epoch, startOffset])
   const values = [topicId, ...FIELDS.map((name) => summary[name]), ...pairs]
   return [...values, checksum(values.join(), files)].join()
+}
+
+/** Fits no files, so a start loads the log. It leaves out the segments that this start will drop. */
+export function listedAsOpen(log: LogState): string {
+  const segments = log.segments.slice(Math.max(0, segmentIndexAt(log, log.startOffset)))
+  return formatListed(log, summaryOf({ ...log, segments }), 'open')
 }
 
 /** The summary is undefined if the text has only a topic id. Call `fitsFiles` before you trust it. */

@@ -6,8 +6,9 @@ import type { Clock } from '../../../actors/ports/clock.ts'
 import { groupCommit } from '../files/group-commit.ts'
 import { closeLogCleanly } from '../log/close.ts'
 import { flush, syncFolder } from '../log/flush.ts'
+import { roll } from '../log/roll.ts'
 import { isSuspect, type LogState, segmentIndexAt } from '../log/state.ts'
-import { formatListed, summaryOf } from '../log/summary.ts'
+import { formatListed, listedAsOpen, summaryOf } from '../log/summary.ts'
 import { endsInGap } from '../log/truncate.ts'
 import { closedLog, describeFiles, isClosed } from './closed-log.ts'
 import { type DirectoryLogs, releaseFiles, type StoredLog } from './stored-logs.ts'
@@ -70,10 +71,13 @@ export async function closeIdleLogs(place: DirectoryLogs) {
 export async function closeAllLogs(place: DirectoryLogs) {
   const all = openLogs(place, (_, { hasFolder }) => hasFolder)
   await forEachLog(place, all, async ({ log, state }) => {
+    // Only an empty segment shows such an end. Without it, the next start would miss records.
+    if (!state.isGone && !log.isFuture && endsInGap(state)) roll(state, place.shared.clock.now())
     await closeLogCleanly(state, all.length >= MANY_LOGS, () => !state.isGone)
     if (state.isGone || log.isFuture || log.hasHole) return
-    list(place, log, log.topicId)
     shrink(place, log, state)
+    // The next start loads a log that is not at rest, but needs its summary to find a hole (S22).
+    if (!isClosed(log.form)) list(place, log, listedAsOpen(state))
   })
 }
 
@@ -92,13 +96,10 @@ const hasStateInMemory = ({ transactions, verifications }: LogState): boolean =>
 function shrink(place: DirectoryLogs, log: StoredLog, state: LogState) {
   if (!isAtRest(state) || state.dropsUnsynced || state.recoveryPoint < state.endOffset) return
   if (endsInGap(state)) return
-  const { config, epochs, cleanedTo, endOffset, hasFolder } = state
+  const { config, epochs, cleanedTo, hasFolder } = state
   const summary = hasFolder ? summaryOf(state) : undefined
   if (summary !== undefined) {
-    // As at every start, epochs without records are left out.
-    const written = epochs.entries.filter(({ startOffset }) => startOffset < endOffset)
-    const files = describeFiles(place.directory, state.path) ?? ''
-    list(place, log, formatListed({ topicId: log.topicId, summary, epochs: written }, files))
+    list(place, log, formatListed(state, summary, describeFiles(place.directory, state.path) ?? ''))
   }
   releaseFiles(state)
   log.form = closedLog(place, config, summary, epochs, cleanedTo)

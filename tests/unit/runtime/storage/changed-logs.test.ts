@@ -3,7 +3,19 @@ import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from '
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { append, type Bench, batchOf, logIn, of, readFrom, withStorage } from './support.ts'
+import type { Log, LogConfig } from '../../../../actors/ports/partition-log.ts'
+import { seededRandom } from '../../../simulation/world/random.ts'
+import { simulatedStorage } from './simulated-storage.ts'
+import {
+  append,
+  type Bench,
+  batchOf,
+  logConfig,
+  logIn,
+  of,
+  readFrom,
+  withStorage,
+} from './support.ts'
 
 const middleOf = ({ folder }: Bench) => join(folder, 'orders-0', '00000000000000000001.log')
 
@@ -27,6 +39,85 @@ test('a hole in a compacted log is found after a clean stop, and again after the
       await bench.stop(epoch)
     }
   })
+})
+
+const compacted: LogConfig = { ...logConfig, cleanupPolicy: ['compact'] }
+const limits = { mapBytesMax: 100_000, mapLoadFactor: 0.9, bytesPerSecondMax: 1e12 }
+const timestamp = 1_700_000_000_000
+const keyed = (key: string, more = {}) =>
+  batchOf([], { records: [{ key: Buffer.from(key), value: Buffer.from(key), timestamp }], ...more })
+const segmentPath = (offset: number) => `/data/orders-0/${String(offset).padStart(20, '0')}.log`
+
+/** A compacted log with a segment for each key. */
+async function withKeys(keys: string, seed = 1) {
+  const storage = simulatedStorage(seededRandom(seed), compacted, ['/data'])
+  const store = await storage.start()
+  const log = logIn(store, compacted)
+  for (const key of keys) {
+    log.roll()
+    append(log, keyed(key))
+  }
+  await storage.until(log.flush())
+  return { storage, store, log }
+}
+
+type Keyed = Awaited<ReturnType<typeof withKeys>>
+const producer = { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true }
+
+const restless: Record<string, (before: Keyed) => Promise<unknown>> = {
+  'has an open transaction': async ({ log }) => append(log, keyed('t', producer)),
+  async 'is suspect'(before) {
+    const { storage } = before
+    await storage.until(before.store.closeCleanly(1, []))
+    await storage.kill()
+    storage.disk.wipe(segmentPath(4))
+    before.store = await storage.start()
+    assert.ok(before.store.get(of)!.isSuspect())
+  },
+  async 'ends in a gap'({ log }) {
+    log.appendAsFollower(keyed('g', { baseOffset: 9, leaderEpoch: 0 }), 0)
+    log.truncateTo(7)
+  },
+  async 'is being cleaned'({ log }) {
+    void log.clean(5, timestamp, { ...limits, bytesPerSecondMax: 1e-3 })
+  },
+  async 'has a segment below its start'({ log }) {
+    void log.clean(5, timestamp, { ...limits, bytesPerSecondMax: 1e-3 })
+    log.advanceStartOffset(1)
+  },
+}
+
+for (const [name, prepare] of Object.entries(restless)) {
+  test(`a clean stop shows a later hole in a compacted log that ${name}`, async () => {
+    for (const isDeleted of [false, true]) {
+      const before = await withKeys('abcde')
+      await prepare(before)
+      const { storage, store } = before
+      const factsOf = (log: Log) => [
+        log.endOffset(),
+        log.isSuspect(),
+        log.lastStableOffset(log.endOffset()),
+      ]
+      const facts = factsOf(store.get(of)!)
+      await storage.until(store.closeCleanly(2, []))
+      await storage.kill()
+      if (isDeleted) storage.disk.wipe(segmentPath(2))
+      const found = (await storage.start()).get(of)!
+      assert.equal([found.hasHole === true, factsOf(found)], [isDeleted, facts])
+    }
+  })
+}
+
+test('a cleaning that a clean stop has ended looks like no hole after a power cut', async () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const { storage, store, log } = await withKeys('aaaaa', seed)
+    void log.clean(5, timestamp, limits)
+    const isSwapping = () => [...storage.disk.files()].some((path) => path.endsWith('.log.swap'))
+    while (!isSwapping()) await storage.pass(0.05)
+    await storage.until(store.closeCleanly(1, []))
+    await storage.cutPower()
+    assert.not.ok((await storage.start()).get(of)!.hasHole, `seed ${seed}`)
+  }
 })
 
 test('a shortened segment is found after a crash, and its log is set aside whole', async () => {
