@@ -86,7 +86,8 @@ export function extendCopy(copy: LogState, log: LogState, bytesMax: number): num
   for (let index = first; index < log.segments.length; index++) {
     const { baseOffset, sizeBytes } = segmentAt(log, index)
     const upTo = log.segments[index + 1]?.baseOffset ?? log.endOffset
-    if (sizeBytes === 0) skipGap(copy, baseOffset)
+    // A start takes a gap between two segments of a copy for a missing segment (S22).
+    if (sizeBytes === 0 && upTo === log.endOffset) skipGap(copy, baseOffset)
     if (baseOffset >= copy.endOffset) roll(copy, copy.shared.clock.now())
     const bytes = appendNext(copy, log, upTo, bytesMax)
     if (bytes > 0) return bytes

@@ -13,7 +13,7 @@ import { showsCompaction } from '../log/gaps.ts'
 import { epochAt } from '../log/leader-epochs.ts'
 import { sizeOf } from '../log/retention.ts'
 import { firstSegment, type LogState, mayHaveGaps, segmentAt } from '../log/state.ts'
-import { hasHoleMark, type Summary } from '../log/summary.ts'
+import { formatListed, hasHoleMark, type Summary, summaryOf, withHoleMark } from '../log/summary.ts'
 import { lastIndexedOffset } from '../segment/offset-index.ts'
 import { READS_MAX } from '../segment/read-batches.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -33,14 +33,32 @@ export async function hasHole(log: LogState, left: Summary | undefined, pause: P
     return left.sizeBytes !== sizeOf(log)
   }
   if (log.isForeign ? log.cleanedTo !== undefined : mayHaveGaps(log)) return false
-  const followsGap = ({ baseOffset }: Segment, at: number) =>
-    at > 0 && !reaches(log, segmentAt(log, at - 1), baseOffset)
-  if (!log.segments.some(followsGap)) return false
+  if (!hasGapBetweenSegments(log)) return false
   // Kafka's checkpoint names neither a formerly compacted log, nor one whose gaps came from its leader.
   if (!log.isForeign && !(await showsCompaction(log, log.segments, pause))) return true
   log.cleanedTo = log.startOffset
   return false
 }
+
+/**
+ * A future log has no summary, and needs none: it is never cleaned, and each of its segments begins
+ * where the one before ends. Kafka's begin at their first batch.
+ */
+export const futureHasHole = async (copy: LogState, pause: Pause) =>
+  copy.isForeign ? hasHole(copy, undefined, pause) : hasGapBetweenSegments(copy)
+
+/** Keeps the hole of a future log known when it becomes the log, which may have gaps. Durable on return. */
+export function markHole(copy: StoredLog) {
+  const state = use(copy)
+  // The former size is not known. Any other than the present one shows the hole.
+  copy.listed = withHoleMark(formatListed(state, { ...summaryOf(state), sizeBytes: 0 }, ''))
+  copy.place.checkpoints.list.write()
+}
+
+const hasGapBetweenSegments = (log: LogState): boolean =>
+  log.segments.some(
+    ({ baseOffset }, at) => at > 0 && !reaches(log, segmentAt(log, at - 1), baseOffset),
+  )
 
 /** Reads the end of the segment. If that seems too early, an index or a read may have been wrong. */
 function reaches({ shared: { files } }: LogState, segment: Segment, offset: number): boolean {

@@ -21,7 +21,7 @@ import { type Damage, firstSegment } from '../log/state.ts'
 import { fitsFiles, hasHoleMark, parseListed, withHoleMark } from '../log/summary.ts'
 import { closedLog, describeFiles, isClosed, originOf } from './closed-log.ts'
 import type { Directories } from './directories.ts'
-import { endsInOtherEpoch, hasHole } from './holes.ts'
+import { endsInOtherEpoch, futureHasHole, hasHole } from './holes.ts'
 import { type LogAsLeft, loadLog } from './load-log.ts'
 import { forgetMoved } from './log-copies.ts'
 import { folderOf, listFolders, METADATA_PARTITION, uniqueName } from './log-folders.ts'
@@ -246,6 +246,7 @@ async function loadFuture(
   const origin = { ...originOf(place, { ...of, topicId }, config), path }
   const state = await loadLog(origin, asLeft(place, partitionName(of)), pauseOf(logs.shared.clock))
   const future = keepFuture(place, origin, state)
+  if (await futureHasHole(state, pauseOf(logs.shared.clock))) future.hasHole = true
   logs.futures.push(future)
   return future
 }

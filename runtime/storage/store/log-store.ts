@@ -143,6 +143,8 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
     promote: (of) => takeOver(logs, present(byName.get(of), 'the copy is stored')),
     settleHole(of, how) {
       const log = present(byName.get(of), 'a log with a hole is stored')
+      // The log itself may come back from its offline directory, with records that no other has.
+      if (log.isFuture) return
       if (how === 'keep') keepWithHole(logs, log)
       else replaceByEmpty(logs, log)
     },

@@ -7,6 +7,7 @@
 import type { Log } from '../../../actors/ports/partition-log.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import { attachFuture } from './future-log.ts'
+import { markHole } from './holes.ts'
 import { discard, isOnline, type StoredLog, type StoredLogs } from './stored-logs.ts'
 import { promote } from './swap-future.ts'
 
@@ -44,7 +45,11 @@ function settle(
     if (!mayBeBehind(log, hasOfflineDirectory)) takeOver(logs, copy)
     return
   }
-  if (log?.form.hasFolder) return void attachFuture(logs, log, copy)
+  if (log?.form.hasFolder) {
+    if (copy.hasHole) copy.truncateFullyAndStartAt(log.startOffset())
+    copy.hasHole = false
+    return void attachFuture(logs, log, copy)
+  }
   logs.logger.warn(
     fieldsOf(copy),
     'unfinished copy of a log set aside, because the log itself is gone',
@@ -59,6 +64,7 @@ export function takeOver(logs: StoredLogs, copy: StoredLog) {
     'the log of a replica that was moving is gone; its copy takes over',
   )
   copy.future?.drop()
+  if (copy.hasHole) markHole(copy)
   logs.byName.delete(copy)
   promote(logs, copy)
 }

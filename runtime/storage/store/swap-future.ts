@@ -59,6 +59,7 @@ export function promote(logs: StoredLogs, copy: StoredLog) {
   seal(use(copy))
   const log = keep(logs, copy.place, copy, rename(copy))
   log.highWatermark = copy.highWatermark
+  if (copy.hasHole) Object.assign(log, { hasHole: true, listed: copy.listed })
   reopen(log)
 }
 

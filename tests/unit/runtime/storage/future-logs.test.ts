@@ -317,6 +317,66 @@ test('a copy takes over from a lost log only if the controller knows its directo
   }
 })
 
+for (const policy of ['delete', 'compact'] as const) {
+  async function copyWithHole() {
+    const begun = await begin({ cleanupPolicy: [policy] })
+    const { storage, store, log, target } = begun
+    const before = readAll(log)
+    store.createFuture(of, target, false)
+    copyAll(log)
+    await storage.until(store.closeCleanly(1, []))
+    await storage.kill()
+    const copied = [...storage.disk.files()].filter((path) => /future\/\d+\.log$/.test(path))
+    storage.disk.wipe(copied.sort()[1]!)
+    return { ...begun, before }
+  }
+
+  test(`a copy that lacks a segment takes over only as a log with a hole (${policy})`, async () => {
+    const { storage, target, restart } = await copyWithHole()
+    storage.disk.wipe('/old/orders-0')
+    for (const _ of ['takes over', 'after a crash']) {
+      const store = await restart(target)
+      assert.equal([store.get(of)!.isFuture, store.get(of)!.hasHole], [false, true])
+      await storage.until(store.checkpointFolders())
+      await storage.kill()
+    }
+  })
+
+  test(`a copy that lacks a segment waits for a log in an offline directory (${policy})`, async () => {
+    const { storage, target, restart, logDirs } = await copyWithHole()
+    storage.disk.faults.check = (_, path) => {
+      if (path.startsWith('/old')) throw new DiskError('EIO', path)
+    }
+    logDirs.reverse()
+    const store = await restart(target)
+    for (const how of ['keep', 'replace'] as const) store.settleHole(of, how)
+    assert.ok(store.get(of)!.isFuture)
+    store.promote(of)
+    assert.ok(store.get(of)!.hasHole)
+  })
+
+  test(`a copy that lacks a segment is made again if its log is there (${policy})`, async () => {
+    const { target, restart, before } = await copyWithHole()
+    const found = (await restart(target)).get(of)!
+    assert.ok(found.future!.replace())
+    assert.equal(readAll(found), before)
+  })
+}
+
+test('the gaps of compaction are no hole in a copy', async () => {
+  const { storage, store, log, target, restart } = await begin({ cleanupPolicy: ['compact'] })
+  for (let count = 0; count < 12; count++) append(log, keyed(count === 0 ? 'once' : 'again'))
+  await storage.until(log.clean(24, 1_700_000_000_000, limits))
+  store.createFuture(of, target, false)
+  copyAll(log)
+  const before = readAll(log)
+  await storage.until(store.closeCleanly(1, []))
+  await storage.kill()
+  storage.disk.wipe('/old/orders-0')
+  const found = (await restart(target)).get(of)!
+  assert.equal([found.hasHole === true, readAll(found)], [false, before])
+})
+
 test('the copy of a damaged log fails, and the log stays', async () => {
   const { storage, store, log, source, target, segments } = await begin()
   for (const _ of [1, 2]) await storage.until(store.closeIdle())
