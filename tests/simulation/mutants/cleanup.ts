@@ -87,6 +87,12 @@ export const cleanupMutants: Mutant[] = [
     run: { ...settled, faultyMs: 8_000, mix: calm, workload: ['compaction'] },
   },
   {
+    name: "an old copy of a log keeps the cleaner's offset",
+    rules: ['L8', 'scenario'],
+    patches: [instead('runtime/storage/store/old-copies.ts', 'distrustCleanerOffsets', '() => {}')],
+    run: { scenario: 'old-copy-was-not-compacted' },
+  },
+  {
     name: 'the cleaner tries only the dirtiest log, which it cannot clean',
     rules: ['L8', 'scenario'],
     patches: [
