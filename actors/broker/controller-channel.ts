@@ -7,8 +7,8 @@
  *         leader are given up at once, so their outcome is unknown. Repeating them is safe: Kafka's
  *         epochs fence them, or the answer is that the thing exists already. All copies of a
  *         forwarded change carry one id, by which the controller recognises a change that it has
- *         already decided (M9). So do the copies of an AlterPartition, since one that was refused
- *         must not be granted later (P1). A request is not repeated after its client has
+ *         already decided (M9). So do the copies of an AlterPartition (P1) and of an
+ *         AssignReplicasToDirs (S19). A request is not repeated after its client has
  *         disconnected, because the client may have asked another broker and continued from there.
  *
  *         Kafka's TCP has no such ids. There, a controller that may have got a forwarded change gets
@@ -35,6 +35,7 @@ import { ListPartitionReassignments } from '../../transport/schemas/46-list-part
 import { DescribeQuorum } from '../../transport/schemas/55-describe-quorum.ts'
 import { AlterPartition } from '../../transport/schemas/56-alter-partition.ts'
 import { Envelope } from '../../transport/schemas/58-envelope.ts'
+import { AssignReplicasToDirs } from '../../transport/schemas/73-assign-replicas-to-dirs.ts'
 import { RemoveRaftVoter } from '../../transport/schemas/81-remove-raft-voter.ts'
 import { DefaultPrincipalData } from '../../transport/schemas/records/principal.ts'
 import { addressBytes } from '../common/addresses.ts'
@@ -71,8 +72,12 @@ const readOnly: ReadonlySet<number> = new Set([ListPartitionReassignments.key, D
 const PRINCIPAL_VERSION = 0
 const VERSION_BYTES = 2
 
-/** The controller must not grant the copy of a request that it has refused (P1). */
-const isDecidedOnce = (api: Api): boolean => api.key === AlterPartition.key
+/**
+ * The controller must not grant the copy of an ISR change that it has refused (P1). No epoch orders
+ * the reports of directories, so a copy of one could undo a later one (S19).
+ */
+const isDecidedOnce = ({ key }: Api): boolean =>
+  key === AlterPartition.key || key === AssignReplicasToDirs.key
 
 /** A second copy of a forwarded change could have a second effect (M9). */
 const isSentOnce = (api: Api, link: Link): boolean =>

@@ -1,8 +1,9 @@
 /**
- * Decides a forwarded change, or a broker's own AlterPartition, only once, however many copies
- * arrive (M9). A repeated, duplicated or late copy gets the answer of the first one, or waits for
- * it. Without this, a late DeleteTopics would delete a new topic of the same name, and a late
- * AlterPartition would add a replica to the ISR for which its leader no longer waits (P1).
+ * Decides a request with an id only once, however many copies arrive (M9). A repeated, duplicated
+ * or late copy gets the answer of the first one, or waits for it. Without this, a late DeleteTopics
+ * would delete a new topic of the same name, a late AlterPartition would add a replica to the ISR
+ * for which its leader no longer waits (P1), and a late AssignReplicasToDirs would name a directory
+ * that the replica has left (S19).
  *
  * - A broker gives up after FORWARDED_MS, and the link drops messages that are older than their
  *   attempt. Answers are kept longer than that. Above a limit of bytes, the oldest ones are
@@ -27,10 +28,11 @@ const PER_ANSWER_BYTES = 256
 const PER_PARTITION_BYTES = 256
 
 type Kept = { answer: Response<Api>; bytes: number; answeredAt: number }
-type Content = {
+type Topics = { topics?: { partitions?: unknown[] }[] }
+type Content = Topics & {
   errorCode?: number
   responseData?: Buffer | null
-  topics?: { partitions?: unknown[] }[]
+  directories?: Topics[]
 }
 
 export function forwardedOnce(clock: Pick<Clock, 'monotonic'>, keptBytesMax = KEPT_BYTES_MAX) {
@@ -49,8 +51,9 @@ export function forwardedOnce(clock: Pick<Clock, 'monotonic'>, keptBytesMax = KE
   }
 
   function keep(key: string, answer: Response<Api>): void {
-    const { errorCode, responseData, topics = [] } = answer as Content
+    const { errorCode, responseData, directories = [answer as Topics] } = answer as Content
     if (errorCode === errorCodes.NOT_CONTROLLER) return
+    const topics = directories.flatMap((each) => each.topics ?? [])
     const partitionCount = topics.reduce((sum, { partitions = [] }) => sum + partitions.length, 0)
     const bytes =
       PER_ANSWER_BYTES + (responseData?.length ?? 0) + partitionCount * PER_PARTITION_BYTES

@@ -84,6 +84,12 @@ export const logMoveMutants: Mutant[] = [
     run: failedDirectory,
   },
   {
+    name: 'a copy of a directory report is applied again',
+    rules: ['S19', 'scenario'],
+    patches: [instead('actors/broker/controller-channel.ts', 'isDecidedOnce', '() => false')],
+    run: { scenario: 'late-copy-of-a-directory-report' },
+  },
+  {
     name: 'a future log has no high watermark',
     rules: ['scenario'],
     patches: [instead('runtime/storage/store/future-log.ts', 'takeHighWatermark', '() => {}')],
