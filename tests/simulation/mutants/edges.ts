@@ -224,6 +224,14 @@ export const edgeMutants: Mutant[] = [
     run: { scenario: 'route-split' },
   },
   {
+    name: 'a broker counts as dead if it is silent at another NATS server',
+    rules: ['N7', 'scenario'],
+    patches: [
+      instead('transport/links/nats/probe-connections.ts', 'verdictOf', "() => 'noResponders'"),
+    ],
+    run: { scenario: 'silent-behind-a-broken-route' },
+  },
+  {
     name: 'a node stays connected to an isolated NATS server',
     rules: ['scenario'],
     patches: [instead('transport/links/nats/route-watch.ts', 'moveTo', '() => {}')],

@@ -150,10 +150,8 @@ export function natsLink(options: NatsLinkOptions): Bus {
     isUp: () => up,
     connectProbesTo: probes.connectProbesTo,
     log: onTrouble,
-    isReachable: async (peer, timeoutMs, server) =>
-      server === undefined
-        ? (await ask(peer, timeoutMs)) === 'alive'
-        : probes.reaches(server, peer, timeoutMs),
+    probe: (peer, timeoutMs, server) =>
+      server === undefined ? ask(peer, timeoutMs) : probes.ask(server, peer, timeoutMs),
   })
   const duplicateId = watchDuplicateId({
     self,

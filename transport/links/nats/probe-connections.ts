@@ -5,7 +5,7 @@
  */
 
 import type { Timer, Timers } from '../../timers.ts'
-import type { Endpoint } from '../link.ts'
+import { type Endpoint, LinkError, type ProbeVerdict } from '../link.ts'
 import type { NatsLane } from './lane.ts'
 import { alive } from './subjects.ts'
 
@@ -27,6 +27,10 @@ type ProbeConnection = { lane: NatsLane; timer: Timer | undefined }
  */
 const BEFORE_REPORT_MS = 3_000
 const AFTER_REFUSAL_MS = 60_000
+
+/** If the connection ends before the answer, the peer may have got the probe, too. */
+const verdictOf = (error: unknown): ProbeVerdict =>
+  error instanceof LinkError && error.failure === 'noResponders' ? 'noResponders' : 'silent'
 
 export function probeConnections({ clusterId, clock, open, isUp, onRefused }: Ports) {
   const probes = new Map<number, ProbeConnection>()
@@ -65,21 +69,20 @@ export function probeConnections({ clusterId, clock, open, isUp, onRefused }: Po
     void lane.close()
   }
 
+  /** Never rejects. The verdict is 'unknown' if that server cannot be reached. */
+  async function ask(server: number, peer: Endpoint, timeoutMs: number): Promise<ProbeVerdict> {
+    const lane = probes.get(server)?.lane
+    if (!lane?.isUp()) return 'unknown'
+    const subject = alive(clusterId, peer.nodeId, peer.incarnationId)
+    return lane.ask(subject, peer, [], timeoutMs).then(() => 'alive', verdictOf)
+  }
+
   return {
     /** Opens probe connections to these servers, and closes all others. */
     connectProbesTo(servers: readonly number[]): void {
       for (const [server, probe] of probes) if (!servers.includes(server)) close(server, probe)
       for (const server of servers) if (!probes.has(server)) connect(server)
     },
-    /** Never rejects. The result is also false if that server cannot be reached. */
-    async reaches(server: number, peer: Endpoint, timeoutMs: number): Promise<boolean> {
-      const lane = probes.get(server)?.lane
-      if (!lane?.isUp()) return false
-      const subject = alive(clusterId, peer.nodeId, peer.incarnationId)
-      return lane.ask(subject, peer, [], timeoutMs).then(
-        () => true,
-        () => false,
-      )
-    },
+    ask,
   }
 }

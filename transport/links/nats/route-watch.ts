@@ -10,7 +10,7 @@
  * swap places.
  */
 import type { LinkClock, Timer } from '../../timers.ts'
-import type { Endpoint } from '../link.ts'
+import type { Endpoint, ProbeVerdict } from '../link.ts'
 
 /** The servers that the node may use, by their index in its list. */
 export type ServerChoice = {
@@ -28,7 +28,7 @@ type Ports = {
   /** Keeps connections to these servers, and to no others, so that peers can be probed there. */
   connectProbesTo(servers: readonly number[]): void
   /** Probes a peer through the node's own server, or through another one. Never rejects. */
-  isReachable(peer: Endpoint, timeoutMs: number, server?: number): Promise<boolean>
+  probe(peer: Endpoint, timeoutMs: number, server?: number): Promise<ProbeVerdict>
   /** Writes a sentence to the log. */
   log(what: string): void
 }
@@ -68,7 +68,7 @@ const CONFIRM_MS = 200
 const PEERS_MAX = 4_096
 
 export function watchRoutes(ports: Ports) {
-  const { self, clock, servers, isUp, isReachable, log } = ports
+  const { self, clock, servers, isUp, probe, log } = ports
   const peers = new Map<number, Peer>()
   let timer: Timer | undefined
   let isSearching = false
@@ -78,10 +78,8 @@ export function watchRoutes(ports: Ports) {
   const wait = (ms: number) => new Promise<void>((resolve) => void clock.setTimeout(resolve, ms))
 
   async function reachableOf(known: readonly Endpoint[], server?: number): Promise<Endpoint[]> {
-    const reachable = await Promise.all(
-      known.map((peer) => isReachable(peer, PROBE_TIMEOUT_MS, server)),
-    )
-    return known.filter((_, at) => reachable[at])
+    const verdicts = await Promise.all(known.map((peer) => probe(peer, PROBE_TIMEOUT_MS, server)))
+    return known.filter((_, at) => verdicts[at] === 'alive')
   }
 
   const others = () => servers.names.map((_, at) => at).filter((at) => at !== servers.current())
@@ -139,14 +137,12 @@ export function watchRoutes(ports: Ports) {
   }
 
   /**
-   * Whether a peer that this node's server does not know answers through another server. Then it is
-   * alive.
+   * Whether a peer that this node's server does not know may listen at another server. Silence there
+   * is no sign that it has ended: it may stand still, or its answer may be lost (N7).
    */
   async function isElsewhere(peer: Endpoint, timeoutMs: number): Promise<boolean> {
-    const reachable = await Promise.all(
-      others().map((server) => isReachable(peer, timeoutMs, server)),
-    )
-    return reachable.includes(true)
+    const verdicts = await Promise.all(others().map((server) => probe(peer, timeoutMs, server)))
+    return verdicts.includes('alive') || verdicts.includes('silent')
   }
 
   return {

@@ -51,7 +51,8 @@ async function play({ at, broken, dead = [], tied = [] }: World): Promise<string
       },
       isUp: () => true,
       connectProbesTo() {},
-      isReachable: async ({ nodeId }, _, server = at[self]!) => reaches(server, nodeId),
+      probe: async ({ nodeId }, _, server = at[self]!) =>
+        reaches(server, nodeId) ? 'alive' : 'noResponders',
       log() {},
     })
     for (const peer of at.keys()) watch.heard(endpoint(peer), clock.monotonic())
