@@ -29,6 +29,7 @@ import { dropDraft, isStopped } from '../log/cleaning.ts'
 import { flush, syncIndexes, syncLogFile } from '../log/flush.ts'
 import { type Cleaning, type LogState, segmentAt } from '../log/state.ts'
 import { walkLog } from '../log/walk.ts'
+import { type Producers, updateProducers } from '../producers/state.ts'
 import { OFFSET_ENTRY_BYTES } from '../segment/offset-index.ts'
 import { appendToSegment, closeIndexes, fitsSegment, type Segment } from '../segment/segment.ts'
 import { TIME_ENTRY_BYTES } from '../segment/time-index.ts'
@@ -58,6 +59,8 @@ type Run = {
   limits: CleanerLimits
   range: CleanRange
   transactions: Transactions
+  /** The state at the end of the range, of the producers that have not expired. */
+  producers: Producers
   nowMs: number
 }
 
@@ -83,7 +86,15 @@ export async function clean(
   log.cleaning = cleaning
   const transactions = noTransactions()
   try {
-    return await cleanAll({ log, cleaning, limits, range, transactions, nowMs })
+    return await cleanAll({
+      log,
+      cleaning,
+      limits,
+      range,
+      transactions,
+      producers: new Map(),
+      nowMs,
+    })
   } catch (error) {
     if (error instanceof Stopped) return undefined
     throw error
@@ -138,6 +149,7 @@ async function readTransactions(run: Run): Promise<boolean> {
   for (const segment of log.segments.slice(0, range.segments)) {
     await eachBatch(run, segment, 'headers', (b, at) => {
       noteTransaction(transactions, b, at)
+      if (log.producers.has(producerId(b, at))) updateProducers(run.producers, [], b, at)
       return HEADER_COST
     })
   }
@@ -290,7 +302,7 @@ function filtered(
   at: number,
   isTight: boolean,
 ): Buffer | undefined {
-  const { log, nowMs, range, transactions } = run
+  const { nowMs, range, transactions } = run
   const isMarker = isMarkerWithoutData(transactions, b, at)
   const isPast = (deleteHorizon(b, at) ?? Number.POSITIVE_INFINITY) <= nowMs
   const isDiscarded = isControl(b, at) ? isMarker && isPast : isAborted(transactions, b, at)
@@ -300,7 +312,7 @@ function filtered(
     keeps: (record) =>
       !isDiscarded &&
       (isControl(b, at) || record.offset > map.latestOffset || !isSuperseded(record)),
-    keepsHeader: nextOffset(b, at) === range.endOffset || isLastOfProducer(log, b, at),
+    keepsHeader: nextOffset(b, at) === range.endOffset || isLastOfProducer(run, b, at),
     isMarkerWithoutData: isMarker,
     newHorizonMs: deleteHorizonFrom(run),
     isTight,
@@ -310,10 +322,13 @@ function filtered(
 /** How long consumers can still read the tombstones that this cleaning finds first (S15). */
 const deleteHorizonFrom = ({ log, nowMs }: Run): number => nowMs + log.config.deleteRetentionMs
 
-/** A restart restores the producer's sequence and epoch from its last batch. */
-function isLastOfProducer(log: LogState, b: Buffer, at: number): boolean {
+/**
+ * A restart or a new replica restores the producer's sequence and epoch from its last batch. Batches
+ * behind the range do not count, since they may still be truncated (I4).
+ */
+function isLastOfProducer({ producers }: Run, b: Buffer, at: number): boolean {
   if (!hasProducerId(b, at)) return false
-  const entry = log.producers.get(producerId(b, at))
+  const entry = producers.get(producerId(b, at))
   if (entry === undefined) return false
   const last = entry.batches.at(-1)
   if (last !== undefined) return last.lastOffset === lastOffset(b, at)
