@@ -20,6 +20,7 @@ import {
   isControl,
   lastOffset,
   nextOffset,
+  partitionLeaderEpoch,
   producerEpoch,
   producerId,
 } from '../../../transport/records/batch.ts'
@@ -61,6 +62,8 @@ type Run = {
   transactions: Transactions
   /** The state at the end of the range, of the producers that have not expired. */
   producers: Producers
+  /** The leader epoch of the last batch that was copied or removed. */
+  epoch: number
   nowMs: number
 }
 
@@ -93,6 +96,7 @@ export async function clean(
       range,
       transactions,
       producers: new Map(),
+      epoch: 0,
       nowMs,
     })
   } catch (error) {
@@ -123,8 +127,8 @@ async function cleanAll(run: Run): Promise<Cleaned | undefined> {
     log.cleanedTo = run.range.firstDirtyOffset
     await log.checkpoints.cleanerOffsets.writeLater()
   }
-  // After compaction, batches no longer show where their epochs began. Write the recovery point
-  // first, so that no recovery has to read epochs from compacted batches.
+  // Batches that Kafka or an older Samsa has compacted do not show where their epochs began. Write
+  // the recovery point first, so that no recovery has to read epochs from compacted batches.
   await log.checkpoints.recoveryPoints.writeLater()
   throwIfStopped(run)
   let bytesAfter = 0
@@ -312,7 +316,10 @@ function filtered(
     keeps: (record) =>
       !isDiscarded &&
       (isControl(b, at) || record.offset > map.latestOffset || !isSuperseded(record)),
-    keepsHeader: nextOffset(b, at) === range.endOffset || isLastOfProducer(run, b, at),
+    keepsHeader:
+      beginsEpoch(run, b, at) ||
+      nextOffset(b, at) === range.endOffset ||
+      isLastOfProducer(run, b, at),
     isMarkerWithoutData: isMarker,
     newHorizonMs: deleteHorizonFrom(run),
     isTight,
@@ -321,6 +328,16 @@ function filtered(
 
 /** How long consumers can still read the tombstones that this cleaning finds first (S15). */
 const deleteHorizonFrom = ({ log, nowMs }: Run): number => nowMs + log.config.deleteRetentionMs
+
+/**
+ * A replica that copies the log learns from the batches where each leader epoch began. If that seemed
+ * later, it would let its followers keep diverging records (P4). Call it for every batch, in order.
+ */
+function beginsEpoch(run: Run, b: Buffer, at: number): boolean {
+  const before = run.epoch
+  run.epoch = Math.max(before, partitionLeaderEpoch(b, at))
+  return run.epoch > before
+}
 
 /**
  * A restart or a new replica restores the producer's sequence and epoch from its last batch. Batches

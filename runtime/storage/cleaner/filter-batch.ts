@@ -62,7 +62,7 @@ export type RawRecord = {
 
 export type BatchRule = {
   keeps: (record: RawRecord) => boolean
-  /** Keep the header if no record remains: this is the last batch of the log or of a producer. */
+  /** Keep the header if no record remains: it begins an epoch, or ends the range or a producer's batches. */
   keepsHeader: boolean
   /** This batch is a marker whose data is gone. */
   isMarkerWithoutData: boolean

@@ -270,7 +270,8 @@ test('after a process dies at any disk call, the last value of each key is still
           assert.is(last.get(`only ${k}`), `${k * 4 + 3}`, `after ${left}`)
         again.reconfigure(config)
         await compact(again, bench)
-        assert.is(show(again).length, 4, `after ${left}`)
+        // Four values, and the headers with which the epochs 1 and 3 begin.
+        assert.is(show(again).length, 6, `after ${left}`)
         await until(
           () => !named(bench, '').some((name) => /swap|cleaned/.test(name)),
           'no leftovers',
