@@ -373,8 +373,8 @@ const damageOf = (found: Damage): Damage | undefined =>
 function settle(log: LogState, recoveryPoint: number, heldEnd: number) {
   const { endOffset, startOffset } = log
   log.damage = damageOf({ endOffset, recoveryPoint, heldEnd })
-  // The cleaner has never seen the records that will be appended there.
-  if (log.cleanedTo !== undefined) log.cleanedTo = Math.min(log.cleanedTo, endOffset)
+  // The log may be a copy from before the cleaning, so all of it counts as dirty (L8).
+  if ((log.cleanedTo ?? 0) > endOffset) log.cleanedTo = Math.min(startOffset, endOffset)
   if (endOffset < startOffset) {
     // Without this, the truncation would write the log starts, and that file would lack all logs
     // that are not loaded yet.

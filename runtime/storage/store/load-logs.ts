@@ -17,7 +17,7 @@ import { NO_BROKER_EPOCH } from '../files/clean-marker.ts'
 import { PARTITION_METADATA, readTopicId } from '../files/partition-metadata.ts'
 import { pauseOf } from '../files/pause.ts'
 import { epochAt } from '../log/leader-epochs.ts'
-import { type Damage, firstSegment } from '../log/state.ts'
+import { type Damage, firstSegment, type LogState } from '../log/state.ts'
 import { fitsFiles, hasHoleMark, parseListed, withHoleMark } from '../log/summary.ts'
 import { closedLog, describeFiles, isClosed, originOf } from './closed-log.ts'
 import type { Directories } from './directories.ts'
@@ -113,9 +113,9 @@ function updateCheckpoints(place: DirectoryLogs) {
       Math.max(place.left.recoveryPoints.get(name) ?? 0, firstSegment(form).baseOffset)
   const all = [...place.logs]
   if (all.some(isAhead)) place.checkpoints.recoveryPoints.write()
-  const hasNewGaps = ({ name, form }: StoredLog) =>
-    form.cleanedTo !== undefined && !place.left.cleanerOffsets.has(name)
-  if (all.some(hasNewGaps)) place.checkpoints.cleanerOffsets.write()
+  const hasOtherCleanerOffset = ({ name, form }: StoredLog) =>
+    form.cleanedTo !== undefined && form.cleanedTo !== place.left.cleanerOffsets.get(name)
+  if (all.some(hasOtherCleanerOffset)) place.checkpoints.cleanerOffsets.write()
   // The next write outdates the summary, and a crash would then bring deleted records back (P23).
   const hasUnstoredStart = ({ name, form }: StoredLog) =>
     isClosed(form) &&
@@ -227,7 +227,16 @@ async function load(logs: StoredLogs, place: DirectoryLogs, of: TopicPartition, 
     log.epochAtStop = (offset) => epochAt({ entries: atStop.epochs, changed: false }, offset)
   // The summary stays, so that the next start finds the hole, too, even without the marker.
   if (isListed) log.listed = log.hasHole && atStop !== undefined ? withHoleMark(text) : topicId
+  if (log.hasHole || state.damage !== undefined) distrustCleanerOffset(state)
   return log
+}
+
+/**
+ * The cleaner's checkpoint stays when somebody restores an old copy of a folder. The cleaner would then
+ * never read the keys below that offset, but remove the tombstones there, so deleted values came back (L8).
+ */
+function distrustCleanerOffset(log: LogState) {
+  if (log.cleanedTo !== undefined) log.cleanedTo = log.startOffset
 }
 
 /** @returns undefined if the folder names no topic id, and was set aside */

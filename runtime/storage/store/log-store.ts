@@ -35,7 +35,6 @@ import { loadLogs } from './load-logs.ts'
 import { logOf } from './log.ts'
 import { settleCopies, settleDisplaced } from './log-copies.ts'
 import { createLogIndex } from './log-index.ts'
-import { distrustCleanerOffsets } from './old-copies.ts'
 import { settleFutures, takeOver } from './settle-futures.ts'
 import { closeShared, createShared } from './shared.ts'
 import { CHECKPOINTS, checkpointFiles, readCheckpoints } from './store-checkpoints.ts'
@@ -81,7 +80,6 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
   const logs = await emptyStore(options)
   const { byName, logger, places, shared } = logs
   await loadLogs(logs, directories, configOf)
-  distrustCleanerOffsets(logs)
 
   const hasOfflineDirectory = () => directories.failed.length > 0 || !places.every(isOnline)
 

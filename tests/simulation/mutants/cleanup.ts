@@ -89,7 +89,7 @@ export const cleanupMutants: Mutant[] = [
   {
     name: "an old copy of a log keeps the cleaner's offset",
     rules: ['L8', 'scenario'],
-    patches: [instead('runtime/storage/store/old-copies.ts', 'distrustCleanerOffsets', '() => {}')],
+    patches: [instead('runtime/storage/store/load-logs.ts', 'distrustCleanerOffset', '() => {}')],
     run: { scenario: 'old-copy-was-not-compacted' },
   },
   {

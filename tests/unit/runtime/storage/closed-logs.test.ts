@@ -157,15 +157,15 @@ test('a start loads a closed log whose files have changed, and finds the damage'
   assert.equal([openIn(store), store.get(of)?.isSuspect()], [1, true])
 })
 
-test('a start loads a closed log if the checkpoint of the cleaner lies above its end', async () => {
+test('a log counts as dirty from its start if the checkpoint of the cleaner lies above its end', async () => {
   const { storage, disk, closeIdle } = await withLogs(1)
   await storage.kill()
-  // A recovery that shortens a log leaves this file as it is.
+  // The file stays when somebody restores an old copy of the folder.
   disk.writeFile('/data/cleaner-offset-checkpoint', Buffer.from('0\n1\norders 0 5\n'))
   await closeIdle(await storage.start())
   await storage.kill()
   await storage.until((await storage.start()).closeCleanly(7, []))
-  assert.is(String(disk.readFile('/data/cleaner-offset-checkpoint')), '0\n1\norders 0 1\n')
+  assert.is(String(disk.readFile('/data/cleaner-offset-checkpoint')), '0\n1\norders 0 0\n')
 })
 
 test('damage that shows only when a log is opened fails the directory, and the next start recovers', async () => {
