@@ -57,17 +57,22 @@ const hasDiverged = ({ fetchOffset, lastFetchedEpoch }: FetchEntry, known: Diver
   known.epoch < lastFetchedEpoch || known.endOffset < fetchOffset
 
 /**
- * A log that has begun anew does not know the epoch before its start. A follower whose log ends there
- * may have other records than were committed, and would later take their retries for duplicates.
- * Kafka lets it keep them. A member of the ISR has the committed ones.
+ * Whether the log has lost its beginning and knows only later epochs. It cannot tell where this one
+ * ended: `endOfEpoch` names its first batch, which may follow a gap of compaction.
+ */
+export const beganAnewAfter = (log: Log, epoch: number): boolean =>
+  log.startOffset() > 0 && log.epochAt(endOfEpoch(log, epoch).endOffset - 1) === undefined
+
+/**
+ * A follower whose log ends before the first batch of the leader may have other records than were
+ * committed, and would later take their retries for duplicates. Kafka lets it keep them. A member of
+ * the ISR has the committed ones.
  */
 function cannotCompare(entry: FetchEntry, { context }: Partition, log: Log): boolean {
   const { fetchOffset, highWatermark, session } = entry
-  if (highWatermark >= fetchOffset || highWatermark < 0 || fetchOffset > log.startOffset())
-    return false
+  if (highWatermark >= fetchOffset || highWatermark < 0) return false
   if (session.replicaId < 0 || context.isr.includes(session.replicaId)) return false
-  const isSameEpoch = log.epochAt(fetchOffset) === entry.lastFetchedEpoch
-  return !isSameEpoch && log.epochAt(fetchOffset - 1) === undefined
+  return beganAnewAfter(log, entry.lastFetchedEpoch)
 }
 
 /** Checks the position of an entry without reading records. */

@@ -143,6 +143,18 @@ export const changedFileMutants: Mutant[] = [
     run: { scenario: 'diverged-log-meets-a-leader-that-began-anew' },
   },
   {
+    name: 'a leader takes the gap before its first batch for part of the epoch before',
+    rules: ['P4', 'scenario'],
+    patches: [
+      instead(
+        'actors/replica/read.ts',
+        'cannotCompare',
+        '(entry, of, log) => entry.fetchOffset <= log.startOffset() && original(entry, of, log)',
+      ),
+    ],
+    run: { scenario: 'log-starts-in-a-gap' },
+  },
+  {
     name: 'a log forgets the epoch of its last deleted record',
     rules: ['P10', 'scenario'],
     patches: [

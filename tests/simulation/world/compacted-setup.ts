@@ -4,7 +4,8 @@ import { batches } from '../../../transport/records/batch.ts'
 import { records } from '../../../transport/records/records.ts'
 import { produceTo } from '../clients/raw-produce.ts'
 import type { SimNode } from './cluster.ts'
-import type { Harness } from './harness.ts'
+import { type Harness, quietScript } from './harness.ts'
+import { restarts } from './restart-setup.ts'
 import type { Script } from './script.ts'
 
 export const topic = 'compacted'
@@ -32,17 +33,21 @@ export function valuesOn({ disk }: SimNode, key: string): (string | null)[] {
   return found
 }
 
-/** Writes to broker 1. */
+/** Writes to broker 1, unless a call names another one. */
 export function keyedWriter(harness: Harness) {
   const client = harness.client('keyed')
   let others = 0
-  async function put(key: string, value: string | null): Promise<void> {
+  function send(key: string, value: string | null, to = 1) {
     const batch = { topic, partition: 0, records: [{ key, value }] }
-    const sent = produceTo(client, harness.node(1).address, batch)
-    const { error } = await harness.within(9_000, 'the record is answered', sent)
+    const sent = produceTo(client, harness.node(to).address, batch)
+    return harness.within(9_000, 'the record is answered', sent)
+  }
+  async function put(key: string, value: string | null, to = 1): Promise<void> {
+    const { error } = await send(key, value, to)
     harness.require(error === errorCodes.NONE, 'the record is stored', { error })
   }
   return {
+    send,
     put,
     /** The cleaner only cleans closed segments, and a later record closes a segment. */
     async roll(forMs: number): Promise<void> {
@@ -52,4 +57,39 @@ export function keyedWriter(harness: Harness) {
       }
     },
   }
+}
+
+export const startInGapScript = (seed: number) =>
+  withCompacted(quietScript(seed, { controllers: 1 }), [1, 2, 3], {
+    'segment.ms': '100',
+    'min.insync.replicas': '1',
+  })
+
+/**
+ * Broker 1 is killed with uncommitted records at offsets 1 and 2. Broker 2 compacts its own ones there,
+ * and deletes up to offset 2. Broker 3 copies that log, whose first batch is at offset 4, and leads alone.
+ */
+export async function leaveStartInGap(harness: Harness) {
+  const { until, stop, start, deleteBefore } = restarts(harness)
+  const { send, put } = keyedWriter(harness)
+  const state = () => harness.partition(topic)
+  // The checkers expect compaction only where the script has the policy `compact` alone.
+  harness.act({ do: 'alterConfig', topic, key: 'cleanup.policy', value: 'compact,delete' })
+  await harness.pass(500)
+  await stop(3)
+  await put('committed', 'a')
+  harness.intercept(({ from, what }) => from === 1 && what === 'Fetch answer')
+  for (const value of 'bc') await send('never committed', value)
+  harness.cluster.kill(harness.node(1))
+  await until('broker 2 leads', () => state().leader === 2)
+  harness.intercept(() => false)
+  for (const value of 'defg') await put('replaced', value, 2)
+  await harness.pass(200)
+  await put('last', 'h', 2)
+  await until('its log is compacted', () => valuesOn(harness.node(2), 'replaced').length === 1)
+  const { errorCode } = await deleteBefore(harness.node(2), 2, topic)
+  harness.require(errorCode === errorCodes.NONE, 'the records are deleted', { errorCode })
+  start(3)
+  await until('broker 3 has copied the log', () => state().isr.includes(3))
+  await stop(2)
 }

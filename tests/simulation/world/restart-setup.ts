@@ -32,9 +32,9 @@ export function restarts(harness: Harness) {
       const { acked } = await harness.within(20_000, 'the write ends', harness.send(values))
       harness.require(acked, 'the records are acknowledged')
     },
-    async deleteBefore(leader: SimNode, offset: number) {
-      checker.partitions.deleting(harness.row(leader), offset)
-      const topics = [{ name: 'first', partitions: [{ partitionIndex: 0, offset }] }]
+    async deleteBefore(leader: SimNode, offset: number, name = 'first') {
+      checker.partitions.deleting(harness.row(leader, name), offset)
+      const topics = [{ name, partitions: [{ partitionIndex: 0, offset }] }]
       const body = { topics, timeoutMs: 3_000 }
       const asked = harness.client('deleter').request(leader.address, DeleteRecords, 2, body)
       return (await harness.within(5_000, 'the deletion ends', asked)).topics[0]!.partitions[0]!
