@@ -5,7 +5,7 @@ import { refuse } from '../../transport/protocol/errors.ts'
 import { ReadReplicas } from '../../transport/schemas/read-replicas.ts'
 import type { Log, LogStore } from '../ports/partition-log.ts'
 import { checkSize } from './partition-map.ts'
-import { empty, endOfEpoch, readRecords } from './read.ts'
+import { beganAnewAfter, empty, endOfEpoch, readRecords } from './read.ts'
 import type { ReplicaTable } from './table.ts'
 
 type Ports = { link: Link; store: LogStore; table: ReplicaTable; isStopped(): boolean }
@@ -37,18 +37,24 @@ function continues(own: Log, other: Asking): boolean {
   if (endOf(own).endOffset <= endOffset) return false
   // A log that has begun anew has nothing to compare, and nothing to lose.
   if (endOffset === 0 || (other.isEmptied && lastEpoch < 0)) return true
-  const start = own.startOffset()
-  if (endOffset < start) return isDeleted(own, other)
-  if (endOffset === start) return lastEpoch >= 0 && own.epochAt(start - 1) === lastEpoch
+  if (endOffset < own.startOffset()) return isDeleted(own, other)
+  if (lastEpoch < 0 || beganAnewAfter(own, lastEpoch)) return false
   // A log that was copied after a compaction does not know where its epochs began.
   const known = endOfEpoch(own, lastEpoch)
-  return lastEpoch >= 0 && known.epoch === lastEpoch && known.endOffset >= endOffset
+  return known.epoch === lastEpoch && known.endOffset >= endOffset
 }
 
-/** The other log has only deleted records, unless an unclean election has let it go on from there. */
+/**
+ * The other log has only deleted or compacted records, unless an unclean election has let it go on
+ * from there.
+ */
 function isDeleted(own: Log, { endOffset, lastEpoch }: End): boolean {
   const start = own.startOffset()
-  if (endOffset > start || endOf(own).endOffset <= endOffset) return false
+  if (endOf(own).endOffset <= endOffset) return false
+  if (endOffset > start) {
+    const endsInFirstGap = own.epochAt(endOffset - 1) === undefined
+    return lastEpoch >= 0 && endsInFirstGap && beganAnewAfter(own, lastEpoch)
+  }
   return lastEpoch <= (own.epochAt(start) ?? own.latestEpoch() ?? -1)
 }
 
@@ -91,7 +97,8 @@ export function serveReplicas(ports: Ports): void {
 
 function diverging(own: Log, highWatermark: number, other: End): Longer {
   const { epoch, endOffset } = endOfEpoch(own, other.lastEpoch)
-  return { ...longer(own, highWatermark, other, 0), divergingEpoch: epoch, divergingEnd: endOffset }
+  const divergingEnd = isDeleted(own, other) ? Math.min(endOffset, own.startOffset()) : endOffset
+  return { ...longer(own, highWatermark, other, 0), divergingEpoch: epoch, divergingEnd }
 }
 
 function longer(own: Log, highWatermark: number, other: End, maxBytes: number): Longer {
