@@ -45,6 +45,7 @@ export type ChangeFiles = {
 }
 
 type Entries = readonly Pick<Entry, 'base' | 'last' | 'epoch'>[]
+type Stops = Pick<ChangeFiles, 'stops' | 'how'>
 type Replicated = { of: PartitionOf; state: PartitionState }
 type Ports = FaultPorts & { endOthers(): void; happened(name: string): void }
 
@@ -69,6 +70,9 @@ export function hasDiverged(restored: Entries, former: Entries, others: Entries[
     return false
   return [former, ...others].flat().some(({ base, epoch }) => base <= end.last && epoch > end.epoch)
 }
+
+const isWithheld = ({ parts }: SimNode, of: PartitionOf): boolean =>
+  parts?.broker?.host.replicas.peek(of)?.isWithheld === true
 
 /** The high watermark in the memory of a broker, or in the checkpoint beside its log. */
 function highWatermarkAt({ parts, disk }: SimNode, of: PartitionOf, folder: string): number {
@@ -194,7 +198,7 @@ export function createChangeFilesFault(ports: Ports) {
     while (!(await within(1_000, isSet)))
   }
 
-  async function stop({ stops, how }: ChangeFiles, random: SeededRandom): Promise<void> {
+  async function stop({ stops, how }: Stops, random: SeededRandom): Promise<void> {
     const groups = stops === 'all' ? [nodes] : stops.map((id) => [cluster.node(id)])
     for (const group of groups) {
       // The controller notices a killed broker only when its session ends.
@@ -313,9 +317,8 @@ export function createChangeFilesFault(ports: Ports) {
   /** Asks for the unclean election that the broker advises if it gives up, or finds a replica damaged. */
   async function electOthers(node: SimNode): Promise<void> {
     for (const { of, state } of partitionsOf(node)) {
-      const isWithheld = node.parts?.broker?.host.replicas.peek(of)?.isWithheld
       const hasGivenUp = node.end === undefined && cluster.isOverTcp
-      if (state.leader >= 0 || !(isWithheld || hasGivenUp)) continue
+      if (state.leader >= 0 || !(isWithheld(node, of) || hasGivenUp)) continue
       const others = state.replicas.filter((id) => id !== node.id)
       const replicas = [...bestFirst(checker, of, others), node.id]
       const topics = [{ name: of.topic, partitions: [{ partitionIndex: of.partition, replicas }] }]
@@ -344,6 +347,8 @@ export function createChangeFilesFault(ports: Ports) {
     const isServed = () =>
       nodes.every(serves) && leaderless().length === 0 && isInSync(node, uncleanTopic)
     const end = scheduler.now() + SERVED_MS
+    // The advice for a damaged replica begins with a restart, which an operator may skip.
+    let mayRestart = !cluster.isOverTcp && random.chance(0.7)
     while (!(await within(PATIENCE_MS, isServed))) {
       // With small payloads, few large answers survive a loss of messages. No time limit holds then.
       if (end - scheduler.now() < SERVED_MS / 2) network.faults = { ...network.faults, lossRate: 0 }
@@ -353,7 +358,10 @@ export function createChangeFilesFault(ports: Ports) {
         leaderless: leaderless(),
       }))
       if (!nodes.every((each) => each === node || serves(each))) continue
-      await electOthers(node)
+      if (mayRestart && partitionsOf(node).some(({ of }) => isWithheld(node, of))) {
+        mayRestart = false
+        await stop({ stops: [node.id], how: 'stop' }, random)
+      } else await electOthers(node)
       start(node)
     }
     node.mayRefuse = undefined
