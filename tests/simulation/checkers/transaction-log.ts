@@ -14,6 +14,7 @@ import type { TransactionState } from '../../../machines/transaction-rules.ts'
 import { records } from '../../../transport/records/records.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
 import { type Entry, type Logs, type LogView, type PartitionOf, viewUsed } from './logs.ts'
+import { stableEnd, trackBegins } from './stable-end.ts'
 import { must } from './violation.ts'
 
 export type TransactionLogChecker = {
@@ -37,38 +38,12 @@ const before: Record<TransactionState, readonly TransactionState[]> = {
 
 const isState = (view: LogView) => view.name.startsWith(`${TRANSACTION_TOPIC}-`)
 
-/** The begin of the oldest transaction that has no marker below `committedEnd`, or that end. */
-function stableEnd({ entries }: LogView, committedEnd: number): number {
-  const open = new Map<number, number>()
-  for (const { base, producerId, isTransactional, marker } of entries) {
-    if (base >= committedEnd) break
-    if (marker !== undefined) open.delete(producerId)
-    else if (isTransactional && !open.has(producerId)) open.set(producerId, base)
-  }
-  return Math.min(committedEnd, ...open.values())
-}
-
-/** The first offset of the transaction that this marker ends, as far as the log still shows it. */
-function beginOf({ entries }: LogView, { base, producerId }: Entry): number | undefined {
-  let begin: number | undefined
-  for (let at = entries.length - 1; at >= 0; at--) {
-    const entry = entries[at]!
-    if (entry.base >= base || entry.producerId !== producerId) continue
-    if (entry.marker !== undefined) break
-    if (entry.isTransactional) begin = entry.base
-  }
-  return begin
-}
-
-const nameOfMarker = ({ key }: LogView, { base, epoch }: Entry) => `${key} ${base}@${epoch}`
-
 export function checkTransactionLogs(cluster: SimCluster, logs: Logs): TransactionLogChecker {
   /** By producer, epoch and outcome: each record of the decision, with the nodes that ever had it. */
   const decisions = new Map<string, Map<string, Set<number>>>()
   /** The partitions with transactions, and the highest high watermark that each ever had. */
   const transactional = new Map<string, PartitionOf & { committedEnd: number }>()
-  /** By marker: where its transaction began. Compaction may remove the batches that show it. */
-  const begins = new Map<string, number>()
+  const begins = trackBegins()
   /** For each open log, the end of the part that it has had since it was opened. */
   const openedEnds = new WeakMap<Log, number>()
   /** The `transaction.state.log.min.isr` of simulated clusters. */
@@ -103,13 +78,6 @@ export function checkTransactionLogs(cluster: SimCluster, logs: Logs): Transacti
     }
   }
 
-  /** A high watermark that fell at a restart may lie before the marker of a compacted transaction. */
-  function leastStable(view: LogView, highWatermark: number): number {
-    const later = view.entries.filter(({ base, marker }) => marker && base >= highWatermark)
-    const known = later.flatMap((marker) => begins.get(nameOfMarker(view, marker)) ?? [])
-    return Math.min(stableEnd(view, highWatermark), ...known)
-  }
-
   /** T3, for the replicas of one node. */
   function checkStable(node: SimNode): void {
     for (const row of node.parts?.broker?.host.replicas.rows() ?? []) {
@@ -119,7 +87,7 @@ export function checkTransactionLogs(cluster: SimCluster, logs: Logs): Transacti
       const { highWatermark, role, log } = row
       // A stopping broker serves nothing, and its closed logs count markers as after a restart.
       if (role === 'assigned') continue
-      const least = leastStable(view, highWatermark)
+      const least = begins.leastStable(view, highWatermark)
       // A high watermark may fall after a restart. A marker that was committed stays committed.
       // As in Kafka, a producer snapshot knows only open transactions, so the markers before it count.
       const countedEnd = Math.max(highWatermark, committedEnd, (log && openedEnds.get(log)) ?? 0)
@@ -168,8 +136,7 @@ export function checkTransactionLogs(cluster: SimCluster, logs: Logs): Transacti
       if (entry.isTransactional && !transactional.has(view.key)) watch(view)
       const { marker, producerId, producerEpoch } = entry
       if (marker === undefined) return
-      const begin = begins.get(nameOfMarker(view, entry)) ?? beginOf(view, entry)
-      if (begin !== undefined) begins.set(nameOfMarker(view, entry), begin)
+      begins.markerAppended(view, entry)
       const decided = decisions.get(nameOf(producerId, producerEpoch, marker.type))
       const copies = Math.max(0, ...Array.from(decided?.values() ?? [], ({ size }) => size))
       must(
