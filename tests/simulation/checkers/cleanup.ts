@@ -13,12 +13,12 @@ import { must } from './violation.ts'
 
 /**
  * `keeps`: all records stay. `deletes`: retention removes old or excess records. `compacts`: a
- * later value of the same key replaces earlier ones.
+ * later value of the same key replaces earlier ones, and DeleteRecords may remove the oldest.
  */
 export type Cleanup = 'keeps' | 'deletes' | 'compacts'
 
 export function cleanupFor({ configs }: Pick<TopicSpec, 'configs'>): Cleanup {
-  if (configs['cleanup.policy'] === 'compact') return 'compacts'
+  if (configs['cleanup.policy']?.includes('compact')) return 'compacts'
   const isBounded = ['retention.ms', 'retention.bytes'].some((name) => configs[name] !== undefined)
   return isBounded ? 'deletes' : 'keeps'
 }
@@ -34,6 +34,8 @@ export function keyOfValue(value: string): string {
 }
 
 type Acked = { base: number; values: string[] }
+/** A client has asked to delete the records below `deletable`. */
+type Written = { topic: string; partition: number; acked: readonly Acked[]; deletable: number }
 
 /** Cleaned segments that are complete but do not have their final names yet. */
 function* promisedIn({ disk }: SimNode, folder: string): Generator<Buffer> {
@@ -49,7 +51,7 @@ function* promisedIn({ disk }: SimNode, folder: string): Generator<Buffer> {
 export function checkLastValues(
   node: SimNode,
   view: LogView | undefined,
-  { topic, partition, acked }: { topic: string; partition: number; acked: readonly Acked[] },
+  { topic, partition, acked, deletable }: Written,
 ): void {
   const last = new Map<string, number>()
   function note(bytes: Buffer): void {
@@ -65,6 +67,7 @@ export function checkLastValues(
     for (const [index, value] of values.entries()) {
       const key = keyOfValue(value)
       const offset = base + index
+      if (offset < deletable) continue
       must((last.get(key) ?? -1) >= offset, 'S9', 'the last value of each key stays', () => ({
         node: node.id,
         partition: `${topic}-${partition}`,

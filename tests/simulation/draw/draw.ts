@@ -186,7 +186,9 @@ export function drawScript(options: DrawOptions): Script {
           // Leave out topics that a group reads, since its offsets would be out of range.
           topics: topics.filter(
             (topic) =>
-              cleanupFor(topic) === 'deletes' || (topic.name === 'second' && groups.length === 0),
+              cleanupFor(topic) === 'deletes' ||
+              topic.configs['cleanup.policy'] === 'compact,delete' ||
+              (topic.name === 'second' && groups.length === 0),
           ),
           faultyMs,
           random: random.fork('deletions'),

@@ -121,7 +121,8 @@ export const drawCompacted = (random: SeededRandom): TopicSpec => ({
   partitions: 1 + random.below(2),
   configs: {
     ...soonOld(random),
-    'cleanup.policy': 'compact',
+    // With both, a log may start in a gap of compaction.
+    'cleanup.policy': random.fork('policy').chance(0.5) ? 'compact,delete' : 'compact',
     'min.cleanable.dirty.ratio': '0',
     'delete.retention.ms': String(random.below(2_000)),
   },

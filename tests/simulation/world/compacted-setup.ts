@@ -61,6 +61,7 @@ export function keyedWriter(harness: Harness) {
 
 export const startInGapScript = (seed: number) =>
   withCompacted(quietScript(seed, { controllers: 1 }), [1, 2, 3], {
+    'cleanup.policy': 'compact,delete',
     'segment.ms': '100',
     'min.insync.replicas': '1',
   })
@@ -73,9 +74,6 @@ export async function leaveStartInGap(harness: Harness) {
   const { until, stop, start, deleteBefore } = restarts(harness)
   const { send, put } = keyedWriter(harness)
   const state = () => harness.partition(topic)
-  // The checkers expect compaction only where the script has the policy `compact` alone.
-  harness.act({ do: 'alterConfig', topic, key: 'cleanup.policy', value: 'compact,delete' })
-  await harness.pass(500)
   await stop(3)
   await put('committed', 'a')
   harness.intercept(({ from, what }) => from === 1 && what === 'Fetch answer')
