@@ -70,6 +70,7 @@ export type LogView = {
   intact: number
   /** The offset after the last entry. It stays when all entries are removed. */
   end: number
+  lastDropped?: Entry
 }
 
 export type PartitionOf = { topicId: string; topic: string; partition: number }
@@ -234,7 +235,10 @@ export function createLogs(
     if (entries.length === 0 && (view.end !== before || emptied.has(view))) events.restarted(view)
     const front = out.filter(({ last }) => last < boundary)
     const back = out.filter(({ last }) => last >= boundary)
-    if (front.length > 0) events.dropped(view, front)
+    if (front.length > 0) {
+      view.lastDropped = front.at(-1)!
+      events.dropped(view, front)
+    }
     if (back.length > 0) events.truncated(view, back)
   }
 

@@ -71,6 +71,8 @@ export function hasDiverged(restored: Entries, former: Entries, others: Entries[
   return [former, ...others].flat().some(({ base, epoch }) => base <= end.last && epoch > end.epoch)
 }
 
+const keyOf = ({ topicId, partition }: PartitionOf) => `${topicId}-${partition}`
+
 const isWithheld = ({ parts }: SimNode, of: PartitionOf): boolean =>
   parts?.broker?.host.replicas.peek(of)?.isWithheld === true
 
@@ -81,17 +83,23 @@ function highWatermarkAt({ parts, disk }: SimNode, of: PartitionOf, folder: stri
   return parts?.broker?.host.replicas.peek(of)?.highWatermark ?? Number(line?.split(' ')[2] ?? 0)
 }
 
-/** Orders replicas for an unclean election. Retention may have left no record in the best log. */
+/**
+ * Orders replicas for an unclean election. Retention may have left no record in the best log.
+ *
+ * @param whole had all committed records when the files changed. Others may reach as far with other records
+ */
 export function bestFirst(
   { logs, committedEnd }: Ports['checker'],
   of: PartitionOf,
   ids: number[],
+  whole: readonly number[] = [],
 ) {
   const lastOf = (id: number) => logs.viewOf(id, of)?.entries.at(-1) ?? NO_ENTRY
   const reachOf = (id: number) => Math.min(logs.viewOf(id, of)?.end ?? 0, committedEnd(of))
   return ids.toSorted(
     (a, b) =>
       reachOf(b) - reachOf(a) ||
+      Number(whole.includes(b)) - Number(whole.includes(a)) ||
       lastOf(b).epoch - lastOf(a).epoch ||
       lastOf(b).last - lastOf(a).last,
   )
@@ -105,7 +113,8 @@ export function holders(
 ): number[] {
   const { logs } = checker
   const end = checker.committedEnd(of)
-  const last = logs.viewOf(node.id, of)?.entries.findLast((entry) => entry.last < end)
+  const own = logs.viewOf(node.id, of)
+  const last = own?.entries.findLast((entry) => entry.last < end) ?? own?.lastDropped
   function hasAll(id: number): boolean {
     // The stop of such a replica completes its reassignment, which may be committed much later.
     if (end > 0 && state.removingReplicas.includes(id)) return false
@@ -114,8 +123,9 @@ export function holders(
     if (end > 0 && state.addingReplicas.includes(id)) return false
     if (end === 0 || state.isr.includes(id) || state.elr.includes(id)) return true
     const view = logs.viewOf(id, of)
-    if (last === undefined) return (view?.end ?? 0) >= end
-    return view !== undefined && entryIn(view, last.base)?.crc === last.crc
+    if (view === undefined || view.end < end) return false
+    if (view.entries.every(({ base }) => base >= end)) return true
+    return last !== undefined && entryIn(view, last.base)?.epoch === last.epoch
   }
   return state.replicas.filter((id) => id !== node.id && hasAll(id))
 }
@@ -125,6 +135,8 @@ export function createChangeFilesFault(ports: Ports) {
   const { nodes, network } = cluster
   /** From the last time when the broker was down. They fit only the directories with these ids. */
   const backups = new Map<string, Backup>()
+  /** By partition: the other replicas that had all committed records at the last change. */
+  let held = new Map<string, number[]>()
   let client: Client | undefined
   let isRunning = false
   let failing: { node: SimNode; directory: string } | undefined
@@ -320,7 +332,7 @@ export function createChangeFilesFault(ports: Ports) {
       const hasGivenUp = node.end === undefined && cluster.isOverTcp
       if (state.leader >= 0 || !(isWithheld(node, of) || hasGivenUp)) continue
       const others = state.replicas.filter((id) => id !== node.id)
-      const replicas = [...bestFirst(checker, of, others), node.id]
+      const replicas = [...bestFirst(checker, of, others, held.get(keyOf(of))), node.id]
       const topics = [{ name: of.topic, partitions: [{ partitionIndex: of.partition, replicas }] }]
       const order = { timeoutMs: 5_000, allowReplicationFactorChange: true, topics }
       await ask((admin, address) => admin.request(address, AlterPartitionReassignments, 1, order))
@@ -404,7 +416,8 @@ export function createChangeFilesFault(ports: Ports) {
     await sleep(random.between(0, 3_000))
     const mayWait = isSpare(node) && isCalm()
     await stop(fault, random)
-    const isCopied = partitionsOf(node).every((each) => holders(checker, node, each).length > 0)
+    held = new Map(partitionsOf(node).map((each) => [keyOf(each.of), holders(checker, node, each)]))
+    const isCopied = [...held.values()].every((ids) => ids.length > 0)
     const isChanged = mayWait && node.end === undefined && isCopied
     const mayBeFirst = !isChanged || change(node, changes, backup, random)
     // Only a replica that comes back first can win an unclean election.

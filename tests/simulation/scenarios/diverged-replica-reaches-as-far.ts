@@ -1,0 +1,28 @@
+import { bestFirst, holders } from '../faults/change-files.ts'
+import { quietScript, type Scenario } from '../world/harness.ts'
+import { restarts } from '../world/restart-setup.ts'
+
+const script = quietScript(472, {
+  controllers: 1,
+  replicas: [1, 2, 3],
+  config: { 'log.retention.check.interval.ms': '1000' },
+})
+script.workload.topics[0]!.configs = { 'retention.ms': '5000' }
+
+export const scenario: Scenario = {
+  lesson:
+    'S22: a former leader reaches the committed end with an uncommitted record, and the replica ' +
+    'that had the committed one has no records left. The operator must elect the second.',
+  script,
+  async play(harness) {
+    const { checker } = harness
+    const { until, write, killWithUncommitted } = restarts(harness)
+    await write('a')
+    await killWithUncommitted()
+    await until('broker 3 has no records', () => harness.entries(harness.node(3)).length === 0)
+    const of = harness.row(harness.node(2))
+    const whole = holders(checker, harness.node(2), { of, state: harness.partition() })
+    const order = bestFirst(checker, of, [1, 3], whole)
+    harness.require(order[0] === 3, 'the replica with the committed record comes first', { order })
+  },
+}
