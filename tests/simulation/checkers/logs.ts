@@ -4,8 +4,6 @@
  * events.
  */
 import type { Partition } from '../../../actors/replica/partition.ts'
-import { LOG_STARTS } from '../../../runtime/storage/files/checkpoints.ts'
-import { PARTITION_METADATA } from '../../../runtime/storage/files/partition-metadata.ts'
 import { isWhole } from '../../../runtime/storage/segment/read-batches.ts'
 import {
   baseOffset,
@@ -29,6 +27,16 @@ import { crc32c } from '../../../transport/records/crc32c.ts'
 import { records } from '../../../transport/records/records.ts'
 import type { SimNode } from '../world/cluster.ts'
 import type { SimDisk } from '../world/disk.ts'
+import {
+  baseOf,
+  basesIn,
+  folderOf,
+  isAside,
+  isBelowStart,
+  isLog,
+  nameOf,
+  topicIdAt,
+} from './log-files.ts'
 
 export type Entry = {
   base: number
@@ -113,16 +121,7 @@ export type Logs = {
   isDurable(nodeId: number, entry: Entry): boolean
 }
 
-/** A future log counts from the moment when it gets the name of its partition. */
-const isLog = (path: string) => path.endsWith('.log') && !path.includes('-future/')
-/** The log of a deleted topic, or of a topic id that is no longer valid. */
-const isAside = (path: string) => /-(delete|stray)\/[^/]*$/.test(path)
 export const topicOf = (name: string) => name.slice(0, name.lastIndexOf('-'))
-const folderOf = (path: string) => path.slice(0, path.lastIndexOf('/'))
-const nameOf = (path: string) => {
-  const folder = folderOf(path)
-  return folder.slice(folder.lastIndexOf('/') + 1)
-}
 
 export function createLogs(
   events: LogEvents,
@@ -418,30 +417,6 @@ const endOf = (entries: readonly Entry[]): number | undefined => {
   return last && last.last + 1
 }
 
-/** A segment is named after its first offset. */
-const baseOf = (path: string) => Number(path.slice(path.lastIndexOf('/') + 1, -'.log'.length))
-
-const basesIn = (disk: SimDisk, folder: string): number[] =>
-  disk.names(folder).filter(isLog).map(baseOf)
-
-/**
- * Whether a power cut brought back a whole segment below the log start. The node deletes it when it
- * starts.
- */
-function isBelowStart(disk: SimDisk, path: string): boolean {
-  const folder = folderOf(path)
-  // The quorum's log has this checkpoint in its own folder.
-  const starts = [folder, folderOf(folder)].flatMap(
-    (at) => disk.file(`${at}/${LOG_STARTS}`)?.data.toString('utf8').split('\n') ?? [],
-  )
-  const line = starts.find((each) => each.startsWith(`${spacedNameOf(path)} `))
-  const start = Number(line?.split(' ')[2] ?? 0)
-  return basesIn(disk, folder).some((base) => base > baseOf(path) && base <= start)
-}
-
-/** Topic and partition, as checkpoints write them. */
-const spacedNameOf = (path: string) => nameOf(path).replace(/-(\d+)$/, ' $1')
-
 export function entryIn({ entries }: LogView, base: number): Entry | undefined {
   let low = 0
   let high = entries.length
@@ -456,11 +431,6 @@ export function entryIn({ entries }: LogView, base: number): Entry | undefined {
 
 const keyOfPartition = (topicId: string, name: string) =>
   topicId + name.slice(name.lastIndexOf('-'))
-
-function topicIdAt(disk: SimDisk, folder: string): string | undefined {
-  const text = disk.file(`${folder}/${PARTITION_METADATA}`)?.data.toString('utf8')
-  return text?.match(/topic_id: ([\w-]{22})/)?.[1]
-}
 
 /** Whether the entry is in a later file, or in this file and ends after this position. */
 const isBehind = ({ file, position, size }: Entry, path: string, from: number): boolean =>
