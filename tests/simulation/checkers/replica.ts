@@ -238,14 +238,18 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
    * The leader proposes a larger ISR. A new member must hold everything that is committed by now.
    */
   function asksFor(node: SimNode, row: Partition, details: () => object): void {
-    const { isr, proposedIsr } = row.context
+    const { isr, proposedIsr, leaderEpoch } = row.context
+    const isDeposed =
+      (metadata().partition(row.topicId, row.partition)?.leaderEpoch ?? 0) > leaderEpoch
     const brokers = node.parts!.loader.image().brokers()
     for (const id of proposedIsr) {
       if (isr.includes(id) || cluster.node(id).isSuspect || !isReplica(id, row)) continue
       // The proposal is for an incarnation that is gone, which only the controller can know
       // (KIP-903).
       if (brokers.get(id)?.epoch !== metadata().broker(id)?.epoch) continue
-      const end = endOf(id, row)
+      // The follower of a deposed leader may have truncated for the next one since it fetched.
+      const fetched = row.followers.find((each) => each.id === id)?.logEndOffset ?? 0
+      const end = Math.max(endOf(id, row), isDeposed ? fetched : 0)
       must(
         end >= row.highWatermark && end >= row.epochStart,
         'P10',
