@@ -9,6 +9,12 @@ const onlyTheLastWaits = instead(
   'waitsForDirectory',
   '(assigned, isLast) => isLast && original(assigned, true)',
 )
+const lastRun = 'runtime/storage/store/last-run.ts'
+const trustsHighWatermarks = instead(lastRun, 'hasOtherHighWatermarks', '() => false')
+const comparesNothing = [
+  instead(lastRun, 'compare', "() => ({ found: 'unchanged' })"),
+  trustsHighWatermarks,
+]
 const withChangedFiles = {
   brokers: 3,
   controllers: 1,
@@ -23,9 +29,7 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'a start does not compare its logs with those of its clean stop',
     rules: ['scenario', 'P2'],
-    patches: [
-      instead('runtime/storage/store/last-run.ts', 'compare', "() => ({ found: 'unchanged' })"),
-    ],
+    patches: comparesNothing,
     run: { scenario: 'folders-removed-after-a-clean-stop' },
   },
   {
@@ -138,7 +142,7 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'a follower keeps records that its leader cannot compare',
-    rules: ['P4'],
+    rules: ['scenario'],
     patches: [instead('actors/replica/read.ts', 'cannotCompare', '() => false')],
     run: { scenario: 'diverged-log-meets-a-leader-that-began-anew' },
   },
@@ -187,9 +191,7 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'a broker resumes with other high watermarks',
     rules: ['scenario', 'P5'],
-    patches: [
-      instead('runtime/storage/store/last-run.ts', 'hasOtherHighWatermarks', '() => false'),
-    ],
+    patches: [trustsHighWatermarks],
     run: { scenario: 'leader-resumes-without-its-high-watermarks' },
   },
   {
@@ -221,9 +223,7 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'a broker resumes with files that an operator has changed',
     rules: ['P2', 'P1', 'P4', 'P26'],
-    patches: [
-      instead('runtime/storage/store/last-run.ts', 'compare', "() => ({ found: 'unchanged' })"),
-    ],
+    patches: comparesNothing,
     run: withChangedFiles,
   },
   {

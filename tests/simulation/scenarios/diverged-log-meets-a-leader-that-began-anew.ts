@@ -16,9 +16,10 @@ export const scenario: Scenario = {
     start(3)
     await until('broker 3 is in sync', () => harness.partition().isr.includes(3))
     await stop(2)
-    await write('b')
     start(1)
     await until('broker 1 is in sync', () => harness.partition().isr.includes(1))
+    const producers = harness.row(harness.node(1)).log?.producers()
+    harness.require(producers?.length === 0, 'its uncommitted batch is forgotten', { producers })
     start(2)
     await untilWhole()
   },

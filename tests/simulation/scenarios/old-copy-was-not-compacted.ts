@@ -25,8 +25,9 @@ export const scenario: Scenario = {
     await roll(800)
     harness.require(valuesOn(node, 'k').length === 2, 'the log is not compacted yet')
     const folder = backUp(node).get(`${node.directory}/${topic}-0`)!
-    await roll(4_000)
-    harness.require(!valuesOn(node, 'k').includes('deleted'), 'the log is compacted')
+    await until('the log is compacted', () => !valuesOn(node, 'k').includes('deleted'))
+    // The copy reaches the cleaner's offset, and lacks only this record.
+    await put('later', 'value')
     await stop(2)
     node.disk.putBack(folder)
     node.disk.syncAll()
