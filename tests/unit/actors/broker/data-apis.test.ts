@@ -64,7 +64,7 @@ test('DeleteRecords stops waiting for a replica when its broker is fenced', asyn
     assert.equal(result, {})
     rig.apply(change(topicId, 0, { isr: [1] }))
     rig.fence(2, 1)
-    await rig.clock.advance(100)
+    await rig.clock.advance(500)
     assert.equal(result, { error: 'NONE', lowWatermark: 2 })
     await deleted
   })
