@@ -7,7 +7,7 @@
  *
  * With `console`, this build is embedded and has its console on, as `samsa start` has, but no page is open.
  */
-import { mkdtempSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { root } from '../real/support/processes.ts'
@@ -20,7 +20,10 @@ import { processesOf } from './systems/samsa-processes.ts'
 import type { Cluster } from './systems/system.ts'
 
 const [other, form = 'embedded', starts = '3'] = process.argv.slice(2)
-if (other === undefined) throw new Error('name the folder of the other build')
+if (other === undefined || !existsSync(join(other, 'dist'))) {
+  console.error('usage: builds.ts <folder with a dist/> [embedded | console | processes] [starts]')
+  process.exit(1)
+}
 
 const warmUps = 3
 const pairsPerStart = 8
