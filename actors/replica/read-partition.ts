@@ -4,7 +4,7 @@
  * Source: Kafka's ReplicaManager.readFromLog.
  */
 import type { ErrorName } from '../../transport/protocol/errors.ts'
-import { batches, nextOffset } from '../../transport/records/batch.ts'
+import { batches, isEmpty, nextOffset } from '../../transport/records/batch.ts'
 import type { Room } from '../ports/partition-log.ts'
 import type { FetchEntry, Partition } from './partition.ts'
 import { type Divergence, empty, type Position, readRecords } from './read.ts'
@@ -67,7 +67,9 @@ export function readPartition(
     if (max === 0 && !reading.isEmpty) return fetched
     const { log, upTo } = position
     const { room } = reading.options
-    const { records, error } = readRecords(log, entry.fetchOffset, max, upTo, reading.isEmpty, room)
+    const read = (from: number) => readRecords(log, from, max, upTo, reading.isEmpty, room)
+    const first = read(entry.fetchOffset)
+    const { records, error } = entry.session.replicaId < 0 ? pastHeaders(first, read) : first
     fetched.records = records
     fetched.error = error
     reading.bytesLeft -= records.length
@@ -79,6 +81,29 @@ export function readPartition(
     }
   }
   return fetched
+}
+
+type Read = ReturnType<typeof readRecords>
+
+const HEADER_READS_MAX = 64
+
+/**
+ * Skips reads that have only the headers which compaction has left, if records follow. KafkaJS does
+ * not advance on such an answer, and Samsa keeps more headers than Kafka. Followers need them.
+ */
+function pastHeaders(first: Read, read: (from: number) => Read): Read {
+  let found = first
+  for (let reads = 0; reads < HEADER_READS_MAX && hasOnlyHeaders(found.records); reads++) {
+    const next = read(endOf(found.records))
+    if (next.records.length === 0) break
+    found = next
+  }
+  return found
+}
+
+function hasOnlyHeaders(records: Buffer): boolean {
+  if (records.length === 0 || !isEmpty(records, 0)) return false
+  return [...batches(records)].every((at) => isEmpty(records, at))
 }
 
 /** The leader's throttle gives this follower no records for now. */

@@ -111,4 +111,26 @@ test('consumers read the last value of each key from each replica, also after re
   }
 })
 
+test('KafkaJS reads past a segment of which compaction has left only batch headers', async () => {
+  const topic = 'latest'
+  const config = { ...topicConfig, 'segment.ms': '1' }
+  const topics = { [topic]: { partitions: 1, config } }
+  await using cluster = await startCluster({ brokers: 1, config: quick, topics })
+  const kafka = kafkaOf(cluster.bootstrapServers)
+  // Each producer leaves the header of its last batch, and the large values keep the segments apart.
+  for (const name of ['first', 'second', 'third', 'fourth']) {
+    const producer = kafka.producer({ idempotent: true })
+    await producer.connect()
+    await producer.send({ topic, messages: [{ key: name, value: 'x'.repeat(2_000) }] })
+    await producer.send({ topic, messages: [{ key: 'replaced', value: name }] })
+    await producer.disconnect()
+  }
+  const { last } = await eventually(
+    'the topic is compacted',
+    () => readTopic(cluster.bootstrapServers, topic),
+    ({ count }) => count < 8,
+  )
+  assert.is(last.get('replaced'), 'fourth')
+})
+
 test.run()
