@@ -18,7 +18,12 @@ export const scenario: Scenario = {
       if (to === 2 && what === 'Fetch answer') return true
       return isCutOff && (from === 1 || to === 1)
     })
-    const batch = { topic: 'first', partition: 0, records: [{ value: 'uncommitted' }], acks: 1 }
+    const batch = {
+      topic: 'first',
+      partition: 0,
+      records: [{ value: 'uncommitted' }],
+      acks: 1 as const,
+    }
     await harness.within(
       5_000,
       'it is stored',
