@@ -316,10 +316,8 @@ function filtered(
     keeps: (record) =>
       !isDiscarded &&
       (isControl(b, at) || record.offset > map.latestOffset || !isSuperseded(record)),
-    keepsHeader:
-      beginsEpoch(run, b, at) ||
-      nextOffset(b, at) === range.endOffset ||
-      isLastOfProducer(run, b, at),
+    keepsHeader: nextOffset(b, at) === range.endOffset || isLastOfProducer(run, b, at),
+    beginsEpoch: beginsEpoch(run, b, at),
     isMarkerWithoutData: isMarker,
     newHorizonMs: deleteHorizonFrom(run),
     isTight,

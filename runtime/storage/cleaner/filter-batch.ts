@@ -62,8 +62,10 @@ export type RawRecord = {
 
 export type BatchRule = {
   keeps: (record: RawRecord) => boolean
-  /** Keep the header if no record remains: it begins an epoch, or ends the range or a producer's batches. */
+  /** Keep the header if no record remains: this is the last batch of the range or of a producer. */
   keepsHeader: boolean
+  /** If no record remains, keep at least the offsets and the leader epoch. */
+  beginsEpoch?: boolean
   /** This batch is a marker whose data is gone. */
   isMarkerWithoutData: boolean
   /** The delete horizon for a batch that has none yet. */
@@ -111,7 +113,8 @@ export function filterBatch(b: Buffer, at: number, rule: BatchRule): Buffer | un
   if (isOtherControl(b, at)) return b.subarray(at, at + batchSize(b, at))
   const plain = unpack(b, at)
   const kept = select(b, at, plain, rule)
-  if (kept.count === 0) return rule.keepsHeader ? headerOnly(b, at) : undefined
+  if (kept.count === 0 && rule.keepsHeader) return headerOnly(b, at)
+  if (kept.count === 0) return rule.beginsEpoch ? epochOnly(b, at) : undefined
   const expires = rule.isMarkerWithoutData || kept.hasTombstone
   const known = deleteHorizon(b, at)
   const isChanged = kept.count < recordCount(b, at) || (expires && known === undefined)
@@ -212,6 +215,26 @@ function headerOnly(b: Buffer, at: number): Buffer {
       isControl: isControl(b, at),
       hasDeleteHorizon: false,
     }),
+    baseTimestamp: NONE,
+    maxTimestamp: maxTimestamp(b, at),
+    recordCount: 0,
+  })
+  return out
+}
+
+/**
+ * This header stays for good, so it must not belong to a transaction: a replica that has copied it
+ * might never get the marker, which Kafka removes.
+ */
+function epochOnly(b: Buffer, at: number): Buffer {
+  if (producerId(b, at) === NONE) return headerOnly(b, at)
+  const out = Buffer.allocUnsafeSlow(BATCH_HEADER_BYTES)
+  writeHeader(out, 0, out.length, {
+    ...unchanged(b, at),
+    producerId: NONE,
+    producerEpoch: NONE,
+    baseSequence: NONE,
+    attributes: 0,
     baseTimestamp: NONE,
     maxTimestamp: maxTimestamp(b, at),
     recordCount: 0,

@@ -4,7 +4,16 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { filterBatch } from '../../../../runtime/storage/cleaner/filter-batch.ts'
-import { batches, compression, deleteHorizon } from '../../../../transport/records/batch.ts'
+import {
+  BATCH_HEADER_BYTES,
+  batches,
+  checkBatch,
+  compression,
+  deleteHorizon,
+  isTransactional,
+  nextOffset,
+  producerId,
+} from '../../../../transport/records/batch.ts'
 import { records } from '../../../../transport/records/records.ts'
 import { compact, compacted, HOUR, limits, mark, named, put, show, withLog } from './compacted.ts'
 import { batchOf, of, readAll } from './support.ts'
@@ -143,6 +152,16 @@ test('a batch without records is not copied again', () => {
   assert.is(again.buffer, header.buffer)
   assert.equal(again, header)
   assert.is(filterBatch(header, 0, { ...rule, keepsHeader: false, keeps: () => true }), undefined)
+})
+
+test('a header that only marks the begin of an epoch belongs to no producer or transaction', () => {
+  const rule = { keepsHeader: false, isMarkerWithoutData: false, newHorizonMs: 0, isTight: false }
+  const producer = { producerId: 7, producerEpoch: 0, baseSequence: 0, isTransactional: true }
+  const batch = batchOf(['old', 'older'], producer)
+  const header = filterBatch(batch, 0, { ...rule, beginsEpoch: true, keeps: () => false })!
+  assert.is(checkBatch(header, 0), BATCH_HEADER_BYTES)
+  assert.equal([producerId(header, 0), isTransactional(header, 0)], [-1, false])
+  assert.is(nextOffset(header, 0), 2)
 })
 
 test('a committed value replaces older ones, an aborted one is removed', async () => {
