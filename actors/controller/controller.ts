@@ -311,6 +311,10 @@ export function hostController(ports: ControllerPorts): Controller {
       invariant(broker !== undefined, 'a broker that has registered is in the image', { brokerId })
       // A fencing that this registration cancels may have left partitions without a leader.
       const wasChanging = registrations.isChanging(brokerId)
+      // Only heartbeats renew a session. A broker that has resumed, but gets no answer, serves nothing (M6).
+      const isInSession =
+        registrations.hasSession(brokerId, broker.epoch) && !registrations.hasNoHeartbeat(brokerId)
+      if (isInSession && !broker.fenced && !wasChanging) return
       registrations.track(broker, registrationOffset)
       if (wasChanging) startOrFail(electMissingLeaders(cluster))
     },

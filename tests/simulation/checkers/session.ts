@@ -50,6 +50,9 @@ export function checkSessions(cluster: SimCluster, nowMs: () => number): Session
   /** By the leader's node id and epoch. */
   const epochs = new Map<string, LeaderEpoch>()
 
+  /** The session of a broker that resumes begins with its registration, before any heartbeat. */
+  const registeredAt = new Map<string, number>()
+
   function epochOf(id: number, epoch: number): LeaderEpoch {
     const key = `${id}@${epoch}`
     const now = nowMs()
@@ -81,7 +84,9 @@ export function checkSessions(cluster: SimCluster, nowMs: () => number): Session
     const isAble = parts!.controller!.isActive() && now - current.roseAt < idleMsMax
     if (!isAble || machine.isPaused()) current.ableSince = now
     for (const { id, incarnationId, fenced } of parts!.loader.image().brokers().values()) {
+      if (!registeredAt.has(incarnationId)) registeredAt.set(incarnationId, now)
       const heardAt = Math.max(
+        registeredAt.get(incarnationId)!,
         current.ableSince,
         current.heard.get(incarnationId)?.at ?? current.since,
       )
