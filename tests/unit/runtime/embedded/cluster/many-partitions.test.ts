@@ -70,12 +70,16 @@ function memoryBytes(): number {
   return heapUsed + arrayBuffers
 }
 
-function assertCosts(): void {
-  const all = paths()
-  const folders = all.filter((path) => /^wide-\d+-\d+$/.test(basename(path)))
+async function assertCosts(): Promise<void> {
+  const folders = paths().filter((path) => /^wide-\d+-\d+$/.test(basename(path)))
   assert.is(folders.length, 3 * USED)
   // A log has its folder, a segment with two indexes, its topic id, its epochs and producer snapshots.
-  assert.ok(all.length <= 3 * (8 * USED + 20), `${all.length} files and folders`)
+  // After an election it also has a temporary file, until its epochs are written in the background.
+  await eventually(
+    'each log has at most 8 files and folders',
+    async () => paths().length,
+    (count) => count <= 3 * (8 * USED + 20),
+  )
   for (const [id, { broker }] of parts) {
     const loaded = [...broker!.host.replicas.rows()].length
     assert.ok(loaded <= USED + LOADED_UNUSED_MAX, `broker ${id} has loaded ${loaded} replicas`)
@@ -93,7 +97,7 @@ async function assertWhole(): Promise<void> {
       expected,
     )
   }
-  assertCosts()
+  await assertCosts()
 }
 
 test.before(start)
