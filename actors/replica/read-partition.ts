@@ -95,7 +95,7 @@ function pastHeaders(first: Read, read: (from: number) => Read): Read {
   let found = first
   for (let reads = 0; reads < HEADER_READS_MAX && hasOnlyHeaders(found.records); reads++) {
     const next = read(endOf(found.records))
-    if (next.records.length === 0) break
+    if (next.records.length === 0 && next.error === 'NONE') break
     found = next
   }
   return found
