@@ -18,7 +18,10 @@ export type BrokerProcesses = {
   endSessions(): void
   gone(brokerId: number, incarnationId: string): void
   noteAlive(brokerId: number, incarnationId: string): void
-  /** The registered process has sent no message for longer than a live broker ever does. */
+  /**
+   * The registered process has sent no message for longer than a live broker ever does. If the link
+   * cannot tell: it has sent no heartbeat since this controller became active.
+   */
   isSilent(brokerId: number): boolean
 }
 
@@ -67,8 +70,8 @@ export function trackProcesses(ports: {
     },
     isSilent(brokerId) {
       const incarnationId = registered(brokerId)
-      if (incarnationId === undefined || lastHeard === undefined) return false
-      if (incarnationId === ports.incarnationId) return false
+      if (incarnationId === undefined || incarnationId === ports.incarnationId) return false
+      if (lastHeard === undefined) return registrations.hasNoHeartbeat(brokerId)
       const heardAt = lastHeard({ nodeId: brokerId, incarnationId })
       return heardAt === undefined || clock.monotonic() - heardAt > SILENCE_MS
     },

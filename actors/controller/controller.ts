@@ -108,11 +108,7 @@ export type Controller = QuorumListener & {
   /** The broker is unfenced, but has sent no heartbeat since this controller became active. */
   hasNoHeartbeat(brokerId: number): boolean
   hasSession(brokerId: number, brokerEpoch: number): boolean
-  /**
-   * Nothing shows that the broker's process is alive: either its session comes from the activation
-   * of this controller and not from a heartbeat, or it is silent for longer than a live broker,
-   * which fetches metadata all the time.
-   */
+  /** Nothing shows that the broker's process is alive. A live one fetches metadata all the time. */
   isSilent(brokerId: number): boolean
   /**
    * A probe found that nobody answers for this incarnation. This only ends its session. A standby
@@ -322,7 +318,7 @@ export function hostController(ports: ControllerPorts): Controller {
     hasNoHeartbeat: registrations.hasNoHeartbeat,
     unregistered: (brokerId) => registrations.drop(brokerId),
     hasSession: (brokerId, brokerEpoch) => registrations.hasSession(brokerId, brokerEpoch),
-    isSilent: (brokerId) => registrations.hasNoHeartbeat(brokerId) || processes.isSilent(brokerId),
+    isSilent: processes.isSilent,
     brokerGone: processes.gone,
     noteBrokerAlive: processes.noteAlive,
     incarnations: () => incarnationsIn(writer.image()),

@@ -199,6 +199,18 @@ export const edgeMutants: Mutant[] = [
     run: { scenario: 'second-process-of-one-id' },
   },
   {
+    name: 'a new controller takes a broker for ended until its first heartbeat',
+    rules: ['N7', 'scenario'],
+    patches: [
+      instead(
+        'actors/controller/broker-processes.ts',
+        'trackProcesses',
+        '(ports) => ({ ...original(ports), isSilent: ports.registrations.hasNoHeartbeat })',
+      ),
+    ],
+    run: { scenario: 'late-registration-of-an-ended-process' },
+  },
+  {
     name: 'a request of an earlier incarnation is accepted',
     rules: ['N6', 'scenario'],
     patches: [
