@@ -1,0 +1,91 @@
+/**
+ * Kafka 3.9 starts in a folder whose `__transaction_state` Samsa has compacted. Its coordinator never
+ * finishes loading a segment that ends with a batch without records (KAFKA-17941).
+ */
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import * as assert from 'uvu/assert'
+import { errorName } from '../../transport/protocol/errors.ts'
+import { batches, isEmpty } from '../../transport/records/batch.ts'
+import { FindCoordinator } from '../../transport/schemas/10-find-coordinator.ts'
+import { InitProducerId } from '../../transport/schemas/22-init-producer-id.ts'
+import { eventually, until } from '../support/hang.ts'
+import { skipUnless } from '../support/peers.ts'
+import { CLUSTER_ID, kafkaArgs } from './mixed/nodes.ts'
+import { combined, startProcesses } from './support/clusters.ts'
+import { run, start } from './support/processes.ts'
+import { realSuite } from './support/real-suite.ts'
+import { withClient } from './support/share-worker.ts'
+
+const test = realSuite('compacted transactions for Kafka 3.9')
+const config = {
+  'transaction.state.log.replication.factor': '1',
+  'transaction.state.log.min.isr': '1',
+  'transaction.state.log.num.partitions': '1',
+  'transaction.state.log.segment.bytes': '1048576',
+  'log.cleaner.backoff.ms': '200',
+  'log.cleaner.dedupe.buffer.size': '4194304',
+}
+/** About fifty records with this key fill a segment. */
+const transactionalId = 'till'.repeat(5_000)
+
+const initProducer = (bootstrap: string) =>
+  withClient(bootstrap, async (client) => {
+    const asked = { coordinatorKeys: [transactionalId], keyType: 1 }
+    await client.request(FindCoordinator, asked, { node: 1 })
+    const body = { transactionalId, transactionTimeoutMs: 60_000 }
+    return errorName((await client.request(InitProducerId, body, { node: 1 })).errorCode)
+  })
+
+async function startProducers(bootstrap: string, count: number) {
+  for (let left = count; left > 0; left--) {
+    await eventually(
+      'the producer gets its next epoch',
+      () => initProducer(bootstrap),
+      (error) => error === 'NONE',
+    )
+  }
+}
+
+function hasRecordsInFirstSegment(folder: string): boolean {
+  const first = readdirSync(folder).find((name) => name.endsWith('.log'))
+  const bytes = readFileSync(join(folder, first!))
+  return [...batches(bytes)].some((at) => !isEmpty(bytes, at))
+}
+
+if (skipUnless('nats-server', 'java', 'older-kafka')) {
+  test('Kafka 3.9 loads the transactions that Samsa has compacted after a change of leader', async () => {
+    const cluster = await startProcesses(combined(1), config, { areVotersStatic: true })
+    const { bootstrap } = cluster
+    const node = cluster.node(1)
+    const data = join(cluster.folder, 'data-1')
+    try {
+      await node.kill()
+      rmSync(data, { recursive: true })
+      const properties = readFileSync(node.file, 'utf8')
+      writeFileSync(node.file, properties.replace(/.*quorum.bootstrap.servers=.*\n/, ''))
+      const format = ['kafka.tools.StorageTool', 'format', '-t', CLUSTER_ID, '-c', node.file]
+      await run('java', kafkaArgs('3.9', ...format))
+
+      node.start()
+      await startProducers(bootstrap, 1)
+      await node.stop()
+      node.start()
+      await startProducers(bootstrap, 120)
+      await until(() => !hasRecordsInFirstSegment(join(data, '__transaction_state-0')))
+      await node.stop()
+
+      start('java', kafkaArgs('3.9', 'kafka.Kafka', node.file))
+      const error = await eventually(
+        'Kafka has loaded the transactions',
+        () => initProducer(bootstrap),
+        (error) => !/COORDINATOR/.test(error),
+      )
+      assert.is(error, 'NONE')
+    } finally {
+      await cluster.close()
+    }
+  })
+}
+
+test.run()
