@@ -48,6 +48,8 @@ test('an unconfirmed session after a failover ends when another process has the 
   await it.quorum.depose('kept')
   await it.quorum.lead(3)
   const again = { incarnationId: incarnation('second') }
+  assert.is((await it.register(7, again)).error, 'DUPLICATE_BROKER_REGISTRATION', 'it is heard')
+  it.neverHeard.add(7)
   const { error, epoch } = await it.register(7, again)
   assert.is(error, 'NONE')
   assert.ok(epoch > epochs.get(7)!)

@@ -107,6 +107,7 @@ for (const minIsr of ['1', '2']) {
     const it = await withElr(properties, count)
     await it.quorum.depose('kept')
     await it.quorum.lead(3)
+    for (const id of [7, 8, 9]) it.neverHeard.add(id)
     const from = it.records().length
     await Promise.all([7, 8, 9].map((id) => it.registers(id, 'uncleanly')))
     for (const id of [7, 8, 9]) await it.beat(id, epochOf(it, id))
