@@ -53,6 +53,7 @@ export type LogConfig = {
   minCompactionLagMs: number
   maxCompactionLagMs: number
   minCleanableDirtyRatio: number
+  dropsEpochHeaders?: boolean // compaction may remove the first batch of a leader epoch
   producerIdExpirationMs: number // the broker's producer.id.expiration.ms
 }
 

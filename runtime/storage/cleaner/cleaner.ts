@@ -317,7 +317,7 @@ function filtered(
       !isDiscarded &&
       (isControl(b, at) || record.offset > map.latestOffset || !isSuperseded(record)),
     keepsHeader: nextOffset(b, at) === range.endOffset || isLastOfProducer(run, b, at),
-    beginsEpoch: beginsEpoch(run, b, at),
+    beginsEpoch: beginsEpoch(run, b, at) && !run.log.config.dropsEpochHeaders,
     isMarkerWithoutData: isMarker,
     newHorizonMs: deleteHorizonFrom(run),
     isTight,
