@@ -40,6 +40,8 @@ type PartitionAnswer = TopicAnswer['partitions'][number]
 const TOPIC_IDS_SINCE = 13
 const FOLLOWER_READS_SINCE = 11
 const LEADERS_SINCE = 16
+/** The clients that fail at batches without records know only older versions. */
+const EMPTY_BATCHES_SINCE = 12
 /** The longest wait, in case the client is gone. Kafka waits as long as the request says. */
 export const WAIT_MS_MAX = 300_000
 
@@ -111,6 +113,7 @@ function optionsOf(request: FetchRequest, caller: Caller, host: BrokerHost): Fet
       replicaId >= 0 && caller.isOnListenerOfNodes ? followerBytes(caller, host) : caller.bytesLeft,
     withholds: caller.withholds,
     room: caller.room,
+    hidesHeaders: replicaId < 0 && caller.apiVersion < EMPTY_BATCHES_SINCE,
     leaderOnly,
     checkTopic:
       caller.authorizer === undefined || replicaId >= 0 ? undefined : topicCheck(caller, host),

@@ -46,6 +46,8 @@ export type FetchOptions = SessionRequest & {
   withholds?: ((recordBytes: number) => boolean) | undefined
   /** The memory for the records. If absent, it is allocated. */
   room?: Room | undefined
+  /** The client may not cope with batches without records. */
+  hidesHeaders?: boolean
   /** Reports the end of the client's connection. */
   departure?: Departure | undefined
 }

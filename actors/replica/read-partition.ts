@@ -4,7 +4,7 @@
  * Source: Kafka's ReplicaManager.readFromLog.
  */
 import type { ErrorName } from '../../transport/protocol/errors.ts'
-import { batches, isEmpty, nextOffset } from '../../transport/records/batch.ts'
+import { batches, batchSize, isEmpty, nextOffset } from '../../transport/records/batch.ts'
 import type { Room } from '../ports/partition-log.ts'
 import type { FetchEntry, Partition } from './partition.ts'
 import { type Divergence, empty, type Position, readRecords } from './read.ts'
@@ -34,7 +34,7 @@ export type FetchedPartition = {
 
 /** The state of an answer while its partitions are read, one after the other. */
 export type Reading = {
-  readonly options: { readonly maxBytes: number; readonly room?: Room | undefined }
+  readonly options: Readonly<{ maxBytes: number; room?: Room | undefined; hidesHeaders?: boolean }>
   readonly throttle: ReplicationThrottle
   bytesLeft: number
   /** No partition has records yet. The first one may exceed the limits with one batch (KIP-74). */
@@ -66,10 +66,10 @@ export function readPartition(
     const max = Math.min(entry.partitionMaxBytes, Math.max(0, reading.bytesLeft))
     if (max === 0 && !reading.isEmpty) return fetched
     const { log, upTo } = position
-    const { room } = reading.options
+    const { room, hidesHeaders } = reading.options
     const read = (from: number) => readRecords(log, from, max, upTo, reading.isEmpty, room)
     const first = read(entry.fetchOffset)
-    const { records, error } = entry.session.replicaId < 0 ? pastHeaders(first, read) : first
+    const { records, error } = hidesHeaders ? withoutHeaders(first, read) : first
     fetched.records = records
     fetched.error = error
     reading.bytesLeft -= records.length
@@ -88,22 +88,29 @@ type Read = ReturnType<typeof readRecords>
 const HEADER_READS_MAX = 64
 
 /**
- * Skips reads that have only the headers which compaction has left, if records follow. KafkaJS does
- * not advance on such an answer, and Samsa keeps more headers than Kafka. Followers need them.
+ * Leaves out the batches of which compaction has kept only the header. KafkaJS does not advance on
+ * an answer without records, and kafka-go panics at two such batches in a row. Samsa keeps more of
+ * them than Kafka. If no record follows, the last header takes the consumer to the end.
  */
-function pastHeaders(first: Read, read: (from: number) => Read): Read {
-  let found = first
-  for (let reads = 0; reads < HEADER_READS_MAX && hasOnlyHeaders(found.records); reads++) {
-    const next = read(endOf(found.records))
-    if (next.records.length === 0 && next.error === 'NONE') break
-    found = next
+function withoutHeaders(first: Read, read: (from: number) => Read): Read {
+  let { records } = first
+  if (!hasHeader(records)) return first
+  for (let reads = 0; ; reads++) {
+    const all = Array.from(batches(records), (at) =>
+      records.subarray(at, at + batchSize(records, at)),
+    )
+    const full = all.filter((batch) => !isEmpty(batch, 0))
+    if (full.length > 0) return { records: Buffer.concat(full), error: 'NONE' }
+    const next = reads < HEADER_READS_MAX ? read(endOf(records)) : undefined
+    if (next !== undefined && next.error !== 'NONE') return next
+    if (!next?.records.length) return { records: all.at(-1) ?? empty, error: 'NONE' }
+    records = next.records
   }
-  return found
 }
 
-function hasOnlyHeaders(records: Buffer): boolean {
-  if (records.length === 0 || !isEmpty(records, 0)) return false
-  return [...batches(records)].every((at) => isEmpty(records, at))
+function hasHeader(records: Buffer): boolean {
+  for (const at of batches(records)) if (isEmpty(records, at)) return true
+  return false
 }
 
 /** The leader's throttle gives this follower no records for now. */
