@@ -174,7 +174,7 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
       truncated(view, gone) {
         if (view.name === METADATA) quorum.truncated(view, gone)
         else {
-          producers.truncated(view)
+          producers.truncated(view, gone)
           replicas.truncated(view)
           partitions.truncated(view, gone)
         }
@@ -184,7 +184,8 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
       dropped(view, gone) {
         if (view.name === METADATA) return
         replicas.dropped(view, gone)
-        if (!isCompacted(view)) partitions.dropped(view, gone)
+        if (isCompacted(view)) producers.cleaned(view)
+        else partitions.dropped(view, gone)
       },
       damaged(view, file, position) {
         throw new Violation('S1', 'a written batch is intact', {

@@ -7,7 +7,7 @@ import { OFFSETS_TOPIC } from '../../../actors/coordinators/group/types.ts'
 import type { Partition } from '../../../actors/replica/partition.ts'
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
-import { type Entry, type Logs, type LogView, viewUsed } from './logs.ts'
+import { type Entry, entryIn, type Logs, type LogView, viewUsed } from './logs.ts'
 import { METADATA } from './quorum.ts'
 import { must } from './violation.ts'
 
@@ -42,7 +42,9 @@ export type ProducerChecker = {
   appended(view: LogView, entry: Entry, leaderStart: number | undefined): void
   /** The log is empty and no longer knows any producer. */
   restarted(view: LogView): void
-  truncated(view: LogView): void
+  truncated(view: LogView, gone: readonly Entry[]): void
+  /** The cleaner has replaced segments of a compacted log, or retention has deleted them. */
+  cleaned(view: LogView): void
   /**
    * A producer got this id, for one partition only. The topic id is absent if the topic is never
    * deleted.
@@ -72,6 +74,10 @@ export function checkProducers(
   const histories = new WeakMap<LogView, Entry[]>()
   const owners = new Map<number, Owner>()
   const cut = new Set<LogView>()
+  /** By node and partition: the high watermark of that replica when it was last cleaned. */
+  const cleanedBelow = new Map<string, number>()
+  /** By producer: where a truncation has cut its batches in the compacted part of the log. */
+  const cutsInCleaned = new WeakMap<LogView, Map<number, number>>()
   let turn = 0
 
   function of(view: LogView): Map<number, Kept> {
@@ -101,6 +107,22 @@ export function checkProducers(
   const mayBeExpired = ({ nodeId }: LogView, { expiresAt }: Kept): boolean =>
     expiresAt <= cluster.node(nodeId).machine.now()
 
+  /**
+   * The cleaner removes a producer's batch only for a later one that is committed. If a truncation
+   * takes that one, too, a replay of the log cannot find the removed batches.
+   *
+   * @returns the batches that the log must still know
+   */
+  function historyAfter(view: LogView, gone: readonly Entry[]): Entry[] {
+    const below = cleanedBelow.get(replicaOf(view)) ?? 0
+    const ids = new Set(gone.filter(({ last }) => last < below).map((each) => each.producerId))
+    const cuts = cutsInCleaned.get(view) ?? new Map<number, number>()
+    for (const id of ids) cutsInCleaned.set(view, cuts.set(id, gone[0]!.base))
+    const isRemoved = ({ producerId, base }: Entry) =>
+      ids.has(producerId) && entryIn(view, base)?.producerId !== producerId
+    return (histories.get(view) ?? []).filter((each) => each.last < view.end && !isRemoved(each))
+  }
+
   function check(simNode: SimNode, row: Partition): void {
     const { id: node } = simNode
     const view = viewUsed(logs, simNode, row)
@@ -121,6 +143,9 @@ export function checkProducers(
     for (const { producerId, epoch, lastSequence, lastOffset } of held) {
       const own = kept.get(producerId)
       if (own === undefined && !isWhole) continue
+      // A snapshot may still know a batch that the cleaner has removed.
+      const cutAt = cutsInCleaned.get(view)?.get(producerId) ?? 0
+      if (lastOffset < cutAt && lastOffset > (own?.batches.at(-1)?.last ?? -1)) continue
       must(
         own?.epoch === epoch &&
           own.lastSequence === lastSequence &&
@@ -185,10 +210,17 @@ export function checkProducers(
     restarted(view) {
       known.delete(view)
       histories.delete(view)
+      cutsInCleaned.delete(view)
     },
-    truncated(view) {
+    cleaned(view) {
+      const node = cluster.node(view.nodeId)
+      for (const row of node.parts?.broker?.host.replicas.rows() ?? []) {
+        if (viewUsed(logs, node, row) === view) cleanedBelow.set(replicaOf(view), row.highWatermark)
+      }
+    },
+    truncated(view, gone) {
       if (view.name === METADATA) return
-      const history = (histories.get(view) ?? []).filter(({ last }) => last < view.end)
+      const history = historyAfter(view, gone)
       const kept = new Map<number, Kept>()
       for (const entry of history) take(kept, entry)
       histories.set(view, history)
@@ -240,6 +272,8 @@ export function checkProducers(
     },
   }
 }
+
+const replicaOf = ({ nodeId, key }: LogView) => `${nodeId}|${key}`
 
 /** A log that has lost its topic id belongs to no topic, and nobody reads it. */
 const isHome = ({ topic, topicId, partition }: Owner, view: LogView): boolean =>
