@@ -35,6 +35,7 @@ import { OFFSET_ENTRY_BYTES } from '../segment/offset-index.ts'
 import { appendToSegment, closeIndexes, fitsSegment, type Segment } from '../segment/segment.ts'
 import { TIME_ENTRY_BYTES } from '../segment/time-index.ts'
 import { type CleanRange, cleanRange, isDirty } from './cleanable.ts'
+import { writeCleanedOffset } from './cleaned-offset.ts'
 import {
   firstUndecided,
   isAborted,
@@ -134,6 +135,7 @@ async function cleanAll(run: Run): Promise<Cleaned | undefined> {
   let bytesAfter = 0
   for (const group of groupSegments(log, segments)) bytesAfter += await cleanGroup(run, map, group)
   throwIfStopped(run)
+  writeCleanedOffset(log.directory.disk, log.path, cleanedTo)
   log.cleanedTo = cleanedTo
   await log.checkpoints.cleanerOffsets.writeLater()
   return { cleanedTo, bytesBefore, bytesAfter }

@@ -12,6 +12,7 @@ import {
   type TopicPartition,
 } from '../../../actors/ports/partition-log.ts'
 import { joinPath } from '../../system/disk/disk.ts'
+import { readCleanedOffset } from '../cleaner/cleaned-offset.ts'
 import { LOG_LIST, partitionName } from '../files/checkpoints.ts'
 import { NO_BROKER_EPOCH } from '../files/clean-marker.ts'
 import { PARTITION_METADATA, readTopicId } from '../files/partition-metadata.ts'
@@ -143,6 +144,7 @@ function keepClosed(
   if (left.recoveryPoints.get(name) !== summary.endOffset) return undefined
   if ((left.logStarts.get(name) ?? 0) > summary.startOffset) return undefined
   if ((left.cleanerOffsets.get(name) ?? 0) > summary.endOffset) return undefined
+  if (missesCleaning(place, name, summary.startOffset)) return undefined
   const files = describeFiles(directory, joinPath(directory.path, name), listedMs)
   if (files === undefined || !fitsFiles(text, files)) return undefined
   const table = { entries: epochs, changed: false }
@@ -227,8 +229,16 @@ async function load(logs: StoredLogs, place: DirectoryLogs, of: TopicPartition, 
     log.epochAtStop = (offset) => epochAt({ entries: atStop.epochs, changed: false }, offset)
   // The summary stays, so that the next start finds the hole, too, even without the marker.
   if (isListed) log.listed = log.hasHole && atStop !== undefined ? withHoleMark(text) : topicId
-  if (log.hasHole || state.damage !== undefined) distrustCleanerOffset(state)
+  if (log.hasHole || state.damage !== undefined || missesCleaning(place, name, state.startOffset))
+    distrustCleanerOffset(state)
   return log
+}
+
+/** Whether the folder may be older than the last cleaning. After a clean stop, the summary shows that. */
+function missesCleaning({ directory, left }: DirectoryLogs, name: string, startOffset: number) {
+  const cleanedTo = left.cleanerOffsets.get(name) ?? 0
+  if (cleanedTo <= startOffset || directory.previousBrokerEpoch !== NO_BROKER_EPOCH) return false
+  return readCleanedOffset(directory.disk, joinPath(directory.path, name)) < cleanedTo
 }
 
 /**

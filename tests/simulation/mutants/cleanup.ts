@@ -93,6 +93,12 @@ export const cleanupMutants: Mutant[] = [
     run: { scenario: 'old-copy-was-not-compacted' },
   },
   {
+    name: "an old copy that lacks no record keeps the cleaner's offset after a crash",
+    rules: ['L8', 'scenario'],
+    patches: [instead('runtime/storage/store/load-logs.ts', 'missesCleaning', '() => false')],
+    run: { scenario: 'old-copy-reaches-the-recovery-point' },
+  },
+  {
     name: 'the cleaner tries only the dirtiest log, which it cannot clean',
     rules: ['L8', 'scenario'],
     patches: [

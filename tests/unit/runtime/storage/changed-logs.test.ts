@@ -120,6 +120,23 @@ test('a cleaning that a clean stop has ended looks like no hole after a power cu
   }
 })
 
+for (const state of ['open', 'closed']) {
+  test(`after a crash, only a copy from before the last cleaning is compacted again (${state})`, async () => {
+    for (const isRestored of [false, true]) {
+      const { storage, store, log } = await withKeys('aab')
+      if (state === 'closed') for (const _ of [1, 2]) await storage.until(store.closeIdle())
+      await storage.pass(10)
+      await storage.until(store.checkpointFolders())
+      const copy = storage.disk.copy('/data/orders-0')
+      await storage.until(log.clean(3, timestamp, limits))
+      await storage.kill()
+      if (isRestored) storage.disk.putBack(copy)
+      const found = (await storage.start()).get(of)!
+      assert.is(found.cleanable(3, timestamp)?.dirtyRatio, isRestored ? 1 : undefined)
+    }
+  })
+}
+
 test('a shortened segment is found after a crash, and its log is set aside whole', async () => {
   await withStorage(async (bench) => {
     await writeThreeSegments(bench)

@@ -1,0 +1,22 @@
+/**
+ * A file in the folder of a log repeats how far its last cleaning came. Unlike the cleaner's checkpoint,
+ * it is copied and restored with the segments, so it shows a copy from before that cleaning (L8).
+ *
+ * Kafka ignores the file. It is never synced: its loss costs only one more cleaning.
+ */
+import { type Disk, joinPath } from '../../system/disk/disk.ts'
+
+const CLEANED_OFFSET = 'samsa-cleaner-checkpoint'
+
+export function writeCleanedOffset(disk: Disk, folder: string, offset: number) {
+  const path = joinPath(folder, CLEANED_OFFSET)
+  // Truncating the file would have to wait while the disk is writing it.
+  if (disk.stat(path) !== undefined) disk.unlink(path)
+  disk.writeFile(path, Buffer.from(`${offset}\n`))
+}
+
+/** @returns 0 if the file is missing or damaged */
+export function readCleanedOffset(disk: Disk, folder: string): number {
+  const text = disk.readFile(joinPath(folder, CLEANED_OFFSET))?.toString('latin1') ?? ''
+  return /^\d+\n$/.test(text) ? Number(text) : 0
+}
