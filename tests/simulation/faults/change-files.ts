@@ -6,12 +6,16 @@
  * All other faults end first, and none begins until each partition of that broker has a leader again.
  */
 import type { PartitionState } from '../../../actors/metadata/image.ts'
-import { HIGH_WATERMARKS, LOG_STARTS } from '../../../runtime/storage/files/checkpoints.ts'
+import {
+  HIGH_WATERMARKS,
+  LEADER_EPOCHS,
+  LOG_STARTS,
+} from '../../../runtime/storage/files/checkpoints.ts'
 import { META_PROPERTIES } from '../../../runtime/storage/files/meta-properties.ts'
 import { ElectLeaders } from '../../../transport/schemas/43-elect-leaders.ts'
 import { IncrementalAlterConfigs } from '../../../transport/schemas/44-incremental-alter-configs.ts'
 import { AlterPartitionReassignments } from '../../../transport/schemas/45-alter-partition-reassignments.ts'
-import { type Entry, entryIn, type PartitionOf } from '../checkers/logs.ts'
+import { type Entry, entryIn, type LogView, type PartitionOf } from '../checkers/logs.ts'
 import { must, Violation } from '../checkers/violation.ts'
 import { type Client, NoAnswerError } from '../clients/client.ts'
 import type { SimNode } from '../world/cluster.ts'
@@ -25,6 +29,7 @@ import {
   type FileChange,
   isLossVisible,
   isRolled,
+  linesOf,
   looksCompacted,
   parentOf,
 } from './file-changes.ts'
@@ -51,6 +56,7 @@ type Ports = FaultPorts & { endOthers(): void; happened(name: string): void }
 
 const UNCLEAN = 'unclean.leader.election.enable'
 const NO_ENTRY = { epoch: -1, last: -1 }
+const EPOCH_HEADER_LINES = 2
 const LOOK_MS = 100
 const CALM_MS = 15_000
 const SERVED_MS = 60_000
@@ -81,6 +87,22 @@ function highWatermarkAt({ parts, disk }: SimNode, of: PartitionOf, folder: stri
   const text = disk.file(`${parentOf(folder)}/${HIGH_WATERMARKS}`)?.data.toString('utf8')
   const line = text?.split('\n').find((each) => each.startsWith(`${of.topic} ${of.partition} `))
   return parts?.broker?.host.replicas.peek(of)?.highWatermark ?? Number(line?.split(' ')[2] ?? 0)
+}
+
+/**
+ * A log ends too early, and each one that reaches the committed end has begun anew and is still empty.
+ * These know no leader epoch, so they cannot tell an old copy from the log of an unclean leader.
+ */
+function hasOnlyEmptiedSources({ cluster, checker }: Ports, { of, state }: Replicated): boolean {
+  const committed = checker.committedEnd(of)
+  const views = state.replicas.flatMap((id) => checker.logs.viewOf(id, of) ?? [])
+  const knowsEpoch = ({ nodeId, folder, entries }: LogView) =>
+    entries.length > 0 ||
+    linesOf(cluster.node(nodeId), `${folder}/${LEADER_EPOCHS}`).length > EPOCH_HEADER_LINES
+  return (
+    views.some(({ end }) => end > 0 && end < committed) &&
+    !views.some((view) => view.end >= committed && knowsEpoch(view))
+  )
 }
 
 /**
@@ -285,7 +307,9 @@ export function createChangeFilesFault(ports: Ports) {
     }
     const isHelpless = (each: Replicated, at: number) =>
       mayBeLast(node, each) &&
-      ((cluster.isOverTcp && !isVisible) || (isOutdated(each, at) && !isProvedOutdated(node, each)))
+      ((cluster.isOverTcp && !isVisible) ||
+        (isOutdated(each, at) && !isProvedOutdated(node, each)) ||
+        hasOnlyEmptiedSources(ports, each))
     // No other replica needs to have uncommitted records, so a hole between them may stay.
     const keepsHole = (each: Replicated, at: number) =>
       mayBeLast(node, each) &&

@@ -128,7 +128,7 @@ export function changeFiles(
   }
 }
 
-const linesOf = ({ disk }: SimNode, path: string) =>
+export const linesOf = ({ disk }: SimNode, path: string) =>
   disk.file(path)?.data.toString('utf8').split('\n').filter(Boolean) ?? []
 
 const isLineOf = (folder: string) => (line: string) =>
