@@ -80,7 +80,7 @@ export function createCleaning({ clock, config, log, rows, retain, halt }: Ports
     }
   }
 
-  const mayClean = ({ removed, role }: Partition) => !removed && role !== 'assigned'
+  const mayClean = (row: Partition) => !row.removed && row.role !== 'assigned' && !awaitsLeader(row)
 
   /** @returns whether a log was cleaned */
   async function clean(row: Partition): Promise<boolean> {
@@ -138,6 +138,10 @@ export function createCleaning({ clock, config, log, rows, retain, halt }: Ports
     },
   }
 }
+
+/** The checkpoint may be newer than the log, so records below it may still be truncated (S9). */
+const awaitsLeader = ({ role, isHighWatermarkInDoubt }: Partition): boolean =>
+  isHighWatermarkInDoubt && role !== 'leader'
 
 /** Later records may still be truncated, or belong to an open transaction. */
 const compactableEnd = (row: Partition): number => lastStableOffset(row)

@@ -99,6 +99,12 @@ export const cleanupMutants: Mutant[] = [
     run: { scenario: 'old-copy-reaches-the-recovery-point' },
   },
   {
+    name: 'the cleaner of a follower trusts its checkpointed high watermark',
+    rules: ['S9', 'scenario'],
+    patches: [instead('actors/replica/cleaning.ts', 'awaitsLeader', '() => false')],
+    run: { scenario: 'old-copy-is-cleaned-too-early' },
+  },
+  {
     name: 'the cleaner tries only the dirtiest log, which it cannot clean',
     rules: ['L8', 'scenario'],
     patches: [
