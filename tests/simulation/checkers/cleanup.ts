@@ -90,7 +90,9 @@ export function uncompacted(cluster: SimCluster, logs: Logs): object[] {
     for (const row of node.parts?.broker?.host.replicas.rows() ?? []) {
       const view = viewUsed(logs, node, row)
       if (view === undefined || row.log?.config().minCleanableDirtyRatio !== 0) continue
-      const repeated = repeatedKey(node, view)
+      // The view lacks the records of a cleaned segment until that has its final name.
+      const swap = node.disk.names(view.folder).find((name) => name.endsWith(SWAP))
+      const repeated = swap === undefined ? repeatedKey(node, view) : { swap }
       if (repeated !== undefined) found.push({ node: node.id, log: view.name, ...repeated })
     }
   }
