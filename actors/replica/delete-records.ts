@@ -42,14 +42,16 @@ export function createDeletions({ clock, image }: Ports) {
   }
 
   /** @param offset at most the high watermark */
-  return function deleteRecordsBefore(
+  return async function deleteRecordsBefore(
     partition: Partition,
     offset: number,
     timeoutMs: number,
   ): Promise<Deleted> {
     advanceStart(partition, offset)
+    // One write stores the new starts of all partitions of this turn, and it may fail.
+    await Promise.resolve()
     const done = outcome(partition, offset)
-    if (done !== undefined) return Promise.resolve(done)
+    if (done !== undefined) return done
     return new Promise((resolve) => {
       const finish = (deleted: Deleted) => {
         clock.clearTimeout(timer)

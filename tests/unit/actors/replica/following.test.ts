@@ -346,6 +346,17 @@ test('records deleted at the leader are deleted at an idle follower, too', async
   })
 })
 
+test('a deletion fails if its leader cannot store the new log start', async () => {
+  await withBrokers([1], async (rig) => {
+    rig.createTopic('orders', { replicas: [[1]] })
+    await rig.clock.advance(600)
+    for (const value of ['a', 'b']) await produced(rig, 1, batchOf([value]), 600)
+    rig.node(1).failDisk()
+    assert.equal(await deleteBefore(rig, 1, 1), { error: 'KAFKA_STORAGE_ERROR', lowWatermark: -1 })
+    assert.match(String(rig.node(1).halted.splice(0)), /all log dirs in .* have failed/)
+  })
+})
+
 test('a follower reports its new log start after retention', async () => {
   await withBrokers([1, 2], async (rig) => {
     rig.createTopic('orders', { replicas: [[2, 1]], configs: { 'retention.ms': '1000' } })
