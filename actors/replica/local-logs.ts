@@ -26,7 +26,8 @@ const STRAYS_NAMED = 10
 /** Advice for a partition whose last in-sync replica lacks its records. */
 export const ELECT_UNCLEANLY =
   'run an unclean election, for example with unclean.leader.election.enable=true on the topic until it has its leaders. ' +
-  'It lets the first running replica lead, so put the one with the newest records first, with a reassignment. ' +
+  'It lets the first running replica lead, even an empty one, and the others drop the records that it lacks. ' +
+  'So put the one with the newest records first, with a reassignment, or stop the brokers before it in the list of replicas. ' +
   'A replica that is still being added leads only if no other one can'
 
 function explainDamage(own: Log, canCopy: boolean): string {
