@@ -17,17 +17,18 @@ import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import { type Log, type LogStore, StorageError } from '../ports/partition-log.ts'
-import { type Assigned, orOffline, replicaOn } from './assignments.ts'
+import { type Assigned, orOffline } from './assignments.ts'
+import {
+  awaitedReplicas,
+  isKnownDamaged,
+  mayTakeRecords,
+  uncleanCandidates,
+  warnOfSilentElr,
+  withoutLiveLeader,
+} from './copying-replicas.ts'
 import { ELECT_UNCLEANLY, isAwaited, type LocalLogs } from './local-logs.ts'
 import { createPartitionMap } from './partition-map.ts'
-import {
-  type AskedTopic,
-  type Asking,
-  BYTES_MAX,
-  endOf,
-  type Longer,
-  PARTITIONS_MAX,
-} from './serve-replicas.ts'
+import { type AskedTopic, type Asking, BYTES_MAX, endOf, type Longer } from './serve-replicas.ts'
 import type { TopicSettings } from './topic-settings.ts'
 import { commonEnd } from './truncation.ts'
 
@@ -73,12 +74,11 @@ export function copyMissingRecords(ports: Ports, then: () => void): void {
   const isProved =
     store.sinceLastRun().found === 'unchanged' &&
     store.previousBrokerEpoch() === image().formerEpochOf(nodeId)
-  const batches = isProved && !hasGivenUpReplica(ports) ? [].values() : awaitedReplicas(ports)
-  const peers = createPeers(ports)
+  const rounds = isProved && !hasGivenUpReplica(ports) ? [].values() : roundsOf(ports)
   function next() {
     if (isStopped()) return
-    const batch = batches.next()
-    if (!batch.done) return void complete(ports, peers, batch.value).then(next).catch(fail)
+    const round = rounds.next()
+    if (!round.done) return void round.value.then(next).catch(fail)
     store.acceptChanges()
     then()
   }
@@ -89,6 +89,17 @@ export function copyMissingRecords(ports: Ports, then: () => void): void {
   next()
 }
 
+function* roundsOf(ports: Ports): Generator<Promise<void>> {
+  const peers = createPeers(ports, ports.store.sinceLastRun().proof)
+  const warn = warnOfSilentElr(ports, peers.isSilent)
+  for (const batch of awaitedReplicas(ports))
+    yield complete(ports, peers, batch).then(() => warn(batch))
+  // A topic that allows unclean elections prefers a leader to its records, so nobody must answer.
+  const optional = createPeers(ports, undefined)
+  for (const batch of uncleanCandidates(ports))
+    yield withoutLiveLeader(ports, batch).then((left) => complete(ports, optional, left))
+}
+
 /** Only the answers of the others let such a replica lead again, even if its log is whole by now. */
 function hasGivenUpReplica({ nodeId, image }: Ports): boolean {
   for (const state of image().distinctStates()) {
@@ -96,27 +107,6 @@ function hasGivenUpReplica({ nodeId, image }: Ports): boolean {
   }
   return false
 }
-
-/** The replicas that may be elected without an unclean election, in batches. */
-function* awaitedReplicas(ports: Ports): Generator<Assigned[]> {
-  const { nodeId, image } = ports
-  let batch: Assigned[] = []
-  for (const of of image().walkPartitions({ by: 'leader', brokerId: -1 })) {
-    if (of.partition.replicas.length < 2 || !isAwaited(of.partition, nodeId)) continue
-    const assigned = replicaOn(nodeId, of)
-    if (assigned === undefined || !mayTakeRecords(ports, assigned)) continue
-    if (batch.push(assigned) < PARTITIONS_MAX) continue
-    yield batch
-    batch = []
-  }
-  if (batch.length > 0) yield batch
-}
-
-/** A replica without its directory is not elected. One that an earlier run has given up may be repaired. */
-const mayTakeRecords = ({ store, logs }: Ports, assigned: Assigned): boolean =>
-  assigned.directoryId === LOST_DIRECTORY
-    ? store.get(assigned) !== undefined
-    : logs.isOnline(assigned)
 
 /** The limits of a read. An answer has at least one whole batch, so a slow link needs more time, too. */
 type Limits = { bytes: number; timeoutMs: number }
@@ -150,8 +140,10 @@ function ask({ link, store }: Ports, brokerId: number, all: readonly Asked[], li
     }
     const own = store.get(of)
     const end = of.instead ?? (own && describe(own))
+    // The epoch that the partition has without its leader.
+    const leaderEpoch = of.state.leaderEpoch + (of.state.leader < 0 ? 0 : 1)
     if (end === undefined) named.empty.push(partition)
-    else named.partitions.push({ partition, ...end, leaderEpoch: of.state.leaderEpoch })
+    else named.partitions.push({ partition, ...end, leaderEpoch })
   }
   const topics = [...byId.values()]
   const options = { timeoutMs: limits.timeoutMs, lane: 'bulk', mayLackInbox: true } as const
@@ -160,9 +152,9 @@ function ask({ link, store }: Ports, brokerId: number, all: readonly Asked[], li
 
 type Peers = ReturnType<typeof createPeers>
 
-function createPeers(ports: Ports) {
-  const { link, clock, log, store, image, isStopped } = ports
-  const { proof } = store.sinceLastRun()
+/** @param proof the files that show missing logs. With them, every broker must answer */
+function createPeers(ports: Ports, proof: string | undefined) {
+  const { link, clock, log, image, isStopped } = ports
   const silent = new Set<number>()
   /** For each broker that has answered. */
   const limits = new Map<number, Limits>()
@@ -244,7 +236,7 @@ function explain(
   // With a broker gone and this one stopped, the quorum may lack the majority for any election.
   const advice = isHopeless
     ? `cannot be asked for them. To keep them, leave this broker stopped and ${ELECT_UNCLEANLY}. That election gives up the records that only this broker has; start it afterwards. To continue with the logs of this broker instead, delete ${proof}: it then logs each partition that still needs your decision`
-    : `does not answer. Start all other brokers, and then this one again. If broker ${brokerId} is gone for good, delete ${proof} first: this broker then copies from those that run, and logs each partition that still needs your decision`
+    : `does not answer. Start all other brokers, and then this one again. If broker ${brokerId} is gone for good, delete ${proof} first: this broker then copies from those that run, and logs if a partition still needs your decision`
   return (
     `logs were removed or replaced while this broker was stopped. It cannot tell which. It is the last in-sync replica of ${topic}-${partition}, ` +
     `and broker ${brokerId}, which may have the records, ${advice}`
@@ -266,9 +258,6 @@ async function offersFor({ nodeId }: Ports, peers: Peers, batch: readonly Assign
   return sources
 }
 
-const isKnownDamaged = (own: Log | undefined, { directoryId }: Assigned): boolean =>
-  own?.isSuspect() || own?.hasHole || directoryId === LOST_DIRECTORY
-
 /** A log with a hole still has its end. So a whole log with that end lacks nothing. */
 const fillsHole = (other: Source | undefined, own: Log | undefined): boolean =>
   own?.hasHole === true &&
@@ -289,7 +278,8 @@ async function complete(ports: Ports, peers: Peers, batch: readonly Assigned[], 
     const own = store.get(assigned)
     const isDamaged = isKnownDamaged(own, assigned)
     const [best] = found
-    if (isDamaged && assigned.state.replicas.some(peers.isSilent) && !fillsHole(best, own)) continue
+    const mayLackMore = isDamaged && assigned.state.replicas.some(peers.isSilent)
+    if (mayLackMore && isAwaited(assigned.state, ports.nodeId) && !fillsHole(best, own)) continue
     if (best === undefined) {
       // No replica has a better log. The operator may also have put the missing files back.
       if (own !== undefined && !own.isSuspect()) ports.logs.electable.add(own)

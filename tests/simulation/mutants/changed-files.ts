@@ -33,6 +33,12 @@ export const changedFileMutants: Mutant[] = [
     run: { scenario: 'folders-removed-after-a-clean-stop' },
   },
   {
+    name: 'an empty replica stands for an unclean election',
+    rules: ['P10', 'scenario'],
+    patches: [instead('actors/replica/copying-replicas.ts', 'uncleanCandidates', '() => []')],
+    run: { scenario: 'empty-replica-and-unclean-elections' },
+  },
+  {
     name: 'the last replica copies no missing records',
     rules: ['P2', 'scenario'],
     patches: [instead(offering, 'continues', '() => false')],
@@ -116,7 +122,11 @@ export const changedFileMutants: Mutant[] = [
     name: 'the last leader keeps a hole, although another replica is stopped',
     rules: ['scenario', 'P2'],
     patches: [
-      instead(copying, 'createPeers', '(ports) => ({ ...original(ports), isSilent: () => false })'),
+      instead(
+        copying,
+        'createPeers',
+        '(...all) => ({ ...original(...all), isSilent: () => false })',
+      ),
     ],
     run: { scenario: 'hole-meets-a-stopped-replica' },
   },

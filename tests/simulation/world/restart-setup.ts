@@ -52,8 +52,9 @@ export function restarts(harness: Harness) {
     },
     /** Stops as an embedded cluster does, without a hand-over. */
     stopAll() {
-      for (const { running } of cluster.nodes) running!.stopController()
-      for (const node of cluster.nodes) cluster.stop(node, 0)
+      const nodes = cluster.nodes.filter(({ running }) => running !== undefined)
+      for (const { running } of nodes) running!.stopController()
+      for (const node of nodes) cluster.stop(node, 0)
       return untilOff(cluster.nodes)
     },
     start(...ids: number[]) {

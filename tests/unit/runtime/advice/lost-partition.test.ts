@@ -1,0 +1,51 @@
+/** Brokers that start without the folder of a partition, where an unclean election may follow. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { openClient } from '../../../../runtime/client/client.ts'
+import { alterTopicConfigs } from '../../../../runtime/client/configs.ts'
+import { startCluster } from '../../../../runtime/index.ts'
+import { until } from '../../../support/hang.ts'
+import { type LogLine, loggedTo } from '../../../support/logger.ts'
+
+const test = suite('a lost partition folder')
+
+const scratch = mkdtempSync(join(tmpdir(), 'samsa-lost-partition-'))
+test.after(() => rmSync(scratch, { recursive: true }))
+
+const unclean = { 'unclean.leader.election.enable': 'true' }
+const records = [{ value: 'a' }, { value: 'b' }]
+
+for (const id of [1, 2, 3]) {
+  test(`with unclean elections, the records outlast the loss of broker ${id}'s folder`, async () => {
+    const options = { dataDir: mkdtempSync(join(scratch, 'data-')), log: loggedTo([]) }
+    const topics = { orders: { partitions: 1, config: unclean, records } }
+    await (await startCluster({ ...options, topics })).close()
+    rmSync(join(options.dataDir, `node-${id}`, 'orders-0'), { recursive: true })
+    await using cluster = await startCluster(options)
+    await cluster.until.inSync('orders')
+    assert.is((await cluster.records('orders')).length, records.length)
+  })
+}
+
+test('the last leader names the stopped replica that it waits for, and its advice works', async () => {
+  const logged: LogLine[] = []
+  const config = { 'min.insync.replicas': '2' }
+  const topics = { orders: { replicas: [[1, 2, 3]], config, records } }
+  await using cluster = await startCluster({ controllers: 1, topics, log: loggedTo(logged) })
+  await cluster.node(3).stop()
+  await cluster.node(2).stop()
+  cluster.node(1).kill()
+  await cluster.node(1).start()
+  const waiting = ({ message }: LogLine) => message.includes('no leader until one of these brokers')
+  assert.match((await until(() => logged.find(waiting))).message, 'unclean.leader.election.enable')
+  const client = openClient({ bootstrapServers: cluster.bootstrapServers })
+  const changes = new Map([['orders', new Map(Object.entries(unclean))]])
+  await alterTopicConfigs(client, changes).finally(() => client.close())
+  await cluster.until.leader('orders', 0)
+  assert.is((await cluster.records('orders')).length, records.length)
+})
+
+test.run()
