@@ -26,6 +26,7 @@ import { endsInOtherEpoch, futureHasHole, hasHole } from './holes.ts'
 import { type LogAsLeft, loadLog } from './load-log.ts'
 import { forgetMoved } from './log-copies.ts'
 import { folderOf, listFolders, METADATA_PARTITION, uniqueName } from './log-folders.ts'
+import { formerPlace, storeMoved } from './moved-folders.ts'
 import { CHECKPOINTS } from './store-checkpoints.ts'
 import {
   type DirectoryLogs,
@@ -42,6 +43,14 @@ const LOADS_PER_PAUSE = 16
 
 type ConfigOf = (topic: string) => LogConfig
 
+type Loading = {
+  place: DirectoryLogs
+  /** The entries of the list without a folder. After `keepAllLost`, only those of lost logs. */
+  missing: Map<string, string>
+  /** A folder has come from another log directory. */
+  hasMoved: boolean
+}
+
 /** @throws StorageError if no directory is left */
 export async function loadLogs(logs: StoredLogs, directories: Directories, configOf: ConfigOf) {
   const failures = [...directories.failed]
@@ -51,15 +60,26 @@ export async function loadLogs(logs: StoredLogs, directories: Directories, confi
     configs.set(topic, config)
     return config
   }
-  for (const place of logs.places) {
-    try {
-      await loadDirectory(logs, place, sharedConfigOf)
-    } catch (error) {
-      if (!(error instanceof StorageError)) throw error
-      failures.push(error)
+  let working = logs.places.map(
+    (place): Loading => ({ place, missing: new Map(), hasMoved: false }),
+  )
+  async function inEach(step: (loading: Loading) => unknown) {
+    for (const loading of working) {
+      try {
+        await step(loading)
+      } catch (error) {
+        if (!(error instanceof StorageError)) throw error
+        failures.push(error)
+        working = working.filter((each) => each !== loading)
+      }
     }
   }
+  await inEach((loading) => loadDirectory(logs, loading, sharedConfigOf))
+  await inEach(({ place, hasMoved }) => hasMoved && storeMoved(place))
+  await inEach((loading) => keepAllLost(logs, loading, sharedConfigOf))
   forgetMoved(logs)
+  await inEach(updateCheckpoints)
+  for (const { left } of logs.places) for (const values of Object.values(left)) values.clear()
   for (const { directory, message } of failures) {
     logs.logger.error({ directory, why: message }, 'log directory is offline')
   }
@@ -69,7 +89,8 @@ export async function loadLogs(logs: StoredLogs, directories: Directories, confi
   throw allDirectoriesFailed([...new Set(paths)], last)
 }
 
-async function loadDirectory(logs: StoredLogs, place: DirectoryLogs, configOf: ConfigOf) {
+async function loadDirectory(logs: StoredLogs, loading: Loading, configOf: ConfigOf) {
+  const { place } = loading
   const { directory } = place
   const { clock, deletions } = logs.shared
   const pause = pauseOf(clock)
@@ -77,7 +98,7 @@ async function loadDirectory(logs: StoredLogs, place: DirectoryLogs, configOf: C
   // it.
   directory.disk.syncDirectory(directory.path)
   const listedMs = directory.disk.stat(joinPath(directory.path, LOG_LIST))?.modifiedMs ?? 0
-  const missing = new Map(place.left.list)
+  loading.missing = new Map(place.left.list)
   let loaded = 0
   for (const folder of listFolders(directory)) {
     const path = joinPath(directory.path, folder.name)
@@ -88,25 +109,30 @@ async function loadDirectory(logs: StoredLogs, place: DirectoryLogs, configOf: C
       folder.kind === 'future'
         ? await loadFuture(logs, place, folder.of, config, path)
         : (keepClosed(logs, place, folder.of, config, listedMs) ??
-          (await load(logs, place, folder.of, config)))
+          (await load(logs, loading, folder.of, config)))
     if (log === undefined) continue
-    missing.delete(log.name)
+    loading.missing.delete(log.name)
     if (folder.kind === 'log') noteDisplaced(place, log)
-    const known = Math.min(place.left.highWatermarks.get(log.name) ?? 0, log.endOffset())
-    log.highWatermark = Math.max(known, log.startOffset())
+    const known = log.highWatermark ?? place.left.highWatermarks.get(log.name) ?? 0
+    log.highWatermark = Math.max(Math.min(known, log.endOffset()), log.startOffset())
     if (++loaded % LOADS_PER_PAUSE === 0) await pause()
   }
-  const lost = [...missing].filter(([name]) => isLost(place, name))
-  for (const [name, text] of lost) keepLost(logs, place, name, text, configOf)
-  // The checkpoints still describe the lost logs as they were.
-  if (lost.length > 0) for (const name of CHECKPOINTS) place.checkpoints[name].write()
-  updateCheckpoints(place)
-  place.isListChanged = missing.size > lost.length
-  for (const values of Object.values(place.left)) values.clear()
+}
+
+function keepAllLost(logs: StoredLogs, { place, missing }: Loading, configOf: ConfigOf) {
+  for (const [name, text] of missing) {
+    if (isLost(place, name)) keepLost(logs, place, name, text, configOf)
+    else {
+      missing.delete(name)
+      place.isListChanged = true
+    }
+  }
 }
 
 /** Stores what this start has learned, and the next one could not learn again. */
-function updateCheckpoints(place: DirectoryLogs) {
+function updateCheckpoints({ place, missing }: Loading) {
+  // The checkpoints still describe the lost logs as they were.
+  if (missing.size > 0) for (const name of CHECKPOINTS) place.checkpoints[name].write()
   // Without this, a crash would make the next start read these logs, and take their gaps for damage.
   const isAhead = ({ name, form }: StoredLog) =>
     !isClosed(form) &&
@@ -202,8 +228,9 @@ function setUnnamedAside({ logger, random }: StoredLogs, place: DirectoryLogs, o
 }
 
 /** @returns undefined if the folder was set aside */
-async function load(logs: StoredLogs, place: DirectoryLogs, of: TopicPartition, config: LogConfig) {
-  const { directory, left } = place
+async function load(logs: StoredLogs, loading: Loading, of: TopicPartition, config: LogConfig) {
+  const { place } = loading
+  const { directory } = place
   const name = partitionName(of)
   const topicId = readTopicId(directory.disk, joinPath(directory.path, name))
   if (topicId === undefined) {
@@ -211,16 +238,19 @@ async function load(logs: StoredLogs, place: DirectoryLogs, of: TopicPartition, 
     return undefined
   }
   const origin = originOf(place, { ...of, topicId }, config)
-  const state = await loadLog(origin, asLeft(place, name), pauseOf(logs.shared.clock))
+  const former = formerPlace(logs, place, name, topicId)
+  loading.hasMoved ||= former !== place
+  const state = await loadLog(origin, asLeft(former, name), pauseOf(logs.shared.clock))
   if (state.damage !== undefined) {
     const what = 'log damaged: records at its end are lost here, other replicas may have them'
     logs.logger.error({ log: name, ...state.damage }, what)
   }
   const log = keep(logs, place, origin, state)
-  const text = left.list.get(name)
+  log.highWatermark = former.left.highWatermarks.get(name)
+  const text = former.left.list.get(name)
   const isListed = text?.startsWith(topicId) === true
   // After a crash, a summary may be outdated.
-  const isCurrent = directory.logsDigest !== undefined || hasHoleMark(text)
+  const isCurrent = former.directory.logsDigest !== undefined || hasHoleMark(text)
   const atStop = isListed && isCurrent ? parseListed(text) : undefined
   if (await hasHole(state, atStop?.summary, pauseOf(logs.shared.clock))) log.hasHole = true
   if (atStop?.summary !== undefined && endsInOtherEpoch(state, atStop.summary, atStop.epochs))
@@ -229,15 +259,21 @@ async function load(logs: StoredLogs, place: DirectoryLogs, of: TopicPartition, 
     log.epochAtStop = (offset) => epochAt({ entries: atStop.epochs, changed: false }, offset)
   // The summary stays, so that the next start finds the hole, too, even without the marker.
   if (isListed) log.listed = log.hasHole && atStop !== undefined ? withHoleMark(text) : topicId
-  if (log.hasHole || state.damage !== undefined || missesCleaning(place, name, state.startOffset))
-    distrustCleanerOffset(state)
+  const isOld = () => missesCleaning(former, name, state.startOffset, place)
+  if (log.hasHole || state.damage !== undefined || isOld()) distrustCleanerOffset(state)
   return log
 }
 
 /** Whether the folder may be older than the last cleaning. After a clean stop, the summary shows that. */
-function missesCleaning({ directory, left }: DirectoryLogs, name: string, startOffset: number) {
-  const cleanedTo = left.cleanerOffsets.get(name) ?? 0
-  if (cleanedTo <= startOffset || directory.previousBrokerEpoch !== NO_BROKER_EPOCH) return false
+function missesCleaning(
+  former: DirectoryLogs,
+  name: string,
+  startOffset: number,
+  { directory } = former,
+) {
+  const cleanedTo = former.left.cleanerOffsets.get(name) ?? 0
+  if (cleanedTo <= startOffset || former.directory.previousBrokerEpoch !== NO_BROKER_EPOCH)
+    return false
   return readCleanedOffset(directory.disk, joinPath(directory.path, name)) < cleanedTo
 }
 

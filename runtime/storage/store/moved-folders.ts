@@ -1,0 +1,36 @@
+/**
+ * A person may move the folder of a log to another log directory of a stopped node. Its log start and
+ * its other offsets stay behind, in the checkpoints of the former directory. Without them, deleted
+ * records would come back (P23), and the gaps of compaction would look like damage.
+ */
+import { joinPath } from '../../system/disk/disk.ts'
+import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
+import type { DirectoryLogs, StoredLogs } from './stored-logs.ts'
+
+/** The directory whose checkpoints describe the log that lies in `place`. */
+export function formerPlace(
+  { places }: StoredLogs,
+  place: DirectoryLogs,
+  name: string,
+  topicId: string,
+): DirectoryLogs {
+  if (place.left.recoveryPoints.has(name)) return place
+  const hasListed = ({ left }: DirectoryLogs) =>
+    left.recoveryPoints.has(name) && left.list.get(name)?.startsWith(topicId)
+  return places.find((other) => hasListed(other) && lacksFolder(other, name)) ?? place
+}
+
+function lacksFolder({ directory }: DirectoryLogs, name: string): boolean {
+  try {
+    return directory.disk.stat(joinPath(directory.path, name)) === undefined
+  } catch (error) {
+    ignoreOffline(error)
+    return false
+  }
+}
+
+/** Call it before the former directory forgets the logs. The recovery points end the move, so they come last. */
+export function storeMoved({ checkpoints }: DirectoryLogs) {
+  const names = ['logStarts', 'cleanerOffsets', 'highWatermarks', 'list', 'recoveryPoints'] as const
+  for (const name of names) checkpoints[name].write()
+}
