@@ -371,6 +371,17 @@ export type SinceLastRun = {
   proof?: string
 }
 
+/** The oldest segments of this log were removed after a clean stop. */
+export type LostStart = {
+  log: Log
+  folder: string
+  /** The log start at that stop, and now. */
+  from: number
+  to: number
+  /** The file that makes each start find the loss again, until `acceptLostStarts`. */
+  proof: string
+}
+
 /** All logs of one broker, in all its log directories. */
 export type LogStore = {
   directories(): LogDirectory[]
@@ -390,6 +401,9 @@ export type LogStore = {
   sinceLastRun(): SinceLastRun
   /** No partition counts on missing records of this broker any more. */
   acceptChanges(): void
+  lostStarts(): LostStart[]
+  /** Call it before any log start moves. */
+  acceptLostStarts(): void
   /** `replace` sets the log aside, and leaves an empty one that is suspect. */
   settleHole(of: TopicPartition, how: 'keep' | 'replace'): void
   /** A suspect log stays suspect until it reaches this offset, also after a restart. */

@@ -8,6 +8,7 @@ import type { MetadataDelta, MetadataImage } from '../metadata/image.ts'
 import { assignedTo, orOffline } from './assignments.ts'
 import { createLoading, type LoadingPorts } from './loading.ts'
 import { createLocalLogs } from './local-logs.ts'
+import { refusesLostStarts } from './lost-starts.ts'
 import { copyMissingRecords } from './missing-records.ts'
 import type { Partition } from './partition.ts'
 import type { TopicIdPartition } from './partition-map.ts'
@@ -127,6 +128,7 @@ export function createHosting(ports: Ports) {
   function start() {
     logs.settle(image())
     state = 'completing'
+    if (refusesLostStarts(ports)) return
     copyMissingRecords({ ...ports, logs, settingsOf, isStopped }, () => {
       state = 'running'
       hasAsked = true

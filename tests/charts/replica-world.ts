@@ -157,6 +157,8 @@ export async function world({ leader, isr, fails }: Start): Promise<BrokerWorld>
     sinceLastRun: () => ({ found: 'unchanged' }),
     previousBrokerEpoch: () => -1,
     acceptChanges() {},
+    lostStarts: () => [],
+    acceptLostStarts() {},
     failedLogs: () => [],
     failedDirectoryOf: () => undefined,
     mayBeOffline: () => false,

@@ -2,8 +2,8 @@
  * `.kafka_cleanshutdown`: a clean stop writes this file last. The next run removes it, durably,
  * before it writes anything else (S3). It holds the broker epoch of the run that ended.
  *
- * Samsa adds a digest of the logs and the sum of their high watermarks, which Kafka ignores. A start
- * renames such a marker to `.samsa_unchecked`, and removes that when the logs have proved to be the
+ * Samsa adds a digest of the logs and the sums of their high watermarks and starts, which Kafka ignores.
+ * A start renames such a marker to `.samsa_unchecked`, and removes that when the logs have proved to be the
  * same, or when the broker has made up for the difference. So no crash in between makes it forget that
  * logs are missing (S21).
  */
@@ -21,21 +21,25 @@ export type LastStop = {
   readonly logsDigest: number | undefined
   /** The sum of the high watermarks at the last stop, if that was clean. */
   readonly committed: number | undefined
+  /** The sum of the log starts in the list of that stop, until a start has compared its logs with them. */
+  readonly listedStarts: number | undefined
 }
 
 export function takeCleanMarker(disk: Disk, directory: string): LastStop {
   const [path, kept] = [joinPath(directory, CLEAN_MARKER), joinPath(directory, UNCHECKED_MARKER)]
   const marker = readMarker(disk, path)
-  const unchecked = readMarker(disk, kept)?.logsDigest
+  const unchecked = readMarker(disk, kept)
   if (marker !== undefined) {
-    if (unchecked === undefined && marker.logsDigest !== undefined) disk.rename(path, kept)
+    if (unchecked?.logsDigest === undefined && marker.logsDigest !== undefined)
+      disk.rename(path, kept)
     else disk.unlink(path)
     disk.syncDirectory(directory)
   }
   return {
     previousBrokerEpoch: marker?.brokerEpoch ?? NO_BROKER_EPOCH,
-    logsDigest: unchecked ?? marker?.logsDigest,
+    logsDigest: unchecked?.logsDigest ?? marker?.logsDigest,
     committed: marker?.committed,
+    listedStarts: (marker ?? unchecked)?.listedStarts,
   }
 }
 
@@ -47,14 +51,23 @@ export function removeUncheckedMarker(disk: Disk, directory: string) {
   disk.syncDirectory(directory)
 }
 
+/** The marker stays, but from now on the broker itself may move its log starts. */
+export function forgetListedStarts(disk: Disk, directory: string) {
+  const kept = readMarker(disk, joinPath(directory, UNCHECKED_MARKER))
+  if (kept?.listedStarts === undefined) return
+  const fields = { version: 0, samsaLogs: kept.logsDigest }
+  replaceFile(disk, directory, UNCHECKED_MARKER, JSON.stringify(fields))
+}
+
 export function writeCleanMarker(
   disk: Disk,
   directory: string,
   brokerEpoch: number,
   samsaLogs?: number,
   samsaCommitted?: number,
+  samsaStarts?: number,
 ) {
-  const fields = { version: 0, brokerEpoch, samsaLogs, samsaCommitted }
+  const fields = { version: 0, brokerEpoch, samsaLogs, samsaCommitted, samsaStarts }
   replaceFile(disk, directory, CLEAN_MARKER, JSON.stringify(fields))
 }
 
@@ -74,5 +87,6 @@ function readMarker(disk: Disk, path: string) {
     brokerEpoch: wholeNumber(fields?.brokerEpoch),
     logsDigest: wholeNumber(fields?.samsaLogs),
     committed: wholeNumber(fields?.samsaCommitted),
+    listedStarts: wholeNumber(fields?.samsaStarts),
   }
 }

@@ -2,13 +2,18 @@
  * Tells whether a start has found the logs that the last clean stop left (S21). A replica without a
  * folder counts as one without records, so the absence of files alone proves nothing.
  */
-import type { Logger } from '../../../actors/ports/logger.ts'
 import type { SinceLastRun } from '../../../actors/ports/partition-log.ts'
 import { crc32c } from '../../../transport/records/crc32c.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
-import { NO_BROKER_EPOCH, removeUncheckedMarker, UNCHECKED_MARKER } from '../files/clean-marker.ts'
-import { type DirectoryLogs, isOnline } from './stored-logs.ts'
+import {
+  forgetListedStarts,
+  NO_BROKER_EPOCH,
+  removeUncheckedMarker,
+  UNCHECKED_MARKER,
+} from '../files/clean-marker.ts'
+import type { OpenDirectory } from './directories.ts'
+import { type DirectoryLogs, isOnline, type StoredLogs } from './stored-logs.ts'
 
 /**
  * A sum, so that a folder may move to another directory. A suspect log counts with the records that
@@ -38,25 +43,28 @@ const hasOtherHighWatermarks = (place: DirectoryLogs): boolean =>
   place.directory.committed !== undefined && place.directory.committed !== committedIn(place)
 
 /** Call it when the logs are loaded, and before any of them is written. */
-export function compareWithLastRun(all: readonly DirectoryLogs[], logger: Logger) {
+export function compareWithLastRun({ places: all, logger, formerStarts }: StoredLogs) {
   const places = all.filter(isOnline)
   const suspect = all.filter(hasSuspectLog)
   const sinceLastRun = compare(places, suspect.some(isOnline))
-  const removeMarkers = () => {
+  const changeMarkers = (change: (directory: OpenDirectory) => void) => {
     for (const { directory } of places) {
       try {
-        if (directory.logsDigest !== undefined)
-          removeUncheckedMarker(directory.disk, directory.path)
+        if (directory.logsDigest !== undefined) change(directory)
       } catch (error) {
         ignoreOffline(error)
       }
     }
   }
+  const removeMarkers = () => changeMarkers(({ disk, path }) => removeUncheckedMarker(disk, path))
   const isChanged = sinceLastRun.found === 'changed'
-  if (isChanged) logger.warn({}, 'the logs are not those that the last clean stop has left')
-  else removeMarkers()
+  if (isChanged) {
+    logger.warn({}, 'the logs are not those that the last clean stop has left')
+    changeMarkers(({ disk, path }) => forgetListedStarts(disk, path))
+  } else removeMarkers()
   const acceptChanges = isChanged ? removeMarkers : () => {}
-  const isWhole = !isChanged && suspect.length === 0 && !places.some(hasOtherHighWatermarks)
+  const isWhole =
+    !isChanged && suspect.length + formerStarts.length === 0 && !places.some(hasOtherHighWatermarks)
   const epoch = isWhole ? commonEpoch(all) : NO_BROKER_EPOCH
   return { sinceLastRun: () => sinceLastRun, acceptChanges, previousBrokerEpoch: () => epoch }
 }

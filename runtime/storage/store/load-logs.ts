@@ -26,6 +26,7 @@ import { endsInOtherEpoch, futureHasHole, hasHole } from './holes.ts'
 import { type LogAsLeft, loadLog } from './load-log.ts'
 import { forgetMoved } from './log-copies.ts'
 import { folderOf, listFolders, METADATA_PARTITION, uniqueName } from './log-folders.ts'
+import { formerStartOf, storeFormerStarts } from './lost-starts.ts'
 import { formerPlace, storeMoved } from './moved-folders.ts'
 import { CHECKPOINTS } from './store-checkpoints.ts'
 import {
@@ -75,6 +76,7 @@ export async function loadLogs(logs: StoredLogs, directories: Directories, confi
     }
   }
   await inEach((loading) => loadDirectory(logs, loading, sharedConfigOf))
+  await inEach(({ place }) => storeFormerStarts(logs, place))
   await inEach(({ place, hasMoved }) => hasMoved && storeMoved(place))
   await inEach((loading) => keepAllLost(logs, loading, sharedConfigOf))
   forgetMoved(logs)
@@ -247,6 +249,8 @@ async function load(logs: StoredLogs, loading: Loading, of: TopicPartition, conf
   }
   const log = keep(logs, place, origin, state)
   log.highWatermark = former.left.highWatermarks.get(name)
+  const from = formerStartOf(state, name, former)
+  if (from !== undefined) logs.formerStarts.push({ log, from, provedIn: place })
   const text = former.left.list.get(name)
   const isListed = text?.startsWith(topicId) === true
   // After a crash, a summary may be outdated.

@@ -35,6 +35,7 @@ import { loadLogs } from './load-logs.ts'
 import { logOf } from './log.ts'
 import { settleCopies, settleDisplaced } from './log-copies.ts'
 import { createLogIndex } from './log-index.ts'
+import { listedStartsIn, lostStartsIn } from './lost-starts.ts'
 import { settleFutures, takeOver } from './settle-futures.ts'
 import { closeShared, createShared } from './shared.ts'
 import { CHECKPOINTS, checkpointFiles, readCheckpoints } from './store-checkpoints.ts'
@@ -112,7 +113,8 @@ export async function openLogStore(options: LogStoreOptions): Promise<LogStore> 
       }
     },
     ...offlineLogs(logs, directories),
-    ...compareWithLastRun(places, logger),
+    ...compareWithLastRun(logs),
+    ...lostStartsIn(logs),
     *logs() {
       for (const log of byName.values()) if (isOnline(log.place)) yield log
     },
@@ -232,6 +234,7 @@ async function emptyStore(options: LogStoreOptions): Promise<StoredLogs> {
     byName: createLogIndex(),
     copies: new Map(),
     futures: [],
+    formerStarts: [],
   }
 }
 
@@ -317,6 +320,7 @@ async function closeDirectory(place: DirectoryLogs, brokerEpoch: number) {
       brokerEpoch,
       digestOf(place),
       committedIn(place),
+      listedStartsIn(place),
     )
   } catch (error) {
     ignoreOffline(error)

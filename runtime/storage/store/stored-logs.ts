@@ -21,6 +21,7 @@ import type { OpenDirectory } from './directories.ts'
 import { logOf } from './log.ts'
 import { uniqueName } from './log-folders.ts'
 import type { LogIndex } from './log-index.ts'
+import type { FormerStart } from './lost-starts.ts'
 
 /** A log directory and its logs. */
 export type DirectoryLogs = Home & {
@@ -61,6 +62,8 @@ export type StoredLogs = {
   readonly copies: Map<string, StoredLog[]>
   /** The future logs that the start has found, until they are settled. */
   readonly futures: StoredLog[]
+  /** The logs that have lost their oldest segments, until the broker accepts that. */
+  formerStarts: FormerStart[]
 }
 
 type Named = TopicPartition & { topicId: string }

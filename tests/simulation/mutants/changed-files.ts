@@ -254,4 +254,10 @@ export const changedFileMutants: Mutant[] = [
     patches: [instead('runtime/storage/store/holes.ts', 'hasHole', 'async () => false')],
     run: { scenario: 'segment-in-the-middle-deleted' },
   },
+  {
+    name: 'a start takes a removed oldest segment for the work of retention',
+    rules: ['P6', 'scenario'],
+    patches: [instead('runtime/storage/store/lost-starts.ts', 'formerStartOf', '() => undefined')],
+    run: { scenario: 'oldest-segment-is-copied-back' },
+  },
 ]

@@ -31,7 +31,10 @@ test('a clean stop leaves the marker with the broker epoch, and the next run rem
     const marker = join(folder, '.kafka_cleanshutdown')
     assert.is((await start()).previousBrokerEpoch(), -1)
     await stop(42)
-    assert.is(text(marker), '{"version":0,"brokerEpoch":42,"samsaLogs":0,"samsaCommitted":0}')
+    assert.is(
+      text(marker),
+      '{"version":0,"brokerEpoch":42,"samsaLogs":0,"samsaCommitted":0,"samsaStarts":0}',
+    )
     assert.is((await start()).previousBrokerEpoch(), 42)
     assert.not(existsSync(marker))
     crash()

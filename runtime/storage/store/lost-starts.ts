@@ -1,0 +1,133 @@
+/**
+ * Finds logs whose oldest segments were removed after a clean stop (S22). The summaries of that stop
+ * prove it only once, since a start outdates them. So the former log starts go into a file of their
+ * own, which stays until the broker or its operator accepts the loss.
+ */
+import type { LostStart } from '../../../actors/ports/partition-log.ts'
+import { joinPath } from '../../system/disk/disk.ts'
+import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
+import { formatLines, readTexts } from '../files/checkpoints.ts'
+import { NO_BROKER_EPOCH } from '../files/clean-marker.ts'
+import { MalformedFileError, replaceFile } from '../files/small-files.ts'
+import { sizeOf } from '../log/retention.ts'
+import { firstSegment, type LogState } from '../log/state.ts'
+import { hasHoleMark, parseListed } from '../log/summary.ts'
+import { folderOf } from './log-folders.ts'
+import { type DirectoryLogs, isOnline, type StoredLog, type StoredLogs } from './stored-logs.ts'
+
+/** In the format of a checkpoint, with the topic id and the former start of each log. */
+export const MISSING_SEGMENTS = '.samsa_missing_segments'
+
+/** The file in `provedIn` names the log. */
+export type FormerStart = { log: StoredLog; from: number; provedIn: DirectoryLogs }
+
+const hasSummary = (text: string | undefined) => text?.includes(',') && !hasHoleMark(text)
+const add = (sum: number, offset: number) => (sum + (offset >>> 0)) >>> 0
+
+/** For the marker of a clean stop. It shows whether a list of logs has the log starts of that stop. */
+export function listedStartsIn({ logs }: DirectoryLogs): number {
+  let sum = 0
+  for (const { listed, form } of logs) {
+    if (form.startOffset > 0 && hasSummary(listed)) sum = add(sum, form.startOffset)
+  }
+  return sum
+}
+
+const checkedLists = new WeakMap<DirectoryLogs, boolean>()
+
+/** An older list would blame a person for the work of retention. */
+function isListOfLastStop(place: DirectoryLogs): boolean {
+  const known = checkedLists.get(place)
+  if (known !== undefined) return known
+  let sum = 0
+  for (const text of place.left.list.values()) {
+    if (hasSummary(text)) sum = add(sum, parseListed(text).summary?.startOffset ?? 0)
+  }
+  checkedLists.set(place, sum === place.directory.listedStarts)
+  return sum === place.directory.listedStarts
+}
+
+/**
+ * @param former the directory that has listed the log
+ * @returns undefined unless records above that start are certainly gone
+ */
+export function formerStartOf(log: LogState, name: string, former: DirectoryLogs) {
+  const text = former.left.list.get(name)
+  if (text === undefined || !hasSummary(text) || log.isForeign) return undefined
+  const { topicId, summary } = parseListed(text)
+  if (topicId !== log.topicId || summary === undefined) return undefined
+  const from = Math.max(summary.startOffset, former.left.logStarts.get(name) ?? 0)
+  // Compaction may have left the first segment empty.
+  const isShorter = firstSegment(log).baseOffset > from && sizeOf(log) < summary.sizeBytes
+  return isShorter && from < summary.endOffset && isListOfLastStop(former) ? from : undefined
+}
+
+/** Adds the losses that earlier starts have found, and stores the new ones. Call it when all logs are loaded. */
+export function storeFormerStarts(logs: StoredLogs, place: DirectoryLogs) {
+  const found = logs.formerStarts.filter(({ provedIn }) => provedIn === place)
+  const all = new Map(found.map((each) => [each.log, each]))
+  for (const [name, text] of readEarlier(place)) {
+    const [topicId, start] = text.split(',')
+    const [log, from] = [logNamed(logs, place, name), Number(start)]
+    if (log === undefined || log.topicId !== topicId || !(log.startOffset() > from)) continue
+    all.set(log, { log, from, provedIn: place })
+  }
+  const others = logs.formerStarts.filter(({ provedIn }) => provedIn !== place)
+  logs.formerStarts = [...others, ...all.values()]
+  if (found.length === 0) return
+  const lines = Array.from(
+    all.values(),
+    ({ log, from }) => `${log.topic} ${log.partition} ${log.topicId},${from}`,
+  )
+  replaceFile(place.directory.disk, place.directory.path, MISSING_SEGMENTS, formatLines(lines))
+}
+
+function readEarlier({ directory }: DirectoryLogs): Iterable<[string, string]> {
+  const { disk, path, previousBrokerEpoch, listedStarts } = directory
+  // Kafka or an older Samsa has run since, and may have deleted more.
+  if (previousBrokerEpoch !== NO_BROKER_EPOCH && listedStarts === undefined) return []
+  try {
+    return readTexts(disk, path, MISSING_SEGMENTS) ?? []
+  } catch (error) {
+    if (error instanceof MalformedFileError) return []
+    throw error
+  }
+}
+
+/** The folder may have moved to another directory since. */
+function logNamed({ byName, copies }: StoredLogs, place: DirectoryLogs, name: string) {
+  const folder = folderOf(name)
+  const first = folder.kind === 'log' ? byName.get(folder.of) : undefined
+  return copies.get(name)?.find((copy) => copy.place === place) ?? first
+}
+
+export function lostStartsIn(logs: StoredLogs) {
+  return {
+    lostStarts: (): LostStart[] =>
+      logs.formerStarts
+        .filter(({ log }) => !log.form.isGone && isOnline(log.place))
+        .map(({ log, from, provedIn }) => ({
+          log,
+          folder: joinPath(log.place.directory.path, log.name),
+          from,
+          to: log.startOffset(),
+          proof: joinPath(provedIn.directory.path, MISSING_SEGMENTS),
+        })),
+    acceptLostStarts() {
+      logs.formerStarts = []
+      for (const place of logs.places.filter(isOnline)) removeProof(place)
+    },
+  }
+}
+
+/** Durable on return. Otherwise the start after a power cut would take later retention for a loss. */
+function removeProof({ directory: { disk, path } }: DirectoryLogs) {
+  const file = joinPath(path, MISSING_SEGMENTS)
+  try {
+    if (disk.stat(file) === undefined) return
+    disk.unlink(file)
+    disk.syncDirectory(path)
+  } catch (error) {
+    ignoreOffline(error)
+  }
+}
