@@ -27,6 +27,7 @@ import {
   backUp,
   changeFiles,
   type FileChange,
+  foldersToMove,
   isLossVisible,
   isRolled,
   linesOf,
@@ -258,7 +259,7 @@ export function createChangeFilesFault(ports: Ports) {
     failing = undefined
   }
 
-  /** The operator repairs what the message names: a directory that is unreadable, or a small file. */
+  /** The operator repairs what the message names: an unreadable directory, a small file, or a short log. */
   function repairIfRefused(node: SimNode, changed: readonly string[], before: Backup): void {
     node.mayRefuse = (why) => {
       const text = String(why)
@@ -269,12 +270,15 @@ export function createChangeFilesFault(ports: Ports) {
           text.includes(path) ||
           text.replace(' is not formatted', `/${META_PROPERTIES}`).includes(path),
       )
-      if (named.length === 0) {
+      const folders = foldersToMove(text, changed)
+      for (const folder of folders) node.disk.wipe(folder)
+      if (named.length + folders.length === 0) {
         const details = { node: node.id, changed, why: text }
         return fail(new Violation('S22', 'a node that refuses to start says why', details))
       }
       if (named.some((path) => parentOf(path) === '')) makeReadable(node)
-      for (const path of named) if (before.has(path)) node.disk.putBack(before.get(path)!)
+      for (const path of named)
+        if (before.has(path) && !folders.includes(path)) node.disk.putBack(before.get(path)!)
       checker.lost(node.id)
       const left = changed.filter((path) => !named.includes(path))
       repairIfRefused(node, left, before)
@@ -292,7 +296,7 @@ export function createChangeFilesFault(ports: Ports) {
     let unreadable: string[] = []
     node.disk.syncAll()
     for (const each of changes) {
-      const paths = changeFiles(node, each, { backup, random })
+      const paths = changeFiles(node, each, { backup, random, isOnlyChange: changes.length === 1 })
       trace.note('files changed', { node: node.id, change: each, paths })
       if (each === 'makeUnreadable') unreadable = paths
       else changed.push(...paths)

@@ -7,6 +7,7 @@ import {
 } from '../../../runtime/storage/files/checkpoints.ts'
 import { CLEAN_MARKER } from '../../../runtime/storage/files/clean-marker.ts'
 import { INDEX_CHECKSUMS } from '../../../runtime/storage/log/index-checksums.ts'
+import { hasHoleMark } from '../../../runtime/storage/log/summary.ts'
 import { METADATA } from '../checkers/quorum.ts'
 import type { SimNode } from '../world/cluster.ts'
 import type { DiskCopy } from '../world/disk.ts'
@@ -54,7 +55,7 @@ const filesOf = (node: SimNode): string[] =>
     (path) => node.disk.file(path) !== undefined && nameOf(path) !== INDEX_CHECKSUMS,
   )
 
-/** A log without its oldest segment looks as if retention had deleted that. */
+/** Only the summary of a clean stop tells the loss of such a segment from retention. */
 function isOldestOfSeveral(node: SimNode, path: string): boolean {
   const segments = inside(node, parentOf(path)).filter(isSegment)
   return segments.length > 1 && segments[0] === path
@@ -67,7 +68,11 @@ export const backUp = (node: SimNode): Backup =>
 export function changeFiles(
   node: SimNode,
   change: FileChange,
-  { backup, random }: { backup: Backup; random: SeededRandom },
+  {
+    backup,
+    random,
+    isOnlyChange,
+  }: { backup: Backup; random: SeededRandom; isOnlyChange?: boolean },
 ): string[] {
   const { disk } = node
   const oneOf = (paths: string[]) => (paths.length === 0 ? [] : [random.pick(paths)])
@@ -83,7 +88,10 @@ export function changeFiles(
     const [suffix] = oneOf([...new Set(paths.map((path) => extname(path)))])
     return oneOf(paths.filter((path) => extname(path) === suffix))
   }
-  const deletable = () => filesOf(node).filter((path) => !isOldestOfSeveral(node, path))
+  const mayTakeOldest = (path: string) =>
+    isOnlyChange && hasMarkers(node, []) && hasSummary(node, parentOf(path))
+  const deletable = () =>
+    filesOf(node).filter((path) => !isOldestOfSeveral(node, path) || mayTakeOldest(path))
   const checkpoints = () => topOf(node).filter((path) => path.endsWith('-checkpoint'))
   switch (change) {
     case 'deleteFile':
@@ -159,6 +167,17 @@ export function isLossVisible(node: SimNode, changed: readonly string[]): boolea
 function hasMarkers(node: SimNode, changed: readonly string[]): boolean {
   const markers = node.directories.map(({ path }) => `${path}/${CLEAN_MARKER}`)
   return markers.every((path) => node.disk.file(path) && !changed.includes(path))
+}
+
+function hasSummary(node: SimNode, folder: string): boolean {
+  const line = linesOf(node, `${parentOf(folder)}/${LOG_LIST}`).find(isLineOf(folder))
+  return line?.includes(',') === true && !hasHoleMark(line)
+}
+
+/** The folders that a broker advises to move away, if files in them have changed. */
+export function foldersToMove(message: string, changed: readonly string[]): string[] {
+  const named = /move (.*) out of the log directories/.exec(message)?.[1]?.split(' and ') ?? []
+  return named.filter((folder) => changed.some((path) => `${path}/`.startsWith(`${folder}/`)))
 }
 
 /** Whether a later segment follows this one, which may be deleted. */
