@@ -55,9 +55,11 @@ export function checkFormatted(
         `${path} belongs to cluster ${meta.clusterId}, the folders before to ${clusterId}; correct log.dirs`,
       )
     }
-    if (meta.directoryId !== undefined && [...found.values()].includes(meta.directoryId)) {
+    const [twin] = [...found].find(([, id]) => id !== undefined && id === meta.directoryId) ?? []
+    if (twin !== undefined) {
       throw new UserError(
-        `${path} is a copy of another folder of log.dirs; name only the one there that the node used last`,
+        `${path} has the directory.id of ${twin}. If only meta.properties was copied, keep both folders in log.dirs and delete the copied file: the next start tells how to write it anew. ` +
+          'If a whole folder is a copy, change log.dirs: name only the one there that the node used last',
       )
     }
     found.set(path, meta.directoryId)

@@ -18,7 +18,7 @@ import {
 import { hasMetadataLog } from '../quorum/lost-votes.ts'
 import { METADATA_PARTITION } from './format.ts'
 
-type Owner = { nodeId: number; metadataLogDir: string }
+type Owner = { nodeId: number; metadataLogDir: string; logDirs?: readonly string[] }
 
 function* registrationsIn(bytes: Buffer) {
   try {
@@ -47,9 +47,22 @@ function registeredIds(disk: Disk, { nodeId, metadataLogDir }: Owner): string[] 
   return newest.logDirs
 }
 
+/** The registered ids that no readable directory has. */
+function missingIds(disk: Disk, owner: Owner): string[] {
+  const found = (owner.logDirs ?? []).map((path) => {
+    try {
+      return readMetaProperties(disk, path)?.directoryId
+    } catch {
+      // That directory gets a message of its own.
+      return undefined
+    }
+  })
+  return registeredIds(disk, owner).filter((id) => !found.includes(id))
+}
+
 function idAdvice(ids: string[]): string {
   if (ids.length > 0) {
-    return `The node has registered its log.dirs with directory.id=${ids.join(' and ')}`
+    return `Of the ids that the node has registered, its log.dirs lack directory.id=${ids.join(' and ')}`
   }
   return `A single controller finds its id as votedDirectoryId in ${METADATA_PARTITION}/quorum-state. One of several takes a new id from samsa random-uuid, and loses its vote`
 }
@@ -70,6 +83,6 @@ export function metaOf(disk: Disk, path: string, owner: Owner): MetaProperties |
     throw new UserError(`${file} is missing beside a log; ${RESTORE_META}`)
   } catch (error) {
     if (!(error instanceof UserError)) throw error
-    throw new UserError(`${error.message}. ${idAdvice(registeredIds(disk, owner))}`)
+    throw new UserError(`${error.message}. ${idAdvice(missingIds(disk, owner))}`)
   }
 }

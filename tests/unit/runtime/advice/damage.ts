@@ -71,7 +71,7 @@ export const lostMeta = (clusterId: string, nodeId: number): Damage => ({
   cause: (folder) => rmSync(join(folder, 'meta.properties')),
   follow(message, folder) {
     assert.match(message, 'write it anew with the lines version=1, cluster.id, node.id and')
-    const [, id] = partsOf(message, /has registered its log.dirs with directory.id=(\S+)$/)
+    const [, id] = partsOf(message, /its log.dirs lack directory.id=(\S+)$/)
     const text = `version=1\ncluster.id=${clusterId}\nnode.id=${nodeId}\ndirectory.id=${id}\n`
     writeFileSync(join(folder, 'meta.properties'), text)
   },

@@ -6,6 +6,8 @@ import type { Client } from '../../../../runtime/client/client.ts'
 import { describeCluster } from '../../../../runtime/client/nodes.ts'
 import { produce } from '../../../../runtime/client/produce.ts'
 import { records } from '../../../../runtime/client/records.ts'
+import { readMetaProperties } from '../../../../runtime/storage/files/meta-properties.ts'
+import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
 import { combined, type ProcessCluster, startProcesses } from '../../../real/support/clusters.ts'
 import { run, start } from '../../../real/support/processes.ts'
 import { realSuite } from '../../../real/support/real-suite.ts'
@@ -78,6 +80,19 @@ test('a folder in use is refused; a further one is formatted, and a copy is left
   appendFileSync(cluster.node(2).file, `log.dirs=${folder(2)},${folder(2)}-more\n`)
   await formatAsAdvised(2)
   assert.match((await serveAgain(2)) ?? '', /^(voter|leader)$/)
+})
+
+test('one of two folders gets its own meta.properties back, also after a wrong copy', async () => {
+  await cluster.node(2).stop()
+  const more = `${folder(2)}-more`
+  const { cause, follow } = lostMeta(clusterId, 2)
+  const before = readMetaProperties(nodeDisk, more)
+  cpSync(join(folder(2), 'meta.properties'), join(more, 'meta.properties'))
+  assert.match(await refusal(2), /If only meta.properties was copied, .*delete the copied file/)
+  cause(more)
+  follow(await refusal(2), more, [])
+  assert.equal(readMetaProperties(nodeDisk, more), before)
+  await serveAgain(2)
 })
 
 test('a controller with a new disk serves again, and has no vote', async () => {
