@@ -155,6 +155,14 @@ function isTimeTaken(time: number, batch: Batch, config: LogConfig): boolean {
   )
 }
 
+function explainTime(time: number, { nowMs }: Batch, config: LogConfig): string {
+  const refusal = `timestamp ${time} is out of range`
+  if (config.messageTimestampType === 'LogAppendTime' || time === NONE) return refusal
+  return time > nowMs
+    ? `${refusal}: the topic has message.timestamp.after.max.ms=${config.messageTimestampAfterMaxMs}`
+    : `${refusal}: the topic has message.timestamp.before.max.ms=${config.messageTimestampBeforeMaxMs}`
+}
+
 /** If records are refused, throws an error that lists them. */
 function refuseRecords(batch: Batch, config: LogConfig) {
   const { b, at, plain } = batch
@@ -165,7 +173,7 @@ function refuseRecords(batch: Batch, config: LogConfig) {
     if (keysCount && !hasKey) {
       errors.push({ batchIndex, message: 'Compacted topic cannot accept message without key' })
     } else if (!isTimeTaken(timestamp, batch, config)) {
-      errors.push({ batchIndex, message: `timestamp ${timestamp} is out of range` })
+      errors.push({ batchIndex, message: explainTime(timestamp, batch, config) })
       isOfTime = true
     }
     return errors.length === RECORD_ERRORS_MAX

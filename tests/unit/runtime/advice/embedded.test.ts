@@ -290,6 +290,15 @@ test('a start warns of first records that retention will delete', async () => {
   assert.equal(warned, ['old'])
 })
 
+test('a first record from the future is refused with the name of its limit', async () => {
+  const records = [{ value: 'a', timestamp: new Date('2999-01-02') }]
+  const why = await startCluster({ ...stopped(1).options, topics: { early: { records } } }).then(
+    (cluster) => cluster.close(),
+    String,
+  )
+  assert.match(String(why), 'message.timestamp.after.max.ms')
+})
+
 test('a broker warns if log.dirs lacks the directory of its replicas', async () => {
   const logged: LogLine[] = []
   const dataDir = mkdtempSync(join(scratch, 'replaced-'))
