@@ -48,7 +48,7 @@ const ordered: (readonly [NodeConfigName<'int'>, NodeConfigName<'int'>])[] = [
 ]
 
 /** `host:count`. An IPv6 address may be in brackets. */
-const isConnectionLimit = (text: string): boolean => /^\[?[\w%.:-]+\]?:\s*\d+$/.test(text.trim())
+const isConnectionLimit = (text: string): boolean => /^\[?[\w%.:-]+\]?\s*:\s*\d+$/.test(text.trim())
 
 /** The defaults satisfy all rules, so properties that are not set need no check. */
 const isAnySet = (config: Values, ...names: NodeConfigName[]): boolean =>

@@ -66,7 +66,7 @@ test('changed limits for one address apply at once', async () => {
   const allowed = (address: string) => limits().connectionsPerIpMax(address)
   assert.equal([allowed('10.0.0.1'), allowed('10.0.0.2')], [5, 5])
   dynamic.set('max.connections.per.ip', '7')
-  dynamic.set('max.connections.per.ip.overrides', '10.0.0.1:100, 10.0.0.3:0')
+  dynamic.set('max.connections.per.ip.overrides', '10.0.0.1 : 100, 10.0.0.3:0')
   assert.equal(['10.0.0.1', '10.0.0.2', '10.0.0.3'].map(allowed), [100, 7, 0])
 })
 

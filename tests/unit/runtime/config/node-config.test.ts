@@ -306,4 +306,9 @@ test('a dynamic value is checked together with the values of the broker’s file
   assert.throws(() => validateBrokerConfigs(values, true, layeredConfig(new Map())), 'over 1 MB')
 })
 
+test('the limit of an address may have spaces around its colon, as in Kafka', () => {
+  const text = `${combined}max.connections.per.ip.overrides= localhost : 100 , ::1 :2`
+  assert.not.throws(() => nodeConfig(parseProperties(text)))
+})
+
 test.run()
