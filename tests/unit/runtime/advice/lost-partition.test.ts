@@ -45,6 +45,8 @@ test('the last leader names the stopped replica that it waits for, and its advic
   const changes = new Map([['orders', new Map(Object.entries(unclean))]])
   await alterTopicConfigs(client, changes).finally(() => client.close())
   await cluster.until.leader('orders', 0)
+  // The high watermark rises again when the ISR has two members.
+  await cluster.node(3).start()
   assert.is((await cluster.records('orders')).length, records.length)
 })
 
