@@ -39,8 +39,15 @@ export function committedIn({ logs }: DirectoryLogs): number {
 }
 
 /** A leader that resumed with another checkpoint would move its high watermark within its epoch (P5). */
-const hasOtherHighWatermarks = (place: DirectoryLogs): boolean =>
-  place.directory.committed !== undefined && place.directory.committed !== committedIn(place)
+function hasOtherHighWatermarks(places: readonly DirectoryLogs[]): boolean {
+  // A folder that has moved takes its high watermark to the other directory.
+  let difference = 0
+  for (const place of places) {
+    const { committed } = place.directory
+    if (committed !== undefined) difference += committedIn(place) - committed
+  }
+  return difference >>> 0 !== 0
+}
 
 /** Call it when the logs are loaded, and before any of them is written. */
 export function compareWithLastRun({ places: all, logger, formerStarts }: StoredLogs) {
@@ -64,7 +71,7 @@ export function compareWithLastRun({ places: all, logger, formerStarts }: Stored
   } else removeMarkers()
   const acceptChanges = isChanged ? removeMarkers : () => {}
   const isWhole =
-    !isChanged && suspect.length + formerStarts.length === 0 && !places.some(hasOtherHighWatermarks)
+    !isChanged && suspect.length + formerStarts.length === 0 && !hasOtherHighWatermarks(places)
   const epoch = isWhole ? commonEpoch(all) : NO_BROKER_EPOCH
   return { sinceLastRun: () => sinceLastRun, acceptChanges, previousBrokerEpoch: () => epoch }
 }

@@ -34,6 +34,18 @@ async function deleteTwoIn(bench: Bench, directory: string) {
 
 const names = ['a', 'b']
 
+test('a stop stays clean if a folder is moved afterwards', async () => {
+  await withStorage(
+    async (bench) => {
+      await deleteTwoIn(bench, 'a')
+      await bench.stop()
+      move(bench, 'a', 'b')
+      assert.is.not((await bench.start()).previousBrokerEpoch(), -1)
+    },
+    { names },
+  )
+})
+
 for (const end of ['stop', 'crash'] as const) {
   for (const [from, to] of [
     ['a', 'b'],
