@@ -13,13 +13,10 @@ import { sizeOf } from '../log/retention.ts'
 import { firstSegment, type LogState } from '../log/state.ts'
 import { hasHoleMark, parseListed } from '../log/summary.ts'
 import { folderOf } from './log-folders.ts'
-import { type DirectoryLogs, isOnline, type StoredLog, type StoredLogs } from './stored-logs.ts'
+import { type DirectoryLogs, isOnline, type StoredLogs } from './stored-logs.ts'
 
 /** In the format of a checkpoint, with the topic id and the former start of each log. */
 export const MISSING_SEGMENTS = '.samsa_missing_segments'
-
-/** The file in `provedIn` names the log. */
-export type FormerStart = { log: StoredLog; from: number; provedIn: DirectoryLogs }
 
 const hasSummary = (text: string | undefined) => text?.includes(',') && !hasHoleMark(text)
 const add = (sum: number, offset: number) => (sum + (offset >>> 0)) >>> 0

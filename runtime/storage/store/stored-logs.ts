@@ -21,7 +21,6 @@ import type { OpenDirectory } from './directories.ts'
 import { logOf } from './log.ts'
 import { uniqueName } from './log-folders.ts'
 import type { LogIndex } from './log-index.ts'
-import type { FormerStart } from './lost-starts.ts'
 
 /** A log directory and its logs. */
 export type DirectoryLogs = Home & {
@@ -65,6 +64,9 @@ export type StoredLogs = {
   /** The logs that have lost their oldest segments, until the broker accepts that. */
   formerStarts: FormerStart[]
 }
+
+/** A file in the directory `provedIn` names the log and the offset at which it began. */
+type FormerStart = { log: StoredLog; from: number; provedIn: DirectoryLogs }
 
 type Named = TopicPartition & { topicId: string }
 
