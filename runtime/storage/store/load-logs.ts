@@ -17,6 +17,7 @@ import { LOG_LIST, partitionName } from '../files/checkpoints.ts'
 import { NO_BROKER_EPOCH } from '../files/clean-marker.ts'
 import { PARTITION_METADATA, readTopicId } from '../files/partition-metadata.ts'
 import { pauseOf } from '../files/pause.ts'
+import { flush } from '../log/flush.ts'
 import { epochAt } from '../log/leader-epochs.ts'
 import { type Damage, firstSegment, type LogState } from '../log/state.ts'
 import { fitsFiles, hasHoleMark, parseListed, withHoleMark } from '../log/summary.ts'
@@ -263,8 +264,12 @@ async function load(logs: StoredLogs, loading: Loading, of: TopicPartition, conf
     log.epochAtStop = (offset) => epochAt({ entries: atStop.epochs, changed: false }, offset)
   // The summary stays, so that the next start finds the hole, too, even without the marker.
   if (isListed) log.listed = log.hasHole && atStop !== undefined ? withHoleMark(text) : topicId
-  const isOld = () => missesCleaning(former, name, state.startOffset, place)
-  if (log.hasHole || state.damage !== undefined || isOld()) distrustCleanerOffset(state)
+  if (log.hasHole || state.damage !== undefined) distrustCleanerOffset(state)
+  else if (missesCleaning(former, name, state.startOffset, place)) {
+    // From now on, only the recovery point can tell the next start that compaction has left the gaps.
+    if (state.recoveryPoint < (state.cleanedTo ?? 0)) await flush(state)
+    distrustCleanerOffset(state)
+  }
   return log
 }
 
