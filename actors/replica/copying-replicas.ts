@@ -71,6 +71,13 @@ export async function withoutLiveLeader({ link, image }: Ports, batch: readonly 
   return batch.filter(({ state }) => !live.has(state.leader))
 }
 
+/** Whether another replica was elected meanwhile, so that this one can fetch the rest as its follower. */
+export function hasNewLeader({ nodeId, image }: Ports, { topicId, partition, state }: Assigned) {
+  const now = image().topicById(topicId)?.partition(partition)
+  if (now === undefined || isAwaited(state, nodeId)) return false
+  return now.leader >= 0 && now.leaderEpoch > state.leaderEpoch
+}
+
 /** Warns once if a partition's last leader is back, but only stopped replicas are eligible. */
 export function warnOfSilentElr({ nodeId, log }: Ports, isSilent: (brokerId: number) => boolean) {
   let hasWarned = false

@@ -20,6 +20,7 @@ import { type Log, type LogStore, StorageError } from '../ports/partition-log.ts
 import { type Assigned, orOffline } from './assignments.ts'
 import {
   awaitedReplicas,
+  hasNewLeader,
   isKnownDamaged,
   mayTakeRecords,
   uncleanCandidates,
@@ -358,6 +359,7 @@ async function copy(ports: Ports, peers: Peers, assigned: Assigned, source: Sour
   try {
     let mayDiverge = source.divergingEnd >= 0
     for (let end = from; mayDiverge || end < source.endOffset; ) {
+      if (hasNewLeader(ports, assigned)) return
       const [more] = await peers.read(source.brokerId, [assigned], how === 'all' ? BYTES_MAX : 0)
       if (more === undefined || isStopped()) break
       own = ownLog(ports, assigned)
