@@ -1,20 +1,13 @@
 import { bestFirst } from '../faults/change-files.ts'
-import { quietScript, type Scenario } from '../world/harness.ts'
-import { restarts } from '../world/restart-setup.ts'
-
-const script = quietScript(441, {
-  controllers: 1,
-  replicas: [1, 2, 3],
-  config: { 'log.retention.check.interval.ms': '1000' },
-})
-script.workload.topics[0]!.configs = { 'retention.ms': '5000' }
+import type { Scenario } from '../world/harness.ts'
+import { restarts, shortRetentionScript } from '../world/restart-setup.ts'
 
 export const scenario: Scenario = {
   lesson:
     'S22: all records of one replica are deleted, and an outdated replica still has old ones. ' +
     'For an unclean election, the operator must choose by the ends of the logs, not by their ' +
     'records.',
-  script,
+  script: shortRetentionScript(441),
   async play(harness) {
     const { cluster, checker } = harness
     const { until, write, stop } = restarts(harness)

@@ -1,19 +1,12 @@
 import { bestFirst, holders } from '../faults/change-files.ts'
-import { quietScript, type Scenario } from '../world/harness.ts'
-import { restarts } from '../world/restart-setup.ts'
-
-const script = quietScript(472, {
-  controllers: 1,
-  replicas: [1, 2, 3],
-  config: { 'log.retention.check.interval.ms': '1000' },
-})
-script.workload.topics[0]!.configs = { 'retention.ms': '5000' }
+import type { Scenario } from '../world/harness.ts'
+import { restarts, shortRetentionScript } from '../world/restart-setup.ts'
 
 export const scenario: Scenario = {
   lesson:
     'S22: a former leader reaches the committed end with an uncommitted record, and the replica ' +
     'that had the committed one has no records left. The operator must elect the second.',
-  script,
+  script: shortRetentionScript(472),
   async play(harness) {
     const { checker } = harness
     const { until, write, killWithUncommitted } = restarts(harness)

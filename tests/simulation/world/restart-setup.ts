@@ -2,7 +2,15 @@
 import { DeleteRecords } from '../../../transport/schemas/21-delete-records.ts'
 import { METADATA } from '../checkers/quorum.ts'
 import type { SimNode } from './cluster.ts'
-import type { Harness } from './harness.ts'
+import { type Harness, quietScript } from './harness.ts'
+
+/** Three replicas, whose records are deleted after five seconds. */
+export function shortRetentionScript(seed: number) {
+  const config = { 'log.retention.check.interval.ms': '1000' }
+  const script = quietScript(seed, { controllers: 1, replicas: [1, 2, 3], config })
+  script.workload.topics[0]!.configs = { 'retention.ms': '5000' }
+  return script
+}
 
 export function restarts(harness: Harness) {
   const { cluster, checker } = harness
