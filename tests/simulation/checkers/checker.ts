@@ -259,7 +259,7 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
     messages.answered(asked, caller, api, request, answer)
     guarded(() => {
       positions.answered(asked, api, request, answer)
-      handOvers.answered(api, request, answer)
+      handOvers.answered(asked.nodeId, api, request, answer)
       throttles.answered(asked, caller, api, request, answer)
     })
   }
@@ -289,6 +289,7 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
     starting(node, parts) {
       metadata.starting(node, parts)
       applied.starting(parts)
+      handOvers.starting(node, parts)
     },
     restored(node) {
       quorum.restored(node)

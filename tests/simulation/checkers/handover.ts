@@ -1,19 +1,28 @@
 /**
  * P22: a broker in controlled shutdown may end only when every active broker knows the new leaders
  * of its partitions. The check runs when the controller lets the broker stop. A broker that was
- * fenced before has lost its leaderships already, so it may stop at once.
+ * fenced before, even during its controlled shutdown, may stop at once, as in Kafka.
  */
+import { brokerRegistration } from '../../../machines/broker-registration.ts'
+import type { NodeParts } from '../../../runtime/observe/common/parts.ts'
 import { BrokerHeartbeat } from '../../../transport/schemas/63-broker-heartbeat.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
 import { answerOf, requestOf } from './decoded.ts'
 import { must } from './violation.ts'
 
 export type HandOverChecker = {
+  starting(node: SimNode, parts: NodeParts): void
   /** An answer is being sent. */
-  answered(api: string, request: Buffer, answer: Buffer): void
+  answered(controllerId: number, api: string, request: Buffer, answer: Buffer): void
 }
 
 export function checkHandOvers(cluster: SimCluster): HandOverChecker {
+  /**
+   * Whether the broker was fenced when a controller last let it stop, by the ids of both. The metadata
+   * cannot tell that, since the end of a hand-over fences the broker, too.
+   */
+  const wasFenced = new Map<string, boolean>()
+
   /**
    * Finds a partition that the stopping broker still leads in this node's image, although another
    * replica is in sync.
@@ -30,12 +39,21 @@ export function checkHandOvers(cluster: SimCluster): HandOverChecker {
   }
 
   return {
-    answered(api, request, answer) {
+    starting({ id }, { controller, transitions }) {
+      if (controller === undefined) return
+      transitions.listen(
+        ({ entity, from }) => wasFenced.set(`${id} ${entity.brokerId}`, from === 'fenced'),
+        (chart, { from, to }) =>
+          chart === brokerRegistration.id && to === 'shutdownNow' && from !== to,
+      )
+    },
+    answered(controllerId, api, request, answer) {
       if (api !== BrokerHeartbeat.name) return
       if (!answerOf(BrokerHeartbeat, request, answer).shouldShutDown) return
       const { brokerId } = requestOf(BrokerHeartbeat, request)
       const brokers = cluster.newestImage()?.brokers()
       if (brokers?.get(brokerId)?.inControlledShutdown !== true) return
+      if (wasFenced.get(`${controllerId} ${brokerId}`)) return
       for (const node of cluster.nodes) {
         const broker = brokers?.get(node.id)
         const isActive = broker !== undefined && !broker.fenced && !broker.inControlledShutdown
