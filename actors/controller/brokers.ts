@@ -297,7 +297,8 @@ function* unregisterSteps(cluster: Cluster, brokerId: number, leaves: Steps): St
   yield* leaves
   // It may have registered again between two slices.
   const broker = cluster.image.brokers().get(brokerId)
-  if (broker) yield { type: 'UnregisterBrokerRecord', brokerId, brokerEpoch: broker.epoch }
+  // The job ends with this record, so that no session outlives its registration (M6).
+  return broker && { type: 'UnregisterBrokerRecord', brokerId, brokerEpoch: broker.epoch }
 }
 
 /** @throws KafkaError UNSUPPORTED_VERSION */

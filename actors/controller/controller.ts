@@ -165,10 +165,7 @@ export function hostController(ports: ControllerPorts): Controller {
     },
     replaced: registrations.replaced,
     hasNoHeartbeat: registrations.hasNoHeartbeat,
-    unregistered(brokerId) {
-      // The job may end a slice after its last record, and the broker may have registered again by then.
-      if (!cluster.image.brokers().has(brokerId)) registrations.drop(brokerId)
-    },
+    unregistered: registrations.drop,
     hasSession: registrations.hasSession,
     isSilent: processes.isSilent,
     brokerGone: processes.gone,

@@ -13,8 +13,12 @@ import type { Clock } from '../ports/clock.ts'
 import type { Leaving, Withdrawing } from './cluster.ts'
 import { notController, type Writer } from './writer.ts'
 
-/** Each step looks at one partition or broker. It yields undefined if that needs no record. */
-export type Steps = Generator<MetadataRecord | undefined, void>
+/**
+ * Each step looks at one partition or broker. It yields undefined if that needs no record. After its
+ * last yield a job may run one slice longer, but it ends together with a record that it returns.
+ */
+// biome-ignore lint/suspicious/noConfusingVoidType: most steps return nothing
+export type Steps = Generator<MetadataRecord | undefined, MetadataRecord | void>
 
 export type Job = {
   /** A job replaces the one that runs under the same name. */
@@ -152,8 +156,8 @@ function takeSlice(steps: Steps, count: number): { records: MetadataRecord[]; is
   const records: MetadataRecord[] = []
   for (let taken = 0; taken < count; taken++) {
     const { done, value } = steps.next()
-    if (done) return { records, isLast: true }
     if (value !== undefined) records.push(value)
+    if (done) return { records, isLast: true }
   }
   return { records, isLast: false }
 }

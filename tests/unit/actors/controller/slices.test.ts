@@ -199,6 +199,20 @@ test('UnregisterBroker is answered after its last slice, or when the leadership 
   assert.equal([(await answer).errorCode, inIsrs(it, 7), isFenced(it, 7)], [0, 0, undefined])
 })
 
+for (const slice of [1, 2, 3, 4]) {
+  test(`M6: a broker's session ends with its registration, in slices of ${slice}`, async () => {
+    const it = await active({ 'internal.slice.partitions': String(slice) })
+    const epochs = await it.brokers(7, 8)
+    await create(it, 't', [[7, 8]])
+    const answer = it.ask(UnregisterBroker, { brokerId: 7 })
+    const isRegistered = () => it.records().every(({ type }) => type !== 'UnregisterBrokerRecord')
+    await settle()
+    while (isRegistered()) await it.clock.step()
+    assert.not(it.controller.hasSession(7, epochs.get(7)!))
+    assert.equal([(await answer).errorCode, it.faults], [0, []])
+  })
+}
+
 test('after a crash of all brokers, one record leaves each ISR to its leader, and one elects it', async () => {
   const { it } = await large()
   await restartAll(it)
