@@ -1,7 +1,8 @@
 /**
  * P22: a broker in controlled shutdown may end only when every active broker knows the new leaders
  * of its partitions. The check runs when the controller lets the broker stop. A broker that was
- * fenced before, even during its controlled shutdown, may stop at once, as in Kafka.
+ * fenced before, even during its controlled shutdown, may stop at once, as in Kafka. A broker that is
+ * unfenced while the answer waits for its commit does not count.
  */
 import { brokerRegistration } from '../../../machines/broker-registration.ts'
 import type { NodeParts } from '../../../runtime/observe/common/parts.ts'
@@ -16,12 +17,15 @@ export type HandOverChecker = {
   answered(controllerId: number, api: string, request: Buffer, answer: Buffer): void
 }
 
+type Decision = {
+  /** The metadata cannot tell this, since the end of a hand-over fences the broker, too. */
+  wasFenced: boolean
+  unfencedLater: Set<unknown>
+}
+
 export function checkHandOvers(cluster: SimCluster): HandOverChecker {
-  /**
-   * Whether the broker was fenced when a controller last let it stop, by the ids of both. The metadata
-   * cannot tell that, since the end of a hand-over fences the broker, too.
-   */
-  const wasFenced = new Map<string, boolean>()
+  /** By the id of the controller, then by that of the broker which it has let stop. */
+  const decisions = new Map<number, Map<unknown, Decision>>()
 
   /**
    * Finds a partition that the stopping broker still leads in this node's image, although another
@@ -41,10 +45,18 @@ export function checkHandOvers(cluster: SimCluster): HandOverChecker {
   return {
     starting({ id }, { controller, transitions }) {
       if (controller === undefined) return
+      const own = new Map<unknown, Decision>()
+      decisions.set(id, own)
       transitions.listen(
-        ({ entity, from }) => wasFenced.set(`${id} ${entity.brokerId}`, from === 'fenced'),
+        ({ entity: { brokerId }, from, to }) => {
+          if (to === 'shutdownNow') {
+            own.set(brokerId, { wasFenced: from === 'fenced', unfencedLater: new Set() })
+          } else for (const { unfencedLater } of own.values()) unfencedLater.add(brokerId)
+        },
         (chart, { from, to }) =>
-          chart === brokerRegistration.id && to === 'shutdownNow' && from !== to,
+          chart === brokerRegistration.id &&
+          from !== to &&
+          (to === 'shutdownNow' || from === 'fenced'),
       )
     },
     answered(controllerId, api, request, answer) {
@@ -53,13 +65,15 @@ export function checkHandOvers(cluster: SimCluster): HandOverChecker {
       const { brokerId } = requestOf(BrokerHeartbeat, request)
       const brokers = cluster.newestImage()?.brokers()
       if (brokers?.get(brokerId)?.inControlledShutdown !== true) return
-      if (wasFenced.get(`${controllerId} ${brokerId}`)) return
+      const decision = decisions.get(controllerId)?.get(brokerId)
+      if (decision?.wasFenced) return
       for (const node of cluster.nodes) {
         const broker = brokers?.get(node.id)
         const isActive = broker !== undefined && !broker.fenced && !broker.inControlledShutdown
         // After a restart, the metadata may still describe the earlier process of a broker.
         const isSameProcess = broker?.incarnationId === node.parts?.endpoint.incarnationId
         if (!isActive || !isSameProcess || node.id === brokerId) continue
+        if (decision?.unfencedLater.has(node.id)) continue
         const led = stillLed(node, brokerId)
         must(
           led === undefined,
