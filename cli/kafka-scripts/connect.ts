@@ -1,7 +1,7 @@
 /** Connects as Kafka's tools do: with their client properties, and waiting until a broker is up. */
 import { type Client, openClient } from '../../runtime/client/client.ts'
 import type { ClientFile } from '../../runtime/client/client-file.ts'
-import { NobodyAnswers } from '../../runtime/client/first-answer.ts'
+import { NobodyAnswers, TlsRefusal } from '../../runtime/client/first-answer.ts'
 import { isRetriableError } from '../../runtime/client/pool.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { errorMessage } from '../../transport/error-message.ts'
@@ -49,7 +49,7 @@ export function millisOf({ properties }: Settings, name: string): number | undef
 export function isNotUp(why: unknown): boolean {
   const cause = why instanceof UserError ? why.cause : why
   if (!(cause instanceof NobodyAnswers)) return isRetriableError(cause)
-  return !/the broker's certificate|asks for the client's|refuses TLS/.test(cause.message)
+  return !cause.failures.some((each) => each instanceof Error && each.cause instanceof TlsRefusal)
 }
 
 type Waiting = {

@@ -3,6 +3,9 @@ import { errorMessage } from '../../transport/error-message.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import type { Timer, Timers } from '../../transport/timers.ts'
 
+/** The broker runs, but one side does not accept the TLS of the other. */
+export class TlsRefusal extends Error {}
+
 export class NobodyAnswers extends KafkaError {
   readonly failures: readonly unknown[]
   constructor(failures: readonly unknown[]) {

@@ -4,6 +4,7 @@ import { type ConnectionOptions, connect } from 'node:tls'
 import { type ClientSocketEvents, clientSocket, type Dial } from '../../transport/tcp/dial.ts'
 import { ipv4First } from '../../transport/tcp/ip.ts'
 import { decryptInto } from '../../transport/tcp/reading-into.ts'
+import { TlsRefusal } from './first-answer.ts'
 
 const untrusted = /SELF_SIGNED_CERT|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|CERT_SIGNATURE_FAILURE/
 
@@ -45,8 +46,10 @@ export const dialTls =
         state = 'answered'
       },
       closed(why) {
-        const words = (why && messageOf(why)) ?? silent()
-        events.closed(words === undefined ? why : new Error(words, { cause: why }))
+        const refusal = why && messageOf(why)
+        const words = refusal ?? silent()
+        const Kind = refusal === undefined ? Error : TlsRefusal
+        events.closed(words === undefined ? why : new Kind(words, { cause: why }))
       },
     }
     return clientSocket(secured, explained, plain)
