@@ -7,22 +7,37 @@ import { fileURLToPath } from 'node:url'
 import Table from 'cli-table3'
 import { Command } from 'commander'
 import { isBuildCurrent } from '../../build/sources.js'
-import { kafkaCommand, listMethods, type Method, play, prepare, type Run, SLOTS } from './suite.ts'
+import { firstPortOf, PORT_RANGES } from '../support/ports.ts'
+import {
+  compileAdapter,
+  kafkaCommand,
+  listMethods,
+  type Module,
+  modules,
+  play,
+  type Run,
+} from './suite.ts'
 import { judge, shortName, staleEntries, type Verdict } from './verdicts.ts'
+
+type Method = { module: Module; method: string }
+
+const JOBS_MAX = 8
+/** A JVM needs seconds to start, and a long share would be left over at the end. */
+const METHODS_PER_JVM = 20
 
 const program = new Command('npm run kafka-tests --')
   .description(
     "Runs Apache Kafka's own integration tests against this checkout. Needs Java 17 and Maven.",
   )
-  .argument('[words...]', 'only the tests whose Class#method contains one of these words')
+  .argument('[words...]', 'only the tests whose module or Class#method contains one of these words')
   .option('--resume', 'keep the results of the last run, and run only the missing methods')
   .option('--again', 'like --resume, but also repeat the methods that have failed')
   .option('--kafka', 'start real Kafka nodes, to see whether a failure is the fault of Samsa')
   .option(
     '--jobs <n>',
-    `JVMs at a time, up to ${SLOTS}`,
+    `JVMs at a time, up to ${JOBS_MAX}`,
     Number,
-    Math.min(SLOTS, 2 * availableParallelism()),
+    Math.min(JOBS_MAX, 2 * availableParallelism()),
   )
   .option('--json', 'print each run as a line of JSON, instead of the table')
   .addHelpText('after', '\nExample:\n  npm run kafka-tests -- TopicCommandTest#testCreate')
@@ -34,8 +49,8 @@ const options = program.opts<{
   jobs: number
   json?: true
 }>()
-if (!Number.isInteger(options.jobs) || options.jobs < 1 || options.jobs > SLOTS) {
-  program.error(`error: --jobs takes a number from 1 to ${SLOTS}`)
+if (!Number.isInteger(options.jobs) || options.jobs < 1 || options.jobs > JOBS_MAX) {
+  program.error(`error: --jobs takes a number from 1 to ${JOBS_MAX}`)
 }
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -58,15 +73,20 @@ function keptResults(): Map<string, Run[]> {
   return new Map([...all].filter(([, runs]) => !(options.again && runs.some(hasFailed))))
 }
 
-async function playAll(missing: string[], results: Map<string, Run[]>): Promise<void> {
-  const nodeCommand = options.kafka ? kafkaCommand : samsaCommand()
-  const classes = new Map<string, string[]>()
-  for (const method of missing) {
-    const name = method.replace(/#.*/, '')
-    classes.set(name, [...(classes.get(name) ?? []), method])
+function sharesOf(methods: Method[]): { version: string; methods: string[] }[] {
+  const size = Math.min(METHODS_PER_JVM, Math.ceil(methods.length / options.jobs))
+  const shares: ReturnType<typeof sharesOf> = []
+  for (const { module, method } of methods) {
+    const last = shares.at(-1)
+    if (last?.version === module.version && last.methods.length < size) last.methods.push(method)
+    else shares.push({ version: module.version, methods: [method] })
   }
-  // The largest classes start first, so that none is left over at the end.
-  const queue = [...classes.values()].sort((a, b) => b.length - a.length)
+  return shares
+}
+
+async function playAll(missing: Method[], results: Map<string, Run[]>): Promise<void> {
+  const nodeCommand = options.kafka ? kafkaCommand : samsaCommand()
+  const queue = sharesOf(missing)
   let done = 0
   function onMethod(method: string, runs: Run[]) {
     results.set(method, runs)
@@ -79,17 +99,18 @@ async function playAll(missing: string[], results: Map<string, Run[]>): Promise<
         : 'n/a'
     console.error(`${++done}/${missing.length}  ${verdict.padEnd(6)}  ${shortName(method)}`)
   }
-  async function work(slot: number) {
+  async function work(job: number) {
+    const firstPort = firstPortOf(PORT_RANGES - 1 - job)
     for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
-      await play(next, { folder, nodeCommand, slot }, onMethod)
+      await play(next, { folder, nodeCommand, firstPort }, onMethod)
     }
   }
-  await Promise.all(Array.from({ length: options.jobs }, (_, slot) => work(slot)))
+  await Promise.all(Array.from({ length: options.jobs }, (_, job) => work(job)))
 }
 
 function report(methods: Method[], results: Map<string, Run[]>): void {
   const judged = methods.flatMap(({ module, method }) =>
-    (results.get(method) ?? []).map((run) => ({ module, ...run, ...judge(run) })),
+    (results.get(method) ?? []).map((run) => ({ module: module.name, ...run, ...judge(run) })),
   )
   const failed = judged.filter(({ verdict }) => verdict === 'failed')
   if (failed.length > 0) process.exitCode = 1
@@ -103,7 +124,7 @@ function report(methods: Method[], results: Map<string, Run[]>): void {
   }
   const verdicts: Verdict[] = ['passed', 'failed', 'not applicable']
   const table = new Table({ head: ['module', ...verdicts], style: { head: [], border: [] } })
-  for (const name of new Set(methods.map(({ module }) => module))) {
+  for (const name of new Set(methods.map(({ module }) => module.name))) {
     const own = judged.filter(({ module }) => module === name)
     table.push([
       name,
@@ -117,19 +138,23 @@ function report(methods: Method[], results: Map<string, Run[]>): void {
 
 if (!options.resume && !options.again) rmSync(folder, { recursive: true, force: true })
 console.error('Preparing the jars and the adapter.')
-prepare(folder)
-const all = listMethods(folder)
+execFileSync(join(root, 'tests/support/peers/kafka.sh'), { stdio: ['ignore', 'ignore', 2] })
+for (const version of new Set(modules.map((each) => each.version))) compileAdapter(folder, version)
+const all = modules.flatMap((module) =>
+  listMethods(folder, module).map((method) => ({ module, method })),
+)
 const stale = staleEntries(all.map(({ method }) => method))
 if (stale.length > 0)
   program.error(`error: not-applicable.ts names no test with ${stale.join(', ')}`)
-const isChosen = ({ method }: Method) =>
-  program.args.length === 0 || program.args.some((word) => shortName(method).includes(word))
+const isChosen = ({ module, method }: Method) =>
+  program.args.length === 0 ||
+  program.args.some((word) => `${module.name} ${shortName(method)}`.includes(word))
 const chosen = all.filter(isChosen)
 if (chosen.length === 0)
   program.error(`error: no test has ${program.args.join(' or ')} in its name`)
 const results = keptResults()
 await playAll(
-  chosen.map(({ method }) => method).filter((method) => !results.has(method)),
+  chosen.filter(({ method }) => !results.has(method)),
   results,
 )
 report(chosen, results)

@@ -1,11 +1,11 @@
-/** Brings Kafka's test jars, compiles the adapter, and runs test methods in a JVM. */
+/** Compiles the adapter, and runs Kafka's test methods in a JVM. */
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, existsSync, mkdirSync, openSync, readdirSync, renameSync } from 'node:fs'
-import { basename, delimiter, join } from 'node:path'
+import { closeSync, mkdirSync, openSync, readdirSync } from 'node:fs'
+import { delimiter, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { kafkaLibs, kafkaVersion, QUICK_JVM } from '../support/peers.ts'
+import { kafkaLibs, kafkaTestLibs, QUICK_JVM } from '../support/peers.ts'
 
 /** One cluster of a test method. Most methods run on several. */
 export type Run = {
@@ -20,72 +20,68 @@ export type Run = {
   ms: number
 }
 
-export type Method = { module: string; method: string }
+export type Module = (typeof modules)[number]
 
 export type Jvm = {
   /** Holds the compiled adapter, the output of the tests, and their clusters. */
   folder: string
   /** Starts a node. It gets the file of its properties as a further argument. */
   nodeCommand: string[]
-  /** JVMs that run at the same time need different slots, which separate their ports. */
-  slot: number
+  /** The nodes take a thousand ports from here on. */
+  firstPort: number
 }
 
+/** Each runs with the clients and the test kit of its own release. */
+export const modules = [
+  // The newest release for which Apache has published these tests.
+  { name: 'kafka-clients-integration-tests', version: '4.3.1' },
+  { name: 'kafka-tools', version: '4.4.0' },
+  { name: 'kafka_2.13', version: '4.4.0' },
+  { name: 'kafka-server', version: '4.4.0' },
+] as const
+
 const here = fileURLToPath(new URL('.', import.meta.url))
-const testLibs = join(kafkaLibs, 'tests')
-const modules = ['kafka-tools', 'kafka_2.13']
-/** Below the ports that Linux gives to clients. */
-const FIRST_PORT = 21_000
-export const SLOTS = 8
 
 export const kafkaCommand = ['java', ...QUICK_JVM, '-cp', join(kafkaLibs, '*'), 'kafka.Kafka']
 
-const classPath = (folder: string) => [join(folder, 'classes'), join(testLibs, '*')].join(delimiter)
+const adapterOf = (folder: string, version: string) => join(folder, `adapter-${version}`)
+const classPath = (folder: string, version: string) =>
+  [adapterOf(folder, version), join(kafkaTestLibs, version, '*')].join(delimiter)
 
-export function prepare(folder: string): void {
-  if (!existsSync(testLibs)) {
-    const draft = `${testLibs}.${process.pid}`
-    const goal = ['dependency:copy-dependencies', `-DoutputDirectory=${draft}`]
-    execFileSync('mvn', ['--quiet', '--file', join(here, 'pom.xml'), ...goal], {
-      stdio: ['ignore', 2, 2],
-    })
-    renameSync(draft, testLibs)
-  }
-  for (const name of ['classes', 'clusters', 'output'])
-    mkdirSync(join(folder, name), { recursive: true })
+export function compileAdapter(folder: string, version: string): void {
+  for (const name of ['clusters', 'output']) mkdirSync(join(folder, name), { recursive: true })
   const sources = readdirSync(join(here, 'java')).map((name) => join(here, 'java', name))
-  const flags = ['-proc:none', '-d', join(folder, 'classes'), '-cp', classPath(folder)]
-  execFileSync('javac', [...flags, ...sources], { stdio: ['ignore', 2, 2] })
+  const flags = ['-proc:none', '-d', adapterOf(folder, version), '-cp', classPath(folder, version)]
+  const quick = QUICK_JVM.map((flag) => `-J${flag}`)
+  execFileSync('javac', [...quick, ...flags, ...sources], { stdio: ['ignore', 2, 2] })
 }
 
-/** All methods that ask for a cluster. */
-export function listMethods(folder: string): Method[] {
-  const jars = modules.map((name) => join(testLibs, `${name}-${kafkaVersion}-test.jar`))
-  const args = [...QUICK_JVM, '-cp', classPath(folder), 'samsa.Main', 'list', ...jars]
-  const lines = execFileSync('java', args, { encoding: 'utf8' }).trim().split('\n')
-  return lines.map((line) => {
-    const { jar, method } = JSON.parse(line) as { jar: string; method: string }
-    return { module: basename(jar).replace(`-${kafkaVersion}-test.jar`, ''), method }
-  })
+/** @returns `Class#method` for all methods that ask for a cluster */
+export function listMethods(folder: string, { name, version }: Module): string[] {
+  const jar = join(kafkaTestLibs, version, `${name}-${version}-test.jar`)
+  const args = [...QUICK_JVM, '-cp', classPath(folder, version), 'samsa.Main', 'list', jar]
+  return execFileSync('java', args, { encoding: 'utf8' }).trim().split('\n')
 }
 
 /** A method that the JVM has not finished gets one failed run. */
 export async function play(
-  methods: string[],
-  { folder, nodeCommand, slot }: Jvm,
+  { version, methods }: { version: string; methods: string[] },
+  { folder, nodeCommand, firstPort }: Jvm,
   onMethod: (method: string, runs: Run[]) => void,
 ): Promise<void> {
-  const log = join(folder, 'output', `${methods[0]?.replace(/^.*\.|#.*/g, '')}.txt`)
+  const log = join(folder, 'output', `${methods[0]?.replace(/^.*\./, '')}.txt`)
   const errors = openSync(log, 'w')
   const properties = {
     'node.command': nodeCommand.join('\n'),
-    'first.port': FIRST_PORT + slot * 1_000,
+    'first.port': firstPort,
     'clusters.folder': join(folder, 'clusters'),
     'java.io.tmpdir': join(folder, 'clusters'),
   }
   const defined = Object.entries(properties).map(([name, value]) => `-D${name}=${value}`)
-  const args = [...QUICK_JVM, ...defined, '-cp', classPath(folder), 'samsa.Main', 'run', ...methods]
-  const jvm = spawn('java', args, { stdio: ['ignore', 'pipe', errors] })
+  const main = ['-cp', classPath(folder, version), 'samsa.Main', 'run', ...methods]
+  const jvm = spawn('java', [...QUICK_JVM, ...defined, ...main], {
+    stdio: ['ignore', 'pipe', errors],
+  })
   closeSync(errors)
   const ended = once(jvm, 'close')
   const open = new Map(methods.map((method): [string, Run[]] => [method, []]))

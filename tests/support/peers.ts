@@ -30,6 +30,8 @@ export const kafkaLibs =
 export const mirrorMakerLibs = join(kafkaLibs, 'mirror')
 /** The broker of Kafka 3.9. */
 export const olderKafkaLibs = join(kafkaLibs, 'older')
+/** Kafka's own tests, in a folder for each release. */
+export const kafkaTestLibs = join(kafkaLibs, 'own-tests')
 
 /** A JVM that lives for seconds spends most of its time on verifying and compiling classes. */
 export const QUICK_JVM = [
@@ -102,6 +104,7 @@ const found = {
   go: () => inPath('go'),
   'kafka-jars': () => existsSync(join(kafkaLibs, `kafka_2.13-${kafkaVersion}.jar`)),
   'mirror-maker': () => existsSync(mirrorMakerLibs),
+  'kafka-tests': () => existsSync(join(kafkaTestLibs, kafkaVersion)),
   'older-kafka': () => existsSync(olderKafkaLibs),
   'python-librdkafka': () =>
     spawnSync('/usr/bin/python3', ['-c', 'import confluent_kafka']).status === 0,

@@ -14,7 +14,9 @@ const RANGE_SIZE = 1_000
 /** An embedded cluster also takes the ports that follow its first one. */
 const STEP = 4
 
-const range = Number(process.env['SAMSA_PORT_RANGE'] ?? randomInt(PORT_RANGES))
+export const firstPortOf = (range: number): number => LOWEST + range * RANGE_SIZE
+
+export const range = Number(process.env['SAMSA_PORT_RANGE'] ?? randomInt(PORT_RANGES))
 let offset = STEP * randomInt(RANGE_SIZE / STEP)
 
 export const isFree = (port: number): Promise<boolean> =>
@@ -29,7 +31,7 @@ export async function freePorts(count: number): Promise<number[]> {
   const found = new Set<number>()
   while (found.size < count) {
     offset = (offset + STEP) % RANGE_SIZE
-    const port = LOWEST + range * RANGE_SIZE + offset
+    const port = firstPortOf(range) + offset
     if (await isFree(port)) found.add(port)
   }
   return [...found]

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.*;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import kafka.server.ControllerServer;
@@ -24,10 +25,15 @@ import org.apache.kafka.common.test.api.Type;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.server.fault.FaultHandlerException;
 
-/** The cluster of one test. Where Kafka's kit looks into a node, this asks the node over its listener. */
+/**
+ * The cluster of one test. Where Kafka's kit looks into a node, this asks the node over its listener.
+ * The kit of 4.3 lacks the public methods that have no `@Override`.
+ */
 public final class Cluster implements ClusterInstance {
   private final ClusterConfig config;
   private final boolean isCombined;
+  /** Tests compare these objects. */
+  private final Map<Node, KafkaBroker> brokers = new ConcurrentHashMap<>();
   private Layout layout;
   private boolean isStarted;
   private boolean isStopped;
@@ -75,7 +81,7 @@ public final class Cluster implements ClusterInstance {
 
   @Override
   public Map<Integer, KafkaBroker> brokers() {
-    return byId(node -> node.isBroker, node -> new StandIns(this, node).broker());
+    return byId(node -> node.isBroker, node -> brokers.computeIfAbsent(node, key -> new StandIns(this, node).broker()));
   }
 
   @Override
@@ -83,7 +89,6 @@ public final class Cluster implements ClusterInstance {
     return byId(node -> node.isController, node -> new StandIns(this, node).controller());
   }
 
-  @Override
   public Map<String, Object> setClientSslConfig(Map<String, Object> given) {
     if (!Layout.usesTls(config.brokerSecurityProtocol())) return new HashMap<>(given);
     var all = new HashMap<>(layout().tlsOfClients());
@@ -94,7 +99,7 @@ public final class Cluster implements ClusterInstance {
 
   @Override
   public Set<GroupProtocol> supportedGroupProtocols() {
-    Node first = nodes(Node::isBrokerUp).get(0);
+    Node first = anyBroker();
     ApiVersionsResponse versions = Wait.unchecked(() -> ask(first, new ApiVersionsRequest.Builder().build((short) 3)));
     var level = versions.data().finalizedFeatures().find("group.version");
     var enabled = StandIns.configOf(first).getList("group.coordinator.rebalance.protocols");
@@ -145,14 +150,12 @@ public final class Cluster implements ClusterInstance {
     Wait.until("broker " + id + " is unfenced", () -> metadata(node, List.of()).brokersById().containsKey(id));
   }
 
-  @Override
   public void restartBroker(int id, Map<String, Object> changes) {
     shutdownBroker(id);
     changes.forEach((key, value) -> broker(id).config.put(key, Layout.text(value)));
     startBroker(id);
   }
 
-  @Override
   public void restartBrokersWithSwappedClientListenerPorts(int one, int other) {
     List.of(one, other).forEach(this::shutdownBroker);
     String listener = clientListener().value();
@@ -161,20 +164,24 @@ public final class Cluster implements ClusterInstance {
   }
 
   /** @throws AssertionError if the node has ended */
-  private <T extends AbstractResponse> T ask(Node node, AbstractRequest request) throws IOException {
+  <T extends AbstractResponse> T ask(Node node, AbstractRequest request) throws IOException {
     node.checkAlive();
     return node.isBrokerUp()
         ? Wire.ask(node.port(clientListener().value()), layout.login(config.brokerSecurityProtocol()), request)
         : askController(node, request);
   }
 
-  private <T extends AbstractResponse> T askController(Node node, AbstractRequest request) throws IOException {
+  <T extends AbstractResponse> T askController(Node node, AbstractRequest request) throws IOException {
     node.checkAlive();
     return Wire.ask(node.port(controllerListenerName().value()), layout.login(config.controllerSecurityProtocol()), request);
   }
 
   MetadataResponse metadata(Node node, List<String> topics) throws IOException {
     return ask(node, new MetadataRequest.Builder(topics, false).build((short) 12));
+  }
+
+  Node node(int id) {
+    return layout().nodes.get(id);
   }
 
   /** @return what the leader says; null if there is none */
@@ -205,6 +212,10 @@ public final class Cluster implements ClusterInstance {
   /** @return 0 if the broker does not know the topic */
   int partitionsOn(Node node, String topic) throws IOException {
     return metadata(node, List.of(topic)).topicMetadata().iterator().next().partitionMetadata().size();
+  }
+
+  Node anyBroker() {
+    return nodes(Node::isBrokerUp).get(0);
   }
 
   @Override

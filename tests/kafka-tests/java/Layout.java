@@ -12,7 +12,6 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.types.Password;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
-import org.apache.kafka.common.test.SslManager;
 import org.apache.kafka.common.test.api.ClusterConfig;
 import org.apache.kafka.common.test.api.TestKitDefaults;
 import org.apache.kafka.metadata.storage.Formatter;
@@ -31,7 +30,8 @@ final class Layout {
   final String clusterId = Uuid.randomUuid().toString();
   final Path folder;
   private final ClusterConfig test;
-  private final SslManager certificates;
+  /** The kit's SslManager, which 4.3 lacks. */
+  private final Object certificates;
 
   Layout(ClusterConfig test, boolean isCombined) throws Exception {
     this.test = test;
@@ -45,8 +45,8 @@ final class Layout {
       nodes.put(id, new Node(id, id < test.numBrokers(), controllers.contains(id), own));
     }
     boolean hasTls = usesTls(test.brokerSecurityProtocol()) || usesTls(test.controllerSecurityProtocol());
-    certificates = hasTls ? new SslManager() : null;
-    Map<String, Object> stores = hasTls ? certificates.createSslConfig() : Map.of();
+    certificates = hasTls ? Class.forName("org.apache.kafka.common.test.SslManager").getConstructor().newInstance() : null;
+    Map<String, Object> stores = tlsConfig("createSslConfig");
     for (Node node : nodes.values()) configure(node, stores);
     for (Node node : nodes.values()) format(node);
   }
@@ -56,7 +56,13 @@ final class Layout {
   }
 
   Map<String, Object> tlsOfClients() {
-    return certificates == null ? Map.of() : certificates.createClientSslConfig();
+    return tlsConfig("createClientSslConfig");
+  }
+
+  @SuppressWarnings("unchecked")
+  private Map<String, Object> tlsConfig(String method) {
+    if (certificates == null) return Map.of();
+    return (Map<String, Object>) Wait.unchecked(() -> certificates.getClass().getMethod(method).invoke(certificates));
   }
 
   Map<String, Object> login(SecurityProtocol protocol) {
@@ -138,8 +144,10 @@ final class Layout {
         .setMetadataLogDirectory(metadata)
         .setControllerListenerName(listener)
         .setReleaseVersion(asked.isProduction() ? asked : MetadataVersion.latestProduction())
-        .setHasDynamicQuorum(test.standalone())
-        .setWriteBootstrapSnapshot(node.isController);
+        .setHasDynamicQuorum(test.standalone());
+    for (var method : Formatter.class.getMethods()) {
+      if (method.getName().equals("setWriteBootstrapSnapshot")) method.invoke(formatter, node.isController);
+    }
     test.features().forEach((feature, level) -> formatter.setFeatureLevel(feature.featureName(), level));
     boolean isFirst = node == nodes.values().stream().filter(each -> each.isController).findFirst().orElseThrow();
     if (test.standalone() && isFirst) {

@@ -16,7 +16,7 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
 /**
- * `list JAR…` prints the methods with a cluster in these jars. `run METHOD…` runs such methods, and
+ * `list JAR` prints the methods with a cluster in this jar. `run METHOD…` runs such methods, and
  * prints one line of JSON for each of their clusters.
  */
 public final class Main implements TestExecutionListener {
@@ -32,7 +32,7 @@ public final class Main implements TestExecutionListener {
     System.setOut(System.err);
     var words = List.of(args).subList(1, args.length);
     if (args[0].equals("list")) {
-      for (String jar : words) list(jar);
+      list(words.get(0));
     } else {
       var classes = words.stream().map(word -> DiscoverySelectors.selectClass(word.split("#")[0])).distinct().toList();
       LauncherFactory.create().execute(request(classes, words::contains), new Main());
@@ -70,7 +70,7 @@ public final class Main implements TestExecutionListener {
     var plan = LauncherFactory.create().discover(request(classes, name -> true));
     for (var root : plan.getRoots()) {
       for (var each : plan.getDescendants(root)) {
-        if (each.getSource().orElse(null) instanceof MethodSource method) print(Map.of("jar", jar, "method", nameOf(method)));
+        if (each.getSource().orElse(null) instanceof MethodSource method) out.println(nameOf(method));
       }
     }
   }

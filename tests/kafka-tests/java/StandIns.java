@@ -1,18 +1,25 @@
 package samsa;
 
+import java.io.File;
 import java.io.IOException;
 import java.util.*;
+import java.util.concurrent.CompletableFuture;
+import kafka.cluster.Partition;
 import kafka.server.BrokerServer;
 import kafka.server.ControllerServer;
 import kafka.server.KafkaConfig;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.network.ListenerName;
+import org.apache.kafka.metadata.BrokerState;
 import org.apache.kafka.metadata.LeaderAndIsr;
-import org.apache.kafka.metadata.LeaderRecoveryState;
 import org.apache.kafka.raft.LeaderAndEpoch;
 import org.apache.kafka.raft.LogOffsetMetadata;
+import org.apache.kafka.storage.internals.log.UnifiedLog;
 import org.mockito.Mockito;
+import org.mockito.invocation.InvocationOnMock;
 import org.mockito.stubbing.Answer;
 import org.opentest4j.TestAbortedException;
+import scala.jdk.javaapi.CollectionConverters;
 
 /**
  * Stands in for the Java objects of a node. It answers what the configuration or the protocol can tell,
@@ -55,31 +62,87 @@ record StandIns(Cluster cluster, Node node) {
   }
 
   ControllerServer controller() {
-    return of(ControllerServer.class, common());
+    var answers = common();
+    answers.put("controller", with(Map.of(
+        "findAllTopicIds", call -> CompletableFuture.completedFuture(new Questions(cluster, cluster.anyBroker()).topicIds()))));
+    return of(ControllerServer.class, answers);
   }
 
   BrokerServer broker() {
+    var asked = new Questions(cluster, node);
     var answers = common();
+    answers.put("shutdown", doing(() -> cluster.shutdownBroker(node.id)));
+    answers.put("awaitShutdown", doing(() -> Wait.until("broker " + node.id + " has stopped", () -> !node.isBrokerUp())));
+    answers.put("startup", doing(() -> cluster.startBroker(node.id)));
     answers.put("isShutdown", call -> !node.isBrokerUp());
+    // A broker of Kafka stays in this state after it has stopped.
+    answers.put("brokerState", call -> node.isBrokerUp() ? BrokerState.RUNNING : BrokerState.SHUTTING_DOWN);
     answers.put("boundPort", call -> node.port(call.<ListenerName>getArgument(0).value()));
+    answers.put("lifecycleManager", with(Map.of("brokerEpoch", call -> asked.brokerEpoch())));
     answers.put("sharedServer", with(Map.of("loader", with(Map.of("lastAppliedOffset", call -> cluster.fetchedBy(node) - 1)))));
+    answers.put("groupCoordinator", with(Map.of("groupMetadataTopicConfigs", call -> offsetsTopicConfig())));
     answers.put("metadataCache", with(Map.of(
-        "hasAliveBroker", call -> cluster.metadata(node, List.of()).brokersById().containsKey(call.<Integer>getArgument(0)),
+        "hasAliveBroker", call -> asked.brokers().stream().anyMatch(each -> each.id() == call.<Integer>getArgument(0)),
+        "getAliveBrokerNodes", call -> asked.brokers(),
+        "contains", call -> call.getArgument(0) instanceof TopicPartition partition
+            ? asked.partition(partition).isPresent() : cluster.partitionsOn(node, call.getArgument(0)) > 0,
         "numPartitions", call -> Optional.of(cluster.partitionsOn(node, call.getArgument(0))).filter(count -> count > 0),
-        "getLeaderAndIsr", call -> partition(call.getArgument(0), call.getArgument(1)))));
+        "getLeaderAndIsr", call -> asked.partition(new TopicPartition(call.getArgument(0), call.getArgument(1))))));
+    answers.put("logManager", logManager(asked));
+    answers.put("replicaManager", with(Map.of(
+        "logManager", logManager(asked),
+        "localLog", call -> log(asked, call),
+        "onlinePartition", call -> optional(call, replica(asked, call.getArgument(0))))));
     return of(BrokerServer.class, answers);
+  }
+
+  private static Answer<?> doing(Runnable work) {
+    return call -> {
+      work.run();
+      return null;
+    };
+  }
+
+  /** Kafka's methods change from Scala's types to Java's, one release after the other. */
+  private static Object optional(InvocationOnMock call, Object value) {
+    return call.getMethod().getReturnType() == Optional.class ? Optional.ofNullable(value) : scala.Option.apply(value);
+  }
+
+  private Answer<?> logManager(Questions asked) {
+    return with(Map.of(
+        "getLog", call -> log(asked, call),
+        "liveLogDirs", call -> {
+          var folders = configOf(node).logDirs().stream().map(File::new).toList();
+          return call.getMethod().getReturnType().isInstance(folders) ? folders : CollectionConverters.asScala(folders).toSeq();
+        },
+        "producerStateManagerConfig", with(Map.of(
+            "producerIdExpirationMs", call -> Integer.valueOf(asked.config("producer.id.expiration.ms"))))));
+  }
+
+  private static Object log(Questions asked, InvocationOnMock call) throws IOException {
+    TopicPartition partition = call.getArgument(0);
+    boolean isFuture = call.getArguments().length > 1 && call.<Boolean>getArgument(1);
+    return optional(call, !asked.hasLog(partition, isFuture) ? null
+        : of(UnifiedLog.class, Map.of("highWatermark", inner -> asked.highWatermark(partition))));
+  }
+
+  private Partition replica(Questions asked, TopicPartition partition) throws IOException {
+    if (!asked.hasLog(partition, false)) return null;
+    return of(Partition.class, Map.of("leaderIdIfLocal", call ->
+        optional(call, asked.partition(partition).map(LeaderAndIsr::leader).filter(id -> id == node.id).orElse(null))));
+  }
+
+  /** Tests create __consumer_offsets themselves, with these settings. */
+  private Properties offsetsTopicConfig() {
+    var config = new Properties();
+    config.put("cleanup.policy", "compact");
+    config.put("compression.type", "producer");
+    config.put("segment.bytes", configOf(node).getInt("offsets.topic.segment.bytes").toString());
+    return config;
   }
 
   private LeaderAndEpoch leader() throws IOException {
     var quorum = cluster.quorum();
     return quorum == null ? LeaderAndEpoch.UNKNOWN : new LeaderAndEpoch(OptionalInt.of(quorum.leaderId()), quorum.leaderEpoch());
-  }
-
-  /** Metadata has no partition epoch. */
-  private Optional<LeaderAndIsr> partition(String topic, int index) throws IOException {
-    return cluster.metadata(node, List.of(topic)).data().topics().find(topic).partitions().stream()
-        .filter(each -> each.partitionIndex() == index)
-        .map(each -> new LeaderAndIsr(each.leaderId(), each.leaderEpoch(), each.isrNodes(), LeaderRecoveryState.RECOVERED, 0))
-        .findFirst();
   }
 }
