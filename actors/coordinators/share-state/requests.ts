@@ -60,7 +60,9 @@ export const answering = (env: Environment): Persister => ({
     checkLeaderEpoch(entry.state, write.leaderEpoch)
     checkStateEpoch(entry.state, write.stateEpoch)
     checkExists(env.image(), key)
+    const isFirst = entry.state.startOffset === UNKNOWN && write.stateBatches.length === 0
     store(shard, recordOf(env, entry, write))
+    entry.isUnacknowledged = isFirst
     await committed(shard)
   },
   async delete(key) {
@@ -72,7 +74,9 @@ export const answering = (env: Environment): Persister => ({
   async summary(key) {
     const { shard, entry } = locate(env, key)
     checkExists(env.image(), key)
-    const { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } = entry?.state ?? noState
+    const state = entry?.state ?? noState
+    const { startOffset, deliveryCompleteCount } = entry?.isUnacknowledged ? noState : state
+    const { stateEpoch, leaderEpoch } = state
     await committed(shard)
     return { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount }
   },

@@ -16,6 +16,11 @@ export type Entry = {
   updates: number
   /** The last snapshot is at this offset or later. */
   readonly snapshotOffset: number
+  /**
+   * The leader has stored where it began, and nothing else. Kafka stores nothing that early, so
+   * summaries leave it out. No record has this, and after a snapshot or a failover they show it.
+   */
+  isUnacknowledged?: boolean
 }
 
 export type Shard = AnyShard & {

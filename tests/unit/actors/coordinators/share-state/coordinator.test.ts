@@ -101,6 +101,20 @@ scenario('the next coordinator loads snapshots and updates', async (s) => {
   })
 })
 
+scenario(
+  'as in Kafka, a summary has no start offset before the first acknowledgement',
+  async (s) => {
+    const summary = () => s.outcome(s.persister.summary(s.key))
+    await s.initialize()
+    await s.write({ startOffset: 7 })
+    assert.equal(await s.read(1), { stateEpoch: 1, startOffset: 7, stateBatches: [] })
+    const epochs = { stateEpoch: 1, leaderEpoch: 1 }
+    assert.equal(await summary(), { ...epochs, startOffset: -1, deliveryCompleteCount: -1 })
+    await s.write({ ...epochs, startOffset: 7, stateBatches: [batch([7, 7], AVAILABLE)] })
+    assert.equal(await summary(), { ...epochs, startOffset: 7, deliveryCompleteCount: 0 })
+  },
+)
+
 scenario('older leader epochs and state epochs stay fenced after a failover', async (s) => {
   await s.initialize(2)
   await s.read(5)
