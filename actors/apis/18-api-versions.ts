@@ -3,6 +3,7 @@
  * (KIP-35, 511, 584, 1242).
  *
  * - The answer lists the handlers in the listener's table, with their versions.
+ * - Only Samsa's own client is told of the apis that Kafka lacks.
  * - Produce is listed from v0 on, although only v3-13 work. Otherwise some clients believe that
  *   they cannot talk to this broker (KIP-896).
  * - An unknown version is answered in v0, with an error and only the versions of ApiVersions.
@@ -46,6 +47,7 @@ export type ExpectedNode = { clusterId: string; nodeId: number }
 type Answer = Response<typeof ApiVersions>
 
 const PRODUCE_KEY = 0
+const FIRST_OWN_KEY = 10_000
 const clientSoftware = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/
 
 /**
@@ -76,7 +78,9 @@ export function apiVersions<Host extends Features>(
       const { epoch, features } = host.finalizedFeatures()
       return {
         errorCode: errorCodes.NONE,
-        apiKeys: advertised(table(host)),
+        apiKeys: advertised(table(host)).filter(
+          ({ apiKey }) => apiKey < FIRST_OWN_KEY || name === 'samsa',
+        ),
         throttleTimeMs: 0,
         supportedFeatures: host
           .supportedFeatures()

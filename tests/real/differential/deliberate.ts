@@ -15,11 +15,6 @@ export const deliberate: Deliberate[] = [
   ),
   of(/^DescribeQuorum$/, /\.nodes\[.*\.port/, 'each controller has its own port'),
   of(
-    /^a controller lists its APIs$/,
-    /\.apiKeys\[10002\]: "nothing" \| /,
-    "Samsa's controllers also answer DescribeMigration, for samsa migrate status",
-  ),
-  of(
     /^Metadata of topics$/,
     /#11 /,
     'a topic without name and id is a null pointer in Kafka, which fails the whole request',
