@@ -55,6 +55,10 @@ final class Layout {
     return protocol.name.endsWith("SSL");
   }
 
+  private static boolean usesSasl(SecurityProtocol protocol) {
+    return protocol.name.startsWith("SASL");
+  }
+
   Map<String, Object> tlsOfClients() {
     return tlsConfig("createClientSslConfig");
   }
@@ -69,7 +73,7 @@ final class Layout {
     var login = new HashMap<>(usesTls(protocol) ? tlsOfClients() : Map.of());
     login.put("bootstrap.servers", "localhost:1");
     login.put("security.protocol", protocol.name);
-    if (protocol.name.startsWith("SASL")) login.putAll(Map.of("sasl.mechanism", "PLAIN", "sasl.jaas.config", PLAIN + ";"));
+    if (usesSasl(protocol)) login.putAll(Map.of("sasl.mechanism", "PLAIN", "sasl.jaas.config", PLAIN + ";"));
     return login;
   }
 
@@ -103,6 +107,10 @@ final class Layout {
     });
     secure(config, ofBrokers, test.brokerSecurityProtocol());
     secure(config, ofControllers, test.controllerSecurityProtocol());
+    if (node.isBroker && usesSasl(test.brokerSecurityProtocol()) || node.isController && usesSasl(test.controllerSecurityProtocol())) {
+      config.put("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
+      config.put("super.users", "User:" + KAFKA_PLAIN_ADMIN);
+    }
     config.putAll(test.serverProperties());
 
     config.put("node.id", String.valueOf(node.id));
@@ -121,14 +129,12 @@ final class Layout {
   }
 
   private static void secure(Map<String, String> config, String listener, SecurityProtocol protocol) {
-    if (!protocol.name.startsWith("SASL")) return;
+    if (!usesSasl(protocol)) return;
     for (String key : List.of("enabled.mechanisms", "mechanism.inter.broker.protocol", "mechanism.controller.protocol")) {
       config.put("sasl." + key, "PLAIN");
     }
     config.put("listener.name." + listener.toLowerCase() + ".plain.sasl.jaas.config", "%s user_%s=\"%s\" user_%s=\"%s\";"
         .formatted(PLAIN, KAFKA_PLAIN_ADMIN, KAFKA_PLAIN_ADMIN_PASSWORD, KAFKA_PLAIN_USER1, KAFKA_PLAIN_USER1_PASSWORD));
-    config.put("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
-    config.put("super.users", "User:" + KAFKA_PLAIN_ADMIN);
   }
 
   private void format(Node node) throws Exception {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.*;
+import java.util.concurrent.*;
 import java.util.stream.Stream;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.platform.engine.DiscoverySelector;
@@ -23,6 +24,11 @@ public final class Main implements TestExecutionListener {
   private static final Set<String> WITH_CLUSTER = Set.of("ClusterTest", "ClusterTests", "ClusterTemplate");
   /** The tests print to System.out, and replace it. */
   private static final PrintStream out = System.out;
+
+  /** Kafka's limit of a minute assumes brokers that start as threads, on a machine that runs one test. */
+  private static final long HANG_MINUTES = 5;
+  private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+  private Future<?> hang = CompletableFuture.completedFuture(null);
 
   static volatile String missingObject;
   static volatile Path keptFolder;
@@ -50,7 +56,8 @@ public final class Main implements TestExecutionListener {
     PostDiscoveryFilter filter = found -> FilterResult.includedIf(
         !(found.getSource().orElse(null) instanceof MethodSource method) || hasCluster(method) && isChosen.test(nameOf(method)));
     return LauncherDiscoveryRequestBuilder.request().selectors(selectors).filters(filter)
-        .configurationParameter("junit.jupiter.extensions.autodetection.enabled", "true").build();
+        .configurationParameter("junit.jupiter.extensions.autodetection.enabled", "true")
+        .configurationParameter("junit.jupiter.execution.timeout.mode", "disabled").build();
   }
 
   private static boolean hasCluster(MethodSource method) {
@@ -84,6 +91,7 @@ public final class Main implements TestExecutionListener {
     missingObject = null;
     keptFolder = null;
     beginMs = System.currentTimeMillis();
+    if (test.isTest()) hang = timer.schedule(Thread.currentThread()::interrupt, HANG_MINUTES, TimeUnit.MINUTES);
   }
 
   @Override
@@ -93,6 +101,7 @@ public final class Main implements TestExecutionListener {
 
   @Override
   public void executionFinished(TestIdentifier test, TestExecutionResult result) {
+    hang.cancel(false);
     var why = result.getThrowable().map(Utils::stackTrace);
     if (why.isPresent()) report(test, "failed", missingObject == null ? why.get() : "needs " + missingObject);
     else if (test.isTest()) report(test, "passed", "");
