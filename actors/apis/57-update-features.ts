@@ -24,7 +24,12 @@ const failed = (
   message: string | null,
 ): Response<typeof UpdateFeatures> => ({
   throttleTimeMs: 0,
-  ...errorOf(error, message),
+  ...errorOf(
+    error,
+    error === 'INVALID_UPDATE_VERSION'
+      ? `The update failed for all features since the following feature had an error: ${message}`
+      : message,
+  ),
   results: [],
 })
 
@@ -40,6 +45,7 @@ export const updateFeatures = handler<typeof UpdateFeatures, ControllerHost>(
   { versions, needs: { 'Cluster:Alter': true } },
   async (request, { apiVersion }, host) => {
     const known = {
+      nodeId: host.nodeId,
       supported: host.supportedFeatures(),
       finalized: host.finalizedFeatures().features,
       raiseKraftVersion: (validateOnly: boolean) => raiseKraftVersion(host, validateOnly),

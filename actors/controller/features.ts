@@ -1,6 +1,7 @@
 /**
  * Changes finalized feature levels (KIP-584, 778). The updates of a request succeed or fail
  * together, and every registered broker and controller must support the new levels.
+ * Kafka's tools print the messages, and its tests compare them, so they have Kafka's words.
  */
 import type { Request } from '../../transport/protocol/api.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
@@ -18,6 +19,7 @@ import { enablingRecords } from './min-isr.ts'
  * kraft.version.
  */
 type Known = {
+  nodeId: number
   supported: readonly SupportedFeature[]
   finalized: readonly FinalizedFeature[]
   /** @throws KafkaError if the quorum cannot raise its level now */
@@ -69,6 +71,13 @@ function checkElrDependency(metadataLevel: number): void {
   )
 }
 
+const DISABLED = { min: 0, max: 0 }
+
+function lacks(node: string, { min, max } = DISABLED): string {
+  if (max === 0) return `${node} does not support this feature.`
+  return `${node} only supports versions ${min === max ? min : `${min}-${max}`}`
+}
+
 function updated(
   { image }: Cluster,
   { feature: name, maxVersionLevel: level, upgradeType }: Update,
@@ -80,10 +89,12 @@ function updated(
   if (![UPGRADE, SAFE_DOWNGRADE, UNSAFE_DOWNGRADE].includes(upgradeType)) {
     invalid('The controller does not support the given upgrade type.')
   }
+  if (level < 0) invalid('A feature version cannot be less than 0.')
   const ours = known.supported.find((feature) => feature.name === name)
-  if (ours === undefined) return invalid('This controller does not support this feature.')
-  if (level !== 0 && (level < ours.minVersion || level > ours.maxVersion)) {
-    invalid(`This controller only supports versions ${ours.minVersion}-${ours.maxVersion}`)
+  const local = `Local controller ${known.nodeId}`
+  if (ours === undefined) return invalid(lacks(local))
+  if (level < ours.minVersion || level > ours.maxVersion) {
+    invalid(lacks(local, { min: ours.minVersion, max: ours.maxVersion }))
   }
   const isOfQuorum = name === KRAFT_VERSION_FEATURE
   const before = isOfQuorum ? kraftVersionIn(known) : (image.features().get(name) ?? 0)
@@ -91,25 +102,31 @@ function updated(
   if (isMigrating(image.zkMigrationState())) {
     invalid(`Unable to modify ${name} while a ZK migration is in progress.`)
   }
+  if (level < before && !mayFall) {
+    invalid(
+      "Can't downgrade the version of this feature without setting the upgrade type to either safe or unsafe downgrade.",
+    )
+  }
   if (isOfQuorum && level < before) invalid("Can't downgrade the version of this feature.")
-  if (level < before && !mayFall)
-    invalid("Can't downgrade this feature without a downgrade type, safe or unsafe")
   if (level > before && upgradeType !== UPGRADE) invalid("Can't downgrade to a newer version.")
   if (name === METADATA_VERSION_FEATURE && level < before && !isSafeDowngrade(before, level)) {
-    invalid(
-      `Refusing to perform the requested downgrade: level ${level} cannot hold all of today's metadata`,
+    const why =
+      upgradeType === UNSAFE_DOWNGRADE
+        ? 'Unsafe metadata downgrade is not supported in this version.'
+        : 'Refusing to perform the requested downgrade because it might delete metadata information.'
+    refuse(
+      'INVALID_UPDATE_VERSION',
+      `Unsupported ${name} downgrade from ${before} to ${level}. ${why}`,
     )
   }
   for (const [kind, nodes] of [
-    ['broker', image.brokers()],
-    ['controller', image.controllers()],
+    ['Broker', image.brokers()],
+    ['Controller', image.controllers()],
   ] as const) {
     for (const { id, features } of nodes.values()) {
-      const theirs = features.find((feature) => feature.name === name) ?? { min: 0, max: 0 }
+      const theirs = features.find((feature) => feature.name === name) ?? DISABLED
       if (level !== 0 && (level < theirs.min || level > theirs.max)) {
-        invalid(
-          `${kind === 'broker' ? 'Broker' : 'Controller'} ${id} only supports versions ${theirs.min}-${theirs.max}`,
-        )
+        invalid(lacks(`${kind} ${id}`, theirs))
       }
     }
   }

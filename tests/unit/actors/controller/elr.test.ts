@@ -136,7 +136,7 @@ test('ELR needs metadata.version 23, and the support of every broker', async () 
   assert.match((await it.setLevels({ [ELR_FEATURE]: 1 }))!, 'depends on metadata.version level 23')
   const both = { [ELR_FEATURE]: 1, 'metadata.version': 23 }
   await it.register(10)
-  assert.match((await it.setLevels(both))!, 'Broker 10 only supports versions 0-0')
+  assert.match((await it.setLevels(both))!, 'Broker 10 does not support this feature.')
   await it.ask(UnregisterBroker, { brokerId: 10 })
   assert.is(await it.setLevels(both), null)
 })

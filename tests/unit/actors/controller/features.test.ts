@@ -38,6 +38,31 @@ async function update(it: World, levels: Record<string, number>, upgradeType = 1
   return errorName(answer.errorCode)
 }
 
+test("a refusal has Kafka's words", async () => {
+  const it = await withBroker(0)
+  await setMetadataVersion(it, 33)
+  const refusals: [string, number, number, string][] = [
+    ['metadata.version', 0, 2, 'Local controller 1 only supports versions 29-33'],
+    [
+      'metadata.version',
+      30,
+      1,
+      'without setting the upgrade type to either safe or unsafe downgrade.',
+    ],
+    ['metadata.version', 29, 2, 'downgrade from 33 to 29. Refusing to perform the requested'],
+    ['metadata.version', 29, 3, 'Unsafe metadata downgrade is not supported in this version.'],
+    ['group.version', -1, 2, 'A feature version cannot be less than 0.'],
+    ['group.version', 1, 1, 'Broker 7 does not support this feature.'],
+    ['other.version', 1, 1, 'Local controller 1 does not support this feature.'],
+  ]
+  for (const [feature, maxVersionLevel, upgradeType, words] of refusals) {
+    const featureUpdates = [{ feature, maxVersionLevel, upgradeType, allowDowngrade: false }]
+    const { errorMessage } = await it.ask(UpdateFeatures, { timeoutMs: 1_000, featureUpdates })
+    assert.match(errorMessage!, /^The update failed for all features since the following feature/)
+    assert.match(errorMessage!, words)
+  }
+})
+
 test('a feature level is raised by an upgrade and lowered by a downgrade', async () => {
   const it = await withBroker(1)
   assert.is(await update(it, { 'group.version': 1 }, 2), 'INVALID_UPDATE_VERSION')
