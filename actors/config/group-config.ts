@@ -91,7 +91,7 @@ function checkStreams(values: Values): void {
   if (new Set(tags).size < tags.length) {
     refuse(
       'INVALID_CONFIG',
-      'streams.rack.aware.assignment.tags must not contain duplicate tag keys',
+      'streams.rack.aware.assignment.tags must not contain duplicate tag keys.',
     )
   }
 }
@@ -111,13 +111,17 @@ const isLimit = (name: string): name is NodeConfigName<'int'> =>
   brokerConfigDefinition(name) !== undefined
 
 function checkLimits(config: Config, name: string, value: number): void {
-  const [min, max] = limitsOf(name)
-  if (isLimit(min) && value < config.int(min)) {
-    refuse('INVALID_CONFIG', `${name} must be greater than or equal to ${min} (${config.int(min)})`)
-  }
-  if (isLimit(max) && value > config.int(max)) {
-    refuse('INVALID_CONFIG', `${name} must be less than or equal to ${max} (${config.int(max)})`)
-  }
+  const limits = limitsOf(name)
+  const [min, max] = limits.map((limit) => (isLimit(limit) ? config.int(limit) : undefined))
+  if (!(value < (min ?? value) || value > (max ?? value))) return
+  const allowed =
+    min === undefined
+      ? `less than or equal to ${max}.`
+      : max === undefined
+        ? `greater than or equal to ${min}.`
+        : `in the range ${min} to ${max} inclusive.`
+  const sources = limits.filter(isLimit).join(' and ')
+  refuse('INVALID_CONFIG', `${name} must be ${allowed} See the broker's ${sources}.`)
 }
 
 function checkSession(config: Config, values: Values, kind: (typeof groupKinds)[number]): void {
@@ -130,7 +134,7 @@ function checkSession(config: Config, values: Values, kind: (typeof groupKinds)[
   if (session <= heartbeat) {
     refuse(
       'INVALID_CONFIG',
-      `${kind}.session.timeout.ms (${session}) must be greater than ${kind}.heartbeat.interval.ms (${heartbeat})`,
+      `${kind}.session.timeout.ms must be greater than ${kind}.heartbeat.interval.ms, but they are ${session} and ${heartbeat}`,
     )
   }
 }
