@@ -7,7 +7,7 @@
 import { KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { checkBrokerRules, withValues } from './broker-rules.ts'
 import type { Config } from './config.ts'
-import { brokerConfigDefinition } from './definitions.ts'
+import { brokerConfigDefinition, overriddenBy } from './definitions.ts'
 import { layeredConfig } from './layered-config.ts'
 import type { Definition } from './types.ts'
 import { checkedValue } from './validation.ts'
@@ -47,8 +47,14 @@ function checkTogether(values: ReadonlyMap<string, string>, config: Config): voi
   }
 }
 
-/** It can also be set for one listener. */
 const CONNECTION_RATE = 'max.connection.creation.rate'
+
+/** Only the limits of a listener may be set for all brokers. */
+function isOfOneListener(name: string): boolean {
+  const overridden = overriddenBy(name)
+  const limits = ['max.connections', CONNECTION_RATE, 'num.network.threads']
+  return overridden !== undefined && !limits.includes(overridden)
+}
 
 /**
  * @param values all values that the resource would have
@@ -68,7 +74,9 @@ export function validateBrokerConfigs(
   if (fixed.length > 0) {
     refuse('INVALID_REQUEST', `Cannot update these configs dynamically: [${fixed.join(', ')}]`)
   }
-  const single = clusterWide ? names(['per-broker']) : []
+  const single = clusterWide
+    ? [...names(['per-broker']), ...[...values.keys()].filter(isOfOneListener)]
+    : []
   if (single.length > 0) {
     refuse('INVALID_REQUEST', `[${single.join(', ')}] can be set for one broker only; name its id`)
   }
@@ -98,7 +106,7 @@ export function validateBrokerConfigs(
   }
   asInvalidRequest(() => {
     for (const [name, value] of values) {
-      const definition = brokerConfigDefinition(rates.includes(name) ? CONNECTION_RATE : name)
+      const definition = brokerConfigDefinition(overriddenBy(name) ?? name)
       if (definition !== undefined) checkedValue(definition, value)
     }
     checkTogether(values, config)

@@ -118,9 +118,21 @@ const alternatives = [
   ['log.flush.interval.ms', 'log.flush.scheduler.interval.ms'],
 ]
 
+/** These can also be set for one SASL mechanism of a listener. */
+const ofMechanism =
+  /(sasl\.jaas\.config|sasl\.login\.class|sasl\.(login|server)\.callback\.handler\.class|connections\.max\.reauth\.ms)$/
+
+/** @returns the configuration that `listener.name.NAME.…` sets for one listener; undefined for other names */
+export function overriddenBy(name: string): string | undefined {
+  const [, rest] = /^listener\.name\.[^.]*\.(.*)$/.exec(name) ?? []
+  return rest && (ofMechanism.exec(rest)?.[0] ?? rest)
+}
+
 /** All names that can set a broker configuration, including its own, strongest first. */
 export function brokerSynonyms(name: string): string[] {
   // The scheduler's interval is a setting of its own, which the flush interval merely inherits.
   if (name === 'log.flush.scheduler.interval.ms') return [name]
+  const overridden = overriddenBy(name)
+  if (overridden) return [name, overridden]
   return alternatives.find((group) => group.includes(name)) ?? [name]
 }

@@ -14,6 +14,7 @@ import {
   brokerSynonyms,
   clientMetricsDefinitions,
   groupDefinitions,
+  overriddenBy,
   topicDefinitions,
 } from './definitions.ts'
 import type { NodeConfigName } from './names.ts'
@@ -122,11 +123,10 @@ export function topicConfigDescriber(
     })
 }
 
+const typeOf = (name: string) => brokerConfigDefinition(overriddenBy(name) ?? name)?.type
+
 /** The values of passwords are never shown, nor those of names that Kafka does not know. */
-const isSensitive = (name: string): boolean => {
-  const definition = brokerConfigDefinition(name)
-  return definition === undefined || definition.type === 'password'
-}
+const isSensitive = (name: string): boolean => (typeOf(name) ?? 'password') === 'password'
 
 function describeBrokerConfig(
   config: LayeredConfig,
@@ -146,12 +146,20 @@ function describeBrokerConfig(
   }
 }
 
-/** An unknown configuration may be a secret of a plug-in, so only its name is shown. */
+/** The setting of one listener, or an unknown one, which may be the secret of a plug-in. */
 function describeForeignConfig(config: LayeredConfig, name: string): DescribedConfig {
-  const synonyms = synonymsOf(config, name, true)
-  const configSource = synonyms[0]?.source ?? configSources.default
-  const shown = { value: null, readOnly: true, isSensitive: true }
-  return { name, ...shown, configSource, synonyms, configType: UNKNOWN_TYPE }
+  const type = typeOf(name)
+  const sensitive = isSensitive(name)
+  const synonyms = synonymsOf(config, name, sensitive)
+  return {
+    name,
+    value: synonyms[0]?.value ?? null,
+    readOnly: true,
+    configSource: synonyms[0]?.source ?? configSources.default,
+    isSensitive: sensitive,
+    synonyms,
+    configType: type === undefined ? UNKNOWN_TYPE : typeCodes[type],
+  }
 }
 
 /** The configuration of this broker. */
@@ -182,7 +190,7 @@ export function describeClusterConfigs(values: ReadonlyMap<string, string>): Des
       configSource: configSources.dynamicDefaultBroker,
       isSensitive: sensitive,
       synonyms: [{ name, value: shown, source: configSources.dynamicDefaultBroker }],
-      configType: typeCodes[brokerConfigDefinition(name)?.type ?? 'string'],
+      configType: typeCodes[typeOf(name) ?? 'string'],
     }
   })
 }

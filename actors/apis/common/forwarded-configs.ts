@@ -3,7 +3,9 @@
  * through that broker only, because it has to validate the change. All other changes are forwarded
  * to the active controller.
  */
-import type { ErrorName } from '../../../transport/protocol/errors.ts'
+import { type ErrorName, KafkaError } from '../../../transport/protocol/errors.ts'
+import { isOnlyForFile } from '../../config/broker-config.ts'
+import { checkBrokerRules, withValues } from '../../config/broker-rules.ts'
 import { type Config, logDirsName } from '../../config/config.ts'
 import { configOperations } from '../../config/types.ts'
 import { splitList } from '../../config/validation.ts'
@@ -45,11 +47,32 @@ function checkCordoned({ configs }: Changed, { config, replicas }: ConfigForward
   return `Invalid entry in ${name}: ${unknown.join(', ')}. All must be entries of log.dirs`
 }
 
+/**
+ * The controller does not know the broker's file either. A request that also removes values is left to
+ * the controller, since the values below them would apply.
+ */
+function checkWithFile({ configs }: Changed, { config }: ConfigForwarder): string | null {
+  const values = new Map<string, string>()
+  for (const { name, value, configOperation } of configs) {
+    if (configOperation !== configOperations.set || value === null || isOnlyForFile(name))
+      return null
+    values.set(name, value)
+  }
+  try {
+    checkBrokerRules(withValues(config, values))
+    return null
+  } catch (why) {
+    if (why instanceof KafkaError) return why.message
+    throw why
+  }
+}
+
 /** Says why this broker refuses a change, or null if it forwards it. */
 function refusal(resource: Changed, host: ConfigForwarder): string | null {
   const { resourceType, resourceName } = resource
   if (resourceTypes.get(resourceType) !== 'broker' || resourceName === '') return null
-  if (resourceName === String(host.nodeId)) return checkCordoned(resource, host)
+  if (resourceName === String(host.nodeId))
+    return checkCordoned(resource, host) ?? checkWithFile(resource, host)
   return `Unexpected broker id, expected ${host.nodeId}, but received ${resourceName}`
 }
 

@@ -184,6 +184,28 @@ test('for configurations that Kafka does not know, only the name is described', 
   )
 })
 
+test('the setting of one listener is described like the one that it overrides', () => {
+  const ofListener = {
+    'listener.name.a.ssl.keystore.location': '/a',
+    'listener.name.a.ssl.keystore.password': 'hunter2',
+    'listener.name.a.plain.sasl.jaas.config': 'hunter2',
+    'listener.name.a.of.a.plugin': 'hunter2',
+  }
+  const all = describeBrokerConfigs(
+    layeredConfig(map({ 'ssl.keystore.location': '/all', ...ofListener })),
+  )
+  const own = all.filter(({ name }) => name in ofListener)
+  assert.equal(
+    own.map(({ value, configType }) => `${value} ${configType}`),
+    ['/a 2', 'null 9', 'null 9', 'null 0'],
+  )
+  assert.equal(
+    own[0]!.synonyms.map(({ value }) => value),
+    ['/a', '/all'],
+  )
+  assert.not.match(JSON.stringify(all), 'hunter2')
+})
+
 test("a group's internal configurations are described once they are set", () => {
   const names = (values: Record<string, string>) =>
     describeGroupConfigs(static_({}), map(values)).map(({ name }) => name)
