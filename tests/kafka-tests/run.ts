@@ -3,12 +3,12 @@ import { execFileSync } from 'node:child_process'
 import { appendFileSync, existsSync, readFileSync, rmSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import Table from 'cli-table3'
 import { Command } from 'commander'
-import { isBuildCurrent } from '../../build/sources.js'
-import { firstPortOf, PORT_RANGES } from '../support/ports.ts'
+import { root } from '../real/support/processes.ts'
+import { firstPortOf, PORT_RANGES, range } from '../support/ports.ts'
 import {
+  cache,
   compileAdapter,
   kafkaCommand,
   listMethods,
@@ -16,10 +16,14 @@ import {
   modules,
   play,
   type Run,
+  type Share,
+  samsaCommand,
 } from './suite.ts'
-import { judge, shortName, staleEntries, type Verdict } from './verdicts.ts'
+import { judge, PAGE, readReasons, shortName, staleEntries, type Verdict } from './verdicts.ts'
 
 type Method = { module: Module; method: string }
+/** The runs of each method. */
+type Results = Map<string, Run[]>
 
 const JOBS_MAX = 8
 /** A JVM needs seconds to start, and a long share would be left over at the end. */
@@ -29,15 +33,15 @@ const program = new Command('npm run kafka-tests --')
   .description(
     "Runs Apache Kafka's own integration tests against this checkout. Needs Java 17 and Maven.",
   )
-  .argument('[words...]', 'only the tests whose module or Class#method contains one of these words')
+  .argument('[words...]', 'only these modules, and the tests whose Class#method contains a word')
   .option('--resume', 'keep the results of the last run, and run only the missing methods')
   .option('--again', 'like --resume, but also repeat the methods that have failed')
   .option('--kafka', 'start real Kafka nodes, to see whether a failure is the fault of Samsa')
   .option(
     '--jobs <n>',
-    `JVMs at a time, up to ${JOBS_MAX}`,
+    `JVMs at a time, up to ${JOBS_MAX}; with several, failed methods are repeated alone`,
     Number,
-    Math.min(JOBS_MAX, 2 * availableParallelism()),
+    Math.min(JOBS_MAX, 2 * availableParallelism() + 1),
   )
   .option('--json', 'print each run as a line of JSON, instead of the table')
   .addHelpText('after', '\nExample:\n  npm run kafka-tests -- TopicCommandTest#testCreate')
@@ -53,19 +57,15 @@ if (!Number.isInteger(options.jobs) || options.jobs < 1 || options.jobs > JOBS_M
   program.error(`error: --jobs takes a number from 1 to ${JOBS_MAX}`)
 }
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
-const folder = join(root, '.cache/kafka-tests', options.kafka ? 'kafka' : 'samsa')
+const folder = join(cache, options.kafka ? 'kafka' : 'samsa')
 const resultsFile = join(folder, 'results.jsonl')
-const hasFailed = (run: Run) => judge(run).verdict === 'failed'
-
-function samsaCommand(): string[] {
-  if (!isBuildCurrent(root))
-    execFileSync('npm', ['run', '--silent', 'build'], { cwd: root, stdio: ['ignore', 2, 2] })
-  return [process.execPath, join(root, 'dist/runtime/cli/samsa.js'), 'node']
-}
+const listed = readReasons()
+/** Kafka has the plug-ins that Samsa lacks, so its outcomes are shown as they are. */
+const reasons = options.kafka ? new Map() : listed
+const hasFailed = (run: Run) => judge(reasons, run).verdict === 'failed'
 
 /** A line has all runs of one method, and replaces the earlier lines of that method. */
-function keptResults(): Map<string, Run[]> {
+function keptResults(): Results {
   const lines = existsSync(resultsFile)
     ? readFileSync(resultsFile, 'utf8').split('\n').slice(0, -1)
     : []
@@ -73,9 +73,9 @@ function keptResults(): Map<string, Run[]> {
   return new Map([...all].filter(([, runs]) => !(options.again && runs.some(hasFailed))))
 }
 
-function sharesOf(methods: Method[]): { version: string; methods: string[] }[] {
-  const size = Math.min(METHODS_PER_JVM, Math.ceil(methods.length / options.jobs))
-  const shares: ReturnType<typeof sharesOf> = []
+function sharesOf(methods: Method[], jobs: number): Share[] {
+  const size = Math.min(METHODS_PER_JVM, Math.ceil(methods.length / jobs))
+  const shares: Share[] = []
   for (const { module, method } of methods) {
     const last = shares.at(-1)
     if (last?.version === module.version && last.methods.length < size) last.methods.push(method)
@@ -84,33 +84,34 @@ function sharesOf(methods: Method[]): { version: string; methods: string[] }[] {
   return shares
 }
 
-async function playAll(missing: Method[], results: Map<string, Run[]>): Promise<void> {
-  const nodeCommand = options.kafka ? kafkaCommand : samsaCommand()
-  const queue = sharesOf(missing)
+async function playAll(methods: Method[], jobs: number, results: Results): Promise<void> {
+  const nodeCommand = options.kafka ? kafkaCommand : samsaCommand
+  const queue = sharesOf(methods, jobs)
   let done = 0
   function onMethod(method: string, runs: Run[]) {
     results.set(method, runs)
     appendFileSync(resultsFile, `${JSON.stringify([method, runs])}\n`)
-    const verdicts = runs.map((run) => judge(run).verdict)
-    const verdict = verdicts.includes('failed')
-      ? 'FAILED'
-      : verdicts.includes('passed')
-        ? 'ok'
-        : 'n/a'
-    console.error(`${++done}/${missing.length}  ${verdict.padEnd(6)}  ${shortName(method)}`)
+    const hasPassed = runs.some((run) => judge(reasons, run).verdict === 'passed')
+    const verdict = runs.some(hasFailed) ? 'FAILED' : hasPassed ? 'ok' : 'n/a'
+    console.error(`${++done}/${methods.length}  ${verdict.padEnd(6)}  ${shortName(method)}`)
   }
   async function work(job: number) {
-    const firstPort = firstPortOf(PORT_RANGES - 1 - job)
+    const firstPort = firstPortOf((range + job) % PORT_RANGES)
     for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
       await play(next, { folder, nodeCommand, firstPort }, onMethod)
     }
   }
-  await Promise.all(Array.from({ length: options.jobs }, (_, job) => work(job)))
+  await Promise.all(Array.from({ length: jobs }, (_, job) => work(job)))
 }
 
-function report(methods: Method[], results: Map<string, Run[]>): void {
-  const judged = methods.flatMap(({ module, method }) =>
-    (results.get(method) ?? []).map((run) => ({ module: module.name, ...run, ...judge(run) })),
+function report(methods: Method[], results: Results, repeated: Method[]): void {
+  const judged = methods.flatMap((each) =>
+    (results.get(each.method) ?? []).map((run) => ({
+      module: each.module.name,
+      ...run,
+      ...judge(reasons, run),
+      wasRepeated: repeated.includes(each),
+    })),
   )
   const failed = judged.filter(({ verdict }) => verdict === 'failed')
   if (failed.length > 0) process.exitCode = 1
@@ -122,10 +123,14 @@ function report(methods: Method[], results: Map<string, Run[]>): void {
     console.log(`\n${shortName(method)}[${run}] ${cluster}\n  ${why.split('\n')[0]?.slice(0, 300)}`)
     if (nodes !== '') console.log(`  logs: ${nodes}`)
   }
+  for (const { method } of repeated) {
+    if (!results.get(method)?.some(hasFailed))
+      console.log(`passed only alone: ${shortName(method)}`)
+  }
   const verdicts: Verdict[] = ['passed', 'failed', 'not applicable']
   const table = new Table({ head: ['module', ...verdicts], style: { head: [], border: [] } })
-  for (const name of new Set(methods.map(({ module }) => module.name))) {
-    const own = judged.filter(({ module }) => module === name)
+  for (const name of [...new Set(judged.map(({ module }) => module)), 'all']) {
+    const own = judged.filter(({ module }) => name === 'all' || module === name)
     table.push([
       name,
       ...verdicts.map((each) => own.filter(({ verdict }) => verdict === each).length),
@@ -136,25 +141,30 @@ function report(methods: Method[], results: Map<string, Run[]>): void {
   )
 }
 
-if (!options.resume && !options.again) rmSync(folder, { recursive: true, force: true })
 console.error('Preparing the jars and the adapter.')
 execFileSync(join(root, 'tests/support/peers/kafka.sh'), { stdio: ['ignore', 'ignore', 2] })
-for (const version of new Set(modules.map((each) => each.version))) compileAdapter(folder, version)
-const all = modules.flatMap((module) =>
-  listMethods(folder, module).map((method) => ({ module, method })),
+for (const { version } of modules) compileAdapter(version)
+const all = modules.flatMap((module) => listMethods(module).map((method) => ({ module, method })))
+const stale = staleEntries(
+  listed,
+  all.map(({ method }) => method),
 )
-const stale = staleEntries(all.map(({ method }) => method))
 if (stale.length > 0)
-  program.error(`error: not-applicable.ts names no test with ${stale.join(', ')}`)
-const isChosen = ({ module, method }: Method) =>
-  program.args.length === 0 ||
-  program.args.some((word) => `${module.name} ${shortName(method)}`.includes(word))
-const chosen = all.filter(isChosen)
-if (chosen.length === 0)
-  program.error(`error: no test has ${program.args.join(' or ')} in its name`)
+  program.error(`error: ${PAGE} lists tests that do not exist: ${stale.join(', ')}`)
+const words = program.args
+const has = (word: string, { module, method }: Method) =>
+  module.name === word || shortName(method).includes(word)
+const unknown = words.find((word) => !all.some((each) => has(word, each)))
+if (unknown !== undefined) program.error(`error: no test has ${unknown} in its name`)
+const chosen = all.filter((each) => words.length === 0 || words.some((word) => has(word, each)))
+
+if (!options.resume && !options.again) rmSync(folder, { recursive: true, force: true })
 const results = keptResults()
-await playAll(
-  chosen.filter(({ method }) => !results.has(method)),
-  results,
-)
-report(chosen, results)
+const missing = chosen.filter(({ method }) => !results.has(method))
+await playAll(missing, options.jobs, results)
+// Some tests allow a broker only a second, which a machine that runs several clusters cannot promise.
+const wasCrowded = options.jobs > 1 && missing.length > 1
+const repeated = missing.filter(({ method }) => wasCrowded && results.get(method)?.some(hasFailed))
+if (repeated.length > 0) console.error('Repeating the failed methods alone.')
+await playAll(repeated, 1, results)
+report(chosen, results, repeated)

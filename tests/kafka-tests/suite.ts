@@ -1,11 +1,22 @@
 /** Compiles the adapter, and runs Kafka's test methods in a JVM. */
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, mkdirSync, openSync, readdirSync } from 'node:fs'
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { fileURLToPath } from 'node:url'
+import { root } from '../real/support/processes.ts'
 import { kafkaLibs, kafkaTestLibs, QUICK_JVM } from '../support/peers.ts'
+import { samsaArgs } from '../support/samsa.ts'
 
 /** One cluster of a test method. Most methods run on several. */
 export type Run = {
@@ -22,8 +33,11 @@ export type Run = {
 
 export type Module = (typeof modules)[number]
 
+/** The methods for one JVM, as `Class#method`, and the release of their jars. */
+export type Share = { version: string; methods: string[] }
+
 export type Jvm = {
-  /** Holds the compiled adapter, the output of the tests, and their clusters. */
+  /** Holds the output of the tests, and their clusters. */
   folder: string
   /** Starts a node. It gets the file of its properties as a further argument. */
   nodeCommand: string[]
@@ -40,35 +54,46 @@ export const modules = [
   { name: 'kafka-server', version: '4.4.0' },
 ] as const
 
-const here = fileURLToPath(new URL('.', import.meta.url))
+export const cache = join(root, '.cache/kafka-tests')
 
 export const kafkaCommand = ['java', ...QUICK_JVM, '-cp', join(kafkaLibs, '*'), 'kafka.Kafka']
+export const samsaCommand = [process.execPath, ...samsaArgs, 'node']
 
-const adapterOf = (folder: string, version: string) => join(folder, `adapter-${version}`)
-const classPath = (folder: string, version: string) =>
-  [adapterOf(folder, version), join(kafkaTestLibs, version, '*')].join(delimiter)
+const adapterOf = (version: string) => join(cache, `adapter-${version}`)
+const classPath = (version: string) =>
+  [adapterOf(version), join(kafkaTestLibs, version, '*')].join(delimiter)
 
-export function compileAdapter(folder: string, version: string): void {
-  for (const name of ['clusters', 'output']) mkdirSync(join(folder, name), { recursive: true })
-  const sources = readdirSync(join(here, 'java')).map((name) => join(here, 'java', name))
-  const flags = ['-proc:none', '-d', adapterOf(folder, version), '-cp', classPath(folder, version)]
+const changedMs = (file: string) => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0
+
+export function compileAdapter(version: string): void {
+  const folder = join(root, 'tests/kafka-tests/java')
+  const sources = readdirSync(folder).map((name) => join(folder, name))
+  const compiledMs = changedMs(join(adapterOf(version), 'samsa/Main.class'))
+  if (sources.every((file) => changedMs(file) < compiledMs)) return
+  rmSync(adapterOf(version), { recursive: true, force: true })
+  const flags = ['-proc:none', '-d', adapterOf(version), '-cp', classPath(version)]
   const quick = QUICK_JVM.map((flag) => `-J${flag}`)
   execFileSync('javac', [...quick, ...flags, ...sources], { stdio: ['ignore', 2, 2] })
 }
 
 /** @returns `Class#method` for all methods that ask for a cluster */
-export function listMethods(folder: string, { name, version }: Module): string[] {
-  const jar = join(kafkaTestLibs, version, `${name}-${version}-test.jar`)
-  const args = [...QUICK_JVM, '-cp', classPath(folder, version), 'samsa.Main', 'list', jar]
-  return execFileSync('java', args, { encoding: 'utf8' }).trim().split('\n')
+export function listMethods({ name, version }: Module): string[] {
+  const kept = join(cache, `${name}-${version}.txt`)
+  if (!existsSync(kept)) {
+    const jar = join(kafkaTestLibs, version, `${name}-${version}-test.jar`)
+    const args = [...QUICK_JVM, '-cp', classPath(version), 'samsa.Main', 'list', jar]
+    writeFileSync(kept, execFileSync('java', args))
+  }
+  return [...new Set(readFileSync(kept, 'utf8').trim().split('\n'))].sort()
 }
 
 /** A method that the JVM has not finished gets one failed run. */
 export async function play(
-  { version, methods }: { version: string; methods: string[] },
+  { version, methods }: Share,
   { folder, nodeCommand, firstPort }: Jvm,
   onMethod: (method: string, runs: Run[]) => void,
 ): Promise<void> {
+  for (const name of ['clusters', 'output']) mkdirSync(join(folder, name), { recursive: true })
   const log = join(folder, 'output', `${methods[0]?.replace(/^.*\./, '')}.txt`)
   const errors = openSync(log, 'w')
   const properties = {
@@ -78,7 +103,7 @@ export async function play(
     'java.io.tmpdir': join(folder, 'clusters'),
   }
   const defined = Object.entries(properties).map(([name, value]) => `-D${name}=${value}`)
-  const main = ['-cp', classPath(folder, version), 'samsa.Main', 'run', ...methods]
+  const main = ['-cp', classPath(version), 'samsa.Main', 'run', ...methods]
   const jvm = spawn('java', [...QUICK_JVM, ...defined, ...main], {
     stdio: ['ignore', 'pipe', errors],
   })

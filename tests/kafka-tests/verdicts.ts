@@ -1,22 +1,42 @@
-/** Compares the outcome of a run with the list of tests that cannot apply to Samsa. */
-import { notApplicable } from './not-applicable.ts'
+/** Compares the outcome of a run with the manual's list of the tests that cannot apply to Samsa. */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { root } from '../real/support/processes.ts'
 import type { Run } from './suite.ts'
 
 export type Verdict = 'passed' | 'failed' | 'not applicable'
+/** The reason for each `Class`, `Class#method`, or `Class#method[2]` for one of its clusters. */
+export type Reasons = ReadonlyMap<string, string>
+
+export const PAGE = 'docs/reference/differences.md'
 
 export const shortName = (method: string): string => method.replace(/^[^#]*\./, '')
 
-const reasons = new Map(
-  Object.entries(notApplicable).flatMap(([reason, names]) => names.map((name) => [name, reason])),
-)
+/** Each reason is a heading. An item names a class, and then its methods, unless it means all. */
+export function readReasons(page = readFileSync(join(root, PAGE), 'utf8')): Reasons {
+  const section = page.split(/^## /m).find((each) => each.startsWith("Kafka's own tests")) ?? ''
+  const reasons = new Map<string, string>()
+  for (const part of section.split(/^### /m).slice(1)) {
+    const [reason = '', ...lines] = part.split('\n')
+    for (const item of lines.filter((line) => line.startsWith('- '))) {
+      const [name = '', ...methods] = Array.from(item.matchAll(/`(.+?)`/g), ([, word]) => word)
+      if (methods.length === 0) reasons.set(name, reason)
+      for (const method of methods) reasons.set(`${name}#${method}`, reason)
+    }
+  }
+  return reasons
+}
 
 /** @returns the entries that name no test, such as those of an earlier Kafka */
-export function staleEntries(methods: string[]): string[] {
+export function staleEntries(reasons: Reasons, methods: string[]): string[] {
   const known = new Set(methods.map(shortName).flatMap((name) => [name, name.replace(/#.*/, '')]))
   return [...reasons.keys()].filter((entry) => !known.has(entry.replace(/\[.*/, '')))
 }
 
-export function judge({ method, run, outcome, why }: Run): { verdict: Verdict; why: string } {
+export function judge(
+  reasons: Reasons,
+  { method, run, outcome, why }: Run,
+): { verdict: Verdict; why: string } {
   if (outcome === 'disabled') return { verdict: 'not applicable', why: 'Kafka has disabled it' }
   const name = shortName(method)
   const reason = [`${name}[${run}]`, name, name.replace(/#.*/, '')]
@@ -24,6 +44,6 @@ export function judge({ method, run, outcome, why }: Run): { verdict: Verdict; w
     .find(Boolean)
   if (reason === undefined) return { verdict: outcome, why }
   return outcome === 'passed'
-    ? { verdict: 'failed', why: 'it passes; remove it from not-applicable.ts' }
+    ? { verdict: 'failed', why: `it passes; remove it from ${PAGE}` }
     : { verdict: 'not applicable', why: reason }
 }

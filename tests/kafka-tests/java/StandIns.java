@@ -53,12 +53,21 @@ record StandIns(Cluster cluster, Node node) {
 
   private Map<String, Answer<?>> common() {
     return new HashMap<>(Map.of(
-        "config", call -> configOf(node),
+        "config", call -> config(),
         "clusterId", call -> cluster.clusterId(),
         "socketServer", with(Map.of("boundPort", call -> node.port(call.<ListenerName>getArgument(0).value()))),
         "raftManager", with(Map.of(
             "client", with(Map.of("leaderAndEpoch", call -> leader())),
             "raftLog", with(Map.of("endOffset", call -> new LogOffsetMetadata(cluster.fetchedBy(node))))))));
+  }
+
+  /** Tests watch dynamic changes with `getInt`. */
+  private KafkaConfig config() {
+    var ofFile = configOf(node);
+    return Mockito.mock(KafkaConfig.class, Mockito.withSettings().stubOnly().defaultAnswer(call ->
+        call.getMethod().getName().equals("getInt") && node.isBrokerUp()
+            ? Integer.valueOf(new Questions(cluster, node).config(call.getArgument(0)))
+            : call.getMethod().invoke(ofFile, call.getRawArguments())));
   }
 
   ControllerServer controller() {
