@@ -2,6 +2,7 @@
  * DescribeQuorum v0-2: the leader of the metadata quorum, and the progress of all replicas
  * (KIP-595, 836, 853).
  *
+ * - As in Kafka, an answer without an error has an empty message, not null.
  * - Before v2, the answer has no directory ids and endpoints.
  * - Only the leader knows the progress. Others answer NOT_LEADER_OR_FOLLOWER, after which a
  *   forwarding broker looks for the controller again.
@@ -39,7 +40,12 @@ export const describeQuorum = handler<typeof DescribeQuorum, QuorumHost>(
     const response = described(replica, led)
     return apiVersion < 2 ? withoutDirectories(response) : response
   },
-  (_, error) => ({ ...answer(emptyPartition('NONE')), errorCode: errorCodes[error], topics: [] }),
+  (_, error) => ({
+    ...answer(emptyPartition('NONE')),
+    errorCode: errorCodes[error],
+    errorMessage: null,
+    topics: [],
+  }),
 )
 
 function described(replica: Replica, led: Leadership): Answer {
@@ -95,7 +101,7 @@ const named = ({ id, directoryId }: ReplicaKey) => ({
 const emptyPartition = (error: ErrorName): Partition => ({
   partitionIndex: 0,
   errorCode: errorCodes[error],
-  errorMessage: null,
+  errorMessage: error === 'NONE' ? '' : null,
   leaderId: -1,
   leaderEpoch: -1,
   highWatermark: -1,
@@ -105,7 +111,7 @@ const emptyPartition = (error: ErrorName): Partition => ({
 
 const answer = (partition: Partition, nodes: Answer['nodes'] = []): Answer => ({
   errorCode: errorCodes.NONE,
-  errorMessage: null,
+  errorMessage: '',
   topics: [{ topicName: METADATA_TOPIC, partitions: [partition] }],
   nodes,
 })

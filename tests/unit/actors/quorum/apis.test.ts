@@ -197,6 +197,7 @@ test('DescribeQuorum: the leader lists voters and observers with log ends and en
   const answer = describe(world, 1)
   const partition = answer.topics[0]!.partitions[0]!
   const end = world.node(1).quorum!.endOffset()
+  assert.equal([answer.errorMessage, partition.errorMessage], ['', ''])
   assert.equal([partition.leaderId, partition.leaderEpoch], [1, 1])
   assert.is(partition.highWatermark, end)
   assert.equal(
