@@ -7,6 +7,8 @@
  * - Produce is listed from v0 on, although only v3-13 work. Otherwise some clients believe that
  *   they cannot talk to this broker (KIP-896).
  * - An unknown version is answered in v0, with an error and only the versions of ApiVersions.
+ * - Between SaslHandshake and the end of the login, the answer is ILLEGAL_SASL_STATE, and the
+ *   connection is closed.
  * - From v5 on, a client may say which node it expects. Another broker answers
  *   REBOOTSTRAP_REQUIRED, and the client then asks its bootstrap servers again.
  * - Up to v3, a supported range that begins at 0 is omitted, because those clients cannot decode
@@ -18,6 +20,7 @@ import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
 import type { Features } from '../metadata/features.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { type Handler, handler, type Versions } from '../requests/handler.ts'
+import { interruptsLogin } from '../security/login.ts'
 
 type SupportedRange = { name: string; min: number; max: number }
 
@@ -68,6 +71,7 @@ export function apiVersions<Host extends Features>(
         clusterId,
         nodeId,
       } = request
+      if (interruptsLogin(caller.login, ApiVersions.name)) return refusal('ILLEGAL_SASL_STATE', [])
       const named =
         caller.apiVersion < 3 || (clientSoftware.test(name) && clientSoftware.test(version))
       const isHalfGiven = (clusterId === null) !== (nodeId === -1)

@@ -74,6 +74,13 @@ export function checkAuthorizationId(authorizationId: string, user: string): voi
 export const hasExpired = ({ session, clock }: Login): boolean =>
   session?.endsAt !== undefined && clock.monotonic() >= session.endsAt
 
+/** Ends a first login that another request interrupts. @returns whether there was one */
+export function interruptsLogin(login: Login | undefined, request: string): boolean {
+  if (login?.attempt === undefined || login.session !== undefined) return false
+  login.refusal = `${request} came during the login`
+  return true
+}
+
 /** @returns the error of the SaslHandshake */
 export function chooseMechanism(login: Login, mechanism: string, takesBareTokens: boolean) {
   const { session, attempt } = login

@@ -171,6 +171,18 @@ scenario('before its login, a client may only ask for versions', async (client, 
   assert.equal(host.begun, [])
 })
 
+scenario(
+  'a client that asks for versions in the middle of its login is refused',
+  async (client) => {
+    await handshake(client)
+    const software = { clientSoftwareName: 'a-test', clientSoftwareVersion: '1' }
+    client.ask(ApiVersions, 3, 2, { ...software, clusterId: null, nodeId: -1 })
+    const { errorCode } = decodeResponse(ApiVersions, 3, (await client.next()) as Buffer)
+    assert.is(errorName(errorCode), 'ILLEGAL_SASL_STATE')
+    assert.is(await client.next(), 'closed')
+  },
+)
+
 scenario('before its login, a client may only send small frames', async (client, { lines }) => {
   await handshake(client)
   client.ask(SaslAuthenticate, 2, 2, { authBytes: Buffer.alloc(2_000) })
