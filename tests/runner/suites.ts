@@ -159,6 +159,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/foreman-kills.test.ts': { needs: 'alone', seconds: 65 },
   'tests/real/foreman.test.ts': { needs: 'waits', seconds: 70 },
   'tests/real/hostile.test.ts': { needs: 'alone', seconds: 15 },
+  'tests/real/kafka-tests.test.ts': { seconds: 50 },
   'tests/real/kafka-scripts.test.ts': { needs: 'waits', seconds: 25 },
   'tests/real/kill-layouts.test.ts': { needs: 'alone', seconds: 35 },
   'tests/real/kill-outages.test.ts': { needs: 'alone', seconds: 45 },
