@@ -8,18 +8,21 @@
  * - v0 has no rebalance timeout, so a rebalance waits for such a member during its session timeout.
  */
 import type { Response } from '../../transport/protocol/api.ts'
-import { errorCodes } from '../../transport/protocol/errors.ts'
+import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { JoinGroup } from '../../transport/schemas/11-join-group.ts'
 import type { JoinOutcome } from '../coordinators/group/classic/members.ts'
 import { type Caller, handler } from '../requests/handler.ts'
 import type { BrokerHost } from './hosts/broker.ts'
+
+/** Kafka's other refusals have no member id, except those of a classic group. */
+const repeatingMemberId: ErrorName[] = ['INVALID_GROUP_ID', 'INVALID_SESSION_TIMEOUT']
 
 export const joinGroup = handler<typeof JoinGroup, BrokerHost>(
   JoinGroup,
   { versions: [0, 9], needs: { 'Group:Read': ({ groupId }) => groupId } },
   async (request, caller, { groups }) => answer(await groups.joinGroup(request, caller), caller),
   ({ memberId }, error, _, caller) =>
-    answer({ error, memberId: error === 'GROUP_AUTHORIZATION_FAILED' ? '' : memberId }, caller),
+    answer({ error, memberId: repeatingMemberId.includes(error) ? memberId : '' }, caller),
 )
 
 function answer(outcome: JoinOutcome, { apiVersion }: Caller): Response<typeof JoinGroup> {

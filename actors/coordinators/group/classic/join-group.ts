@@ -5,7 +5,7 @@
  * - A static member that returns without its id takes its former place (KIP-345).
  */
 import type { Request } from '../../../../transport/protocol/api.ts'
-import { refuse } from '../../../../transport/protocol/errors.ts'
+import { KafkaError, refuse } from '../../../../transport/protocol/errors.ts'
 import type { JoinGroup } from '../../../../transport/schemas/11-join-group.ts'
 import type { Caller } from '../../../requests/handler.ts'
 import { changeNow } from '../common/change.ts'
@@ -45,29 +45,39 @@ export function joinGroup(
   caller: Caller,
   respond: Waiting<JoinOutcome>,
 ): void {
-  const group =
-    findGroup<Group>(shard, request.groupId, 'classic') ?? createGroup(env, shard, request)
-  const scope = { shard, group }
-  const { memberId } = request
+  const { groupId, memberId } = request
+  const found = findGroup<Group>(shard, groupId, 'classic')
+  if (found === undefined) checkIdIsFree(env, shard, groupId)
+  try {
+    const group = found ?? createGroup(env, shard, request)
+    admit(env, { shard, group }, callOf(request, caller, respond))
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error
+    // The refusals of a classic group repeat the member id.
+    respond({ error: error.code, memberId })
+  }
+}
+
+function admit(env: Environment, scope: GroupScope, call: JoinCall): void {
+  const { group } = scope
+  const { memberId } = call
   if (!hasRoom(env, group, memberId)) {
     forget(env, scope, memberId)
-    respond({ error: 'GROUP_MAX_SIZE_REACHED', memberId: '' })
+    call.respond({ error: 'GROUP_MAX_SIZE_REACHED', memberId: '' })
     return
   }
-  if (!supports(group, request.protocolType, request.protocols)) {
+  if (!supports(group, call.protocolType, call.settings.protocols)) {
     const { groupId, protocolType, protocolName } = group
     refuse(
       'INCONSISTENT_GROUP_PROTOCOL',
       `group ${groupId} uses protocol ${protocolName} of type ${protocolType}; offer a protocol that all members support`,
     )
   }
-  const call = callOf(request, caller, respond)
   if (memberId === '') joinNew(env, scope, call)
   else joinKnown(env, scope, call)
 }
 
-/** A group is written to the log at its first JoinGroup. */
-function createGroup(env: Environment, shard: Shard, { groupId, memberId }: Join): Group {
+function checkIdIsFree(env: Environment, shard: Shard, groupId: string): void {
   const old = shard.groups.get(groupId)
   if (old !== undefined && !mayReplace(env, old, 'classic')) {
     refuse(
@@ -75,6 +85,10 @@ function createGroup(env: Environment, shard: Shard, { groupId, memberId }: Join
       `${groupId} is a ${old.type} group; choose another group id`,
     )
   }
+}
+
+/** A group is written to the log at its first JoinGroup. */
+function createGroup(env: Environment, shard: Shard, { groupId, memberId }: Join): Group {
   if (memberId !== '') unknownMember(groupId, memberId)
   const group = newGroup(groupId, env.clock.now())
   changeNow(shard, groupId, (c) => {

@@ -221,8 +221,8 @@ test('a refused request leaves nothing in memory', async () => {
   }
   const caller = { apiVersion: 9, clientId: 'c', clientAddress: '/127.0.0.1', departure } as Caller
   const stranger = joinRequest({ memberId: 'made-up' })
-  const refused = await broker.groups.joinGroup(stranger, caller).catch((error) => error.code)
-  assert.is(refused, 'UNKNOWN_MEMBER_ID')
+  const refused = await broker.groups.joinGroup(stranger, caller)
+  assert.equal(refused, { error: 'UNKNOWN_MEMBER_ID', memberId: 'made-up' })
   assert.is(waiting.size, 0)
 })
 
