@@ -4,6 +4,7 @@
  *
  * - An offset is -1 without an error if it was never committed, or if it was committed for a
  *   deleted topic of the same name (G8).
+ * - Topics that are unknown or forbidden come last, as in Kafka.
  * - If the request names no topics, it gets all of them; from v10 on only those that still exist.
  * - With `requireStable`, partitions whose offset is in an open transaction get UNSTABLE_OFFSET_COMMIT
  *   (KIP-447).
@@ -101,7 +102,7 @@ function fetchSome(
   })
   const offsets = host.groups.fetchOffsets(groupId, keys)
   let next = 0
-  return wanted.map(({ name, topicId, partitionIndexes }, i) => {
+  const topics = wanted.map(({ name, topicId, partitionIndexes }, i) => {
     const error = found[i]
     if (typeof error === 'string') {
       const partitions = partitionIndexes.map((index) => none(index, error))
@@ -111,6 +112,8 @@ function fetchSome(
     next += partitionIndexes.length
     return { name, topicId, partitions: offsets.slice(first, next).map(shown(requireStable)) }
   })
+  const isRefused = (_: Topic, i: number) => typeof found[i] === 'string'
+  return [...topics.filter((topic, i) => !isRefused(topic, i)), ...topics.filter(isRefused)]
 }
 
 function fetchAll(

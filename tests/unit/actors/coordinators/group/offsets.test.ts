@@ -197,9 +197,10 @@ test('from v10 on, topics are identified by id', async () => {
       row!.committedLeaderEpoch,
     ]),
     [
-      ['UNKNOWN_TOPIC_ID', -1, -1],
       ['NONE', 7, 1],
+      ['UNKNOWN_TOPIC_ID', -1, -1],
     ],
+    'refused topics come last',
   )
   assert.equal(
     groups[1]!.topics.map(({ topicId }) => topicId),
