@@ -234,8 +234,11 @@ function checkTasksExist(owned: TaskLists, member: Member, configured: Configure
  * After a lost answer, a client reports its tasks. Kafka 4.4 does not repeat the assignment then,
  * so new tasks are not run until the next rebalance. Samsa repeats it.
  */
-function hasMissedAnswer({ assigned, memberEpoch }: Member, request: Heartbeat): boolean {
+function hasMissedAnswer(member: Member, request: Heartbeat): boolean {
+  const { assigned, memberEpoch, previousMemberEpoch } = member
   if (request.memberEpoch !== memberEpoch) return true
+  // The tasks have not changed since the answer that told the member its epoch.
+  if (previousMemberEpoch !== memberEpoch) return false
   const owned = tasksIn(request)
   if (owned === undefined) return false
   const count = roles

@@ -61,6 +61,15 @@ test('an assignment is repeated after its answer was lost', async () => {
   assert.is((await b.beat()).activeTasks, null)
 })
 
+test('an assignment is not repeated if the epoch shows that its answer arrived', async () => {
+  const { member, send } = await streamsCoordinator()
+  const a = member('a')
+  assert.equal(await beats(a), ['0_0 0_1'])
+  const idle = { activeTasks: [], standbyTasks: [], warmupTasks: [] }
+  const answer = await send({ ...keepAlive(groupId, 'a', a.epoch), ...idle })
+  assert.equal([errorOf(answer), answer.activeTasks], ['NONE', null])
+})
+
 test('a member learns that it lost a task that it had not started, also after a lost answer', async () => {
   const { member, send } = await streamsCoordinator()
   const [a, b] = [member('a'), member('b')]
