@@ -64,7 +64,7 @@ share.renew.acknowledge.enable      boolean  true
 share.session.timeout.ms            int      45000       group.share.session.timeout.ms            [1,...]
 streams.acceptable.recovery.lag     long     10000       group.streams.acceptable.recovery.lag  [0,...]  internal
 streams.assignment.interval.ms      int      1000        group.streams.assignment.interval.ms      [0,...]
-streams.assignor.name               string   null        group.streams.assignors                   [sticky]
+streams.assignor.name               string   null        group.streams.assignors
 streams.assignor.offload.enable     boolean  true        group.streams.assignor.offload.enable  -  internal
 streams.heartbeat.interval.ms       int      5000        group.streams.heartbeat.interval.ms       [1,...]
 streams.initial.rebalance.delay.ms  int      3000        group.streams.initial.rebalance.delay.ms  [0,...]

@@ -93,7 +93,10 @@ function upgraded({ env, group }: GroupScope, row: classic.Member): Member {
       ? { assignedPartitions: owned, userData: null }
       : (readAssignment(row.assignment) ?? malformed())
   if (userData?.length)
-    refuseUpgrade(groupId, 'an unsupported custom assignor is in use: its user data would be lost')
+    refuseUpgrade(
+      groupId,
+      'an unsupported custom assignor is in use. Please refer to the documentation or switch to a default assignor before re-attempting the upgrade',
+    )
   return {
     ...newMember(group, row.memberId),
     settings,

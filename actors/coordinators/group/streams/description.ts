@@ -35,13 +35,18 @@ export function askForDescription({ env, group: { description }, c }: GroupChang
 export function updateDescription(env: Environment, request: DescriptionUpdate): void {
   const { groupId, memberId, topologyEpoch, topologyDescription: graph } = request
   if (!isEnabled(env))
-    refuse('UNSUPPORTED_VERSION', `No topology description plugin is configured; set ${PLUGIN}.`)
+    refuse(
+      'UNSUPPORTED_VERSION',
+      'The broker has no streams group topology description plugin configured.',
+    )
   checkNotBlank('MemberId', memberId)
   checkNotBlank('GroupId', groupId)
   const group = existingGroup<StreamsGroup>(env.shardFor(groupId), groupId, 'streams')
   existingMember(group, memberId)
   if (topologyEpoch !== group.topology?.epoch) {
-    invalid(`Topology epoch ${topologyEpoch} does not match the group's, ${group.topology?.epoch}.`)
+    invalid(
+      `Topology epoch ${topologyEpoch} does not match the group's current topology epoch ${group.topology?.epoch}.`,
+    )
   }
   checkGraph(graph, env.config.int('message.max.bytes'))
   group.description.graph = graph

@@ -60,7 +60,7 @@ export function checkEpoch(member: Member, request: Heartbeat): void {
     return
   refuse(
     'FENCED_MEMBER_EPOCH',
-    `The member has epoch ${member.memberEpoch}, not ${epoch}. It must stop its tasks and rejoin.`,
+    `The streams group member has a ${epoch < member.memberEpoch ? 'smaller' : 'greater'} member epoch (${epoch}) than the one known by the group coordinator (${member.memberEpoch}). The member must abandon all its partitions and rejoin.`,
   )
 }
 
