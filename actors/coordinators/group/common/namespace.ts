@@ -1,9 +1,11 @@
 /** Groups of all kinds share one namespace. These functions find, create and list them. */
+
 import type { Response } from '../../../../transport/protocol/api.ts'
 import { refuse } from '../../../../transport/protocol/errors.ts'
 import type { ListGroups } from '../../../../transport/schemas/16-list-groups.ts'
 import type { Change } from './change.ts'
 import type { Environment } from './environment.ts'
+import { inHashOrder } from './hash-order.ts'
 import type { Group, GroupType, Shard } from './shard.ts'
 
 export type ListedGroup = Response<typeof ListGroups>['groups'][number]
@@ -87,7 +89,7 @@ export function* listGroups(
   filters: { states: string[]; types: string[] },
 ): Generator<ListedGroup> {
   const [hasState, hasType] = [matcher(filters.states), matcher(filters.types)]
-  for (const group of shard.groups.values()) {
+  for (const group of inHashOrder(shard.groups)) {
     if (!hasType(group.type)) continue
     const { protocolType, groupState } = env.kindOf(group).listed(group)
     if (!hasState(groupState)) continue

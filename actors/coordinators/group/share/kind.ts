@@ -7,6 +7,7 @@ import type { Slices } from '../../base/shard.ts'
 import { changeInBackground, onceCommitted } from '../common/change.ts'
 import type { Environment } from '../common/environment.ts'
 import type { GroupKind } from '../common/group-kind.ts'
+import { inHashOrder } from '../common/hash-order.ts'
 import { existingGroup, findGroup, isOfType } from '../common/namespace.ts'
 import type { Shard } from '../common/shard.ts'
 import { listOfTarget } from '../consumer/partitions.ts'
@@ -68,7 +69,7 @@ const described = ({ image }: Environment, group: ShareGroup) => ({
   assignmentEpoch: group.assignmentEpoch,
   assignorName: ASSIGNOR_NAME,
   members: Array.from(
-    group.members.values(),
+    inHashOrder(group.members),
     ({ memberId, memberEpoch, subscription, assigned }) => {
       const topicPartitions = listOfTarget(assigned).flatMap((each) => {
         const topic = image().topicById(each.topicId)

@@ -1,6 +1,8 @@
 /** Shows a streams group as StreamsGroupDescribe does. */
+
 import type { Response } from '../../../../transport/protocol/api.ts'
 import type { StreamsGroupDescribe } from '../../../../transport/schemas/89-streams-group-describe.ts'
+import { inHashOrder } from '../common/hash-order.ts'
 import { groupState, type Member, type StreamsGroup } from './group.ts'
 import { STICKY, type TaskOffset } from './sticky.ts'
 import { byText, NO_TASKS, taskLists } from './tasks.ts'
@@ -22,7 +24,7 @@ export function describeGroup(group: StreamsGroup, withDescription: boolean): De
     groupEpoch: group.metadata.epoch,
     assignmentEpoch: group.assignmentEpoch,
     topology: describeTopology(group),
-    members: Array.from(group.members.values(), (member) => describeMember(group, member)),
+    members: Array.from(inHashOrder(group.members), (member) => describeMember(group, member)),
     topologyDescription: withDescription ? graph : null,
     topologyDescriptionStatus: withDescription ? availability : NOT_REQUESTED,
     assignorName: STICKY,

@@ -120,6 +120,14 @@ test('groups are listed by state and type, regardless of case', async () => {
   assert.is((await list(broker, [], [], 0)).length, 2)
 })
 
+test("groups are listed in the order of Kafka's hash table", async () => {
+  const { broker } = await coordinated()
+  for (const n of [1, 2, 3, 4, 5, 6])
+    await commit(broker, [{ partition: 0, offset: 1 }], {}, { groupId: `grp-${n}` })
+  const listed = (await list(broker)).map(({ groupId }) => groupId)
+  assert.equal(listed.join(), 'grp-2,grp-4,grp-1,grp-6,grp-3,grp-5')
+})
+
 test('an empty group is deleted with its offsets', async () => {
   const { broker, clock, world } = await coordinated()
   const [only] = await settle(broker, () => clock.advance(1), 1)

@@ -1,0 +1,31 @@
+/**
+ * The order in which Kafka lists groups, and the members of the newer kinds of groups: by the slots
+ * of its hash table, and within a slot the newest first. The protocol promises no order, but Kafka's
+ * own tests expect this one. Kafka's table never shrinks, so it can differ after many have left.
+ */
+import { javaHash } from '../../base/partition.ts'
+
+/** The two halves of 2^64 divided by the golden ratio, the factor of Fibonacci hashing. */
+const FACTOR_HIGH = 0x9e37_79b9
+const FACTOR_LOW = 0x7f4a_7c15
+const SLOTS_PER_ENTRY = 0.75
+
+type Entry<Value> = { value: Value; older: Entry<Value> | undefined }
+
+function slotOf(id: string, bits: number): number {
+  const hash = javaHash(id)
+  const high = Math.imul(hash, FACTOR_HIGH) + Math.floor((hash * FACTOR_LOW) / 2 ** 32)
+  return high >>> (32 - bits)
+}
+
+export function* inHashOrder<Value>(byId: ReadonlyMap<string, Value>): Generator<Value> {
+  const bits = Math.max(1, Math.ceil(Math.log2(byId.size * SLOTS_PER_ENTRY)))
+  const slots = new Array<Entry<Value> | undefined>(2 ** bits)
+  for (const [id, value] of byId) {
+    const slot = slotOf(id, bits)
+    slots[slot] = { value, older: slots[slot] }
+  }
+  for (const newest of slots) {
+    for (let entry = newest; entry !== undefined; entry = entry.older) yield entry.value
+  }
+}
