@@ -5,22 +5,23 @@
  * - From v1 on, members choose their own ids and may subscribe by a regular expression.
  * - The answer comes once everything that it tells is committed (G10).
  */
+
 import { type ErrorName, errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { ConsumerGroupHeartbeat } from '../../transport/schemas/68-consumer-group-heartbeat.ts'
 import { AWAY_EPOCH, JOIN_EPOCH } from '../coordinators/group/consumer/group.ts'
 import type { Heartbeat, Outcome } from '../coordinators/group/consumer/heartbeat.ts'
 import { offeredAssignors } from '../coordinators/group/consumer/target.ts'
-import { groupVersion } from '../metadata/group-version.ts'
 import { handler } from '../requests/handler.ts'
 import { demand } from '../security/authorizer/rights.ts'
+import { checkGroupsEnabled, messageToSend } from './common/group-refusals.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 const OWN_MEMBER_ID_SINCE = 1
 
-export const failedHeartbeat = (_: unknown, error: ErrorName, errorMessage: string | null) => ({
+export const failedHeartbeat = (_: unknown, error: ErrorName, message: string | null) => ({
   throttleTimeMs: 0,
   errorCode: errorCodes[error],
-  errorMessage,
+  errorMessage: messageToSend(error, message),
   memberId: null,
   memberEpoch: 0,
   heartbeatIntervalMs: 0,
@@ -34,7 +35,7 @@ export const consumerGroupHeartbeat = handler<typeof ConsumerGroupHeartbeat, Bro
     needs: { 'Group:Read': ({ groupId }) => groupId, 'Topic:Describe': 'inHandler' },
   },
   (request, caller, host) => {
-    checkConsumerGroupsEnabled(host)
+    checkGroupsEnabled(host, 'consumer')
     for (const name of request.subscribedTopicNames ?? []) demand(caller, 'Topic:Describe', name)
     const problem = problemWithNames(request, caller.apiVersion) ?? problemForEpoch(request)
     if (problem !== undefined) refuse('INVALID_REQUEST', problem)
@@ -52,22 +53,6 @@ const answer = (outcome: Outcome) => ({
   errorMessage: null,
   ...outcome,
 })
-
-/** @throws KafkaError UNSUPPORTED_VERSION, by which clients know that they must use classic groups */
-export function checkConsumerGroupsEnabled({ config, image }: BrokerHost): void {
-  if (groupVersion(image()) === 0) {
-    refuse(
-      'UNSUPPORTED_VERSION',
-      'consumer groups are disabled; run kafka-features upgrade --feature group.version=1',
-    )
-  }
-  if (!config.list('group.coordinator.rebalance.protocols').includes('consumer')) {
-    refuse(
-      'UNSUPPORTED_VERSION',
-      'consumer groups are disabled; add consumer to group.coordinator.rebalance.protocols',
-    )
-  }
-}
 
 const isBlank = (text: string | null) => text?.trim() === ''
 

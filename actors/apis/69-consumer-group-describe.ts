@@ -5,7 +5,9 @@
  * - A member's assignment includes the partitions that it has not revoked yet.
  * - The client must be allowed to describe all assigned topics.
  */
+
 import { ConsumerGroupDescribe } from '../../transport/schemas/69-consumer-group-describe.ts'
+import { inHashOrder } from '../coordinators/group/common/hash-order.ts'
 import { existingGroup } from '../coordinators/group/common/namespace.ts'
 import type { ConsumerGroup } from '../coordinators/group/consumer/group.ts'
 import {
@@ -18,8 +20,8 @@ import {
 import { assignorOf } from '../coordinators/group/consumer/target.ts'
 import { answerEach } from '../requests/budget.ts'
 import { handler } from '../requests/handler.ts'
-import { checkConsumerGroupsEnabled } from './68-consumer-group-heartbeat.ts'
 import { describedGroup, refusedGroups } from './common/described-groups.ts'
+import { checkGroupsEnabled } from './common/group-refusals.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 const memberTypes = { classic: 0, consumer: 1 }
@@ -28,7 +30,7 @@ export const consumerGroupDescribe = handler<typeof ConsumerGroupDescribe, Broke
   ConsumerGroupDescribe,
   { versions: [0, 1], needs: { 'Group:Describe': 'inHandler', 'Topic:Describe': 'inHandler' } },
   async ({ groupIds, includeAuthorizedOperations }, caller, host) => {
-    checkConsumerGroupsEnabled(host)
+    checkGroupsEnabled(host, 'consumer')
     const groups = answerEach(caller, groupIds, async (groupId) => ({
       assignorName: '',
       ...(await describedGroup(
@@ -61,7 +63,7 @@ function describe(host: BrokerHost, groupId: string) {
     assignmentEpoch: group.assignmentEpoch,
     assignorName: assignorOf(host.config, group),
     members: Array.from(
-      group.members.values(),
+      inHashOrder(group.members),
       ({ memberId, memberEpoch, settings, assigned, revoking }) => ({
         memberId,
         instanceId: settings.instanceId,

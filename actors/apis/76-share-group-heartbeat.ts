@@ -2,15 +2,16 @@
  * ShareGroupHeartbeat v1 (KIP-932): a member joins with epoch 0, leaves with -1, and otherwise keeps
  * its session and learns its partitions. The assignment is null if the member knows it already.
  */
+
 import type { Request } from '../../transport/protocol/api.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import { ShareGroupHeartbeat } from '../../transport/schemas/76-share-group-heartbeat.ts'
 import { noError } from '../controller/cluster.ts'
 import { type HeartbeatResult, JOINING, LEAVING } from '../coordinators/group/share/heartbeat.ts'
-import { checkShareGroupsEnabled } from '../metadata/share-version.ts'
 import { handler } from '../requests/handler.ts'
 import { demand } from '../security/authorizer/rights.ts'
 import { failedHeartbeat } from './68-consumer-group-heartbeat.ts'
+import { checkGroupsEnabled } from './common/group-refusals.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 /** The length of a uuid with dashes. */
@@ -22,8 +23,8 @@ export const shareGroupHeartbeat = handler<typeof ShareGroupHeartbeat, BrokerHos
     versions: [1, 1],
     needs: { 'Group:Read': ({ groupId }) => groupId, 'Topic:Describe': 'inHandler' },
   },
-  (request, caller, { groups, image }) => {
-    checkShareGroupsEnabled(image())
+  (request, caller, host) => {
+    checkGroupsEnabled(host, 'share')
     for (const name of request.subscribedTopicNames ?? []) demand(caller, 'Topic:Describe', name)
     const problem = problemWith(request)
     if (problem !== undefined) refuse('INVALID_REQUEST', problem)
@@ -35,7 +36,7 @@ export const shareGroupHeartbeat = handler<typeof ShareGroupHeartbeat, BrokerHos
       memberId,
       ...beaten,
     })
-    const beaten = groups.kinds.share.heartbeat({ ...request, ...client })
+    const beaten = host.groups.kinds.share.heartbeat({ ...request, ...client })
     return beaten instanceof Promise ? beaten.then(answer) : answer(beaten)
   },
   failedHeartbeat,

@@ -1,9 +1,10 @@
 /** ShareGroupDescribe v1 (KIP-932): the state, epochs, members and assignments of share groups. */
+
 import { ShareGroupDescribe } from '../../transport/schemas/77-share-group-describe.ts'
-import { checkShareGroupsEnabled } from '../metadata/share-version.ts'
 import { answerEach } from '../requests/budget.ts'
 import { handler } from '../requests/handler.ts'
 import { describedGroup, refusedGroups } from './common/described-groups.ts'
+import { checkGroupsEnabled } from './common/group-refusals.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 const own = { assignorName: '' }
@@ -11,13 +12,13 @@ const own = { assignorName: '' }
 export const shareGroupDescribe = handler<typeof ShareGroupDescribe, BrokerHost>(
   ShareGroupDescribe,
   { versions: [1, 1], needs: { 'Group:Describe': 'inHandler', 'Topic:Describe': 'inHandler' } },
-  async ({ groupIds, includeAuthorizedOperations }, caller, { groups, image }) => {
-    checkShareGroupsEnabled(image())
+  async ({ groupIds, includeAuthorizedOperations }, caller, host) => {
+    checkGroupsEnabled(host, 'share')
     const described = answerEach(caller, groupIds, async (groupId) => ({
       ...own,
       ...(await describedGroup(
         { caller, groupId, includeAuthorizedOperations },
-        groups.kinds.share.describe,
+        host.groups.kinds.share.describe,
         ({ members }) =>
           members.flatMap(({ assignment }) => assignment.topicPartitions.map((of) => of.topicName)),
       )),

@@ -5,13 +5,14 @@
  * - A member that joins must be allowed to describe all topics of its topology.
  * - Missing repartition and changelog topics are created with the member's rights.
  */
+
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { StreamsGroupHeartbeat } from '../../transport/schemas/88-streams-group-heartbeat.ts'
 import { BLANK_ANSWER } from '../coordinators/group/streams/heartbeat.ts'
 import { allTopics, checkTopicNames } from '../coordinators/group/streams/topology.ts'
-import { checkStreamsEnabled } from '../metadata/streams-version.ts'
 import { handler } from '../requests/handler.ts'
 import { demand } from '../security/authorizer/rights.ts'
+import { checkGroupsEnabled, messageToSend } from './common/group-refusals.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 export const streamsGroupHeartbeat = handler<typeof StreamsGroupHeartbeat, BrokerHost>(
@@ -26,7 +27,7 @@ export const streamsGroupHeartbeat = handler<typeof StreamsGroupHeartbeat, Broke
     },
   },
   (request, caller, host) => {
-    checkStreamsEnabled(host)
+    checkGroupsEnabled(host, 'streams')
     if (request.topology !== null) {
       const topics = allTopics(request.topology.subtopologies)
       checkTopicNames(topics)
@@ -34,5 +35,9 @@ export const streamsGroupHeartbeat = handler<typeof StreamsGroupHeartbeat, Broke
     }
     return host.groups.kinds.streams.heartbeat(request, { caller, controller: host.controller })
   },
-  (_, error, errorMessage) => ({ ...BLANK_ANSWER, errorCode: errorCodes[error], errorMessage }),
+  (_, error, message) => ({
+    ...BLANK_ANSWER,
+    errorCode: errorCodes[error],
+    errorMessage: messageToSend(error, message),
+  }),
 )

@@ -4,12 +4,13 @@
  * - A client must be allowed to describe the group and all topics of its topology.
  * - v1 can include the topology description (KIP-1331).
  */
+
 import { StreamsGroupDescribe } from '../../transport/schemas/89-streams-group-describe.ts'
 import { allTopics } from '../coordinators/group/streams/topology.ts'
-import { checkStreamsEnabled } from '../metadata/streams-version.ts'
 import { answerEach } from '../requests/budget.ts'
 import { handler } from '../requests/handler.ts'
 import { describedGroup, refusedGroups } from './common/described-groups.ts'
+import { checkGroupsEnabled } from './common/group-refusals.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 const absent = {
@@ -23,7 +24,7 @@ export const streamsGroupDescribe = handler<typeof StreamsGroupDescribe, BrokerH
   StreamsGroupDescribe,
   { versions: [0, 1], needs: { 'Group:Describe': 'inHandler', 'Topic:Describe': 'inHandler' } },
   async ({ groupIds, includeAuthorizedOperations, includeTopologyDescription }, caller, host) => {
-    checkStreamsEnabled(host)
+    checkGroupsEnabled(host, 'streams')
     const described = answerEach(caller, groupIds, async (groupId) => ({
       ...absent,
       ...(await describedGroup(

@@ -2,19 +2,24 @@
  * StreamsGroupTopologyDescriptionUpdate v0: a member sends the graph of its processors, after the
  * answer to a heartbeat has asked for it (KIP-1331).
  */
+
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { StreamsGroupTopologyDescriptionUpdate as Update } from '../../transport/schemas/93-streams-group-topology-description-update.ts'
-import { checkStreamsEnabled } from '../metadata/streams-version.ts'
 import { handler } from '../requests/handler.ts'
+import { checkGroupsEnabled, messageToSend } from './common/group-refusals.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 export const streamsGroupTopologyDescriptionUpdate = handler<typeof Update, BrokerHost>(
   Update,
   { versions: [0, 0], needs: { 'Group:Read': ({ groupId }) => groupId } },
   (request, _, host) => {
-    checkStreamsEnabled(host)
+    checkGroupsEnabled(host, 'streams')
     host.groups.kinds.streams.updateDescription(request)
     return { throttleTimeMs: 0, errorCode: errorCodes.NONE, errorMessage: null }
   },
-  (_, error, errorMessage) => ({ throttleTimeMs: 0, errorCode: errorCodes[error], errorMessage }),
+  (_, error, message) => ({
+    throttleTimeMs: 0,
+    errorCode: errorCodes[error],
+    errorMessage: messageToSend(error, message),
+  }),
 )

@@ -2,14 +2,15 @@
 
 import { type ErrorName, errorCodes, KafkaError } from '../../../transport/protocol/errors.ts'
 import { authorizedOperations, demand, type Requester } from '../../security/authorizer/rights.ts'
+import { messageToSend } from './group-refusals.ts'
 
 /** The authorized operations were not requested, or the group does not exist. */
 export const NO_OPERATIONS = -0x8000_0000
 
-const undescribedGroup = (groupId: string, error: ErrorName, errorMessage: string | null) => ({
+const undescribedGroup = (groupId: string, error: ErrorName, message: string | null) => ({
   groupId,
   errorCode: errorCodes[error],
-  errorMessage,
+  errorMessage: messageToSend(error, message),
   groupState: '',
   groupEpoch: 0,
   assignmentEpoch: 0,

@@ -2,13 +2,15 @@
  * Consumer groups at one coordinator: time, failures and records. The answers to single requests are
  * compared with Kafka in `tests/real/differential/consumer-groups.ts`.
  */
+
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { silentLogger } from '../../../../../runtime/system/logging.ts'
 import { encodeBatch } from '../../../../../transport/records/records.ts'
 import { seededRandom } from '../../../../simulation/world/random.ts'
 import { type ConsumerWorld, consumerWorld, reconciled } from './consumers.ts'
 import { commit, committed } from './members.ts'
-import type { Settings } from './support.ts'
+import { broker, type Settings } from './support.ts'
 
 /** `a` owns all four partitions, and `b` has just joined. */
 async function twoMembers(settings: Settings = {}) {
@@ -188,9 +190,25 @@ test('a transaction commits offsets only in an epoch in which the member owned t
   assert.is(await outcome(3, 6).catch(({ code }) => code), 'STALE_MEMBER_EPOCH')
 })
 
-test('consumer groups can be disabled', async () => {
-  const on = await consumerWorld({ 'group.coordinator.rebalance.protocols': 'classic' })
-  assert.is(await on.member('a').join(), 'UNSUPPORTED_VERSION')
+test('consumer groups can be disabled, and the log says once how to enable them', async () => {
+  const on = await consumerWorld()
+  const warnings: unknown[] = []
+  const log = { ...silentLogger, warn: (...line: unknown[]) => void warnings.push(line.at(-1)) }
+  on.broker = broker(on, 1, { 'group.coordinator.rebalance.protocols': 'classic' }, log)
+  const a = on.member('a')
+  assert.is(await a.join(), 'UNSUPPORTED_VERSION')
+  assert.equal([a.last?.errorMessage, (await on.describe()).errorMessage], [null, null])
+  assert.equal(warnings, [
+    'consumer groups are disabled; to use them, add consumer to group.coordinator.rebalance.protocols',
+  ])
+})
+
+test('a former coordinator refuses without a message', async () => {
+  const { on, a } = await twoMembers()
+  on.log.moveTo(2, 'committed')
+  await on.broker.hear()
+  assert.is(await a.beat(), 'NOT_COORDINATOR')
+  assert.equal([a.last?.errorMessage, (await on.describe()).errorMessage], [null, null])
 })
 
 /** Keeps only the last record of each key. */
