@@ -5,7 +5,6 @@
  * - From v1 on, members choose their own ids and may subscribe by a regular expression.
  * - The answer comes once everything that it tells is committed (G10).
  */
-
 import { type ErrorName, errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { ConsumerGroupHeartbeat } from '../../transport/schemas/68-consumer-group-heartbeat.ts'
 import { AWAY_EPOCH, JOIN_EPOCH } from '../coordinators/group/consumer/group.ts'

@@ -5,7 +5,6 @@
  * - A member's assignment includes the partitions that it has not revoked yet.
  * - The client must be allowed to describe all assigned topics.
  */
-
 import { ConsumerGroupDescribe } from '../../transport/schemas/69-consumer-group-describe.ts'
 import { inHashOrder } from '../coordinators/group/common/hash-order.ts'
 import { existingGroup } from '../coordinators/group/common/namespace.ts'

@@ -2,7 +2,6 @@
  * ShareGroupHeartbeat v1 (KIP-932): a member joins with epoch 0, leaves with -1, and otherwise keeps
  * its session and learns its partitions. The assignment is null if the member knows it already.
  */
-
 import type { Request } from '../../transport/protocol/api.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import { ShareGroupHeartbeat } from '../../transport/schemas/76-share-group-heartbeat.ts'

@@ -1,5 +1,4 @@
 /** ShareGroupDescribe v1 (KIP-932): the state, epochs, members and assignments of share groups. */
-
 import { ShareGroupDescribe } from '../../transport/schemas/77-share-group-describe.ts'
 import { answerEach } from '../requests/budget.ts'
 import { handler } from '../requests/handler.ts'

@@ -5,7 +5,6 @@
  * - A member that joins must be allowed to describe all topics of its topology.
  * - Missing repartition and changelog topics are created with the member's rights.
  */
-
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { StreamsGroupHeartbeat } from '../../transport/schemas/88-streams-group-heartbeat.ts'
 import { BLANK_ANSWER } from '../coordinators/group/streams/heartbeat.ts'

@@ -2,7 +2,6 @@
  * StreamsGroupTopologyDescriptionUpdate v0: a member sends the graph of its processors, after the
  * answer to a heartbeat has asked for it (KIP-1331).
  */
-
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { StreamsGroupTopologyDescriptionUpdate as Update } from '../../transport/schemas/93-streams-group-topology-description-update.ts'
 import { handler } from '../requests/handler.ts'

@@ -1,5 +1,4 @@
 /** Groups of all kinds share one namespace. These functions find, create and list them. */
-
 import type { Response } from '../../../../transport/protocol/api.ts'
 import { refuse } from '../../../../transport/protocol/errors.ts'
 import type { ListGroups } from '../../../../transport/schemas/16-list-groups.ts'

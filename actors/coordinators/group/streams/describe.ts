@@ -1,5 +1,4 @@
 /** Shows a streams group as StreamsGroupDescribe does. */
-
 import type { Response } from '../../../../transport/protocol/api.ts'
 import type { StreamsGroupDescribe } from '../../../../transport/schemas/89-streams-group-describe.ts'
 import { inHashOrder } from '../common/hash-order.ts'

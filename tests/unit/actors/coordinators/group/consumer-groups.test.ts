@@ -2,7 +2,6 @@
  * Consumer groups at one coordinator: time, failures and records. The answers to single requests are
  * compared with Kafka in `tests/real/differential/consumer-groups.ts`.
  */
-
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { silentLogger } from '../../../../../runtime/system/logging.ts'
