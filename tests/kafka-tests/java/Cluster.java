@@ -76,8 +76,14 @@ public final class Cluster implements ClusterInstance {
   @Override public String bootstrapControllers() { return addresses(node -> node.isController, controllerListenerName()); }
   @Override public Set<Integer> brokerIds() { return byId(node -> node.isBroker, node -> node).keySet(); }
   @Override public Set<Integer> controllerIds() { return byId(node -> node.isController, node -> node).keySet(); }
-  @Override public Optional<FaultHandlerException> firstFatalException() { throw StandIns.missing("the fault handler"); }
   @Override public Optional<FaultHandlerException> firstNonFatalException() { throw StandIns.missing("the fault handler"); }
+
+  /** A fatal fault ends a node. */
+  @Override
+  public Optional<FaultHandlerException> firstFatalException() {
+    return nodes(node -> (node.isController || node.isBrokerUp()) && !node.isAlive()).stream().findFirst()
+        .map(node -> new FaultHandlerException("node " + node.id + " has ended", null));
+  }
 
   @Override
   public Map<Integer, KafkaBroker> brokers() {
@@ -115,6 +121,7 @@ public final class Cluster implements ClusterInstance {
     nodes(node -> true).forEach(Node::start);
     Wait.until("the quorum has a leader", () -> quorum() != null);
     waitForReadyBrokers();
+    StandIns.meterUncleanElections(this);
   }
 
   /** @throws AssertionError if a node has ended by itself */

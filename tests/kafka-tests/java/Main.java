@@ -5,6 +5,7 @@ import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.*;
 import java.util.concurrent.*;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.platform.engine.DiscoverySelector;
@@ -52,7 +53,7 @@ public final class Main implements TestExecutionListener {
     return method.getClassName() + "#" + method.getMethodName();
   }
 
-  private static LauncherDiscoveryRequest request(List<? extends DiscoverySelector> selectors, java.util.function.Predicate<String> isChosen) {
+  private static LauncherDiscoveryRequest request(List<? extends DiscoverySelector> selectors, Predicate<String> isChosen) {
     PostDiscoveryFilter filter = found -> FilterResult.includedIf(
         !(found.getSource().orElse(null) instanceof MethodSource method) || hasCluster(method) && isChosen.test(nameOf(method)));
     return LauncherDiscoveryRequestBuilder.request().selectors(selectors).filters(filter)

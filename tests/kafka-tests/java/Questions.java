@@ -3,13 +3,22 @@ package samsa;
 import static java.util.stream.Collectors.toMap;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.util.*;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.*;
+import org.apache.kafka.common.metadata.PartitionChangeRecord;
 import org.apache.kafka.common.metadata.RegisterBrokerRecord;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.quota.*;
+import org.apache.kafka.common.record.internal.FileRecords.TimestampAndOffset;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.*;
 import org.apache.kafka.metadata.LeaderAndIsr;
 import org.apache.kafka.metadata.LeaderRecoveryState;
@@ -18,6 +27,7 @@ import org.apache.kafka.metadata.MetadataRecordSerde;
 /** What a broker's Java objects would tell, asked over the protocol. */
 record Questions(Cluster cluster, Node node) {
   private static final short FETCH_VERSION = 13;
+  private static final int TIMEOUT_MS = 10_000;
 
   List<org.apache.kafka.common.Node> brokers() throws IOException {
     return List.copyOf(cluster.metadata(node, List.of()).brokers());
@@ -66,19 +76,74 @@ record Questions(Cluster cluster, Node node) {
     return only(cluster.ask(node, fetchAll(partition, topicIds().get(partition.topic())))).highWatermark();
   }
 
-  /** Only the metadata log has it. */
+  boolean leads(TopicPartition asked) throws IOException {
+    return partition(asked).filter(found -> found.leader() == node.id).isPresent();
+  }
+
+  private static void check(short errorCode) {
+    Errors.forCode(errorCode).maybeThrow();
+  }
+
+  Optional<TimestampAndOffset> offsetAt(TopicPartition partition, long timestamp) throws IOException {
+    var asked = new ListOffsetsRequestData.ListOffsetsPartition().setPartitionIndex(partition.partition()).setTimestamp(timestamp);
+    var request = ListOffsetsRequest.Builder.forConsumer(true, IsolationLevel.READ_UNCOMMITTED)
+        .setTargetTimes(ListOffsetsRequest.toListOffsetsTopics(Map.of(partition, asked)));
+    var found = cluster.<ListOffsetsResponse>ask(node, request.build((short) 7)).topics().get(0).partitions().get(0);
+    check(found.errorCode());
+    if (found.offset() < 0) return Optional.empty();
+    return Optional.of(new TimestampAndOffset(found.timestamp(), found.offset(), Optional.of(found.leaderEpoch())));
+  }
+
+  void produce(TopicPartition partition, MemoryRecords records) throws IOException {
+    Wait.until("broker " + node.id + " leads " + partition, () -> leads(partition));
+    var data = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(TIMEOUT_MS);
+    data.topicData().add(new ProduceRequestData.TopicProduceData().setName(partition.topic())
+        .setPartitionData(List.of(new ProduceRequestData.PartitionProduceData().setIndex(partition.partition()).setRecords(records))));
+    ProduceResponse answer = cluster.ask(node, ProduceRequest.builder(data).build((short) 12));
+    answer.errorCounts().keySet().forEach(Errors::maybeThrow);
+  }
+
+  /** @return whether the log starts at this offset now */
+  boolean deleteRecords(TopicPartition partition, long offset) throws Exception {
+    try (var admin = cluster.admin()) {
+      var result = admin.deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(offset)));
+      return result.lowWatermarks().get(partition).get().lowWatermark() == offset;
+    }
+  }
+
+  /** The quota of the address, or else the default one. */
+  int connectionRate(InetAddress address) throws IOException {
+    var filter = ClientQuotaFilter.containsOnly(List.of(ClientQuotaFilterComponent.ofEntityType("ip")));
+    DescribeClientQuotasResponse answer = cluster.ask(node, new DescribeClientQuotasRequest.Builder(filter).build());
+    var rates = new HashMap<String, Integer>();
+    for (var each : answer.data().entries()) rates.put(each.entity().get(0).entityName(), (int) each.values().get(0).value());
+    return rates.getOrDefault(address.getHostAddress(), rates.getOrDefault(null, Integer.MAX_VALUE));
+  }
+
   long brokerEpoch() throws IOException {
+    return metadataLog(RegisterBrokerRecord.class).filter(each -> each.brokerId() == node.id)
+        .mapToLong(each -> each.brokerEpoch()).max().orElse(-1);
+  }
+
+  /** Only an unclean election makes a leader recover. */
+  long uncleanElections() throws IOException {
+    return metadataLog(PartitionChangeRecord.class)
+        .filter(each -> each.leaderRecoveryState() == LeaderRecoveryState.RECOVERING.value()).count();
+  }
+
+  private <T> Stream<T> metadataLog(Class<T> type) throws IOException {
     var quorum = cluster.quorum();
     var request = fetchAll(new TopicPartition("__cluster_metadata", 0), Uuid.METADATA_TOPIC_ID);
     request.data().topics().get(0).partitions().get(0).setCurrentLeaderEpoch(quorum.leaderEpoch()).setLastFetchedEpoch(0);
-    long epoch = -1;
-    for (var batch : FetchResponse.recordsOrFail(only(cluster.askController(cluster.node(quorum.leaderId()), request))).batches()) {
+    var found = only(cluster.askController(cluster.node(quorum.leaderId()), request));
+    check(found.errorCode());
+    var messages = new ArrayList<Object>();
+    for (var batch : FetchResponse.recordsOrFail(found).batches()) {
       if (batch.isControlBatch()) continue;
       for (var record : batch) {
-        var message = MetadataRecordSerde.INSTANCE.read(new ByteBufferAccessor(record.value()), record.valueSize()).message();
-        if (message instanceof RegisterBrokerRecord found && found.brokerId() == node.id) epoch = found.brokerEpoch();
+        messages.add(MetadataRecordSerde.INSTANCE.read(new ByteBufferAccessor(record.value()), record.valueSize()).message());
       }
     }
-    return epoch;
+    return messages.stream().filter(type::isInstance).map(type::cast);
   }
 }
