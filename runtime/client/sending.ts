@@ -202,7 +202,9 @@ async function sendBatch(
         const sent = await client.request(Produce, body, to)
         if (acks === 0) return { baseOffset: NONE, logAppendTimeMs: NONE }
         const result = sent.responses[0]?.partitionResponses[0]
-        check(result?.errorCode ?? -1, `${topic}-${partition}`, result?.errorMessage)
+        // The error of a record tells more than that of its batch.
+        const why = result?.recordErrors[0]?.batchIndexErrorMessage ?? result?.errorMessage
+        check(result?.errorCode ?? -1, `${topic}-${partition}`, why)
         return result ?? refuse('UNKNOWN_SERVER_ERROR', `${topic}-${partition}: an empty answer`)
       } catch (why) {
         if (why instanceof KafkaError && isRetriable(why.code)) {

@@ -180,8 +180,12 @@ function refuseRecords(batch: Batch, config: LogConfig) {
   })
   const [first] = errors
   if (first === undefined) return
+  if (isOfTime) {
+    const message = 'One or more records have been rejected due to invalid timestamp'
+    throw new RecordValidationError('INVALID_TIMESTAMP', message, errors)
+  }
   throw new RecordValidationError(
-    isOfTime ? 'INVALID_TIMESTAMP' : 'INVALID_RECORD',
+    'INVALID_RECORD',
     `${stopped ? 'at least ' : ''}${errors.length} records of ${recordCount(b, at)} are refused, the first: ` +
       `record ${first.batchIndex}, ${first.message}`,
     errors,

@@ -227,6 +227,8 @@ test('the error names the refused records', async () => {
       () => append(log, batchOf([], { records, compression })),
       (error: RecordValidationError) => {
         assert.is(error.code, 'INVALID_TIMESTAMP')
+        assert.is(error.message, 'One or more records have been rejected due to invalid timestamp')
+        assert.match(error.recordErrors[1]!.message, 'message.timestamp.before.max.ms=1000')
         assert.equal(
           error.recordErrors.map(({ batchIndex }) => batchIndex),
           [1, 2],
