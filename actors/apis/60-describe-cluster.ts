@@ -67,12 +67,16 @@ function checkType(
   mine: number,
 ): void {
   if (endpointType === mine) return
-  if (apiVersion === 0) refuse('INVALID_REQUEST', `this listener describes endpoint type ${mine}`)
-  if (endpointType === BROKER_TYPE || endpointType === CONTROLLER_TYPE) {
-    refuse('MISMATCHED_ENDPOINT_TYPE', `this listener describes endpoint type ${mine}`)
+  if (endpointType !== BROKER_TYPE && endpointType !== CONTROLLER_TYPE) {
+    refuse('UNSUPPORTED_ENDPOINT_TYPE', `Unsupported endpoint type ${endpointType}`)
   }
-  refuse('UNSUPPORTED_ENDPOINT_TYPE', `unknown endpoint type ${endpointType}`)
+  refuse(
+    apiVersion === 0 ? 'INVALID_REQUEST' : 'MISMATCHED_ENDPOINT_TYPE',
+    `The request was sent to an endpoint of type ${typeName(mine)}, but we wanted an endpoint of type ${typeName(endpointType)}`,
+  )
 }
+
+const typeName = (type: number) => (type === BROKER_TYPE ? 'BROKER' : 'CONTROLLER')
 
 function node(
   brokerId: number,

@@ -223,6 +223,7 @@ test('on a controller listener, DescribeCluster lists the controllers and names 
   const answer = await ask(2)
   assert.equal([answer.controllerId, answer.brokers.map(({ port }) => port)], [1, [9091, 9092]])
   assert.is(errorName((await ask(1)).errorCode), 'MISMATCHED_ENDPOINT_TYPE')
+  assert.match((await ask(1)).errorMessage!, /of type CONTROLLER, but we wanted .* of type BROKER$/)
   assert.is(errorName((await ask(3)).errorCode), 'UNSUPPORTED_ENDPOINT_TYPE')
   // Version 0 has no endpoint type, and its clients do not know the errors about it.
   assert.is(errorName((await ask(1, 0)).errorCode), 'INVALID_REQUEST')
