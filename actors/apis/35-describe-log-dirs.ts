@@ -15,6 +15,7 @@ import {
   logDirTopic,
 } from '../../transport/schemas/35-describe-log-dirs.ts'
 import type { MetadataImage } from '../metadata/image.ts'
+import { knowsCordons } from '../metadata/metadata-version.ts'
 import { unloadedReplicas } from '../replica/unloaded.ts'
 import { handler } from '../requests/handler.ts'
 import { indexes, longAnswer, PLAIN_ENTRIES_MAX } from './common/long-answer.ts'
@@ -47,7 +48,7 @@ export const describeLogDirs = handler<typeof DescribeLogDirs, BrokerHost>(
         logDir: path,
         topics: topicsByPlace[place] ?? [],
         ...(host.replicas.space(id) ?? unknownSpace),
-        isCordoned: online && cordoned === true,
+        isCordoned: online && cordoned === true && knowsCordons(host.image()),
       })),
     })
     const entries = wanted.reduce((sum, { count }) => sum + count, 0)
