@@ -6,7 +6,7 @@ import type { LayeredConfig } from '../config/config.ts'
 import { topicBool, topicInt } from '../config/topic-config.ts'
 import type { Transitions } from '../hosting/transitions.ts'
 import type { MutableImage } from '../metadata/create-image.ts'
-import { isOnlineDirectory, MIGRATING_DIRECTORY } from '../metadata/directory-ids.ts'
+import { inTurnOf, isOnlineDirectory, MIGRATING_DIRECTORY } from '../metadata/directory-ids.ts'
 import { clusterMinIsr, isElrEnabled, MIN_ISR } from '../metadata/elr-version.ts'
 import type { BrokerState, MetadataImage } from '../metadata/image.ts'
 import { zkBrokerIds } from '../metadata/zk-migration.ts'
@@ -91,13 +91,13 @@ export const isOnline = (cluster: Cluster, brokerId: number, directoryId: string
  * among several directories, and reports its choice with AssignReplicasToDirs.) If the broker uses
  * another directory, it reports that.
  */
-export function directoryChooser(cluster: Cluster): ChangeRules['directoryOf'] {
+export function directoryChooser(cluster: Cluster, topicName: string): ChangeRules['directoryOf'] {
   const usableOf = new Map<number, string[]>()
-  const { offset } = cluster.image
+  const inTurn = inTurnOf(topicName)
   return (brokerId, partition) => {
     const usable = usableOf.get(brokerId) ?? usableDirectories(cluster, brokerId)
     usableOf.set(brokerId, usable)
-    return usable[(partition + offset) % usable.length] ?? MIGRATING_DIRECTORY
+    return inTurn(usable, partition) ?? MIGRATING_DIRECTORY
   }
 }
 
@@ -139,7 +139,7 @@ export function changeRules(cluster: Cluster, topicName: string, election: Elect
     isElrEnabled: isElrEnabled(cluster.image),
     hasZkBrokers:
       cluster.image.zkMigrationState() === 'migration' && zkBrokerIds(cluster.image).length > 0,
-    directoryOf: directoryChooser(cluster),
+    directoryOf: directoryChooser(cluster, topicName),
     reportElection: electionReporter(cluster, topicName),
   }
 }

@@ -163,7 +163,7 @@ function createTopic(
           value,
         }),
       ),
-      ...newPartitions(cluster, topicId, 0, replicaLists),
+      ...newPartitions(cluster, { id: topicId, name }, 0, replicaLists),
     ],
     answer: {
       name,
@@ -295,11 +295,11 @@ function checkSomeoneLeads(cluster: Cluster, brokerIds: readonly number[], parti
 
 function newPartitions(
   cluster: Cluster,
-  topicId: string,
+  { id: topicId, name }: { id: string; name: string },
   firstPartition: number,
   replicaLists: number[][],
 ): MetadataRecord[] {
-  const directoryOf = directoryChooser(cluster)
+  const directoryOf = directoryChooser(cluster, name)
   const isInSync = (id: number) => mayLead(cluster, id)
   const none: number[] = []
   return replicaLists.map((replicas, at) => {
@@ -442,5 +442,5 @@ function addedPartitions(
       checkSomeoneLeads(cluster, brokerIds, present + i)
       return brokerIds
     }) ?? place(cluster, topic.name, added, replicationFactor)
-  return newPartitions(cluster, topic.id, present, lists)
+  return newPartitions(cluster, topic, present, lists)
 }

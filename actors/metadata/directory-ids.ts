@@ -29,3 +29,14 @@ export const directoryOn = (
 /** Compares lists of directory ids without duplicates, in any order. */
 export const areSameDirectories = (some: readonly string[], others: readonly string[]): boolean =>
   some.length === others.length && some.every((id) => others.includes(id))
+
+/**
+ * Gives the partitions of a topic to the directories in turn. The topic's name decides which
+ * directory is the first, so that small topics are spread as well.
+ */
+export function inTurnOf(topic: string) {
+  let first = 0
+  for (let at = 0; at < topic.length; at++) first += topic.charCodeAt(at)
+  return <T>(directories: readonly T[], partition: number): T | undefined =>
+    directories[(first + partition) % directories.length]
+}

@@ -1,5 +1,5 @@
 /** Tells in which log directory a replica lies, and chooses one for a new replica (KIP-858). */
-import { isOnlineDirectory, LOST_DIRECTORY } from '../../metadata/directory-ids.ts'
+import { inTurnOf, isOnlineDirectory, LOST_DIRECTORY } from '../../metadata/directory-ids.ts'
 import type { LogDirectory } from '../../ports/partition-log.ts'
 import { type Assigned, isAwaited } from '../state/assignments.ts'
 import type { PortsOf } from '../state/ports.ts'
@@ -74,15 +74,15 @@ export function createPlacement({ nodeId, store }: PortsOf<'nodeId' | 'store'>) 
         return preferred === assigned.directoryId ? undefined : preferred
       }
       if (waitsForDirectory(assigned, isAwaited(assigned.state, nodeId))) return undefined
-      return preferred ?? spreadOver(store.directories(), assigned.partition)
+      return preferred ?? spreadOver(store.directories(), assigned)
     },
   }
 }
 
 /** Cordoned directories get new replicas only if no other one works. */
-function spreadOver(all: readonly LogDirectory[], partition: number): string | undefined {
+function spreadOver(all: readonly LogDirectory[], of: Assigned): string | undefined {
   const working = all.filter(({ online }) => online)
   const open = working.filter(({ cordoned }) => !cordoned)
   const usable = open.length > 0 ? open : working
-  return usable[partition % usable.length]?.id
+  return inTurnOf(of.topic)(usable, of.partition)?.id
 }

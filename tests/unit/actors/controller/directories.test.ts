@@ -96,6 +96,17 @@ test('S2: a replica in a lost directory leaves the ISR and loses its leadership'
   assert.equal([leader, isr], [8, [8]])
 })
 
+test('topics with one partition are spread over the directories of a broker', async () => {
+  const { it } = await withTopic([7])
+  const chosen: string[] = []
+  for (const name of ['topic-1', 'topic-2', 'topic-3', 'topic-4']) {
+    const topics = [assigned(name, [7])]
+    await it.ask(CreateTopics, { topics, timeoutMs: 1_000, validateOnly: false })
+    chosen.push(...it.committed().topicByName(name)!.partition(0)!.directories)
+  }
+  assert.equal(chosen.sort(), [first, first, second, second])
+})
+
 test('S2: a suspect replica that is the last of its ISR is not elected when its broker returns', async () => {
   const scene = await withTopic([7, 8])
   const { it } = scene

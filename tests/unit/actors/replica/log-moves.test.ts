@@ -141,6 +141,20 @@ test('an unloaded replica is described although the controller knows no director
     { 'replica.unused.loaded.max': '0' },
   ))
 
+test('unloaded replicas of topics with one partition are spread over the directories', () =>
+  withBroker(
+    async ({ rig, described }) => {
+      for (const name of ['topic-1', 'topic-2', 'topic-3', 'topic-4']) {
+        const topicId = rig.createTopic(name, { replicas: [[2]] })
+        const directories = [...rig.partition(name).directories, UNASSIGNED_DIRECTORY]
+        rig.apply(partitionChange(topicId, 0, { replicas: [2, 1], directories }))
+      }
+      await rig.clock.advance(1_000)
+      assert.equal(await described(), ['own', 'own', 'spare', 'spare'])
+    },
+    { 'replica.unused.loaded.max': '0' },
+  ))
+
 test('a directory that fails as the copy is created refuses the move', () =>
   withBroker(async ({ spare, move, create, described }) => {
     if (!unlessWindows('way to remove a locked folder')) return
