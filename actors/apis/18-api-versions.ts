@@ -16,7 +16,7 @@
  */
 import type { Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
-import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
+import { ApiVersions, OWN_SOFTWARE } from '../../transport/schemas/18-api-versions.ts'
 import type { Features } from '../metadata/features.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { type Handler, handler, type Versions } from '../requests/handler.ts'
@@ -83,7 +83,7 @@ export function apiVersions<Host extends Features>(
       return {
         errorCode: errorCodes.NONE,
         apiKeys: advertised(table(host)).filter(
-          ({ apiKey }) => apiKey < FIRST_OWN_KEY || name === 'samsa',
+          ({ apiKey }) => apiKey < FIRST_OWN_KEY || name === OWN_SOFTWARE,
         ),
         throttleTimeMs: 0,
         supportedFeatures: host

@@ -13,7 +13,11 @@ import { WriteShareGroupState } from '../../transport/schemas/85-write-share-gro
 import { DeleteShareGroupState } from '../../transport/schemas/86-delete-share-group-state.ts'
 import { ReadShareGroupStateSummary } from '../../transport/schemas/87-read-share-group-state-summary.ts'
 import type { Outcome, StateRequest, StateResponse } from '../coordinators/share-state/remote.ts'
-import type { ReadState, SharePartitionKey } from '../coordinators/share-state/types.ts'
+import {
+  EARLY_SUMMARY,
+  type ReadState,
+  type SharePartitionKey,
+} from '../coordinators/share-state/types.ts'
 import { handler } from '../requests/handler.ts'
 import { namesPartitions } from './common/locate-partition.ts'
 import type { BrokerHost } from './hosts/broker.ts'
@@ -56,7 +60,10 @@ const deleteState = handler<typeof DeleteShareGroupState, BrokerHost>(
 const readSummary = handler<typeof ReadShareGroupStateSummary, BrokerHost>(
   ReadShareGroupStateSummary,
   { versions: [0, 1], needs },
-  (request, _, { shareState }) => answerEach(request, noSummary, shareState.local.summary),
+  (request, _, { shareState }) =>
+    answerEach(request, noSummary, (key, { leaderEpoch }) =>
+      shareState.local.summary(key, leaderEpoch === EARLY_SUMMARY),
+    ),
   failed(noSummary),
 )
 

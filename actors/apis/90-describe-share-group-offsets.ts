@@ -5,11 +5,13 @@
  * - Without topics, the group's coordinator names all partitions that have state.
  * - As in Kafka, offset and lag are -1 without an error if a topic, a group or its state is unknown.
  */
+
 import { LinkError } from '../../transport/links/link.ts'
 import type { Request } from '../../transport/protocol/api.ts'
 import { errorCodes, KafkaError } from '../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { ListOffsets } from '../../transport/schemas/02-list-offsets.ts'
+import { OWN_SOFTWARE } from '../../transport/schemas/18-api-versions.ts'
 import { DescribeShareGroupOffsets } from '../../transport/schemas/90-describe-share-group-offsets.ts'
 import { errorOf, noError } from '../controller/cluster.ts'
 import { noState } from '../coordinators/share-state/requests.ts'
@@ -80,20 +82,21 @@ async function ofTopic({ host, caller, groupId }: GroupContext, name: string, in
   const answers = await answerEach(caller, starts, (from) => {
     const some = indexes.slice(from, from + CALLS_MAX).map(async (partition) => ({
       partitionIndex: partition,
-      ...(await ofPartition(host, { groupId, topicId, partition })),
+      ...(await ofPartition(host, caller, { groupId, topicId, partition })),
     }))
     return Promise.all(some)
   })
   return { topicId, partitions: answers.flat() }
 }
 
-async function ofPartition(host: BrokerHost, key: SharePartitionKey) {
+async function ofPartition(host: BrokerHost, caller: Caller, key: SharePartitionKey) {
   const image = host.image()
   const exists = image.topicById(key.topicId)?.partition(key.partition) !== undefined
   // A question alone does not create the internal topic.
   if (!exists || image.topicByName(SHARE_STATE_TOPIC) === undefined) return notSet
   const { startOffset, leaderEpoch, deliveryCompleteCount } = await host.shareState.persister
-    .summary(key)
+    // Samsa's test kit learns from the start offset that the group has begun to read.
+    .summary(key, caller.clientSoftwareName === OWN_SOFTWARE)
     .catch((why: unknown) => {
       if (why instanceof KafkaError && why.code === 'UNKNOWN_TOPIC_OR_PARTITION') return noState
       throw why

@@ -13,7 +13,7 @@ import {
 import { voterChange } from '../../machines/voter-change.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import type { ControlRecord } from '../../transport/records/control.ts'
-import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
+import { ApiVersions, OWN_SOFTWARE } from '../../transport/schemas/18-api-versions.ts'
 import { invariant, present } from '../common/invariant.ts'
 import { hostChart } from '../hosting/host-chart.ts'
 import { kraftVersionRecord, votersRecord } from './control-records.ts'
@@ -111,7 +111,7 @@ function answerOf(outcome: Outcome, context: VoterChangeContext): VoterAnswer {
 /** Only controllers serve ApiVersions on the link, so a pure broker cannot become a voter. */
 async function kraftVersionsOf(replica: Replica, { id, endpoints }: Newcomer) {
   const request = {
-    clientSoftwareName: 'samsa',
+    clientSoftwareName: OWN_SOFTWARE,
     clientSoftwareVersion: 'unknown',
     clusterId: null,
     nodeId: -1,

@@ -6,7 +6,7 @@
 import { type Api, decodeResponse, type Request, type Response } from '../protocol/api.ts'
 import { errorCodes, errorName, refuse } from '../protocol/errors.ts'
 import { SaslHandshake } from '../schemas/17-sasl-handshake.ts'
-import { ApiVersions } from '../schemas/18-api-versions.ts'
+import { ApiVersions, OWN_SOFTWARE } from '../schemas/18-api-versions.ts'
 import { SaslAuthenticate } from '../schemas/36-sasl-authenticate.ts'
 import type { Wire } from './wire.ts'
 
@@ -32,7 +32,7 @@ export async function learnVersions(
   timeoutMs: number,
   version = API_VERSIONS_FIRST,
 ): Promise<Offered> {
-  const software = { clientSoftwareName: 'samsa', clientSoftwareVersion: '1' }
+  const software = { clientSoftwareName: OWN_SOFTWARE, clientSoftwareVersion: '1' }
   const request = { ...software, clusterId: null, nodeId: -1 }
   const frame = (await wire.ask(ApiVersions, version, request, timeoutMs)) ?? NO_ANSWER
   // A broker that does not know the version answers in version 0, and says which ones it knows.

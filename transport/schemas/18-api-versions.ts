@@ -44,3 +44,6 @@ export const ApiVersions = api(
     zkMigrationReady: ignorable(since(3, tagged(3, boolean))),
   },
 )
+
+/** The `clientSoftwareName` of Samsa's own client and nodes. */
+export const OWN_SOFTWARE = 'samsa'

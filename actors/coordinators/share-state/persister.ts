@@ -67,7 +67,7 @@ export function createPersister(
     },
     delete: (key, isWanted = () => true) =>
       call(key, (at) => (isWanted() ? at.delete(key) : outdated())),
-    summary: (key) => call(key, (at) => at.summary(key)),
+    summary: (key, isEarly) => call(key, (at) => at.summary(key, isEarly)),
     stop,
   }
 }

@@ -10,7 +10,7 @@ import { WriteShareGroupState } from '../../../transport/schemas/85-write-share-
 import { DeleteShareGroupState } from '../../../transport/schemas/86-delete-share-group-state.ts'
 import { ReadShareGroupStateSummary } from '../../../transport/schemas/87-read-share-group-state-summary.ts'
 import type { AskBroker } from '../../requests/ask-broker.ts'
-import { type Persister, type SharePartitionKey, UNKNOWN } from './types.ts'
+import { EARLY_SUMMARY, type Persister, type SharePartitionKey, UNKNOWN } from './types.ts'
 
 const PARTITIONS_PER_REQUEST = 100
 
@@ -50,7 +50,8 @@ export function remoteCoordinator(nodeId: number, ask: AskBroker): Persister {
     async delete(key) {
       await remove(key, { partition: key.partition })
     },
-    summary: (key) => summary(key, { partition: key.partition, leaderEpoch: UNKNOWN }),
+    summary: (key, isEarly) =>
+      summary(key, { partition: key.partition, leaderEpoch: isEarly ? EARLY_SUMMARY : UNKNOWN }),
   }
 }
 

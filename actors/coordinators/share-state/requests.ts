@@ -71,11 +71,12 @@ export const answering = (env: Environment): Persister => ({
     if (entry !== undefined) store(shard, { type: 'snapshot', key, value: null })
     await committed(shard)
   },
-  async summary(key) {
+  async summary(key, isEarly) {
     const { shard, entry } = locate(env, key)
     checkExists(env.image(), key)
     const state = entry?.state ?? noState
-    const { startOffset, deliveryCompleteCount } = entry?.isUnacknowledged ? noState : state
+    const { startOffset, deliveryCompleteCount } =
+      entry?.isUnacknowledged && !isEarly ? noState : state
     const { stateEpoch, leaderEpoch } = state
     await committed(shard)
     return { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount }

@@ -35,6 +35,9 @@ export type StateSummary = InitialState & {
   deliveryCompleteCount: number
 }
 
+/** Kafka ignores the leader epoch in a request for a summary. With this one, Samsa asks for `isEarly`. */
+export const EARLY_SUMMARY = -2
+
 /** Holds only the batches that have changed. */
 export type StateWrite = StateSummary & { stateBatches: StateBatch[] }
 
@@ -49,5 +52,6 @@ export type Persister = {
   /** A deletion has no epoch that could fence it, so it is repeated only while `isWanted`. */
   delete(key: SharePartitionKey, isWanted?: () => boolean): Promise<void>
   /** The start offset is -1 if there is no state. */
-  summary(key: SharePartitionKey): Promise<StateSummary>
+  /** @param isEarly also tell a start offset that Kafka would not have stored yet */
+  summary(key: SharePartitionKey, isEarly?: boolean): Promise<StateSummary>
 }

@@ -110,6 +110,8 @@ scenario(
     assert.equal(await s.read(1), { stateEpoch: 1, startOffset: 7, stateBatches: [] })
     const epochs = { stateEpoch: 1, leaderEpoch: 1 }
     assert.equal(await summary(), { ...epochs, startOffset: -1, deliveryCompleteCount: -1 })
+    const early = await s.outcome(s.persister.summary(s.key, true))
+    assert.equal(early, { ...epochs, startOffset: 7, deliveryCompleteCount: 0 })
     await s.write({ ...epochs, startOffset: 7, stateBatches: [batch([7, 7], AVAILABLE)] })
     assert.equal(await summary(), { ...epochs, startOffset: 7, deliveryCompleteCount: 0 })
   },
