@@ -24,6 +24,7 @@ import org.apache.kafka.server.common.OffsetAndEpoch;
 import org.apache.kafka.server.metrics.KafkaYammerMetrics;
 import org.apache.kafka.snapshot.FileRawSnapshotReader;
 import org.apache.kafka.snapshot.Snapshots;
+import org.apache.kafka.storage.internals.log.LogConfig;
 import org.mockito.Mockito;
 import org.mockito.invocation.InvocationOnMock;
 import org.mockito.stubbing.Answer;
@@ -173,6 +174,7 @@ record StandIns(Cluster cluster, Node node) {
         },
         "cleaner", with(Map.of(
             "awaitCleaned", call -> new LogStandIn(cluster, node, call.getArgument(0)).awaitCleaned(call.getArgument(1)))),
+        "initialDefaultConfig", call -> new LogConfig(Map.of("min.insync.replicas", asked.config("min.insync.replicas"))),
         "liveLogDirs", call -> {
           var folders = configOf(node).logDirs().stream().map(File::new).toList();
           return call.getMethod().getReturnType().isInstance(folders) ? folders : CollectionConverters.asScala(folders).toSeq();
