@@ -22,7 +22,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
  * prints one line of JSON for each of their clusters.
  */
 public final class Main implements TestExecutionListener {
-  private static final Set<String> WITH_CLUSTER = Set.of("ClusterTest", "ClusterTests", "ClusterTemplate");
+  private static final Set<String> WITH_CLUSTER = Set.of("ClusterTest", "ClusterTests", "ClusterTemplate", "ClusterTestDefaults");
   /** The tests print to System.out, and replace it. */
   private static final PrintStream out = System.out;
 
