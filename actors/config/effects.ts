@@ -113,11 +113,7 @@ const ofJava: Entry[] = [
   {
     effect: 'fixed',
     of: "Java classes for share groups: Kafka's defaults are built in",
-    names: [
-      'group.share.assignors',
-      'group.share.dlq.manager.class.name',
-      'group.share.persister.class.name',
-    ],
+    names: ['group.share.assignors', 'group.share.dlq.manager.class.name'],
   },
   {
     effect: 'fixed',

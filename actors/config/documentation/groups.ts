@@ -49,7 +49,7 @@ group.share.min.partition.max.record.locks: The smallest number of locked record
 group.share.min.record.lock.duration.ms: The shortest record lock that a share group may be set to.
 group.share.min.session.timeout.ms: The smallest session timeout that a share group may be set to.
 group.share.partition.max.record.locks: How many records of a partition may be with members of one share group at the same time.
-group.share.persister.class.name: The class that stores the progress of share groups.
+group.share.persister.class.name: The class that stores the progress of share groups. If it is empty or NoOpStatePersister, no progress is stored.
 group.share.record.lock.duration.ms: How long a member of a share group may keep a record before another gets it.
 group.share.session.timeout.ms: How long a member of a share group may send no heartbeat before it is removed.
 group.streams.acceptable.recovery.lag: How many records a copy of a task's state may be behind and still count as ready to take over.

@@ -13,7 +13,7 @@ import { whyMissing } from '../base/create-topic.ts'
 import { partitionOf } from '../base/partition.ts'
 import { remoteCoordinator } from './remote.ts'
 import { checkExists } from './requests.ts'
-import { coordinatorKey, type Persister, type SharePartitionKey } from './types.ts'
+import { coordinatorKey, type Persister, type SharePartitionKey, UNKNOWN } from './types.ts'
 
 /** The pause doubles. It begins short, because a new topic is loaded within milliseconds. */
 const FIRST_PAUSE_MS = 5
@@ -34,16 +34,43 @@ const isTemporary = (why: unknown): why is Error =>
 
 const outdated = (): never => refuse('FENCED_STATE_EPOCH', 'the request is outdated')
 
-export type PersisterPorts = NodePorts<'nodeId' | 'config' | 'clock' | 'image'> & {
+export type PersisterPorts = NodePorts<'nodeId' | 'config' | 'clock' | 'image' | 'log'> & {
   askWithin(timeoutMs: () => number): AskBroker
   /** Asks the controller for `__share_group_state`, without waiting. */
   createTopic(): void
+}
+
+const CLASS_KEY = 'group.share.persister.class.name'
+const noOpClasses: ReadonlySet<string | null> = new Set([
+  '',
+  'org.apache.kafka.server.share.persister.NoOpStatePersister',
+])
+
+/** Stores nothing, so a share partition starts at share.auto.offset.reset whenever it is loaded. */
+const noOpPersister: Persister = {
+  async initialize() {},
+  read: async () => ({ stateEpoch: 0, startOffset: UNKNOWN, stateBatches: [] }),
+  async write() {},
+  async delete() {},
+  summary: async () => ({
+    stateEpoch: 0,
+    leaderEpoch: 0,
+    startOffset: UNKNOWN,
+    deliveryCompleteCount: UNKNOWN,
+  }),
 }
 
 export function createPersister(
   ports: PersisterPorts,
   local: Persister,
 ): Persister & { stop(): void } {
+  if (noOpClasses.has(ports.config.text(CLASS_KEY))) {
+    ports.log.warn(
+      {},
+      `the progress of share groups is not stored; to store it, remove ${CLASS_KEY}`,
+    )
+    return { ...noOpPersister, stop() {} }
+  }
   const { call, stop } = createCalls(ports, local)
   /** The unfinished writes, each with its share partition. */
   const writing = new Map<Promise<void>, SharePartitionKey>()

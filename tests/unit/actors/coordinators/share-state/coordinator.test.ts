@@ -81,6 +81,17 @@ const scenario = (name: string, play: (stage: ReturnType<typeof setUp>) => Promi
     await play(stage)
   })
 
+test('with the no-op persister, every call succeeds and nothing is stored', async () => {
+  for (const name of ['', 'org.apache.kafka.server.share.persister.NoOpStatePersister']) {
+    await using rig = await startBrokers([1, 2, 3], { 'group.share.persister.class.name': name })
+    const s = setUp(rig)
+    await rig.clock.advance(10)
+    assert.equal([await s.initialize(1, 5), await s.write({ startOffset: 7 })], ['NONE', 'NONE'])
+    assert.equal(await s.read(), { stateEpoch: 0, startOffset: -1, stateBatches: [] })
+    assert.equal(s.logged(), [])
+  }
+})
+
 scenario('the next coordinator loads snapshots and updates', async (s) => {
   assert.equal([await s.read(), await s.write({})], ['INVALID_REQUEST', 'INVALID_REQUEST'])
   await s.initialize()
