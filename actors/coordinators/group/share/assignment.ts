@@ -9,6 +9,7 @@ import {
   type Member,
   noPartitions,
   type Partitions,
+  type ShareGroup,
   subscribedTopics,
 } from './group.ts'
 import { currentRecord, epochRecord, targetEpochRecord, targetRecord } from './records.ts'
@@ -25,13 +26,27 @@ export function raiseEpoch({ env, group }: GroupScope, c: Change): void {
 }
 
 /** The time until the next assignment is due, or infinity if the present one is up to date. */
-export function msUntilAssignment({ env, group }: GroupScope): number {
+export function msUntilAssignment(scope: GroupScope): number {
+  const { env, group } = scope
   if (group.assignmentEpoch >= group.epoch) return Number.POSITIVE_INFINITY
   const passedMs = env.clock.now() - group.assignmentTimestamp
   // The clock was set back, or the previous coordinator's clock was ahead.
   if (passedMs < 0) return 0
-  return Math.max(0, env.groupConfig(group.groupId).int('share.assignment.interval.ms') - passedMs)
+  return Math.max(0, assignmentIntervalMs(scope) - passedMs)
 }
+
+const assignmentIntervalMs = ({ env, group }: GroupScope): number =>
+  env.groupConfig(group.groupId).int('share.assignment.interval.ms')
+
+/** An assignment waits up to one interval for new partitions, or another would have to follow it. */
+export function awaitsState(scope: GroupScope): boolean {
+  const since = scope.group.stateMissingSince
+  return since !== undefined && scope.env.clock.monotonic() - since < assignmentIntervalMs(scope)
+}
+
+/** Whether an assignment is due that has not yet read which partitions have state. */
+export const isAssignmentAhead = ({ epoch, assignmentEpoch, planning }: ShareGroup): boolean =>
+  assignmentEpoch < epoch && planning?.epoch !== epoch
 
 export function assign(scope: GroupScope, c: Change): void {
   const { env, group } = scope

@@ -8,7 +8,7 @@ import { type Change, change, changeInBackground } from '../common/change.ts'
 import type { Environment } from '../common/environment.ts'
 import { claimGroup, existingGroup, findGroup } from '../common/namespace.ts'
 import { isSameTarget, listOfTarget } from '../consumer/partitions.ts'
-import { assign, msUntilAssignment, raiseEpoch, reconcile } from './assignment.ts'
+import { assign, awaitsState, msUntilAssignment, raiseEpoch, reconcile } from './assignment.ts'
 import {
   firstEpoch,
   type GroupScope,
@@ -20,7 +20,7 @@ import {
 } from './group.ts'
 import { chartOf, dropIdleChart, sendEvent } from './host.ts'
 import { memberRecord, memberTombstones } from './records.ts'
-import { missingState, noteNewTopics } from './state.ts'
+import { missingState, noteNewTopics, type Starts } from './state.ts'
 
 export const JOINING = 0
 export const LEAVING = -1
@@ -103,9 +103,10 @@ function continueMembership(
   const isUnchecked = hasNewTopics || group.checkedVersion !== env.metadataVersion()
   const hasNewMetadata = () => env.metadataHash(subscribedTopics(group)) !== group.metadataHash
   if (hasNewTopics || (isUnchecked && hasNewMetadata())) raiseEpoch(scope, c)
-  if (msUntilAssignment(scope) === 0) assign(scope, c)
+  const starts = isUnchecked ? checkState(scope, c) : []
+  if (msUntilAssignment(scope) === 0 && (hasNewTopics || !awaitsState(scope))) assign(scope, c)
   if (isUnchecked || memberEpoch !== group.assignmentEpoch) reconcile(scope, c, member)
-  if (isUnchecked) checkState(scope, c)
+  beginInitializing(scope, c, starts)
   c.afterwards(() => renewSession(scope, member))
   const knowsAssignment =
     request.subscribedTopicNames === null &&
@@ -134,8 +135,8 @@ function subscribe({ group }: GroupScope, c: Change, { member, request }: Sender
   return hasNewTopics
 }
 
-/** Begins to initialize the subscribed partitions that have no state. */
-function checkState(scope: GroupScope, c: Change): void {
+/** @returns the subscribed partitions that have no state */
+function checkState(scope: GroupScope, c: Change): Starts {
   const { env, group } = scope
   const starts = missingState(scope)
   const since = group.stateMissingSince ?? env.clock.monotonic()
@@ -143,9 +144,13 @@ function checkState(scope: GroupScope, c: Change): void {
     checkedVersion: env.metadataVersion(),
     stateMissingSince: starts.length > 0 ? since : undefined,
   })
+  return starts
+}
+
+function beginInitializing(scope: GroupScope, c: Change, starts: Starts): void {
   if (starts.length === 0 || chartOf(scope).getSnapshot().hasTag('busy')) return
   noteNewTopics(scope, c, starts)
-  c.afterwards(() => sendEvent(group, 'stateMissing'))
+  c.afterwards(() => sendEvent(scope.group, 'stateMissing'))
 }
 
 /**

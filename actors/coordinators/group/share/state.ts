@@ -11,7 +11,7 @@ import type { TopicView } from '../../../metadata/image.ts'
 import { isServing } from '../../base/shard.ts'
 import { type SharePartitionKey, UNKNOWN } from '../../share-state/types.ts'
 import { type Change, change, changeNow, onceCommitted } from '../common/change.ts'
-import { raiseEpoch } from './assignment.ts'
+import { isAssignmentAhead, raiseEpoch } from './assignment.ts'
 import {
   ascending,
   type GroupScope,
@@ -111,7 +111,8 @@ export async function initializeState(
   )
   changeNow(shard, groupId, (c) => {
     note(scope, c, { starts: initialized, as: 'initialized' })
-    if (initialized.length > 0 && group.members.size > 0) raiseEpoch(scope, c)
+    const isAssignable = initialized.length > 0 && group.members.size > 0
+    if (isAssignable && !isAssignmentAhead(group)) raiseEpoch(scope, c)
   })
   if (failure !== undefined) throw failure
 }

@@ -124,6 +124,42 @@ test('an added partition starts at offset 0, and a deleted topic is taken away',
   assert.equal((await s.beat('a')).partitions, [])
 })
 
+test('an added partition takes one epoch, unless its state takes longer than the assignment interval', async () => {
+  const s = await withOneMember()
+  async function grow(partitions: number, stateMs: number) {
+    await s.on.clock.advance(5_000)
+    await s.grow(partitions)
+    const first = await s.beat('a')
+    await s.on.clock.advance(stateMs)
+    const waiting = await s.beat('a')
+    await s.finish()
+    await s.on.clock.advance(1_000)
+    const last = await s.beat('a')
+    assert.equal(last.partitions, upTo(partitions))
+    return [first, waiting, last].map(({ memberEpoch }) => memberEpoch)
+  }
+  assert.equal(await grow(3, 999), [3, 3, 4])
+  assert.equal(await grow(4, 1_000), [4, 5, 6])
+})
+
+test('partitions that get their state while a large assignment is computed are assigned by the next', async () => {
+  const s = await withOneMember({ 'group.share.assignment.interval.ms': 0 })
+  await s.grow(5_000)
+  await s.beat('a')
+  while (s.calls.length < 4_998) await s.finish()
+  await s.finish()
+  await s.grow(5_001)
+  await s.beat('a')
+  await s.finish()
+  for (const _ of upTo(4)) {
+    await s.on.clock.advance(1_000)
+    await s.beat('a')
+  }
+  assert.is((await s.join('a')).partitions?.length, 5_001)
+})
+
+const upTo = (count: number) => [...Array(count).keys()]
+
 test('an added partition starts at 0 in every attempt, and the others never do', async () => {
   const s = await shareGroupStage({ 'group.share.assignment.interval.ms': 0 })
   await s.join('a')
@@ -273,8 +309,6 @@ test('200 members that come and go settle within two heartbeats, across ten fail
     for (const afterMs of [25_000, 25_000]) await beatAll(afterMs)
   }
 })
-
-const upTo = (count: number) => [...Array(count).keys()]
 
 test('the assignor shares partitions evenly, and moves none without a reason', () => {
   const next = splitmix32(1)
