@@ -4,6 +4,7 @@
  */
 import { type SharePartitionEvent, sharePartition } from '../../machines/share-partition.ts'
 import { invariant, present } from '../common/invariant.ts'
+import { storesNothing } from '../coordinators/share-state/persister.ts'
 import type { Persister } from '../coordinators/share-state/types.ts'
 import type { Standing } from '../hosting/census.ts'
 import { hostChart } from '../hosting/host-chart.ts'
@@ -38,7 +39,8 @@ export function hostSharePartitions(ports: SharePorts) {
     attach(entry: SessionEntry, replica: Partition): void {
       const { groupId } = entry.session
       const loaded = find(groupId, replica)
-      loaded?.actor.send({ type: 'sessionJoined' })
+      // A new session makes the chart compare its state with the stored one.
+      if (!storesNothing(ports)) loaded?.actor.send({ type: 'sessionJoined' })
       entry.share = loaded ?? load(ports, { groupId, replica }, shares)
       entry.share.entries.add(entry)
     },
@@ -151,7 +153,8 @@ function review(share: SharePartition): void {
   }
   if (checkLeadership(share) === undefined) return
   archive(share)
-  if (isIdle(share)) share.actor.send({ type: 'idle' })
+  // Without stored state, the progress exists only here.
+  if (isIdle(share) && !storesNothing(share.ports)) share.actor.send({ type: 'idle' })
 }
 
 export function detach(entry: SessionEntry): void {

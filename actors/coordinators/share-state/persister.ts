@@ -46,6 +46,9 @@ const noOpClasses: ReadonlySet<string | null> = new Set([
   'org.apache.kafka.server.share.persister.NoOpStatePersister',
 ])
 
+export const storesNothing = ({ config }: NodePorts<'config'>): boolean =>
+  noOpClasses.has(config.text(CLASS_KEY))
+
 /** Stores nothing, so a share partition starts at share.auto.offset.reset whenever it is loaded. */
 const noOpPersister: Persister = {
   async initialize() {},
@@ -64,7 +67,7 @@ export function createPersister(
   ports: PersisterPorts,
   local: Persister,
 ): Persister & { stop(): void } {
-  if (noOpClasses.has(ports.config.text(CLASS_KEY))) {
+  if (storesNothing(ports)) {
     ports.log.warn(
       {},
       `the progress of share groups is not stored; to store it, remove ${CLASS_KEY}`,

@@ -39,6 +39,18 @@ test('members share a partition, and only released records come again', () =>
     assert.is(await a.peek(), '')
   }))
 
+test('with the no-op persister, the progress outlasts the last session', () =>
+  withQueue(
+    { cluster: { config: { 'group.share.persister.class.name': '' } } },
+    async ({ add, member }) => {
+      const [a, b] = [member('a'), member('b')]
+      await add(2)
+      assert.is(await a.take(), '0-1#1')
+      await a.close([range(0, 0, ACCEPT)])
+      assert.is(await b.take(), '1-1#2')
+    },
+  ))
+
 test('a lock times out when the clock jumps, unless it was renewed', () =>
   withQueue({}, async ({ add, member, cluster }) => {
     const [a, b] = [member('a'), member('b')]
