@@ -78,7 +78,7 @@ export function compileAdapter(version: string): void {
 
 /** @returns `Class#method` for all methods that ask for a cluster */
 export function listMethods({ name, version }: Module): string[] {
-  const kept = join(cache, `${name}-${version}.txt`)
+  const kept = join(adapterOf(version), `${name}.txt`)
   if (!existsSync(kept)) {
     const jar = join(kafkaTestLibs, version, `${name}-${version}-test.jar`)
     const args = [...QUICK_JVM, '-cp', classPath(version), 'samsa.Main', 'list', jar]

@@ -20,7 +20,7 @@ const verdictOf = (method: string, outcome: Run['outcome'], run = '1') =>
 test('a test may fail only if the list has its class, its method or its cluster', () => {
   const listed = [
     verdictOf('Metrics#any', 'failed'),
-    verdictOf('Topics#counts', 'failed'),
+    verdictOf('Topics$Batched#counts', 'failed'),
     verdictOf('Topics#lists', 'failed', '2'),
   ]
   assert.equal(listed, Array(3).fill('not applicable'))

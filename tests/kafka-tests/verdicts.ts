@@ -38,7 +38,8 @@ export function judge(
   { method, run, outcome, why }: Run,
 ): { verdict: Verdict; why: string } {
   if (outcome === 'disabled') return { verdict: 'not applicable', why: 'Kafka has disabled it' }
-  const name = shortName(method)
+  // A nested class repeats the tests of its outer class with other settings.
+  const name = shortName(method).replace(/\$\w+#/, '#')
   const reason = [`${name}[${run}]`, name, name.replace(/#.*/, '')]
     .map((entry) => reasons.get(entry))
     .find(Boolean)
