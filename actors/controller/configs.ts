@@ -14,6 +14,7 @@ import {
   brokerConfigDefinition,
   clientMetricsDefinitions,
   groupDefinitions,
+  overriddenBy,
   topicConfigDefinition,
 } from '../config/definitions.ts'
 import { validateClientMetrics, validateGroupConfigs } from '../config/group-config.ts'
@@ -121,12 +122,13 @@ function alterAll<R extends Resource>(
 
 /**
  * Kafka may have stored a configuration that 4.4 no longer has, such as `message.format.version`, or
- * one that Samsa takes only from a broker's file. It does not block other changes.
+ * one that Samsa takes only from a broker's file. Earlier releases of Samsa have stored settings of a
+ * listener that are refused today. None of these blocks other changes.
  */
 function withoutInherited(of: ConfigResource, values: Values, touched: Set<string>): Values {
-  const canBeSet = (name: string) =>
-    of.type === 'broker' ? !isOnlyForFile(name) : definitionOf(of, name)
-  return new Map([...values].filter(([name]) => touched.has(name) || canBeSet(name)))
+  const isChecked = (name: string) =>
+    of.type === 'broker' ? !isOnlyForFile(name) && !overriddenBy(name) : definitionOf(of, name)
+  return new Map([...values].filter(([name]) => touched.has(name) || isChecked(name)))
 }
 
 const keyOf = ({ resourceType, resourceName }: Resource): string =>

@@ -57,6 +57,22 @@ test('a configuration that Kafka 4 has removed blocks no other change, and can o
   assert.equal(valuesOf(it, 'topic', 't'), { 'retention.ms': '5' })
 })
 
+test("a listener's setting that an earlier release has accepted blocks no other change", async () => {
+  const it = await withTopic()
+  for (const [resourceName, name, value] of [
+    ['', 'listener.name.a.ssl.keystore.location', '/k'],
+    ['7', 'listener.name.a.max.connections', 'many'],
+  ] as const) {
+    await it.controller.write(() => ({
+      records: [{ type: 'ConfigRecord', resourceType: brokerType, resourceName, name, value }],
+      answer: undefined,
+    }))
+    assert.is(await alter(it, brokerType, resourceName, ['log.retention.ms', set, '5']), 'NONE')
+    assert.is(await alter(it, brokerType, resourceName, [name, set, value]), 'INVALID_REQUEST')
+    assert.is(await alter(it, brokerType, resourceName, [name, remove, null]), 'NONE')
+  }
+})
+
 test('single configurations are set, appended to, subtracted from and deleted', async () => {
   const it = await withTopic()
   assert.is(await alter(it, topicType, 't', ['retention.ms', set, '5']), 'NONE')
