@@ -58,8 +58,14 @@ function checkWithFile({ configs }: Changed, { config }: ConfigForwarder): strin
       return null
     values.set(name, value)
   }
+  const why = brokenRule(withValues(config, values))
+  // A default of the cluster may break a rule already. That must not block a throttle, for example.
+  return why === brokenRule(config) ? null : why
+}
+
+function brokenRule(config: Parameters<typeof checkBrokerRules>[0]): string | null {
   try {
-    checkBrokerRules(withValues(config, values))
+    checkBrokerRules(config)
     return null
   } catch (why) {
     if (why instanceof KafkaError) return why.message
