@@ -10,7 +10,7 @@ import type { Config } from './config.ts'
 import { brokerConfigDefinition, overriddenBy } from './definitions.ts'
 import { layeredConfig } from './layered-config.ts'
 import type { Definition } from './types.ts'
-import { checkedValue } from './validation.ts'
+import { checkedValue, holdsPrivateKey } from './validation.ts'
 
 /** Nodes read these only when they start. Kafka can change them at run time, except the logins of a listener. */
 const boundAtStart =
@@ -107,7 +107,14 @@ export function validateBrokerConfigs(
   asInvalidRequest(() => {
     for (const [name, value] of values) {
       const definition = brokerConfigDefinition(overriddenBy(name) ?? name)
-      if (definition !== undefined) checkedValue(definition, value)
+      if (definition === undefined) continue
+      if (definition.type !== 'password' && holdsPrivateKey(value)) {
+        refuse(
+          'INVALID_REQUEST',
+          `${name}: the value is a private key; save it in a file, and name that file here`,
+        )
+      }
+      checkedValue(definition, value)
     }
     checkTogether(values, config)
   })

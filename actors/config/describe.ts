@@ -21,6 +21,7 @@ import type { NodeConfigName } from './names.ts'
 import { asParsed } from './spelling.ts'
 import { inheritedTopicConfig } from './topic-config.ts'
 import type { ConfigType, Definition } from './types.ts'
+import { holdsPrivateKey } from './validation.ts'
 
 /** The codes of `ConfigSource` in DescribeConfigs. */
 export const configSources = {
@@ -125,8 +126,12 @@ export function topicConfigDescriber(
 
 const typeOf = (name: string) => brokerConfigDefinition(overriddenBy(name) ?? name)?.type
 
-/** The values of passwords are never shown, nor those of names that Kafka does not know. */
-const isSensitive = (name: string): boolean => (typeOf(name) ?? 'password') === 'password'
+/**
+ * The values of passwords are never shown, nor those of names that Kafka does not know, nor a private
+ * key that an earlier release has accepted in place of the name of its file.
+ */
+const isSensitive = (name: string, values: string[] = []): boolean =>
+  (typeOf(name) ?? 'password') === 'password' || values.some(holdsPrivateKey)
 
 function describeBrokerConfig(
   config: LayeredConfig,
@@ -149,7 +154,8 @@ function describeBrokerConfig(
 /** The setting of one listener, or an unknown one, which may be the secret of a plug-in. */
 function describeForeignConfig(config: LayeredConfig, name: string): DescribedConfig {
   const type = typeOf(name)
-  const sensitive = isSensitive(name)
+  const values = config.layers(name).map(({ value }) => value)
+  const sensitive = isSensitive(name, values)
   const synonyms = synonymsOf(config, name, sensitive)
   return {
     name,
@@ -181,7 +187,7 @@ export const isThrottle = (name: string): boolean =>
 /** The dynamic values that apply to all brokers (resource name ''). */
 export function describeClusterConfigs(values: ReadonlyMap<string, string>): DescribedConfig[] {
   return [...values].map(([name, value]) => {
-    const sensitive = isSensitive(name)
+    const sensitive = isSensitive(name, [value])
     const shown = sensitive ? null : value
     return {
       name,

@@ -186,3 +186,5 @@ export function checkedValue({ name, type, bound }: Definition, text: string): C
   if (bound !== null) checkBound(name, value, bound)
   return value
 }
+
+export const holdsPrivateKey = (value: string): boolean => value.includes('PRIVATE KEY-----')

@@ -1,5 +1,7 @@
 /** Keys and certificates as text (RFC 7468), as people paste them into property files. */
+
 import { readFileSync } from 'node:fs'
+import { holdsPrivateKey } from '../../actors/config/validation.ts'
 import { misconfigured } from './config-error.ts'
 import { decodeText, trimmedLines } from './file-text.ts'
 
@@ -41,6 +43,6 @@ export const isRestOfPem = (text: string): boolean => /-----(BEGIN|END) /.exec(t
  * @throws ConfigError
  */
 export function refuseKeyIn(name: string, value: string): void {
-  if (!value.includes('PRIVATE KEY-----')) return
+  if (!holdsPrivateKey(value)) return
   misconfigured(`${name}: the value is a private key; save it in a file, and name that file here`)
 }

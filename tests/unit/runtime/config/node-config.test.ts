@@ -284,6 +284,9 @@ test('dynamic broker configurations are refused as in Kafka', () => {
   assert.is(attempt({ 'ssl.keystore.location': '/k' }, false), 'INVALID_REQUEST')
   assert.is(attempt({ 'listener.name.a.ssl.keystore.location': '/k' }, false), 'accepted')
   assert.is(attempt({ 'listener.name.a.ssl.keystore.location': '/k' }, true), 'INVALID_REQUEST')
+  const key = '-----BEGIN PRIVATE KEY-----'
+  assert.is(attempt({ 'listener.name.a.ssl.keystore.location': key }, false), 'INVALID_REQUEST')
+  assert.is(attempt({ 'listener.name.a.ssl.keystore.key': key }, false), 'accepted')
   assert.is(attempt({ 'listener.name.a.max.connections': '5' }, true), 'accepted')
   assert.is(attempt({ 'listener.name.a.max.connections': 'many' }, true), 'INVALID_REQUEST')
   assert.is(attempt({ listeners: 'PLAINTEXT://:1' }, true), 'INVALID_REQUEST')

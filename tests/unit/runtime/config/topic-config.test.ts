@@ -8,6 +8,7 @@ import * as assert from 'uvu/assert'
 import { brokerDefinitions, topicDefinitions } from '../../../../actors/config/definitions.ts'
 import {
   describeBrokerConfigs,
+  describeClusterConfigs,
   describeGroupConfigs,
   topicConfigDescriber,
 } from '../../../../actors/config/describe.ts'
@@ -204,6 +205,15 @@ test('the setting of one listener is described like the one that it overrides', 
     ['/a', '/all'],
   )
   assert.not.match(JSON.stringify(all), 'hunter2')
+})
+
+test('a private key that was stored in place of the name of its file is not described', () => {
+  const stored = map({
+    'listener.name.a.ssl.keystore.location': '-----BEGIN PRIVATE KEY----- hunter2',
+  })
+  const config = layeredConfig(map({}), () => ({ clusterDefaults: stored, broker: undefined }))
+  assert.not.match(JSON.stringify(describeBrokerConfigs(config)), 'hunter2')
+  assert.not.match(JSON.stringify(describeClusterConfigs(stored)), 'hunter2')
 })
 
 test("a group's internal configurations are described once they are set", () => {
