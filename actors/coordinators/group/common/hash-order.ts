@@ -9,6 +9,8 @@ import { javaHash } from '../../base/partition.ts'
 const FACTOR_HIGH = 0x9e37_79b9
 const FACTOR_LOW = 0x7f4a_7c15
 const SLOTS_PER_ENTRY = 0.75
+/** More stay in the order of their creation, because ordering them cannot pause for other requests. */
+const ENTRIES_MAX = 1_000
 
 type Entry<Value> = { value: Value; older: Entry<Value> | undefined }
 
@@ -18,7 +20,10 @@ function slotOf(id: string, bits: number): number {
   return high >>> (32 - bits)
 }
 
-export function* inHashOrder<Value>(byId: ReadonlyMap<string, Value>): Generator<Value> {
+export const inHashOrder = <Value>(byId: ReadonlyMap<string, Value>): Iterable<Value> =>
+  byId.size > ENTRIES_MAX ? byId.values() : bySlots(byId)
+
+function* bySlots<Value>(byId: ReadonlyMap<string, Value>): Generator<Value> {
   const bits = Math.max(1, Math.ceil(Math.log2(byId.size * SLOTS_PER_ENTRY)))
   const slots = new Array<Entry<Value> | undefined>(2 ** bits)
   for (const [id, value] of byId) {
