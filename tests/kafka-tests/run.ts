@@ -1,40 +1,49 @@
 /** `npm run kafka-tests`: runs Apache Kafka's own integration tests against this checkout. */
-import { execFileSync } from 'node:child_process'
-import { appendFileSync, existsSync, readFileSync, rmSync } from 'node:fs'
-import { availableParallelism } from 'node:os'
+import { execFileSync, spawnSync } from 'node:child_process'
+import { mkdirSync } from 'node:fs'
+import { availableParallelism, constants } from 'node:os'
 import { join } from 'node:path'
-import Table from 'cli-table3'
 import { Command } from 'commander'
+import { signals } from '../../cli/common/signals.ts'
+import { lockFile } from '../../runtime/system/disk/node-lock.ts'
 import { root } from '../real/support/processes.ts'
 import { firstPortOf, PORT_RANGES, range } from '../support/ports.ts'
+import { isNamed, type Method, meantBy } from './names.ts'
+import { printReport } from './report.ts'
+import { openResults, type Results } from './results.ts'
 import {
   cache,
   compileAdapter,
   kafkaCommand,
   listMethods,
-  type Module,
   modules,
   play,
   type Run,
   type Share,
   samsaCommand,
 } from './suite.ts'
-import { judge, PAGE, readReasons, shortName, staleEntries, type Verdict } from './verdicts.ts'
-
-type Method = { module: Module; method: string }
-/** The runs of each method. */
-type Results = Map<string, Run[]>
+import { judge, PAGE, readReasons, shortName, staleEntries } from './verdicts.ts'
 
 const JOBS_MAX = 8
 /** A JVM needs seconds to start, and a long share would be left over at the end. */
 const METHODS_PER_JVM = 20
 
+const MORE_HELP = `
+Modules: ${modules.map(({ name }) => name).join(', ')}
+
+Exit code: 0 if no test has failed, 1 if one has, 2 if the tests could not start.
+
+Examples:
+  npm run kafka-tests -- MetadataRequestTest#testClusterIdIsValid
+  npm run -s kafka-tests -- --resume --json > results.jsonl`
+
 const program = new Command('npm run kafka-tests --')
   .description(
-    "Runs Apache Kafka's own integration tests against this checkout. Needs Java 17 and Maven.",
+    "Runs Apache Kafka's own integration tests against this checkout. Needs a JDK 17 and Maven.",
   )
   .argument('[words...]', 'only these modules, and the tests whose Class#method contains a word')
-  .option('--resume', 'keep the results of the last run, and run only the missing methods')
+  .option('--list', 'print the names of the methods, and run nothing')
+  .option('--resume', 'keep the earlier results, and run only the missing methods')
   .option('--again', 'like --resume, but also repeat the methods that have failed')
   .option('--kafka', 'start real Kafka nodes, to see whether a failure is the fault of Samsa')
   .option(
@@ -43,34 +52,80 @@ const program = new Command('npm run kafka-tests --')
     Number,
     Math.min(JOBS_MAX, 2 * availableParallelism() + 1),
   )
-  .option('--json', 'print each run as a line of JSON, instead of the table')
-  .addHelpText('after', '\nExample:\n  npm run kafka-tests -- TopicCommandTest#testCreate')
+  .option('--json', 'print a line of JSON for each test and cluster, instead of the table')
+  .addHelpText('after', MORE_HELP)
+  .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : 2))
   .parse()
 const options = program.opts<{
+  list?: true
   resume?: true
   again?: true
   kafka?: true
   jobs: number
   json?: true
 }>()
+
+function refuse(why: string): never {
+  return program.error(`error: ${why}`)
+}
+
+// npm keeps an option that stands before `--`. Without its --resume, a run would delete the results.
+for (const name of program.options.map((option) => option.name())) {
+  if (process.env[`npm_config_${name}`] === 'true' && program.getOptionValueSource(name) !== 'cli')
+    refuse(`npm has taken --${name} for itself. Write: npm run kafka-tests -- --${name}`)
+}
 if (!Number.isInteger(options.jobs) || options.jobs < 1 || options.jobs > JOBS_MAX) {
-  program.error(`error: --jobs takes a number from 1 to ${JOBS_MAX}`)
+  refuse(`--jobs takes a number from 1 to ${JOBS_MAX}`)
 }
 
 const folder = join(cache, options.kafka ? 'kafka' : 'samsa')
-const resultsFile = join(folder, 'results.jsonl')
 const listed = readReasons()
 /** Kafka has the plug-ins that Samsa lacks, so its outcomes are shown as they are. */
 const reasons = options.kafka ? new Map() : listed
 const hasFailed = (run: Run) => judge(reasons, run).verdict === 'failed'
+const counted = ({ length }: Method[]) => `${length} ${length === 1 ? 'method' : 'methods'}`
 
-/** A line has all runs of one method, and replaces the earlier lines of that method. */
-function keptResults(): Results {
-  const lines = existsSync(resultsFile)
-    ? readFileSync(resultsFile, 'utf8').split('\n').slice(0, -1)
-    : []
-  const all = new Map(lines.map((line) => JSON.parse(line) as [string, Run[]]))
-  return new Map([...all].filter(([, runs]) => !(options.again && runs.some(hasFailed))))
+/** The program that fails has printed its own message. */
+function attempt<T>(step: () => T, advice: string): T {
+  try {
+    return step()
+  } catch (error) {
+    if (!(error instanceof Error && 'status' in error)) throw error
+    if (error.status === null || error.status === 130) process.exit(130)
+    return refuse(advice)
+  }
+}
+
+function prepare(): Method[] {
+  for (const tool of ['java', 'javac']) {
+    if (spawnSync(tool, ['-version']).status !== 0)
+      refuse(`${tool} is not on the PATH, or does not start. Install a JDK 17.`)
+  }
+  console.error('Preparing the jars and the adapter. The first time, this takes some minutes.')
+  const download = join(root, 'tests/support/peers/kafka.sh')
+  attempt(
+    () => execFileSync(download, { stdio: ['ignore', 'ignore', 2] }),
+    "could not download Kafka's jars. This needs Maven (mvn), and access to Maven Central.",
+  )
+  return attempt(() => {
+    for (const { version } of modules) compileAdapter(version)
+    return modules.flatMap((module) => listMethods(module).map((method) => ({ module, method })))
+  }, 'could not build the adapter. It needs java and javac of a JDK 17.')
+}
+
+function choose(all: Method[], words: string[]): Method[] {
+  const stale = staleEntries(
+    listed,
+    all.map(({ method }) => method),
+  )
+  if (stale.length > 0) refuse(`${PAGE} lists tests that do not exist: ${stale.join(', ')}`)
+  const unknown = words.find((word) => !all.some((each) => isNamed(word, each)))
+  if (unknown !== undefined) {
+    const meant = meantBy(unknown, all)
+    const advice = meant ? `Did you mean ${meant}?` : '--list prints the names.'
+    refuse(`no test with a cluster has ${unknown} in its name. ${advice}`)
+  }
+  return all.filter((each) => words.length === 0 || words.some((word) => isNamed(word, each)))
 }
 
 function sharesOf(methods: Method[], jobs: number): Share[] {
@@ -84,13 +139,22 @@ function sharesOf(methods: Method[], jobs: number): Share[] {
   return shares
 }
 
-async function playAll(methods: Method[], jobs: number, results: Results): Promise<void> {
+async function playAll(methods: Method[], results: Results, wasRepeated: boolean): Promise<void> {
+  if (methods.length === 0) return
   const nodeCommand = options.kafka ? kafkaCommand : samsaCommand
-  const queue = sharesOf(methods, jobs)
+  const jobsMax = wasRepeated ? 1 : options.jobs
+  const queue = sharesOf(methods, jobsMax)
+  const jobs = Math.min(jobsMax, queue.length)
+  const verb = wasRepeated ? 'Repeating' : 'Running'
+  console.error(
+    `${verb} ${counted(methods)} on ${options.kafka ? 'Kafka' : 'Samsa'}, ${jobs} at a time.`,
+  )
   let done = 0
   function onMethod(method: string, runs: Run[]) {
-    results.set(method, runs)
-    appendFileSync(resultsFile, `${JSON.stringify([method, runs])}\n`)
+    results.set(
+      method,
+      runs.map((run) => ({ ...run, wasCrowded: jobs > 1, wasRepeated })),
+    )
     const hasPassed = runs.some((run) => judge(reasons, run).verdict === 'passed')
     const verdict = runs.some(hasFailed) ? 'FAILED' : hasPassed ? 'ok' : 'n/a'
     console.error(`${++done}/${methods.length}  ${verdict.padEnd(6)}  ${shortName(method)}`)
@@ -104,67 +168,55 @@ async function playAll(methods: Method[], jobs: number, results: Results): Promi
   await Promise.all(Array.from({ length: jobs }, (_, job) => work(job)))
 }
 
-function report(methods: Method[], results: Results, repeated: Method[]): void {
-  const judged = methods.flatMap((each) =>
-    (results.get(each.method) ?? []).map((run) => ({
-      module: each.module.name,
-      ...run,
-      ...judge(reasons, run),
-      wasRepeated: repeated.includes(each),
-    })),
+async function runAll(chosen: Method[]): Promise<Results> {
+  mkdirSync(cache, { recursive: true })
+  const lock = lockFile(`${folder}.lock`)
+  if (typeof lock === 'string') refuse(`${lock} already runs the tests in this checkout`)
+  process.once('exit', () => lock.release())
+  for (const signal of signals) {
+    process.once(signal, () => {
+      console.error('\nStopped. To continue, give the same command with --resume.')
+      process.exit(128 + constants.signals[signal])
+    })
+  }
+
+  // The results of other methods stay, because a long run may still be continued.
+  const names = new Set(chosen.map(({ method }) => method))
+  const results = openResults(
+    folder,
+    (method, runs) =>
+      !names.has(method) || (options.again ? !runs.some(hasFailed) : options.resume === true),
   )
-  const failed = judged.filter(({ verdict }) => verdict === 'failed')
-  if (failed.length > 0) process.exitCode = 1
-  if (options.json) {
-    for (const run of judged) console.log(JSON.stringify(run))
-    return
-  }
-  for (const { method, run, cluster, why, folder: nodes } of failed) {
-    console.log(`\n${shortName(method)}[${run}] ${cluster}\n  ${why.split('\n')[0]?.slice(0, 300)}`)
-    if (nodes !== '') console.log(`  logs: ${nodes}`)
-  }
-  for (const { method } of repeated) {
-    if (!results.get(method)?.some(hasFailed))
-      console.log(`passed only alone: ${shortName(method)}`)
-  }
-  const verdicts: Verdict[] = ['passed', 'failed', 'not applicable']
-  const table = new Table({ head: ['module', ...verdicts], style: { head: [], border: [] } })
-  for (const name of [...new Set(judged.map(({ module }) => module)), 'all']) {
-    const own = judged.filter(({ module }) => name === 'all' || module === name)
-    table.push([
-      name,
-      ...verdicts.map((each) => own.filter(({ verdict }) => verdict === each).length),
-    ])
-  }
-  console.log(
-    `\n${table}\nA test counts once for each of its clusters. --json prints whole stack traces.`,
+  const kept = chosen.filter(({ method }) => results.of(method))
+  if (kept.length > 0) console.error(`Keeping the earlier results of ${counted(kept)}.`)
+  const missing = chosen.filter(({ method }) => !results.of(method))
+  await playAll(missing, results, false)
+  // Some tests allow a broker only a second, which a machine that runs several clusters cannot promise.
+  const doubtful = chosen.filter(({ method }) =>
+    results.of(method)?.some((run) => run.wasCrowded && hasFailed(run)),
   )
+  await playAll(doubtful, results, true)
+  return results
 }
 
-console.error('Preparing the jars and the adapter.')
-execFileSync(join(root, 'tests/support/peers/kafka.sh'), { stdio: ['ignore', 'ignore', 2] })
-for (const { version } of modules) compileAdapter(version)
-const all = modules.flatMap((module) => listMethods(module).map((method) => ({ module, method })))
-const stale = staleEntries(
-  listed,
-  all.map(({ method }) => method),
-)
-if (stale.length > 0)
-  program.error(`error: ${PAGE} lists tests that do not exist: ${stale.join(', ')}`)
-const words = program.args
-const has = (word: string, { module, method }: Method) =>
-  module.name === word || shortName(method).includes(word)
-const unknown = words.find((word) => !all.some((each) => has(word, each)))
-if (unknown !== undefined) program.error(`error: no test has ${unknown} in its name`)
-const chosen = all.filter((each) => words.length === 0 || words.some((word) => has(word, each)))
+// A reader such as `head` may leave early.
+process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+  if (error.code !== 'EPIPE') throw error
+})
 
-if (!options.resume && !options.again) rmSync(folder, { recursive: true, force: true })
-const results = keptResults()
-const missing = chosen.filter(({ method }) => !results.has(method))
-await playAll(missing, options.jobs, results)
-// Some tests allow a broker only a second, which a machine that runs several clusters cannot promise.
-const wasCrowded = options.jobs > 1 && missing.length > 1
-const repeated = missing.filter(({ method }) => wasCrowded && results.get(method)?.some(hasFailed))
-if (repeated.length > 0) console.error('Repeating the failed methods alone.')
-await playAll(repeated, 1, results)
-report(chosen, results, repeated)
+const chosen = choose(prepare(), program.args)
+if (options.list) {
+  for (const { method } of chosen) console.log(shortName(method))
+} else {
+  const results = await runAll(chosen)
+  const judged = chosen.flatMap(({ module, method }) =>
+    (results.of(method) ?? []).map((run) => ({
+      module: module.name,
+      ...run,
+      ...judge(reasons, run),
+    })),
+  )
+  if (judged.some(({ verdict }) => verdict === 'failed')) process.exitCode = 1
+  if (options.json) for (const run of judged) console.log(JSON.stringify(run))
+  else printReport(judged)
+}

@@ -1,5 +1,5 @@
 /** Compiles the adapter, and runs Kafka's test methods in a JVM. */
-import { execFileSync, spawn } from 'node:child_process'
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import {
   closeSync,
@@ -87,6 +87,12 @@ export function listMethods({ name, version }: Module): string[] {
   return [...new Set(readFileSync(kept, 'utf8').trim().split('\n'))].sort()
 }
 
+const running = new Set<ChildProcess>()
+// A JVM then kills its nodes. Otherwise it would go on with its methods after this process has ended.
+process.once('exit', () => {
+  for (const jvm of running) jvm.kill()
+})
+
 /** A method that the JVM has not finished gets one failed run. */
 export async function play(
   { version, methods }: Share,
@@ -108,7 +114,8 @@ export async function play(
     stdio: ['ignore', 'pipe', errors],
   })
   closeSync(errors)
-  const ended = once(jvm, 'close')
+  running.add(jvm)
+  const ended = once(jvm, 'close').finally(() => running.delete(jvm))
   const open = new Map(methods.map((method): [string, Run[]] => [method, []]))
   for await (const line of createInterface(jvm.stdout!)) {
     const told = JSON.parse(line) as Run | { done: string }
