@@ -5,7 +5,7 @@
 import { type SharePartitionEvent, sharePartition } from '../../machines/share-partition.ts'
 import { invariant, present } from '../common/invariant.ts'
 import { storesNothing } from '../coordinators/share-state/persister.ts'
-import type { Persister } from '../coordinators/share-state/types.ts'
+import { type Persister, UNKNOWN } from '../coordinators/share-state/types.ts'
 import type { Standing } from '../hosting/census.ts'
 import { hostChart } from '../hosting/host-chart.ts'
 import { leaderLog, type Partition } from '../replica/state/partition.ts'
@@ -139,7 +139,8 @@ async function reset(share: SharePartition, stateEpoch: number): Promise<SharePa
     nowMs: dataClock.now(),
   })
   share.flight = restored(startOffset, [])
-  const state = { startOffset, deliveryCompleteCount: 0, stateBatches: [] }
+  // By the missing count, the coordinator knows that nothing was acknowledged yet.
+  const state = { startOffset, deliveryCompleteCount: UNKNOWN, stateBatches: [] }
   await persister.write(key, { stateEpoch, leaderEpoch, ...state })
   return { type: 'startOffsetStored' }
 }

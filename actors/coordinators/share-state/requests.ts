@@ -60,8 +60,8 @@ export const answering = (env: Environment): Persister => ({
     checkLeaderEpoch(entry.state, write.leaderEpoch)
     checkStateEpoch(entry.state, write.stateEpoch)
     checkExists(env.image(), key)
-    const isFirst = entry.state.startOffset === UNKNOWN && write.stateBatches.length === 0
-    store(shard, recordOf(env, entry, write))
+    const isFirst = entry.state.startOffset === UNKNOWN && isOfFirstFetch(write)
+    store(shard, recordOf(env, entry, isFirst ? { ...write, deliveryCompleteCount: 0 } : write))
     entry.isUnacknowledged = isFirst
     await committed(shard)
   },
@@ -82,6 +82,10 @@ export const answering = (env: Environment): Persister => ({
     return { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount }
   },
 })
+
+/** No leader of Kafka writes a start offset with neither batches nor a count. */
+const isOfFirstFetch = ({ startOffset, stateBatches, deliveryCompleteCount }: StateWrite) =>
+  startOffset !== UNKNOWN && stateBatches.length === 0 && deliveryCompleteCount === UNKNOWN
 
 function locate({ topic }: Environment, key: SharePartitionKey, { leader = 0, state = 0 } = {}) {
   const id = coordinatorKey(key)

@@ -117,7 +117,7 @@ scenario(
   async (s) => {
     const summary = () => s.outcome(s.persister.summary(s.key))
     await s.initialize()
-    await s.write({ startOffset: 7 })
+    await s.write({ startOffset: 7, deliveryCompleteCount: -1 })
     assert.equal(await s.read(1), { stateEpoch: 1, startOffset: 7, stateBatches: [] })
     const epochs = { stateEpoch: 1, leaderEpoch: 1 }
     assert.equal(await summary(), { ...epochs, startOffset: -1, deliveryCompleteCount: -1 })
