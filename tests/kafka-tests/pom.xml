@@ -37,6 +37,8 @@
       <id>4.3.1</id>
       <properties><kafka.version>4.3.1</kafka.version></properties>
       <dependencies>
+        <!-- Kafka's filter, which leaves out the tests that it has marked as flaky. -->
+        <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-test-common-util</artifactId><version>${kafka.version}</version></dependency>
         <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients-integration-tests</artifactId><version>${kafka.version}</version><classifier>test</classifier></dependency>
         <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-server-common</artifactId><version>${kafka.version}</version><classifier>test</classifier></dependency>
       </dependencies>
