@@ -1,4 +1,4 @@
-/** What the APIs of consumer, share and streams groups answer if they cannot serve a group at all. */
+/** Refuses requests for disabled kinds of groups, and leaves out the error messages that Kafka does not send. */
 import { type ErrorName, refuse } from '../../../transport/protocol/errors.ts'
 import type { BrokerHost } from '../hosts/broker.ts'
 
