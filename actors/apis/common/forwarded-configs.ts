@@ -5,8 +5,14 @@
  */
 import { type ErrorName, KafkaError } from '../../../transport/protocol/errors.ts'
 import { isOnlyForFile } from '../../config/broker-config.ts'
-import { checkBrokerRules, withValues } from '../../config/broker-rules.ts'
-import { type Config, logDirsName } from '../../config/config.ts'
+import { checkBrokerRules } from '../../config/broker-rules.ts'
+import {
+  type Config,
+  type ConfigSource,
+  type LayeredConfig,
+  logDirsName,
+} from '../../config/config.ts'
+import { layeredConfig } from '../../config/layered-config.ts'
 import { configOperations } from '../../config/types.ts'
 import { splitList } from '../../config/validation.ts'
 import { errorOf } from '../../controller/cluster.ts'
@@ -17,7 +23,7 @@ import { type AlterAnswer, alterSome, type NamedResource } from './split-resourc
 
 export type ConfigForwarder = Forwarder & {
   readonly nodeId: number
-  readonly config: Config
+  readonly config: LayeredConfig
   readonly replicas: { directories(): LogDirectory[] }
 }
 
@@ -26,6 +32,9 @@ export const ALTER_TIMEOUT_MS = 30_000
 type Changed = NamedResource & {
   configs: { name: string; value: string | null; configOperation?: number }[]
 }
+
+/** AlterConfigs replaces all values of a resource; IncrementalAlterConfigs changes those that it names. */
+type How = 'replace' | 'incremental'
 
 /** The controller does not know the paths of a broker's directories, so the broker checks them. */
 function checkCordoned({ configs }: Changed, { config, replicas }: ConfigForwarder): string | null {
@@ -47,23 +56,38 @@ function checkCordoned({ configs }: Changed, { config, replicas }: ConfigForward
   return `Invalid entry in ${name}: ${unknown.join(', ')}. All must be entries of log.dirs`
 }
 
-/**
- * The controller does not know the broker's file either. A request that also removes values is left to
- * the controller, since the values below them would apply.
- */
-function checkWithFile({ configs }: Changed, { config }: ConfigForwarder): string | null {
-  const values = new Map<string, string>()
-  for (const { name, value, configOperation } of configs) {
-    if (configOperation !== configOperations.set || value === null || isOnlyForFile(name))
-      return null
-    values.set(name, value)
+/** The values that would apply at this broker after the change. */
+function valuesAfter(resource: Changed, config: LayeredConfig, how: How): Map<string, string> {
+  const changed: ConfigSource = resource.resourceName === '' ? 'dynamic-default' : 'dynamic-broker'
+  const asked = new Map<string, string | null>()
+  for (const { name, value, configOperation = configOperations.set } of resource.configs) {
+    // No rule concerns a list that can change, so APPEND and SUBTRACT do not matter.
+    if (configOperation === configOperations.set) asked.set(name, value)
+    if (configOperation === configOperations.delete) asked.set(name, null)
   }
-  const why = brokenRule(withValues(config, values))
-  // A default of the cluster may break a rule already. That must not block a throttle, for example.
+  const values = new Map<string, string>()
+  for (const name of new Set([...config.names(), ...asked.keys()])) {
+    const layers = new Map<ConfigSource, string | null | undefined>(
+      config.layers(name).map(({ source, value }) => [source, value]),
+    )
+    if (asked.has(name) || how === 'replace') layers.set(changed, asked.get(name))
+    const value =
+      layers.get('dynamic-broker') ?? layers.get('dynamic-default') ?? layers.get('static')
+    if (value != null) values.set(name, value)
+  }
+  return values
+}
+
+/** The controller does not know the broker's file either. */
+function checkWithFile(resource: Changed, { config }: ConfigForwarder, how: How): string | null {
+  // The controller refuses such a request, and says why.
+  if (resource.configs.some(({ name }) => isOnlyForFile(name))) return null
+  const why = brokenRule(layeredConfig(valuesAfter(resource, config, how)))
+  // A value set through another broker may break a rule already. That must not block a throttle, for example.
   return why === brokenRule(config) ? null : why
 }
 
-function brokenRule(config: Parameters<typeof checkBrokerRules>[0]): string | null {
+function brokenRule(config: Config): string | null {
   try {
     checkBrokerRules(config)
     return null
@@ -74,11 +98,12 @@ function brokenRule(config: Parameters<typeof checkBrokerRules>[0]): string | nu
 }
 
 /** Says why this broker refuses a change, or null if it forwards it. */
-function refusal(resource: Changed, host: ConfigForwarder): string | null {
+function refusal(resource: Changed, host: ConfigForwarder, how: How): string | null {
   const { resourceType, resourceName } = resource
-  if (resourceTypes.get(resourceType) !== 'broker' || resourceName === '') return null
+  if (resourceTypes.get(resourceType) !== 'broker') return null
+  if (resourceName === '') return checkWithFile(resource, host, how)
   if (resourceName === String(host.nodeId))
-    return checkCordoned(resource, host) ?? checkWithFile(resource, host)
+    return checkCordoned(resource, host) ?? checkWithFile(resource, host, how)
   return `Unexpected broker id, expected ${host.nodeId}, but received ${resourceName}`
 }
 
@@ -100,12 +125,13 @@ export const failedConfigs = (
 export const alterThrough = <Q extends { resources: Changed[] }>(
   request: Q,
   host: ConfigForwarder,
+  how: How,
   forward: (rest: Q) => Promise<AlterAnswer>,
 ): Promise<AlterAnswer> =>
   alterSome<Changed, Q>(
     request,
     (resource) => {
-      const why = refusal(resource, host)
+      const why = refusal(resource, host, how)
       return why === null ? undefined : errorOf('INVALID_REQUEST', why)
     },
     forward,

@@ -12,25 +12,55 @@ const BROKER = 4
 /** Enough for one cleaner thread. */
 const file = new Map([['log.cleaner.dedupe.buffer.size', '2097152']])
 
-async function set(name: string, value: string, clusterDefaults?: Map<string, string>) {
-  const config = layeredConfig(file, () => ({ clusterDefaults, broker: undefined }))
-  const configs = [{ name, value, configOperation: configOperations.set }]
+const [THREADS, MEMORY] = ['log.cleaner.threads', 'log.cleaner.dedupe.buffer.size']
+const REFUSED = /each cleaner thread needs over 1 MB/
+
+type Values = Record<string, string>
+type Asked = { of?: string; how?: 'replace' | 'incremental'; own?: Values; defaults?: Values }
+
+/** A null value deletes. */
+async function alter(values: Record<string, string | null>, asked: Asked = {}) {
+  const { of = '1', how = 'incremental', own = {}, defaults = {} } = asked
+  const config = layeredConfig(file, () => ({
+    clusterDefaults: new Map(Object.entries(defaults)),
+    broker: new Map(Object.entries(own)),
+  }))
+  const configs = Object.entries(values).map(([name, value]) => {
+    const configOperation = configOperations[value === null ? 'delete' : 'set']
+    return how === 'replace' ? { name, value } : { name, value, configOperation }
+  })
   const { responses } = await alterThrough(
-    { resources: [{ resourceType: BROKER, resourceName: '1', configs }] },
+    { resources: [{ resourceType: BROKER, resourceName: of, configs }] },
     { nodeId: 1, config } as Partial<ConfigForwarder> as ConfigForwarder,
+    how,
     async () => ({ throttleTimeMs: 0, responses: [] }),
   )
   return responses[0]?.errorMessage ?? 'forwarded'
 }
 
 test("a value that contradicts the broker's file is refused", async () => {
-  assert.match(await set('log.cleaner.threads', '2'), 'each cleaner thread needs over 1 MB')
-  assert.is(await set('log.cleaner.threads', '1'), 'forwarded')
+  for (const how of ['incremental', 'replace'] as const) {
+    for (const of of ['1', '']) {
+      assert.match(await alter({ [THREADS]: '2' }, { how, of }), REFUSED)
+      assert.is(await alter({ [THREADS]: '1' }, { how, of }), 'forwarded')
+    }
+  }
+})
+
+test("a default of the cluster is accepted if the broker's own value overrides it", async () => {
+  assert.is(await alter({ [THREADS]: '2' }, { of: '', own: { [THREADS]: '1' } }), 'forwarded')
+})
+
+test('a value that another one needs cannot be removed', async () => {
+  const own = { [THREADS]: '2', [MEMORY]: '8000000' }
+  assert.match(await alter({ [MEMORY]: null }, { own }), REFUSED)
+  assert.match(await alter({ [THREADS]: '2' }, { own, how: 'replace' }), REFUSED)
+  assert.is(await alter({ [MEMORY]: null, [THREADS]: null }, { own }), 'forwarded')
 })
 
 test('a default of the cluster that contradicts the file blocks no other change', async () => {
-  const defaults = new Map([['log.cleaner.threads', '2']])
-  assert.is(await set('leader.replication.throttled.rate', '1000', defaults), 'forwarded')
+  const throttle = { 'leader.replication.throttled.rate': '1000' }
+  assert.is(await alter(throttle, { defaults: { [THREADS]: '2' } }), 'forwarded')
 })
 
 test.run()
