@@ -16,11 +16,11 @@ import { DescribeShareGroupOffsets } from '../../transport/schemas/90-describe-s
 import { errorOf, noError } from '../controller/cluster.ts'
 import { noState } from '../coordinators/share-state/requests.ts'
 import { type SharePartitionKey, UNKNOWN } from '../coordinators/share-state/types.ts'
-import { checkShareGroupsEnabled } from '../metadata/share-version.ts'
 import { SHARE_STATE_TOPIC } from '../metadata/topic-names.ts'
 import { answerEach } from '../requests/budget.ts'
 import { type Caller, handler } from '../requests/handler.ts'
 import { demand, denialOf, may, maySee } from '../security/authorizer/rights.ts'
+import { checkGroupsEnabled, messageToSend } from './common/group-refusals.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 type RequestedGroup = Request<typeof DescribeShareGroupOffsets>['groups'][number]
@@ -35,7 +35,7 @@ export const describeShareGroupOffsets = handler<typeof DescribeShareGroupOffset
   DescribeShareGroupOffsets,
   { versions: [0, 1], needs: { 'Group:Describe': 'inHandler', 'Topic:Describe': 'inHandler' } },
   async (request, caller, host) => {
-    checkShareGroupsEnabled(host.image())
+    checkGroupsEnabled(host, 'share')
     const groups = await answerEach(caller, request.groups, ({ groupId, topics }) =>
       ofGroup({ host, caller, groupId }, topics),
     )
@@ -43,7 +43,11 @@ export const describeShareGroupOffsets = handler<typeof DescribeShareGroupOffset
   },
   ({ groups }, error, message) => ({
     throttleTimeMs: 0,
-    groups: groups.map(({ groupId }) => ({ groupId, topics: [], ...errorOf(error, message) })),
+    groups: groups.map(({ groupId }) => ({
+      groupId,
+      topics: [],
+      ...errorOf(error, messageToSend(error, message)),
+    })),
   }),
 )
 

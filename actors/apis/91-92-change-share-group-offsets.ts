@@ -12,9 +12,9 @@ import { DeleteShareGroupOffsets } from '../../transport/schemas/92-delete-share
 import { errorOf, noError } from '../controller/cluster.ts'
 import type { Starts } from '../coordinators/group/share/state.ts'
 import type { MetadataImage } from '../metadata/image.ts'
-import { checkShareGroupsEnabled } from '../metadata/share-version.ts'
 import { type Caller, handler } from '../requests/handler.ts'
 import { denialOf, may } from '../security/authorizer/rights.ts'
+import { checkGroupsEnabled, messageToSend } from './common/group-refusals.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 const unknown = (message: string) => errorOf('UNKNOWN_TOPIC_OR_PARTITION', message)
@@ -25,8 +25,9 @@ export const alterShareGroupOffsets = handler<typeof AlterShareGroupOffsets, Bro
     versions: [0, 0],
     needs: { 'Group:Read': ({ groupId }) => groupId, 'Topic:Read': 'inHandler' },
   },
-  async ({ groupId, topics }, caller, { groups, image }) => {
-    check(image(), groupId)
+  async ({ groupId, topics }, caller, host) => {
+    check(host, groupId)
+    const { groups, image } = host
     /** By name, so that a repeated topic is altered once. */
     const starts = new Map<string, Starts[number] & { startOffsets: Map<number, number> }>()
     const responses = topics.map(({ topicName, partitions: wanted }) => {
@@ -53,8 +54,9 @@ export const deleteShareGroupOffsets = handler<typeof DeleteShareGroupOffsets, B
     versions: [0, 0],
     needs: { 'Group:Delete': ({ groupId }) => groupId, 'Topic:Read': 'inHandler' },
   },
-  async ({ groupId, topics }, caller, { groups, image }) => {
-    check(image(), groupId)
+  async ({ groupId, topics }, caller, host) => {
+    check(host, groupId)
+    const { groups, image } = host
     const found = topics.map(({ topicName }) => ({
       topicName,
       ...find(image(), caller, topicName),
@@ -71,8 +73,8 @@ export const deleteShareGroupOffsets = handler<typeof DeleteShareGroupOffsets, B
   failed,
 )
 
-function check(image: MetadataImage, groupId: string): void {
-  checkShareGroupsEnabled(image)
+function check(host: BrokerHost, groupId: string): void {
+  checkGroupsEnabled(host, 'share')
   if (groupId === '') refuse('INVALID_GROUP_ID', 'the group id is empty')
 }
 
@@ -87,5 +89,5 @@ function find(image: MetadataImage, caller: Caller, name: string) {
 }
 
 function failed(_: unknown, error: ErrorName, message: string | null) {
-  return { throttleTimeMs: 0, ...errorOf(error, message), responses: [] }
+  return { throttleTimeMs: 0, ...errorOf(error, messageToSend(error, message)), responses: [] }
 }
