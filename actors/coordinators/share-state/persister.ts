@@ -12,7 +12,7 @@ import type { AskBroker } from '../../requests/ask-broker.ts'
 import { whyMissing } from '../base/create-topic.ts'
 import { partitionOf } from '../base/partition.ts'
 import { remoteCoordinator } from './remote.ts'
-import { checkExists } from './requests.ts'
+import { checkExists, noState } from './requests.ts'
 import { coordinatorKey, type Persister, type SharePartitionKey, UNKNOWN } from './types.ts'
 
 /** The pause doubles. It begins short, because a new topic is loaded within milliseconds. */
@@ -41,6 +41,7 @@ export type PersisterPorts = NodePorts<'nodeId' | 'config' | 'clock' | 'image' |
 }
 
 const CLASS_KEY = 'group.share.persister.class.name'
+const DEFAULT_CLASS = 'org.apache.kafka.server.share.persister.DefaultStatePersister'
 const noOpClasses: ReadonlySet<string | null> = new Set([
   '',
   'org.apache.kafka.server.share.persister.NoOpStatePersister',
@@ -55,12 +56,7 @@ const noOpPersister: Persister = {
   read: async () => ({ stateEpoch: 0, startOffset: UNKNOWN, stateBatches: [] }),
   async write() {},
   async delete() {},
-  summary: async () => ({
-    stateEpoch: 0,
-    leaderEpoch: 0,
-    startOffset: UNKNOWN,
-    deliveryCompleteCount: UNKNOWN,
-  }),
+  summary: async () => noState,
 }
 
 export function createPersister(
@@ -73,6 +69,10 @@ export function createPersister(
       `the progress of share groups is not stored; to store it, remove ${CLASS_KEY}`,
     )
     return { ...noOpPersister, stop() {} }
+  }
+  const named = ports.config.text(CLASS_KEY)
+  if (named !== DEFAULT_CLASS) {
+    ports.log.warn({}, `${CLASS_KEY}: ${named} is not available, so ${DEFAULT_CLASS} is used`)
   }
   const { call, stop } = createCalls(ports, local)
   /** The unfinished writes, each with its share partition. */
