@@ -37,6 +37,8 @@ public final class Main implements TestExecutionListener {
 
   public static void main(String[] args) throws Exception {
     System.setOut(System.err);
+    // A runner that is killed cannot stop its JVMs.
+    ProcessHandle.current().parent().ifPresent(runner -> runner.onExit().thenRun(Main::end));
     var words = List.of(args).subList(1, args.length);
     if (args[0].equals("list")) {
       list(words.get(0));
@@ -44,7 +46,11 @@ public final class Main implements TestExecutionListener {
       var classes = words.stream().map(word -> DiscoverySelectors.selectClass(word.split("#")[0])).distinct().toList();
       LauncherFactory.create().execute(request(classes, words::contains), new Main());
     }
-    // Tests leave threads behind, and some of them guard System.exit.
+    end();
+  }
+
+  /** Tests leave threads behind, and some of them guard System.exit. */
+  private static void end() {
     ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly);
     Runtime.getRuntime().halt(0);
   }
