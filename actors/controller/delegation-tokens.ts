@@ -2,11 +2,12 @@
  * Creates, renews and expires delegation tokens (KIP-48): a token expires unless its owner or a
  * renewer renews it, and no renewal takes it beyond its maximal lifetime.
  */
+
+import { isSameSecret } from '../../transport/platform/hashes.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import type { DelegationToken } from '../metadata/credentials.ts'
 import { metadataVersion, STORES_TOKENS } from '../metadata/metadata-version.ts'
-import { isSameSecret } from '../security/scram-keys.ts'
 import { hmacOf, isExpired, requiredTokenSecret } from '../security/tokens.ts'
 import type { Cluster, Decision } from './cluster.ts'
 

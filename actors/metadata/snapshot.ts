@@ -6,7 +6,7 @@
  * state at its beginning, so a topic that is not written yet is copied before its first change.
  */
 
-import { createHash } from 'node:crypto'
+import { digestOf } from '../../transport/platform/hashes.ts'
 import type { MetadataRecord, RecordOf } from '../../transport/records/metadata.ts'
 import { invariant } from '../common/invariant.ts'
 import { resourceTypes } from './apply.ts'
@@ -114,22 +114,23 @@ export function* allRecords(state: ImageState): Generator<MetadataRecord> {
 }
 
 /** A hash that is equal on all nodes that applied the same records (M1), in any order of topics. */
-export function imageHash(image: MutableImage): string {
-  const { state } = image
-  const hash = createHash('sha256')
-  const add = (records: Iterable<MetadataRecord>) => {
-    for (const record of records) hash.update(JSON.stringify(record))
-  }
-  add(featureRecords(state))
-  add(brokerRecords(state))
-  add(controllerRecords(state))
+export const imageHash = (image: MutableImage): string =>
+  digestOf('sha256', textsOf(image)).toString('base64url')
+
+function* textsOf(image: MutableImage): Generator<string> {
+  for (const record of inFixedOrder(image)) yield JSON.stringify(record)
+}
+
+function* inFixedOrder({ state }: MutableImage): Generator<MetadataRecord> {
+  yield* featureRecords(state)
+  yield* brokerRecords(state)
+  yield* controllerRecords(state)
   const topics = [...state.topicsById.values()].sort((a, b) => (a.id < b.id ? -1 : 1))
-  for (const topic of topics) add(topicRecords(topic, copyPartitions(state, topic)))
-  add(sorted(configRecords(state)))
-  add(sorted(credentialRecords(state.credentials)))
-  add(sorted(quotaRecords(state.quotas)))
-  add(sorted(otherRecords(state)))
-  return hash.digest('base64url')
+  for (const topic of topics) yield* topicRecords(topic, copyPartitions(state, topic))
+  yield* sorted(configRecords(state))
+  yield* sorted(credentialRecords(state.credentials))
+  yield* sorted(quotaRecords(state.quotas))
+  yield* sorted(otherRecords(state))
 }
 
 const sorted = (records: Iterable<MetadataRecord>): MetadataRecord[] =>

@@ -4,7 +4,7 @@
  * An account moves to the young generation when it is used. If that generation is full or an hour
  * old, it replaces the old one. A forgotten client starts again as an idle one.
  */
-import { createHash } from 'node:crypto'
+import { digestOf } from '../../transport/platform/hashes.ts'
 
 export const GENERATION_MAX = 20_000
 /** Kafka forgets idle clients after the same time. */
@@ -18,8 +18,7 @@ export function createAccounts<Account>(open: () => Account) {
   let old = new Map<string, Account>()
   let begunAt = 0
   return (name: string, now: number): Account => {
-    const key =
-      name.length > KEY_LENGTH_MAX ? createHash('sha256').update(name).digest('base64') : name
+    const key = name.length > KEY_LENGTH_MAX ? digestOf('sha256', [name]).toString('base64') : name
     const known = young.get(key)
     if (known !== undefined) return known
     const account = old.get(key) ?? open()

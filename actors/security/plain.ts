@@ -3,13 +3,13 @@
  *
  * Source: RFC 4616, and the messages of Kafka's PlainSaslServer.
  */
-import { createHash, timingSafeEqual } from 'node:crypto'
+import { digestOf, isSameSecret } from '../../transport/platform/hashes.ts'
 import { checkAuthorizationId, type Exchange, loginFailed } from './login.ts'
 
-const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
+const digest = (text: string): Buffer => digestOf('sha256', [text])
 
 /** Takes the same time for all passwords. */
-const isSame = (one: string, other: string): boolean => timingSafeEqual(digest(one), digest(other))
+const isSame = (one: string, other: string): boolean => isSameSecret(digest(one), digest(other))
 
 /** @param passwordOf undefined if there is no such user */
 export const plain =

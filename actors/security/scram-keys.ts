@@ -3,7 +3,7 @@
  *
  * Source: RFC 5802, section 3. Kafka hashes a password as it is, although the RFC asks for a normalized one.
  */
-import { createHash, createHmac, pbkdf2Sync, timingSafeEqual } from 'node:crypto'
+import { digestOf, hmacOf, pbkdf2Of } from '../../transport/platform/hashes.ts'
 
 /** `code` stands for the mechanism in requests and records. */
 export const scramMechanisms = [
@@ -24,21 +24,15 @@ export type Salting = { salt: Buffer; iterations: number }
 /** A broker stores these. They do not suffice to log in. */
 export type ScramKeys = { storedKey: Buffer; serverKey: Buffer }
 
-export const hmac = ({ hash }: Scram, key: Buffer, text: string): Buffer =>
-  createHmac(hash, key).update(text).digest()
+export const hmac = ({ hash }: Scram, key: Buffer, text: string): Buffer => hmacOf(hash, key, text)
 
-export const digest = ({ hash }: Scram, bytes: Buffer): Buffer =>
-  createHash(hash).update(bytes).digest()
+export const digest = ({ hash }: Scram, bytes: Buffer): Buffer => digestOf(hash, [bytes])
 
 export const xor = (one: Buffer, other: Buffer): Buffer =>
   Buffer.from(one.map((byte, at) => byte ^ (other[at] ?? 0)))
 
-/** The time that it takes does not tell where the bytes differ. */
-export const isSameSecret = (one: Buffer, other: Buffer): boolean =>
-  one.length === other.length && timingSafeEqual(one, other)
-
 export const saltPassword = (scram: Scram, password: string, salting: Salting): Buffer =>
-  pbkdf2Sync(password, salting.salt, salting.iterations, scram.bytes, scram.hash)
+  pbkdf2Of(scram.hash, password, { ...salting, bytes: scram.bytes })
 
 export const clientKeyOf = (scram: Scram, saltedPassword: Buffer): Buffer =>
   hmac(scram, saltedPassword, 'Client Key')

@@ -1,5 +1,5 @@
 /** Keys, values and headers as tests write them, and as Kafka stores them. */
-import { types } from 'node:util'
+import { isUint8Array } from '../../transport/platform/values.ts'
 import { UserError } from '../system/user-error.ts'
 
 /** Text and bytes are stored as they are, everything else as JSON. */
@@ -27,7 +27,7 @@ export function bytesOf(content: Content | undefined): Buffer | null {
   if (content === undefined || content === null) return null
   if (typeof content === 'string') return Buffer.from(content)
   // Test runners have realms of their own, where `instanceof` fails.
-  if (types.isUint8Array(content)) {
+  if (isUint8Array(content)) {
     return Buffer.from(content.buffer, content.byteOffset, content.byteLength)
   }
   const text: string | undefined = jsonOf(content)

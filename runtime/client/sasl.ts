@@ -3,12 +3,12 @@
  *
  * Source: RFC 4616 (PLAIN), RFC 5802 and 7677 (SCRAM), RFC 7628 (OAUTHBEARER).
  */
+
 import type { Random } from '../../actors/ports/random.ts'
 import {
   clientKeyOf,
   hmac,
   ITERATIONS_MIN,
-  isSameSecret,
   keysOf,
   saltPassword,
   scramMechanisms,
@@ -16,6 +16,7 @@ import {
   xor,
 } from '../../actors/security/scram-keys.ts'
 import type { Dialogue, Login } from '../../transport/client/greeting.ts'
+import { isSameSecret } from '../../transport/platform/hashes.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 
 export type Credentials = {

@@ -5,8 +5,9 @@
  * Shapes only check: callers go on with the value that they were given. Declare them in functions, so
  * that a process builds only those that it uses.
  */
-import { inspect, types } from 'node:util'
+
 import * as v from 'valibot'
+import { isDate, isPromise, isRegExp, outlineOf } from '../../transport/platform/values.ts'
 import { UserError } from '../system/user-error.ts'
 import { nearest } from './edit-distance.ts'
 
@@ -36,7 +37,7 @@ const shortened = (text: string): string =>
 export const shown = (value: unknown): string =>
   typeof value === 'string'
     ? JSON.stringify(shortened(value))
-    : shortened(inspect(value, { depth: 1, maxArrayLength: 5 }).replace(/\s+/g, ' '))
+    : shortened(outlineOf(value).replace(/\s+/g, ' '))
 
 const shownName = (name: unknown): string => shown(String(name)).slice(1, -1)
 
@@ -115,7 +116,7 @@ export const callback = <T>(): Shape<T> =>
   satisfying('a function', (value) => typeof value === 'function')
 
 export const date = (): Shape<Date> =>
-  satisfying('a valid Date', (value) => types.isDate(value) && value.getTime() >= 0)
+  satisfying('a valid Date', (value) => isDate(value) && value.getTime() >= 0)
 
 /** @param what such as 'api' */
 export const oneOf = <const Name extends string | number>(
@@ -162,12 +163,7 @@ export const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' &&
   value !== null &&
   (value.constructor === Object ||
-    !(
-      Symbol.iterator in value ||
-      types.isPromise(value) ||
-      types.isDate(value) ||
-      types.isRegExp(value)
-    ))
+    !(Symbol.iterator in value || isPromise(value) || isDate(value) || isRegExp(value)))
 
 /** An object whose keys the user chooses. */
 export const named = <T>(

@@ -3,12 +3,8 @@
 import { InvariantError } from '../../actors/common/invariant.ts'
 import type { Bus } from '../../transport/links/bus.ts'
 import type { Endpoint, Link } from '../../transport/links/link.ts'
-import type { NatsOptions } from '../../transport/links/nats/servers.ts'
 import { linkOver } from '../../transport/links/rpc.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
-import { readText, trimmedLines } from '../config/file-text.ts'
-import { readPem } from '../config/pem.ts'
-import type { NatsSettings } from '../config/types.ts'
 import { UserError } from '../system/user-error.ts'
 import type { TcpPorts } from './tcp/link.ts'
 
@@ -44,7 +40,7 @@ export async function linkOf(ports: LinkPorts): Promise<Link> {
   }
   const busOf = () =>
     link?.(self, onHandlerError, onOlderProcess) ??
-    natsBus(ports, self, onHandlerError, onOlderProcess)
+    import('./nats-bus.ts').then(({ natsBus }) => natsBus(ports, onHandlerError, onOlderProcess))
   if (!node.links.tcp) {
     return {
       ...linkOver(await busOf()),
@@ -57,64 +53,3 @@ export async function linkOf(ports: LinkPorts): Promise<Link> {
   if (!node.links.nats) return tcp
   return natsAndTcpLink({ bus: await busOf(), tcp, clock, log, onRefused: halt })
 }
-
-async function natsBus(
-  { node, clusterId, clock, log }: LinkPorts,
-  ...[self, onHandlerError, onOlderProcess]: Parameters<LinkTo>
-): Promise<Bus> {
-  const [{ natsLink }, { RefusalError }, { AddressError }] = await Promise.all([
-    import('../../transport/links/nats/nats.ts'),
-    import('../../transport/links/nats/connection.ts'),
-    import('../../transport/links/nats/address.ts'),
-  ])
-  const made = orUserError(AddressError, 'nats.servers: ', () =>
-    natsLink({
-      clusterId,
-      self,
-      clock,
-      nats: natsOptionsOf(node.nats),
-      onHandlerError,
-      onOlderProcess,
-      sessionMs: node.config.int('broker.session.timeout.ms'),
-      onTrouble: (what) => log.warn({}, what),
-    }),
-  )
-  return {
-    ...made,
-    connect: () =>
-      made.connect().catch((why: unknown) => {
-        if (!(why instanceof RefusalError)) throw why
-        throw new UserError(`${why.message}; correct what nats.* says of this node`)
-      }),
-  }
-}
-
-function natsOptionsOf(settings: NatsSettings): NatsOptions {
-  const { servers, user, password, token, credsFile, tls } = settings
-  const { handshakeFirst } = tls
-  const files = defined({ caFile: tls.caFile, certFile: tls.certFile, keyFile: tls.keyFile })
-  return {
-    servers,
-    isSenderInSubject: settings.isSenderInSubject,
-    ...defined({ user, pass: password, token }),
-    ...(credsFile !== null && { creds: () => trimmedLines(readText(credsFile)) }),
-    ...((handshakeFirst || Object.keys(files).length > 0) && {
-      tls: { ...files, handshakeFirst, readPem },
-    }),
-  }
-}
-
-function orUserError<T>(expected: new () => Error, before: string, work: () => T): T {
-  try {
-    return work()
-  } catch (why) {
-    if (why instanceof expected) throw new UserError(`${before}${why.message}`)
-    throw why
-  }
-}
-
-/** Leaves out null values. */
-const defined = <T extends Record<string, string | null>>(values: T) =>
-  Object.fromEntries(Object.entries(values).filter(([, value]) => value !== null)) as {
-    [K in keyof T]?: string
-  }

@@ -12,7 +12,7 @@ import type { Logger } from '../../actors/ports/logger.ts'
 import { systemClock } from './clock.ts'
 import { printable } from './printable.ts'
 
-const require = createRequire(import.meta.url)
+const require = /* @__PURE__ */ createRequire(import.meta.url)
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent'
 

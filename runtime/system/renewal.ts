@@ -1,6 +1,7 @@
 /** Lets a server use the certificates that replace its files, or that an administrator names while it runs. */
-import { isDeepStrictEqual } from 'node:util'
+
 import type { Clock } from '../../actors/ports/clock.ts'
+import { isDeepStrictEqual } from '../../transport/platform/values.ts'
 
 /** Reading the files for each of many connections would hold up the others. */
 const LOOK_EVERY_MS = 1_000

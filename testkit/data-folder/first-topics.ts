@@ -1,12 +1,12 @@
 /** Creates the topics of the options at a start. A data folder may have them from an earlier one. */
 import { existsSync, readFileSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
 import { effectiveTopicConfig } from '../../actors/config/topic-config.ts'
 import type { MetadataImage } from '../../actors/metadata/image.ts'
 import { unlessCode } from '../../runtime/client/failures.ts'
 import { zonedTimeOf } from '../../runtime/client/time.ts'
 import type { Disk } from '../../runtime/system/disk/disk.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
+import { join } from '../../transport/platform/paths.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import type { Kit } from '../kit.ts'
 import { withEncodedRecords } from '../schemas/serializers.ts'

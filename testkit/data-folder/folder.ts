@@ -4,7 +4,6 @@
  * written.
  */
 import { existsSync, readdirSync, writeFileSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
 import { grouped } from '../../actors/common/lists.ts'
 import type { MetadataImage, PartitionState } from '../../actors/metadata/image.ts'
 import type { Voter } from '../../actors/quorum/types.ts'
@@ -16,6 +15,7 @@ import { rewriteLostVotes } from '../../runtime/storage/quorum/lost-votes.ts'
 import type { Disk } from '../../runtime/system/disk/disk.ts'
 import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
+import { dirname, join, resolve } from '../../transport/platform/paths.ts'
 import { errorName } from '../../transport/protocol/errors.ts'
 import { ElectLeaders } from '../../transport/schemas/43-elect-leaders.ts'
 import { checkReplaceable, isLost, metaOfNode, newestMetadata } from './lost-folders.ts'

@@ -3,7 +3,6 @@
  * majority of the voters still has its folders. Otherwise the user must recover the quorum.
  */
 import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { present } from '../../actors/common/invariant.ts'
 import { METADATA_FOLDER } from '../../actors/metadata/topic-names.ts'
 import type { Voter } from '../../actors/quorum/types.ts'
@@ -25,6 +24,7 @@ import { lockDirectory } from '../../runtime/storage/store/directories.ts'
 import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
 import { systemRandom } from '../../runtime/system/random.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
+import { join } from '../../transport/platform/paths.ts'
 import { nodeFolder, nodeIdsOf, readRoster, writeRoster } from './roster.ts'
 
 /** @throws UserError if only its `meta.properties` is damaged or missing */

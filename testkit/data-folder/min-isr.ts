@@ -3,7 +3,6 @@
  * overrides the option and cannot be removed. These functions keep it in line with the option.
  */
 import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { present } from '../../actors/common/invariant.ts'
 import { staticMinIsr } from '../../actors/controller/min-isr.ts'
 import { clusterMinIsr, isElrEnabled, MIN_ISR } from '../../actors/metadata/elr-version.ts'
@@ -11,6 +10,7 @@ import { alterConfigs } from '../../runtime/client/configs.ts'
 import { readProperties } from '../../runtime/config/properties.ts'
 import { systemClock } from '../../runtime/system/clock.ts'
 import type { Disk } from '../../runtime/system/disk/disk.ts'
+import { join } from '../../transport/platform/paths.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { sleep } from '../../transport/timers.ts'
 import type { Kit } from '../kit.ts'

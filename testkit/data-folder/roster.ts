@@ -1,10 +1,10 @@
 /** `embedded.properties`: the nodes of the embedded cluster in a data folder. */
 import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { readProperties } from '../../runtime/config/properties.ts'
 import { replaceFile } from '../../runtime/storage/files/small-files.ts'
 import type { Disk } from '../../runtime/system/disk/disk.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
+import { join } from '../../transport/platform/paths.ts'
 
 /** The numbers of the first start. */
 export type Layout = { brokers: number; controllers: number }

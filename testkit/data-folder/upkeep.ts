@@ -2,12 +2,13 @@
  * Keeps the data folder of a running cluster in step with its nodes: formats the folders of new nodes
  * and lost ones, and gives such a node its vote.
  */
-import { resolve } from 'node:path'
+
 import type { NodeConfig } from '../../runtime/config/types.ts'
 import { formatNodes } from '../../runtime/storage/format/format.ts'
 import { hasMetadata } from '../../runtime/storage/format/lost-log.ts'
 import { systemClock } from '../../runtime/system/clock.ts'
 import type { Disk } from '../../runtime/system/disk/disk.ts'
+import { resolve } from '../../transport/platform/paths.ts'
 import type { Kit } from '../kit.ts'
 import { electSurvivors, noteLoss } from './folder.ts'
 import { checkAnyMetadata, checkReplaceable, isLost } from './lost-folders.ts'

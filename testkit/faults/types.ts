@@ -1,6 +1,5 @@
 /** The options of a fault, and the handle by which a test observes it. */
 
-import { types } from 'node:util'
 import * as v from 'valibot'
 import {
   amount,
@@ -22,6 +21,7 @@ import {
   whole,
 } from '../../runtime/config/shape.ts'
 import type { Fields, PartitionFilter } from '../../runtime/observe/common/subjects.ts'
+import { isAsyncFunction } from '../../transport/platform/values.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import { type Controls, optionalObjectWith } from '../common/control.ts'
 import { type TimeoutOptions, timeoutFields } from '../common/timeout.ts'
@@ -64,7 +64,7 @@ export const matchFields = () => ({
   /** Decides by the whole request. */
   when: v.optional(
     ruled(callback<(request: ClientRequest) => boolean>(), (decide) =>
-      types.isAsyncFunction(decide) ? 'it must decide at once; leave out `async`' : undefined,
+      isAsyncFunction(decide) ? 'it must decide at once; leave out `async`' : undefined,
     ),
   ),
   /**

@@ -1,6 +1,5 @@
 /** A disk that can become full or fail. The node sees the same errors as from the operating system. */
 
-import { constants } from 'node:os'
 import type { Clock } from '../../actors/ports/clock.ts'
 import { milliseconds, type OptionsOf, oneOf } from '../../runtime/config/shape.ts'
 import type { Disk } from '../../runtime/system/disk/disk.ts'
@@ -51,7 +50,7 @@ export const diskControls: Controls<DiskFaults> = {
 /** By `errno`, Node's errors of the system differ from bugs in how it was called. */
 const systemError = (code: 'EIO' | 'ENOSPC', words: string, syscall: DiskOperation): Error =>
   Object.assign(new Error(`${code}: ${words}, ${syscall}`), {
-    errno: -constants.errno[code],
+    errno: { EIO: -5, ENOSPC: -28 }[code],
     code,
     syscall,
   })

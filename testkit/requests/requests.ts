@@ -1,6 +1,5 @@
 /** Keeps the latest requests of clients, so that a test can inspect them. */
 
-import { types } from 'node:util'
 import * as v from 'valibot'
 import { present } from '../../actors/common/invariant.ts'
 import type { Intercepted } from '../../actors/connection/intercept.ts'
@@ -22,6 +21,7 @@ import {
   type TopicNameOf,
   topicsOf,
 } from '../../runtime/observe/common/subjects.ts'
+import { isRegExp } from '../../transport/platform/values.ts'
 import {
   type Api,
   decodeRequest,
@@ -55,7 +55,7 @@ export type ClientRequest = {
 export const apiName = (): Shape<ApiName> => oneOf('api', apiNames)
 
 export const clientPattern = (): Shape<string | RegExp> =>
-  either('a text or a pattern', text(), satisfying<RegExp>('a pattern', types.isRegExp))
+  either('a text or a pattern', text(), satisfying<RegExp>('a pattern', isRegExp))
 
 export const filterFields = () => ({
   /** One api, or several. @example 'Fetch' */

@@ -4,8 +4,7 @@
  *
  * Source: Kafka's `Compression` of 4.4.0.
  */
-import { gunzipSync, gzipSync } from 'node:zlib'
-import { KafkaError } from '../protocol/errors.ts'
+import { compressGzip, decompressGzip } from './gzip.ts'
 import { compressLz4, decompressLz4 } from './lz4.ts'
 import { compressSnappy, decompressSnappy } from './snappy.ts'
 import { compressZstd, decompressZstd } from './zstd.ts'
@@ -25,7 +24,7 @@ type Codec = {
 
 const codecs: Record<Compression, Codec> = {
   none: { compress: (plain) => plain, decompress: (packed) => packed },
-  gzip: { compress: (plain, level) => gzipSync(plain, { level }), decompress: decompressGzip },
+  gzip: { compress: compressGzip, decompress: decompressGzip },
   snappy: { compress: (plain) => compressSnappy(plain), decompress: decompressSnappy },
   lz4: { compress: compressLz4, decompress: decompressLz4 },
   zstd: { compress: compressZstd, decompress: decompressZstd },
@@ -62,11 +61,3 @@ const EXPANSION_MAX = 32 * 1024
 let inflated = 0
 /** All bytes that this process has decompressed. The difference around a call tells its cost. */
 export const inflatedBytes = (): number => inflated
-
-function decompressGzip(packed: Buffer, maxBytes: number): Buffer {
-  try {
-    return gunzipSync(packed, { maxOutputLength: Math.max(1, maxBytes) })
-  } catch (cause) {
-    throw new KafkaError('CORRUPT_MESSAGE', 'gzip cannot decompress the records', cause)
-  }
-}

@@ -4,7 +4,7 @@
  * The JavaScript version processes eight bytes at a time. For long inputs, an optional native
  * add-on replaces it where it is installed. Both give the same results.
  */
-import { createRequire } from 'node:module'
+import { loadNative, type Native } from './crc32c-native.ts'
 
 const POLYNOMIAL = 0x82f63b78 // reflected
 /** Below this many bytes, the call into native code costs more than it saves. */
@@ -51,22 +51,11 @@ export function crc32cPortable(bytes: Uint8Array, start = 0, end = bytes.length)
   return ~crc >>> 0
 }
 
-type Native = { crc32c: (bytes: Uint8Array) => number }
-
 /** Loading the add-on takes longer than JavaScript needs for this many bytes. */
 const LOAD_AFTER = 1_000_000
 let computedBytes = 0
 
 let native: Native | undefined
-
-/** @returns the add-on, or undefined if it is not installed or does not run on this machine */
-export function loadNative(): Native | undefined {
-  try {
-    return createRequire(import.meta.url)('@node-rs/crc32') as Native
-  } catch {
-    return undefined
-  }
-}
 
 /** The checksum of `bytes[start, end)` as an unsigned 32-bit number. */
 export function crc32c(bytes: Uint8Array, start = 0, end = bytes.length): number {

@@ -1,8 +1,8 @@
 /** One record as one line of JSON, for `produce --from-json`. It reads kcat's lines (`-J`), too. */
 
-import { isUtf8 } from 'node:buffer'
 import * as v from 'valibot'
 import { errorMessage } from '../../../transport/error-message.ts'
+import { isUtf8 } from '../../../transport/platform/values.ts'
 import { check, isObject, name } from '../../config/shape.ts'
 import { inexactNumberIn, membersOf } from '../../schemas/common/json-tokens.ts'
 import { UserError } from '../../system/user-error.ts'

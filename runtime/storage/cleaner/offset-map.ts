@@ -8,7 +8,7 @@
  * Kafka uses MD5, this map uses 128 bits of SHA-256: if somebody created two keys with the same
  * hash, one of them would lose its value.
  */
-import { createHash } from 'node:crypto'
+import { digestOf } from '../../../transport/platform/hashes.ts'
 
 const SLOT_BYTES = 24
 const WORDS = 4
@@ -43,7 +43,7 @@ export function createOffsetMap(
 
   /** The slot that holds the key, or the free slot for it. */
   function slotOf(key: Buffer): number {
-    const digest = createHash('sha256').update(key).digest()
+    const digest = digestOf('sha256', [key])
     for (let i = 0; i < WORDS; i++) wanted[i] = digest.readUInt32LE(i * 4)
     let slot = digest.readUInt32LE(0) % slots
     while (offsets[slot] !== 0 && !isAt(slot)) slot = slot + 1 === slots ? 0 : slot + 1

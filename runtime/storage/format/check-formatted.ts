@@ -3,10 +3,11 @@
  * refused. A directory that cannot be read is skipped, and the node continues with the others,
  * unless its metadata is there. A directory of an older Kafka gets its id here.
  */
-import { join } from 'node:path'
+
 import { present } from '../../../actors/common/invariant.ts'
 import { METADATA_FOLDER } from '../../../actors/metadata/topic-names.ts'
 import type { Random } from '../../../actors/ports/random.ts'
+import { join } from '../../../transport/platform/paths.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import type { Disk } from '../../system/disk/disk.ts'
 import { nodeDisk } from '../../system/disk/node-disk.ts'

@@ -9,12 +9,12 @@
  */
 
 import { existsSync, readFileSync, realpathSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
 import { match } from 'ts-pattern'
 import { present } from '../../../actors/common/invariant.ts'
 import { METADATA_VERSION_ZK_MAX } from '../../../actors/metadata/metadata-version.ts'
 import { METADATA_FOLDER } from '../../../actors/metadata/topic-names.ts'
 import type { Voter } from '../../../actors/quorum/types.ts'
+import { basename, dirname, join } from '../../../transport/platform/paths.ts'
 import type { MetadataRecord } from '../../../transport/records/metadata.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import { migrates, migrationLacks } from '../../config/zookeeper.ts'

@@ -4,14 +4,16 @@
  *
  * Kafka uses another hash function, so a group that Kafka wrote gets one new epoch here.
  */
-import { createHash } from 'node:crypto'
+import { digestOf } from '../../../../transport/platform/hashes.ts'
 import type { MetadataDelta, MetadataImage, TopicView } from '../../../metadata/image.ts'
 
 /** The hash of a group without topics. */
 export const NO_TOPICS_HASH = '0000000000000000'
 
 const hashOf = (value: unknown): string =>
-  createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16)
+  digestOf('sha256', [JSON.stringify(value)])
+    .toString('hex')
+    .slice(0, 16)
 
 const hasRacks = (image: MetadataImage): boolean =>
   [...image.brokers().values()].some(({ rack }) => rack !== null)

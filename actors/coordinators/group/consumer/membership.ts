@@ -1,6 +1,6 @@
 /** Members of both protocols enter a consumer group, change their settings, and leave it. */
 
-import { isDeepStrictEqual } from 'node:util'
+import { isDeepStrictEqual } from '../../../../transport/platform/values.ts'
 import { refuse } from '../../../../transport/protocol/errors.ts'
 import { existingMember } from '../common/member-epochs.ts'
 import { dropPlan } from '../common/planning.ts'

@@ -2,7 +2,7 @@
  * Finds the topics of the regular expressions that members subscribe to. As in Kafka, a heartbeat
  * starts the search, which runs in the background with the rights of that member.
  */
-import { isDeepStrictEqual } from 'node:util'
+import { isDeepStrictEqual } from '../../../../transport/platform/values.ts'
 import { KafkaError } from '../../../../transport/protocol/errors.ts'
 import { compileRegex } from '../../../common/regex.ts'
 import { estimatedSize } from '../../../common/regex-size.ts'

@@ -1,11 +1,11 @@
 /** Hosts the chart of a consumer group: raises its epoch and computes its target assignment (G12; KIP-848). */
 
-import { isDeepStrictEqual } from 'node:util'
 import {
   type ConsumerGroupEvent,
   type ConsumerGroupState,
   consumerGroup,
 } from '../../../../machines/consumer-group.ts'
+import { isDeepStrictEqual } from '../../../../transport/platform/values.ts'
 import { present } from '../../../common/invariant.ts'
 import type { Config } from '../../../config/config.ts'
 import { decide } from '../../../hosting/decide.ts'

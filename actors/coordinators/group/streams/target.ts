@@ -3,12 +3,12 @@
  * configurations change. The target follows in a heartbeat, unless a configured delay is running.
  */
 
-import { isDeepStrictEqual } from 'node:util'
 import {
   type StreamsGroupEvent,
   type StreamsGroupState,
   streamsGroup,
 } from '../../../../machines/streams-group.ts'
+import { isDeepStrictEqual } from '../../../../transport/platform/values.ts'
 import { present } from '../../../common/invariant.ts'
 import { decide } from '../../../hosting/decide.ts'
 import { changeInBackground } from '../common/change.ts'

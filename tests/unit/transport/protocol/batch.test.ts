@@ -1,4 +1,5 @@
 /** Record batches: those that Kafka 4.3.0 wrote are read, changed and written as Kafka does it. */
+
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import { test } from 'uvu'
@@ -10,7 +11,8 @@ import {
   decodeControlRecord,
   encodeControlRecord,
 } from '../../../../transport/records/control.ts'
-import { crc32c, crc32cPortable, loadNative } from '../../../../transport/records/crc32c.ts'
+import { crc32c, crc32cPortable } from '../../../../transport/records/crc32c.ts'
+import { loadNative } from '../../../../transport/records/crc32c-native.ts'
 import { encodeBatch, type NewRecord, records } from '../../../../transport/records/records.ts'
 
 const fixture = JSON.parse(

@@ -1,0 +1,68 @@
+/** Connects a node to NATS, as its `nats.*` properties say. */
+import type { Bus } from '../../transport/links/bus.ts'
+import { AddressError } from '../../transport/links/nats/address.ts'
+import { RefusalError } from '../../transport/links/nats/connection.ts'
+import { natsLink } from '../../transport/links/nats/nats.ts'
+import type { NatsOptions } from '../../transport/links/nats/servers.ts'
+import { readText, trimmedLines } from '../config/file-text.ts'
+import { readPem } from '../config/pem.ts'
+import type { NatsSettings } from '../config/types.ts'
+import { UserError } from '../system/user-error.ts'
+import type { TcpPorts } from './tcp/link.ts'
+
+export function natsBus(
+  { node, clusterId, self, clock, log }: Omit<TcpPorts, 'onHandlerError'>,
+  onHandlerError: (api: string, error: unknown) => void,
+  onOlderProcess: () => void,
+): Bus {
+  const made = orUserError(AddressError, 'nats.servers: ', () =>
+    natsLink({
+      clusterId,
+      self,
+      clock,
+      nats: natsOptionsOf(node.nats),
+      onHandlerError,
+      onOlderProcess,
+      sessionMs: node.config.int('broker.session.timeout.ms'),
+      onTrouble: (what) => log.warn({}, what),
+    }),
+  )
+  return {
+    ...made,
+    connect: () =>
+      made.connect().catch((why: unknown) => {
+        if (!(why instanceof RefusalError)) throw why
+        throw new UserError(`${why.message}; correct what nats.* says of this node`)
+      }),
+  }
+}
+
+function natsOptionsOf(settings: NatsSettings): NatsOptions {
+  const { servers, user, password, token, credsFile, tls } = settings
+  const { handshakeFirst } = tls
+  const files = defined({ caFile: tls.caFile, certFile: tls.certFile, keyFile: tls.keyFile })
+  return {
+    servers,
+    isSenderInSubject: settings.isSenderInSubject,
+    ...defined({ user, pass: password, token }),
+    ...(credsFile !== null && { creds: () => trimmedLines(readText(credsFile)) }),
+    ...((handshakeFirst || Object.keys(files).length > 0) && {
+      tls: { ...files, handshakeFirst, readPem },
+    }),
+  }
+}
+
+function orUserError<T>(expected: new () => Error, before: string, work: () => T): T {
+  try {
+    return work()
+  } catch (why) {
+    if (why instanceof expected) throw new UserError(`${before}${why.message}`)
+    throw why
+  }
+}
+
+/** Leaves out null values. */
+const defined = <T extends Record<string, string | null>>(values: T) =>
+  Object.fromEntries(Object.entries(values).filter(([, value]) => value !== null)) as {
+    [K in keyof T]?: string
+  }
