@@ -2,6 +2,7 @@
  * A node that is set up wrongly waits for the metadata quorum, and a controller does so for ever.
  * Its link cannot tell why, since nodes on another link look like nodes that are down.
  */
+
 import { isSameAddress } from '../actors/common/addresses.ts'
 import type { Clock } from '../actors/ports/clock.ts'
 import type { Logger } from '../actors/ports/logger.ts'
@@ -14,6 +15,7 @@ import {
   lostLogAdvice,
   lostLogLine,
 } from '../runtime/storage/format/lost-log.ts'
+import { nodeDisk } from '../runtime/system/disk/node-disk.ts'
 import { UserError } from '../runtime/system/user-error.ts'
 import { sleep } from '../transport/timers.ts'
 
@@ -78,9 +80,10 @@ type Started = { quorum: { leaderAndEpoch(): { leaderId: number } }; clock: Cloc
  * @throws UserError if it is the only static voter
  */
 export function watchLostLog(node: NodeConfig, log: Logger) {
-  if (!node.roles.controller || hasMetadata(node) || !hasServed(node)) return undefined
+  if (!node.roles.controller || hasMetadata(nodeDisk, node) || !hasServed(nodeDisk, node))
+    return undefined
   if (node.staticVoters.map(({ id }) => id).join() === String(node.nodeId))
-    checkMetadataLeft([node])
+    checkMetadataLeft(nodeDisk, [node])
   const alone = `If no controller has it, ${lostLogAdvice(node)}, and format the node again`
   log.warn({}, `${lostLogLine(node)}; the node waits for a copy from another controller. ${alone}`)
   return ({ quorum, clock }: Started, fail: (why: Error) => void): void => {

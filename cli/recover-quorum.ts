@@ -18,7 +18,7 @@ import { lockDirectory } from '../runtime/storage/store/directories.ts'
 import { nodeDisk } from '../runtime/system/disk/node-disk.ts'
 import { printable } from '../runtime/system/printable.ts'
 import { UserError } from '../runtime/system/user-error.ts'
-import { embeddedRecovery } from '../testkit/data-folder/lost-folders.ts'
+import { embeddedRecovery } from '../testkit/data-folder/recovery.ts'
 
 type RecoverCommand = {
   config?: string

@@ -7,6 +7,7 @@ import type { BrokerHost } from '../actors/apis/hosts/broker.ts'
 import { createTap, type Tap } from '../actors/common/tap.ts'
 import { blockLater, type Intercept } from '../actors/connection/intercept.ts'
 import type { MetadataImage } from '../actors/metadata/image.ts'
+import type { Clock } from '../actors/ports/clock.ts'
 import type { Logger } from '../actors/ports/logger.ts'
 import { asNode } from '../actors/requests/node-caller.ts'
 import { type Client, type ClientOptions, openClient } from '../runtime/client/client.ts'
@@ -14,7 +15,6 @@ import type { World } from '../runtime/node/world.ts'
 import { CONSOLE_CLIENT_ID, KIT_CLIENT_PREFIX } from '../runtime/observe/common/console-client.ts'
 import type { NodeParts } from '../runtime/observe/common/parts.ts'
 import type { LocalRegistry } from '../runtime/schemas/common/rest.ts'
-import { backgroundClock } from '../runtime/system/clock.ts'
 import { UserError } from '../runtime/system/user-error.ts'
 import type { MemoryNetwork } from '../transport/links/memory/memory.ts'
 import { deferred } from './common/deferred.ts'
@@ -38,6 +38,8 @@ export type NodeKit = NodePorts & {
 }
 
 export type Kit = {
+  /** The world of the nodes, without faults. Its timers do not keep the process alive. */
+  world: World
   nodeKit(id: number): NodeKit
   client(): Client
   /** With the option `schemaRegistry`. It is there before the topics of the options are created. */
@@ -80,6 +82,8 @@ export type Kit = {
 
 type Ports = {
   world: World
+  /** The same time as that of `world`, with timers that do not keep the process alive. */
+  timers: Clock
   network: MemoryNetwork
   log: Logger
   /** A number in [0, 1). */
@@ -93,16 +97,17 @@ type Ports = {
   login: Pick<ClientOptions, 'credentials' | 'dial'>
 }
 
-export function createKit({ world, network, log, chance, ...cluster }: Ports): Kit {
+export function createKit({ world, timers, network, log, chance, ...cluster }: Ports): Kit {
   const clock = shiftedClock(world.clock)
   const operations = createTap<Operation>(log)
   const { report } = operations
   const { observed, topicNameOf, ...view } = observedNodes()
-  const { closed, checkOpen, close } = lifetime()
+  const { closed, checkOpen, close } = closing()
+  const lifetime = { clock: timers, closed }
   const requests = recordRequests(clock.steady.now, topicNameOf)
   if (!cluster.keepsRequests) requests.note = () => {}
   const faults = createFaults({
-    clock: backgroundClock,
+    clock: timers,
     log,
     chance,
     topicNameOf,
@@ -112,10 +117,10 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
     onObstacle: (node, obstacle) => observed.get(node)?.obstacles.report(obstacle),
     onHit: (node, faulted) => observed.get(node)?.faulted?.report(faulted),
   })
-  const own = ownClient(world, clock, cluster)
+  const own = ownClient({ ...world, clock: timers }, clock, cluster)
   const { admit, ...pauses } = admission(own.clientId)
-  const awaitCoordinator = awaitingCoordinators(backgroundClock, view.brokers)
-  const ports = faultyPorts({ world, network, clock, chance, report })
+  const awaitCoordinator = awaitingCoordinators(timers, view.brokers)
+  const ports = faultyPorts({ world, network, clock, timers, chance, report })
   const { client } = own
   const { running } = cluster
   const whyUnavailable = (id: number) =>
@@ -123,6 +128,7 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
   const registry = () => kit.registry
 
   const kit: Kit = {
+    world: { ...world, clock: timers },
     ...view,
     ...pauses,
     nodeKit(id) {
@@ -147,9 +153,9 @@ export function createKit({ world, network, log, chance, ...cluster }: Ports): K
     starts: createTap(),
     operations,
     mayFail: new Set(),
-    writeMetadata: metadataWriter({ nodes: observed, running, closed }),
-    voters: createVoters({ nodes: observed, canTalk: network.canTalk, closed }),
-    until: createUntil({ client, image: view.image, registry, running, whyUnavailable }, closed),
+    writeMetadata: metadataWriter({ nodes: observed, running, lifetime }),
+    voters: createVoters({ nodes: observed, canTalk: network.canTalk, lifetime }),
+    until: createUntil({ client, image: view.image, registry, running, whyUnavailable }, lifetime),
     closed,
     checkOpen,
     close() {
@@ -183,7 +189,7 @@ function observedNodes() {
   }
 }
 
-function lifetime() {
+function closing() {
   const { promise: closed, resolve } = deferred()
   let isClosed = false
   return {
@@ -200,7 +206,7 @@ function lifetime() {
 
 /** The client connects at its first use. */
 function ownClient(
-  { random }: World,
+  { random, clock: timers }: World,
   clock: ShiftedClock,
   cluster: Pick<Ports, 'bootstrapServers' | 'login'>,
 ) {
@@ -212,7 +218,8 @@ function ownClient(
       bootstrapServers: cluster.bootstrapServers(),
       clientId,
       // Records get the date of the cluster, since retention would delete older ones at once.
-      clock: { ...backgroundClock, now: clock.steady.now },
+      clock: { ...timers, now: clock.steady.now },
+      random,
       ...cluster.login,
     })
     return opened

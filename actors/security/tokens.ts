@@ -2,7 +2,7 @@
  * The rules of delegation tokens that brokers and controllers share (KIP-48). The metadata log holds no
  * password of a token: each node computes it from the token's id and `delegation.token.secret.key`.
  */
-import { hmacOf } from '../../transport/platform/hashes.ts'
+import * as hashes from '../../transport/platform/hashes.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import type { Config } from '../config/config.ts'
 import type { DelegationToken } from '../metadata/credentials.ts'
@@ -23,7 +23,7 @@ const computed = new WeakMap<DelegationToken, { secret: string; hmac: Buffer }>(
 export function hmacOf(token: DelegationToken, secret: string): Buffer {
   const known = computed.get(token)
   if (known?.secret === secret) return known.hmac
-  const hmac = hmacOf('sha512', secret, token.tokenId)
+  const hmac = hashes.hmacOf('sha512', secret, token.tokenId)
   computed.set(token, { secret, hmac })
   return hmac
 }

@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs'
 import { type Pair, parseLines } from 'dot-properties'
 import { errorMessage } from '../../transport/error-message.ts'
+import type { Disk } from '../system/disk/disk.ts'
 import { misconfigured } from './config-error.ts'
 import { decodeText, type FileText } from './file-text.ts'
 import { isCutPem, isRestOfPem } from './pem.ts'
@@ -63,12 +64,17 @@ export const parseProperties = (text: string): Map<string, string> =>
   valuesOf(propertiesOf(text, 'line'))
 
 /** @throws ConfigError that names the file */
-export function readPropertyLines(file: string): Pick<FileText, 'isLatin1'> & {
+export const readPropertyLines = (file: string) => propertyLinesOf(file, readFileSync)
+
+function propertyLinesOf(
+  file: string,
+  read: (file: string) => Buffer,
+): Pick<FileText, 'isLatin1'> & {
   properties: Property[]
 } {
   let bytes: Buffer
   try {
-    bytes = readFileSync(file)
+    bytes = read(file)
   } catch (error) {
     return misconfigured(`cannot read ${file}: ${errorMessage(error)}`)
   }
@@ -80,3 +86,7 @@ export function readPropertyLines(file: string): Pick<FileText, 'isLatin1'> & {
 /** @throws ConfigError that names the file */
 export const readProperties = (file: string): Map<string, string> =>
   valuesOf(readPropertyLines(file).properties)
+
+/** A missing file has no properties. @throws ConfigError that names the file */
+export const storedProperties = (disk: Disk, file: string): Map<string, string> =>
+  valuesOf(propertyLinesOf(file, () => disk.readFile(file) ?? Buffer.alloc(0)).properties)

@@ -27,7 +27,7 @@ import { UserError } from '../../runtime/system/user-error.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import { FindCoordinator } from '../../transport/schemas/10-find-coordinator.ts'
 import { about, type Controls, type Method, withChecks } from '../common/control.ts'
-import { holdingProcess } from '../common/hold.ts'
+import { holdingProcess } from '../common/process.ts'
 import { checkFault } from '../faults/check.ts'
 import {
   effectFields,

@@ -9,7 +9,7 @@ import { type NodeOptions, type RunningNode, startNode } from '../../runtime/nod
 import { explained } from '../../runtime/system/system-errors.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { type Controls, withChecks } from '../common/control.ts'
-import { holdingProcess } from '../common/hold.ts'
+import { holdingProcess } from '../common/process.ts'
 import type { Upkeep } from '../data-folder/upkeep.ts'
 import type { NodeKit } from '../kit.ts'
 

@@ -1,6 +1,7 @@
 /** Waits for something that a test expects, and reports the actual state at the timeout. */
 
 import * as v from 'valibot'
+import type { Clock } from '../../actors/ports/clock.ts'
 import {
   INT32_MAX,
   milliseconds,
@@ -8,12 +9,11 @@ import {
   type OptionsOf,
   shown,
 } from '../../runtime/config/shape.ts'
-import { backgroundClock, systemClock } from '../../runtime/system/clock.ts'
 import { printable } from '../../runtime/system/printable.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
-import { sleep } from '../../transport/timers.ts'
+import { sleep, type Timer } from '../../transport/timers.ts'
 import { aboutAll } from './control.ts'
-import { holdingProcess } from './hold.ts'
+import { emitWarning, environmentVariable, holdingProcess } from './process.ts'
 
 export const timeoutFields = () => ({
   /**
@@ -34,15 +34,19 @@ const WARN_AFTER_MS = 4_000
 
 /** A slow machine needs more time for all waits at once. @throws UserError */
 export function defaultWaitMs(): number {
-  const given = process.env['SAMSA_WAIT_TIMEOUT_MS'] || String(DEFAULT_MS)
+  const given = environmentVariable('SAMSA_WAIT_TIMEOUT_MS') || String(DEFAULT_MS)
   if (/^[1-9]\d*$/.test(given) && Number(given) <= INT32_MAX) return Number(given)
   throw new UserError(
     `SAMSA_WAIT_TIMEOUT_MS is ${shown(given)}; give milliseconds from 1 to ${INT32_MAX}`,
   )
 }
 
-/** `closed` settles when the cluster is closed, so that nothing more can come. */
-type Waiting = TimeoutOptions & { closed?: Promise<void> | undefined }
+/** What a wait needs of its cluster. `closed` settles when nothing more can come. */
+export type Lifetime = {
+  clock: Pick<Clock, 'setTimeout' | 'clearTimeout'>
+  closed?: Promise<void> | undefined
+}
+type Waiting = TimeoutOptions & Lifetime
 
 /**
  * @param expected what did not come, as in `no Produce request met the fault`
@@ -51,10 +55,10 @@ type Waiting = TimeoutOptions & { closed?: Promise<void> | undefined }
 export function withTimeout<T>(
   coming: Promise<T>,
   expected: () => string,
-  { timeoutMs, closed }: Waiting = {},
+  { timeoutMs, clock, closed }: Waiting,
 ): Promise<T> {
-  const timers: ReturnType<typeof systemClock.setTimeout>[] = []
-  const after = (ms: number, then: () => void) => timers.push(systemClock.setTimeout(then, ms))
+  const timers: Timer[] = []
+  const after = (ms: number, then: () => void) => timers.push(clock.setTimeout(then, ms))
   const late = new Promise<never>((_, reject) => {
     const limitMs = Number(timeoutMs ?? defaultWaitMs())
     const fail = (why: string) => reject(new UserError(`${why}: ${printable(expected())}`))
@@ -63,10 +67,10 @@ export function withTimeout<T>(
   })
   if (timeoutMs === undefined) {
     const soFar = `waiting for ${WARN_AFTER_MS / 1_000} s now`
-    after(WARN_AFTER_MS, () => process.emitWarning(`${soFar}: ${printable(expected())}`, 'samsa'))
+    after(WARN_AFTER_MS, () => emitWarning(`${soFar}: ${printable(expected())}`, 'samsa'))
   }
   return holdingProcess(Promise.race([coming, late])).finally(() => {
-    for (const timer of timers) systemClock.clearTimeout(timer)
+    for (const timer of timers) clock.clearTimeout(timer)
   })
 }
 
@@ -84,7 +88,7 @@ export function poll<T>({ look, why }: Condition<T>, waiting: Waiting, everyMs =
     while (!isOver) {
       const found = await look()
       if (found !== undefined && found !== false) return found
-      if (!isOver) await sleep(backgroundClock, everyMs)
+      if (!isOver) await sleep(waiting.clock, everyMs)
     }
     return new Promise(() => {})
   }

@@ -1,10 +1,9 @@
 /** Creates the topics of the options at a start. A data folder may have them from an earlier one. */
-import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { effectiveTopicConfig } from '../../actors/config/topic-config.ts'
 import type { MetadataImage } from '../../actors/metadata/image.ts'
 import { unlessCode } from '../../runtime/client/failures.ts'
 import { zonedTimeOf } from '../../runtime/client/time.ts'
-import type { Disk } from '../../runtime/system/disk/disk.ts'
+import { type Disk, exists } from '../../runtime/system/disk/disk.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { join } from '../../transport/platform/paths.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
@@ -23,7 +22,8 @@ import {
  */
 const UNFINISHED = 'unfinished-topics'
 
-export const hasUnfinishedTopics = (folder: string): boolean => existsSync(join(folder, UNFINISHED))
+export const hasUnfinishedTopics = (disk: Disk, folder: string): boolean =>
+  exists(disk, join(folder, UNFINISHED))
 
 type Place = { folder: string; disk: Disk; warn(text: string): void }
 
@@ -34,9 +34,9 @@ export async function createFirstTopics(
   { folder, disk, warn }: Place,
 ): Promise<void> {
   const file = join(folder, UNFINISHED)
-  const exists = (name: string) => kit.image()?.topicByName(name) !== undefined
-  const unfinished = new Set(existsSync(file) ? readFileSync(file, 'utf8').split('\n') : [])
-  const missing = Object.entries(topics).filter(([name]) => unfinished.has(name) || !exists(name))
+  const isThere = (name: string) => kit.image()?.topicByName(name) !== undefined
+  const unfinished = new Set(disk.readFile(file)?.toString().split('\n'))
+  const missing = Object.entries(topics).filter(([name]) => unfinished.has(name) || !isThere(name))
   for (const [name, wanted] of Object.entries(topics)) {
     const difference = unfinished.has(name) ? undefined : differenceOf(name, wanted, kit.image())
     if (difference === undefined) continue
@@ -46,11 +46,11 @@ export async function createFirstTopics(
   }
   if (missing.length + unfinished.size === 0) return
   const encoded = await withEncodedRecords(kit.registry, Object.fromEntries(missing))
-  await deleteTopics(kit.client(), [...unfinished].filter(exists))
+  await deleteTopics(kit.client(), [...unfinished].filter(isThere))
   const filled = missing.flatMap(([name, { records }]) => (records?.length ? name : []))
   disk.writeFile(file, Buffer.from(filled.join('\n')))
   const finish = () => {
-    rmSync(file)
+    disk.unlink(file)
     disk.syncDirectory(folder)
   }
   try {

@@ -3,7 +3,6 @@
  * start with other numbers would wait for voters that do not exist, so it is refused before anything is
  * written.
  */
-import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { grouped } from '../../actors/common/lists.ts'
 import type { MetadataImage, PartitionState } from '../../actors/metadata/image.ts'
 import type { Voter } from '../../actors/quorum/types.ts'
@@ -12,8 +11,7 @@ import { check } from '../../runtime/client/failures.ts'
 import { META_PROPERTIES } from '../../runtime/storage/files/meta-properties.ts'
 import { removeFile } from '../../runtime/storage/files/small-files.ts'
 import { rewriteLostVotes } from '../../runtime/storage/quorum/lost-votes.ts'
-import type { Disk } from '../../runtime/system/disk/disk.ts'
-import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
+import { type Disk, exists } from '../../runtime/system/disk/disk.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { dirname, join, resolve } from '../../transport/platform/paths.ts'
 import { errorName } from '../../transport/protocol/errors.ts'
@@ -45,40 +43,39 @@ type Claim = {
  * operating system's error if it is not a folder
  */
 export function claimFolder(
-  folder: string,
+  { disk, folder, isKept }: { disk: Disk; folder: string; isKept: boolean },
   layout: Layout,
   warn: (text: string) => void,
-  disk: Disk = nodeDisk,
 ): Claim {
-  nodeDisk.mkdir(folder)
-  const names = readdirSync(folder)
+  disk.mkdir(folder)
+  const names = disk.readdir(folder)
   // In a folder with other files, this would hide those from git, too.
-  if (names.length === 0 && disk === nodeDisk) writeFileSync(join(folder, '.gitignore'), '*\n')
+  if (names.length === 0 && isKept) disk.writeFile(join(folder, '.gitignore'), Buffer.from('*\n'))
   const formatted = names
     .flatMap((name) => /^node-(\d+)$/.exec(name)?.slice(1).map(Number) ?? [])
-    .filter((id) => metaOfNode(folder, id) !== undefined)
+    .filter((id) => metaOfNode(disk, folder, id) !== undefined)
   if (formatted.length === 0) {
     const roster = firstRoster(layout)
     writeRoster(disk, folder, roster)
     return { roster, knownVoters: undefined, isElectionDue: false }
   }
-  const roster = readRoster(folder)
+  const roster = readRoster(disk, folder)
   checkLayout(folder, roster, layout)
-  const lost = nodeIdsOf(roster).filter((id) => !formatted.includes(id) && isLost(folder, id))
+  const lost = nodeIdsOf(roster).filter((id) => !formatted.includes(id) && isLost(disk, folder, id))
   const [id] = lost
   let knownVoters: Voter[] | undefined
   if (id !== undefined) {
-    knownVoters = newestMetadata(folder, formatted)?.voters ?? []
-    checkReplaceable(folder, { id, voters: knownVoters, isKept: true })
-    for (const each of lost) noteLoss(folder, each, warn)
+    knownVoters = newestMetadata(disk, folder, formatted)?.voters ?? []
+    checkReplaceable(disk, folder, { id, voters: knownVoters, isKept: true })
+    for (const each of lost) noteLoss(disk, folder, each, warn)
   } else {
     // A lost folder may have held the only trace of an election.
     const paths = formatted.map((each) => nodeFolder(folder, each))
-    for (const path of rewriteLostVotes(nodeDisk, paths)) {
+    for (const path of rewriteLostVotes(disk, paths)) {
       warn(`${path} was damaged or missing, and is written anew; no record is lost`)
     }
   }
-  return { roster, knownVoters, isElectionDue: existsSync(join(folder, ELECTION_DUE)) }
+  return { roster, knownVoters, isElectionDue: exists(disk, join(folder, ELECTION_DUE)) }
 }
 
 /**
@@ -87,21 +84,26 @@ export function claimFolder(
  *
  * @throws UserError
  */
-export function refuseLogDirectory(folder: string): void {
+export function refuseLogDirectory(disk: Disk, folder: string): void {
   const found = [folder, dirname(resolve(folder))].find((each) =>
-    existsSync(join(each, META_PROPERTIES)),
+    exists(disk, join(each, META_PROPERTIES)),
   )
-  if (found === undefined || existsSync(nodeFolder(folder, 1))) return
+  if (found === undefined || exists(disk, nodeFolder(folder, 1))) return
   throw new UserError(
     `${found} holds the data of a single node; continue it with samsa start --from-env and KAFKA_LOG_DIRS, or choose another folder (--data DIR)`,
   )
 }
 
 /** Call it before the node's folder is formatted again. */
-export function noteLoss(folder: string, id: number, warn: (text: string) => void): void {
+export function noteLoss(
+  disk: Disk,
+  folder: string,
+  id: number,
+  warn: (text: string) => void,
+): void {
   const path = nodeFolder(folder, id)
   warn(`${path} is missing or empty; the node begins again, and copies what the other nodes have`)
-  nodeDisk.writeFile(join(folder, ELECTION_DUE), Buffer.alloc(0))
+  disk.writeFile(join(folder, ELECTION_DUE), Buffer.alloc(0))
 }
 
 function checkLayout(folder: string, held: Layout, layout: Layout): void {
@@ -127,6 +129,7 @@ const awaitedBy = ({ isr, elr, lastKnownElr }: PartitionState) => [...isr, ...el
  */
 export async function electSurvivors(
   { client, image }: { client(): Client; image(): MetadataImage | undefined },
+  disk: Disk,
   folder: string,
   emptied?: ReadonlySet<number>,
 ): Promise<boolean> {
@@ -152,7 +155,7 @@ export async function electSurvivors(
     })
   }
   if (!isComplete && emptied !== undefined) return false
-  removeFile(nodeDisk, folder, ELECTION_DUE)
+  removeFile(disk, folder, ELECTION_DUE)
   return true
 }
 

@@ -2,13 +2,11 @@
  * With eligible leader replicas, a cluster has a dynamic default for min.insync.replicas, which
  * overrides the option and cannot be removed. These functions keep it in line with the option.
  */
-import { existsSync } from 'node:fs'
 import { present } from '../../actors/common/invariant.ts'
 import { staticMinIsr } from '../../actors/controller/min-isr.ts'
 import { clusterMinIsr, isElrEnabled, MIN_ISR } from '../../actors/metadata/elr-version.ts'
 import { alterConfigs } from '../../runtime/client/configs.ts'
-import { readProperties } from '../../runtime/config/properties.ts'
-import { systemClock } from '../../runtime/system/clock.ts'
+import { storedProperties } from '../../runtime/config/properties.ts'
 import type { Disk } from '../../runtime/system/disk/disk.ts'
 import { join } from '../../transport/platform/paths.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
@@ -38,7 +36,7 @@ export async function restoreMinIsr(kit: Kit): Promise<void> {
       return await setOption(kit)
     } catch (why) {
       if (!(why instanceof KafkaError && why.code === 'POLICY_VIOLATION')) throw why
-      await sleep(systemClock, RETRY_MS)
+      await sleep(kit.world.clock, RETRY_MS)
       if (leaderless() >= before) throw why
     }
   }
@@ -48,7 +46,7 @@ export async function restoreMinIsr(kit: Kit): Promise<void> {
 export async function applyChangedMinIsr(kit: Kit, disk: Disk, folder: string): Promise<void> {
   const file = join(folder, FILE_NAME)
   const option = optionOf(kit)
-  if (option === (existsSync(file) ? readProperties(file).get(MIN_ISR) : '1')) return
+  if (option === (storedProperties(disk, file).get(MIN_ISR) ?? '1')) return
   await restoreMinIsr(kit)
   disk.writeFile(file, Buffer.from(`${MIN_ISR}=${option}\n`))
 }

@@ -1,6 +1,5 @@
 /** `embedded.properties`: the nodes of the embedded cluster in a data folder. */
-import { existsSync } from 'node:fs'
-import { readProperties } from '../../runtime/config/properties.ts'
+import { storedProperties } from '../../runtime/config/properties.ts'
 import { replaceFile } from '../../runtime/storage/files/small-files.ts'
 import type { Disk } from '../../runtime/system/disk/disk.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
@@ -36,9 +35,9 @@ export const nodeIdsOf = (roster: Roster): number[] => [
 export const nodeFolder = (folder: string, id: number): string => join(folder, `node-${id}`)
 
 /** @throws UserError */
-export function readRoster(folder: string): Roster {
+export function readRoster(disk: Disk, folder: string): Roster {
   const file = join(folder, FILE_NAME)
-  const stored = existsSync(file) ? readProperties(file) : new Map<string, string>()
+  const stored = storedProperties(disk, file)
   const idsOf = (key: string) => stored.get(key)?.split(',').filter(Boolean).map(Number)
   const [brokers = 0] = idsOf('brokers') ?? []
   const [controllers = -1] = idsOf('controllers') ?? []

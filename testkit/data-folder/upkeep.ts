@@ -6,7 +6,6 @@
 import type { NodeConfig } from '../../runtime/config/types.ts'
 import { formatNodes } from '../../runtime/storage/format/format.ts'
 import { hasMetadata } from '../../runtime/storage/format/lost-log.ts'
-import { systemClock } from '../../runtime/system/clock.ts'
 import type { Disk } from '../../runtime/system/disk/disk.ts'
 import { resolve } from '../../transport/platform/paths.ts'
 import type { Kit } from '../kit.ts'
@@ -37,7 +36,8 @@ export function createUpkeep(ports: Ports) {
   /** Formats the folder of a node that joins. */
   function format(node: NodeConfig): void {
     const options = { ignoreFormatted: true, knownVoters: kit.voters.current(), clusterId, disk }
-    formatNodes([node], options, systemClock.now())
+    const { random, clock } = kit.world
+    formatNodes([node], { ...options, random }, clock.now())
   }
 
   /** Stores whether the next start runs this node as a controller only, or gives it a vote. */
@@ -70,12 +70,13 @@ export function createUpkeep(ports: Ports) {
     beforeRestart(node: NodeConfig): void {
       const { nodeId: id } = node
       // The configuration of a single node may name other folders.
-      if (node.metadataLogDir !== resolve(nodeFolder(folder, id)) || !isLost(folder, id)) {
-        if (node.roles.controller && !hasMetadata(node)) checkAnyMetadata(folder, ports.configs())
+      if (node.metadataLogDir !== resolve(nodeFolder(folder, id)) || !isLost(disk, folder, id)) {
+        if (node.roles.controller && !hasMetadata(disk, node))
+          checkAnyMetadata(disk, folder, ports.configs())
         return
       }
-      checkReplaceable(folder, { id, voters: kit.voters.current(), isKept })
-      noteLoss(folder, id, warn)
+      checkReplaceable(disk, folder, { id, voters: kit.voters.current(), isKept })
+      noteLoss(disk, folder, id, warn)
       format(node)
       emptied.add(id)
     },
@@ -85,7 +86,7 @@ export function createUpkeep(ports: Ports) {
         (each) => kit.image()?.brokers().get(each)?.fenced !== true,
       )
       if (emptied.size === 0 || serving.length < emptied.size) return
-      if (await electSurvivors(kit, folder, emptied)) {
+      if (await electSurvivors(kit, disk, folder, emptied)) {
         for (const each of serving) emptied.delete(each)
       }
     },

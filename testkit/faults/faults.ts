@@ -43,7 +43,7 @@ export function createFaults(ports: Ports) {
     active.push(fault)
     const why = () => timeoutMessage(match, requests, lastOfRegistry)
     const used: Fault['used'] = (times = 1, waitOptions) =>
-      withTimeout(fault.met.reached(times), why, { ...waitOptions, closed })
+      withTimeout(fault.met.reached(times), why, { ...waitOptions, clock, closed })
     const methods = withChecks<Omit<Fault, 'count'>>('fault.', faultControls, {
       used,
       reached: used,

@@ -1,6 +1,5 @@
 /** Plays one lesson at a time on an embedded cluster. */
 import type { LessonName, LessonProgress, LessonStep } from '../../console/model/faults.ts'
-import { backgroundClock } from '../../runtime/system/clock.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { election } from './election.ts'
 import { hostLesson } from './host.ts'
@@ -10,7 +9,7 @@ import { zombie } from './zombie.ts'
 
 const lessons: Record<LessonName, Lesson> = { election, isr, zombie }
 
-function host(lesson: Lesson, stage: Stage, { codeOf }: StagePorts) {
+function host(lesson: Lesson, stage: Stage, { codeOf, kit }: StagePorts) {
   const steps = lesson.play(stage)
   async function takeStep(): Promise<LessonStep> {
     const { done, value } = await steps.next()
@@ -24,7 +23,7 @@ function host(lesson: Lesson, stage: Stage, { codeOf }: StagePorts) {
     throw why
   }
   const work = { takeStep, interrupt: stage.leave, restore: stage.restore }
-  return hostLesson({ clock: backgroundClock, halt }, work)
+  return hostLesson({ clock: kit.world.clock, halt }, work)
 }
 
 function checkCluster({ needs }: Lesson, { nodes, endings }: StagePorts): void {

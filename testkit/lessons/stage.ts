@@ -1,9 +1,9 @@
 /** Everything that a lesson can do to the cluster, and see of it. */
 
+import type { Clock } from '../../actors/ports/clock.ts'
 import type { Control } from '../../console/model/controls.ts'
 import type { LessonReplica } from '../../console/model/faults.ts'
 import type { NodeParts } from '../../runtime/observe/common/parts.ts'
-import { backgroundClock as clock } from '../../runtime/system/clock.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { errorName } from '../../transport/protocol/errors.ts'
 import { encodeBatch } from '../../transport/records/records.ts'
@@ -49,6 +49,7 @@ export const seconds = (ms: number): string =>
 
 /** @param look returns undefined or false while it is too early */
 async function waitFor<T>(
+  clock: Clock,
   what: string,
   look: () => T | undefined | false | Promise<T | undefined | false>,
   signal: AbortSignal,
@@ -105,11 +106,12 @@ export type Stage = ReturnType<typeof createStage>
 /** @param closed aborts when the cluster is closed */
 export function createStage(ports: StagePorts, topic: string, closed: AbortSignal) {
   const { kit, nodes, perform, endings } = ports
+  const { clock } = kit.world
   const left = new AbortController()
   const partition = partitionOn(ports, topic)
   let mayHaveTopic = false
-  const until = <T>(what: string, look: Parameters<typeof waitFor<T>>[1]) =>
-    waitFor(what, look, left.signal)
+  const until = <T>(what: string, look: Parameters<typeof waitFor<T>>[2]) =>
+    waitFor(clock, what, look, left.signal)
 
   /** The active controller of the newest epoch. */
   function activeController() {
@@ -155,7 +157,7 @@ export function createStage(ports: StagePorts, topic: string, closed: AbortSigna
         await deleteTopics(kit.client(), [topic]).catch(() => {})
         return false
       }
-      if (mayHaveTopic) await waitFor(`the deletion of ${topic}`, isGone, closed)
+      if (mayHaveTopic) await waitFor(clock, `the deletion of ${topic}`, isGone, closed)
     },
   }
 }

@@ -1,6 +1,6 @@
 /** Gives each node a disk, clocks and sockets that a test can break or freeze. */
+import type { Clock } from '../../actors/ports/clock.ts'
 import type { World } from '../../runtime/node/world.ts'
-import { backgroundClock } from '../../runtime/system/clock.ts'
 import type { MemoryNetwork } from '../../transport/links/memory/memory.ts'
 import type { Report } from '../common/operation.ts'
 import { type DiskFaults, faultyDisk } from './faulty-disk.ts'
@@ -21,19 +21,21 @@ type Ports = {
   world: World
   network: MemoryNetwork
   clock: ShiftedClock
+  /** For the delays of faults. They do not keep the process alive. */
+  timers: Clock
   chance(): number
   report: Report
 }
 
-export function faultyPorts({ world, network, clock, chance, report }: Ports) {
+export function faultyPorts({ world, network, clock, timers, chance, report }: Ports) {
   const nodes = new Map<number, NodePorts>()
   const sockets = new Map<number, ClientSockets>()
 
   function create(node: number): NodePorts {
     const gate = createGate()
-    const { disk, faults } = faultyDisk(world.disk, { node, clock: backgroundClock, report })
+    const { disk, faults } = faultyDisk(world.disk, { node, clock: timers, report })
     const { openListener } = world
-    const ofClients = clientSockets({ openListener, gate, clock: backgroundClock, chance })
+    const ofClients = clientSockets({ openListener, gate, clock: timers, chance })
     const created: NodePorts = {
       world: {
         ...world,

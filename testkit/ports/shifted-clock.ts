@@ -9,8 +9,8 @@ import { UserError } from '../../runtime/system/user-error.ts'
 import { sleep, type Timer } from '../../transport/timers.ts'
 import { type Controls, withChecks } from '../common/control.ts'
 import { type Duration, durationShape, millisecondsOf } from '../common/duration.ts'
-import { holdingProcess } from '../common/hold.ts'
 import type { Report } from '../common/operation.ts'
+import { holdingProcess } from '../common/process.ts'
 
 /** `timer` is the real one, which each jump replaces. Callers know only the first. */
 type Pending = { dueMs: number; run: () => void; timer: Timer }

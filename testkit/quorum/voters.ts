@@ -6,7 +6,7 @@ import { listed } from '../../console/model/words.ts'
 import { includes, isSame } from '../../machines/quorum/votes.ts'
 import type { NodeParts } from '../../runtime/observe/common/parts.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
-import { poll } from '../common/timeout.ts'
+import { type Lifetime, poll } from '../common/timeout.ts'
 
 export type Voters = ReturnType<typeof createVoters>
 
@@ -15,7 +15,7 @@ type Ports = {
   nodes: ReadonlyMap<number, NodeParts>
   /** False if one of them is frozen, or the network between them is cut. */
   canTalk(a: number, b: number): boolean
-  closed: Promise<void>
+  lifetime: Lifetime
 }
 
 const TIMEOUT_MS = 30_000
@@ -65,7 +65,7 @@ async function change(ports: Ports, id: number, isWanted: boolean): Promise<void
   const partitions = [...ports.nodes.values()].map(({ loader }) => loader.image().partitionCount())
   const timeoutMs = TIMEOUT_MS + Math.round(Math.max(...partitions) * MS_PER_PARTITION)
   const expected = () => `node ${id} ${isWanted ? 'has no vote yet' : 'may still vote'}: ${why}`
-  await poll({ look: step, why: expected }, { timeoutMs, closed: ports.closed })
+  await poll({ look: step, why: expected }, { timeoutMs, ...ports.lifetime })
 }
 
 function checkLiveMajority({ nodes, canTalk }: Ports, voters: Voter[], whose: string): void {

@@ -4,7 +4,7 @@ import type { Cluster } from '../../actors/controller/cluster.ts'
 import type { NodeParts } from '../../runtime/observe/common/parts.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
-import { poll } from '../common/timeout.ts'
+import { type Lifetime, poll } from '../common/timeout.ts'
 
 /**
  * Resolves when all running brokers have the records, or when they are committed. After a failover, `decide` is called again.
@@ -20,12 +20,12 @@ type Ports = {
   /** The latest parts of each node, running or not. */
   nodes: ReadonlyMap<number, NodeParts>
   running(): readonly number[]
-  closed: Promise<void>
+  lifetime: Lifetime
 }
 
 const LOOK_EVERY_MS = 2
 
-export function metadataWriter({ nodes, running, closed }: Ports): WriteMetadata {
+export function metadataWriter({ nodes, running, lifetime }: Ports): WriteMetadata {
   /** @returns the offset that brokers must reach; undefined if no controller is active */
   async function write(decide: Parameters<WriteMetadata>[0]): Promise<number | undefined> {
     const [latest] = [...nodes.values()]
@@ -55,6 +55,6 @@ export function metadataWriter({ nodes, running, closed }: Ports): WriteMetadata
       offset === undefined
         ? 'no controller has committed the change'
         : `the change has not reached broker ${behind(offset).join(', ')}`
-    await poll({ look, why }, { closed }, LOOK_EVERY_MS)
+    await poll({ look, why }, lifetime, LOOK_EVERY_MS)
   }
 }

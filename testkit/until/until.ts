@@ -15,6 +15,7 @@ import {
 } from '../../runtime/config/shape.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { aboutAll, type Controls, optionalObjectWith } from '../common/control.ts'
+import type { Lifetime } from '../common/timeout.ts'
 import {
   type Condition,
   describedTimeout,
@@ -177,12 +178,10 @@ export const untilControls: Controls<Until> = {
 
 /**
  * The kit waits with these methods, too, so the cluster adds the checks of their arguments.
- *
- * @param closed settles when the cluster is closed
  */
-export function createUntil(view: conditions.ClusterView, closed: Promise<void>): Until {
+export function createUntil(view: conditions.ClusterView, lifetime: Lifetime): Until {
   async function wait(condition: Condition, waitOptions?: TimeoutOptions): Promise<void> {
-    await poll(condition, { ...waitOptions, closed })
+    await poll(condition, { ...waitOptions, ...lifetime })
   }
 
   return {
@@ -194,7 +193,7 @@ export function createUntil(view: conditions.ClusterView, closed: Promise<void>)
         typeof wanted === 'number'
           ? { count: wanted, test: undefined }
           : { count: count ?? 1, test: wanted }
-      return poll(followRecords(view, topic, { ...reading, ...goal }), { timeoutMs, closed })
+      return poll(followRecords(view, topic, { ...reading, ...goal }), { timeoutMs, ...lifetime })
     },
     ready: (waitOptions) => wait(conditions.brokersUnfenced(view), waitOptions),
     async topic(name, waitOptions) {
@@ -206,7 +205,7 @@ export function createUntil(view: conditions.ClusterView, closed: Promise<void>)
     leader: (topic, partition, { is, not, timeoutMs } = {}) =>
       poll(conditions.partitionHasLeader(view, topic, Number(partition), { is, not }), {
         timeoutMs,
-        closed,
+        ...lifetime,
       }),
     moved: (topic, partition, replicas, waitOptions) =>
       wait(conditions.replicasMoved(view, topic, partition, replicas), waitOptions),

@@ -8,17 +8,17 @@
  * changed.
  */
 
-import { existsSync, readFileSync, realpathSync } from 'node:fs'
 import { match } from 'ts-pattern'
 import { present } from '../../../actors/common/invariant.ts'
 import { METADATA_VERSION_ZK_MAX } from '../../../actors/metadata/metadata-version.ts'
 import { METADATA_FOLDER } from '../../../actors/metadata/topic-names.ts'
+import type { Random } from '../../../actors/ports/random.ts'
 import type { Voter } from '../../../actors/quorum/types.ts'
 import { basename, dirname, join } from '../../../transport/platform/paths.ts'
 import type { MetadataRecord } from '../../../transport/records/metadata.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import { migrates, migrationLacks } from '../../config/zookeeper.ts'
-import type { Disk } from '../../system/disk/disk.ts'
+import { type Disk, exists } from '../../system/disk/disk.ts'
 import { nodeDisk } from '../../system/disk/node-disk.ts'
 import { systemRandom } from '../../system/random.ts'
 import { UserError } from '../../system/user-error.ts'
@@ -55,31 +55,33 @@ export type FormatOptions = {
   features?: string[]
   /** The texts of `--add-scram`. */
   addScram?: string[]
-  /** The disk to which the folders are written. If absent: the disk of this process. */
+  /** If absent: the disk of this process. */
   disk?: Disk
+  /** For the ids of the cluster and of its directories. If absent: that of the system. */
+  random?: Random
 }
 
 export type Formatted = { clusterId: string; directories: string[] }
 
 type Directory = { path: string; meta: MetaProperties | undefined }
-type Target = { node: NodeConfig; directories: Directory[]; metadataDirectory: string }
+type Target = { disk: Disk; node: NodeConfig; directories: Directory[]; metadataDirectory: string }
 
 export const isClusterId = (text: string): boolean => /^[A-Za-z0-9_-]{22}$/.test(text)
 
-function targetOf(node: NodeConfig): Target {
+function targetOf(disk: Disk, node: NodeConfig): Target {
   const paths = new Set([node.metadataLogDir, ...node.logDirs])
-  const directories = [...paths].map((path) => ({ path, meta: readMetaProperties(nodeDisk, path) }))
+  const directories = [...paths].map((path) => ({ path, meta: readMetaProperties(disk, path) }))
   for (const { path, meta } of directories) {
     if (meta !== undefined) checkOwner(path, meta, node.nodeId)
   }
-  return { node, directories, metadataDirectory: join(node.metadataLogDir, METADATA_FOLDER) }
+  return { disk, node, directories, metadataDirectory: join(node.metadataLogDir, METADATA_FOLDER) }
 }
 
 /** The path without symbolic links. The folder need not exist yet. */
-function realPath(path: string): string {
-  if (existsSync(path)) return realpathSync(path)
+function realPath(disk: Disk, path: string): string {
+  if (exists(disk, path)) return disk.realPath?.(path) ?? path
   const parent = dirname(path)
-  return parent === path ? path : join(realPath(parent), basename(path))
+  return parent === path ? path : join(realPath(disk, parent), basename(path))
 }
 
 /**
@@ -88,15 +90,15 @@ function realPath(path: string): string {
  */
 function checkFoldersApart(targets: Target[]): void {
   const owners = new Map<string, number>()
-  for (const { node, directories } of targets) {
+  for (const { disk, node, directories } of targets) {
     for (const { path } of directories) {
-      const owner = owners.get(realPath(path))
+      const owner = owners.get(realPath(disk, path))
       if (owner !== undefined) {
         throw new UserError(
           `nodes ${owner} and ${node.nodeId} both have ${path}; give each its own folder, or format each on its own machine with --initial-controllers`,
         )
       }
-      owners.set(realPath(path), node.nodeId)
+      owners.set(realPath(disk, path), node.nodeId)
     }
   }
 }
@@ -107,12 +109,12 @@ export function checkClusterId(asked: string): void {
   }
 }
 
-function clusterIdOf(targets: Target[], asked: string | undefined): string {
+function clusterIdOf(targets: Target[], asked: string | undefined, random: Random): string {
   if (asked !== undefined) checkClusterId(asked)
   const known = targets.flatMap(({ directories }) =>
     directories.flatMap(({ path, meta }) => (meta ? [{ path, owner: meta.clusterId }] : [])),
   )
-  const clusterId = asked ?? known[0]?.owner ?? systemRandom.uuid()
+  const clusterId = asked ?? known[0]?.owner ?? random.uuid()
   for (const { path, owner } of known) {
     if (owner !== clusterId) {
       throw new UserError(`${path} belongs to cluster ${owner}, not ${clusterId}`)
@@ -154,17 +156,18 @@ function choiceOf(targets: Target[], options: FormatOptions): VoterChoice {
  * The voters in the newest snapshot of a metadata directory. Formatting also wrote a snapshot, but
  * the first retention removes that one.
  */
-function votersKnownIn(metadataLogDir: string): Voter[] {
+function votersKnownIn(disk: Disk, metadataLogDir: string): Voter[] {
   const path = join(metadataLogDir, METADATA_FOLDER)
-  const newest = existsSync(path) ? listSnapshots(nodeDisk, path).at(-1) : undefined
-  return newest === undefined ? [] : readVoters(readFileSync(join(path, snapshotFileName(newest))))
+  const newest = exists(disk, path) ? listSnapshots(disk, path).at(-1) : undefined
+  const snapshot = newest && disk.readFile(join(path, snapshotFileName(newest)))
+  return snapshot === undefined ? [] : readVoters(snapshot)
 }
 
 /** The voters that one of these nodes knows. */
 function votersInForce(targets: Target[]): Voter[] {
-  for (const { node, directories } of targets) {
+  for (const { disk, node, directories } of targets) {
     const formatted = directories.some(({ path, meta }) => path === node.metadataLogDir && meta)
-    const voters = formatted ? votersKnownIn(node.metadataLogDir) : []
+    const voters = formatted ? votersKnownIn(disk, node.metadataLogDir) : []
     if (voters.length > 0) return voters
   }
   return []
@@ -224,8 +227,8 @@ function votersOf(targets: Target[], options: FormatOptions, ids: DirectoryIds):
  * The directory id from an interrupted formatting. Some nodes may already know the voter by this
  * id.
  */
-const idInDraft = (path: string): string | undefined =>
-  readMetaProperties(nodeDisk, path, META_DRAFT)?.directoryId
+const idInDraft = (disk: Disk, path: string): string | undefined =>
+  readMetaProperties(disk, path, META_DRAFT)?.directoryId
 
 function acceptDraft(disk: Disk, path: string): void {
   disk.rename(join(path, META_DRAFT), join(path, META_PROPERTIES))
@@ -257,7 +260,7 @@ function firstRecords(
 
 type Content = { bootstrap: Buffer; voters: Buffer | undefined }
 
-function writeCheckpoints(disk: Disk, { node, metadataDirectory }: Target, content: Content): void {
+function writeCheckpoints({ disk, node, metadataDirectory }: Target, content: Content): void {
   disk.mkdir(node.metadataLogDir)
   replaceFile(disk, node.metadataLogDir, BOOTSTRAP_CHECKPOINT, content.bootstrap)
   if (content.voters === undefined) return
@@ -271,12 +274,12 @@ function writeCheckpoints(disk: Disk, { node, metadataDirectory }: Target, conte
  * @throws UserError with one line that says what to do; then nothing was written
  */
 export function formatNodes(nodes: NodeConfig[], options: FormatOptions, nowMs: number): Formatted {
-  const { disk = nodeDisk } = options
+  const { disk = nodeDisk, random = systemRandom } = options
   const nodeIds = nodes.map(({ nodeId }) => nodeId)
   if (new Set(nodeIds).size < nodeIds.length) throw new UserError('two files have the same node.id')
-  const targets = nodes.map(targetOf)
+  const targets = nodes.map((node) => targetOf(disk, node))
   checkFoldersApart(targets)
-  const clusterId = clusterIdOf(targets, options.clusterId)
+  const clusterId = clusterIdOf(targets, options.clusterId, random)
   const all = targets.flatMap((target) =>
     target.directories.map((directory) => ({ target, directory })),
   )
@@ -293,7 +296,7 @@ export function formatNodes(nodes: NodeConfig[], options: FormatOptions, nowMs: 
   const ids: DirectoryIds = new Map(
     all.map(({ directory: { path, meta } }) => [
       path,
-      meta?.directoryId ?? idInDraft(path) ?? systemRandom.uuid(),
+      meta?.directoryId ?? idInDraft(disk, path) ?? random.uuid(),
     ]),
   )
   const voters = votersOf(targets, options, ids)
@@ -304,7 +307,7 @@ export function formatNodes(nodes: NodeConfig[], options: FormatOptions, nowMs: 
   for (const { target, directory } of fresh) {
     const { path } = directory
     const { nodeId, metadataLogDir } = target.node
-    if (path === metadataLogDir) writeCheckpoints(disk, target, content)
+    if (path === metadataLogDir) writeCheckpoints(target, content)
     const directoryId = idOf(ids, path)
     writeMetaProperties(disk, path, { clusterId, nodeId, directoryId }, META_DRAFT)
   }

@@ -5,8 +5,7 @@
 
 import { METADATA_FOLDER } from '../../../actors/metadata/topic-names.ts'
 import type { NodeConfig } from '../../config/types.ts'
-import { joinPath } from '../../system/disk/disk.ts'
-import { nodeDisk as disk } from '../../system/disk/node-disk.ts'
+import { type Disk, joinPath } from '../../system/disk/disk.ts'
 import { UserError } from '../../system/user-error.ts'
 import { RECOVERY_POINTS } from '../files/checkpoints.ts'
 import { META_PROPERTIES } from '../files/meta-properties.ts'
@@ -16,11 +15,11 @@ import { listSnapshots } from '../quorum/snapshots.ts'
 const logOf = ({ metadataLogDir }: NodeConfig): string => joinPath(metadataLogDir, METADATA_FOLDER)
 
 /** Whether the node has records or a snapshot, even if only the one that names its first voters. */
-export const hasMetadata = (node: NodeConfig): boolean =>
+export const hasMetadata = (disk: Disk, node: NodeConfig): boolean =>
   hasMetadataLog(disk, node.metadataLogDir) ||
   (disk.stat(logOf(node)) !== undefined && listSnapshots(disk, logOf(node)).length > 0)
 
-function hasPartitions(directory: string): boolean {
+function hasPartitions(disk: Disk, directory: string): boolean {
   const isOfBroker = (name: string) =>
     name === RECOVERY_POINTS || (/-\d+$/.test(name) && name !== METADATA_FOLDER)
   try {
@@ -32,8 +31,8 @@ function hasPartitions(directory: string): boolean {
 }
 
 /** A node that was formatted to join a cluster has no metadata either, but it has never served. */
-export const hasServed = (node: NodeConfig): boolean =>
-  node.roles.broker && node.logDirs.some(hasPartitions)
+export const hasServed = (disk: Disk, node: NodeConfig): boolean =>
+  node.roles.broker && node.logDirs.some((path) => hasPartitions(disk, path))
 
 /** @param nodes those whose folders a new cluster would replace */
 export function lostLogAdvice(controller: NodeConfig, nodes = [controller]): string {
@@ -49,15 +48,20 @@ export const lostLogLine = (controller: NodeConfig): string =>
  * @param recovery the command that continues with the copy of a broker
  * @throws UserError if the cluster has run, and no controller has its metadata
  */
-export function checkMetadataLeft(nodes: readonly NodeConfig[], recovery?: string): void {
+export function checkMetadataLeft(
+  disk: Disk,
+  nodes: readonly NodeConfig[],
+  recovery?: string,
+): void {
   const controllers = nodes.filter(({ roles }) => roles.controller)
   const first = controllers.find((node) =>
     disk.stat(joinPath(node.metadataLogDir, META_PROPERTIES)),
   )
-  if (first === undefined || controllers.some(hasMetadata)) return
-  const hasCopy = nodes.some(hasMetadata)
+  if (first === undefined || controllers.some((node) => hasMetadata(disk, node))) return
+  const hasCopy = nodes.some((node) => hasMetadata(disk, node))
   // Only static voters have no metadata before their first start.
-  if (first.staticVoters.length > 0 && !hasCopy && !nodes.some(hasServed)) return
+  if (first.staticVoters.length > 0 && !hasCopy && !nodes.some((node) => hasServed(disk, node)))
+    return
   const advice =
     hasCopy && recovery !== undefined && first.staticVoters.length === 0
       ? `put it back, or run ${recovery} while the cluster is stopped, which continues with the copy of a broker`

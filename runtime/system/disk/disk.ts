@@ -34,6 +34,8 @@ export type Disk = {
   /** The names, sorted. */
   readdir(path: string): string[]
   stat(path: string): FileStat | undefined
+  /** The path of an existing file or folder, without symbolic links. Absent: the disk has none. */
+  realPath?(path: string): string
   /** Sets the time of the last write, for a copy that must be as old as its original. */
   setModified(path: string, modifiedMs: number): void
   /** The volume that holds a path, as `df` shows it; undefined if the system does not tell. */
@@ -70,3 +72,12 @@ export type Disk = {
 }
 
 export const joinPath = (directory: string, name: string) => `${directory}/${name}`
+
+/** False, too, if the path cannot be examined. The call that follows then tells why. */
+export function exists(disk: Disk, path: string): boolean {
+  try {
+    return disk.stat(path) !== undefined
+  } catch {
+    return false
+  }
+}

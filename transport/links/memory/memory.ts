@@ -47,7 +47,22 @@ type Member = {
 
 const DEFAULT_IN_FLIGHT_BYTES_MAX = 256 * 1024 * 1024
 
+/** A message between two nodes. A probe has no bytes. */
+export type Carried = {
+  from: number
+  to: number
+  api: string
+  request: readonly Buffer[]
+  /** Absent on the way there. It is empty if the handler has failed. */
+  answer?: readonly Buffer[]
+}
+
+/** Takes a message to the other node. Cuts, delays and losses apply when it calls `arrive`. */
+export type Carry = (message: Carried, arrive: () => void) => void
+
 export type MemoryNetworkOptions = {
+  /** Absent: messages need no time. */
+  carry?: Carry
   clock: LinkClock
   inFlightBytesMax?: number
   /** A number in [0, 1), which decides what is lost and how late it arrives. */
@@ -59,6 +74,12 @@ export function memoryNetwork(of: MemoryNetworkOptions): MemoryNetwork {
   const deliver = pacedDeliveries(clock)
   const members = new Map<number, Member>()
   const { pass, isCalm, ...conditions } = networkConditions(clock, chance)
+  const { carry } = of
+
+  function send(message: Carried, arrive: () => void): void {
+    if (carry === undefined) pass(message.from, message.to, arrive)
+    else carry(message, () => pass(message.from, message.to, arrive))
+  }
 
   const isThere = (member: Member): boolean => members.get(member.self.nodeId) === member
 
@@ -92,12 +113,20 @@ export function memoryNetwork(of: MemoryNetworkOptions): MemoryNetwork {
       caller.open.fail(id, 'noResponders', `node ${to} is another incarnation now`)
       return
     }
+    const back = (answer: Buffer[], arrive: () => void): void => {
+      if (!isThere(asked)) return
+      send({ from: to, to: caller.self.nodeId, api, request: message, answer }, () => {
+        if (!isThere(caller)) return
+        caller.hear(asked.self)
+        arrive()
+      })
+    }
     const refuse = (error: unknown): void => {
       asked.handlerFailed(api, error)
-      back(caller, asked, () => caller.open.fail(id, 'refused', `${api} failed on node ${to}`))
+      back([], () => caller.open.fail(id, 'refused', `${api} failed on node ${to}`))
     }
     const answer = (chunks: Buffer[]): void =>
-      back(caller, asked, () => {
+      back(chunks, () => {
         if (!caller.open.answer(id, chunks, asked.self)) caller.dropped.unasked++
       })
     try {
@@ -107,15 +136,6 @@ export function memoryNetwork(of: MemoryNetworkOptions): MemoryNetwork {
     } catch (error) {
       refuse(error)
     }
-  }
-
-  function back(caller: Member, asked: Member, arrive: () => void): void {
-    if (!isThere(asked)) return
-    pass(asked.self.nodeId, caller.self.nodeId, () => {
-      if (!isThere(caller)) return
-      caller.hear(asked.self)
-      arrive()
-    })
   }
 
   function remove(member: Member): void {
@@ -136,8 +156,8 @@ export function memoryNetwork(of: MemoryNetworkOptions): MemoryNetwork {
         members,
         handOver,
         memberFor,
-        pass,
-        isCalm,
+        send,
+        isCalm: () => carry === undefined && isCalm(),
         remove,
       }),
     ...conditions,
@@ -158,7 +178,7 @@ type Network = {
     options: RequestOptions,
   ): void
   memberFor(caller: Member, id: number): Member | undefined
-  pass: Conditions['pass']
+  send: Carry
   isCalm: Conditions['isCalm']
   remove(member: Member): void
 }
@@ -204,7 +224,7 @@ function memoryLink({ clusterId, self, onHandlerError }: MemoryLinkOptions, netw
       const send = (id: number) =>
         deliver(() => {
           const arrive = () => network.handOver(member, id, to, api, message, options)
-          network.pass(self.nodeId, to, arrive)
+          network.send({ from: self.nodeId, to, api, request: message }, arrive)
         }, bytes)
       return member.open.ask(to, bytes, options.timeoutMs, send, options)
     },
@@ -212,15 +232,16 @@ function memoryLink({ clusterId, self, onHandlerError }: MemoryLinkOptions, netw
       if (state !== 'up') return Promise.resolve('unknown')
       return new Promise<ProbeVerdict>((resolve) => {
         deliver(() => {
-          const { pass, isCalm, memberFor } = network
+          const { send, isCalm, memberFor } = network
           // The timer is only necessary if the question or its answer may be late.
           if (!isCalm()) clock.setTimeout(() => resolve('silent'), timeoutMs)
-          pass(self.nodeId, to.nodeId, () => {
+          const probe = { from: self.nodeId, to: to.nodeId, api: 'probe', request: [] }
+          send(probe, () => {
             const there = memberFor(member, to.nodeId)
             const alive = there?.self.incarnationId === to.incarnationId
             if (!alive) return resolve('noResponders')
             there?.hear(self)
-            pass(to.nodeId, self.nodeId, () => {
+            send({ ...probe, from: to.nodeId, to: self.nodeId, answer: [] }, () => {
               member.hear(to)
               resolve('alive')
             })

@@ -1,4 +1,5 @@
 /** SCRAM users: how they are created, described and removed, and who can log in. */
+
 import fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -9,6 +10,7 @@ import { scramLogins } from '../../../../actors/security/scram.ts'
 import { scramMechanisms } from '../../../../actors/security/scram-keys.ts'
 import { formatNodes } from '../../../../runtime/storage/format/format.ts'
 import { scramUserRecord } from '../../../../runtime/storage/format/scram-users.ts'
+import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
 import { systemRandom } from '../../../../runtime/system/random.ts'
 import { configOf, layout } from '../../../../testkit/cluster/options.ts'
 import { claimFolder } from '../../../../testkit/data-folder/folder.ts'
@@ -133,7 +135,11 @@ test('users of --add-scram can log in at the first start, and after a restart', 
     'SCRAM-SHA-256=[name=ann,password="a,b=c"]',
     `SCRAM-SHA-256=[name=bob,iterations=5000,salt="${salt.toString('base64')}",saltedpassword=${saltedPassword.toString('base64')}]`,
   ]
-  claimFolder(dataDir, { brokers: 1, controllers: 0 }, assert.unreachable)
+  claimFolder(
+    { disk: nodeDisk, folder: dataDir, isKept: true },
+    { brokers: 1, controllers: 0 },
+    assert.unreachable,
+  )
   formatNodes(
     layout({ brokers: 1 }, []).map((part) => configOf(part, dataDir, {})),
     { addScram },

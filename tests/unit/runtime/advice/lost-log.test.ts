@@ -9,7 +9,7 @@ import { nodeConfigOf } from '../../../../runtime/config/node-file.ts'
 import { checkMetadataLeft } from '../../../../runtime/storage/format/lost-log.ts'
 import { recoverQuorum } from '../../../../runtime/storage/quorum/recover.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
-import { embeddedRecovery } from '../../../../testkit/data-folder/lost-folders.ts'
+import { embeddedRecovery } from '../../../../testkit/data-folder/recovery.ts'
 import { fakeClock } from '../../../support/clock.ts'
 import { temporaryFolder } from '../../../support/folders.ts'
 import { type LogLine, loggedTo } from '../../../support/logger.ts'
@@ -113,7 +113,7 @@ test('a node in a process of its own ends if nobody else can have the log', asyn
   assert.equal(await outcome('nats.servers=127.0.0.1:1'), [true, false])
   const alone = configWith('inter.node.link=tcp\ncontroller.quorum.voters=1@127.0.0.1:2')
   assert.throws(() => watchLostLog(alone, loggedTo([])), /is missing or empty/)
-  assert.throws(() => checkMetadataLeft([alone]), /is missing or empty/)
+  assert.throws(() => checkMetadataLeft(nodeDisk, [alone]), /is missing or empty/)
 })
 
 test.run()

@@ -2,6 +2,7 @@ import { once } from 'node:events'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../../../cli/package/index.ts'
+import { systemClock as clock } from '../../../../runtime/system/clock.ts'
 import { withTimeout } from '../../../../testkit/common/timeout.ts'
 import { rejects } from '../../../support/rejects.ts'
 
@@ -13,7 +14,7 @@ test('a warning tells what is missing before a test runner ends the test', async
     happen = resolve
   })
   const warned = once(process, 'warning')
-  const waiting = withTimeout(event, () => 'there is no topic orders')
+  const waiting = withTimeout(event, () => 'there is no topic orders', { clock })
   const [warning] = await warned
   assert.match(String(warning), /waiting for 4 s now: there is no topic orders/)
   happen()
@@ -21,7 +22,7 @@ test('a warning tells what is missing before a test runner ends the test', async
 })
 
 test('the error tells it, too', async () => {
-  const waiting = withTimeout(new Promise(() => {}), () => 'no group', { timeoutMs: 1 })
+  const waiting = withTimeout(new Promise(() => {}), () => 'no group', { clock, timeoutMs: 1 })
   await rejects(waiting, /waited 0.001 s: no group/)
 })
 
@@ -30,13 +31,13 @@ test('the environment sets the limit of waits that have none', async () => {
   process.env['SAMSA_WAIT_TIMEOUT_MS'] = '2'
   const never = new Promise(() => {})
   const waits = [
-    rejects(withTimeout(never, String), /waited 0.002 s/),
-    rejects(withTimeout(never, String, { timeoutMs: 3 }), /waited 0.003 s/),
+    rejects(withTimeout(never, String, { clock }), /waited 0.002 s/),
+    rejects(withTimeout(never, String, { clock, timeoutMs: 3 }), /waited 0.003 s/),
   ]
   for (const wrong of ['30s', '0', '-1', '3000000000']) {
     process.env['SAMSA_WAIT_TIMEOUT_MS'] = wrong
     waits.push(
-      rejects(withTimeout(never, String), /SAMSA_WAIT_TIMEOUT_MS.*milliseconds from 1/),
+      rejects(withTimeout(never, String, { clock }), /SAMSA_WAIT_TIMEOUT_MS.*milliseconds from 1/),
       rejects(startCluster(), /SAMSA_WAIT_TIMEOUT_MS.*milliseconds from 1/),
     )
   }

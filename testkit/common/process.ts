@@ -1,7 +1,7 @@
 /**
- * Decides which handles keep the process running while an embedded cluster is open.
+ * What an embedded cluster needs of its process.
  *
- * The cluster's sockets and timers do not. An awaited operation, such as a start, does, and so does
+ * The cluster's sockets and timers do not keep the process running. An awaited operation, such as a start, does, and so does
  * a cluster that serves. In a test, a cluster that was left open must not keep the test runner from
  * ending.
  */
@@ -37,3 +37,7 @@ export function isWithinTest(): boolean {
   const { moduleLoadList = [] } = process as { moduleLoadList?: string[] }
   return moduleLoadList.includes('NativeModule internal/test_runner/harness')
 }
+
+export const environmentVariable = (name: string): string | undefined => process.env[name]
+
+export const emitWarning = (text: string, type?: string): void => process.emitWarning(text, type)

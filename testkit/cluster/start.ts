@@ -1,0 +1,259 @@
+/** Starts the nodes of an embedded cluster, in a world that the caller provides. */
+
+import type { Clock } from '../../actors/ports/clock.ts'
+import type { NodeConfig } from '../../runtime/config/types.ts'
+import type { NodeOptions } from '../../runtime/node/node.ts'
+import type { World } from '../../runtime/node/world.ts'
+import { formatNodes } from '../../runtime/storage/format/format.ts'
+import type { Disk } from '../../runtime/system/disk/disk.ts'
+import { silentLogger } from '../../runtime/system/logging.ts'
+import { printable } from '../../runtime/system/printable.ts'
+import type { TemporaryFolder } from '../../runtime/system/temporary-folder.ts'
+import type { Carry } from '../../transport/links/memory/memory.ts'
+import { memoryNetwork } from '../../transport/links/memory/memory.ts'
+import { type Dial, dialNobody, reachable } from '../../transport/tcp/dial.ts'
+import { deferred } from '../common/deferred.ts'
+import { emitWarning } from '../common/process.ts'
+import { chanceOf, withSeededPlacement } from '../common/splitmix.ts'
+import { createFirstTopics, hasUnfinishedTopics } from '../data-folder/first-topics.ts'
+import { claimFolder, electSurvivors, refuseLogDirectory } from '../data-folder/folder.ts'
+import { checkAnyMetadata, checkAnyVoterWhole } from '../data-folder/lost-folders.ts'
+import { applyChangedMinIsr } from '../data-folder/min-isr.ts'
+import { firstRoster, type Roster } from '../data-folder/roster.ts'
+import { createUpkeep, type Upkeep } from '../data-folder/upkeep.ts'
+import { createKit, type Kit } from '../kit.ts'
+import { aclsOf } from '../security/acl-rules.ts'
+import type { OwnLogin } from '../security/own-login.ts'
+import { addAcls, securityStateOf } from '../security/restore.ts'
+import { withReplicas } from '../topics/topics.ts'
+import type { ConsoleParts } from './console.ts'
+import { hostMember, type Member } from './member.ts'
+import { addressesOf, memberList } from './members.ts'
+import { type ClusterOptions, configOf, layout, namesFolders, partOf } from './options.ts'
+import { runningCluster } from './running.ts'
+import { readyInTime } from './start-limit.ts'
+import type { Cluster } from './type.ts'
+
+/** All that a cluster needs from outside. A Node process has one, and so has the playground. */
+export type ClusterWorld = Omit<World, 'disk'> & {
+  /** The same time as that of `clock`, with timers that do not keep a process alive. */
+  timers: Clock
+  /** The data folder. @param beforeExit synchronously ends everything that uses a temporary one */
+  openFolder(beforeExit: () => void): { folder: string; disk: Disk; temporary?: TemporaryFolder }
+  /** Absent: messages between nodes arrive at once. */
+  carry?: Carry
+}
+
+export type Observing = {
+  /** Gets the parts of each node before they start, also if it restarts or joins later. */
+  observe?: NodeOptions['observe']
+  /** False if nobody can call `cluster.requests()`. */
+  keepsRequests: boolean
+  /** Gets the kit and the nodes before these start. */
+  onCreated?(parts: ConsoleParts): void
+}
+
+/** @param given options that were checked */
+export async function startClusterIn(
+  world: ClusterWorld,
+  given: ClusterOptions,
+  { observe, keepsRequests, onCreated }: Observing,
+): Promise<Cluster> {
+  const setting = await settingOf(world, given)
+  const { options, all, folder, temporary, secured, seeds, offer, log, warn } = setting
+  const opened: { close(): void }[] = secured ? [secured] : []
+  try {
+    // The options are checked before anything is written.
+    const planned = plan(setting)
+    const { kit, network } = kitFor(setting, await ownLoginFor(planned.configs), keepsRequests)
+    opened.push(kit)
+    if (observe !== undefined) kit.starts.listen(observe)
+    const { clusterId, configs, upkeep, isElectionDue } = openFolder(setting, planned, kit)
+    const { promise: failed, resolve: fail } = deferred<Error>()
+    const host = (config: NodeConfig) =>
+      hostMember(config, {
+        link: (self, onHandlerError) => network.link({ clusterId, self, onHandlerError }),
+        log,
+        inspect: options.inspect,
+        fail: (why) => void (kit.mayFail.has(config.nodeId) || fail(why)),
+        ...(offer && { offer }),
+        upkeep,
+        kit: kit.nodeKit(config.nodeId),
+      })
+    all.push(...configs.map(host))
+    const parts = { clusterId, members: all, kit, warn }
+    onCreated?.(parts)
+    const openConsole = await consoleOf(given, parts)
+    await launch(setting, { kit, upkeep, failed, isElectionDue })
+    const image = kit.image()
+    const topics = image === undefined ? {} : withReplicas(options.topics ?? {}, image)
+    const members = memberList(all, kit, (id, role) => {
+      const config = configOf(partOf(id, role, options), folder, options)
+      upkeep.format(config)
+      return host(config)
+    })
+    const beginning = { topics, seeds, security: securityStateOf(image) }
+    const started = { clusterId, members, upkeep, kit, failed, temporary, secured, beginning }
+    return await runningCluster(started, openConsole)
+  } catch (why) {
+    for (const each of opened) each.close()
+    for (const { node } of all) node.kill()
+    temporary?.remove()
+    throw why
+  }
+}
+
+type Setting = Awaited<ReturnType<typeof settingOf>>
+
+/**
+ * Everything that follows from the options before a node exists. The code for schemas, security
+ * and older releases is loaded only if an option needs it.
+ */
+async function settingOf(world: ClusterWorld, given: ClusterOptions) {
+  const { schemas, security, kafkaVersion, apiVersions, log = silentLogger } = given
+  const seeds = schemas && (await import('../schemas/seeds.ts')).readSeeds(schemas)
+  const secured =
+    security && (await (await import('../security/secured.ts')).secured(security, given))
+  const options = { ...given, config: { ...secured?.config, ...given.config } }
+  const isNarrowed = (kafkaVersion ?? apiVersions) !== undefined
+  const releases = isNarrowed ? await import('../releases/offering.ts') : undefined
+  const offer = releases?.offering({ kafkaVersion, apiVersions })
+  const features = releases?.featuresToFormat(kafkaVersion) ?? []
+  const acls = aclsOf(options.acls ?? [])
+  // Without a log, the user would not learn that a configuration has no effect.
+  const warn = (text: string) =>
+    options.log === undefined ? emitWarning(printable(text)) : log.warn({}, text)
+  const all: Member[] = []
+  const place = world.openFolder(() => {
+    for (const { node } of all) node.kill()
+  })
+  return { world, options, seeds, secured, offer, features, acls, log, warn, all, ...place }
+}
+
+const configsOf = ({ options, folder }: Setting, { controllerIds }: Roster): NodeConfig[] =>
+  layout(options, controllerIds).map((part) => configOf(part, folder, options))
+
+/** The nodes that the options ask for. @throws UserError if a configuration is wrong */
+function plan(setting: Setting) {
+  const { brokers = 3, controllers = 0 } = setting.options
+  const roster = firstRoster({ brokers, controllers })
+  const configs = configsOf(setting, roster)
+  for (const warning of new Set(configs.flatMap(({ warnings }) => warnings))) setting.warn(warning)
+  return { roster, configs }
+}
+
+async function ownLoginFor([first]: NodeConfig[]): Promise<OwnLogin> {
+  const protocols = [...(first?.listeners.protocols.values() ?? [])]
+  if (first === undefined || protocols.every((protocol) => protocol === 'PLAINTEXT')) return {}
+  return (await import('../security/own-login.ts')).ownLoginTo(first)
+}
+
+function kitFor(setting: Setting, login: OwnLogin, keepsRequests: boolean) {
+  const { options, disk, all, log } = setting
+  const { timers, carry, openFolder: _, ...given } = setting.world
+  const { brokers = 3, controllers = 0, seed = 1 } = options
+  const world = {
+    ...given,
+    disk,
+    random: withSeededPlacement(given.random, seed),
+    nodesInProcess: brokers + controllers,
+    isEmbedded: true,
+  }
+  const chance = chanceOf(seed)
+  const network = memoryNetwork({ clock: timers, chance, ...(carry && { carry }) })
+  const kit = createKit({
+    world,
+    timers,
+    network,
+    log,
+    chance,
+    keepsRequests,
+    login: { ...login, dial: ownDial(all, login.dial ?? world.dial) },
+    bootstrapServers: () => addressesOf(all).join(','),
+    running: () =>
+      all
+        .filter((member) => member.address() !== undefined && member.node.isRunning())
+        .map(({ node }) => node.id),
+  })
+  return { kit, network }
+}
+
+/**
+ * Connects the kit's own client to the sockets of the brokers. The addresses that brokers advertise
+ * are for other clients: behind a port mapping, this process cannot reach them, or reaches another
+ * program.
+ */
+const ownDial =
+  (members: readonly Member[], dial: Dial): Dial =>
+  (address, events) => {
+    const advertisers = members.filter(
+      (member) => member.address() === `${address.host}:${address.port}`,
+    )
+    const bound = advertisers.find(({ node }) => node.isRunning())?.boundAddress()
+    return bound === undefined ? dialNobody(address, events) : dial(reachable(bound), events)
+  }
+
+/** Formats the folders of new nodes. A folder of an earlier run may list other controllers than the plan. */
+function openFolder(setting: Setting, planned: ReturnType<typeof plan>, kit: Kit) {
+  const { world, options, features, folder, disk, warn } = setting
+  const isKept = setting.temporary === undefined
+  if (isKept && !namesFolders(options)) refuseLogDirectory(disk, folder)
+  const { roster, knownVoters, isElectionDue } = claimFolder(
+    { disk, folder, isKept },
+    planned.roster,
+    warn,
+  )
+  const isAsPlanned = roster.controllerIds.join() === planned.roster.controllerIds.join()
+  const configs = isAsPlanned ? planned.configs : configsOf(setting, roster)
+  checkAnyMetadata(disk, folder, configs)
+  const formatting = { ignoreFormatted: true, disk, clusterId: options.clusterId, features }
+  const { clusterId } = formatNodes(
+    configs,
+    { ...formatting, knownVoters, random: world.random },
+    world.clock.now(),
+  )
+  const current = () => configsOf(setting, roster)
+  const upkeep = createUpkeep({ ...setting, clusterId, isKept, roster, kit, configs: current })
+  return { clusterId, configs, upkeep, isElectionDue }
+}
+
+type Launch = { kit: Kit; upkeep: Upkeep; failed: Promise<Error>; isElectionDue: boolean }
+
+/** Starts the nodes, and gives the cluster the ACLs, users, schemas and topics of the options. */
+async function launch(setting: Setting, { kit, upkeep, failed, isElectionDue }: Launch) {
+  const { options, all, acls, secured, seeds, folder, disk, log, warn } = setting
+  const { brokers = 3, schemaRegistry = false } = options
+  const registry = schemaRegistry === false ? undefined : await import('./registry.ts')
+  const openRegistry = registry?.prepareRegistry(options, { kit, log, warn })
+  // A client that comes too early would create a topic with the defaults, or take the id of a schema.
+  const hasContents = (options.topics ?? options.schemas) || hasUnfinishedTopics(disk, folder)
+  const resume = hasContents ? kit.pauseClients() : undefined
+  // Wait until all nodes have started or failed, so that a failure leaves no other node behind.
+  const launched = await Promise.allSettled(all.map((member) => member.launch()))
+  for (const each of launched) if (each.status === 'rejected') throw each.reason
+  checkAnyVoterWhole(kit.nodes())
+  const ready = Promise.all(all.map((member) => member.ready(brokers)))
+  await readyInTime(ready, { clock: kit.world.clock, images: kit.images, failed })
+  for (const { node } of all) await upkeep.giveDueVote(node.id)
+  if (isElectionDue) await electSurvivors(kit, disk, folder)
+  await applyChangedMinIsr(kit, disk, folder)
+  if (acls.length > 0) await addAcls(kit, acls)
+  await secured?.addUsers(kit)
+  await openRegistry?.()
+  if (kit.registry) await seeds?.(kit.registry.ask)
+  await createFirstTopics(kit, options.topics ?? {}, { folder, disk, warn })
+  resume?.()
+}
+
+/** Without the option `console`, no code of the console is loaded. */
+async function consoleOf(options: ClusterOptions, parts: ConsoleParts) {
+  const { console: at = false, config = {} } = options
+  const unused = Object.keys(config).filter((name) =>
+    at === false ? /^console\.(?!allowed\.hosts)/.test(name) : name === 'console.listeners',
+  )
+  for (const name of unused) {
+    const advice = at === false ? 'there is no console; turn it on by' : 'give the address to'
+    parts.warn(`${name} has no effect: ${advice} the option console (--console)`)
+  }
+  return at === false ? undefined : (await import('./console.ts')).prepareConsole(at, parts)
+}
