@@ -1,37 +1,60 @@
-import { useRef, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import { Button } from './parts.tsx'
 import './copy.css'
 
-/** Browsers would break a line between the hyphens of a flag and its name. */
-const wholeFlags = (text: string) =>
-  text
-    .split(/(--[a-z-]+)/)
-    .map((part, index) => (index % 2 === 0 ? part : <span key={index}>{part}</span>))
+/** Without HTTPS, browsers offer `navigator.clipboard` only on loopback. @returns whether it worked */
+function copyByCommand(text: string): boolean {
+  function fill(event: ClipboardEvent): void {
+    event.clipboardData?.setData('text/plain', text)
+    event.preventDefault()
+  }
+  document.addEventListener('copy', fill)
+  const isDone = document.execCommand('copy')
+  document.removeEventListener('copy', fill)
+  return isDone
+}
 
-/** A line of code or an address, with a button that copies it. @param label names it for screen readers */
-export function Copyable({ label, text }: { label: string; text: string }) {
-  const code = useRef<HTMLElement>(null)
-  const [copied, setCopied] = useState<string>()
+type ButtonProps = { label: string; text(): string }
+
+/** @param label names the text for screen readers */
+export function CopyButton({ label, text }: ButtonProps) {
+  const [outcome, setOutcome] = useState<string>()
   async function copy(): Promise<void> {
     try {
-      await navigator.clipboard.writeText(text)
-      setCopied(text)
+      await navigator.clipboard.writeText(text())
+      setOutcome('Copied')
     } catch {
-      // Without HTTPS, browsers offer the clipboard only on loopback. The user can copy a selection.
-      if (code.current) getSelection()?.selectAllChildren(code.current)
+      setOutcome(copyByCommand(text()) ? 'Copied' : 'Not copied')
     }
   }
   return (
-    <div class="one-row copyable">
-      <code ref={code}>{wholeFlags(text)}</code>
-      <Button
-        isSmall
-        aria-label={`Copy ${label}`}
-        onClick={copy}
-        onBlur={() => setCopied(undefined)}
-      >
-        {copied === text ? 'Copied' : 'Copy'}
-      </Button>
-    </div>
+    <Button
+      isSmall
+      aria-label={`Copy ${label}`}
+      onClick={copy}
+      onBlur={() => setOutcome(undefined)}
+    >
+      {outcome ?? 'Copy'}
+    </Button>
   )
 }
+
+/** Browsers would break a line between the hyphens of a flag and its name. */
+const wholeFlags = (text: string) =>
+  text.split(/(--[a-z-]+)/).map((part, index) =>
+    index % 2 === 0 ? (
+      part
+    ) : (
+      <span key={index} class="flag">
+        {part}
+      </span>
+    ),
+  )
+
+/** A line of code or an address, with a button that copies it. @param label names it for screen readers */
+export const Copyable = ({ label, text }: { label: string; text: string }) => (
+  <div class="one-row copyable">
+    <code class="lines">{wholeFlags(text)}</code>
+    <CopyButton key={text} label={label} text={() => text} />
+  </div>
+)

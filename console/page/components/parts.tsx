@@ -3,6 +3,7 @@ import type { ComponentChildren, ComponentProps } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { sentence } from '../common/format.ts'
 import type { Asked } from '../common/use-call.ts'
+import { visible } from './user-text.tsx'
 import './parts.css'
 
 /** `leader`, `follower` and `pending` (candidates, rebalances) mean the same on every page. */
@@ -20,7 +21,7 @@ type PageProps = Children & {
 
 export function Page({ title, about, parent, actions, children }: PageProps) {
   useEffect(() => {
-    document.title = `${title} · Samsa`
+    document.title = `${visible(title)} · Samsa`
   }, [title])
   return (
     <div class="stack page">

@@ -5,9 +5,10 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Cluster, startCluster } from '../../../cli/package/index.ts'
 import { openClient } from '../../../runtime/client/client.ts'
+import { commitOffsets } from '../../../runtime/client/committed.ts'
 import { createTopics } from '../../../runtime/client/topics.ts'
 import { assertAccessible, type Browser, openBrowser } from '../../support/browser.ts'
-import { HANG_MS } from '../../support/hang.ts'
+import { HANG_MS, until } from '../../support/hang.ts'
 import { Kafka } from '../../support/patient/kafkajs.ts'
 import { skipUnless } from '../../support/peers.ts'
 
@@ -99,6 +100,30 @@ test('records show their transactions as they end, and are searched and sent aga
     [String(copy?.key), copy?.text(), copy?.headers],
     [SCRIPT, `{"id":${LONG},"n":2}`, headers],
   )
+})
+
+test("users' text shows its spaces and its hidden characters, on every page", async () => {
+  const odd = 'a  b\u202ecba\n '
+  const shown = 'a  b\\u202ecba\\n '
+  await cluster.createTopic('odd', { partitions: 1 })
+  await cluster.produce('odd', [{ key: odd, value: '{"a":"x\u202ey"}', headers: { [odd]: odd } }])
+  const client = openClient({ bootstrapServers: cluster.brokers, clientId: odd })
+  await commitOffsets(client, { group: odd }, new Map([['odd', new Map([[0, 0]])]]))
+  client.close()
+  const page = await open('/odd?record=0-0')
+  async function assertShown(times: number) {
+    const textOf = () => page.locator('main').innerText()
+    await until(async () => (await textOf()).split(shown).length > times, `${page.url()} shows it`)
+    assert.not.match(await textOf(), '\u202e')
+  }
+  await assertShown(3)
+  const value = await page.getByRole('figure', { name: 'Value' }).innerText()
+  assert.is(value, '{\n  "a": "x\\u202ey"\n}')
+  for (const path of ['topics/odd/groups', `groups/${encodeURIComponent(odd)}`, 'requests']) {
+    await page.goto(`${cluster.consoleUrl}/#/${path}`)
+    await page.reload()
+    await assertShown(1)
+  }
 })
 
 test('a topic is created, filled from a file, paged, exported, configured and deleted', async () => {
