@@ -3,6 +3,7 @@ import { createReadStream, readFileSync, statSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { grouped } from '../../actors/common/lists.ts'
 import type { Client } from '../../runtime/client/client.ts'
+import { headerNamesIn } from '../../runtime/client/content.ts'
 import { linesOf } from '../../runtime/client/input/lines.ts'
 import type { EncodingOptions } from '../../runtime/client/input/record-options.ts'
 import {
@@ -222,13 +223,21 @@ function completed(
   const { partition, header, keepPartitions } = command
   const key = encoding && command.key !== undefined ? encoding.key(command.key) : command.key
   const usage = { option: '--header', form: 'name=value, such as source=test' }
-  const byName = grouped(header?.map((text) => pairOf(text, usage)) ?? [], ([name]) => name)
+  const given = header?.map((text) => pairOf(text, usage)) ?? []
+  const names = given.map(([name]) => name)
+  const byName = grouped(given, ([name]) => name)
   const headers = Object.fromEntries(
     [...byName].map(([name, pairs]) => [name, pairs.map(([, value]) => value)]),
   )
   return (record) => {
     if (key !== undefined) record.key = key
-    if (header !== undefined) record.headers = { ...record.headers, ...headers }
+    if (header !== undefined) {
+      record.headerOrder = [
+        ...(record.headerOrder ?? headerNamesIn(record.headers ?? {})),
+        ...names,
+      ]
+      record.headers = { ...record.headers, ...headers }
+    }
     if (!keepPartitions) record.partition = partition
     return record
   }

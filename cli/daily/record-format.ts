@@ -1,4 +1,5 @@
 /** Prints a record by a template with the letters of kcat, such as `%p %o %k: %s\n`. */
+import { headersOf } from '../../runtime/client/content.ts'
 import type { ReceivedRecord } from '../../runtime/client/records.ts'
 import { contentOf } from '../../runtime/client/wire-format.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
@@ -9,11 +10,9 @@ type Part = (topic: string, record: ReceivedRecord) => Buffer
 const NULL = Buffer.from('NULL')
 const digits = (number: number): Buffer => Buffer.from(String(number))
 
-const headerBytes = ({ headers }: ReceivedRecord): Buffer =>
+const headerBytes = (record: ReceivedRecord): Buffer =>
   Buffer.concat(
-    Object.entries(headers).flatMap(([name, value]) =>
-      [value].flat().flatMap((each) => [Buffer.from(`,${name}=`), each ?? NULL]),
-    ),
+    headersOf(record).flatMap(({ key, value }) => [Buffer.from(`,${key}=`), value ?? NULL]),
   ).subarray(1)
 
 const letters: Record<string, Part> = {

@@ -13,7 +13,9 @@ type Field = 'records' | 'values'
 
 /** Kafka stores a key, a value or a header as bytes, so `key: 007` means these three digits. */
 export const isRecordText = (path: Path): boolean =>
-  path[0] === 'headers' || (path.length === 1 && (path[0] === 'key' || path[0] === 'value'))
+  path[0] === 'headers' ||
+  path[0] === 'headerOrder' ||
+  (path.length === 1 && (path[0] === 'key' || path[0] === 'value'))
 
 /** A plain number stays one, so that a topic's `subject` can tell it from a text. */
 export const isValueText: IsText = (path, isPlain) =>

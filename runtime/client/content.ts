@@ -1,4 +1,6 @@
 /** Keys, values and headers as tests write them, and as Kafka stores them. */
+
+import { grouped } from '../../actors/common/lists.ts'
 import { isUint8Array } from '../../transport/platform/values.ts'
 import { UserError } from '../system/user-error.ts'
 
@@ -37,8 +39,34 @@ export function bytesOf(content: Content | undefined): Buffer | null {
 
 const none: Header[] = []
 
-export const headersOf = (headers: HeadersToSend | undefined): Header[] =>
-  headers === undefined ? none : listOf(headers)
+/** An object puts names such as `2` first, and joins repeated ones. `headerOrder` undoes that. */
+type WithHeaders = {
+  headers?: HeadersToSend | undefined
+  headerOrder?: readonly string[] | undefined
+}
+
+/** The headers of a record in their order. */
+export function headersOf({ headers, headerOrder }: WithHeaders): Header[] {
+  if (headers === undefined) return none
+  return headerOrder === undefined ? listOf(headers) : ordered(listOf(headers), headerOrder)
+}
+
+/** People edit exported records, so `order` may name removed headers. Added ones come last. */
+function ordered(headers: Header[], order: readonly string[]): Header[] {
+  const left = grouped(headers.toReversed(), ({ key }) => key)
+  const named = order.flatMap((name) => left.get(name)?.pop() ?? [])
+  return [...new Set([...named, ...headers])]
+}
+
+/** The name of each header, in the order of the object. */
+export const headerNamesIn = (headers: HeadersToSend): string[] =>
+  Object.entries(headers).flatMap(([name, content]) =>
+    Array.isArray(content) ? content.map(() => name) : name,
+  )
+
+/** @returns `names`, or undefined if the object has its headers in this order anyway */
+export const orderUnlessKept = (names: string[], headers: HeadersToSend): string[] | undefined =>
+  headerNamesIn(headers).every((name, at) => name === names[at]) ? undefined : names
 
 const listOf = (headers: HeadersToSend): Header[] =>
   Object.entries(headers).flatMap(([key, content]) =>

@@ -4,7 +4,12 @@
  */
 import { isUtf8 } from '../../transport/platform/values.ts'
 import { UserError } from '../system/user-error.ts'
-import type { HeadersToSend, ReceivedHeaders } from './content.ts'
+import {
+  type HeadersToSend,
+  headerNamesIn,
+  orderUnlessKept,
+  type ReceivedHeaders,
+} from './content.ts'
 import type { RecordToSend } from './produce.ts'
 import type { ReceivedRecord } from './records.ts'
 import { type Decoded, type Part, parts } from './wire-format.ts'
@@ -20,17 +25,19 @@ const written = (value: HeaderValue, encoding: Encoding): JsonHeader =>
     ? value.map((each) => each?.toString(encoding) ?? null)
     : (value?.toString(encoding) ?? null)
 
-function headerParts(headers: ReceivedHeaders): Record<string, Record<string, JsonHeader>> {
+function headerParts({ headers, headerOrder }: ReceivedRecord): JsonRecord {
   const all = Object.entries(headers)
   if (all.length === 0) return { headers: {} }
   const write = (entries: typeof all, encoding: Encoding) =>
     Object.fromEntries(entries.map(([name, value]) => [name, written(value, encoding)]))
   const texts = all.filter(([, value]) => [value].flat().every(isText))
   const others = all.filter(([, value]) => ![value].flat().every(isText))
-  return {
-    headers: write(texts, 'utf8'),
-    ...(others.length === 0 ? {} : { headersBase64: write(others, 'base64') }),
-  }
+  const json: JsonRecord = { headers: write(texts, 'utf8') }
+  if (others.length === 0) return headerOrder ? { ...json, headerOrder } : json
+  json.headersBase64 = write(others, 'base64')
+  const joined = { ...json.headers, ...json.headersBase64 }
+  const order = orderUnlessKept(headerOrder ?? headerNamesIn(headers), joined)
+  return order ? { ...json, headerOrder: order } : json
 }
 
 /** These stand beside the bytes of a key or value that names a schema. */
@@ -48,6 +55,7 @@ export type JsonRecord = DecodedFields & {
   valueBase64?: string
   headers?: Record<string, JsonHeader>
   headersBase64?: Record<string, JsonHeader>
+  headerOrder?: string[]
 }
 
 export function asJson(record: ReceivedRecord): JsonRecord {
@@ -64,7 +72,7 @@ export function asJson(record: ReceivedRecord): JsonRecord {
     if (decoded.error === undefined) json[`${part}Json`] = decoded.json
     else json[`${part}Error`] = decoded.error
   }
-  return Object.assign(json, headerParts(record.headers))
+  return Object.assign(json, headerParts(record))
 }
 
 /** People also write values that are no text, such as objects. */
@@ -99,6 +107,7 @@ export function fromJson(parsed: unknown, { subject, keySubject }: Subjects = {}
   if (keySubject !== undefined) record.key = given.keyJson ?? record.key
   if (subject !== undefined) record.value = given.valueJson ?? record.value
   if (timestamp !== undefined) record.timestamp = timestamp
+  if (given.headerOrder !== undefined) record.headerOrder = given.headerOrder
   if (headersBase64) {
     const binary = Object.entries(headersBase64).map(([name, each]) => [name, bytesIn(each)])
     record.headers = { ...headers, ...Object.fromEntries(binary) }

@@ -24,6 +24,8 @@ export type RecordToSend = {
   /** Null writes a tombstone, which deletes the key from a compacted topic. */
   value?: Content | undefined
   headers?: HeadersToSend | undefined
+  /** The name of each header in turn. Absent: the order of `headers`. */
+  headerOrder?: readonly string[] | undefined
   /** Absent: now. */
   timestamp?: number | Date
   /** Absent: the partition of the key. */
@@ -48,13 +50,13 @@ type Batch = { entries: Entry[]; bytes: number }
 export type PlainRecord = NewRecord & Pick<RecordToSend, 'partition'>
 
 function recordOf(record: RecordToSend, now: number): PlainRecord {
-  const { key, value, headers, timestamp, partition } = record
+  const { key, value, timestamp, partition } = record
   const time = timestamp === undefined ? now : (zonedTimeOf(timestamp) ?? Number(timestamp))
   if (!Number.isSafeInteger(time)) throw new UserError(`timestamp: ${timestamp} is no time`)
   return {
     key: bytesOf(key),
     value: bytesOf(value),
-    headers: headersOf(headers),
+    headers: headersOf(record),
     timestamp: time,
     partition,
   }

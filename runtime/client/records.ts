@@ -2,7 +2,7 @@
 import type { RecordEntry } from '../../transport/records/entry.ts'
 import { UserError } from '../system/user-error.ts'
 import type { Client } from './client.ts'
-import { headersByName, type ReceivedHeaders } from './content.ts'
+import { headersByName, orderUnlessKept, type ReceivedHeaders } from './content.ts'
 import { type Leaders, leadersOf } from './leaders.ts'
 import { type Isolation, offsetsOf } from './offsets.ts'
 import { read } from './reading.ts'
@@ -18,6 +18,8 @@ export type ReceivedRecord = {
   value: Buffer | null
   /** A header that occurs several times is a list. */
   headers: ReceivedHeaders
+  /** The name of each header in turn, if `headers` has them in another order than the record. */
+  headerOrder?: string[]
   /** The value as text; '' for a tombstone. */
   text(): string
   /** The value, parsed as JSON. If it names a schema of the cluster's registry, it is decoded by that. */
@@ -102,7 +104,19 @@ export function received(partition: number, entry: RecordEntry): ReceivedRecord 
   const { offset, timestamp, key, value } = entry
   const headers = headersByName(entry.headers)
   const record = { __proto__: methods, partition, offset, timestamp, key, value, headers }
-  return record as unknown as ReceivedRecord
+  const headerOrder = mayChangeOrder(entry, headers) && orderUnlessKept(namesOf(entry), headers)
+  return (headerOrder
+    ? Object.assign(record, { headerOrder })
+    : record) as unknown as ReceivedRecord
+}
+
+const namesOf = ({ headers }: RecordEntry): string[] => headers.map(({ key }) => key)
+
+/** A quick check, because it runs for each record that is read. */
+function mayChangeOrder({ headers }: RecordEntry, byName: ReceivedHeaders): boolean {
+  if (headers.length < 2) return false
+  const names = Object.keys(byName)
+  return headers.some(({ key }, at) => key !== names[at])
 }
 
 export type Range = {

@@ -23,11 +23,12 @@ async function checkerOf({ client }: CallContext, topic: string) {
   const config = (wanted: string) => configs?.find(({ name }) => name === wanted)?.value
   const maxBytes = Number(config('max.message.bytes') ?? Number.POSITIVE_INFINITY)
   const isCompacted = config('cleanup.policy')?.includes('compact')
-  return ({ key, value, headers, partition }: RecordToSend): void => {
+  return (given: RecordToSend): void => {
+    const { key, value, partition } = given
     if ((partition ?? 0) >= partitions.length) {
       throw new UserError(`${topic} has partitions 0 to ${partitions.length - 1}, not ${partition}`)
     }
-    const record = { key: bytesOf(key), value: bytesOf(value), headers: headersOf(headers) }
+    const record = { key: bytesOf(key), value: bytesOf(value), headers: headersOf(given) }
     if (isCompacted && record.key === null) {
       throw new UserError(`${topic} is compacted, so each record needs a key`)
     }

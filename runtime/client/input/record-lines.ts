@@ -1,6 +1,7 @@
 /** One record as one line of JSON, for `produce --from-json`. It reads kcat's lines (`-J`), too. */
 
 import * as v from 'valibot'
+import { pushTo } from '../../../actors/common/lists.ts'
 import { errorMessage } from '../../../transport/error-message.ts'
 import { isUtf8 } from '../../../transport/platform/values.ts'
 import { check, isObject, name } from '../../config/shape.ts'
@@ -38,16 +39,16 @@ function fieldsOf(text: string): Fields {
 }
 
 /** kcat lists names and values in turn. */
-function headersByName(list: unknown[]): Fields {
+function headerFields(list: unknown[]): Fields {
   const headers = new Map<string, unknown[]>()
   for (let at = 0; at < list.length; at += 2) {
     const name = list[at]
     if (typeof name !== 'string' || at + 1 === list.length) {
       throw new UserError('headers: write an object, such as {"source":"test"}')
     }
-    headers.set(name, [...(headers.get(name) ?? []), list[at + 1]])
+    pushTo(headers, name, list[at + 1])
   }
-  return Object.fromEntries(headers)
+  return { headers: Object.fromEntries(headers), headerOrder: list.filter((_, at) => at % 2 === 0) }
 }
 
 function fromKcat({ payload, ts, tstype: _, broker: __, ...fields }: Fields): Fields {
@@ -60,7 +61,7 @@ function fromKcat({ payload, ts, tstype: _, broker: __, ...fields }: Fields): Fi
     timestamp: ts,
     ...fields,
     value: payload,
-    headers: Array.isArray(headers) ? headersByName(headers) : headers,
+    ...(Array.isArray(headers) && headerFields(headers)),
   }
 }
 
@@ -82,6 +83,17 @@ const hasOnlyTexts = ({ key = null, value, valueBase64, payload, headers }: Fiel
   typeof (value ?? valueBase64 ?? payload) === 'string' &&
   (key === null || typeof key === 'string') &&
   Object.values(headers ?? {}).every((header) => typeof header === 'string')
+
+/** `JSON.parse` puts names such as `2` first. @returns the names as the line has them, if it has such */
+function writtenOrder({ headers, headersBase64 }: Fields, text: string): string[] | undefined {
+  // A line with both fields is an export, which has `headerOrder` if it needs one.
+  if (!isObject(headers) || headersBase64 || !/^\d/.test(Object.keys(headers)[0] ?? '')) {
+    return undefined
+  }
+  const [, written = '{}'] = membersOf(text).findLast(([name]) => name === 'headers') ?? []
+  const names = new Set(membersOf(written).map(([name]) => name))
+  return [...names].flatMap((name) => [headers[name]].flat().map(() => name))
+}
 
 /** In a line with an offset, topic and partition tell where the record was read. */
 function checkPlace({ topic, partition, offset }: Fields, target: Target): void {
@@ -114,5 +126,7 @@ export function recordOf(line: Buffer, target: Target): RecordToSend | undefined
     throw new UserError('value is missing; for a tombstone, write "value":null')
   }
   checkPlace(fields, target)
+  const order = record.headerOrder ?? writtenOrder(fields, text)
+  if (order !== undefined) record.headerOrder = order
   return record
 }

@@ -15,6 +15,7 @@ import {
   ruled,
   type Shape,
   satisfying,
+  text,
   tolerating,
   whole,
 } from '../../config/shape.ts'
@@ -49,6 +50,8 @@ export const recordFields = () => ({
   value: v.optional(content()),
   /** By name. A list stands for a header that occurs several times. */
   headers: v.optional(named(v.optional(content()), "an object such as { source: 'test' }")),
+  /** The name of each header in turn, such as `['b', 'a', 'b']`. Absent: the order of `headers`. */
+  headerOrder: v.optional(list(text(), "a list of the headers' names")),
   /** Absent: the time of the cluster, which `clock.advance` moves. */
   timestamp: v.optional(
     tolerating(

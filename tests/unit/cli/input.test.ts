@@ -29,7 +29,7 @@ function stored(line: string | Buffer) {
     record && {
       key: text(bytesOf(record.key)),
       value: text(bytesOf(record.value)),
-      headers: headersOf(record.headers).map(({ key, value }) => `${key}=${text(value)}`),
+      headers: headersOf(record).map(({ key, value }) => `${key}=${text(value)}`),
     }
   )
 }
@@ -77,6 +77,14 @@ test('a line of kcat is read with its payload and its headers', () => {
   assert.is(recordOf(Buffer.from(line), target)?.timestamp, 5)
 })
 
+test('headers keep the order of a line', () => {
+  const headersIn = (fields: string) => stored(`{${fields}}`)?.headers.join()
+  assert.is(headersIn('"payload":"","headers":["b","x","2","y","b","z"]'), 'b=x,2=y,b=z')
+  assert.is(headersIn('"value":"","headers":{"b":["x","z"],"2":"y"}'), 'b=x,b=z,2=y')
+  const edited = '"headers":{"new":"n","a":"x","b":"y"},"headerOrder":["b","gone","a","b"]'
+  assert.is(headersIn(`"value":"",${edited}`), 'b=y,a=x,new=n')
+})
+
 test('numbers keep all their digits', () => {
   const value = '{"id":9007199254740993,"a":["},\\""],"price":0.10000000000000000001}'
   assert.equal(stored(`{"key":12345678901234567890, "value": ${value} }`), {
@@ -102,6 +110,7 @@ const wrongLines: [line: string | Buffer, words: string][] = [
   ['{"value":"x","headers":"a=1"}', 'headers: "a=1" is not an object'],
   ['{"value":"x","headers":[{"key":"a","value":"1"}]}', 'is not an object such as'],
   ['{"value":"x","headers":{"id":9007199254740993}}', 'put 9007199254740993 in quotes'],
+  ['{"value":"x","headerOrder":"a"}', 'is not a list'],
   ['{"value":"x","timestamp":null}', 'or milliseconds since 1970'],
   ['{"value":"x","timestamp":"2026-12-23T08:00"}', 'a time with its zone'],
   ['{"value":"x","partition":"1"}', 'partition: "1" is not a whole number'],

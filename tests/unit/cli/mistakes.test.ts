@@ -75,6 +75,16 @@ test('a throttle is a configuration, although brokers list it only when it is se
   assert.equal([code, errors], [0, []])
 })
 
+test('headers keep their order through the commands and the test kit', async () => {
+  const headers = ['b=1', '2=2', 'a=3', 'b=4', '1=5']
+  await succeeded(samsa(['produce', 'ordered', 'x', ...headers.flatMap((each) => ['-H', each])]))
+  await cluster.produce('ordered', await cluster.records('ordered'))
+  const lines = await succeeded(samsa(['consume', 'ordered', '--json']))
+  await succeeded(samsa(['produce', 'ordered-copy', '--from-json', '-H', '0=6'], lines.join('\n')))
+  const printed = await succeeded(samsa(['consume', 'ordered-copy', '--format', '%h\\n']))
+  assert.equal(printed, [`${headers},0=6`, `${headers},0=6`])
+})
+
 test('a tab separates keys, and a header may occur twice', async () => {
   const produce = ['produce', 'tabs', '-K', '\\t', '-H', 'via=a', '-H', 'via=b']
   await succeeded(samsa(produce, '\ufeffk\tx\\ty\r\n\r\n'))

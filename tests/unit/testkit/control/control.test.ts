@@ -54,6 +54,18 @@ test('a test in another language breaks a producer, and sees what is stored', as
   )
 })
 
+test('headers keep their order, also between texts and bytes', async () => {
+  const mixed = { headers: { a: 'x' }, headersBase64: { b: '/w==' } }
+  const repeated = { headers: { b: ['1', '3'], 2: '2' }, headerOrder: ['b', '2', 'b'] }
+  const records = [{ ...mixed, headerOrder: ['b', 'a'] }, mixed, repeated]
+  await ok('POST', '/topics/orders/records', { records })
+  const found = (await ok('GET', '/topics/orders/records'))['records'] as Answer[]
+  assert.equal(
+    found.map((record) => record['headerOrder']),
+    [['b', 'a'], undefined, ['b', '2', 'b']],
+  )
+})
+
 test('records are written and read, also those that are no text', async () => {
   const value = Buffer.from([0xff, 0x00]).toString('base64')
   const records = [{ key: 'a', value: '1', headers: { source: 'test' } }, { valueBase64: value }]

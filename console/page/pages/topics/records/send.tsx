@@ -126,6 +126,7 @@ async function lineOf({ key, value, headers }: RecordDraft, topic: string, parti
     keyBase64: await encoded(key, 'key', topic),
     valueBase64: await encoded(value, 'value', topic),
     headersBase64: Object.fromEntries(byName),
+    headerOrder: headers.map(({ name }) => name),
     partition: partition === '' ? undefined : Number(partition),
   })
 }
