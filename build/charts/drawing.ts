@@ -1,6 +1,6 @@
 /** Turns each chart of the nodes into the plain data from which the console draws it. */
 import type { AnyStateNode } from 'xstate'
-import type { Drawing } from '../../console/model/drawing.ts'
+import type { Drawing, View } from '../../console/model/drawing.ts'
 import { guardOf } from './arrows.ts'
 import {
   allCharts,
@@ -17,8 +17,13 @@ import {
 import type { LayOut } from './layouts.ts'
 import { insideOf, pathOf } from './picture.ts'
 
-/** The compact picture shows a second level only if both levels together have no more states. */
-const COMPACT_STATES_MAX = 11
+/** A picture with more states folds its inner states, and each of those gets a picture of its own. */
+const STATES_MAX = 11
+
+/** These have few states, but too many labels to fit the frame unfolded. */
+const FOLDED = ['replica.leader']
+
+const isLarge = (state: AnyStateNode): boolean => statesFrom(state).length - 1 > STATES_MAX
 
 export async function drawCharts(layOut: LayOut): Promise<Drawing[]> {
   const drawings: Drawing[] = []
@@ -33,10 +38,14 @@ async function drawingOf(chart: Chart, layOut: LayOut): Promise<Drawing> {
   const { id, root } = chart.machine
   const states = statesFrom(root)
   const transitions = states.flatMap(alternativesOf).flat()
-  const isSmall =
-    states.filter(({ path }) => path.length === 1 || path.length === 2).length <= COMPACT_STATES_MAX
-  const pictureOf = (isCompact: boolean, showsInside: (state: AnyStateNode) => boolean) =>
-    insideOf(root, { layOut, transitions, isCompact, showsInside })
+  async function viewsOf(top: AnyStateNode): Promise<Drawing['views']> {
+    const folds = top.type !== 'parallel' && (FOLDED.includes(top.id) || isLarge(top))
+    const picture = await insideOf(top, { layOut, transitions, top, folds, isCompact: false })
+    const inner: View[] = []
+    for (const child of folds ? childrenOf(top) : [])
+      if (childrenOf(child).length > 0) inner.push(...(await viewsOf(child)))
+    return [{ path: pathOf(top), ...picture }, ...inner]
+  }
   return {
     id,
     name: titleOf(chart),
@@ -58,11 +67,8 @@ async function drawingOf(chart: Chart, layOut: LayOut): Promise<Drawing> {
       actions: namesOf(transition.actions),
       description: transition.description,
     })),
-    full: await pictureOf(false, () => true),
-    compact: await pictureOf(
-      true,
-      ({ parent, type }) => isSmall && parent === root && type !== 'parallel',
-    ),
+    views: await viewsOf(root),
+    compact: await insideOf(root, { layOut, transitions, top: root, folds: true, isCompact: true }),
   }
 }
 

@@ -14,7 +14,7 @@ export type Graph = {
   boxes: Size[]
   /** `from` and `to` are indexes of boxes. */
   arrows: { from: number; to: number; label: Size | undefined }[]
-  /** The layout that can be shown largest in this frame is chosen. */
+  /** Of the layouts that fit this frame, the one with the fewest crossings is chosen. */
   frame: Size
   /** The distance between neighbouring arrows. */
   gap: number
@@ -42,20 +42,20 @@ export function storedLayouts() {
 }
 
 function attemptsFor({ boxes, arrows, gap }: Graph): ElkNode[] {
-  const attempt = (direction: string, cycles: string): ElkNode => ({
+  const attempt = (direction: string, cycles: string, placement: string): ElkNode => ({
     id: 'level',
     layoutOptions: {
       'elk.algorithm': 'layered',
       'elk.direction': direction,
       'elk.padding': '[top=0,left=0,bottom=0,right=0]',
       'elk.layered.cycleBreaking.strategy': cycles,
-      'elk.layered.nodePlacement.strategy': 'NETWORK_SIMPLEX',
+      'elk.layered.nodePlacement.strategy': placement,
       'elk.layered.thoroughness': '20',
       'elk.spacing.nodeNode': `${gap * 1.5}`,
       'elk.spacing.edgeNode': `${gap}`,
       'elk.spacing.edgeEdge': `${gap}`,
-      'elk.layered.spacing.nodeNodeBetweenLayers': '16',
-      'elk.layered.spacing.edgeNodeBetweenLayers': '13',
+      'elk.layered.spacing.nodeNodeBetweenLayers': '10',
+      'elk.layered.spacing.edgeNodeBetweenLayers': '11',
       'elk.layered.spacing.edgeEdgeBetweenLayers': `${gap * 0.75}`,
     },
     children: boxes.map(({ width, height }, index) => ({ id: `box ${index}`, width, height })),
@@ -70,7 +70,11 @@ function attemptsFor({ boxes, arrows, gap }: Graph): ElkNode[] {
     })),
   })
   return ['DOWN', 'RIGHT'].flatMap((direction) =>
-    ['DEPTH_FIRST', 'MODEL_ORDER'].map((cycles) => attempt(direction, cycles)),
+    ['DEPTH_FIRST', 'MODEL_ORDER', 'GREEDY'].flatMap((cycles) =>
+      ['NETWORK_SIMPLEX', 'BRANDES_KOEPF'].map((placement) =>
+        attempt(direction, cycles, placement),
+      ),
+    ),
   )
 }
 
@@ -78,8 +82,27 @@ async function bestOf(attempts: ElkNode[], frame: Size): Promise<Layout> {
   const Elk: new () => ELK = createRequire(import.meta.url)('elkjs/lib/elk.bundled.js')
   const elk = new Elk()
   const layouts = await Promise.all(attempts.map(async (each) => layoutOf(await elk.layout(each))))
-  const excess = ({ width, height }: Size) => Math.max(width / frame.width, height / frame.height)
-  return layouts.reduce((best, other) => (excess(other) < excess(best) ? other : best))
+  const cost = (layout: Layout) => costOf(layout, frame)
+  return layouts.reduce((best, other) => (cost(other) < cost(best) ? other : best))
+}
+
+/** In pixels of arrow: a crossing is as bad as a long detour, and a bend as a short one. */
+function costOf({ width, height, arrows }: Layout, frame: Size): number {
+  const excess = Math.max(1, width / frame.width, height / frame.height) - 1
+  const lines = arrows.flatMap(({ points }) =>
+    points.slice(1).map(([x, y], index) => {
+      const [fromX, fromY] = points[index] ?? [x, y]
+      const [left, top] = [Math.min(x, fromX), Math.min(y, fromY)]
+      return { left, top, right: Math.max(x, fromX), bottom: Math.max(y, fromY) }
+    }),
+  )
+  const crossings = lines.flatMap((a) =>
+    lines.filter(
+      (b) => a.left < b.left && b.right < a.right && b.top < a.top && a.bottom < b.bottom,
+    ),
+  )
+  const length = lines.reduce((sum, it) => sum + it.right - it.left + it.bottom - it.top, 0)
+  return excess * 1e7 + crossings.length * 300 + lines.length * 20 + length
 }
 
 const pointOf = ({ x = 0, y = 0 }): Point => [Math.round(x), Math.round(y)]

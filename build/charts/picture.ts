@@ -5,40 +5,40 @@
 
 import type { AnyStateNode, AnyTransitionDefinition } from 'xstate'
 import {
+  anyName,
   type Box,
+  COMPACT_FRAME,
+  FRAME,
   LINE_PX,
   NAME_PX,
   type Picture,
   type Point,
 } from '../../console/model/drawing.ts'
-import { shortened } from '../../console/model/words.ts'
-import { ANY_STATE, type Arrow, arrowsIn, crowdedStarts, START } from './arrows.ts'
-import { childrenOf } from './charts.ts'
+import { ANY_STATE, type Arrow, arrowsIn, crowdedStarts, guardOf, START } from './arrows.ts'
+import { alternativesOf, childrenOf, eventOf, statesFrom } from './charts.ts'
 import { groupBy } from './diagram.ts'
 import type { LayOut, Size } from './layouts.ts'
+import { wordsOf } from './words/words.ts'
 
 type Style = {
   layOut: LayOut
   /** An arrow names its transitions by their indexes in this list. */
   transitions: AnyTransitionDefinition[]
   isCompact: boolean
-  showsInside(state: AnyStateNode): boolean
+  /** The state whose inside the picture shows. */
+  top: AnyStateNode
+  /** Whether the children of `top` hide their inner states. */
+  folds: boolean
 }
 
-/** The widths of a letter, which are enough for the widest of the page's fonts. */
-const NAME_LETTER_PX = 7.8
-const LABEL_LETTER_PX = 6.7
+/** Names are larger and bolder than labels. */
+const NAME_SCALE = 1.1
 const PADDING_PX = 12
-const LABEL_LINES_MAX = 3
-const LABEL_LETTERS_MAX = 26
-/** Regions continue in another row beyond this width. */
-const REGIONS_PX = 820
+const LABEL_LETTERS_MAX = 24
 
-const frames = {
-  chart: { width: 1100, height: 860 },
-  inside: { width: 620, height: 250 },
-  compact: { width: 280, height: 420 },
-}
+/** Regions stand side by side, and other states above each other. */
+const innerFrameOf = ({ parent }: AnyStateNode): Size =>
+  parent?.type === 'parallel' ? { width: 240, height: 230 } : { width: 560, height: 150 }
 
 export const pathOf = (state: AnyStateNode): string => state.path.join('.')
 
@@ -52,7 +52,7 @@ async function regionsOf(parallel: AnyStateNode, style: Style): Promise<Picture>
   const parts: Picture[] = []
   let [x, y, width] = [0, 0, 0]
   for (const region of regions) {
-    if (x > 0 && x + region.width > REGIONS_PX) [x, y] = [0, y + height + PADDING_PX]
+    if (x > 0 && x + region.width > FRAME.width) [x, y] = [0, y + height + PADDING_PX]
     const boxes = region.boxes.map((box, index) => (index === 0 ? { ...box, height } : box))
     parts.push(moved({ ...region, boxes }, [x, y]))
     width = Math.max(width, x + region.width)
@@ -62,32 +62,43 @@ async function regionsOf(parallel: AnyStateNode, style: Style): Promise<Picture>
 }
 
 async function levelOf(level: AnyStateNode, style: Style): Promise<Picture> {
+  const isTop = level === style.top
   // If an outer arrow with a guard enters an inner state directly, that guard is not repeated inside.
-  const all = arrowsIn(level).filter(({ from, event }) => from !== START || event !== 'always')
-  const named = [...crowdedStarts(level, all), ...all.filter(({ to }) => to.parent !== level)]
-  const between = all.filter((arrow) => arrow.from !== arrow.to && !named.includes(arrow))
+  const inner = arrowsIn(level).filter(({ from, event }) => from !== START || event !== 'always')
+  const all = isTop ? [...inner.map((arrow) => restarting(level, arrow)), ...exitsOf(level)] : inner
+  const [crowded] = crowdedStarts(level, all)
+  const starts = all.filter(({ from }) => from === crowded?.from)
+  const exits = isTop ? [] : all.filter(({ to }) => to.parent !== level)
+  const between = all.filter(
+    (arrow) => arrow.from !== arrow.to && !starts.includes(arrow) && !exits.includes(arrow),
+  )
   const hasAny = between.some(({ from }) => from === ANY_STATE)
-  const ends = [START, ...(hasAny ? [ANY_STATE] : []), ...childrenOf(level)]
+  const targetOf = ({ to }: Arrow) => (to.parent === level ? to : enteredFrom(level, to))
+  const outside = [...new Set(between.map(targetOf))].filter(({ parent }) => parent !== level)
+  const ends = [START, ...childrenOf(level), ...outside, ANY_STATE]
   const parts = [boxOf('start', level, { width: 10, height: 10 })]
-  if (hasAny) parts.push(boxOf('any', level, { width: 76, height: 22 }))
   for (const child of childrenOf(level)) {
-    const exits = named.filter(({ transition }) => transition?.source === child)
-    const notes = style.isCompact
-      ? []
-      : [...new Set(exits.map(({ to }) => `→ ${nameFrom(level, to)}`))]
-    parts.push(await stateOf(child, notes, style))
+    const isOwn = ({ transition }: Arrow) => transition?.source === child
+    const notes = [
+      ...phrasesOf(starts.filter(isOwn)),
+      ...new Set(exits.filter(isOwn).map((arrow) => targetOf(arrow).key)),
+    ].map((note) => `→ ${note}`)
+    parts.push(await stateOf(child, style.isCompact ? [] : notes, style))
   }
-  const merged = groupBy(between, ({ from, to }) => `${ends.indexOf(from)} ${ends.indexOf(to)}`)
+  for (const state of outside) parts.push(boxOf('outside', state, sizeOf(state.key, [])))
+  if (hasAny)
+    parts.push(boxOf('any', level, { ...sizeOf(anyName(level.path.at(-1)), []), height: 22 }))
+  const merged = groupBy(between, (it) => `${ends.indexOf(it.from)} ${ends.indexOf(targetOf(it))}`)
   const arrows = [...merged].map(([key, alike]) => {
     const [from = 0, to = 0] = key.split(' ').map(Number)
     const lines = style.isCompact ? [] : labelOf(alike)
-    const label = { width: widthOf(lines, LABEL_LETTER_PX) + 8, height: lines.length * LINE_PX + 4 }
+    const label = { width: widthOf(lines) + 6, height: lines.length * LINE_PX + 4 }
     return { from, to, alike, lines, label: lines.length > 0 ? label : undefined }
   })
   const layout = await style.layOut({
     boxes: parts,
     arrows,
-    frame: frames[style.isCompact ? 'compact' : level.parent ? 'inside' : 'chart'],
+    frame: style.isCompact ? COMPACT_FRAME : isTop ? FRAME : innerFrameOf(level),
     gap: style.isCompact ? 9 : 12,
   })
   const placed = parts.map((part, index) => moved(part, layout.boxes[index] ?? [0, 0]))
@@ -107,17 +118,46 @@ async function levelOf(level: AnyStateNode, style: Style): Promise<Picture> {
   return picture
 }
 
-/** Names the outermost state that is entered on the way from this level to the target. */
-function nameFrom(level: AnyStateNode, target: AnyStateNode): string {
-  return target.path.find((key, depth) => key !== level.path[depth]) ?? target.key
-}
+/** An arrow that enters the level again ends at its initial state. */
+const restarting = (level: AnyStateNode, arrow: Arrow): Arrow =>
+  arrow.to === level ? { ...arrow, to: level.initial.target[0] ?? level } : arrow
+
+/** The transitions by which the level is left from any of its states. */
+const exitsOf = (level: AnyStateNode): Arrow[] =>
+  alternativesOf(level)
+    .flat()
+    .flatMap((transition) => {
+      const [to] = transition.target ?? []
+      if (to === undefined || statesFrom(level).includes(to)) return []
+      return {
+        from: ANY_STATE,
+        to,
+        event: eventOf(transition),
+        guard: guardOf(transition),
+        transition,
+      }
+    })
+
+/** The outermost state that is entered on the way from this level to the target. */
+const enteredFrom = (level: AnyStateNode, target: AnyStateNode): AnyStateNode =>
+  target.parent === undefined || statesFrom(target.parent).includes(level)
+    ? target
+    : enteredFrom(level, target.parent)
 
 async function stateOf(state: AnyStateNode, notes: string[], style: Style): Promise<Picture> {
-  const textWidth = Math.max(widthOf([state.key], NAME_LETTER_PX), widthOf(notes, LABEL_LETTER_PX))
-  const width = textWidth + 2 * PADDING_PX
-  const height = NAME_PX + notes.length * LINE_PX
-  if (childrenOf(state).length === 0 || !style.showsInside(state))
+  const { width, height } = sizeOf(state.key, notes)
+  if (childrenOf(state).length === 0)
     return boxOf(state.type === 'final' ? 'final' : 'state', state, { width, height }, notes)
+  if (style.folds) {
+    // The second line names the inner state that is active.
+    const leaves = statesFrom(state).filter((each) => childrenOf(each).length === 0)
+    const widest = widthOf([...leaves.map(({ key }) => key), '00 states']) + PADDING_PX
+    const folded = boxOf('folded', state, {
+      width: Math.max(width, widest),
+      height: NAME_PX + LINE_PX,
+    })
+    return { ...folded, boxes: folded.boxes.map((box) => ({ ...box, inner: leaves.length })) }
+  }
   const inside = await insideOf(state, style)
   const size = {
     width: Math.max(width, inside.width + 2 * PADDING_PX),
@@ -129,21 +169,43 @@ async function stateOf(state: AnyStateNode, notes: string[], style: Style): Prom
   ])
 }
 
-/** The events of an arrow. A transition without an event shows its guard. */
+const sizeOf = (name: string, notes: string[]): Size => ({
+  width: Math.max(Math.ceil(widthOf([name]) * NAME_SCALE), widthOf(notes)) + 2 * PADDING_PX,
+  height: NAME_PX + notes.length * LINE_PX,
+})
+
+const phrasesOf = (arrows: Arrow[]): string[] => [
+  ...new Set(arrows.flatMap((arrow) => wordsOf(arrow) ?? [])),
+]
+
+/** Each reason to follow the arrow begins a line. */
 function labelOf(alike: Arrow[]): string[] {
-  const names = alike.map(({ event, guard }) =>
-    event === 'always' && guard ? `[${shortGuard(guard)}]` : event,
-  )
-  const lines = [...new Set(names)].filter(Boolean)
-  if (lines.length <= LABEL_LINES_MAX) return lines
-  return [...lines.slice(0, LABEL_LINES_MAX - 1), `and ${lines.length - LABEL_LINES_MAX + 1} more`]
+  return phrasesOf(alike).flatMap((phrase, index) => wrapped(index > 0 ? `or ${phrase}` : phrase))
 }
 
-const shortGuard = (guard: string): string =>
-  shortened(guard.replace(/\(\w+=/, '('), LABEL_LETTERS_MAX)
+/** Breaks a text into as few lines as possible, of about the same length. */
+function wrapped(text: string): string[] {
+  const within = (letters: number) =>
+    text.match(new RegExp(`\\S.{0,${letters - 1}}(?= |$)|\\S+`, 'g')) ?? []
+  let letters = LABEL_LETTERS_MAX
+  while (letters > 1 && within(letters - 1).length === within(letters).length) letters--
+  return within(letters)
+}
 
-const widthOf = (lines: string[], letterPx: number): number =>
-  Math.ceil(Math.max(0, ...lines.map(({ length }) => length)) * letterPx)
+/** At 12 px, in the widest of the page's fonts. */
+const LETTERS_PX: [RegExp, number][] = [
+  [/[ijl ,.]/, 3.6],
+  [/[frtI-]/, 4.7],
+  [/[wA-Z→]/, 9.8],
+  [/m/, 11.7],
+]
+const letterPx = (letter: string): number =>
+  LETTERS_PX.find(([letters]) => letters.test(letter))?.[1] ?? 7.3
+
+const widthOf = (lines: string[]): number =>
+  Math.ceil(
+    Math.max(0, ...lines.map((line) => [...line].reduce((sum, each) => sum + letterPx(each), 0))),
+  )
 
 const boxOf = (
   kind: Box['kind'],

@@ -25,13 +25,25 @@ export type ChartTransition = {
 export type Point = [x: number, y: number]
 export type Rect = { x: number; y: number; width: number; height: number }
 
+/** Rectangles that only touch do not overlap. */
+export const overlap = (a: Rect, b: Rect): boolean =>
+  a.x + 1 < b.x + b.width &&
+  b.x + 1 < a.x + a.width &&
+  a.y + 1 < b.y + b.height &&
+  b.y + 1 < a.y + a.height
+
 export type Box = Rect & {
-  /** An `outer` state and a `region` have other boxes inside. `start` and `any` are no states. */
-  kind: 'state' | 'final' | 'outer' | 'region' | 'start' | 'any'
+  /**
+   * An `outer` state and a `region` have other boxes inside, while a `folded` state hides them.
+   * `outside` is a state beyond the one whose inside is drawn. `start` and `any` are no states.
+   */
+  kind: 'state' | 'final' | 'outer' | 'region' | 'folded' | 'outside' | 'start' | 'any'
   /** For `start` and `any`, the path of the state around them. */
   path: string
   /** Lines below the name: the states to which this one leads without an arrow of its own. */
   notes: string[]
+  /** How many states a folded state hides. */
+  inner?: number
 }
 
 /** One arrow stands for all transitions between two boxes. */
@@ -47,6 +59,9 @@ export type Arrow = {
 /** An outer box comes before the boxes inside it. */
 export type Picture = { width: number; height: number; boxes: Box[]; arrows: Arrow[] }
 
+/** `path` names the state whose inside is drawn. */
+export type View = Picture & { path: string }
+
 export type Drawing = {
   id: string
   /** The file in `machines/`, without its ending. */
@@ -56,14 +71,23 @@ export type Drawing = {
   source: string
   states: ChartState[]
   transitions: ChartTransition[]
-  full: Picture
-  /** Has no labels and fewer inner states, so that several fit side by side. */
+  /** The whole chart, and then the inside of each folded state. Each fits `FRAME`. */
+  views: [View, ...View[]]
+  /** The outermost states without labels, so that several fit side by side. */
   compact: Picture
 }
 
 /** The heights of the lines in a picture. The build measures with them, and the page writes with them. */
 export const NAME_PX = 30
 export const LINE_PX = 14
+
+/** The room for a picture beside the panel of details, in a window of 1440 x 900. */
+export const FRAME = { width: 820, height: 590 }
+/** The room for a compact picture, if three stand side by side. */
+export const COMPACT_FRAME = { width: 320, height: 400 }
+
+/** The name of the box that stands for all states of a chart, or for all states inside one. */
+export const anyName = (around = ''): string => (around === '' ? 'any state' : `all of ${around}`)
 
 /** @example 'after fetchTimeout' for XState's event of that delay */
 export const eventName = (type: string): string =>

@@ -6,6 +6,7 @@ import type { Page } from 'playwright-core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Cluster, startCluster } from '../../../cli/package/index.ts'
+import { chartGroups } from '../../../console/page/pages/charts/groups.ts'
 import { assertAccessible, type Browser, openBrowser } from '../../support/browser.ts'
 import { Kafka } from '../../support/patient/kafkajs.ts'
 import { skipUnless } from '../../support/peers.ts'
@@ -33,13 +34,18 @@ const lit = (state: string) => `.lit[data-state="${state}"]`
 const chartIn = (page: Page) => page.getByRole('region', { name: 'Chart', exact: true })
 const memberIn = (page: Page, node: number) => page.getByRole('region', { name: `Node ${node}` })
 
+const press = (page: Page, name: string) =>
+  page.getByRole('button', { name, exact: true }).press('Enter')
+
 const leaderIn = (page: Page, not = 0) =>
   page.locator(`.charts-member:not([aria-label="Node ${not}"]):has(${lit('leader')})`).first()
 
 test('an election is seen side by side, and can be stepped through', async () => {
   const page = await open('')
+  await chartIn(page).locator(lit('leader')).getByText('committed', { exact: true }).waitFor()
+  await chartIn(page).locator(lit('follower')).waitFor()
+  await press(page, 'Side by side')
   const old = Number((await leaderIn(page).getAttribute('aria-label'))?.slice('Node '.length))
-  await chartIn(page).locator(lit('leader.epoch.committed')).waitFor()
   cluster.node(old).kill()
   const elected = leaderIn(page, old)
   await memberIn(page, old).getByText('stopped').waitFor()
@@ -53,15 +59,17 @@ test('an election is seen side by side, and can be stepped through', async () =>
     .filter({ hasText: /VoteResponse.*uncommitted/ })
     .first()
     .press('Enter')
+  await press(page, 'leader')
   await chartIn(page).locator(lit('leader.epoch.uncommitted')).waitFor()
+  await press(page, 'Side by side')
   await page.getByRole('figure', { name: 'The event' }).getByText('VoteResponse').waitFor()
   await page.getByRole('button', { name: 'Earlier' }).press('Enter')
   await page
     .locator(`.charts-member ${lit('candidate')}`)
     .first()
     .waitFor()
-  await page.getByRole('button', { name: 'Now' }).click()
-  await chartIn(page).locator(lit('leader.epoch.committed')).waitFor()
+  await press(page, 'Now')
+  await elected.locator(lit('leader')).getByText('committed', { exact: true }).waitFor()
 
   await cluster.node(old).start()
   await memberIn(page, old).locator('.lit').first().waitFor()
@@ -75,8 +83,11 @@ test('guards, actions and the events without an arrow are shown on demand', asyn
   await details.getByText('drawElectionTimeout, loseContact, findLeader').waitFor()
   await details.getByLabel('State').selectOption('')
   await details.getByText('A late answer of a former leader.').waitFor()
-  await chartIn(page).getByText('[ledThisEpoch]').click()
+  await chartIn(page).getByText('led before a restart').click()
   await details.getByText('A restarted leader may have lost its last records').waitFor()
+  await chartIn(page).locator('[data-state="follower"]').click()
+  await chartIn(page).locator(lit('follower.fetching')).waitFor()
+  await details.getByText('The node fetches the log from the leader').waitFor()
 
   const source = readFileSync(new URL('../../../machines/quorum.ts', import.meta.url), 'utf8')
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
@@ -89,6 +100,39 @@ test('guards, actions and the events without an arrow are shown on demand', asyn
   assert.is(await page.getByRole('dialog').getByRole('textbox').inputValue(), source)
 })
 
+/** Opens each picture of the chart, and lists what cannot be read without scrolling. */
+const FLAWS = `(async () => {
+  const flaws = []
+  const tabs = [...document.querySelectorAll('.charts-tools button')].slice(0, -1)
+  for (const tab of tabs.length > 0 ? tabs : [undefined]) {
+    tab?.click()
+    await new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)))
+    const canvas = document.querySelector('.charts-canvas')
+    const note = (flaw) => flaws.push((tab?.textContent ?? '') + ': ' + flaw)
+    if (canvas.scrollWidth > canvas.clientWidth) note('too wide')
+    if (canvas.getBoundingClientRect().bottom + scrollY > innerHeight) note('too high')
+    for (const text of canvas.querySelectorAll('text')) {
+      const px = parseFloat(getComputedStyle(text).fontSize) * text.getScreenCTM().a
+      if (px < 11.99) note(text.textContent + ' has ' + px + ' px')
+      if (text.getBBox().width > text.parentNode.querySelector('rect').getBBox().width)
+        note(text.textContent + ' is wider than its box')
+    }
+  }
+  return flaws
+})()`
+
+test('each picture of each chart fits the window beside its details, with 12 px or more', async () => {
+  const page = await open('')
+  const links = page.getByRole('navigation', { name: 'Charts' }).getByRole('link')
+  for (const name of Object.values(chartGroups).flat()) {
+    await links.getByText(name, { exact: true }).press('Enter')
+    await page.getByRole('heading', { name, exact: true }).waitFor()
+    await press(page, 'Guards and actions')
+    await page.getByRole('region', { name: 'Details' }).waitFor()
+    assert.equal(await page.evaluate(FLAWS), [], name)
+  }
+})
+
 test('a group is found in the list of its chart, and its name stays text', async () => {
   const groupId = '<script>alert(1)</script>&node=9'
   await cluster.createTopic('orders')
@@ -98,11 +142,14 @@ test('a group is found in the list of its chart, and its name stays text', async
   const page = await open('/group')
   try {
     await page.getByRole('button', { name: 'generation › stable 1' }).waitFor()
+    await chartIn(page).locator(lit('generation')).waitFor()
+    await chartIn(page).getByText('×1').waitFor()
     await page
       .getByRole('table', { name: 'Entities' })
       .getByRole('row', { name: groupId })
       .press('Enter')
-    await chartIn(page).locator(lit('generation.stable')).waitFor()
+    await page.getByText(`${groupId} at node`).waitFor()
+    await chartIn(page).locator(lit('generation')).getByText('stable').waitFor()
   } finally {
     await consumer.disconnect()
   }
@@ -135,10 +182,13 @@ test('1,000 topics are a heat map, in which the keyboard opens a partition', asy
   await map.press('ArrowRight')
   await page.getByRole('status').getByText('many-999-0').waitFor()
   await map.press('Enter')
+  await press(page, 'Side by side')
   await page
-    .locator(`.charts-member ${lit('follower.fetching')}`)
+    .locator(`.charts-member ${lit('follower')}`)
+    .getByText('fetching')
     .nth(1)
     .waitFor()
+  await press(page, 'committed')
   await chartIn(page).locator(lit('leader.committed.settled')).waitFor()
   await assertAccessible(page)
 

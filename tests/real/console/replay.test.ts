@@ -79,6 +79,14 @@ test('samsa replay opens at the failure, and the pages follow the time in both d
   await showsLeader(page, leaders[0])
   await bar.getByRole('slider').press('ArrowRight')
   await bar.getByText('1.100 s').waitFor()
+
+  // At the first moment, no chart has had a transition yet.
+  await bar.getByRole('slider').fill('0')
+  await goTo(page, 'Charts')
+  await page.getByText('This chart runs nowhere at this moment of the replay.').waitFor()
+  assert.is(await page.getByRole('table', { name: 'Entities' }).count(), 0)
+  await bar.getByRole('slider').fill('1000')
+  await page.locator('.lit[data-state="leader"]').waitFor()
   assert.is(await program.stop(), 0)
 })
 

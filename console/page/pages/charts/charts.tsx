@@ -3,32 +3,31 @@ import { useEffect, useRef } from 'preact/hooks'
 import type { Entity } from '../../../../runtime/observe/model/events.ts'
 import { isActive, leavesOf } from '../../../../runtime/observe/model/states.ts'
 import type { Drawing } from '../../../model/drawing.ts'
-import { time } from '../../common/format.ts'
-import { href, route } from '../../common/route.ts'
+import { shortened } from '../../../model/words.ts'
+import { compact } from '../../common/format.ts'
+import { href, parameter, route } from '../../common/route.ts'
 import { Empty, Page, Problem } from '../../components/parts.tsx'
 import { drawings } from './drawings.ts'
-import { currentSkip, Entities } from './entities.tsx'
+import { currentSkip, Entities, whyEmpty } from './entities.tsx'
 import { currentFilter, sumOf } from './filter.tsx'
+import { chartGroups } from './groups.ts'
 import { HeatMap } from './heat-map.tsx'
+import type { Lighting } from './picture.tsx'
 import { SideBySide } from './side-by-side.tsx'
-import { CopyForStately } from './stately.tsx'
 import { entityName, isSameEntity } from './states.ts'
 import { lastStory, stepsOf } from './trail.ts'
 import { inWords, Stepper, Transitions } from './transitions.tsx'
 import { useChart } from './use-chart.ts'
-import { Viewer } from './viewer.tsx'
+import { NODES, Viewer } from './viewer.tsx'
 import './charts.css'
+
+const BADGE_LETTERS_MAX = 13
 
 export function ChartsPage() {
   const [, wanted = 'quorum'] = route.value.path
   const drawing = drawings.find(({ id, name }) => id === wanted || name === wanted)
   return (
-    <Page
-      title="Charts"
-      about="Each role in Samsa is a statechart. These are the running ones."
-      actions={drawing && <CopyForStately key={drawing.id} drawing={drawing} />}
-    >
-      <Choice current={drawing} />
+    <Page title="Charts" actions={<Choice current={drawing} />}>
       {drawing ? (
         <Chart key={drawing.id} drawing={drawing} />
       ) : (
@@ -46,77 +45,72 @@ function Choice({ current }: { current: Drawing | undefined }) {
       ?.querySelector('[aria-current]')
       ?.scrollIntoView({ block: 'nearest', inline: 'center' })
   }, [current])
+  const link = (name: string) => (
+    <a
+      key={name}
+      href={href(['charts', drawings.find((each) => each.name === name)?.id ?? name])}
+      aria-current={name === current?.name ? 'page' : undefined}
+    >
+      {name}
+    </a>
+  )
   return (
     <nav ref={nav} class="charts-choice" aria-label="Charts">
-      {drawings.map(({ id, name }) => (
-        <a
-          key={id}
-          href={href(['charts', id])}
-          aria-current={id === current?.id ? 'page' : undefined}
-        >
-          {name}
-        </a>
-      ))}
+      <dl>
+        {Object.entries(chartGroups).flatMap(([title, names]) => [
+          <dt key={title}>{title}</dt>,
+          <dd key={names[0]}>{names.map(link)}</dd>,
+        ])}
+      </dl>
     </nav>
   )
 }
 
+type Shown = ReturnType<typeof useChart>
+
 function Chart({ drawing }: { drawing: Drawing }) {
   const chart = useChart(drawing.id)
-  const { entity, hasEntity, isOnce, members, focused, shown, totals, stepping } = chart
+  const { entity, hasEntity, isOnce, members, focused, shown, stepping } = chart
   const isReplica = drawing.id === 'replica'
   const addressOf = (selection: Record<string, string | number | undefined>) =>
     href(['charts', drawing.id], {
       ...currentFilter(),
       skip: currentSkip() || undefined,
+      view: parameter('view'),
       ...selection,
     })
-  const select = (node: number | undefined, fields: Entity) =>
+  function select(node: number | undefined, fields: Entity): void {
     location.assign(addressOf({ node, ...fields }))
+    scrollTo(0, 0)
+  }
   const isExact = hasEntity && members.every((each) => isSameEntity(each.entity, entity))
-  const isSideBySide = isOnce || (isExact && members.length > 1)
-  const story = shown ? [shown] : lastStory(focused?.changes ?? [])
-  const countOf = (path: string) =>
-    sumOf(totals.filter(({ state }) => isActive(path, leavesOf(state))))
-  const stepper = <Stepper {...stepping} />
+  const isAtNodes = (isOnce || isExact) && members.length > 1
+  const footer = (
+    <>
+      <p class="muted">
+        {subjectOf(chart, isAtNodes)} {hasEntity && <a href={addressOf({})}>Show all</a>}
+      </p>
+      <Stepper {...stepping} />
+    </>
+  )
   return (
     <>
-      <p class="muted charts-summary">
-        <b>{drawing.name}</b> {drawing.summary.replaceAll('`', '')}
-      </p>
       <Problem error={chart.error} />
+      <Viewer
+        drawing={drawing}
+        lighting={lightingOf(drawing, chart, isAtNodes)}
+        sideBySide={
+          isAtNodes && (
+            <SideBySide drawing={drawing} members={members} focused={focused} isPast={!!shown} />
+          )
+        }
+        notice={isIdle(chart) ? whyEmpty(drawing.id) : undefined}
+        footer={footer}
+      />
       {isReplica && <HeatMap maps={chart.maps} selected={entity} onSelect={select} />}
       {!isReplica && !isOnce && (
         <Entities chart={drawing.id} lists={chart.lists} selected={focused} onSelect={select} />
       )}
-      {isSideBySide && (
-        <SideBySide
-          drawing={drawing}
-          members={members}
-          focused={focused}
-          title={entityName(entity) || 'Side by side'}
-          hint={shown && inWords(shown)}
-          actions={stepper}
-          isPast={shown !== undefined}
-        />
-      )}
-      <Viewer
-        drawing={drawing}
-        hint={
-          <>
-            {subjectOf(chart)}{' '}
-            {hasEntity && (
-              <a class="button small" href={addressOf({})}>
-                Show all
-              </a>
-            )}
-          </>
-        }
-        state={focused?.state ?? ''}
-        trail={story.flatMap((change) => stepsOf(drawing, change))}
-        countOf={focused ? undefined : countOf}
-        stepper={!isSideBySide && stepper}
-      />
       <Transitions
         {...stepping}
         showsEntity={!isOnce && !isExact}
@@ -127,17 +121,52 @@ function Chart({ drawing }: { drawing: Drawing }) {
   )
 }
 
-/** Tells whose state the large picture shows. */
-function subjectOf(chart: ReturnType<typeof useChart>): string {
+const isIdle = ({ isLoading, shown, hasEntity, totals }: Shown): boolean =>
+  !isLoading && !shown && !hasEntity && totals.length === 0 && currentFilter().search === ''
+
+/** Lights the states of all entities with their counts, or those of one entity with their nodes. */
+function lightingOf(drawing: Drawing, chart: Shown, isAtNodes: boolean): Lighting {
+  const { focused, shown, members, totals, hasEntity } = chart
+  const inside = <Item extends { state: string }>(items: Item[], path: string) =>
+    items.filter(({ state }) => isActive(path, leavesOf(state)))
+  if (focused === undefined && !hasEntity) {
+    const badgeOf = (path: string) => {
+      const count = sumOf(inside(totals, path))
+      return count > 0 ? `×${compact(count)}` : ''
+    }
+    return { state: '', trail: [], others: totals.map(({ state }) => state), badgeOf }
+  }
+  const story = shown ? [shown] : lastStory(focused?.changes ?? [])
+  const nodes = isAtNodes ? members : []
+  return {
+    state: focused?.state ?? '',
+    trail: story.flatMap((change) => stepsOf(drawing, change)),
+    others: nodes.map(({ state }) => state),
+    badgeOf: (path) =>
+      shortened(
+        inside(nodes, path)
+          .map(({ node }) => node)
+          .join(', '),
+        BADGE_LETTERS_MAX,
+      ),
+  }
+}
+
+/** Tells whose states the picture shows. */
+function subjectOf(chart: Shown, isAtNodes: boolean): string {
   const { focused, shown, hasEntity, entity, isLoading } = chart
   if (isLoading) return 'Loading…'
+  if (isIdle(chart)) return ''
   if (focused === undefined) {
     return hasEntity
       ? `The chart does not run for ${entityName(entity)}.`
-      : 'A number tells how many are in that state.'
+      : 'A number tells how many are in that state. Choose one of them below.'
   }
   const name = entityName(focused.entity)
+  if (shown !== undefined) return [name, inWords(shown)].filter(Boolean).join(', ')
+  if (isAtNodes && parameter('view') === NODES) return name
+  if (isAtNodes)
+    return `${name && `${name}: `}The numbers are nodes. Thick arrows show how node ${focused.node} got there.`
   const place = name === '' ? `At node ${focused.node}` : `${name} at node ${focused.node}`
-  if (shown !== undefined) return `${place}, at ${time(shown.timeMs)}.`
   return focused.state === '' ? `${place}, where the chart no longer runs.` : `${place}.`
 }

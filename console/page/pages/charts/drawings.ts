@@ -3,21 +3,4 @@ import type { Drawing } from '../../../model/drawing.ts'
 
 declare const DRAWINGS: Drawing[]
 
-/** The cluster comes first, then its clients. Other charts follow in the order of their files. */
-const FIRST = [
-  'quorum',
-  'voterChange',
-  'controller',
-  'brokerLifecycle',
-  'brokerRegistration',
-  'replica',
-  'group',
-  'consumerGroup',
-  'consumerMember',
-  'transaction',
-]
-
-export const drawings: Drawing[] = [
-  ...FIRST.flatMap((first) => DRAWINGS.filter(({ id }) => id === first)),
-  ...DRAWINGS.filter(({ id }) => !FIRST.includes(id)),
-]
+export const drawings: Drawing[] = DRAWINGS

@@ -4,7 +4,7 @@ import type { StateList } from '../../../../runtime/observe/model/states.ts'
 import type { OfNode } from '../../../model/charts.ts'
 import { count } from '../../common/format.ts'
 import { route, setQuery } from '../../common/route.ts'
-import { isLive } from '../../common/source.ts'
+import { isLive, status } from '../../common/source.ts'
 import { Badge, Button, Card } from '../../components/parts.tsx'
 import { Table } from '../../components/table.tsx'
 import { currentFilter, Filter, sumOf, totalsOf } from './filter.tsx'
@@ -28,7 +28,15 @@ const advice: Record<string, string> = {
   probe: 'The nodes probe each other if there are several.',
   schemaWriter:
     'Start the cluster with --schema-registry, or a node with schema.registry.listeners.',
+  migration: 'The controllers run it during a migration from ZooKeeper.',
   connection: 'Connect a client.',
+}
+
+export function whyEmpty(chart: string): string {
+  if (isLive()) return `This chart runs nowhere now. ${advice[chart] ?? ''}`
+  return status.value?.nodes.every(({ condition }) => condition === 'stopped')
+    ? 'No node runs at this moment of the replay.'
+    : 'This chart runs nowhere at this moment of the replay.'
 }
 
 export function currentSkip(): number {
@@ -72,9 +80,7 @@ export function Entities({ chart, lists, selected, onSelect }: Props) {
       </Button>
     </>
   )
-  const empty = isFiltered
-    ? 'No entity fits the filter.'
-    : `This chart has no entities now. ${(isLive() && advice[chart]) || ''}`
+  const empty = isFiltered ? 'No entity fits the filter.' : whyEmpty(chart)
   return (
     <Card
       title="Entities"

@@ -3,29 +3,36 @@
 import { isActive, leavesOf } from '../../../../runtime/observe/model/states.ts'
 import {
   type Arrow,
+  anyName,
   type Box,
   LINE_PX,
   NAME_PX,
+  overlap,
   type Picture,
   type Point,
 } from '../../../model/drawing.ts'
-import { compact } from '../../common/format.ts'
 import { lastName, toneOf } from './states.ts'
 import type { Step } from './trail.ts'
+import './picture.css'
 
 /** A state by its path, or the transitions of an arrow. */
 export type Picked = { path: string } | { arrow: Arrow }
 
-type Props = {
-  picture: Picture
-  label: string
+export type Lighting = {
   /** The key of the state to light; empty for none. */
   state: string
-  /** The oldest first. */
+  /** The way to that state, the oldest step first. */
   trail: readonly Step[]
+  /** The keys of further states to light. */
+  others?: readonly string[]
+  /** A short text on a state, such as the nodes that are in it. */
+  badgeOf?(path: string): string
+}
+
+type Props = Lighting & {
+  picture: Picture
+  label: string
   scale?: number
-  /** The number of entities in a state. */
-  countOf?: ((path: string) => number) | undefined
   picked?: Picked | undefined
   onPick?(picked: Picked): void
 }
@@ -35,9 +42,9 @@ const CORNER_PX = 7
 const HEAD_PX = 7
 
 export function ChartPicture(props: Props) {
-  const { picture, label, state, trail, scale = 1, countOf, picked, onPick } = props
+  const { picture, label, state, trail, others = [], badgeOf, scale = 1, picked, onPick } = props
   const [width, height] = [picture.width + 2 * MARGIN_PX, picture.height + 2 * MARGIN_PX]
-  const leaves = leavesOf(state)
+  const occupied = [state, ...others]
   const passed = trail.flatMap(({ from, to }) => [...from, ...to])
   /** The place of an arrow's last use in the trail, or -1. */
   const placeOf = ({ from = '', transitions }: Arrow) =>
@@ -58,7 +65,8 @@ export function ChartPicture(props: Props) {
     >
       {picture.boxes.map((box) => {
         const isState = box.kind !== 'start' && box.kind !== 'any'
-        const isLit = isState && isActive(box.path, leaves)
+        const keys = isState ? occupied.filter((key) => isActive(box.path, leavesOf(key))) : []
+        const isLit = keys.length > 0
         const classes = {
           lit: isLit,
           passed: isState && !isLit && isActive(box.path, passed),
@@ -68,12 +76,12 @@ export function ChartPicture(props: Props) {
           // biome-ignore lint/a11y/noStaticElementInteractions: the keyboard picks in the panel of details
           <g
             key={`${box.kind} ${box.path}`}
-            class={`charts-box ${box.kind} ${classNames(classes)}`}
+            class={`charts-box ${box.kind} tone-${toneOf(keys[0] ?? state)} ${classNames(classes)}`}
             data-state={isState ? box.path : undefined}
             transform={`translate(${box.x} ${box.y})`}
             onClick={() => onPick?.({ path: box.path })}
           >
-            <Shape box={box} count={isState ? countOf?.(box.path) : 0} />
+            <Shape box={box} keys={keys} />
           </g>
         )
       })}
@@ -91,6 +99,14 @@ export function ChartPicture(props: Props) {
           <Line arrow={arrow} />
         </g>
       ))}
+      {picture.boxes.map((box) => (
+        <Badge
+          key={`${box.kind} ${box.path}`}
+          box={box}
+          arrows={picture.arrows}
+          badgeOf={badgeOf}
+        />
+      ))}
     </svg>
   )
 }
@@ -100,9 +116,19 @@ const classNames = (classes: Record<string, boolean | undefined>): string =>
     .filter((name) => classes[name])
     .join(' ')
 
-type ShapeProps = { box: Box; count: number | undefined }
+/** `keys` are the occupied states inside the box. */
+type ShapeProps = { box: Box; keys: string[] }
 
-function Shape({ box: { kind, path, width, height, notes }, count }: ShapeProps) {
+/** The second line of a folded state: the inner state that is active, or how many it has. */
+function innerLine({ path, inner }: Box, keys: string[]): string {
+  const leaves = keys.flatMap((key) => leavesOf(key).find((leaf) => isActive(path, [leaf])) ?? [])
+  const [only, ...more] = new Set(leaves)
+  return only === undefined || more.length > 0 ? `${inner} states` : lastName(only)
+}
+
+function Shape({ box, keys }: ShapeProps) {
+  const { kind, path, width, height } = box
+  const notes = kind === 'folded' ? [innerLine(box, keys)] : box.notes
   if (kind === 'start') return <circle cx={width / 2} cy={height / 2} r={width / 2} />
   const hasInside = kind === 'outer' || kind === 'region'
   const x = hasInside ? 12 : width / 2
@@ -111,24 +137,36 @@ function Shape({ box: { kind, path, width, height, notes }, count }: ShapeProps)
       <rect width={width} height={height} rx={kind === 'any' ? height / 2 : hasInside ? 11 : 8} />
       {kind === 'final' && <rect x={3} y={3} width={width - 6} height={height - 6} rx={5} />}
       <text class="name" x={x} y={Math.min(height, NAME_PX) / 2}>
-        {kind === 'any' ? 'any state' : lastName(path)}
+        {kind === 'any' ? anyName(lastName(path)) : lastName(path)}
       </text>
       {notes.map((note, line) => (
         <text key={note} class="note" x={x} y={NAME_PX + line * LINE_PX}>
           {note}
         </text>
       ))}
-      {!hasInside && count ? <Count right={width + 6} text={compact(count)} /> : null}
     </>
   )
 }
 
-function Count({ right, text }: { right: number; text: string }) {
-  const width = 10 + 7 * text.length
+type BadgeProps = { box: Box; arrows: Arrow[]; badgeOf: Lighting['badgeOf'] | undefined }
+
+/** Takes a corner of the box at which it hides no arrow's tip and no label, if there is one. */
+function Badge({ box, arrows, badgeOf }: BadgeProps) {
+  const text = ['state', 'final', 'folded', 'outside'].includes(box.kind) && badgeOf?.(box.path)
+  if (!text) return null
+  const [width, height] = [11 + 6.5 * text.length, 17]
+  const corners = [box.y - 9, box.y + box.height - 8].flatMap((y) =>
+    [box.x + box.width + 9 - width, box.x - 9].map((x) => ({ x, y, width, height })),
+  )
+  const covered = arrows.flatMap(({ points, label }) => {
+    const [x = 0, y = 0] = points.at(-1) ?? []
+    return [{ x: x - 4, y: y - 4, width: 8, height: 8 }, ...(label ? [label] : [])]
+  })
+  const corner = corners.find((each) => !covered.some((it) => overlap(each, it))) ?? corners[0]
   return (
-    <g class="count" transform={`translate(${right - width} -9)`}>
-      <rect width={width} height={17} rx={8.5} />
-      <text x={width / 2} y={8.5}>
+    <g class="charts-badge" transform={`translate(${corner?.x} ${corner?.y})`}>
+      <rect width={width} height={height} rx={height / 2} />
+      <text x={width / 2} y={height / 2}>
         {text}
       </text>
     </g>

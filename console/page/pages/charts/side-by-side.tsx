@@ -1,16 +1,16 @@
 /** The same chart at several nodes, each with the way that it took last. */
-import { isActive, keyOf, leavesOf } from '../../../../runtime/observe/model/states.ts'
 import type { Drawing } from '../../../model/drawing.ts'
 import { duration, time } from '../../common/format.ts'
 import { setQuery } from '../../common/route.ts'
 import { status } from '../../common/source.ts'
-import { Badge, Card, type CardHeader } from '../../components/parts.tsx'
+import { Badge } from '../../components/parts.tsx'
 import type { Member } from './members.ts'
-import { ChartPicture } from './picture.tsx'
-import { lastName, stateLabel, toneOf } from './states.ts'
-import { type Change, lastStory, stepsOf } from './trail.ts'
+import { ChartOverview, outerStory } from './overview.tsx'
+import { MARGIN_PX } from './picture.tsx'
+import { stateLabel, toneOf } from './states.ts'
+import { type Change, stepsOf } from './trail.ts'
 
-type Props = CardHeader & {
+type Props = {
   drawing: Drawing
   members: Member[]
   focused: Member | undefined
@@ -18,20 +18,18 @@ type Props = CardHeader & {
   isPast: boolean
 }
 
-export const SideBySide = ({ drawing, members, focused, isPast, ...card }: Props) => (
-  <Card {...card}>
-    <div class="charts-members" style={{ '--picture': `${drawing.compact.width}px` }}>
-      {members.map((member) => (
-        <MemberCard
-          key={member.node}
-          drawing={drawing}
-          member={member}
-          isPast={isPast}
-          isFocused={member === focused}
-        />
-      ))}
-    </div>
-  </Card>
+export const SideBySide = ({ drawing, members, focused, isPast }: Props) => (
+  <div class="charts-members" style={{ '--picture': `${drawing.compact.width + 2 * MARGIN_PX}px` }}>
+    {members.map((member) => (
+      <MemberCard
+        key={member.node}
+        drawing={drawing}
+        member={member}
+        isPast={isPast}
+        isFocused={member === focused}
+      />
+    ))}
+  </div>
 )
 
 type MemberProps = { drawing: Drawing; member: Member; isFocused: boolean; isPast: boolean }
@@ -41,19 +39,11 @@ function MemberCard({ drawing, member, isFocused, isPast }: MemberProps) {
   const present = status.value?.nodes.find(({ id }) => id === node)
   const condition = (!isPast && present?.condition) || 'running'
   const voters = present?.status?.quorum.voters
-  /** The innermost state that the compact picture shows. */
-  const shown = (leaves: string[]) =>
-    drawing.compact.boxes.findLast(
-      ({ kind, path }) => kind !== 'start' && kind !== 'any' && isActive(path, leaves),
-    )?.path
-  const story = lastStory(
-    changes.filter(({ from, to }) => shown(leavesOf(keyOf(from))) !== shown(leavesOf(keyOf(to)))),
-  )
-  const trail = state === '' ? [] : story.flatMap((change) => stepsOf(drawing, change))
-  const way = trail
-    .flatMap(({ from, to }) => [shown(from), shown(to)])
-    .filter((path, index, all) => path !== all[index - 1])
-    .map((path = '') => lastName(path))
+  const story = state === '' ? [] : outerStory(drawing, changes)
+  const way = story
+    .flatMap((change) => stepsOf(drawing, change))
+    .flatMap(({ from, to }) => [from, to].map(([leaf = '']) => leaf.split('.')[0]))
+    .filter((name, index, all) => name !== all[index - 1])
   return (
     <section
       class={`stack charts-member tone-${toneOf(state)} ${state === '' ? 'ended' : ''}`}
@@ -67,12 +57,7 @@ function MemberCard({ drawing, member, isFocused, isPast }: MemberProps) {
         {state !== '' && <Badge tone={toneOf(state)}>{stateLabel(state)}</Badge>}
         {state === '' && condition === 'running' && <Badge>not running</Badge>}
       </header>
-      <ChartPicture
-        picture={drawing.compact}
-        label={`Node ${node} is ${state ? `in the state ${stateLabel(state)}` : 'in no state'}`}
-        state={state}
-        trail={trail}
-      />
+      <ChartOverview drawing={drawing} owner={`Node ${node}`} state={state} changes={changes} />
       <footer>
         {drawing.id === 'quorum' && voters?.includes(node) === false && (
           <span class="muted">an observer, without a vote</span>

@@ -20,7 +20,9 @@ export function CopyForStately({ drawing: { name, source } }: { drawing: Drawing
       <span class="muted" role="status">
         {outcome === 'copied' && `Copied. ${advice}`}
       </span>
-      <Button onClick={copy}>Copy for Stately</Button>
+      <Button isSmall onClick={copy}>
+        Copy for Stately
+      </Button>
       {outcome === 'refused' && (
         <Dialog title="Copy for Stately" onClose={() => setOutcome(undefined)}>
           <div class="stack">

@@ -17,7 +17,9 @@ const EACH_SECOND = { everyMs: 800 }
 /** With many entities, every second status is enough. Each 50,000 more add that time again. */
 const MANY = { entities: 5_000, everyMs: 1_800, entitiesPerPause: 50_000 }
 
-const OWN_PARAMETERS = ['node', 'search', 'state', 'skip']
+const OWN_PARAMETERS = ['node', 'search', 'state', 'skip', 'view']
+/** A node runs each of these once, for no entity. */
+const ONCE = ['quorum', 'controller', 'migration', 'brokerLifecycle']
 const NUMBER_FIELDS = /^(partition|nodeId|brokerId|firstOffset|lastOffset)$/
 
 /** All parameters of the address that the page does not use otherwise are fields of an entity. */
@@ -42,12 +44,12 @@ export function useChart(chart: string) {
   const { query } = route.value
   const entity = entityIn(query)
   const hasEntity = Object.keys(entity).length > 0
-  const isOnce = useRef(false)
+  const isOnce = ONCE.includes(chart)
   const filter = currentFilter()
   const isReplica = chart === 'replica'
 
   const total = useRef(0)
-  const pace = isOnce.current ? AT_ONCE : EACH_SECOND
+  const pace = isOnce ? AT_ONCE : EACH_SECOND
   const paceOfAll =
     total.current > MANY.entities
       ? { everyMs: MANY.everyMs * Math.ceil(total.current / MANY.entitiesPerPause) }
@@ -63,7 +65,6 @@ export function useChart(chart: string) {
   const totals = totalsOf(maps ?? lists ?? [])
   total.current = sumOf(totals)
   const listedRows = rowsOf(lists ?? [])
-  isOnce.current ||= listedRows.some((row) => isSameEntity(row.entity, {}))
 
   // If the controller changes the ISR, the leader stays in its state.
   const [showsAll = isReplica && hasEntity, setShowsAll] = useState<boolean>()
@@ -76,9 +77,9 @@ export function useChart(chart: string) {
   const [holding, setHolding] = useState<{ subject: string; held: Held | undefined }>()
   const held = holding?.subject === subject ? holding.held : undefined
   const shown = held?.events[held.index]
-  const rows = hasEntity ? rowsOf(chosen.answer ?? []) : isOnce.current ? listedRows : []
+  const rows = hasEntity ? rowsOf(chosen.answer ?? []) : isOnce ? listedRows : []
   const marks = useEvents(held ? { kinds: ['mark'], limit: TRANSITIONS_MAX } : null)
-  const hasMembers = hasEntity ? chosen.answer !== undefined : isOnce.current
+  const hasMembers = hasEntity ? chosen.answer !== undefined : isOnce
   const members = held
     ? membersAt(rows, held, marks.answer ?? [])
     : membersOf(rows, (hasMembers && changes.answer) || [])
@@ -95,8 +96,8 @@ export function useChart(chart: string) {
     shown,
     showsAll,
     setShowsAll,
-    isOnce: isOnce.current,
-    isLoading: hasEntity && !hasMembers,
+    isOnce,
+    isLoading: (hasEntity ? chosen.answer : (maps ?? lists)) === undefined,
     totals,
     error: listed.error ?? mapped.error ?? chosen.error ?? changes.error,
     stepping: {

@@ -1,104 +1,112 @@
-/** The whole chart, with zoom and the panel of details. */
+/** The card of a chart: its pictures as tabs, and the panel of details. */
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import type { Drawing } from '../../../model/drawing.ts'
+import { type Drawing, FRAME } from '../../../model/drawing.ts'
+import { parameter, setQuery } from '../../common/route.ts'
 import { useWidth } from '../../common/use-width.ts'
 import { Button, Card } from '../../components/parts.tsx'
 import { Details } from './details.tsx'
-import { ChartPicture, MARGIN_PX, type Picked } from './picture.tsx'
-import { stateLabel } from './states.ts'
-import type { Step } from './trail.ts'
+import { ChartPicture, type Lighting, MARGIN_PX, type Picked } from './picture.tsx'
+import { CopyForStately } from './stately.tsx'
+import { lastName, stateLabel } from './states.ts'
 
 type Props = {
   drawing: Drawing
-  hint: ComponentChildren
-  stepper: ComponentChildren
-  state: string
-  trail: readonly Step[]
-  countOf: ((path: string) => number) | undefined
+  lighting: Lighting
+  /** Absent if the chart does not run at several nodes. */
+  sideBySide: ComponentChildren
+  /** Tells why no state is lit. */
+  notice: string | undefined
+  footer: ComponentChildren
 }
 
-/** Below this, labels cannot be read, so a large picture scrolls unless the user asks to fit it. */
-const LEGIBLE_SCALE = 0.72
-const FIT_SCALE_MAX = 1.1
-/** A little less than the canvas may have in `charts.css`. */
-const FIT_HEIGHT_PX = 1_070
-const ZOOM = { min: 0.2, max: 2.5, step: 1.25 }
+/** A picture grows into free room, but never shrinks: on a narrow screen, it scrolls. */
+const SCALE_MAX = 1.25
+export const NODES = 'nodes'
 
-export function Viewer({ drawing, hint, stepper, state, trail, countOf }: Props) {
+export function Viewer({ drawing, lighting, sideBySide, notice, footer }: Props) {
+  const { views } = drawing
   const [ref, width] = useWidth<HTMLElement>()
-  const [zoom, setZoom] = useState<number | 'fit'>()
   const [picked, setPicked] = useState<Picked>()
-  const fitting = Math.min(
-    FIT_SCALE_MAX,
-    width / (drawing.full.width + 2 * MARGIN_PX),
-    FIT_HEIGHT_PX / (drawing.full.height + 2 * MARGIN_PX),
-  )
-  const scale = zoom === 'fit' ? fitting : (zoom ?? Math.max(LEGIBLE_SCALE, fitting))
-  const zoomBy = (factor: number) => setZoom(Math.min(ZOOM.max, Math.max(ZOOM.min, scale * factor)))
-  useEffect(() => showLitState(ref.current), [scale, state.split('.')[0]])
-  const actions = (
-    <>
-      {stepper}
-      <Button isSmall aria-label="Zoom out" onClick={() => zoomBy(1 / ZOOM.step)}>
-        −
-      </Button>
-      <Button isSmall onClick={() => setZoom('fit')}>
-        Fit
-      </Button>
-      <Button isSmall aria-label="Zoom in" onClick={() => zoomBy(ZOOM.step)}>
-        +
-      </Button>
-      <Button
-        isSmall
-        aria-pressed={picked !== undefined}
-        onClick={() => setPicked(picked ? undefined : { path: state.split(/[. ]/)[0] ?? '' })}
-      >
-        Guards and actions
-      </Button>
-    </>
+  const showsNodes = Boolean(sideBySide) && parameter('view') === NODES
+  const view = views.find(({ path }) => path === parameter('view')) ?? views[0]
+  const show = (path: string) => setQuery({ view: path })
+  const fitting = Math.min(width / (view.width + 2 * MARGIN_PX), FRAME.height / view.height)
+  const { state } = lighting
+  useEffect(() => showLitState(ref.current), [view, state.split('.')[0], width])
+
+  /** A click on a folded state opens it. One on a state outside goes to the picture that has it. */
+  function onPick(next: Picked): void {
+    if (!('path' in next)) {
+      setPicked(next)
+      return
+    }
+    const inner = views.find(({ path }) => path === next.path)
+    const around = views.findLast(({ path }) => next.path.startsWith(`${path}.`)) ?? views[0]
+    show((inner ?? around).path)
+    if (picked || (inner ?? around) === view) setPicked(next)
+  }
+  const detailed = showsNodes ? undefined : picked
+  function toggleDetails(): void {
+    show(view.path)
+    setPicked(detailed ? undefined : { path: view.path || (state.split(/[. ]/)[0] ?? '') })
+  }
+  const tab = (path: string, title: string) => (
+    <Button
+      key={path}
+      isSmall
+      aria-pressed={path === (showsNodes ? NODES : view.path)}
+      onClick={() => show(path)}
+    >
+      {title}
+    </Button>
   )
   return (
-    <Card title="Chart" hint={hint} actions={actions} isFlush>
-      <div class="charts-viewer">
-        <section
-          ref={ref}
-          class="charts-canvas"
-          aria-label="Chart"
-          // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
-          tabIndex={0}
-          onPointerMove={drag}
-        >
-          <ChartPicture
-            picture={drawing.full}
-            label={`The chart ${drawing.name}${state && `, in the state ${stateLabel(state)}`}`}
-            state={state}
-            trail={trail}
-            scale={scale}
-            countOf={countOf}
-            picked={picked}
-            onPick={setPicked}
-          />
-        </section>
-        {picked && <Details drawing={drawing} picked={picked} onPick={setPicked} />}
+    <Card
+      title={drawing.name}
+      hint={drawing.summary.replaceAll('`', '')}
+      actions={notice && <b class="charts-notice">{notice}</b>}
+      isFlush
+    >
+      <div class="row charts-tools">
+        {(views.length > 1 || sideBySide) && tab('', 'Whole chart')}
+        {sideBySide && tab(NODES, 'Side by side')}
+        {views.length > 1 && <span class="muted">Inside</span>}
+        {views.slice(1).map(({ path }) => tab(path, lastName(path)))}
+        <Button isSmall aria-pressed={detailed !== undefined} onClick={toggleDetails}>
+          Guards and actions
+        </Button>
       </div>
+      <div class="charts-viewer">
+        {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
+        <section ref={ref} class="charts-canvas" aria-label="Chart" tabIndex={0}>
+          {showsNodes ? (
+            sideBySide
+          ) : (
+            <ChartPicture
+              {...lighting}
+              picture={view}
+              label={`The chart ${drawing.name}${state && `, in the state ${stateLabel(state)}`}`}
+              scale={Math.max(1, Math.min(SCALE_MAX, fitting))}
+              picked={picked}
+              onPick={onPick}
+            />
+          )}
+        </section>
+        {detailed && <Details drawing={drawing} picked={detailed} onPick={onPick} />}
+      </div>
+      <footer class="row charts-footer">
+        {footer}
+        <CopyForStately drawing={drawing} />
+      </footer>
     </Card>
   )
 }
 
-/** A finger scrolls by itself. */
-function drag(event: PointerEvent & { currentTarget: HTMLElement }): void {
-  if (event.pointerType === 'mouse' && event.buttons === 1 && event.target !== event.currentTarget)
-    event.currentTarget.scrollBy(-event.movementX, -event.movementY)
-}
-
 /** Scrolls only the picture. `scrollIntoView` would move the page, too. */
 function showLitState(canvas: HTMLElement | null): void {
-  const lit = canvas?.querySelector('.lit')?.getBoundingClientRect()
+  const lit = canvas?.querySelector(':scope > svg .lit')?.getBoundingClientRect()
   if (!canvas || !lit) return
   const frame = canvas.getBoundingClientRect()
-  canvas.scrollBy(
-    lit.x + lit.width / 2 - (frame.x + frame.width / 2),
-    lit.y + lit.height / 2 - (frame.y + frame.height / 2),
-  )
+  canvas.scrollBy(lit.x + lit.width / 2 - (frame.x + frame.width / 2), 0)
 }

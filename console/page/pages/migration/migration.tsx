@@ -109,14 +109,15 @@ function Chart({ report: { step, activeController } }: Props) {
       hint={does && `controller ${activeController} ${does}`}
       actions={<a href={href(['charts', 'migration'])}>Guards and actions</a>}
     >
-      <div class="migration-chart">
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
+      <section class="migration-chart" aria-label="Chart" tabIndex={0}>
         <ChartPicture
-          picture={drawing.full}
+          picture={drawing.views[does === undefined ? 0 : 1] ?? drawing.views[0]}
           label={`The chart migration, in the state ${step}`}
           state={does === undefined ? step : `active.${step}`}
           trail={[]}
         />
-      </div>
+      </section>
     </Card>
   )
 }

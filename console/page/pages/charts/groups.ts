@@ -1,0 +1,9 @@
+/** The names of all charts, by the part of Kafka that they belong to. */
+export const chartGroups: Record<string, string[]> = {
+  Controllers: ['quorum', 'voter-change', 'controller', 'migration'],
+  Groups: ['group', 'consumer-group', 'consumer-member', 'streams-group'],
+  Brokers: ['broker-lifecycle', 'broker-registration', 'probe', 'connection'],
+  'Share groups': ['share-group', 'share-partition', 'share-record'],
+  Partitions: ['replica', 'election', 'log-move'],
+  'Internal topics': ['coordinator-partition', 'transaction', 'schema-writer'],
+}
