@@ -149,7 +149,7 @@ for (const [name, { address, prepare, isInDocs }] of Object.entries(views)) {
 const quorum = await startControllers()
 quorum.hold({ state: 'migration', step: 'dualWrite', zkOffset: 90, zk: [2, 3], kraft: [1] })
 await page.goto(`${await quorum.openConsole(quorum.standby())}/#/migration`)
-await page.getByText('Up to date').waitFor()
+await page.getByText('Up to date', { exact: true }).waitFor()
 await save(page, 'migration')
 quorum.close()
 await browser.closePages()

@@ -24,7 +24,7 @@ export type Grid = {
 /** For the ids of the nodes. */
 const GUTTER_PX = 22
 const LABEL_PX = 18
-const LETTER_PX = 6.7
+const LETTER_PX = 7.3
 const LABEL_LETTERS_MAX = 24
 const CELLS_PX = [20, 14, 10, 7]
 const SMALLEST_CELL_PX = 5

@@ -163,7 +163,7 @@ function paint(
   }
   if (labels.length === 0) return
   pen.fillStyle = colorOf(canvas, 'muted')
-  pen.font = `11px ${getComputedStyle(canvas).fontFamily}`
+  pen.font = `12px ${getComputedStyle(canvas).fontFamily}`
   pen.textBaseline = 'middle'
   for (const { text, x, y } of labels) pen.fillText(text, x, y)
   for (const y of new Set(columns.map((column) => column.y)))

@@ -121,7 +121,9 @@ type ShapeProps = { box: Box; keys: string[] }
 
 /** The second line of a folded state: the inner state that is active, or how many it has. */
 function innerLine({ path, inner }: Box, keys: string[]): string {
-  const leaves = keys.flatMap((key) => leavesOf(key).find((leaf) => isActive(path, [leaf])) ?? [])
+  const leaves = keys.flatMap(
+    (key) => leavesOf(key).find((leaf) => leaf.startsWith(`${path}.`)) ?? [],
+  )
   const [only, ...more] = new Set(leaves)
   return only === undefined || more.length > 0 ? `${inner} states` : lastName(only)
 }
