@@ -1,18 +1,14 @@
 /** Turns the options of `samsa acls` into new ACLs, or into a choice among existing ones. */
 import { rangeBits } from '../../actors/common/addresses.ts'
-import {
-  type Acl,
-  aclKey,
-  patternTypes,
-  permissionTypes,
-  WILDCARD,
-} from '../../actors/metadata/acls.ts'
+import { type Acl, aclKey, permissionTypes, WILDCARD } from '../../actors/metadata/acls.ts'
 import {
   CLUSTER_NAME,
   type Operation,
   operationCodes,
   resources,
 } from '../../actors/security/authorizer/rights.ts'
+import { roles } from '../../actors/security/authorizer/roles.ts'
+import { coversName, patternOf } from '../../runtime/client/acls.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { aclsOf } from '../../testkit/security/acl-rules.ts'
 import type { CommonOptions } from './with-client.ts'
@@ -34,19 +30,17 @@ export type AclOptions = CommonOptions & {
 
 /** The resources of a rule, by the name of their field. */
 const types = {
-  topic: { ...resources.Topic, flag: '--topic' },
-  group: { ...resources.Group, flag: '--group' },
-  transactionalId: { ...resources.TransactionalId, flag: '--transactional-id' },
-  cluster: { ...resources.Cluster, flag: '--cluster' },
-}
+  topic: { ...resources.Topic, name: 'Topic', flag: '--topic' },
+  group: { ...resources.Group, name: 'Group', flag: '--group' },
+  transactionalId: {
+    ...resources.TransactionalId,
+    name: 'TransactionalId',
+    flag: '--transactional-id',
+  },
+  cluster: { ...resources.Cluster, name: 'Cluster', flag: '--cluster' },
+} as const
 type Field = keyof typeof types
 const fields = Object.keys(types) as Field[]
-
-/** The same rights as `kafka-acls` gives. */
-const roles: Record<'producer' | 'consumer', { [F in Field]?: Operation[] }> = {
-  producer: { topic: ['Write', 'Describe', 'Create'], transactionalId: ['Write', 'Describe'] },
-  consumer: { topic: ['Read', 'Describe'], group: ['Read'] },
-}
 
 export const resourcesIn = (options: AclOptions): { field: Field; name: string }[] =>
   fields.flatMap((field) => {
@@ -55,8 +49,8 @@ export const resourcesIn = (options: AclOptions): { field: Field; name: string }
   })
 
 const roleOperations = ({ producer, consumer }: AclOptions, field: Field | undefined) => [
-  ...((producer && field && roles.producer[field]) || []),
-  ...((consumer && field && roles.consumer[field]) || []),
+  ...((producer && field && roles.producer[types[field].name]) || []),
+  ...((consumer && field && roles.consumer[types[field].name]) || []),
 ]
 
 const isOperationOf = (field: Field, operation: Operation): boolean =>
@@ -108,10 +102,6 @@ export function newAcls(permission: Permission, options: AclOptions): Acl[] {
   return [...new Map(aclsOf(rules).map((acl) => [aclKey(acl), acl])).values()]
 }
 
-/** The name as a rule writes it. */
-export const patternOf = ({ resourceName, patternType }: Acl): string =>
-  patternType === patternTypes.prefixed ? resourceName + WILDCARD : resourceName
-
 function fitsRights(acl: Acl, options: AclOptions): boolean {
   const { operation, producer, consumer } = options
   const { permission = producer || consumer ? 'allow' : undefined } = options
@@ -151,10 +141,7 @@ const covering: Tests = {
     const isInRange = range !== undefined && rangeBits(host)?.startsWith(range)
     return isInRange || acl.host === host || acl.host === WILDCARD
   },
-  name: (acl, name) =>
-    acl.patternType === patternTypes.prefixed
-      ? name.startsWith(acl.resourceName)
-      : acl.resourceName === name || acl.resourceName === WILDCARD,
+  name: coversName,
 }
 
 /** The ACLs that were made with these names. */

@@ -1,8 +1,13 @@
 /** `samsa acls`: lists, adds and deletes ACLs. */
-import { grouped } from '../../actors/common/lists.ts'
-import { type Acl, patternTypes, permissionTypes } from '../../actors/metadata/acls.ts'
-import { operationCodes, resources } from '../../actors/security/authorizer/rights.ts'
-import { createAcls, deleteAcls, listAcls } from '../../runtime/client/acls.ts'
+import type { Acl } from '../../actors/metadata/acls.ts'
+import {
+  createAcls,
+  deleteAcls,
+  describedAcl as described,
+  groupedAcls,
+  listAcls,
+  patternOf,
+} from '../../runtime/client/acls.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import {
   type AclOptions,
@@ -10,39 +15,10 @@ import {
   aclsNamed,
   newAcls,
   type Permission,
-  patternOf,
   resourcesIn,
 } from './acl-selection.ts'
 import { counted, table } from './table.ts'
 import { show, withClient } from './with-client.ts'
-
-const resourceCodes = Object.fromEntries(
-  Object.entries(resources).map(([name, { code }]) => [name, code]),
-)
-
-/** A newer broker may have codes without a name here. */
-const nameOfCode = (codes: Record<string, number>, code: number): string =>
-  Object.keys(codes).find((name) => codes[name] === code) ?? String(code)
-
-const described = (acl: Acl) => ({
-  principal: acl.principal,
-  host: acl.host,
-  permission: nameOfCode(permissionTypes, acl.permissionType),
-  operation: nameOfCode(operationCodes, acl.operation),
-  resourceType: nameOfCode(resourceCodes, acl.resourceType),
-  name: acl.resourceName,
-  patternType: nameOfCode(patternTypes, acl.patternType),
-})
-
-const orderOf = (acl: Acl): string =>
-  [
-    acl.principal,
-    acl.resourceType,
-    patternOf(acl),
-    acl.patternType,
-    acl.host,
-    acl.permissionType,
-  ].join('\0')
 
 /** The operations of ACLs that are otherwise equal share a row. */
 function rowOf(same: Acl[]): string[][] {
@@ -56,9 +32,7 @@ function rowOf(same: Acl[]): string[][] {
 }
 
 function showAcls(options: AclOptions, acls: Acl[], done?: string): void {
-  const groups = [...grouped(acls, orderOf)]
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([, same]) => same.sort((a, b) => a.operation - b.operation))
+  const groups = groupedAcls(acls)
   show(options, groups.flat().map(described), () => {
     if (acls.length === 0) return 'no ACLs'
     const head = ['PRINCIPAL', 'HOST', 'PERMISSION', 'OPERATIONS', 'RESOURCE', 'NAME']

@@ -1,7 +1,7 @@
 /** `samsa nodes` and its subcommands, with their options. */
 import { type Command, InvalidArgumentError } from 'commander'
+import { parseRate } from '../../runtime/client/rates.ts'
 import { collect, count, repeatable } from '../common/options.ts'
-import { parseRate } from './rates.ts'
 import { connecting, runnerOf, type Shared } from './shared.ts'
 
 const nodeId = count(0, 2 ** 31 - 1)

@@ -1,6 +1,6 @@
 /** `samsa quotas` and its subcommands, with their options. */
 import { Argument, type Command } from 'commander'
-import { QUOTA_NAMES } from './quota-names.ts'
+import { QUOTA_NAMES } from '../../runtime/client/quota-names.ts'
 import { alsoByVerb, connecting, runnerOf, type Shared } from './shared.ts'
 import type { CommonOptions } from './with-client.ts'
 

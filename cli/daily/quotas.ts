@@ -1,23 +1,23 @@
 /** `samsa quotas`: lists, sets and deletes client quotas. */
+
+import { QUOTA_NAMES } from '../../runtime/client/quota-names.ts'
 import {
   alterQuotas,
   type Entity,
   entityTypes,
   listQuotas,
   type Quota,
+  quotaText,
+  quotaValueOf,
 } from '../../runtime/client/quotas.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { closest, isPattern } from './names.ts'
-import { QUOTA_NAMES } from './quota-names.ts'
-import { parseRate, rateText } from './rates.ts'
 import { counted, table } from './table.ts'
 import { type CommonOptions, show, withClient } from './with-client.ts'
 
 const flags = { user: 'user', 'client-id': 'client', ip: 'ip' } as const
 type Flag = (typeof flags)[keyof typeof flags]
 type Options = CommonOptions & { [F in Flag]?: string } & { [F in Flag as `${F}Defaults`]?: true }
-
-const isByteRate = (name: string): boolean => name.endsWith('_byte_rate')
 
 function filterOf(options: Options): Entity {
   const entity: Entity = {}
@@ -54,16 +54,13 @@ function quotaOf(entity: Entity, setting: string): Quota {
     const needed = 'ip' in entity ? 'a --user or a --client' : 'an --ip'
     throw new UserError(`${name} is a quota for ${needed}`)
   }
-  const value = (isByteRate(name) ? parseRate(text) : Number(text)) ?? 0
-  if (value > 0 && Number.isFinite(value)) return { entity, name, value }
-  const expected = isByteRate(name) ? 'bytes per second, such as 10MB or 512KiB' : 'a number'
-  throw new UserError(`${setting}: write ${expected}, above 0`)
+  return { entity, name, value: quotaValueOf(name, text) }
 }
 
 const rowOf = ({ entity, name, value }: Quota) => [
   ...entityTypes.map((type) => (entity[type] === null ? '<default>' : (entity[type] ?? null))),
   name,
-  isByteRate(name) ? rateText(value) : String(value),
+  quotaText(name, value),
 ]
 
 function showQuotas(options: Options, quotas: Quota[], done?: string): void {

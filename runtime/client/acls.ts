@@ -1,7 +1,8 @@
-/** Lists, creates and deletes ACLs. */
-import { portionsOf } from '../../actors/common/lists.ts'
-import type { Acl } from '../../actors/metadata/acls.ts'
+/** Lists, creates and deletes ACLs, and describes them for people. */
+import { grouped, portionsOf } from '../../actors/common/lists.ts'
+import { type Acl, patternTypes, permissionTypes, WILDCARD } from '../../actors/metadata/acls.ts'
 import { ANY } from '../../actors/security/authorizer/filter.ts'
+import { operationCodes, resources } from '../../actors/security/authorizer/rights.ts'
 import { errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { DescribeAcls } from '../../transport/schemas/29-describe-acls.ts'
 import { CreateAcls } from '../../transport/schemas/30-create-acls.ts'
@@ -70,3 +71,46 @@ export const deleteAcls = (client: Client, acls: readonly Acl[]): Promise<void> 
     const { filterResults } = await client.request(DeleteAcls, { filters })
     filterResults.flatMap((result) => [result, ...result.matchingAcls]).forEach(checkResult)
   })
+
+/** The name as a rule writes it. */
+export const patternOf = ({ resourceName, patternType }: Acl): string =>
+  patternType === patternTypes.prefixed ? resourceName + WILDCARD : resourceName
+
+export const coversName = ({ resourceName, patternType }: Acl, name: string): boolean =>
+  patternType === patternTypes.prefixed
+    ? name.startsWith(resourceName)
+    : resourceName === name || resourceName === WILDCARD
+
+export const resourceCodes = Object.fromEntries(
+  Object.entries(resources).map(([name, { code }]) => [name, code]),
+)
+
+/** A newer broker may have codes without a name here. */
+const nameOfCode = (codes: Record<string, number>, code: number): string =>
+  Object.keys(codes).find((name) => codes[name] === code) ?? String(code)
+
+export const describedAcl = (acl: Acl) => ({
+  principal: acl.principal,
+  host: acl.host,
+  permission: nameOfCode(permissionTypes, acl.permissionType),
+  operation: nameOfCode(operationCodes, acl.operation),
+  resourceType: nameOfCode(resourceCodes, acl.resourceType),
+  name: acl.resourceName,
+  patternType: nameOfCode(patternTypes, acl.patternType),
+})
+
+const orderOf = (acl: Acl): string =>
+  [
+    acl.principal,
+    acl.resourceType,
+    patternOf(acl),
+    acl.patternType,
+    acl.host,
+    acl.permissionType,
+  ].join('\0')
+
+/** Sorts the ACLs, and groups those that differ only in their operation. */
+export const groupedAcls = (acls: readonly Acl[]): Acl[][] =>
+  [...grouped(acls, orderOf)]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([, same]) => same.sort((a, b) => a.operation - b.operation))

@@ -48,6 +48,7 @@ export type ClusterMetadata = Response<typeof Metadata>
 
 export type Client = {
   readonly clock: Clock
+  readonly random: Random
   readonly requestTimeoutMs: number
   readonly apiTimeoutMs: number
   /**
@@ -144,6 +145,7 @@ export function openClient(options: ClientOptions): Client {
 
   const client: Client = {
     clock,
+    random,
     requestTimeoutMs,
     apiTimeoutMs,
     async request(api, body, { node, ...sending } = {}) {

@@ -56,11 +56,11 @@ const placeOf = ({ type, name }: Resource, otherwise?: 'controller'): To => {
 const title = ({ type, name }: Resource): string =>
   name === '' ? `all ${type}s` : `${type} ${name}`
 
-function askFor(client: Client, resource: Resource, includeSynonyms: boolean) {
+function askFor(client: Client, resource: Resource, more = {}) {
   const { type, name } = resource
   const resources = [{ resourceType: types[type], resourceName: name, configurationKeys: null }]
   return client.retrying(async () => {
-    const body = { resources, includeSynonyms }
+    const body = { resources, ...more }
     const { results } = await client.request(DescribeConfigs, body, placeOf(resource))
     const found = results[0] ?? refuse('UNKNOWN_SERVER_ERROR', 'an empty answer')
     check(found.errorCode, title(resource), found.errorMessage)
@@ -72,7 +72,7 @@ const sourceOf = (code: number): string => sources[code] ?? 'UNKNOWN'
 
 /** @throws KafkaError UNKNOWN_TOPIC_OR_PARTITION, INVALID_REQUEST for an unknown broker */
 export const describeConfigs = async (client: Client, resource: Resource): Promise<ConfigEntry[]> =>
-  (await askFor(client, resource, false)).map(({ name, value, configSource, readOnly }) => ({
+  (await askFor(client, resource)).map(({ name, value, configSource, readOnly }) => ({
     name,
     value,
     source: sourceOf(configSource),
@@ -80,12 +80,18 @@ export const describeConfigs = async (client: Client, resource: Resource): Promi
   }))
 
 /** As `describeConfigs`, with the values that each one hides, in the order of their precedence. */
-export const configsWithSynonyms = async (client: Client, resource: Resource) =>
-  (await askFor(client, resource, true)).map(({ configSource, synonyms, ...config }) => ({
-    ...config,
-    source: sourceOf(configSource),
-    synonyms: synonyms.map((synonym) => ({ ...synonym, source: sourceOf(synonym.source) })),
-  }))
+export const configsWithSynonyms = async (
+  client: Client,
+  resource: Resource,
+  includeDocumentation = false,
+) =>
+  (await askFor(client, resource, { includeSynonyms: true, includeDocumentation })).map(
+    ({ configSource, synonyms, ...config }) => ({
+      ...config,
+      source: sourceOf(configSource),
+      synonyms: synonyms.map((synonym) => ({ ...synonym, source: sourceOf(synonym.source) })),
+    }),
+  )
 
 /** The names of the resources of this type that have configurations. */
 export const listResources = (client: Client, type: Resource['type']): Promise<string[]> =>

@@ -1,8 +1,10 @@
 /** Lists and changes client quotas (KIP-546). */
 import { DescribeClientQuotas } from '../../transport/schemas/48-describe-client-quotas.ts'
 import { AlterClientQuotas } from '../../transport/schemas/49-alter-client-quotas.ts'
+import { UserError } from '../system/user-error.ts'
 import type { Client } from './client.ts'
 import { check } from './failures.ts'
+import { parseRate, rateText } from './rates.ts'
 
 export const entityTypes = ['user', 'client-id', 'ip'] as const
 
@@ -36,4 +38,17 @@ export function alterQuotas(
     const { entries } = await client.request(AlterClientQuotas, { entries: [{ entity, ops }] })
     for (const { errorCode, errorMessage } of entries) check(errorCode, 'quotas', errorMessage)
   })
+}
+
+const isByteRate = (name: string): boolean => name.endsWith('_byte_rate')
+
+export const quotaText = (name: string, value: number): string =>
+  isByteRate(name) ? rateText(value) : String(value)
+
+/** @throws UserError */
+export function quotaValueOf(name: string, text: string): number {
+  const value = (isByteRate(name) ? parseRate(text) : Number(text)) ?? 0
+  if (value > 0 && Number.isFinite(value)) return value
+  const expected = isByteRate(name) ? 'bytes per second, such as 10MB or 512KiB' : 'a number'
+  throw new UserError(`${name}=${text}: write ${expected}, above 0`)
 }

@@ -34,7 +34,7 @@ export type AuthorizerSettings = {
 type Ports = {
   /** @throws KafkaError if they are not loaded yet */
   acls(): Acls
-  log: Logger
+  log: Pick<Logger, 'info'>
 }
 
 const EVERYONE = 'User:*'

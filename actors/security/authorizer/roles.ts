@@ -1,0 +1,7 @@
+import type { Operation, Resource } from './rights.ts'
+
+/** The rights that `kafka-acls` gives with `--producer` and `--consumer`. */
+export const roles: Record<'producer' | 'consumer', { [R in Resource]?: Operation[] }> = {
+  producer: { Topic: ['Write', 'Describe', 'Create'], TransactionalId: ['Write', 'Describe'] },
+  consumer: { Topic: ['Read', 'Describe'], Group: ['Read'] },
+}
