@@ -1,4 +1,8 @@
 import type { CallTable } from '../common/call.ts'
+import { aclCalls } from './access/acls.ts'
+import { quotaCalls } from './access/quotas.ts'
+import { userCalls } from './access/users.ts'
+import { brokerCalls } from './brokers.ts'
 import { followCalls } from './follow.ts'
 import { groupCalls } from './groups/calls.ts'
 import { kitCalls } from './kit.ts'
@@ -17,5 +21,9 @@ export const calls: CallTable = {
   ...groupCalls,
   ...requestCalls,
   ...schemaCalls,
+  ...aclCalls,
+  ...userCalls,
+  ...quotaCalls,
+  ...brokerCalls,
   ...kitCalls,
 }

@@ -9,6 +9,8 @@ import type {
   PushedMetrics,
   RequestSum,
 } from '../../runtime/observe/model/requests.ts'
+import type { AccessCalls } from './access.ts'
+import type { BrokerCalls } from './brokers.ts'
 import type { ChartCalls } from './charts.ts'
 import type { FaultCalls } from './faults.ts'
 import type { GroupCalls } from './groups.ts'
@@ -17,6 +19,8 @@ import type { TimelineCalls } from './timeline.ts'
 import type { TopicCalls } from './topics.ts'
 
 export type Calls = GroupCalls &
+  AccessCalls &
+  BrokerCalls &
   ChartCalls &
   FaultCalls &
   SchemaCalls &

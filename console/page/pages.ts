@@ -1,5 +1,7 @@
 import type { FunctionComponent } from 'preact'
 import type { IconName } from './components/icon.tsx'
+import { AccessPage } from './pages/access/access.tsx'
+import { BrokersPage } from './pages/brokers/brokers.tsx'
 import { ChartsPage } from './pages/charts/charts.tsx'
 import { ClusterPage } from './pages/cluster/cluster.tsx'
 import { FaultsPage } from './pages/faults/faults.tsx'
@@ -22,6 +24,8 @@ export const pages: { name: IconName; title: string; Content: FunctionComponent 
   { name: 'schemas', title: 'Schemas', Content: SchemasPage },
   { name: 'follow', title: 'Follow a record', Content: FollowPage },
   { name: 'groups', title: 'Groups', Content: GroupsPage },
+  { name: 'access', title: 'Access', Content: AccessPage },
+  { name: 'brokers', title: 'Brokers', Content: BrokersPage },
   { name: 'requests', title: 'Requests', Content: RequestsPage },
   { name: 'faults', title: 'Faults', Content: FaultsPage },
   { name: 'replay', title: 'Replay', Content: ReplayPage },

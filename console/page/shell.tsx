@@ -58,11 +58,11 @@ const Brand = () => (
 )
 
 /** These pages ask only the brokers, the registry, or a file. */
-const needNoStatus = ['topics', 'schemas', 'groups', 'replay']
+const needNoStatus = ['topics', 'schemas', 'groups', 'access', 'brokers', 'replay']
 
-/** A trace holds no schemas, and no report on a migration. */
+/** A trace holds no schemas, ACLs or configurations, and no report on a migration. */
 const isOffered = (name: string, { trace }: SessionInfo): boolean =>
-  (name !== 'schemas' && name !== 'migration') ||
+  !['schemas', 'access', 'brokers', 'migration'].includes(name) ||
   (trace === undefined && source.value?.isLive !== false)
 
 const NoStatus = () => (

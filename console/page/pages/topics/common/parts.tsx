@@ -30,14 +30,14 @@ export const Switch = ({ name, label }: { name: string; label: string }) => (
 )
 
 /** A text field that is stored in the address. */
-export const NameFilter = ({ label }: { label: string }) => (
+export const NameFilter = ({ label, name = 'q' }: { label: string; name?: string }) => (
   <input
     type="search"
     class="topics-name-filter"
     aria-label={label}
     placeholder={label}
-    value={parameter('q')}
-    onInput={({ currentTarget }) => setQuery({ q: currentTarget.value })}
+    value={parameter(name)}
+    onInput={({ currentTarget }) => setQuery({ [name]: currentTarget.value })}
   />
 )
 

@@ -1,0 +1,109 @@
+/** Finds the surprises in a change of ACLs. It asks the brokers' own authorizer, before and after. */
+import {
+  type Acl,
+  aclKey,
+  createAclTable,
+  patternTypes,
+  WILDCARD,
+} from '../../../actors/metadata/acls.ts'
+import {
+  type Authorizer,
+  CLUSTER_NAME,
+  type Requester,
+  type Right,
+  resources,
+} from '../../../actors/security/authorizer/rights.ts'
+import {
+  type AuthorizerSettings,
+  standardAuthorizer,
+} from '../../../actors/security/authorizer/standard.ts'
+import { isLoopback } from '../../../http/hosts.ts'
+import { coversName, patternOf } from '../../../runtime/client/acls.ts'
+
+export const EVERYBODY = 'User:*'
+const WARNINGS_MAX = 10
+/** No ACL names this user or this address, so they have the rights that everybody has. */
+const stranger: Requester = { principal: 'User:\0', clientAddress: '/0.0.0.0' }
+const defaults: AuthorizerSettings = { superUsers: new Set(), allowsEveryoneIfNoAcl: false }
+
+type Change = { before: readonly Acl[]; add: readonly Acl[]; remove: readonly Acl[] }
+type Authorizers = Record<'before' | 'after', Authorizer>
+
+/** A name that the pattern covers, and that no narrower pattern does. */
+const exampleOf = ({ patternType, resourceName: name }: Acl): string =>
+  patternType === patternTypes.prefixed || name === WILDCARD ? `${name}\0` : name
+
+function authorizerOf(acls: readonly Acl[], settings: AuthorizerSettings): Authorizer {
+  const table = createAclTable()
+  for (const acl of acls) table.add({ ...acl, type: 'AccessControlEntryRecord', id: aclKey(acl) })
+  return standardAuthorizer(settings, { acls: () => table, log: { info() {} } })
+}
+
+const onePerPattern = (acls: readonly Acl[]): Acl[] => [
+  ...new Map(acls.map((acl) => [`${acl.resourceType} ${exampleOf(acl)}`, acl])).values(),
+]
+
+function lockOuts({ before, after }: Authorizers, add: readonly Acl[], user: Requester): string[] {
+  // With `console.password` and without certificates, the brokers see the console as ANONYMOUS.
+  const own = user.authorizer ? user : { ...user, principal: 'User:ANONYMOUS' }
+  const loses = (right: Right) =>
+    before.allows(own, right, CLUSTER_NAME) && !after.allows(own, right, CLUSTER_NAME)
+  const lost = (['Alter', 'Describe'] as const).filter((each) => loses(`Cluster:${each}`))
+  const namesHost = ({ principal, host }: Acl) =>
+    host !== WILDCARD && [own.principal, EVERYBODY].includes(principal)
+  const isRemote = user.authorizer !== undefined && !isLoopback(user.clientAddress.slice(1))
+  return [
+    lost.length > 0 &&
+      `This locks you out: ${own.principal} loses ${lost.join(' and ')} on the cluster, so you cannot undo the change here.`,
+    isRemote &&
+      add.some(namesHost) &&
+      "This locks you out: once one of your ACLs names a host, the console serves you only on the node's own machine.",
+  ].filter((each) => each !== false)
+}
+
+function changesForEverybody({ before, after }: Authorizers, pattern: Acl): string[] {
+  const found = Object.entries(resources).find(([, { code }]) => code === pattern.resourceType)
+  if (found === undefined) return []
+  const [type, { operations }] = found
+  const onlyWith = (one: Authorizer, other: Authorizer) =>
+    operations.filter((operation) => {
+      const asked = [stranger, `${type}:${operation}` as Right, exampleOf(pattern)] as const
+      return one.allows(...asked) && !other.allows(...asked)
+    })
+  const [lost, gained] = [onlyWith(before, after), onlyWith(after, before)]
+  const title = type === 'Cluster' ? 'The cluster' : `${type} ${patternOf(pattern)}`
+  const ofNodes = lost.includes('ClusterAction')
+    ? ' This includes nodes that connect over TCP, unless they are super users.'
+    : ''
+  return [
+    lost.length > 0 &&
+      `${title} is open to everybody now. After this change, users without an ACL of their own lose ${lost.join(', ')}.${ofNodes}`,
+    gained.length > 0 && `${title} becomes open to everybody, for ${gained.join(', ')}.`,
+  ].filter((each) => each !== false)
+}
+
+export function warningsOf(
+  { before, add, remove }: Change,
+  { user, settings = defaults }: { user: Requester; settings: AuthorizerSettings | undefined },
+): string[] {
+  const touched = onePerPattern([...add, ...remove])
+  // A cluster may have 100,000 ACLs, of which few can matter.
+  const relevant = before.filter(
+    (acl) =>
+      acl.principal === EVERYBODY ||
+      acl.resourceType === resources.Cluster.code ||
+      touched.some((each) => coversName(acl, exampleOf(each))),
+  )
+  const removed = new Set(remove.map(aclKey))
+  const after = [...relevant, ...add].filter((acl) => !removed.has(aclKey(acl)))
+  const both = { before: authorizerOf(relevant, settings), after: authorizerOf(after, settings) }
+  // A wide pattern also changes the narrow ones below it.
+  const patterns = onePerPattern([
+    ...touched,
+    ...relevant.filter(({ principal }) => principal === EVERYBODY),
+  ])
+  return [
+    ...lockOuts(both, add, user),
+    ...patterns.flatMap((pattern) => changesForEverybody(both, pattern)),
+  ].slice(0, WARNINGS_MAX)
+}

@@ -1,0 +1,95 @@
+/** The calls of the page Brokers. All of them use the user's client, so the brokers check the rights. */
+import * as v from 'valibot'
+import { sortedBy } from '../../actors/common/lists.ts'
+import { isOnlyForFile } from '../../actors/config/broker-config.ts'
+import { brokerDefinitions, isKnown } from '../../actors/config/definitions.ts'
+import { effectOf } from '../../actors/config/effects.ts'
+import type { Client } from '../../runtime/client/client.ts'
+import { alterConfigs, configsWithSynonyms, type Resource } from '../../runtime/client/configs.ts'
+import { check } from '../../runtime/client/failures.ts'
+import { name, noSuch, options, whole } from '../../runtime/config/shape.ts'
+import { UserError } from '../../runtime/system/user-error.ts'
+import { DescribeCluster } from '../../transport/schemas/60-describe-cluster.ts'
+import type { CallTable } from '../common/call.ts'
+import type { BrokerConfig } from '../model/brokers.ts'
+
+const resourceOf = (broker: number | undefined): Resource => ({
+  type: 'broker',
+  name: String(broker ?? ''),
+})
+
+const settableOf = (broker: number | undefined): string[] =>
+  [...brokerDefinitions.values()]
+    .filter(({ mode }) => mode === 'cluster-wide' || broker !== undefined)
+    .map(({ name }) => name)
+    .filter((name) => !isOnlyForFile(name) && effectOf(name).effect === 'works')
+
+/** Brokers call each setting of a listener read-only, although some can change. */
+const isReadOnly = (name: string): boolean =>
+  isOnlyForFile(name) || !(brokerDefinitions.has(name) || name.startsWith('listener.name.'))
+
+async function configsOf(client: Client, broker: number | undefined): Promise<BrokerConfig[]> {
+  const configs = await configsWithSynonyms(client, resourceOf(broker), true)
+  return configs.map(({ name, value, source, isSensitive, synonyms, documentation }) => ({
+    name,
+    value,
+    source,
+    isSensitive,
+    synonyms,
+    // Another tool may have stored any name, and the user must be able to remove it.
+    isReadOnly: isReadOnly(name) && !source.startsWith('DYNAMIC'),
+    documentation:
+      effectOf(name).effect === 'works' ? documentation : 'This has no effect in Samsa.',
+  }))
+}
+
+/** Brokers would store these, and never read them. @throws UserError */
+function checkName(name: string): void {
+  if (!isKnown(name)) throw new UserError(noSuch(name, 'configuration', settableOf(0)))
+  if (isReadOnly(name)) {
+    throw new UserError(`${name} is read-only; write it to the broker's file, and restart it`)
+  }
+}
+
+export const brokerCalls: CallTable = {
+  brokerList: {
+    needs: [],
+    input: () => options({}),
+    run: ({ client }) =>
+      client.retrying(async () => {
+        const answer = await client.request(DescribeCluster, { includeFencedBrokers: true })
+        check(answer.errorCode, 'brokers', answer.errorMessage)
+        return sortedBy(answer.brokers, ({ brokerId }) => brokerId).map(
+          ({ brokerId: id, host, port, rack, isFenced }) => ({
+            id,
+            address: `${host}:${port}`,
+            rack,
+            isFenced,
+          }),
+        )
+      }),
+  },
+  brokerConfigs: {
+    needs: [],
+    input: () => options({ broker: v.optional(whole()) }),
+    run: async ({ client }, { broker }) => ({
+      configs: await configsOf(client, broker),
+      settable: settableOf(broker),
+    }),
+  },
+  setBrokerConfig: {
+    needs: [],
+    input: () =>
+      options({
+        broker: v.optional(whole()),
+        name: name('configuration'),
+        // The value may be a password, so the message does not quote it.
+        value: v.optional(v.string('give a text')),
+      }),
+    async run({ client }, { broker, name, value = null }) {
+      if (value !== null) checkName(name)
+      await alterConfigs(client, resourceOf(broker), new Map([[name, value]]))
+      return {}
+    },
+  },
+}

@@ -1,0 +1,62 @@
+/** The calls of the page Access: ACLs, SCRAM users and client quotas. */
+
+/** A list holds only the first of the rows that pass its filter. */
+export type Listed<Row> = { total: number; matching: number; rows: Row[] }
+
+/** The ACLs that differ only in their operation, by Kafka's names. */
+export type AclRow = {
+  principal: string
+  host: string
+  permission: string
+  resourceType: string
+  name: string
+  patternType: string
+  operations: readonly string[]
+}
+
+export type AclChange = { add: readonly AclRow[]; remove: readonly AclRow[] }
+
+/** The operations of each type of resource: all that exist, and those that the two roles need. */
+export type AclChoices = Record<'all' | 'consumer' | 'producer', Record<string, readonly string[]>>
+
+export const SCRAM_NAMES = ['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const
+
+export type ScramUser = { user: string; credentials: { mechanism: string; iterations: number }[] }
+
+export type NewPassword = {
+  user: string
+  password: string
+  /** The user's other credentials are deleted, so that the old password ends. */
+  mechanisms: readonly (typeof SCRAM_NAMES)[number][]
+  /** Refuses a user who exists. */
+  isNew: boolean
+}
+
+/** An empty name stands for the default. */
+export type QuotaEntity = { [Type in 'user' | 'client-id' | 'ip']?: string | undefined }
+
+/** The values are texts such as `10MB/s`, by the names of the quotas. */
+export type QuotaRow = { entity: QuotaEntity; values: Record<string, string> }
+
+type Nothing = Record<string, never>
+
+export type AccessCalls = {
+  /** The list is null without an authorizer. */
+  aclList: {
+    input: { principal: string; resource: string }
+    answer: { list: Listed<AclRow> | null; choices: AclChoices }
+  }
+  /** Writes nothing. */
+  checkAcls: { input: AclChange; answer: { warnings: string[] } }
+  changeAcls: { input: AclChange; answer: Nothing }
+  /** `offered` has the SCRAM mechanisms of the listeners. It is null if this process runs no broker. */
+  userList: {
+    input: { contains: string }
+    answer: Listed<ScramUser> & { offered: string[] | null }
+  }
+  setPassword: { input: NewPassword; answer: Nothing }
+  deleteUser: { input: { user: string }; answer: Nothing }
+  quotaList: { input: { contains: string }; answer: Listed<QuotaRow> }
+  /** An empty value removes a quota. Those that are not named stay. */
+  setQuotas: { input: QuotaRow; answer: Nothing }
+}

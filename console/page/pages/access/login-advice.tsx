@@ -1,0 +1,16 @@
+import { session } from '../../common/session.ts'
+import { CallError } from '../../common/source.ts'
+import { Notice } from '../../components/parts.tsx'
+
+/** The brokers do not know `console.password`, so it does not help against their ACLs. */
+export function LoginAdvice({ error }: { error: Error | undefined }) {
+  const isDenied = error instanceof CallError && error.code === 'CLUSTER_AUTHORIZATION_FAILED'
+  if (!isDenied || session.value?.user?.startsWith('User:')) return null
+  return (
+    <Notice>
+      The brokers check these rights, so log in as a user of the cluster. With{' '}
+      <code>samsa start --acls</code>, add <code>--security SASL_PLAINTEXT</code>, and log in as{' '}
+      <code>admin</code> with the password <code>admin-secret</code>.
+    </Notice>
+  )
+}

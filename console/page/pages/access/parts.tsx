@@ -1,0 +1,86 @@
+/** The parts that the tabs of the page Access share. */
+import type { ComponentChildren } from 'preact'
+import { useState } from 'preact/hooks'
+import type { Listed } from '../../../model/access.ts'
+import { count } from '../../common/format.ts'
+import type { Asked } from '../../common/use-call.ts'
+import { Button } from '../../components/parts.tsx'
+import { type Column, TableCard } from '../../components/table.tsx'
+import { Check } from '../topics/common/parts.tsx'
+import { LoginAdvice } from './login-advice.tsx'
+
+type ListProps<Row> = {
+  title: string
+  asked: Asked<unknown>
+  list: Listed<Row> | undefined
+  columns: Column<Row>[]
+  filters: ComponentChildren
+  /** The title of the button that adds a row. */
+  add: string
+  /** Tells what applies while there are no rows. */
+  none: string
+  /** @param row undefined for a new one */
+  dialog(row: Row | undefined, onClose: () => void): ComponentChildren
+}
+
+export function EditableList<Row>(props: ListProps<Row>) {
+  const { title, asked, list, columns, filters, add, none, dialog } = props
+  const [edited, setEdited] = useState<{ row?: Row }>()
+  const { rows = [], total = 0, matching = 0 } = list ?? {}
+  function onClose(): void {
+    setEdited(undefined)
+    asked.again()
+  }
+  const more = rows.length < matching ? ' Use the filter to find the others.' : ''
+  return (
+    <>
+      <TableCard
+        title={title}
+        hint={rows.length < total && `${count(rows.length)} of ${count(total)} rows.${more}`}
+        actions={
+          <>
+            {filters}
+            {list && (
+              <Button kind="primary" onClick={() => setEdited({})}>
+                {add}
+              </Button>
+            )}
+          </>
+        }
+        asked={{ ...asked, answer: list }}
+        columns={columns}
+        rows={rows}
+        keyOf={(row) => JSON.stringify(row)}
+        onSelect={(row) => setEdited({ row })}
+        empty={total > 0 ? 'No row passes the filter.' : none}
+      />
+      <LoginAdvice error={asked.error} />
+      {edited && dialog(edited.row, onClose)}
+    </>
+  )
+}
+
+type ChecksProps<Name> = {
+  label: string
+  names: readonly Name[]
+  chosen: readonly Name[]
+  onChange(chosen: Name[]): void
+}
+
+export function Checks<Name extends string>({ label, names, chosen, onChange }: ChecksProps<Name>) {
+  const set = (name: Name, isOn: boolean) =>
+    onChange(names.filter((each) => (each === name ? isOn : chosen.includes(each))))
+  return (
+    <fieldset class="row access-choices">
+      <legend class="caption">{label}</legend>
+      {names.map((name) => (
+        <Check
+          key={name}
+          label={name}
+          isOn={chosen.includes(name)}
+          onChange={(isOn) => set(name, isOn)}
+        />
+      ))}
+    </fieldset>
+  )
+}

@@ -1,0 +1,166 @@
+/** The client quotas, with one row for each entity. */
+import { useState } from 'preact/hooks'
+import { CONSOLE_CLIENT_ID } from '../../../../runtime/observe/common/console-client.ts'
+import type { QuotaEntity, QuotaRow } from '../../../model/access.ts'
+import { NOTHING } from '../../common/format.ts'
+import { parameter } from '../../common/route.ts'
+import { session } from '../../common/session.ts'
+import { call } from '../../common/source.ts'
+import { useAction, useLatest } from '../../common/use-call.ts'
+import { Button, Dialog, Field, Notice } from '../../components/parts.tsx'
+import { type Column, numeric } from '../../components/table.tsx'
+import { Confirm } from '../topics/common/confirm.tsx'
+import { Choice, type Fields, Form, NameFilter } from '../topics/common/parts.tsx'
+import { usePacedCall } from '../topics/common/use-paced-call.ts'
+import { EditableList } from './parts.tsx'
+
+const parts = [
+  { type: 'user', title: 'User' },
+  { type: 'client-id', title: 'Client id' },
+  { type: 'ip', title: 'IP address' },
+] as const
+
+const kinds = [
+  ['user', 'A user'],
+  ['client-id', 'A client id'],
+  ['user client-id', 'A user with a client id'],
+  ['ip', 'An IP address'],
+] as const
+
+const quotas = [
+  { name: 'producer_byte_rate', title: 'Produce', example: 'such as 10MB' },
+  { name: 'consumer_byte_rate', title: 'Fetch', example: 'such as 10MB' },
+  { name: 'request_percentage', title: 'Request time %', example: '100 is a whole broker' },
+  { name: 'controller_mutation_rate', title: 'Mutations/s', example: 'partitions per second' },
+  { name: 'connection_creation_rate', title: 'Connections/s', example: 'new ones per second' },
+]
+
+const partsOf = (entity: QuotaEntity) => parts.filter(({ type }) => type in entity)
+
+const titleOf = (entity: QuotaEntity): string =>
+  partsOf(entity)
+    .map(({ type, title }) => `${title} ${entity[type] || '<default>'}`)
+    .join(' · ')
+
+const columns: Column<QuotaRow>[] = [
+  { title: 'Applies to', cell: ({ entity }) => <span class="strong">{titleOf(entity)}</span> },
+  ...quotas.map(({ name, title }) =>
+    numeric<QuotaRow>(title, ({ values }) => values[name] ?? NOTHING),
+  ),
+]
+
+function coversConsole({ user, 'client-id': client, ip }: QuotaEntity): boolean {
+  const isOwnUser = !user || `User:${user}` === (session.value?.user ?? 'User:ANONYMOUS')
+  return isOwnUser && (!client || client === CONSOLE_CLIENT_ID) && !ip
+}
+
+type EntityProps = { entity: QuotaEntity; onChange(entity: QuotaEntity): void }
+
+const EntityFields = ({ entity, onChange }: EntityProps) => (
+  <>
+    <Field label="Applies to">
+      <Choice<string>
+        label="Applies to"
+        value={Object.keys(entity).join(' ')}
+        options={kinds}
+        onChange={(kind) =>
+          onChange(
+            Object.fromEntries(
+              parts
+                .filter(({ type }) => kind.split(' ').includes(type))
+                .map(({ type }) => [type, entity[type] ?? '']),
+            ),
+          )
+        }
+      />
+    </Field>
+    <div class="topics-pair">
+      {partsOf(entity).map(({ type, title }) => (
+        <Field key={type} label={title}>
+          <input
+            placeholder="empty for the default"
+            autofocus
+            autocomplete="off"
+            onInput={({ currentTarget }) =>
+              onChange({ ...entity, [type]: currentTarget.value.trim() })
+            }
+          />
+        </Field>
+      ))}
+    </div>
+  </>
+)
+
+function QuotaDialog({ row, onClose }: { row: QuotaRow | undefined; onClose(): void }) {
+  const [entity, setEntity] = useState(row?.entity ?? { user: '' })
+  const [isDeleting, setDeleting] = useState(false)
+  const before = row?.values ?? {}
+  const own = quotas.filter(({ name }) => 'ip' in entity === name.startsWith('connection'))
+  /** Sends only what has changed, so that the other quotas of the entity stay. */
+  async function set(field: Fields): Promise<void> {
+    const changed = own
+      .map(({ name }) => [name, field(name).trim()] as const)
+      .filter(([name, value]) => value !== (before[name] ?? ''))
+    if (!row && changed.length === 0) throw new Error('give at least one quota')
+    await call('setQuotas', { entity, values: Object.fromEntries(changed) }).then(onClose)
+  }
+  const save = useAction(set)
+  const remove = row && (
+    <Button kind="danger" onClick={() => setDeleting(true)}>
+      Delete…
+    </Button>
+  )
+  return (
+    <Dialog title={row ? titleOf(entity) : 'Add quotas'} onClose={onClose}>
+      {isDeleting ? (
+        <Confirm
+          submit="Delete the quotas"
+          warnings={[]}
+          work={() => set(() => '')}
+          onBack={() => setDeleting(false)}
+        >
+          <p>These clients then get the quotas of the next default, or none.</p>
+        </Confirm>
+      ) : (
+        <Form submit="Save" action={save} more={remove}>
+          {!row && <EntityFields entity={entity} onChange={setEntity} />}
+          <div class="topics-pair">
+            {own.map(({ name, example }) => (
+              <Field key={name} label={name}>
+                <input
+                  name={name}
+                  defaultValue={before[name] ?? ''}
+                  placeholder={example}
+                  autofocus
+                  autocomplete="off"
+                />
+              </Field>
+            ))}
+          </div>
+          <p class="muted">Each broker applies a quota by itself.</p>
+          {coversConsole(entity) && (
+            <Notice tone="pending">
+              This can apply to you too. A very low value makes this console too slow to undo it.
+            </Notice>
+          )}
+        </Form>
+      )}
+    </Dialog>
+  )
+}
+
+export function Quotas() {
+  const asked = usePacedCall('quotaList', { contains: parameter('q') }, ({ total }) => total / 5)
+  return (
+    <EditableList
+      title="Client quotas"
+      asked={asked}
+      list={useLatest(asked.answer)}
+      columns={columns}
+      filters={<NameFilter label="Filter quotas" />}
+      add="Add quotas"
+      none="There are no quotas, so no client is throttled."
+      dialog={(row, onClose) => <QuotaDialog row={row} onClose={onClose} />}
+    />
+  )
+}

@@ -1,0 +1,152 @@
+/** The SCRAM users, and the dialog that sets a password. */
+import { useState } from 'preact/hooks'
+import { SCRAM_NAMES, type ScramUser } from '../../../model/access.ts'
+import { count, NOTHING } from '../../common/format.ts'
+import { href, parameter } from '../../common/route.ts'
+import { logOut, session } from '../../common/session.ts'
+import { call } from '../../common/source.ts'
+import { useAction, useLatest } from '../../common/use-call.ts'
+import { Button, Card, Dialog, Field, Notice } from '../../components/parts.tsx'
+import type { Column } from '../../components/table.tsx'
+import { Confirm } from '../topics/common/confirm.tsx'
+import { type Fields, Form, NameFilter } from '../topics/common/parts.tsx'
+import { usePacedCall } from '../topics/common/use-paced-call.ts'
+import { WaysToStart } from '../topics/common/ways-to-start.tsx'
+import { Checks, EditableList } from './parts.tsx'
+
+const credentialOf = (user: ScramUser | undefined, name: string) =>
+  user?.credentials.find(({ mechanism }) => mechanism === name)
+
+const columns: Column<ScramUser>[] = [
+  { title: 'User', cell: ({ user }) => <span class="strong">{user}</span> },
+  ...SCRAM_NAMES.map((title) => ({
+    title,
+    cell(user: ScramUser) {
+      const credential = credentialOf(user, title)
+      return credential ? `${count(credential.iterations)} iterations` : NOTHING
+    },
+  })),
+  {
+    title: 'Rights',
+    cell: ({ user }) => (
+      <a
+        href={href(['access', 'acls'], { principal: `User:${user}` })}
+        onClick={(event) => event.stopPropagation()}
+      >
+        ACLs
+      </a>
+    ),
+  },
+]
+
+const waysToStart = [
+  ['samsa start', '--security SASL_PLAINTEXT --sasl-mechanism SCRAM-SHA-512'],
+  ['startCluster', "security: 'SASL_PLAINTEXT', saslMechanism: 'SCRAM-SHA-512'"],
+  ['samsa node', 'sasl.enabled.mechanisms=SCRAM-SHA-512, and a SASL listener'],
+]
+
+const NoScram = () => (
+  <Card title="No listener offers SCRAM">
+    <div class="stack">
+      <p>You can add users now, but they can log in only once the brokers have these options:</p>
+      <WaysToStart ways={waysToStart} />
+    </div>
+  </Card>
+)
+
+type Props = { row: ScramUser | undefined; offered: string[]; onClose(): void }
+
+function UserDialog({ row, offered, onClose }: Props) {
+  const [isDeleting, setDeleting] = useState(false)
+  const [mechanisms, setMechanisms] = useState(
+    SCRAM_NAMES.filter((name) => !row || credentialOf(row, name)),
+  )
+  const isOwn = row !== undefined && session.value?.user === `User:${row.user}`
+  // The session holds the old password, with which it cannot connect again.
+  const done = () => (isOwn ? logOut() : onClose())
+  const save = useAction(async (field: Fields) => {
+    const [user, password] = [row?.user ?? field('user').trim(), field('password')]
+    if (password !== field('again')) throw new Error('the two passwords differ')
+    await call('setPassword', { user, password, mechanisms, isNew: !row }).then(done)
+  })
+  const remove = row && (
+    <Button kind="danger" onClick={() => setDeleting(true)}>
+      Delete…
+    </Button>
+  )
+  const isUnusable = offered.length > 0 && !mechanisms.some((name) => offered.includes(name))
+  return (
+    <Dialog title={row ? `User ${row.user}` : 'Add a user'} onClose={onClose}>
+      {row && isDeleting ? (
+        <Confirm
+          submit="Delete the user"
+          warnings={[isOwn && 'This locks you out: you are logged in as this user.']}
+          work={() => call('deleteUser', { user: row.user }).then(done)}
+          onBack={() => setDeleting(false)}
+        >
+          <p>
+            <b>{row.user}</b> can no longer log in with SCRAM. Its ACLs, quotas and open connections
+            stay.
+          </p>
+        </Confirm>
+      ) : (
+        <Form submit={row ? 'Replace the password' : 'Add'} action={save} more={remove}>
+          {!row && (
+            <Field label="Name">
+              <input name="user" required autofocus autocomplete="off" />
+            </Field>
+          )}
+          <div class="topics-pair">
+            <Field label="Password">
+              <input
+                name="password"
+                type="password"
+                required
+                autofocus={!!row}
+                autocomplete="new-password"
+              />
+            </Field>
+            <Field label="Password again">
+              <input name="again" type="password" required autocomplete="new-password" />
+            </Field>
+          </div>
+          <Checks
+            label="Mechanisms"
+            names={SCRAM_NAMES}
+            chosen={mechanisms}
+            onChange={setMechanisms}
+          />
+          {row && <p class="muted">Clients with the old password fail when they next connect.</p>}
+          {isOwn && <Notice tone="pending">This is your own user. You must log in again.</Notice>}
+          {isUnusable && (
+            <Notice tone="pending">
+              This locks the user out: the listeners offer only {offered.join(' and ')}.
+            </Notice>
+          )}
+        </Form>
+      )}
+    </Dialog>
+  )
+}
+
+export function Users() {
+  const asked = usePacedCall('userList', { contains: parameter('q') }, ({ total }) => total / 5)
+  const list = useLatest(asked.answer)
+  return (
+    <>
+      {list?.offered?.length === 0 && <NoScram />}
+      <EditableList
+        title="SCRAM users"
+        asked={asked}
+        list={list}
+        columns={columns}
+        filters={<NameFilter label="Filter users" />}
+        add="Add a user"
+        none="There are no SCRAM users. Users of PLAIN, OAuth and certificates are not listed here."
+        dialog={(row, onClose) => (
+          <UserDialog row={row} offered={list?.offered ?? []} onClose={onClose} />
+        )}
+      />
+    </>
+  )
+}
