@@ -54,6 +54,25 @@ export type EncodeInput = {
   json: string
 }
 
+export type SchemaDraft = {
+  subject: string
+  schemaType: 'AVRO' | 'PROTOBUF' | 'JSON'
+  schema: string
+  references: readonly (SchemaPlace & { name: string })[]
+}
+
+/** What registering a draft would do. */
+export type DraftVerdict = {
+  /** `known`: the subject has this schema already. */
+  outcome: 'known' | 'invalid' | 'incompatible' | 'accepted'
+  /** If `known`, the version that has the schema. Otherwise the latest one, or null for a new subject. */
+  version: number | null
+  level: string | null
+  reasons: string[]
+  /** The changes from the latest version. */
+  lines: SchemaLine[]
+}
+
 type Nothing = Record<string, never>
 
 export type SchemaCalls = {
@@ -61,6 +80,11 @@ export type SchemaCalls = {
   subjectList: { input: { contains: string }; answer: { list: SubjectList | null } }
   subjectNames: { input: Nothing; answer: { names: string[] | null } }
   subjectDetail: { input: SubjectQuery; answer: SubjectDetail }
+  /** The latest version, as the beginning of the next one. */
+  schemaDraft: { input: { subject: string }; answer: SchemaDraft }
+  /** Writes nothing. */
+  checkSchema: { input: SchemaDraft; answer: DraftVerdict }
+  registerSchema: { input: SchemaDraft; answer: { version: number; id: number } }
   encodeJson: { input: EncodeInput; answer: { base64: string } }
 }
 

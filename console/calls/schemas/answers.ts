@@ -27,15 +27,15 @@ const DESCRIBED_MAX = 200
 /** Requests wait together until the registry has read its topic, but the brokers need turns too. */
 const DESCRIBED_AT_ONCE = 50
 const SUGGESTED_MAX = 2_000
-const LINES_MAX = 10_000
+export const LINES_MAX = 10_000
 
-function registryOf({ registry }: CallContext): RegistryClient {
+export function registryOf({ registry }: CallContext): RegistryClient {
   if (registry === undefined) throw new UserError('this cluster has no Schema Registry')
   return registryClient(registry)
 }
 
 /** Gives undefined if the user lacks the right, or if somebody has just deleted the subject. */
-const unlessHidden = <T>(answer: Promise<T>): Promise<T | undefined> =>
+export const unlessHidden = <T>(answer: Promise<T>): Promise<T | undefined> =>
   answer.catch((why: unknown) => {
     if (why instanceof RegistryError && [403, 404].includes(why.status)) return undefined
     throw why

@@ -1,10 +1,29 @@
 /** The calls that ask the Schema Registry. It checks the user's rights. */
 import * as v from 'valibot'
-import { recordsBody } from '../../../http/budget.ts'
-import { name, options, text, whole } from '../../../runtime/config/shape.ts'
+import { MEBIBYTE, recordsBody } from '../../../http/budget.ts'
+import { list, name, oneOf, options, ruled, text, whole } from '../../../runtime/config/shape.ts'
+import { schemaTypes } from '../../../runtime/schemas/common/schema.ts'
 import type { CallTable } from '../../common/call.ts'
 
 const answers = () => import('./answers.ts')
+const drafts = () => import('./drafts.ts')
+
+const ofDraft = {
+  needs: [],
+  input: () =>
+    options({
+      subject: name('subject'),
+      schemaType: oneOf('format', schemaTypes),
+      // To a registry, an empty schema means the latest one.
+      schema: ruled(text(), (given) => (given.trim() === '' ? 'it is empty' : undefined)),
+      references: list(
+        options({ name: name('reference'), subject: name('subject'), version: whole(1) }),
+        'a list',
+      ),
+    }),
+  // The registry takes schemas of 1 MB, and they are longer with their indentation.
+  budget: { bytes: 8 * MEBIBYTE, values: 5_000 },
+}
 
 export const schemaCalls: CallTable = {
   subjectList: {
@@ -30,6 +49,19 @@ export const schemaCalls: CallTable = {
         comparedWith: v.optional(whole()),
       }),
     run: async (context, input) => (await answers()).describeSubject(context, input),
+  },
+  schemaDraft: {
+    needs: [],
+    input: () => options({ subject: name('subject') }),
+    run: async (context, { subject }) => (await drafts()).draftOf(context, subject),
+  },
+  checkSchema: {
+    ...ofDraft,
+    run: async (context, draft) => (await drafts()).checkDraft(context, draft),
+  },
+  registerSchema: {
+    ...ofDraft,
+    run: async (context, draft) => (await drafts()).registerDraft(context, draft),
   },
   encodeJson: {
     needs: [],

@@ -14,6 +14,8 @@ test.before(async () => {
       brokers: 1,
       console: true,
       security: 'SASL_SSL',
+      saslMechanism: 'SCRAM-SHA-512',
+      schemaRegistry: true,
       acls: [{ user: 'client', allow: ['Read', 'Describe'], topic: 'orders' }],
       topics: { orders: { records: [{ value: 'a book' }] }, salaries: {} },
     }),
@@ -54,6 +56,98 @@ test('a user logs in, sees only what the ACLs allow, and logs out', async () => 
     .getByRole('link', { name: 'Topics' })
     .click()
   await page.getByRole('link', { name: 'salaries' }).waitFor()
+})
+
+async function openAs(user: string, password: string, path: string) {
+  const page = await browser.open(`${cluster.consoleUrl}/#/${path}`)
+  await logIn(page, user, password)
+  return {
+    page,
+    press: (name: string) => page.getByRole('button', { name, exact: true }).press('Enter'),
+    follow: (name: string) => page.getByRole('link', { name, exact: true }).first().press('Enter'),
+    fill: (label: string, text: string) => page.getByLabel(label, { exact: true }).fill(text),
+    row: (hasText: string | RegExp) => page.locator('tbody tr').filter({ hasText }),
+  }
+}
+
+test('a new user gets rights and a quota, and is warned before locking themselves out', async () => {
+  const name = '<b>ada'
+  const admin = await openAs('admin', 'admin-secret', 'access/users')
+  await admin.press('Add a user')
+  await admin.fill('Name', name)
+  for (const label of ['Password', 'Password again']) await admin.fill(label, 'ada-secret')
+  await assertAccessible(admin.page)
+  await admin.press('Add')
+  await admin.row(name).getByRole('link', { name: 'ACLs' }).press('Enter')
+  await admin.press('Add ACLs')
+  await admin.fill('Topic', 'orders-*')
+  await admin.fill('Group', 'billing')
+  await admin.press('Add')
+  await admin.row(/User:<b>ada.*orders- prefix.*Read, Describe/).waitFor()
+  await admin.press('Add ACLs')
+  await admin.page.getByLabel('Rights', { exact: true }).selectOption('Allow operations')
+  await admin.page.getByLabel('Resource', { exact: true }).selectOption('Cluster')
+  await admin.page.getByLabel('All', { exact: true }).press('Space')
+  await admin.press('Add')
+  await admin.row(/Cluster.*All/).waitFor()
+
+  const { page, press, follow, fill, row } = await openAs(name, 'ada-secret', 'access/quotas')
+  await press('Add quotas')
+  await fill('User', 'client')
+  await fill('producer_byte_rate', '10MB')
+  await press('Save')
+  await row(/User client.*10MB\/s/).press('Enter')
+  await press('Delete…')
+  await press('Delete the quotas')
+  await page.getByText('There are no quotas').waitFor()
+
+  await follow('ACLs')
+  await row(/Cluster.*All/).press('Enter')
+  await press('Delete…')
+  await page.getByText('This locks you out').waitFor()
+  await assertAccessible(page)
+  await press('Delete the ACLs')
+  await page
+    .getByRole('alert')
+    .getByText(/needs DESCRIBE/)
+    .waitFor()
+})
+
+test("a broker's value is changed and removed, and a secret stays hidden", async () => {
+  const { page, press, fill, row } = await openAs('admin', 'admin-secret', 'brokers?q=jaas')
+  await row(/plain.sasl.jaas.config.*hidden.*file.*read-only/).waitFor()
+  await fill('Filter configurations', 'log.retention.ms')
+  await row('log.retention.ms').press('Enter')
+  await fill('Value', '86400000')
+  await page.keyboard.press('Enter')
+  await page.getByText('can delete records for good').waitFor()
+  await press('Change')
+  await row(/86400000 \(24 h\).*this broker/).press('Enter')
+  await assertAccessible(page)
+  await press('Remove…')
+  await press('Remove')
+  await row(/log.retention.ms.*default/).waitFor()
+})
+
+test('a schema is registered only after a check, which shows why a version is refused', async () => {
+  const order = (...fields: object[]) => JSON.stringify({ type: 'record', name: 'Order', fields })
+  const { page, press, follow, fill } = await openAs('admin', 'admin-secret', 'schemas')
+  const define = (text: string) => page.getByRole('textbox', { name: 'Definition' }).fill(text)
+  await follow('Register a schema')
+  await fill('Subject', 'orders-value')
+  await define(order())
+  await press('Check')
+  await press('Register')
+  await follow('New version')
+  await define(order({ name: 'item', type: 'string' }))
+  await press('Check')
+  await page.getByText(/The field 'item'.*default/).waitFor()
+  assert.is(await page.getByRole('button', { name: 'Register' }).count(), 0)
+  await assertAccessible(page)
+  await define(order({ name: 'item', type: 'string', default: '' }))
+  await press('Check')
+  await press('Register')
+  await page.getByText('Changes from version 1 to 2').waitFor()
 })
 
 if (skipUnless('chromium')) test.run()

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import type { Cluster } from '../../../cli/package/index.ts'
 import { startCluster } from '../../../cli/package/index.ts'
 import type { ListedRecord } from '../../../console/model/records.ts'
-import type { SubjectDetail, SubjectList } from '../../../console/model/schemas.ts'
+import type { DraftVerdict, SubjectDetail, SubjectList } from '../../../console/model/schemas.ts'
 import { callConsole } from '../../support/console.ts'
 import { rejects } from '../../support/rejects.ts'
 
@@ -111,6 +111,80 @@ test('JSON keeps its long numbers, and wrong JSON is refused with its field', as
   await rejects(encoded('orders-value', '{"id":1}'), /item/)
 })
 
+const draftOf = (subject: string, schema: object | string, more = {}) => ({
+  subject,
+  schemaType: 'AVRO',
+  schema: typeof schema === 'string' ? schema : JSON.stringify(schema),
+  references: [],
+  ...more,
+})
+
+test('a check tells why a schema is incompatible or invalid, and writes nothing', async () => {
+  const check = (schema: object | string): Promise<DraftVerdict> =>
+    call('checkSchema', draftOf('orders-value', schema))
+  const withoutId = order({ name: 'item', type: 'string' })
+  const refused = await check(withoutId)
+  assert.equal([refused.outcome, refused.level, refused.version], ['incompatible', 'FORWARD', 2])
+  assert.match(refused.reasons[0] ?? '', /^The field 'id'.*default/)
+  assert.ok(refused.lines.some(({ kind, text }) => kind === 'removed' && text.includes('"id"')))
+  await rejects(call('registerSchema', draftOf('orders-value', withoutId)), /is incompatible/)
+
+  const invalid = await check(order({ name: 'id', type: 'lonk' }))
+  assert.is(invalid.outcome, 'invalid')
+  assert.match(invalid.reasons.join(), /lonk/)
+  await rejects(check(' '), /schema: it is empty/)
+
+  const old = await check(order(id))
+  assert.equal([old.outcome, old.version], ['known', 1])
+  const item = { name: 'item', type: 'string' }
+  assert.is((await check(order(id, item, { name: 'n', type: 'int' }))).outcome, 'accepted')
+  assert.equal((await call('subjectDetail', { subject: 'orders-value' })).versions, [1, 2])
+})
+
+test('each format is registered with references, and its draft gives the next version', async () => {
+  const proto = (text: string) => `syntax = "proto3"; ${text}`
+  const formats = [
+    [
+      'AVRO',
+      'Cents',
+      { type: 'fixed', name: 'Cents', size: 8 },
+      order({ name: 'price', type: 'Cents' }),
+    ],
+    [
+      'JSON',
+      'c.json',
+      { type: 'integer' },
+      { type: 'object', properties: { price: { $ref: 'c.json' } }, additionalProperties: false },
+    ],
+    [
+      'PROTOBUF',
+      'c.proto',
+      proto('message Cents {}'),
+      proto('import "c.proto"; message Order { Cents price = 1; }'),
+    ],
+  ] as const
+  for (const [schemaType, name, part, whole] of formats) {
+    const [inner, subject] = [`cents/${schemaType}`, `:.shop:${schemaType}`]
+    await call('registerSchema', draftOf(`:.shop:${inner}`, part, { schemaType }))
+    const alone = draftOf(subject, whole, { schemaType })
+    assert.is((await call('checkSchema', alone)).outcome, 'invalid', schemaType)
+    const draft = { ...alone, references: [{ name, subject: inner, version: 1 }] }
+    const { outcome, version } = await call('checkSchema', draft)
+    assert.equal([outcome, version], ['accepted', null])
+    assert.is((await call('registerSchema', draft)).version, 1)
+
+    const next = await call('schemaDraft', { subject })
+    assert.is((await call('checkSchema', next)).outcome, 'known')
+    const withNote = {
+      AVRO: ['"fields": [', '$&{"name":"note","type":"string","default":""},'],
+      JSON: ['"properties": {', '$&"note":{"type":"string"},'],
+      PROTOBUF: ['= 1;', '$& string note = 2;'],
+    }[schemaType]
+    next.schema = next.schema.replace(...withNote)
+    assert.is((await call('registerSchema', next)).version, 2)
+  }
+})
+
 test('a user sees only the subjects that the ACLs allow', async () => {
   await using own = await startCluster({
     brokers: 1,
@@ -129,6 +203,16 @@ test('a user sees only the subjects that the ACLs allow', async () => {
   assert.is((await ask('subjectDetail', { subject: 'orders-value' })).version, 2)
   await rejects(ask('subjectDetail', { subject: 'prices-value' }), /40301/)
   await rejects(ask('encodeJson', { subject: 'prices-value', json: '{}' }), /40301/)
+  await rejects(ask('schemaDraft', { subject: 'prices-value' }), /40301/)
+  await rejects(ask('checkSchema', draftOf('prices-value', '"int"')), /40301/)
+
+  const draft = draftOf('orders-key', '"bytes"')
+  assert.is((await ask('checkSchema', draft)).outcome, 'accepted')
+  await rejects(ask('registerSchema', draft), /needs Write on the topic orders/)
+  await own.setAcls([{ user: 'client', allow: 'Write', topic: 'orders' }])
+  assert.is((await ask('registerSchema', draft)).version, 2)
+  const references = [{ name: 'money.json', subject: 'money', version: 1 }]
+  await rejects(ask('registerSchema', { ...draft, references }), /may not read subject 'money'/)
 })
 
 test.run()

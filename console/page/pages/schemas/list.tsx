@@ -7,6 +7,7 @@ import { Badge, Card, Loaded, Page } from '../../components/parts.tsx'
 import { type Column, numeric, TableCard } from '../../components/table.tsx'
 import { NameFilter } from '../topics/common/parts.tsx'
 import { usePacedCall } from '../topics/common/use-paced-call.ts'
+import { WaysToStart } from '../topics/common/ways-to-start.tsx'
 import { References } from './references.tsx'
 
 const columns: Column<SubjectSummary>[] = [
@@ -47,12 +48,7 @@ const NoRegistry = () => (
         With a registry, this page shows your schemas, and Topics decodes Avro, Protobuf and JSON
         Schema. Start the process of this console with one more option:
       </p>
-      <dl class="topics-facts">
-        {waysToStart.map(([way, option]) => [
-          <dt class="mono">{way}</dt>,
-          <dd class="mono">{option}</dd>,
-        ])}
-      </dl>
+      <WaysToStart ways={waysToStart} />
     </div>
   </Card>
 )
@@ -66,7 +62,17 @@ export function SubjectList() {
   // The last list stays while the user types into the filter.
   const answer = useLatest(asked.answer)
   return (
-    <Page title="Schemas" about="The subjects of the Schema Registry, with their versions.">
+    <Page
+      title="Schemas"
+      about="The subjects of the Schema Registry, with their versions."
+      actions={
+        answer?.list && (
+          <a class="button primary" href={href(['schemas'], { new: 1 })}>
+            Register a schema
+          </a>
+        )
+      }
+    >
       <Loaded asked={{ ...asked, answer }}>
         {({ list }) =>
           list === null ? (

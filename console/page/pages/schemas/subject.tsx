@@ -111,7 +111,17 @@ export function SubjectPage({ subject }: { subject: string }) {
   const last = useRef(asked.answer)
   if (asked.answer !== undefined || asked.error !== undefined) last.current = asked.answer
   return (
-    <Page title={subject} parent={{ title: 'Schemas', href: href(['schemas']) }}>
+    <Page
+      title={subject}
+      parent={{ title: 'Schemas', href: href(['schemas']) }}
+      actions={
+        last.current && (
+          <a class="button primary" href={href(['schemas', subject], { new: 1 })}>
+            New version
+          </a>
+        )
+      }
+    >
       <Loaded asked={{ ...asked, answer: last.current }}>
         {(detail) => <Subject {...detail} />}
       </Loaded>

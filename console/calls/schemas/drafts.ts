@@ -1,0 +1,48 @@
+/** Checks a new schema, and registers it. The registry decides both. */
+import { changes, linesOf } from '../../../runtime/client/schemas/changes.ts'
+import { plainReason } from '../../../runtime/client/schemas/messages.ts'
+import { RegistryError, unlessMissing } from '../../../runtime/client/schemas/registry.ts'
+import type { CallContext } from '../../common/call.ts'
+import type { DraftVerdict, SchemaDraft } from '../../model/schemas.ts'
+import { LINES_MAX, registryOf, unlessHidden } from './answers.ts'
+
+const textOf = ({ schema, schemaType, references }: SchemaDraft) => ({
+  schema,
+  schemaType,
+  references: [...references],
+})
+
+export async function draftOf(context: CallContext, subject: string): Promise<SchemaDraft> {
+  const latest = await registryOf(context).version(subject, 'latest')
+  const { schemaType, references } = latest
+  return { subject, schemaType, references, schema: linesOf(latest).join('\n') }
+}
+
+export async function checkDraft(context: CallContext, draft: SchemaDraft): Promise<DraftVerdict> {
+  const registry = registryOf(context)
+  const [{ subject }, text] = [draft, textOf(draft)]
+  const { isCompatible, messages } = await registry.check(subject, text)
+  const level = (await unlessHidden(registry.effectiveConfig(subject)))?.compatibilityLevel ?? null
+  // Registering an old version again succeeds, even if it is incompatible with the latest one.
+  const known = await registry.find(subject, text).catch((why: unknown) => {
+    if (!(why instanceof RegistryError && why.status < 500)) throw why
+  })
+  if (known) return { outcome: 'known', version: known.version, level, reasons: [], lines: [] }
+  const latest = await unlessMissing(registry.version(subject, 'latest'))
+  const isInvalid = !isCompatible && !messages.some((each) => each.startsWith('{errorType:'))
+  return {
+    outcome: isInvalid ? 'invalid' : isCompatible ? 'accepted' : 'incompatible',
+    version: latest?.version ?? null,
+    level,
+    reasons: messages.filter((each) => !each.startsWith('{compatibility:')).map(plainReason),
+    lines: latest && !isInvalid ? changes(linesOf(latest), linesOf(text)).slice(0, LINES_MAX) : [],
+  }
+}
+
+export async function registerDraft(context: CallContext, draft: SchemaDraft) {
+  const registry = registryOf(context)
+  const id = await registry.register(draft.subject, textOf(draft))
+  const places = await registry.versionsOfId(id, draft.subject)
+  const own = places.findLast(({ subject }) => subject === draft.subject)
+  return { id, version: (own ?? (await registry.version(draft.subject, 'latest'))).version }
+}
