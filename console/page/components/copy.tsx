@@ -30,7 +30,7 @@ export function CopyButton({ label, text }: ButtonProps) {
   return (
     <Button
       isSmall
-      aria-label={`Copy ${label}`}
+      aria-label={`${outcome ?? 'Copy'} ${label}`}
       onClick={copy}
       onBlur={() => setOutcome(undefined)}
     >

@@ -3,7 +3,8 @@
  * and obey the marks that reverse the direction of text.
  *
  * Ids and names also occur within sentences and errors, so pages do not wrap them one by one:
- * a hook of Preact hands every text that needs it to `UserText`.
+ * a hook of Preact hands every text that needs it to `UserText`. Spaces at the ends are marked if the
+ * text is the only child of its element. Lines stay in `pre` and in the classes `fields` and `lines`.
  */
 import { type ComponentChildren, Fragment, options, type VNode } from 'preact'
 import { printable } from '../../../runtime/system/printable.ts'
@@ -30,6 +31,10 @@ const joined = (pieces: string[]): string =>
 /** For the places that take no elements, such as an option or the title of the window. */
 export const visible = (text: string): string =>
   joined(text.split(hiddenInLine)).replace(/ (?= )/g, '\u00a0')
+
+/** An input cannot mark these characters, so a form shows such a text a second time. */
+export const hasHiddenCharacter = (text: string): boolean =>
+  hiddenInBlock.test(text.replaceAll('\r\n', '\n'))
 
 /** `whole`: the spaces at its ends are marked. `block`: it keeps its lines and tabs. */
 type Place = 'whole' | 'part' | 'block'
@@ -83,7 +88,8 @@ function protect(type: unknown, props: Props): void {
     // Preact would make a fragment of each inner list, whose texts would then count as one line.
     props.children = mapped(Array.isArray(children) ? children.flat(3) : children, asBlock)
   } else {
-    const isWhole = typeof children === 'string' && type !== Fragment
+    // Muted words are the page's own, and may end in a space that leads to the next element.
+    const isWhole = typeof children === 'string' && type !== Fragment && classes !== 'muted'
     props.children = mapped(children, isWhole ? asWhole : asPart)
   }
 }
