@@ -63,8 +63,12 @@ export type TopicCalls = RecordCalls & {
   setTopicConfig: { input: OfTopic & { name: string; value?: string | undefined }; answer: Nothing }
   createTopic: { input: NewTopicInput; answer: Nothing }
   addPartitions: { input: OfTopic & { total: number }; answer: Nothing }
+  emptyTopic: { input: OfTopic; answer: Nothing }
   deleteTopic: { input: OfTopic; answer: Nothing }
 }
+
+export const whyCompactedStays = (topic: string): string =>
+  `${topic} is compacted, so Kafka does not empty it. Set its cleanup.policy to compact,delete first, and back afterwards; retention.ms applies meanwhile`
 
 type Placement = Pick<TopicPartition, 'leader' | 'replicas' | 'isr'>
 

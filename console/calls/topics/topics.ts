@@ -4,6 +4,7 @@ import { alterConfigs, describeConfigs } from '../../../runtime/client/configs.t
 import { createTopic, deleteTopics, setPartitionCount } from '../../../runtime/client/topics.ts'
 import { list, name, options, text, whole } from '../../../runtime/config/shape.ts'
 import type { CallTable } from '../../common/call.ts'
+import { emptyTopic } from './emptying.ts'
 import { detailOf, figuresOfAll, summariesOfAll } from './partitions.ts'
 import { readersOf } from './readers.ts'
 import { recordCalls } from './record-calls.ts'
@@ -58,6 +59,11 @@ export const topicCalls: CallTable = {
     needs: [],
     input: () => options({ topic: name('topic'), total: whole(1) }),
     run: ({ client }, { topic, total }) => setPartitionCount(client, topic, total).then(done),
+  },
+  emptyTopic: {
+    needs: [],
+    input: ofTopic,
+    run: ({ client }, { topic }) => emptyTopic(client, topic).then(done),
   },
   deleteTopic: {
     needs: [],

@@ -1,9 +1,10 @@
-/** The dialogs that create, enlarge and delete a topic. */
+/** The dialogs that create, enlarge, empty and delete a topic. */
+import { whyCompactedStays } from '../../../model/topics.ts'
 import { counted } from '../../common/format.ts'
 import { href } from '../../common/route.ts'
 import { call } from '../../common/source.ts'
-import { useAction } from '../../common/use-call.ts'
-import { Dialog, Field } from '../../components/parts.tsx'
+import { useAction, useCall } from '../../common/use-call.ts'
+import { Dialog, Field, Notice } from '../../components/parts.tsx'
 import { type Fields, Form } from './common/parts.tsx'
 
 function configsIn(text: string) {
@@ -66,6 +67,35 @@ export function AddPartitions({ topic, partitions, onClose }: Props) {
           <input name="total" type="number" min={partitions + 1} required autofocus />
         </Field>
       </Form>
+    </Dialog>
+  )
+}
+
+export function EmptyTopic({ topic, partitions, onClose, onTried }: Props & { onTried(): void }) {
+  const configs = useCall('topicConfigs', { topic }).answer
+  const policy = configs?.find(({ name }) => name === 'cleanup.policy')?.value ?? ''
+  const empty = useAction(async (field: Fields) => {
+    if (field('topic').trim() !== topic) throw new Error(`Type ${topic} to empty this topic.`)
+    // After a failure, some partitions may be empty too.
+    await call('emptyTopic', { topic }).finally(onTried)
+    onClose()
+  })
+  return (
+    <Dialog title="Empty the topic" onClose={onClose}>
+      {policy.includes('compact') && !policy.includes('delete') ? (
+        <Notice tone="pending">{whyCompactedStays(topic)}.</Notice>
+      ) : (
+        <Form submit="Delete all records" kind="danger" action={empty}>
+          <p>
+            This deletes all records of <b>{topic}</b> in its {counted(partitions, 'partition')}. It
+            cannot be undone. The topic keeps its configuration, and its offsets go on counting.
+            Consumers that lag behind continue as their <code>auto.offset.reset</code> says.
+          </p>
+          <Field label="Type the name of the topic">
+            <input name="topic" required autofocus autocomplete="off" />
+          </Field>
+        </Form>
+      )}
     </Dialog>
   )
 }

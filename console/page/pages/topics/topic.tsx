@@ -4,13 +4,13 @@ import { useState } from 'preact/hooks'
 import { totalOf } from '../../../../actors/common/lists.ts'
 import { recordsIn, summaryOf, type TopicDetail } from '../../../model/topics.ts'
 import { bytes, counted } from '../../common/format.ts'
-import { href } from '../../common/route.ts'
+import { href, setQuery } from '../../common/route.ts'
 import { isLive } from '../../common/source.ts'
 import { Button, Loaded, Notice, Page, Problem, Tabs } from '../../components/parts.tsx'
 import { Health } from './common/parts.tsx'
 import { usePacedCall } from './common/use-paced-call.ts'
 import { Configs } from './configs.tsx'
-import { DeleteTopic } from './dialogs.tsx'
+import { DeleteTopic, EmptyTopic } from './dialogs.tsx'
 import { Partitions } from './partitions.tsx'
 import { Readers } from './readers.tsx'
 import { ImportRecords } from './records/import.tsx'
@@ -44,7 +44,8 @@ function About({ topic, detail }: { topic: string; detail: TopicDetail }) {
 
 export function TopicPage({ topic, tab }: { topic: string; tab: string | undefined }) {
   const asked = usePacedCall('topicDetail', { topic }, ({ partitions }) => 2 * partitions.length)
-  const [dialog, setDialog] = useState<'send' | 'import' | 'delete'>()
+  const [dialog, setDialog] = useState<'send' | 'import' | 'empty' | 'delete'>()
+  const [timesEmptied, setTimesEmptied] = useState(0)
   const detail = asked.answer
   const usual = isLive() ? 'records' : 'partitions'
   const current = tab !== undefined && Object.hasOwn(tabs, tab) ? tab : usual
@@ -52,10 +53,18 @@ export function TopicPage({ topic, tab }: { topic: string; tab: string | undefin
     setDialog(undefined)
     asked.again()
   }
+  function searchAgain(): void {
+    setQuery({ record: undefined })
+    setTimesEmptied(timesEmptied + 1)
+  }
+  const ofDialog = { topic, partitions: detail?.partitions.length ?? 0, onClose }
   const actions = isLive() && detail?.isInternal === false && (
     <>
       <Button kind="danger" onClick={() => setDialog('delete')}>
         Delete…
+      </Button>
+      <Button kind="danger" onClick={() => setDialog('empty')}>
+        Empty…
       </Button>
       <Button onClick={() => setDialog('import')}>Import…</Button>
       <Button kind="primary" onClick={() => setDialog('send')}>
@@ -79,7 +88,7 @@ export function TopicPage({ topic, tab }: { topic: string; tab: string | undefin
     return current === 'groups' ? (
       <Readers topic={topic} />
     ) : (
-      <Records topic={topic} isInternal={known.isInternal} />
+      <Records key={timesEmptied} topic={topic} isInternal={known.isInternal} />
     )
   }
   return (
@@ -105,9 +114,8 @@ export function TopicPage({ topic, tab }: { topic: string; tab: string | undefin
       )}
       {dialog === 'send' && <SendRecord topic={topic} onClose={onClose} />}
       {dialog === 'import' && <ImportRecords topic={topic} onClose={onClose} />}
-      {dialog === 'delete' && (
-        <DeleteTopic topic={topic} partitions={detail?.partitions.length ?? 0} onClose={onClose} />
-      )}
+      {dialog === 'empty' && <EmptyTopic {...ofDialog} onTried={searchAgain} />}
+      {dialog === 'delete' && <DeleteTopic {...ofDialog} />}
     </Page>
   )
 }

@@ -1,0 +1,68 @@
+/** Deletes all records of a topic, as `kafka-delete-records` does with the offset -1. */
+import { grouped } from '../../../actors/common/lists.ts'
+import { denialOf } from '../../../actors/security/authorizer/rights.ts'
+import type { Client } from '../../../runtime/client/client.ts'
+import { failureOf, noLeader } from '../../../runtime/client/failures.ts'
+import { leadersOf } from '../../../runtime/client/leaders.ts'
+import { errorMessage } from '../../../transport/error-message.ts'
+import { errorCodes, KafkaError, refuse } from '../../../transport/protocol/errors.ts'
+import { DeleteRecords } from '../../../transport/schemas/21-delete-records.ts'
+import { whyCompactedStays } from '../../model/topics.ts'
+import { topicNamed } from './partitions.ts'
+
+const HIGH_WATERMARK = -1
+
+/** DeleteRecords answers with a code alone. */
+function reasonFor(errorCode: number, topic: string): string | undefined {
+  if (errorCode === errorCodes.POLICY_VIOLATION) return whyCompactedStays(topic)
+  const isDenied = errorCode === errorCodes.TOPIC_AUTHORIZATION_FAILED
+  return isDenied ? denialOf('Topic:Delete').message : undefined
+}
+
+/** Removes the partitions from `left` once they are empty, so that a repetition spares their new records. */
+async function emptyAt(
+  client: Client,
+  topic: string,
+  node: number,
+  led: number[],
+  left: Set<number>,
+) {
+  if (node < 0) throw noLeader(topic, led[0] ?? 0)
+  const partitions = led.map((partitionIndex) => ({ partitionIndex, offset: HIGH_WATERMARK }))
+  const body = { topics: [{ name: topic, partitions }], timeoutMs: client.requestTimeoutMs / 2 }
+  const { topics } = await client.request(DeleteRecords, body, { node })
+  const answers = topics.flatMap((each) => each.partitions)
+  for (const { partitionIndex, errorCode } of answers) {
+    if (errorCode === 0) left.delete(partitionIndex)
+  }
+  const failed = answers.find(({ errorCode }) => errorCode !== 0)
+  if (failed)
+    throw failureOf(failed.errorCode, `topic ${topic}`, reasonFor(failed.errorCode, topic))
+}
+
+/** @throws KafkaError, which tells if some partitions were emptied */
+export async function emptyTopic(client: Client, topic: string): Promise<void> {
+  const { isInternal, partitions } = await topicNamed(client, topic)
+  if (isInternal) {
+    refuse('INVALID_TOPIC_EXCEPTION', `${topic} is an internal topic, so Kafka does not empty it`)
+  }
+  const left = new Set(partitions.map(({ partitionIndex }) => partitionIndex))
+  // The answer waits for the followers, which would hold up the other calls of the user.
+  const own = client.fork()
+  try {
+    await own.retrying(async () => {
+      const leaders = await leadersOf(own, topic)
+      const byLeader = grouped(left, (partition) => leaders.get(partition) ?? -1)
+      const asking = [...byLeader].map(([node, led]) => emptyAt(own, topic, node, led, left))
+      await Promise.allSettled(asking)
+      await Promise.all(asking)
+    })
+  } catch (why) {
+    const emptied = partitions.length - left.size
+    if (emptied === 0) throw why
+    const code = why instanceof KafkaError ? why.code : 'UNKNOWN_SERVER_ERROR'
+    refuse(code, `${emptied} of ${partitions.length} partitions were emptied; ${errorMessage(why)}`)
+  } finally {
+    own.close()
+  }
+}
