@@ -29,18 +29,16 @@ export function* indented(json: string): Generator<{ space: string; text: string
   }
 }
 
+export const indentedText = (json: string): string =>
+  Array.from(indented(json), ({ space, text }) => space + text).join('')
+
 function unquoted(token: string): string {
   if (token[0] !== '"') return token
   return token.includes('\\') ? JSON.parse(token) : token.slice(1, -1)
 }
 
-/**
- * The values at a path such as `customer.id`: strings without their quotes, all else as it is written.
- * An array stands for each of its elements.
- */
-export function valuesAt(json: string, path: string): (string | null)[] {
-  if (!isJson(json)) return []
-  const values: (string | null)[] = []
+/** Reports each scalar and each object with its path. An array stands for each of its elements. */
+function walk(json: string, visit: (path: string, written: string) => void): void {
   const around: { path: string; isObject: boolean; at: number }[] = []
   let here = ''
   let last = ''
@@ -50,13 +48,38 @@ export function valuesAt(json: string, path: string): (string | null)[] {
     else if (outer !== undefined && closes(text)) {
       around.pop()
       here = outer.path
-      if (outer.isObject && here === path) values.push(json.slice(outer.at, at + 1))
+      if (outer.isObject) visit(here, json.slice(outer.at, at + 1))
     } else if (text !== ',' && text !== ':') {
       if (outer?.isObject && last !== ':') {
         here = outer.path === '' ? unquoted(text) : `${outer.path}.${unquoted(text)}`
-      } else if (here === path) values.push(text === 'null' ? null : unquoted(text))
+      } else visit(here, text)
     }
     last = text
   }
+}
+
+/** The values at paths such as `customer.id`: strings without their quotes, all else as it is written. */
+export function valuesAtEach(json: string, paths: readonly string[]): (string | null)[][] {
+  const values = paths.map((): (string | null)[] => [])
+  if (!isJson(json)) return values
+  walk(json, (path, written) => {
+    for (const [at, wanted] of paths.entries()) {
+      if (path === wanted) values[at]?.push(written === 'null' ? null : unquoted(written))
+    }
+  })
   return values
+}
+
+export const valuesAt = (json: string, path: string): (string | null)[] =>
+  valuesAtEach(json, [path])[0] ?? []
+
+/** The paths of the scalars in JSON that may be cut off. */
+export function pathsIn(beginning: string): string[] {
+  const paths: string[] = []
+  try {
+    walk(beginning, (path, written) => path !== '' && written[0] !== '{' && paths.push(path))
+  } catch {
+    // The cut has split a name with an escape.
+  }
+  return paths
 }

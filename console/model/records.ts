@@ -37,6 +37,28 @@ export type Filter = {
 
 export const FILTERS_MAX = 20
 
+export type Decoder =
+  | 'auto'
+  | 'text'
+  | 'json'
+  | 'short'
+  | 'integer'
+  | 'long'
+  | 'float'
+  | 'double'
+  | 'uuid'
+  | 'binaryUuid'
+  | 'hex'
+  | 'base64'
+  | 'schema'
+
+export type Decoders = { key: Decoder; value: Decoder }
+
+/** A field of keys or values in JSON, by its path as in a filter. */
+export type FieldColumn = { part: 'key' | 'value'; path: string }
+
+export const COLUMNS_MAX = 8
+
 export type Search = {
   topic: string
   order: 'newest' | 'oldest'
@@ -44,6 +66,9 @@ export type Search = {
   filters: readonly Filter[]
   showsMarkers: boolean
   hidesAborted: boolean
+  /** Absent: automatic. */
+  decoders?: Decoders | undefined
+  columns?: readonly FieldColumn[] | undefined
 }
 
 /** The offsets of a partition that a search has still to read: `from` up to, but without, `to`. */
@@ -85,7 +110,7 @@ type Encoded =
   | { mark: SchemaMark; json: string; problem?: undefined }
   | { mark?: undefined; json?: undefined; problem: string }
 
-/** Has the key or the value if it names a schema, and the process has a Schema Registry. */
+/** Has the key or the value if it names a schema, or if its decoder demands one. */
 export type BySchema = { key?: Encoded | undefined; value?: Encoded | undefined }
 
 /** The beginning of a key or value; binary data is in hex. Null stands for null. */
@@ -95,6 +120,10 @@ export type Preview = {
   isCut: boolean
   bytes: number
   mark?: SchemaMark | undefined
+  /** The type of number that the automatic decoder has taken the bytes for. */
+  guess?: Decoder | undefined
+  /** Why the bytes do not fit the chosen decoder. */
+  problem?: string | undefined
 } | null
 
 type RecordFacts = Place & {
@@ -106,7 +135,10 @@ type RecordFacts = Place & {
   producerId: number
 }
 
-export type ListedRecord = RecordFacts & { key: Preview; value: Preview }
+/** The first values at the path of a column. Null: the key or value is too large to look. */
+export type FieldValues = (string | null)[] | null
+
+export type ListedRecord = RecordFacts & { key: Preview; value: Preview; fields: FieldValues[] }
 
 /** One slice of a search. */
 export type Slice<Item> = {
@@ -135,6 +167,8 @@ export type WholeRecord = RecordFacts & {
   compression: string
   producerEpoch: number
   leaderEpoch: number
+  /** The record as an export has it. */
+  line: string
 }
 
 /** A record as `samsa consume --json` prints it. `line` is its place in a file. */
@@ -152,7 +186,7 @@ export type RecordCalls = {
   searchRecords: { input: SearchInput; answer: Slice<ListedRecord> }
   /** Finds complete records, each as a line of JSON. */
   exportRecords: { input: SearchInput; answer: Slice<string> }
-  readRecord: { input: Place & { topic: string }; answer: WholeRecord }
+  readRecord: { input: Place & Pick<Search, 'topic' | 'decoders'>; answer: WholeRecord }
   writeRecords: { input: WriteInput; answer: { last: Place | null } }
 }
 

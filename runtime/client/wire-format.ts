@@ -20,7 +20,7 @@ export type DecodedParts = Record<Part, Decoded | undefined>
 
 const ID_END = 5
 const GUID_END = 17
-const headerNames = { key: '__key_schema_id', value: '__value_schema_id' } as const
+export const schemaHeaderNames = { key: '__key_schema_id', value: '__value_schema_id' } as const
 
 /** Ids count from 1. Small numbers of eight bytes, which are common keys, begin like the id 0. */
 function idIn(bytes: Buffer): { schema: SchemaId; payload: Buffer } | undefined {
@@ -40,7 +40,7 @@ function guidIn(bytes: Buffer): ReturnType<typeof idIn> {
 export function framed(record: Parts, part: Part): ReturnType<typeof idIn> {
   const bytes = record[part]
   if (bytes === null) return undefined
-  const all = record.headers[headerNames[part]]
+  const all = record.headers[schemaHeaderNames[part]]
   const header = Array.isArray(all) ? all.at(-1) : all
   const named = header && (guidIn(header) ?? idIn(header))
   // The indexes of a Protobuf message follow the id, also in a header.

@@ -3,9 +3,11 @@ import { isUtf8 } from 'node:buffer'
 import { compileRegex } from '../../../actors/common/regex.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
 import type { RecordEntry } from '../../../transport/records/entry.ts'
+import { readingOf, toHex } from '../../model/decoders.ts'
 import { valuesAt } from '../../model/json-text.ts'
 import {
   type BySchema,
+  type Decoders,
   type Filter,
   hasControlCharacter,
   type Operator,
@@ -15,13 +17,13 @@ import type { Decoded } from './internal.ts'
 
 type Text = string | null
 type Warn = (warning: string) => void
-export type Searched = RecordEntry & { decoded: Decoded; bySchema: BySchema }
+export type Searched = RecordEntry & { decoded: Decoded; bySchema: BySchema; decoders: Decoders }
 export type RecordTest = (entry: Searched) => boolean
 
 /** Matching cannot pause, so a pattern gets this many steps for one text. */
 const PATTERN_STEPS = 500_000
 /** The same holds for the search of a path in JSON. */
-const JSON_CHARACTERS = 256 * 1024
+export const JSON_CHARACTERS = 256 * 1024
 
 const opposites: Partial<Record<Operator, Operator>> = {
   lacks: 'contains',
@@ -72,10 +74,20 @@ function textTest(operator: Operator, value: string, warn: Warn): (text: string)
   return operator === 'matches' ? patternTest(value, warn) : () => true
 }
 
-function part(which: 'key' | 'value', entry: Searched): Text[] {
+function textsBy(decoder: Decoders['key'], bytes: Buffer | null): Text[] {
+  if (bytes === null) return [null]
+  if (decoder === 'hex' || decoder === 'base64') return [bytes.toString(decoder)]
+  const text = readingOf(bytes, decoder)?.text
+  if (text === undefined) return textsOf(bytes)
+  // A guessed number may be other data. The spaces keep its hex digits from counting as a number.
+  return decoder === 'auto' ? [text, toHex(bytes)] : [text]
+}
+
+/** A key or value as its decoder shows it. Further texts are other ways to write it. */
+export function textsOfPart(which: 'key' | 'value', entry: Searched): Text[] {
   if (entry.decoded !== null) return [entry.decoded[which]]
   const json = entry.bySchema[which]?.json
-  if (json === undefined) return textsOf(entry[which])
+  if (json === undefined) return textsBy(entry.decoders[which], entry[which])
   // Many keys are plain strings in Avro, and people search them without quotes.
   return /^"[^\\]*"$/.test(json) ? [json.slice(1, -1), json] : [json]
 }
@@ -85,7 +97,7 @@ function reader({ field, name }: Filter, warn: Warn) {
     if (field === 'offset') return [String(entry.offset)]
     if (field === 'time') return [String(entry.timestamp)]
     if (field === 'key' || field === 'value') {
-      const texts = part(field, entry)
+      const texts = textsOfPart(field, entry)
       if (!name) return texts
       const json = texts[0] ?? ''
       if (json.length <= JSON_CHARACTERS) return valuesAt(json, name)
@@ -96,7 +108,7 @@ function reader({ field, name }: Filter, warn: Warn) {
       ? entry.headers.flatMap(({ key, value }) => (key === name ? textsOf(value) : []))
       : entry.headers.flatMap(({ key, value }) => [key, ...textsOf(value)])
     if (field === 'header') return headers
-    return [...part('key', entry), ...part('value', entry), ...headers]
+    return [...textsOfPart('key', entry), ...textsOfPart('value', entry), ...headers]
   }
 }
 

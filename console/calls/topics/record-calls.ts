@@ -13,12 +13,14 @@ import {
 } from '../../../runtime/config/shape.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
 import type { CallContext, CallTable } from '../../common/call.ts'
+import { decoderNames } from '../../model/decoders.ts'
 import {
+  COLUMNS_MAX,
   FILTERS_MAX,
   type FilterField,
   filtersFor,
   operatorsOf,
-  type Place,
+  type RecordCalls,
   textOperators,
 } from '../../model/records.ts'
 import { searchSlice } from './search.ts'
@@ -48,6 +50,18 @@ const remainder = () =>
     step: v.optional(whole(1, Number.MAX_SAFE_INTEGER)),
   })
 
+function decoders() {
+  const decoder = oneOf('decoder', decoderNames)
+  return v.optional(options({ key: decoder, value: decoder }))
+}
+
+const columns = () =>
+  ruled(
+    list(options({ part: oneOf('part', ['key', 'value']), path: text() }), 'a list of columns'),
+    ({ length }) =>
+      length > COLUMNS_MAX ? `a list has ${COLUMNS_MAX} columns at most` : undefined,
+  )
+
 const search = () =>
   options({
     topic: name('topic'),
@@ -57,16 +71,20 @@ const search = () =>
     ),
     showsMarkers: flag(),
     hidesAborted: flag(),
+    decoders: decoders(),
+    columns: v.optional(columns()),
     limit: whole(1, FOUND_MAX),
     rest: v.optional(list(remainder(), 'the rest of a search')),
     after: v.optional(list(options({ partition: whole(), offset: offset() }), 'a list of offsets')),
   })
 
-async function readRecord(context: CallContext, place: Place & { topic: string }) {
-  const { topic, partition, offset } = place
+async function readRecord(context: CallContext, place: RecordCalls['readRecord']['input']) {
+  const { topic, partition, offset, decoders } = place
   const filters = filtersFor(place)
-  const only = { topic, filters, showsMarkers: true, hidesAborted: false, limit: 1 }
-  const { found, warnings } = await searchSlice(context, { ...only, order: 'oldest' }, views.whole)
+  const only = { topic, filters, decoders, showsMarkers: true, hidesAborted: false, limit: 1 }
+  const { found, warnings } = await searchSlice(context, { ...only, order: 'oldest' }, (match) =>
+    views.whole(topic, match),
+  )
   if (found[0] !== undefined) return found[0]
   throw new UserError(
     warnings[0] ??
@@ -80,7 +98,8 @@ export const recordCalls: CallTable = {
     holdsRecords: true,
     input: search,
     budget: searchBody,
-    run: (context, input) => searchSlice(context, input, views.listed),
+    run: (context, input) =>
+      searchSlice(context, input, (match) => views.listed(match, input.columns)),
   },
   exportRecords: {
     needs: [],
@@ -96,7 +115,8 @@ export const recordCalls: CallTable = {
   readRecord: {
     needs: [],
     holdsRecords: true,
-    input: () => options({ topic: name('topic'), partition: whole(), offset: offset() }),
+    input: () =>
+      options({ topic: name('topic'), partition: whole(), offset: offset(), decoders: decoders() }),
     run: readRecord,
   },
   writeRecords: {

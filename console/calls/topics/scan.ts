@@ -3,12 +3,12 @@
 import type { TimeSlices } from '../../../actors/common/slices.ts'
 import { headersByName } from '../../../runtime/client/content.ts'
 import { offsetsOf } from '../../../runtime/client/offsets.ts'
-import { looksEncoded, type Parts } from '../../../runtime/client/wire-format.ts'
+import { looksEncoded, type Part, type Parts } from '../../../runtime/client/wire-format.ts'
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { baseOffset, batchSize, isControl, lastOffset } from '../../../transport/records/batch.ts'
 import type { RecordEntry } from '../../../transport/records/entry.ts'
 import { records } from '../../../transport/records/records.ts'
-import type { BySchema, Outcome, Remainder, SearchInput } from '../../model/records.ts'
+import type { BySchema, Decoders, Outcome, Remainder, SearchInput } from '../../model/records.ts'
 import { FETCH_BYTES, type Fetched, fetchAt, outcomesOf, type Source } from './fetching.ts'
 import type { RecordTest, Searched } from './filters.ts'
 import { decodedOf } from './internal.ts'
@@ -27,7 +27,7 @@ export type Scan = {
   search: SearchInput
   test: RecordTest
   /** Undefined without a Schema Registry. */
-  decode: ((record: Parts) => Promise<BySchema>) | undefined
+  decode: ((record: Parts, decoders: Decoders) => Promise<BySchema>) | undefined
   slices: TimeSlices
   /** The fetched bytes, or the decompressed and decoded ones where those are more. */
   bytes: number
@@ -79,16 +79,30 @@ async function entriesOf(scan: Scan, lane: Lane, batch: Buffer): Promise<RecordE
   return scan.search.order === 'oldest' ? entries : entries.reverse()
 }
 
-/** @returns undefined, at once, unless the key or the value names a schema */
-function decodeBySchema(scan: Scan, { key, value, headers }: RecordEntry) {
+const AUTOMATIC: Decoders = { key: 'auto', value: 'auto' }
+
+/** @returns undefined, at once, unless a key or value names a schema, and its decoder asks for that */
+function decodeBySchema(scan: Scan, entry: RecordEntry, decoders: Decoders) {
   if (scan.decode === undefined) return undefined
-  const parts = { key, value, headers: headersByName(headers) }
+  const asked = (part: Part) =>
+    decoders[part] === 'auto' || decoders[part] === 'schema' ? entry[part] : null
+  const parts = { key: asked('key'), value: asked('value'), headers: headersByName(entry.headers) }
   if (!looksEncoded(parts)) return undefined
-  return scan.decode(parts).then((found) => {
+  return scan.decode(parts, decoders).then((found) => {
     const characters = (found.key?.json?.length ?? 0) + (found.value?.json?.length ?? 0)
-    scan.bytes += Math.max(0, characters - (key?.length ?? 0) - (value?.length ?? 0))
+    scan.bytes += Math.max(0, characters - (parts.key?.length ?? 0) - (parts.value?.length ?? 0))
     return found
   })
+}
+
+/** Tells why a part has no schema although its decoder demands one. */
+function withProblems(scan: Scan, found: BySchema, { key, value }: Decoders): BySchema {
+  if (key !== 'schema' && value !== 'schema') return found
+  const problem = scan.decode ? 'the bytes name no schema' : 'this process has no Schema Registry'
+  return {
+    key: found.key ?? (key === 'schema' ? { problem } : undefined),
+    value: found.value ?? (value === 'schema' ? { problem } : undefined),
+  }
 }
 
 /** @returns whether all fetched records were searched */
@@ -105,8 +119,10 @@ async function scanBatches(scan: Scan, lane: Lane, fetched: Fetched): Promise<bo
     let outcome: Outcome | null | undefined
     for (const entry of await entriesOf(scan, lane, batch)) {
       const decoded = decodedOf(topic, entry, isMarker)
-      const decoding = decoded === null ? decodeBySchema(scan, entry) : undefined
-      const searched = { ...entry, decoded, bySchema: decoding ? await decoding : {} }
+      const decoders = (decoded === null && scan.search.decoders) || AUTOMATIC
+      const decoding = decoded === null ? decodeBySchema(scan, entry, decoders) : undefined
+      const bySchema = withProblems(scan, decoding ? await decoding : {}, decoders)
+      const searched = { ...entry, decoded, bySchema, decoders }
       if (scan.test(searched)) {
         if (outcome === undefined) outcome = await outcomeAt(at)
         const isHidden = hidesAborted && outcome === 'aborted' && !isMarker

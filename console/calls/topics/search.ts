@@ -89,9 +89,9 @@ const offsetsIn = (rest: readonly Remainder[]): number =>
 function decoderOf({ registry, clock }: CallContext, topic: string): Scan['decode'] {
   if (registry === undefined) return undefined
   let loading: Promise<NonNullable<Scan['decode']>> | undefined
-  return async (record) => {
+  return async (record, decoders) => {
     loading ??= import('./by-schema.ts').then((each) => each.schemaDecoder(registry, clock, topic))
-    return (await loading)(record)
+    return (await loading)(record, decoders)
   }
 }
 

@@ -2,6 +2,8 @@
 import { isUtf8 } from 'node:buffer'
 import { asJson } from '../../../runtime/client/json.ts'
 import { received } from '../../../runtime/client/records.ts'
+import type { Part } from '../../../runtime/client/wire-format.ts'
+import { compacted } from '../../../runtime/schemas/common/json-tokens.ts'
 import {
   compression,
   isControl,
@@ -10,37 +12,91 @@ import {
   producerId,
   timestampType,
 } from '../../../transport/records/batch.ts'
+import { readingOf } from '../../model/decoders.ts'
+import { valuesAtEach } from '../../model/json-text.ts'
 import {
   type BySchema,
+  type Decoder,
+  type FieldColumn,
+  type FieldValues,
   hasControlCharacter,
   type ListedRecord,
   type Preview,
   type WholeRecord,
 } from '../../model/records.ts'
+import { JSON_CHARACTERS, textsOfPart } from './filters.ts'
 import type { Match } from './scan.ts'
 
 const PREVIEW_BYTES = 240
 const PREVIEW_HEX_BYTES = 48
+const FIELD_VALUES = 10
 
-function previewOf(
-  stored: Buffer | null,
-  internal: string | null | undefined,
-  encoded: BySchema['key'],
-): Preview {
-  if (stored === null) return null
-  const decoded = internal ?? encoded?.json
-  const bytes = decoded ? Buffer.from(decoded) : stored
+const inHex = (bytes: Buffer) => ({
+  text: bytes.toString('hex', 0, PREVIEW_HEX_BYTES),
+  isBinary: true,
+  isCut: bytes.length > PREVIEW_HEX_BYTES,
+})
+
+const asText = (bytes: Buffer) => ({
   // Streaming leaves out a character that the cut has split.
-  const head = bytes.subarray(0, PREVIEW_BYTES)
-  const text = new TextDecoder().decode(head, { stream: true })
-  const isBinary = !isUtf8(bytes) || hasControlCharacter(text)
-  return {
-    text: isBinary ? bytes.toString('hex', 0, PREVIEW_HEX_BYTES) : text,
-    isBinary,
-    isCut: bytes.length > (isBinary ? PREVIEW_HEX_BYTES : PREVIEW_BYTES),
-    bytes: stored.length,
-    mark: encoded?.mark,
+  text: new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes.subarray(0, PREVIEW_BYTES), {
+    stream: true,
+  }),
+  isBinary: false,
+  isCut: bytes.length > PREVIEW_BYTES,
+})
+
+const beginningOf = (text: string) => asText(Buffer.from(text.slice(0, PREVIEW_BYTES + 1)))
+
+function undecoded(bytes: Buffer) {
+  const head = asText(bytes)
+  return isUtf8(bytes) && !hasControlCharacter(head.text) ? head : inHex(bytes)
+}
+
+function contentOf(stored: Buffer, decoder: Decoder, encoded: BySchema['key']) {
+  if (encoded?.mark) return { ...beginningOf(encoded.json), mark: encoded.mark }
+  if (decoder === 'hex') return inHex(stored)
+  if (decoder === 'base64') return beginningOf(stored.toString('base64', 0, PREVIEW_BYTES))
+  const { serializer, text, problem } = readingOf(stored, decoder) ?? {}
+  if (text === undefined) {
+    return { ...undecoded(stored), problem: decoder === 'schema' ? encoded?.problem : problem }
   }
+  // Indentation would fill the preview.
+  const isCompacted = decoder === 'json' && text.length <= JSON_CHARACTERS
+  const guess = decoder === 'auto' ? serializer : undefined
+  return { ...beginningOf(isCompacted ? compacted(text) : text), guess }
+}
+
+function previewOf(match: Match, part: Part, internal: string | null | undefined): Preview {
+  const stored = match[part]
+  if (stored === null) return null
+  const content = internal
+    ? beginningOf(internal)
+    : contentOf(stored, match.decoders[part], match.bySchema[part])
+  return { ...content, bytes: stored.length }
+}
+
+function shortened(value: string | null): string | null {
+  if (value === null) return null
+  const { text, isCut } = beginningOf(value)
+  return isCut ? `${text}…` : text
+}
+
+const firstOf = (values: (string | null)[]): FieldValues =>
+  values
+    .slice(0, FIELD_VALUES)
+    .map(shortened)
+    .concat(values.length > FIELD_VALUES ? '…' : [])
+
+/** It walks through a key or value once, however many columns it has. */
+function fieldsOf(match: Match, columns: readonly FieldColumn[]): FieldValues[] {
+  const paths = columns.map(({ path }) => path)
+  function valuesIn(part: Part) {
+    const json = columns.some((column) => column.part === part) && textsOfPart(part, match)[0]
+    return json && json.length > JSON_CHARACTERS ? null : valuesAtEach(json || '', paths)
+  }
+  const found = { key: valuesIn('key'), value: valuesIn('value') }
+  return columns.map(({ part }, at) => found[part] && firstOf(found[part][at] ?? []))
 }
 
 /** @example 'OffsetCommit billing orders 3'. The keys of internal topics have no 64-bit numbers. */
@@ -55,15 +111,16 @@ const factsOf = ({ partition, offset, timestamp, outcome, batch }: Match) => ({
   producerId: producerId(batch, 0),
 })
 
-export const listed = (match: Match): ListedRecord => ({
+export const listed = (match: Match, columns: readonly FieldColumn[] = []): ListedRecord => ({
   ...factsOf(match),
-  key: previewOf(match.key, match.decoded && wordsOf(match.decoded.key), match.bySchema.key),
-  value: previewOf(match.value, match.decoded?.value, match.bySchema.value),
+  key: previewOf(match, 'key', match.decoded && wordsOf(match.decoded.key)),
+  value: previewOf(match, 'value', match.decoded?.value),
+  fields: fieldsOf(match, columns),
 })
 
 const base64 = (bytes: Buffer | null) => bytes?.toString('base64') ?? null
 
-export const whole = (match: Match): WholeRecord => ({
+export const whole = (topic: string, match: Match): WholeRecord => ({
   ...factsOf(match),
   key: base64(match.key),
   value: base64(match.value),
@@ -74,6 +131,7 @@ export const whole = (match: Match): WholeRecord => ({
   compression: compression(match.batch, 0),
   producerEpoch: producerEpoch(match.batch, 0),
   leaderEpoch: partitionLeaderEpoch(match.batch, 0),
+  line: exported(topic, match),
 })
 
 /** The line that `samsa consume --json` prints. */

@@ -117,6 +117,7 @@ test("users' text shows its spaces and its hidden characters, on every page", as
     assert.not.match(await textOf(), '\u202e')
   }
   await assertShown(3)
+  assert.is(await page.locator('tbody .user-space').count(), 1, 'only the key ends in a space')
   const value = await page.getByRole('figure', { name: 'Value' }).innerText()
   assert.is(value, '{\n  "a": "x\\u202ey"\n}')
   for (const path of ['topics/odd/groups', `groups/${encodeURIComponent(odd)}`, 'requests']) {
@@ -124,6 +125,57 @@ test("users' text shows its spaces and its hidden characters, on every page", as
     await page.reload()
     await assertShown(1)
   }
+})
+
+test('a topic remembers its decoder and columns; a record is copied and sent again; all are deleted', async () => {
+  await cluster.createTopic('typed', { partitions: 1 })
+  const headers = { b: ['1', '4'], 2: '2', a: '3', 1: '5' }
+  const headerOrder = ['b', '2', 'a', 'b', '1']
+  const value = `{"user":{"id":${LONG}}}`
+  const key = Buffer.from('7000000000000001', 'hex')
+  await cluster.produce('typed', [
+    { key, value, headers, headerOrder },
+    { key: 'abc', value: '' },
+  ])
+  const page = await open('/typed')
+  await page.getByLabel('Decoder of keys').selectOption('Long')
+  await press(page, 'Add a column')
+  await page.locator('#topics-paths option[value="user.id"]').waitFor({ state: 'attached' })
+  await page.getByLabel('JSON path of the column').fill('user.id')
+  await page.keyboard.press('Enter')
+  await page.goto(`${cluster.consoleUrl}/#/topics/typed`)
+  await page.reload()
+  await page.getByRole('cell', { name: LONG, exact: true }).waitFor()
+  assert.match(page.url(), 'keyDecoder=long')
+  await row(page, /not Long.*abc/).waitFor()
+  await row(page, '8070450532247928833').press('Enter')
+
+  await page.context().grantPermissions(['clipboard-read', 'clipboard-write'])
+  async function copied(what: string) {
+    await press(page, `Copy ${what}`)
+    await page.getByLabel(`Copied ${what}`).waitFor()
+    return page.evaluate<string>('clipboard.readText()')
+  }
+  await page.evaluate('void (window.clipboard = navigator.clipboard)')
+  assert.is(await copied('the key'), '8070450532247928833')
+  // Without HTTPS, a page has no such object.
+  await page.evaluate('delete Navigator.prototype.clipboard')
+  const line = JSON.parse(await copied('the record as JSON'))
+  assert.equal([line.value, line.headerOrder], [value, headerOrder])
+  await assertAccessible(page)
+
+  await press(page, 'Send again')
+  await fill(page, 'Key', '8070450532247928835')
+  await press(page, 'Send')
+  await page.getByText('The record is in typed').waitFor()
+  const copy = (await cluster.records('typed')).at(-1)
+  assert.equal([copy?.key?.toString('hex'), copy?.headerOrder], ['7000000000000003', headerOrder])
+  await page.keyboard.press('Escape')
+
+  await press(page, 'Empty…')
+  await fill(page, 'Type the name of the topic', 'typed')
+  await page.keyboard.press('Enter')
+  await page.getByText('This topic has no records').waitFor()
 })
 
 test('a topic is created, filled from a file, paged, exported, configured and deleted', async () => {

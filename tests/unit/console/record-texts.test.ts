@@ -1,9 +1,8 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { indented, valuesAt } from '../../../console/model/json-text.ts'
+import { readingOf, serialized } from '../../../console/model/decoders.ts'
+import { indentedText as indent, pathsIn, valuesAt } from '../../../console/model/json-text.ts'
 import { recordTextsIn } from '../../../console/model/record-file.ts'
-
-const indent = (json: string) => Array.from(indented(json), (one) => one.space + one.text).join('')
 
 test('indenting changes only the white space between tokens', () => {
   const plain = { a: [1, { b: 'x", {\\' }, [], {}], '': null, c: [[true]] }
@@ -21,6 +20,56 @@ test('a path finds values as they are written, also in arrays', () => {
   assert.equal(valuesAt(json, 't'), ['u', 'v'])
   assert.equal(valuesAt(json, 'b'), [])
   assert.equal(valuesAt('{"id":1', 'id'), [])
+})
+
+test('the paths of JSON are found in its beginning', () => {
+  assert.equal(pathsIn('{"id":1,"user":{"name":"a"},"tags":["u"],"cut\\'), [
+    'id',
+    'user.name',
+    'tags',
+  ])
+  assert.equal(pathsIn('a text'), [])
+})
+
+const UUID = '123e4567-e89b-12d3-a456-426614174000'
+
+test("decoders read and write the bytes of Kafka's serializers", () => {
+  for (const [decoder, text, hex] of [
+    ['short', '-2', 'fffe'],
+    ['integer', '2147483647', '7fffffff'],
+    ['long', '9007199254740993', '0020000000000001'],
+    ['long', '-9223372036854775808', '8000000000000000'],
+    ['float', '0.1', '3dcccccd'],
+    ['float', '-0', '80000000'],
+    ['float', '3.4028235e+38', '7f7fffff'],
+    ['double', '0.1', '3fb999999999999a'],
+    ['double', '-Infinity', 'fff0000000000000'],
+    ['uuid', UUID, Buffer.from(UUID).toString('hex')],
+    ['binaryUuid', UUID, UUID.replaceAll('-', '')],
+    ['json', '1.10', '312e3130'],
+    ['text', '\ufeff\0', 'efbbbf00'],
+  ] as const) {
+    assert.is(readingOf(Buffer.from(hex, 'hex'), decoder)?.text, text)
+    assert.is(Buffer.from(serialized(text, decoder, 'The key')).toString('hex'), hex)
+  }
+})
+
+test('a text or bytes that do not fit a decoder are refused', () => {
+  for (const [decoder, text] of [
+    ['short', '32768'],
+    ['integer', '1.5'],
+    ['long', '9223372036854775808'],
+    ['long', ''],
+    ['float', '1e39'],
+    ['double', '0x10'],
+    ['double', ''],
+    ['uuid', UUID.slice(1)],
+    ['binaryUuid', 'a'],
+    ['json', '{"a":'],
+  ] as const) {
+    assert.throws(() => serialized(text, decoder, 'The key'), /The key must be /)
+    assert.match(readingOf(Buffer.of(1, 2, 255), decoder)?.problem ?? '', /needs/)
+  }
 })
 
 const [first, second] = ['{"key":"é}","value":9007199254740993}', '{"value":"a\\"\\\\"}']

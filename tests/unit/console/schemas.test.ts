@@ -99,6 +99,31 @@ test('records are decoded and marked, and a search finds their decoded text', as
   assert.is(JSON.parse(exported.found[0]).valueBase64, lamp.toString('base64'))
 })
 
+test('a Long is not taken for a schema id, unless the topic has that schema', async () => {
+  // These eight bytes are an Avro string of the subject orders-key, and a Long.
+  const key = await encoded('orders-key', '"ab"')
+  const time = Buffer.from('0000018bcfe56800', 'hex')
+  await cluster.createTopic('counts', { partitions: 1 })
+  await cluster.produce('counts', [{ key }, { key: time }, { key: 'text' }])
+  const texts = (await found('counts')).map((record) => record.key?.text)
+  assert.equal(texts, [String(key.readBigInt64BE()), '1700000000000', 'text'])
+  assert.equal(
+    (await call('readRecord', { topic: 'counts', partition: 0, offset: 1 })).bySchema,
+    {},
+  )
+
+  const decoders = { key: 'schema', value: 'auto' }
+  const chosen: ListedRecord[] = (
+    await call('searchRecords', { ...usual, topic: 'counts', decoders })
+  ).found
+  assert.equal(
+    chosen.map((record) => record.key?.problem ?? record.key?.text),
+    ['"ab"', 'the registry has no schema 101327', 'the bytes name no schema'],
+  )
+  await cluster.produce('orders', [{ key }])
+  assert.is((await found('orders')).at(-1)?.key?.text, '"ab"')
+})
+
 test('JSON keeps its long numbers, and wrong JSON is refused with its field', async () => {
   for (const cents of [LONG, `"${LONG}"`]) {
     await cluster.produce('prices', [

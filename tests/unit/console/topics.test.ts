@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import type { Cluster } from '../../../cli/package/index.ts'
 import { startCluster } from '../../../cli/package/index.ts'
 import { decodedOf } from '../../../console/calls/topics/internal.ts'
-import type { Filter, ListedRecord, SearchInput } from '../../../console/model/records.ts'
+import type { Decoder, Filter, ListedRecord, SearchInput } from '../../../console/model/records.ts'
 import { replayedTopics } from '../../../console/model/replayed-topics.ts'
 import type { Reader } from '../../../console/model/topics.ts'
 import { commitOffsets } from '../../../runtime/client/committed.ts'
@@ -131,6 +131,69 @@ test('filters compare 64-bit numbers exactly, and tell null from empty', async (
   await rejects(search('absent'), { code: 'UNKNOWN_TOPIC_OR_PARTITION' })
 })
 
+test('the list and the filters use the chosen decoder, and name the bytes that do not fit', async () => {
+  await cluster.createTopic('typed', { partitions: 1 })
+  const keys = ['7000000000000001', '7000000000000002', '0000000000000007', '616263']
+  await cluster.produce(
+    'typed',
+    keys.map((hex) => ({ key: Buffer.from(hex, 'hex'), value: '{ "a": 1 }' })),
+  )
+  const by = (key: Decoder, ...filters: Filter[]) =>
+    search('typed', { order: 'oldest', decoders: { key, value: 'json' }, filters })
+  const longs = await by('long')
+  assert.equal(keysOf(longs), ['8070450532247928833', '8070450532247928834', '7', 'abc'])
+  assert.is(longs[3]?.key?.problem, 'the decoder Long needs 8 bytes')
+  assert.is(longs[0]?.value?.text, '{"a":1}')
+  const isLater = where('key', 'atLeast', '8070450532247928834')
+  assert.equal(keysOf(await by('long', isLater)), ['8070450532247928834'])
+  assert.equal(keysOf(await by('auto')), [keys[0], keys[1], '7', 'abc'])
+  assert.equal(keysOf(await by('auto', where('key', 'is', '7'))), ['7'])
+  assert.equal(keysOf(await by('hex', where('key', 'contains', '62 63'))), ['616263'])
+  assert.equal(keysOf(await by('base64', where('key', 'is', 'YWJj'))), ['YWJj'])
+  assert.is((await by('schema'))[0]?.key?.problem, 'this process has no Schema Registry')
+})
+
+test('JSON fields become columns, with all their digits', async () => {
+  await cluster.createTopic('wide', { partitions: 1 })
+  await cluster.produce('wide', [
+    { key: '{"id":"k"}', value: '{"id":9007199254740993,"items":[{"n":1.10},{"n":null}]}' },
+    { value: 'no JSON' },
+    { value: { id: 1, rest: 'x'.repeat(300_000) } },
+  ])
+  const columns = [
+    { part: 'key', path: 'id' },
+    { part: 'value', path: 'id' },
+    { part: 'value', path: 'items.n' },
+  ] as const
+  assert.equal(
+    (await search('wide', { order: 'oldest', columns })).map(({ fields }) => fields),
+    [
+      [['k'], ['9007199254740993'], ['1.10', null]],
+      [[], [], []],
+      [[], null, null],
+    ],
+  )
+})
+
+test('a topic is emptied, unless it is compacted', async () => {
+  await cluster.createTopic('full', { partitions: 2, config: { 'cleanup.policy': 'compact' } })
+  await cluster.produce(
+    'full',
+    [0, 1].map((partition) => ({ key: 'a', value: '1', partition })),
+  )
+  await rejects(call('emptyTopic', { topic: 'full' }), /full is compacted.*compact,delete/)
+  assert.is((await cluster.records('full')).length, 2)
+  await call('setTopicConfig', { topic: 'full', name: 'cleanup.policy', value: 'compact,delete' })
+  // The broker applies the change a moment after the controller has stored it.
+  await until(() => call('emptyTopic', { topic: 'full' }).catch(() => false))
+  await cluster.produce('full', [{ key: 'b', value: '2', partition: 0 }])
+  assert.equal(
+    (await search('full')).map(({ offset, key }) => [offset, key?.text]),
+    [[1, 'b']],
+  )
+  await rejects(call('emptyTopic', { topic: 'ful' }), /ful does not exist/)
+})
+
 test('a batch that decompresses to too much is named, and the others are still found', async () => {
   await cluster.createTopic('packed', { partitions: 1 })
   await cluster.produce('packed', [{ key: 'small', value: '1' }])
@@ -205,6 +268,7 @@ test('the list has the lag of the slowest group, and commits are found decoded',
   assert.equal(keysOf(await search('__consumer_offsets', { filters })), [
     'OffsetCommit fast read 0',
   ])
+  await rejects(call('emptyTopic', { topic: '__consumer_offsets' }), /is an internal topic/)
 })
 
 test('the records of share groups are decoded, and damaged ones stay as they are', () => {
@@ -229,11 +293,13 @@ test('an export is imported without a change', async () => {
   await write('source', [
     '{"key":9007199254740993,"value":{"id":18446744073709551615},"partition":1}',
     '{"keyBase64":"/wA=","value":null,"headers":{"__proto__":["a",null]},"headersBase64":{"b":"gA=="}}',
+    '{"value":"","headers":{"b":["1","3"],"2":"2"},"headerOrder":["b","2","b"]}',
     '{"value":"\\ufeffa\\r\\n","key":""}',
   ])
   await write('copy', await search<string>('source', { order: 'oldest' }, 'exportRecords'))
   const records = await cluster.records('copy')
   assert.equal(records, await cluster.records('source'))
+  assert.ok(records.some(({ headerOrder }) => headerOrder?.join() === 'b,2,b'))
   assert.ok(records.some((record) => record.text() === '{"id":18446744073709551615}'))
 })
 
@@ -274,6 +340,7 @@ test('a user with few rights gets the list, and the brokers refuse the rest', as
   const denied = { code: 'TOPIC_AUTHORIZATION_FAILED' }
   await rejects(ask('searchRecords', { ...usual, topic: 'seen' }), /needs READ/)
   await rejects(ask('topicDetail', { topic: 'hidden' }), denied)
+  await rejects(ask('emptyTopic', { topic: 'seen' }), /needs DELETE/)
   await rejects(ask('deleteTopic', { topic: 'seen' }), denied)
   const flags = { keepsPartitions: false, keepsTimestamps: false, onlyChecks: false }
   const records = [{ text: '{"value":"b"}' }]

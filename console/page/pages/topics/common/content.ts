@@ -1,5 +1,6 @@
 /** Converts between the bytes of a key, value or header and the texts that show them. */
-import { hasControlCharacter } from '../../../../model/records.ts'
+import { fromHex, readingOf, serialized, textIn, toHex } from '../../../../model/decoders.ts'
+import type { Decoder } from '../../../../model/records.ts'
 import { time } from '../../../common/format.ts'
 
 const dates = new Intl.DateTimeFormat('en-CA', { dateStyle: 'short' })
@@ -20,19 +21,6 @@ export function fromBase64(base64: string): Uint8Array<ArrayBuffer> {
 const toBase64 = (bytes: Uint8Array): string =>
   btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''))
 
-const toHex = (bytes: Uint8Array): string =>
-  Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join(' ')
-
-/** @returns undefined for binary data */
-export function textIn(bytes: Uint8Array): string | undefined {
-  try {
-    const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
-    return hasControlCharacter(text) ? undefined : text
-  } catch {
-    return undefined
-  }
-}
-
 const DUMP_WIDTH = 12
 
 /** Lines of position, hex digits and printable characters. */
@@ -51,28 +39,36 @@ export type Encoding = { subject?: string; version?: string; message?: string }
 
 /** A key, value or header in a form. With the form `schema`, its text is JSON. */
 export type Draft = {
-  form: 'text' | 'hex' | 'base64' | 'null' | 'schema'
+  form: Exclude<Decoder, 'auto'> | 'null'
   text: string
   encoding?: Encoding
-  /** The bytes, in base64, from which the JSON was decoded. The first edit drops them. */
+  /** The bytes, in base64, from which the text was decoded. The first edit drops them. */
   unedited?: string | null
 }
 
-export function draftOf(base64: string | null): Draft {
+/** Bytes that do not fit the decoder are drafted as text or hex. */
+export function draftOf(base64: string | null, decoder?: Decoder): Draft {
   if (base64 === null) return { form: 'null', text: '' }
+  if (decoder === 'base64') return { form: 'base64', text: base64 }
   const bytes = fromBase64(base64)
-  const text = textIn(bytes)
+  const reading = decoder && readingOf(bytes, decoder)
+  if (reading?.serializer) return { form: reading.serializer, text: reading.text, unedited: base64 }
+  const text = decoder === 'hex' ? undefined : textIn(bytes)
   return text === undefined ? { form: 'hex', text: toHex(bytes) } : { form: 'text', text }
 }
 
 /** @param what names the field in the error */
-export function base64Of({ form, text }: Draft, what: string): string | null {
+export function base64Of(
+  form: Exclude<Draft['form'], 'schema'>,
+  text: string,
+  what: string,
+): string | null {
   if (form === 'null') return null
-  if (form === 'text') return toBase64(new TextEncoder().encode(text))
+  if (form !== 'hex' && form !== 'base64') return toBase64(serialized(text, form, what))
   const digits = text.replace(/\s/g, '')
   if (form === 'base64') return digits
   if (digits.length % 2 === 1 || /[^\da-f]/i.test(digits)) {
     throw new Error(`${what} is not hex; write two digits for each byte, such as 00 ff`)
   }
-  return toBase64(Uint8Array.from(digits.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16)))
+  return toBase64(fromHex(digits))
 }

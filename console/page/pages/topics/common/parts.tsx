@@ -68,6 +68,19 @@ export function Choice<Value extends string>(props: ChoiceProps<Value>) {
   )
 }
 
+type ChipProps = { kind: 'filter' | 'column'; text: string; onRemove(): void }
+
+export const Chip = ({ kind, text, onRemove }: ChipProps) => (
+  <button
+    type="button"
+    class="topics-chip"
+    aria-label={`Remove the ${kind}: ${text}`}
+    onClick={onRemove}
+  >
+    <span class="ellipsis">{text}</span>×
+  </button>
+)
+
 type FormProps = {
   /** The title of the button that submits. */
   submit: string

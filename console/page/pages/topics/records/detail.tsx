@@ -1,9 +1,17 @@
 /** One record, complete. */
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { Outcome, Place, SchemaMark, WholeRecord } from '../../../../model/records.ts'
+import type {
+  Decoder,
+  Decoders,
+  Outcome,
+  Place,
+  SchemaMark,
+  WholeRecord,
+} from '../../../../model/records.ts'
 import { count, sentence } from '../../../common/format.ts'
 import { href, setQuery } from '../../../common/route.ts'
 import { useCall } from '../../../common/use-call.ts'
+import { CopyButton } from '../../../components/copy.tsx'
 import { Badge, Button, Card, Loaded, type Tone } from '../../../components/parts.tsx'
 import { keyOf } from '../common/address.ts'
 import { dateTime, draftOf } from '../common/content.ts'
@@ -55,7 +63,7 @@ function HeaderValue({ base64 }: { base64: string | null }) {
   return (
     <code>
       {form === 'hex' && <span class="topics-tag">hex</span>}
-      {text}
+      <span>{text}</span>
     </code>
   )
 }
@@ -102,25 +110,29 @@ const Origin = ({ format, id, place }: SchemaMark) => (
   </p>
 )
 
-type PartProps = { topic: string; record: WholeRecord; part: 'key' | 'value' }
+type PartProps = { topic: string; record: WholeRecord; part: 'key' | 'value'; decoder: Decoder }
 
-function Part({ topic, record, part }: PartProps) {
+function Part({ topic, record, part, decoder }: PartProps) {
   const title = part === 'key' ? 'Key' : 'Value'
   const base64 = record[part]
   const { mark, json, problem } = record.bySchema[part] ?? {}
   if (base64 !== null && (base64 !== '' || mark)) {
-    const fileName = `${topic}-${keyOf(record)}.${part}`
+    const decoded = json ?? record.decoded?.[part]
     return (
       <Viewer
+        key={decoder}
         title={title}
         base64={base64}
-        fileName={fileName}
-        decoded={json ?? record.decoded?.[part]}
+        fileName={`${topic}-${keyOf(record)}.${part}`}
+        decoded={decoded}
+        decoder={decoded ? 'schema' : decoder}
       >
         {mark && <Origin {...mark} />}
         {problem && (
           <p class="muted topics-origin">
-            {sentence(`It seems to name a schema, but was not decoded: ${problem}`)}
+            {sentence(
+              `It ${decoder === 'auto' ? 'seems to name a schema, but ' : ''}was not decoded: ${problem}`,
+            )}
           </p>
         )}
       </Viewer>
@@ -134,8 +146,10 @@ function Part({ topic, record, part }: PartProps) {
   )
 }
 
-export function RecordDetail({ topic, place }: { topic: string; place: Place }) {
-  const asked = useCall('readRecord', { topic, ...place })
+type Props = { topic: string; place: Place; decoders: Decoders }
+
+export function RecordDetail({ topic, place, decoders }: Props) {
+  const asked = useCall('readRecord', { topic, ...place, decoders })
   const [isSending, setSending] = useState(false)
   const panel = useRef<HTMLDivElement>(null)
   const record = asked.answer
@@ -147,6 +161,9 @@ export function RecordDetail({ topic, place }: { topic: string; place: Place }) 
   }, [record])
   const actions = (
     <>
+      {record?.isMarker === false && (
+        <CopyButton label="the record as JSON" text={() => record.line} />
+      )}
       {record?.decoded === null && (
         <Button isSmall onClick={() => setSending(true)}>
           Send again
@@ -164,8 +181,8 @@ export function RecordDetail({ topic, place }: { topic: string; place: Place }) 
           {(known) => (
             <div class="stack">
               <Facts record={known} />
-              <Part topic={topic} record={known} part="key" />
-              <Part topic={topic} record={known} part="value" />
+              <Part topic={topic} record={known} part="key" decoder={decoders.key} />
+              <Part topic={topic} record={known} part="value" decoder={decoders.value} />
               <Headers headers={known.headers} />
             </div>
           )}

@@ -1,7 +1,7 @@
 /** A key or value that the user writes as JSON, and that the server encodes by a subject. */
 
-import { indented } from '../../../../model/json-text.ts'
-import type { WholeRecord } from '../../../../model/records.ts'
+import { indentedText } from '../../../../model/json-text.ts'
+import type { Decoder, WholeRecord } from '../../../../model/records.ts'
 import { call } from '../../../common/source.ts'
 import { Field } from '../../../components/parts.tsx'
 import { base64Of, type Draft, draftOf, type Encoding } from '../common/content.ts'
@@ -9,19 +9,22 @@ import { base64Of, type Draft, draftOf, type Encoding } from '../common/content.
 type Part = 'key' | 'value'
 
 /** A decoded record is edited as JSON. With its schema in a header, only its bytes fit that header. */
-export function draftLikePart(record: WholeRecord, part: Part): Draft {
+export function draftLikePart(record: WholeRecord, part: Part, decoder: Decoder): Draft {
   const { mark, json } = record.bySchema[part] ?? {}
   const hasHeader = record.headers.some(({ name }) => name === `__${part}_schema_id`)
-  if (!mark?.place || json === undefined || hasHeader) return draftOf(record[part])
-  const text = Array.from(indented(json), (token) => token.space + token.text).join('')
+  if (!mark?.place || json === undefined || hasHeader) {
+    return draftOf(record[part], mark ? undefined : decoder)
+  }
+  const text = indentedText(json)
   const encoding = { subject: mark.place.subject, version: String(mark.place.version) }
   return { form: 'schema', text, encoding, unedited: record[part] }
 }
 
-export async function encoded(draft: Draft, part: Part, topic: string): Promise<string | null> {
+/** @param part `key`, `value`, or a header with its name */
+export async function encoded(draft: Draft, part: string, topic: string): Promise<string | null> {
   const { form, text: json, encoding = {}, unedited } = draft
-  if (form !== 'schema') return base64Of(draft, `The ${part}`)
   if (unedited) return unedited
+  if (form !== 'schema') return base64Of(form, json, `The ${part}`)
   const subject = encoding.subject?.trim() || `${topic}-${part}`
   const version = encoding.version ? Number(encoding.version) : undefined
   const message = encoding.message?.trim() || undefined

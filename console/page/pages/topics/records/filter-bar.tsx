@@ -10,7 +10,7 @@ import { parameter, setQuery } from '../../../common/route.ts'
 import { Button, Notice } from '../../../components/parts.tsx'
 import { filtersInAddress, setFilters } from '../common/address.ts'
 import { dateTime } from '../common/content.ts'
-import { Choice, Switch } from '../common/parts.tsx'
+import { Chip, Choice, Switch } from '../common/parts.tsx'
 
 const fields: [FilterField, string][] = [
   ['value', 'Value'],
@@ -176,15 +176,12 @@ export function FilterBar() {
       {filters.length > 0 && (
         <div class="row">
           {filters.map((filter, index) => (
-            <button
+            <Chip
               key={index}
-              type="button"
-              class="topics-chip"
-              aria-label={`Remove the filter: ${describe(filter)}`}
-              onClick={() => setFilters(filters.toSpliced(index, 1))}
-            >
-              <span class="ellipsis">{describe(filter)}</span>×
-            </button>
+              kind="filter"
+              text={describe(filter)}
+              onRemove={() => setFilters(filters.toSpliced(index, 1))}
+            />
           ))}
         </div>
       )}

@@ -1,15 +1,25 @@
 /** The records of a topic: the search, its results, and the chosen record beside them. */
 import { useState } from 'preact/hooks'
-import type { ListedRecord, Preview, SchemaMark, Search } from '../../../../model/records.ts'
-import { bytes, count, counted } from '../../../common/format.ts'
+import { decoderTitles } from '../../../../model/decoders.ts'
+import type {
+  Decoder,
+  FieldValues,
+  ListedRecord,
+  Preview,
+  SchemaMark,
+  Search,
+} from '../../../../model/records.ts'
+import { bytes, count, counted, NOTHING, sentence } from '../../../common/format.ts'
 import { parameter, setQuery } from '../../../common/route.ts'
 import { Button, Card, Notice, Problem } from '../../../components/parts.tsx'
 import { type Column, numeric, Table } from '../../../components/table.tsx'
 import { keyOf, placeInAddress, searchInAddress } from '../common/address.ts'
 import { dateTime } from '../common/content.ts'
+import { type Layout, titleOf, useLayout } from '../common/layout.ts'
 import { RecordDetail, Transaction } from './detail.tsx'
 import { ExportRecords } from './export.tsx'
 import { FilterBar } from './filter-bar.tsx'
+import { LayoutBar } from './layout-bar.tsx'
 import { type Searching, useSearch } from './searching.ts'
 
 function Mark({ format, id, place }: SchemaMark) {
@@ -21,24 +31,43 @@ function Mark({ format, id, place }: SchemaMark) {
   )
 }
 
-function Cell({ preview, ifNull }: { preview: Preview; ifNull: string }) {
+type CellProps = { preview: Preview; decoder: Decoder; ifNull: string }
+
+function Cell({ preview, decoder, ifNull }: CellProps) {
   if (preview === null) return <i class="muted">{ifNull}</i>
-  const { text, isBinary, isCut, mark } = preview
-  if (text === '') return <i class="muted">empty</i>
+  const { text, isBinary, isCut, mark, guess, problem } = preview
+  const shown = isBinary ? text.replace(/..(?=.)/g, '$& ') : text
   return (
-    <code>
-      {mark && <Mark {...mark} />}
-      {isBinary && <span class="topics-tag">hex</span>}
-      {isBinary ? text.replace(/../g, '$& ') : text}
-      {isCut && '…'}
-    </code>
+    <>
+      <code>
+        {problem && (
+          <span class="topics-tag is-bad" title={sentence(problem)}>
+            {decoder === 'schema' ? 'not decoded' : `not ${decoderTitles[decoder]}`}
+          </span>
+        )}
+        {mark && <Mark {...mark} />}
+        {guess && <span class="topics-tag">{decoderTitles[guess]}</span>}
+        {isBinary && <span class="topics-tag">hex</span>}
+        <span>{isCut ? `${shown}…` : shown}</span>
+      </code>
+      {text === '' && <i class="muted">empty</i>}
+    </>
   )
+}
+
+function FieldCell({ values = [] }: { values: FieldValues | undefined }) {
+  if (values === null) return <i class="muted">too large</i>
+  if (values.length === 0) return <span class="muted">{NOTHING}</span>
+  return values.map((value, at) => [
+    at > 0 && ', ',
+    value ? <code>{value}</code> : <i class="muted">{value === null ? 'null' : 'empty'}</i>,
+  ])
 }
 
 /** The date is hidden where the list is narrow. */
 function Time({ ms }: { ms: number }) {
   const text = dateTime(ms)
-  const at = text.indexOf(' ') + 1
+  const at = Math.max(0, text.indexOf(' '))
   return (
     <span class="muted">
       <span class="topics-date">{text.slice(0, at)}</span>
@@ -47,13 +76,22 @@ function Time({ ms }: { ms: number }) {
   )
 }
 
-const columns: Column<ListedRecord>[] = [
+const columnsOf = ({ decoders, columns }: Layout): Column<ListedRecord>[] => [
   { title: 'Time', cell: ({ timestamp }) => <Time ms={timestamp} /> },
   numeric('Partition', ({ partition }) => partition),
   numeric('Offset', ({ offset }) => offset),
   { title: 'Status', cell: (record) => <Transaction record={record} /> },
-  { title: 'Key', cell: ({ key }) => <Cell preview={key} ifNull="null" /> },
-  { title: 'Value', cell: ({ value }) => <Cell preview={value} ifNull="null (tombstone)" /> },
+  { title: 'Key', cell: ({ key }) => <Cell preview={key} decoder={decoders.key} ifNull="null" /> },
+  ...columns.map((column, at) => ({
+    title: titleOf(column),
+    cell: ({ fields }: ListedRecord) => <FieldCell values={fields[at]} />,
+  })),
+  {
+    title: 'Value',
+    cell: ({ value }) => (
+      <Cell preview={value} decoder={decoders.value} ifNull="null (tombstone)" />
+    ),
+  },
   numeric('Size', ({ value }) => value && bytes(value.bytes)),
 ]
 
@@ -102,7 +140,8 @@ function emptyText({ results, phase }: Searching, { filters }: Search): string {
 }
 
 export function Records({ topic, isInternal }: { topic: string; isInternal: boolean }) {
-  const search = searchInAddress(topic)
+  const layout = useLayout(topic)
+  const search = { ...searchInAddress(topic), ...layout }
   const isTailing = search.order === 'newest' && parameter('paused') === ''
   const searching = useSearch(search, isTailing)
   const [isExporting, setExporting] = useState(false)
@@ -130,6 +169,7 @@ export function Records({ topic, isInternal }: { topic: string; isInternal: bool
     >
       <Card title="Records" hint={hint} actions={actions} isFlush>
         <FilterBar />
+        <LayoutBar topic={topic} layout={layout} records={records} isInternal={isInternal} />
         <div class="topics-notices">
           <Problem error={searching.error.value} />
           {warnings.map((warning) => (
@@ -140,7 +180,7 @@ export function Records({ topic, isInternal }: { topic: string; isInternal: bool
         </div>
         <Table
           label="Records"
-          columns={columns}
+          columns={columnsOf(layout)}
           rows={records}
           keyOf={keyOf}
           visibleRows={14}
@@ -150,7 +190,9 @@ export function Records({ topic, isInternal }: { topic: string; isInternal: bool
         />
         <Progress searching={searching} search={search} />
       </Card>
-      {place && <RecordDetail key={keyOf(place)} topic={topic} place={place} />}
+      {place && (
+        <RecordDetail key={keyOf(place)} topic={topic} place={place} decoders={layout.decoders} />
+      )}
       {isExporting && <ExportRecords search={search} onClose={() => setExporting(false)} />}
     </div>
   )

@@ -1,29 +1,49 @@
 /** The form that produces a record, or sends one again. Bytes that the user does not edit stay exact. */
 import { useState } from 'preact/hooks'
-import type { Place, WholeRecord } from '../../../../model/records.ts'
+import { decoderNames, decoderTitles } from '../../../../model/decoders.ts'
+import type { Decoder, Decoders, Place, WholeRecord } from '../../../../model/records.ts'
 import { href } from '../../../common/route.ts'
 import { call } from '../../../common/source.ts'
 import { useAction, useCall } from '../../../common/use-call.ts'
 import { Button, Dialog, Field, Notice } from '../../../components/parts.tsx'
+import { hasHiddenCharacter } from '../../../components/user-text.tsx'
 import { keyOf } from '../common/address.ts'
-import { base64Of, type Draft, draftOf } from '../common/content.ts'
+import { type Draft, draftOf } from '../common/content.ts'
+import { layoutOf } from '../common/layout.ts'
 import { Choice, type Fields, Form } from '../common/parts.tsx'
 import { draftLikePart, EncodingInputs, encoded } from './encoding.tsx'
 
 type Header = { name: string; value: Draft }
 type RecordDraft = { key: Draft; value: Draft; headers: Header[] }
 
+const HIDDEN_SHOWN = 300
+
 const emptyText: Draft = { form: 'text', text: '' }
+
+const formOf = (decoder: Decoder): Draft['form'] => (decoder === 'auto' ? 'text' : decoder)
+
+const plainForms = decoderNames.flatMap((name) =>
+  name === 'auto' || name === 'schema' ? [] : [[name, decoderTitles[name]] as const],
+)
 
 type DraftProps = {
   label: string
   draft: Draft
   rows?: number
   offersSchema?: boolean
+  /** Gives its form to a null that the user types over. */
+  decoder?: Decoder
   onChange(draft: Draft): void
 }
 
-function DraftInput({ label, draft, rows = 1, offersSchema, onChange }: DraftProps) {
+function DraftInput({
+  label,
+  draft,
+  rows = 1,
+  offersSchema,
+  decoder = 'auto',
+  onChange,
+}: DraftProps) {
   const isNull = draft.form === 'null'
   const ofNull = label === 'Value' ? 'Tombstone' : 'Null'
   return (
@@ -38,7 +58,7 @@ function DraftInput({ label, draft, rows = 1, offersSchema, onChange }: DraftPro
         onInput={({ currentTarget }) =>
           onChange({
             ...draft,
-            form: isNull ? 'text' : draft.form,
+            form: isNull ? formOf(decoder) : draft.form,
             unedited: null,
             text: currentTarget.value,
           })
@@ -48,14 +68,18 @@ function DraftInput({ label, draft, rows = 1, offersSchema, onChange }: DraftPro
         label={`Form of ${label.toLowerCase()}`}
         value={draft.form}
         options={[
-          ['text', 'Text'],
-          ['hex', 'Hex'],
-          ['base64', 'Base64'],
-          ...(offersSchema ? [['schema', 'By schema'] as const] : []),
+          ...plainForms,
+          ...(offersSchema || draft.form === 'schema' ? [['schema', 'By schema'] as const] : []),
           ['null', ofNull],
         ]}
-        onChange={(form) => onChange({ ...draft, form })}
+        onChange={(form) => onChange({ ...draft, form, unedited: null })}
       />
+      {!isNull && hasHiddenCharacter(draft.text) && (
+        <p class="muted topics-origin">
+          With its hidden characters: <code>{draft.text.slice(0, HIDDEN_SHOWN)}</code>
+          {draft.text.length > HIDDEN_SHOWN && '…'}
+        </p>
+      )}
     </div>
   )
 }
@@ -119,7 +143,7 @@ function HeaderInputs({ headers, onChange }: { headers: Header[]; onChange(all: 
 async function lineOf({ key, value, headers }: RecordDraft, topic: string, partition: string) {
   const byName = new Map<string, (string | null)[]>()
   for (const header of headers) {
-    const content = base64Of(header.value, `The header ${header.name}`)
+    const content = await encoded(header.value, `header ${header.name}`, topic)
     byName.set(header.name, [...(byName.get(header.name) ?? []), content])
   }
   return JSON.stringify({
@@ -131,9 +155,9 @@ async function lineOf({ key, value, headers }: RecordDraft, topic: string, parti
   })
 }
 
-const draftLike = (record: WholeRecord | undefined): RecordDraft => ({
-  key: record ? draftLikePart(record, 'key') : draftOf(null),
-  value: record ? draftLikePart(record, 'value') : emptyText,
+const draftLike = (record: WholeRecord | undefined, { key, value }: Decoders): RecordDraft => ({
+  key: record ? draftLikePart(record, 'key', key) : draftOf(null),
+  value: record ? draftLikePart(record, 'value', value) : { form: formOf(value), text: '' },
   headers: record?.headers.map(({ name, value }) => ({ name, value: draftOf(value) })) ?? [],
 })
 
@@ -164,7 +188,8 @@ function Destination({ topic, onChange }: { topic: string; onChange(topic: strin
 type Props = { topic: string; like?: WholeRecord | undefined; onClose(): void }
 
 export function SendRecord({ topic, like, onClose }: Props) {
-  const [draft, setDraft] = useState(() => draftLike(like))
+  const { decoders } = layoutOf(topic)
+  const [draft, setDraft] = useState(() => draftLike(like, decoders))
   const [sent, setSent] = useState<Place & { topic: string }>()
   const [typed, setTyped] = useState(topic)
   const target = typed.trim()
@@ -186,10 +211,17 @@ export function SendRecord({ topic, like, onClose }: Props) {
     <Dialog title={like ? 'Send the record again' : 'Produce a record'} onClose={onClose}>
       <Form submit="Send" action={send}>
         <Destination topic={typed} onChange={setTyped} />
-        <PartInput {...shared} label="Key" draft={draft.key} onChange={(key) => change({ key })} />
+        <PartInput
+          {...shared}
+          label="Key"
+          decoder={decoders.key}
+          draft={draft.key}
+          onChange={(key) => change({ key })}
+        />
         <PartInput
           {...shared}
           label="Value"
+          decoder={decoders.value}
           rows={7}
           draft={draft.value}
           onChange={(value) => change({ value })}

@@ -1,16 +1,17 @@
-/** Shows a key or value as JSON, text or hex. */
+/** Shows a key or value by its decoder, or as JSON, text or hex. */
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import { indented, isJson } from '../../../../model/json-text.ts'
+import { decoderTitles, readingOf, textIn, toHex } from '../../../../model/decoders.ts'
+import { indented, indentedText, isJson } from '../../../../model/json-text.ts'
+import type { Decoder } from '../../../../model/records.ts'
 import { bytes as size } from '../../../common/format.ts'
-import { Button } from '../../../components/parts.tsx'
-import { fromBase64, hexDump, textIn } from '../common/content.ts'
+import { CopyButton } from '../../../components/copy.tsx'
+import { Button, Notice } from '../../../components/parts.tsx'
+import { fromBase64, hexDump } from '../common/content.ts'
 import { download } from '../common/parts.tsx'
 
 /** More is shown on demand, and without colours. */
 const SHOWN_BYTES = 20_000
-
-type View = 'JSON' | 'Text' | 'Hex'
 
 function coloured(json: string): ComponentChildren {
   const tokens = [...indented(json)]
@@ -21,11 +22,51 @@ function coloured(json: string): ComponentChildren {
   })
 }
 
-function rendered(view: View, bytes: Uint8Array, json: string, limit: number): ComponentChildren {
-  if (view === 'Hex') return hexDump(bytes.subarray(0, limit))
-  if (view === 'Text') return new TextDecoder().decode(bytes.subarray(0, limit))
-  if (json.length <= SHOWN_BYTES) return coloured(json)
-  return Array.from(indented(json.slice(0, limit)), ({ space, text }) => space + text).join('')
+/** One way to show the bytes. `whole` is the text that Copy gives. */
+type View = {
+  name: string
+  length: number
+  whole(): string
+  shown(limit: number): ComponentChildren
+}
+
+const asText = (name: string, text: string): View => ({
+  name,
+  length: text.length,
+  whole: () => text,
+  shown: (limit) => text.slice(0, limit),
+})
+
+const asJson = (json: string): View => ({
+  ...asText('JSON', json),
+  shown: (limit) =>
+    json.length <= SHOWN_BYTES ? coloured(json) : indentedText(json.slice(0, limit)),
+})
+
+/** The first view is that of the decoder. */
+function viewsOf({ base64, decoded, decoder }: Pick<Props, 'base64' | 'decoded' | 'decoder'>) {
+  const bytes = fromBase64(base64)
+  const { serializer, text: read = '', problem } = readingOf(bytes, decoder) ?? {}
+  const text = textIn(bytes)
+  const hex: View = {
+    name: 'Hex',
+    length: bytes.length,
+    whole: () => toHex(bytes, ''),
+    shown: (limit) => hexDump(bytes.subarray(0, limit)),
+  }
+  const lenient = asText(
+    'Text',
+    text ?? new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes),
+  )
+  const json = decoded ?? (serializer === 'json' || isJson(text ?? '') ? read || text : undefined)
+  const usual = [
+    ...(json ? [asJson(json)] : []),
+    ...(text === undefined ? [hex, lenient] : [lenient, hex]),
+  ]
+  const name = decoderTitles[serializer ?? decoder]
+  const own = serializer ? asText(name, read) : decoder === 'base64' && asText(name, base64)
+  const first = usual.find((view) => view.name === name) ?? (own || usual[0] || hex)
+  return { bytes, problem, first, views: [...new Set([first, ...usual])] }
 }
 
 type Props = {
@@ -33,42 +74,49 @@ type Props = {
   base64: string
   /** The JSON of a record that has a schema, or that Kafka itself has written. */
   decoded: string | null | undefined
+  decoder: Decoder
   fileName: string
   /** Stands between the title and the content. */
   children?: ComponentChildren
 }
 
-export function Viewer({ title, base64, decoded, fileName, children }: Props) {
-  const { bytes, json, views } = useMemo(() => {
-    const bytes = fromBase64(base64)
-    const text = textIn(bytes)
-    const json = decoded ?? (text !== undefined && isJson(text) ? text : '')
-    const plain: View[] = text === undefined ? ['Hex', 'Text'] : ['Text', 'Hex']
-    return { bytes, json, views: json === '' ? plain : (['JSON', ...plain] satisfies View[]) }
-  }, [base64, decoded])
-  const [view, setView] = useState(views[0] ?? 'Hex')
+export function Viewer({ title, base64, decoded, decoder, fileName, children }: Props) {
+  const { bytes, problem, first, views } = useMemo(
+    () => viewsOf({ base64, decoded, decoder }),
+    [base64, decoded, decoder],
+  )
+  const [chosen, setChosen] = useState<string>()
+  const view = views.find(({ name }) => name === chosen) ?? first
   const [limit, setLimit] = useState(SHOWN_BYTES)
-  const content = useMemo(() => rendered(view, bytes, json, limit), [view, bytes, json, limit])
+  const content = useMemo(() => view.shown(limit), [view, limit])
+  const classes = `fields mono ${view.name === 'Hex' ? 'topics-hex' : ''}`
   return (
     <div class="stack topics-part">
       <div class="row">
         <h3>{title}</h3>
         <span class="muted">{size(bytes.length)}</span>
-        {views.map((each) => (
-          <Button key={each} isSmall aria-pressed={each === view} onClick={() => setView(each)}>
-            {each}
+        {views.map(({ name }) => (
+          <Button
+            key={name}
+            isSmall
+            aria-pressed={name === view.name}
+            onClick={() => setChosen(name)}
+          >
+            {name}
           </Button>
         ))}
+        <CopyButton label={`the ${title.toLowerCase()}`} text={view.whole} />
         <Button isSmall onClick={() => download(fileName, [bytes])}>
           Save
         </Button>
       </div>
+      {problem && <Notice tone="pending">These bytes do not fit: {problem}.</Notice>}
       {children}
       {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
-      <figure class={`fields mono topics-${view.toLowerCase()}`} aria-label={title} tabIndex={0}>
+      <figure class={classes} aria-label={title} tabIndex={0}>
         {content}
       </figure>
-      {(view === 'JSON' ? json : bytes).length > limit && (
+      {view.length > limit && (
         <Button isSmall onClick={() => setLimit(Number.POSITIVE_INFINITY)}>
           Show all {size(bytes.length)}
         </Button>
