@@ -59,7 +59,7 @@ test('samsa replay opens at the failure, and the pages follow the time in both d
   await page.getByRole('alert').getByText(`scenario: ${RULE}`).waitFor()
   await assertAccessible(page)
   assert.is(await bar.getByRole('button', { name: 'Back to live' }).count(), 0)
-  assert.is(await page.getByRole('link', { name: 'Schemas' }).count(), 0)
+  assert.is(await page.getByRole('link', { name: /^(Schemas|Access|Brokers)$/ }).count(), 0)
 
   const killed = `Node ${leaders[0]} is killed.`
   await page.getByRole('table', { name: 'Faults and restarts' }).getByText(killed).click()
@@ -106,7 +106,7 @@ test('a live console refuses a wrong file, replays a dropped one, and goes back 
   )
   await page.getByText('Drop the trace').dispatchEvent('drop', { dataTransfer })
   await barOf(page).waitFor()
-  assert.is(await page.getByRole('link', { name: 'Schemas' }).count(), 0)
+  assert.is(await page.getByRole('link', { name: /^(Schemas|Access|Brokers)$/ }).count(), 0)
   await goTo(page, 'Cluster')
   await showsLeader(page, leaders[1])
   await barOf(page).getByRole('button', { name: 'Back to live' }).click()
