@@ -75,6 +75,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/actors/quorum/real-disk.test.ts': { needs: 'waits', seconds: 5 },
   'tests/unit/actors/security/stores.test.ts': { seconds: 10 },
   'tests/unit/actors/share-partition/new-leader.test.ts': { needs: 'waits', seconds: 5 },
+  'tests/unit/console/administration.test.ts': { seconds: 5 },
   'tests/unit/runtime/advice/configuration.test.ts': { needs: 'waits', seconds: 5 },
   'tests/unit/runtime/advice/embedded.test.ts': { needs: 'waits', seconds: 20 },
   'tests/unit/runtime/advice/processes.test.ts': { seconds: 15 },
