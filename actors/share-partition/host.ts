@@ -103,6 +103,7 @@ function load(
     wake: deferred(() => review(share), halt),
     leaderEpoch: replica.context.leaderEpoch,
     flight: restored(0, []),
+    resetTo: undefined,
     lockTimer: undefined,
     isArchiving: false,
     failure: undefined,
@@ -139,6 +140,7 @@ async function reset(share: SharePartition, stateEpoch: number): Promise<SharePa
     nowMs: dataClock.now(),
   })
   share.flight = restored(startOffset, [])
+  share.resetTo = startOffset
   // By the missing count, the coordinator knows that nothing was acknowledged yet.
   const state = { startOffset, deliveryCompleteCount: UNKNOWN, stateBatches: [] }
   await persister.write(key, { stateEpoch, leaderEpoch, ...state })

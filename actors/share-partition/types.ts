@@ -41,6 +41,8 @@ export type SharePartition = {
   readonly wake: () => void
   leaderEpoch: number
   flight: InFlight
+  /** The offset that `share.auto.offset.reset` has chosen, if that happened at this leader. */
+  resetTo: number | undefined
   /** One timer serves all locks. It may be due before the first of them ends. */
   lockTimer: { timer: Timer; dueMs: number } | undefined
   isArchiving: boolean

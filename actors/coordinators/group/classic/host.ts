@@ -79,6 +79,7 @@ export function hostGroups(ports: Common): Environment {
         'group member removed: no heartbeat within its session timeout',
       )
       env.evict(scope, member)
+      env.onEviction?.({ groupId, member, missed: 'session', timeoutMs: member.sessionTimeoutMs })
       env.sendEvent(scope, { type: 'sessionExpired', roster: rosterOf(group) })
     },
     promiseExpired(group) {

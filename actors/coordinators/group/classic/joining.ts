@@ -16,6 +16,7 @@ import {
   updateSettings,
 } from './members.ts'
 import { groupRecord } from './records.ts'
+import { dropLate } from './syncing.ts'
 
 export function takeJoin(env: Environment, { group }: GroupScope, call: JoinCall): void {
   const member = memberOf(env, group, call)
@@ -127,7 +128,7 @@ export function answerJoins(env: Environment, { group }: GroupScope, generationI
 
 export function dropUnjoined(env: Environment, scope: GroupScope): void {
   for (const member of [...scope.group.members.values()]) {
-    if (member.join === null && member.groupInstanceId === null) env.evict(scope, member)
+    if (member.join === null && member.groupInstanceId === null) dropLate(env, scope, member)
   }
 }
 

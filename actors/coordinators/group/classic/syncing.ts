@@ -69,8 +69,15 @@ function settleSync(env: Environment, group: Group, member: Member, outcome: Syn
 
 export function dropUnsynced(env: Environment, scope: GroupScope): void {
   for (const member of [...scope.group.members.values()]) {
-    if (!member.synced) env.evict(scope, member)
+    if (!member.synced) dropLate(env, scope, member)
   }
+}
+
+/** Removes a member that has missed the rebalance timeout. */
+export function dropLate(env: Environment, scope: GroupScope, member: Member): void {
+  const { groupId } = scope.group
+  env.evict(scope, member)
+  env.onEviction?.({ groupId, member, missed: 'rebalance', timeoutMs: member.rebalanceTimeoutMs })
 }
 
 /** The last member left. The new generation is stored, but no client waits for it. */

@@ -8,12 +8,21 @@ import type { Persister } from '../../share-state/types.ts'
 import type { GroupKind } from './group-kind.ts'
 import type { Group, Shard } from './shard.ts'
 
+/** The coordinator has removed a member that missed a deadline. */
+export type Eviction = {
+  groupId: string
+  member: { memberId: string; clientId: string; clientHost: string }
+  missed: 'session' | 'rebalance'
+  timeoutMs: number
+}
+
 export type CoordinatorPorts = NodePorts<
   'nodeId' | 'config' | 'clock' | 'random' | 'log' | 'image' | 'halt' | 'transitions'
 > & {
   replicas: ReplicaManager
   /** Reaches the state of share groups. */
   persister: Pick<Persister, 'initialize' | 'delete'>
+  onEviction?(eviction: Eviction): void
 }
 
 export type Environment = CoordinatorPorts & {

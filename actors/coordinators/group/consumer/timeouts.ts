@@ -1,5 +1,6 @@
 /** Removes members that send no heartbeats, or that hold up a rebalance. */
 import { changeInBackground } from '../common/change.ts'
+import type { Eviction } from '../common/environment.ts'
 import { type GroupScope, isServed, type Member } from './group.ts'
 import { removeMembers } from './membership.ts'
 
@@ -12,7 +13,8 @@ export function renewSession(
     env.groupConfig(group.groupId).int('consumer.session.timeout.ms')
   group.sessions.set(memberId, ms, () =>
     expire({ env, shard, group }, memberId, {
-      why: 'no heartbeat within its session timeout',
+      missed: 'session',
+      timeoutMs: ms,
       isStillLate: () => !group.sessions.has(memberId),
     }),
   )
@@ -21,10 +23,12 @@ export function renewSession(
 /** The member must now revoke its partitions or, if it is a classic one, join or sync. */
 export function startRebalanceTimeout({ env, shard, group }: GroupScope, member: Member): void {
   const { memberId } = member
-  group.rebalances.set(memberId, Math.max(0, member.settings.rebalanceTimeoutMs), () => {
+  const timeoutMs = Math.max(0, member.settings.rebalanceTimeoutMs)
+  group.rebalances.set(memberId, timeoutMs, () => {
     const late = group.members.get(memberId)
     expire({ env, shard, group }, memberId, {
-      why: 'no progress within its rebalance timeout',
+      missed: 'rebalance',
+      timeoutMs,
       isStillLate: () => group.members.get(memberId) === late,
     })
   })
@@ -38,10 +42,15 @@ export function startTimeouts(scope: GroupScope): void {
   }
 }
 
+const reasons = {
+  session: 'no heartbeat within its session timeout',
+  rebalance: 'no progress within its rebalance timeout',
+}
+
 function expire(
   scope: GroupScope,
   memberId: string,
-  { why, isStillLate }: { why: string; isStillLate: () => boolean },
+  { isStillLate, ...deadline }: Pick<Eviction, 'missed' | 'timeoutMs'> & { isStillLate(): boolean },
 ): void {
   const { env, shard, group } = scope
   const { groupId } = group
@@ -49,6 +58,10 @@ function expire(
     const member = group.members.get(memberId)
     if (member === undefined || !isServed(scope) || !isStillLate()) return
     removeMembers({ ...scope, c }, [member])
-    c.afterwards(() => env.log.info({ groupId, memberId }, `group member removed: ${why}`))
+    c.afterwards(() => {
+      const { clientId, clientHost } = member.settings
+      env.log.info({ groupId, memberId }, `group member removed: ${reasons[deadline.missed]}`)
+      env.onEviction?.({ groupId, member: { memberId, clientId, clientHost }, ...deadline })
+    })
   })
 }

@@ -170,10 +170,14 @@ export function renewSession(scope: GroupScope, member: Member): void {
   const { env, shard, group } = scope
   const { groupId } = group
   const { memberId } = member
-  group.sessions.set(memberId, env.groupConfig(groupId).int('share.session.timeout.ms'), () => {
+  const timeoutMs = env.groupConfig(groupId).int('share.session.timeout.ms')
+  group.sessions.set(memberId, timeoutMs, () => {
     env.log.info({ groupId, memberId }, 'the session of a share group member has expired')
     changeInBackground(env, { shard, groupId }, (c) => {
-      if (group.members.has(memberId) && !group.sessions.has(memberId)) remove(scope, c, memberId)
+      if (!group.members.has(memberId) || group.sessions.has(memberId)) return
+      remove(scope, c, memberId)
+      const late = { ...member.subscription, memberId }
+      c.afterwards(() => env.onEviction?.({ groupId, member: late, missed: 'session', timeoutMs }))
     })
   })
 }

@@ -7,6 +7,7 @@ import { consumerMember, type MemberState } from '../../../../machines/consumer-
 import { refuse } from '../../../../transport/protocol/errors.ts'
 import { decide } from '../../../hosting/decide.ts'
 import { changeInBackground } from '../common/change.ts'
+import type { Eviction } from '../common/environment.ts'
 import { existingMember } from '../common/member-epochs.ts'
 import { dropPlan } from '../common/planning.ts'
 import {
@@ -167,6 +168,19 @@ export function removeMember(changing: GroupChange, member: Member, reason: stri
   c.afterwards(() => env.log.info({ groupId: group.groupId, memberId, reason }, 'member removed'))
 }
 
+const reasons = { session: 'its session timed out', rebalance: 'it did not stop its tasks in time' }
+
+function evict(
+  changing: GroupChange,
+  member: Member,
+  deadline: Pick<Eviction, 'missed' | 'timeoutMs'>,
+): void {
+  const { env, group, c } = changing
+  const late = { ...member.metadata, memberId: member.memberId }
+  removeMember(changing, member, reasons[deadline.missed])
+  c.afterwards(() => env.onEviction?.({ groupId: group.groupId, member: late, ...deadline }))
+}
+
 function forget(changing: GroupChange, member: Member): void {
   const { group, c } = changing
   const { memberId } = member
@@ -183,10 +197,11 @@ function forget(changing: GroupChange, member: Member): void {
 export function renewSession({ env, shard, group }: GroupScope, member: Member): void {
   const { groupId, sessions } = group
   const { memberId } = member
-  sessions.set(memberId, env.groupConfig(groupId).int('streams.session.timeout.ms'), () =>
+  const timeoutMs = env.groupConfig(groupId).int('streams.session.timeout.ms')
+  sessions.set(memberId, timeoutMs, () =>
     changeInBackground(env, { shard, groupId }, (c) => {
       if (group.members.get(memberId) !== member || sessions.has(memberId)) return
-      removeMember({ env, shard, group, c }, member, 'its session timed out')
+      evict({ env, shard, group, c }, member, { missed: 'session', timeoutMs })
     }),
   )
 }
@@ -196,10 +211,11 @@ export function watchRevocation({ env, shard, group }: GroupScope, member: Membe
   const { memberId, revoking } = member
   revocations.end(memberId)
   if (revoking.size === 0) return
-  revocations.set(memberId, member.metadata.rebalanceTimeoutMs, () =>
+  const timeoutMs = member.metadata.rebalanceTimeoutMs
+  revocations.set(memberId, timeoutMs, () =>
     changeInBackground(env, { shard, groupId }, (c) => {
       if (member.revoking !== revoking) return
-      removeMember({ env, shard, group, c }, member, 'it did not stop its tasks in time')
+      evict({ env, shard, group, c }, member, { missed: 'rebalance', timeoutMs })
     }),
   )
 }
