@@ -13,7 +13,11 @@ import { type BuildOptions, build, type OnResolveArgs, type Plugin } from 'esbui
 export type Parts = Record<string, string[]>
 
 const libraryParts: Parts = {
-  console: ['./testkit/cluster/console.ts', './runtime/observe/own-node.ts'],
+  console: [
+    './testkit/cluster/console.ts',
+    './runtime/observe/own-node.ts',
+    './runtime/diagnosis/serve.ts',
+  ],
   registry: ['./testkit/cluster/registry.ts'],
   migration: ['./runtime/node/migration/migration.ts'],
   avro: ['./runtime/schemas/avro/avro-schema.ts'],

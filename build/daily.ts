@@ -19,6 +19,7 @@ const parts: Parts = {
     'profiles',
     'completion/scripts',
   ),
+  'daily-diagnosis': inDaily('diagnosis'),
   'daily-schemas': inDaily('schemas', 'encoding', 'decoding'),
 }
 

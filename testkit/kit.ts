@@ -10,6 +10,7 @@ import type { MetadataImage } from '../actors/metadata/image.ts'
 import type { Clock } from '../actors/ports/clock.ts'
 import type { Logger } from '../actors/ports/logger.ts'
 import { asNode } from '../actors/requests/node-caller.ts'
+import type { Requester } from '../actors/security/authorizer/rights.ts'
 import { type Client, type ClientOptions, openClient } from '../runtime/client/client.ts'
 import type { World } from '../runtime/node/world.ts'
 import { CONSOLE_CLIENT_ID, KIT_CLIENT_PREFIX } from '../runtime/observe/common/console-client.ts'
@@ -126,6 +127,11 @@ export function createKit({ world, timers, network, log, chance, ...cluster }: P
   const whyUnavailable = (id: number) =>
     running().includes(id) ? ports.whyUnreachable(id) : 'is dead'
   const registry = () => kit.registry
+  async function diagnose(group: string, user: Requester) {
+    const { answerLocally } = await import('../runtime/diagnosis/serve.ts')
+    const isFrozen = (id: number) => ports.ofNode(id).isFrozen()
+    return answerLocally({ nodes: view.nodes, isFrozen }, group, user)
+  }
 
   const kit: Kit = {
     world: { ...world, clock: timers },
@@ -139,6 +145,7 @@ export function createKit({ world, timers, network, log, chance, ...cluster }: P
         observe(parts) {
           observed.set(id, parts)
           if (parts.broker) parts.broker.host.registryUrl = () => kit.registry?.toldUrl
+          if (parts.broker) parts.broker.host.diagnoseGroup = diagnose
           kit.starts.report(parts)
         },
         report,
@@ -155,7 +162,10 @@ export function createKit({ world, timers, network, log, chance, ...cluster }: P
     mayFail: new Set(),
     writeMetadata: metadataWriter({ nodes: observed, running, lifetime }),
     voters: createVoters({ nodes: observed, canTalk: network.canTalk, lifetime }),
-    until: createUntil({ client, image: view.image, registry, running, whyUnavailable }, lifetime),
+    until: createUntil(
+      { client, image: view.image, registry, running, whyUnavailable, diagnose },
+      lifetime,
+    ),
     closed,
     checkOpen,
     close() {

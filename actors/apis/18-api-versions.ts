@@ -50,7 +50,8 @@ export type ExpectedNode = { clusterId: string; nodeId: number }
 type Answer = Response<typeof ApiVersions>
 
 const PRODUCE_KEY = 0
-const FIRST_OWN_KEY = 10_000
+/** Kafka has no API from this key on. */
+export const FIRST_OWN_KEY = 10_000
 const clientSoftware = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/
 
 /**

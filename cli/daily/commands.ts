@@ -239,12 +239,17 @@ function addGroups(program: Command, shared: Shared): void {
   const command = connecting(program.command('groups'))
     .description('list and describe consumer groups, reset their offsets, delete them')
     .argument('[names...]', 'groups to describe, also as patterns such as "bill*"; none: a list')
+    .option(
+      '--watch <seconds>',
+      'how long to watch a group whose offsets stand still; default: 12, with --json 0',
+      count(0, 3_600),
+    )
     .addHelpText(
       'after',
       `
 Examples:
   $ samsa groups                                    a list
-  $ samsa groups billing                            members, partitions and lag
+  $ samsa groups billing                            members, lag, and why it stands still
   $ samsa groups reset billing --to beginning
   $ samsa groups reset billing --to 2h --topic orders --dry-run
   $ samsa groups delete billing`,

@@ -3,14 +3,18 @@
 import type { Client } from '../../runtime/client/client.ts'
 import { moveGroup } from '../../runtime/client/committed.ts'
 import { unlessCode } from '../../runtime/client/failures.ts'
-import { describeGroup, type GroupDescription } from '../../runtime/client/group-members.ts'
+import {
+  describeGroup,
+  type GroupDescription,
+  withSortedMembers,
+} from '../../runtime/client/group-members.ts'
 import { deleteGroup, type GroupListing, listGroups } from '../../runtime/client/groups.ts'
 import { type GroupLag, groupLag } from '../../runtime/client/lag.ts'
 import { type Move, offsetsAfter, planMoves } from '../../runtime/client/moves.ts'
 import { printable } from '../../runtime/system/printable.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { lagSummary, lagTable } from './lag-table.ts'
-import { chosenItems } from './names.ts'
+import { chosenItems, isPattern } from './names.ts'
 import { checkReached, fromOf } from './position.ts'
 import { counted, lines, table } from './table.ts'
 import { type CommonOptions, show, withClient } from './with-client.ts'
@@ -56,18 +60,67 @@ function detailed(description: GroupLag): string {
   return parts.join('\n')
 }
 
+export type GroupsOptions = CommonOptions & { watch?: number }
+
+/** A little longer than the brokers need to tell that a member does not fetch. */
+const WATCH_SECONDS = 12
+
+const described = async (client: Client, { group, type }: GroupListing) =>
+  withSortedMembers(await describeGroup(client, group, type))
+
+async function list(client: Client, options: GroupsOptions): Promise<void> {
+  const all = await ofEach(await listGroups(client), (group) => described(client, group))
+  show(options, all, () => listed(all))
+  if (options.json || all.length === 0) return
+  const { stallLines } = await import('./diagnosis.ts')
+  const stalls = await stallLines(
+    client,
+    all.map(({ group }) => group),
+  )
+  if (stalls.length > 0) console.log(`\n${stalls.join('\n')}`)
+}
+
+async function describe(client: Client, names: string[], options: GroupsOptions): Promise<void> {
+  const { diagnoseAll, diagnosisText, whyUnlisted } = await import('./diagnosis.ts')
+  const listings = await listGroups(client)
+  const unlisted = names.find(
+    (name) => !isPattern(name) && listings.every((it) => it.group !== name),
+  )
+  const why = unlisted === undefined ? undefined : await whyUnlisted(client, unlisted)
+  if (why !== undefined) throw new UserError(printable(`group ${unlisted} is not listed. ${why}`))
+  const found = chosenItems(names, listings, ({ group }) => group, kind)
+  const { json, watch = json ? 0 : WATCH_SECONDS } = options
+  const told = await diagnoseAll(
+    client,
+    found.map(({ group }) => group),
+    {
+      watchMs: 1_000 * watch,
+      onWatch(open) {
+        if (!process.stderr.isTTY) return
+        const which = open.length === 1 ? open[0] : counted(open.length, 'group')
+        console.error(
+          printable(`watching ${which} for up to ${watch} s; --watch 0 answers at once`),
+        )
+      },
+    },
+  )
+  const all = await ofEach(found, async (listing) => ({
+    ...(await groupLag(client, await described(client, listing))),
+    diagnosis: told.get(listing.group) ?? null,
+  }))
+  const textOf = (one: (typeof all)[number]) =>
+    [detailed(one), ...(one.diagnosis ? [diagnosisText(one.diagnosis)] : [])].join('\n')
+  show(options, all, () => all.map(textOf).join('\n\n'))
+}
+
 /** Without names, lists the groups; with names, describes them. */
-export const groups = (names: string[], options: CommonOptions): Promise<void> =>
-  withClient(options, async (client) => {
-    const found = await namedGroups(client, names)
-    const describe = ({ group, type }: GroupListing) => describeGroup(client, group, type)
-    if (names.length === 0) {
-      const all = await ofEach(found, describe)
-      return show(options, all, () => listed(all))
-    }
-    const all = await ofEach(found, async (group) => groupLag(client, await describe(group)))
-    show(options, all, () => all.map(detailed).join('\n\n'))
-  })
+export async function groups(names: string[], options: GroupsOptions): Promise<void> {
+  if (names.length === 0 && options.watch !== undefined)
+    throw new UserError('--watch goes with the names of groups; name one, or "*" for all')
+  await withClient(options, (client) =>
+    names.length === 0 ? list(client, options) : describe(client, names, options),
+  )
+}
 
 type ResetOptions = CommonOptions & {
   to: string

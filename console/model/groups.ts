@@ -1,19 +1,30 @@
 /** The calls of the page Groups. */
 import { totalOf } from '../../actors/common/lists.ts'
 import type { Member } from '../../runtime/client/descriptions.ts'
+import type { Diagnosis } from '../../runtime/observe/model/diagnosis.ts'
 import type { GroupKind, TopicPartition } from '../../runtime/observe/model/groups.ts'
 
 export const groupKinds = ['classic', 'consumer', 'share', 'streams'] as const
 
 export const GROUPS_PER_PAGE = 25
 
+export const SORTED_BY_LAG_MAX = 2_000
+
+export const groupOrders = ['lag', 'name'] as const
+
 /** The state of a group that does not exist because its clients are refused. */
 export const REFUSED = 'Refused'
 
 export type GroupName = { group: string; type: GroupKind }
 
-/** `type` is null if the group does not exist. */
-export type ListedGroup = { group: string; type: GroupKind | null; state: string }
+export type ListedGroup = {
+  group: string
+  /** Null if the group does not exist. */
+  type: GroupKind | null
+  state: string
+  /** Only in a list that is sorted by it. */
+  lag?: number | null
+}
 
 export type GroupFilter = {
   /** A part of the group id, in any case. */
@@ -23,6 +34,8 @@ export type GroupFilter = {
   state: string
   /** Counts from 0. */
   page: number
+  /** Absent: by name. */
+  order?: (typeof groupOrders)[number] | undefined
 }
 
 export type GroupList = {
@@ -36,21 +49,25 @@ export type GroupList = {
   silent: number[]
 }
 
+export function matchingGroups(all: readonly ListedGroup[], filter: GroupFilter): ListedGroup[] {
+  const text = filter.text.toLowerCase()
+  return all.filter(
+    ({ group, type, state }) =>
+      (filter.type === '' || type === filter.type) &&
+      (filter.state === '' || state === filter.state) &&
+      group.toLowerCase().includes(text),
+  )
+}
+
 export function selectGroups(
   all: readonly ListedGroup[],
   filter: GroupFilter,
 ): Omit<GroupList, 'silent'> {
   const states = new Map<string, number>()
   for (const { state } of all) states.set(state, (states.get(state) ?? 0) + 1)
-  const text = filter.text.toLowerCase()
-  const matching = all
-    .filter(
-      ({ group, type, state }) =>
-        (filter.type === '' || type === filter.type) &&
-        (filter.state === '' || state === filter.state) &&
-        group.toLowerCase().includes(text),
-    )
-    .sort((a, b) => (a.group < b.group ? -1 : 1))
+  const matching = matchingGroups(all, filter).sort(
+    (a, b) => (b.lag ?? -1) - (a.lag ?? -1) || (a.group < b.group ? -1 : 1),
+  )
   const page = Math.min(filter.page, Math.max(0, Math.ceil(matching.length / GROUPS_PER_PAGE) - 1))
   const groups = matching.slice(page * GROUPS_PER_PAGE, (page + 1) * GROUPS_PER_PAGE)
   return { states: [...states].sort(), matching: matching.length, page, groups }
@@ -90,65 +107,7 @@ export type GroupDetail = GroupName & {
 export const totalLag = (partitions: readonly PartitionProgress[]): number | null =>
   partitions.length === 0 ? null : totalOf(partitions.map(({ lag }) => lag))
 
-export type Cause =
-  | 'coordinator'
-  | 'denial'
-  | 'joinRefused'
-  | 'fault'
-  | 'quota'
-  | 'noGroup'
-  | 'noMembers'
-  | 'missingTopic'
-  | 'topology'
-  | 'rebalance'
-  | 'revocation'
-  | 'silentMember'
-  | 'idleMembers'
-  | 'unassigned'
-  | 'leader'
-  | 'minIsr'
-  | 'outOfRange'
-  | 'openTransaction'
-  | 'pendingOffsets'
-  | 'inFlightLimit'
-  | 'lockedRecords'
-  | 'busy'
-  | 'notFetching'
-  | 'sameOffset'
-  | 'notCommitting'
-  | 'notAdvancing'
-  | 'atEnd'
-
-export type Finding = {
-  cause: Cause
-  /** `stops` needs somebody to act, `delays` ends by itself, and a `note` holds nothing back for sure. */
-  level: 'stops' | 'delays' | 'note'
-  title: string
-  evidence: string[]
-  advice: string
-  /** For a shell. */
-  command?: string
-  /** The page links to it. */
-  topic?: string | undefined
-}
-
-/** `watching`: records wait, and it is too early to tell whether the members read them. */
-export type Verdict = 'stops' | 'delays' | 'caughtUp' | 'reading' | 'watching' | 'noPartitions'
-
-export type Diagnosis = {
-  /** Null if the group does not exist, or if its coordinator does not answer. */
-  type: GroupKind | null
-  coordinator: number | null
-  /** The generation of a classic group, or the group epoch. */
-  epoch: number | null
-  /** How many were examined. */
-  partitions: number
-  /** Null in a replay. */
-  verdict: Verdict | null
-  findings: Finding[]
-  /** Sentences about the parts of the group that were not examined. */
-  omissions: string[]
-}
+export type GroupVerdict = { group: string } & Pick<Diagnosis, 'verdict' | 'summary'>
 
 export const resetModes = ['earliest', 'latest', 'time', 'offset', 'shift'] as const
 
@@ -172,6 +131,8 @@ export type GroupCalls = {
   groupSummaries: { input: { groups: readonly GroupName[] }; answer: GroupSummary[] }
   group: { input: GroupName; answer: GroupDetail }
   groupDiagnosis: { input: { group: string }; answer: Diagnosis }
+  /** Leaves out the groups that cannot be examined. */
+  groupVerdicts: { input: { groups: readonly string[] }; answer: GroupVerdict[] }
   previewOffsets: { input: ResetPlan; answer: PlannedMove[] }
   resetOffsets: { input: GroupName & { moves: readonly Target[] }; answer: object }
   deleteOffsets: { input: GroupName & { topic: string }; answer: object }

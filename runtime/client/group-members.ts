@@ -1,4 +1,5 @@
 /** Describes a group of any type: its state, its members, and the partitions of each. */
+import { sortedBy } from '../../actors/common/lists.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import { DescribeGroups } from '../../transport/schemas/15-describe-groups.ts'
 import { ConsumerGroupDescribe } from '../../transport/schemas/69-consumer-group-describe.ts'
@@ -173,3 +174,9 @@ export async function describeGroup(
   if (known === undefined) refuse('GROUP_ID_NOT_FOUND', `group ${group} does not exist`)
   return { type: known, ...(await describers[known](client, group)) }
 }
+
+/** Coordinators list the members in the order of a hash table, and Kafka's tools show them so. */
+export const withSortedMembers = (description: GroupDescription): GroupDescription => ({
+  ...description,
+  members: sortedBy(description.members, ({ clientId, memberId }) => `${clientId}\0${memberId}`),
+})

@@ -1,6 +1,7 @@
 /** The broker role of a node. */
 import { type Broker, hostBroker } from '../../actors/broker/broker.ts'
 import { effectiveTopicConfig } from '../../actors/config/topic-config.ts'
+import type { Eviction } from '../../actors/coordinators/group/common/environment.ts'
 import { createGroupCoordinator } from '../../actors/coordinators/group/coordinator.ts'
 import { isCordonedIn } from '../config/log-dirs.ts'
 import { openLogStore } from '../storage/store/log-store.ts'
@@ -15,6 +16,7 @@ export async function openBroker(
   base: NodeBase,
   { loader, leader, config, kraftVersion }: NodeMetadata,
   listeners: () => BoundListener[],
+  onEviction: (eviction: Eviction) => void,
 ): Promise<Broker> {
   const { lifecycle, loggers, clock, dataClock, random, halt, transitions } = base
   const { nodeId } = base.node
@@ -54,6 +56,7 @@ export async function openBroker(
         image: loader.image,
         replicas,
         persister,
+        onEviction,
       }),
     giveUp: (why) => halt(new UserError(why)),
   })

@@ -12,6 +12,7 @@ import type { Intercept } from '../../actors/connection/intercept.ts'
 import type { MetadataLoader } from '../../actors/metadata/loader.ts'
 import type { HandlerTable } from '../../actors/requests/dispatch.ts'
 import { migrates, migrationLacks } from '../config/zookeeper.ts'
+import { createJournal } from '../observe/common/journal.ts'
 import type { NodeParts } from '../observe/common/parts.ts'
 import { serveQuestions } from '../observe/inbox.ts'
 import { brokerAuthorizer } from './authorizers.ts'
@@ -104,8 +105,11 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
   const controller = node.roles.controller
     ? openController(base, metadata, migrationCode)
     : undefined
-  const broker = node.roles.broker ? await openBroker(base, metadata, () => listeners) : undefined
   const obstacles: NodeParts['obstacles'] = createTap(base.log)
+  const journal = createJournal({ clock, loader, obstacles, host: () => broker?.host })
+  const broker: Broker | undefined = node.roles.broker
+    ? await openBroker(base, metadata, () => listeners, journal.noteEviction)
+    : undefined
   const authorizer = broker && brokerAuthorizer(base, loader, obstacles)
   const parts: NodeParts = {
     node,
@@ -127,13 +131,14 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
     transitions: base.transitions,
     served: createTap(base.log),
     obstacles,
+    journal,
     faulted: intercept && createTap(base.log),
     charged: createTap(base.log),
     messages: base.messages,
     commits: metadata.commits,
   }
   observe?.(parts)
-  if (options.link === undefined) serveQuestions(parts)
+  if (options.link === undefined) serveOthers(parts)
   const ipLimits = await followIpLimits(base, metadata)
   listeners = await openListeners({
     node,
@@ -154,7 +159,7 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
     log: loggers.of('network'),
     requests: loggers.of('request'),
     broker: broker && {
-      table: offer?.(brokerTable) ?? brokerTable,
+      table: journal.noting(offer?.(brokerTable) ?? brokerTable),
       host: broker.host,
       servedToNodes: broker.served,
       authorizer,
@@ -174,6 +179,16 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
   await lifecycle.unlessHalted(link.connect())
   await lifecycle.unlessHalted(quorum.start())
   return serve(base, { metadata, controller, broker, listeners })
+}
+
+/** A node in a process of its own answers questions over the link, and asks them for DiagnoseGroup. */
+function serveOthers(parts: NodeParts): void {
+  serveQuestions(parts)
+  if (parts.broker === undefined) return
+  parts.broker.host.diagnoseGroup = async (groupId, user) => {
+    const { answerOverLink } = await import('../diagnosis/serve.ts')
+    return answerOverLink(parts, groupId, user)
+  }
 }
 
 /** The host names in the node's file are looked up before clients connect, and others as they come. */

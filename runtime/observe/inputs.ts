@@ -97,6 +97,12 @@ export const inputs: { [Name in Question]: () => Shape<InputOf<Name>> } = {
       clients: v.array(v.object({ clientId: text(), host: text() })),
       partitions: positions(),
     }),
+  startOffsets: () =>
+    v.object({
+      group: text(),
+      partitions: v.array(v.object({ topic: text(), partition: whole() })),
+    }),
+  similarTopics: () => options({ topics: list(text(), 'a list of topics') }),
   obstacles: nothing,
   transactionsOf: () => options({ producerIds: v.array(long(-1)) }),
   readToMarkers: () => options({ partitions: positions() }),

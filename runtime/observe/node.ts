@@ -11,10 +11,8 @@ import { startCounting } from './counters/counters.ts'
 import type { AnswerTo, InputOf, Question } from './model/questions.ts'
 import { clientTelemetryOf, pushedMetricsOf } from './questions/client-metrics.ts'
 import { follow, unfollow } from './questions/follow.ts'
-import { groupOf, transactionsOf } from './questions/groups/coordinator.ts'
-import { obstaclesOf, recordObstacles } from './questions/groups/obstacles.ts'
-import { groupReading } from './questions/groups/reading.ts'
-import { readToMarkers } from './questions/groups/unread.ts'
+import { groupAnswers } from './questions/groups/answers.ts'
+import { recordFetches } from './questions/groups/fetches.ts'
 import { metadataChanges, metadataLog } from './questions/metadata-log.ts'
 import { chartStates, replicaMap } from './questions/states.ts'
 import { statusOf } from './questions/status.ts'
@@ -38,11 +36,7 @@ export type NodeObserver = {
 }
 
 const answers: { [Name in Question]: Answering<Name> } = {
-  group: groupOf,
-  groupReading,
-  obstacles: obstaclesOf,
-  readToMarkers,
-  transactionsOf,
+  ...groupAnswers,
   status: statusOf,
   follow,
   unfollow,
@@ -63,7 +57,7 @@ const always: Recorder[] = [
   recordFailedMessages,
   recordEmbeddedRequests,
   startCounting,
-  recordObstacles,
+  recordFetches,
 ]
 
 const whileWatched: Recorder[] = [recordWatchedRequests, recordRoutine, recordFrequentMessages]

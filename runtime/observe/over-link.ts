@@ -65,7 +65,8 @@ type Outcome = Pick<ClusterNodeStatus, 'condition' | 'status' | 'isOverTcp'>
 
 const UNREACHABLE: Outcome = { condition: 'unreachable', status: null }
 
-const isOverTcp = ({ link }: NodeParts, id: number): boolean => link.contactWith?.(id).way === 'tcp'
+export const isOverTcp = ({ link }: NodeParts, id: number): boolean =>
+  link.contactWith?.(id).way === 'tcp'
 
 /** The condition of a node that cannot be asked, as far as the metadata and the quorum tell it. */
 function inferredCondition({ loader, quorum, clock }: NodeParts, id: number): Condition {
@@ -164,6 +165,23 @@ function reportChanges({ transitions, loader }: NodeParts, report: () => void): 
   })
 }
 
+/** @throws UserError if the node does not answer */
+export async function askOther<Name extends Question>(
+  parts: NodeParts,
+  node: number,
+  asking: Asking & { name: Name },
+): Promise<AnswerTo<Name>> {
+  if (isOverTcp(parts, node)) {
+    throw new UserError(
+      `node ${node} is reached over TCP, which carries no questions; open its own console`,
+    )
+  }
+  return askOverLink(parts, node, asking).catch((why: unknown) => {
+    if (!(why instanceof LinkError)) throw why
+    throw new UserError(`node ${node} does not answer; it is down, or runs an older release`)
+  })
+}
+
 /** Call it in the `observe` hook of `startNode`. */
 export function observeOverLink(parts: NodeParts): ClusterObserver {
   const { clusterId, clock, node: own } = parts
@@ -172,18 +190,8 @@ export function observeOverLink(parts: NodeParts): ClusterObserver {
   const peers = createPeers(parts, changes.report)
   reportChanges(parts, changes.report)
 
-  async function ask<Name extends Question>(node: number, name: Name, input: InputOf<Name>) {
-    if (node === own.nodeId) return observer.ask(name, input)
-    if (isOverTcp(parts, node)) {
-      throw new UserError(
-        `node ${node} is reached over TCP, which carries no questions; open its own console`,
-      )
-    }
-    return askOverLink(parts, node, { name, input }).catch((why: unknown) => {
-      if (!(why instanceof LinkError)) throw why
-      throw new UserError(`node ${node} does not answer; it is down, or runs an older release`)
-    })
-  }
+  const ask = <Name extends Question>(node: number, name: Name, input: InputOf<Name>) =>
+    node === own.nodeId ? observer.ask(name, input) : askOther(parts, node, { name, input })
 
   async function askAll<Name extends Question>(name: Name, input: InputOf<Name>) {
     const asked = membersOf(parts)

@@ -9,6 +9,7 @@ import type { NodeParts } from './common/parts.ts'
 import { inputs } from './inputs.ts'
 import type { Asking, Question, Reply } from './model/questions.ts'
 import { type NodeObserver, observeNode } from './node.ts'
+import { answerAboutGroups, isAboutGroups } from './questions/groups/answers.ts'
 
 const REPLY_BYTES_MAX = 16 * 1024 * 1024
 const OPEN_QUESTIONS_MAX = 64
@@ -41,6 +42,7 @@ async function answerTo(parts: NodeParts, text: string): Promise<Reply> {
   check(askingShape, asking)
   const { name, input, watch }: Asking = asking
   check<object>(inputs[name](), input, name)
+  if (isAboutGroups(name)) return { answer: await answerAboutGroups(parts, name, input) }
   const observer = observerOf(parts)
   if (watch) observer.watch()
   return { answer: await observer.ask(name, input) }

@@ -3,6 +3,7 @@
  * always those that Samsa has, too. Other requests close the connection, as they do in Kafka. Other
  * nodes are not affected, because they do not use the listeners.
  */
+import { FIRST_OWN_KEY } from '../../actors/apis/18-api-versions.ts'
 import { ELR_FEATURE } from '../../actors/metadata/elr-version.ts'
 import type { Features } from '../../actors/metadata/features.ts'
 import { type HandlerTable, handlerTable } from '../../actors/requests/dispatch.ts'
@@ -42,7 +43,8 @@ function narrowed<Host extends Features>(
   for (const handler of table.values()) {
     const { key, name } = handler.api
     const limit = limits[name as ApiName]
-    const ofRelease = release.apis.get(key)
+    // Only Samsa's own client learns of Samsa's own apis, so they stay.
+    const ofRelease = key >= FIRST_OWN_KEY ? handler.versions : release.apis.get(key)
     const both = common(handler.versions, ofRelease)
     if (limit === false || ofRelease === undefined || both === undefined) continue
     const wanted = typeof limit === 'number' ? ([0, limit] as const) : (limit ?? ofRelease)

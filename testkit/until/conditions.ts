@@ -1,3 +1,4 @@
+import type { BrokerHost } from '../../actors/apis/hosts/broker.ts'
 import { partitionOf } from '../../actors/coordinators/base/partition.ts'
 import type { MetadataImage, PartitionState, TopicView } from '../../actors/metadata/image.ts'
 import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../../actors/metadata/topic-names.ts'
@@ -19,6 +20,7 @@ export type ClusterView = {
   running(): readonly number[]
   /** Why clients cannot use this broker, such as 'is dead'. */
   whyUnavailable(broker: number): string | undefined
+  diagnose: NonNullable<BrokerHost['diagnoseGroup']>
 }
 
 const UNKNOWN = 'in an unknown state'

@@ -25,6 +25,7 @@ import {
   timeoutText,
 } from '../common/timeout.ts'
 import * as conditions from './conditions.ts'
+import { pollGroup } from './diagnosed.ts'
 import { followRecords } from './records.ts'
 
 export const leaderFields = () => ({
@@ -209,9 +210,14 @@ export function createUntil(view: conditions.ClusterView, lifetime: Lifetime): U
       }),
     moved: (topic, partition, replicas, waitOptions) =>
       wait(conditions.replicasMoved(view, topic, partition, replicas), waitOptions),
-    group: (group, state, waitOptions) =>
-      wait(conditions.groupInState(view, group, state), waitOptions),
-    lag: (group, records, waitOptions) =>
-      wait(conditions.lagAtMost(view, group, records), waitOptions),
+    group(group, state, waitOptions) {
+      const condition = conditions.groupInState(view, group, state)
+      if (state !== 'Stable') return wait(condition, waitOptions)
+      return pollGroup(view, group, condition, { ...waitOptions, ...lifetime })
+    },
+    lag(group, records, waitOptions) {
+      const condition = conditions.lagAtMost(view, group, records)
+      return pollGroup(view, group, condition, { ...waitOptions, ...lifetime })
+    },
   }
 }

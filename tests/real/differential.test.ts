@@ -6,6 +6,7 @@
  */
 
 import * as assert from 'uvu/assert'
+import { FIRST_OWN_KEY } from '../../actors/apis/18-api-versions.ts'
 import { isTelemetry } from '../../actors/apis/71-72-telemetry.ts'
 import { brokerTable } from '../../actors/apis/tables/broker.ts'
 import { startCluster } from '../../testkit/cluster/cluster.ts'
@@ -28,6 +29,8 @@ import { streamsTool } from './differential/streams-tool.ts'
 import { missing } from './differential/texts.ts'
 import { transactionsTool } from './differential/transactions-tool.ts'
 import { realSuite } from './support/real-suite.ts'
+
+const kafkaHandlers = [...brokerTable.values()].filter(({ api }) => api.key < FIRST_OWN_KEY)
 
 const test = realSuite('the same answers as Kafka')
 
@@ -88,7 +91,7 @@ if (skipUnless('java', 'kafka-jars')) {
       clientSoftwareVersion: '1',
     })
     peers[0].close()
-    for (const { api, versions } of brokerTable.values()) {
+    for (const { api, versions } of kafkaHandlers) {
       // Kafka answers these, but lists them only if it has a plug-in for them.
       if (isTelemetry(api)) continue
       const theirs = apiKeys.find(({ apiKey }) => apiKey === api.key)
@@ -105,7 +108,7 @@ if (skipUnless('java', 'kafka-jars')) {
 
   test('every API has a scenario', () => {
     const tested = new Set(scenarios.map(({ api }) => api.name))
-    const untested = [...brokerTable.values()].filter(({ api }) => !tested.has(api.name))
+    const untested = kafkaHandlers.filter(({ api }) => !tested.has(api.name))
     assert.equal(
       untested.map(({ api }) => api.name),
       [],

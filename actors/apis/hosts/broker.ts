@@ -1,5 +1,7 @@
 /** The interface between a broker and the handlers of its listeners. */
 
+import type { Response } from '../../../transport/protocol/api.ts'
+import type { DiagnoseGroup } from '../../../transport/schemas/diagnose-group.ts'
 import type { LayeredConfig } from '../../config/config.ts'
 import type { GroupCoordinator } from '../../coordinators/group/types.ts'
 import type { ShareCoordinator } from '../../coordinators/share-state/coordinator.ts'
@@ -11,6 +13,7 @@ import type { LogLevels } from '../../ports/logger.ts'
 import type { Replicas } from '../../replica/manager.ts'
 import type { AskBroker } from '../../requests/ask-broker.ts'
 import type { ControllerChannel } from '../../requests/controller-channel.ts'
+import type { Requester } from '../../security/authorizer/rights.ts'
 import type { Shares } from '../../share-partition/manager.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
 import type { EncodedTopics } from './encoded-topics.ts'
@@ -31,6 +34,8 @@ export type BrokerHost = Features &
     readonly logLevels?: LogLevels
     /** The address of the Schema Registry in this process, which starts after the broker. */
     registryUrl?: () => string | undefined
+    /** It needs all brokers, so the code that connects the nodes sets it. */
+    diagnoseGroup?: (groupId: string, user: Requester) => Promise<Response<typeof DiagnoseGroup>>
     readonly encodedTopics: EncodedTopics
     /** -1 before the registration. */
     brokerEpoch(): number

@@ -83,6 +83,7 @@ import {
 import { streamsGroupTopologyDescriptionUpdate } from '../93-streams-group-topology-description-update.ts'
 import { forwardUnregisterController } from '../94-unregister-controller.ts'
 import { forwarded } from '../common/forwarded.ts'
+import { diagnoseGroup } from '../diagnose-group.ts'
 import type { BrokerHost } from '../hosts/broker.ts'
 
 const forwardDescribeQuorum = forwarded(
@@ -177,6 +178,7 @@ export const brokerTable: HandlerTable<BrokerHost> = handlerTable<BrokerHost>([
   forwardUnregisterController,
   consumerGroupHeartbeat,
   consumerGroupDescribe,
+  diagnoseGroup,
 ])
 
 /** Requests of followers to leaders, and between coordinators and leaders. */

@@ -1,5 +1,5 @@
 /** The calls of the page Groups. */
-import { demand } from '../../../actors/security/authorizer/rights.ts'
+import * as v from 'valibot'
 import { deleteOffsets, moveGroup } from '../../../runtime/client/committed.ts'
 import { deleteGroup } from '../../../runtime/client/groups.ts'
 import { offsetsAfter } from '../../../runtime/client/moves.ts'
@@ -14,11 +14,16 @@ import {
   whole,
 } from '../../../runtime/config/shape.ts'
 import type { CallTable } from '../../common/call.ts'
-import { GROUPS_PER_PAGE, groupKinds, MOVES_MAX, resetModes } from '../../model/groups.ts'
+import {
+  GROUPS_PER_PAGE,
+  groupKinds,
+  groupOrders,
+  MOVES_MAX,
+  resetModes,
+} from '../../model/groups.ts'
 import { advising, previewOffsets } from './change.ts'
 import { groupDetail, groupSummaries, listedGroups } from './describe.ts'
-import { diagnose } from './diagnosis/diagnose.ts'
-import { gatherFacts } from './gather.ts'
+import { groupDiagnosis, groupVerdicts } from './diagnosis.ts'
 
 const TOPICS_MAX = 100
 /** A string of Kafka's protocol has at most so many bytes. */
@@ -41,7 +46,14 @@ const named = () => ({ group: nameField('group id'), type: oneOf('type of group'
 export const groupCalls: CallTable = {
   groups: {
     needs: [],
-    input: () => options({ text: text(), type: text(), state: text(), page: whole() }),
+    input: () =>
+      options({
+        text: text(),
+        type: text(),
+        state: text(),
+        page: whole(),
+        order: v.optional(oneOf('order', groupOrders)),
+      }),
     run: listedGroups,
   },
   groupSummaries: {
@@ -53,10 +65,12 @@ export const groupCalls: CallTable = {
   groupDiagnosis: {
     needs: [],
     input: () => options({ group: nameField('group id') }),
-    async run(context, { group }) {
-      demand(context.user, 'Group:Describe', group)
-      return diagnose(await gatherFacts(context, group))
-    },
+    run: (context, { group }) => groupDiagnosis(context, group),
+  },
+  groupVerdicts: {
+    needs: [],
+    input: () => options({ groups: upTo(GROUPS_PER_PAGE, 'groups', nameField('group id')) }),
+    run: (context, { groups }) => groupVerdicts(context, groups),
   },
   previewOffsets: {
     needs: [],

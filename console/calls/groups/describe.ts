@@ -1,12 +1,14 @@
 /** Lists and describes groups through Kafka's protocol, with the user's rights. */
 
 import { present } from '../../../actors/common/invariant.ts'
+import { portionsOf } from '../../../actors/common/lists.ts'
 import { maySee, type Requester } from '../../../actors/security/authorizer/rights.ts'
 import type { Member } from '../../../runtime/client/descriptions.ts'
 import { unlessRefused } from '../../../runtime/client/failures.ts'
-import { describeGroup } from '../../../runtime/client/group-members.ts'
+import { describeGroup, withSortedMembers } from '../../../runtime/client/group-members.ts'
 import { groupsAt } from '../../../runtime/client/groups.ts'
 import { boundsOf, lagWithin, type Progress, progressOf } from '../../../runtime/client/lag.ts'
+import { type Brokers, brokersOf } from '../../../runtime/diagnosis/brokers.ts'
 import { CONSOLE_CLIENT_ID } from '../../../runtime/observe/common/console-client.ts'
 import { keyOf, type Position } from '../../../runtime/observe/model/groups.ts'
 import { nextTurn } from '../../../runtime/system/clock.ts'
@@ -18,20 +20,20 @@ import {
   type GroupName,
   type GroupSummary,
   type ListedGroup,
+  matchingGroups,
   REFUSED,
+  SORTED_BY_LAG_MAX,
   selectGroups,
   totalLag,
 } from '../../model/groups.ts'
-import { type Brokers, brokersOf } from './brokers.ts'
 
 /** A larger lag is not searched for its first record. */
 const MARKERS_MAX = 1_000
 const SEARCHED_MAX = 2_000
+const GROUPS_AT_ONCE = 50
 
-export async function listedGroups(
-  { client, observer, user }: CallContext,
-  filter: GroupFilter,
-): Promise<GroupList> {
+export async function listedGroups(context: CallContext, filter: GroupFilter): Promise<GroupList> {
+  const { client, observer, user } = context
   const brokers = await brokersOf(observer)
   const [obstacles, lists] = await Promise.all([
     brokers.ask('obstacles', () => ({})),
@@ -55,7 +57,20 @@ export async function listedGroups(
   // The groups of a fenced broker have moved to the others, if they can be served at all.
   const { brokers: unfenced } = await client.metadata([])
   const silent = unfenced.map(({ nodeId }) => nodeId).filter((id) => !hasAnswered(id))
-  return { ...selectGroups([...all.values()], filter), silent }
+  const groups = [...all.values()]
+  if (filter.order === 'lag') await addLags(context, matchingGroups(groups, filter))
+  return { ...selectGroups(groups, filter), silent }
+}
+
+/** With too many groups, none gets its lag, and the list stays in the order of their names. */
+async function addLags(context: CallContext, groups: ListedGroup[]): Promise<void> {
+  if (groups.length > SORTED_BY_LAG_MAX) return
+  for (const some of portionsOf(groups, GROUPS_AT_ONCE)) {
+    context.signal.throwIfAborted()
+    const names = some.flatMap(({ group, type }) => (type && group ? { group, type } : []))
+    const lags = new Map((await groupSummaries(context, names)).map((it) => [it.group, it.lag]))
+    for (const one of some) one.lag = lags.get(one.group) ?? null
+  }
 }
 
 /** As `until.lag` does, this counts no lag where only transaction markers and aborted records are left. */
@@ -100,7 +115,7 @@ function withoutHidden(member: Member, user: Requester): Member {
 }
 
 async function readProgress({ client, user }: CallContext, { group, type }: GroupName) {
-  const description = await describeGroup(client, group, type)
+  const description = withSortedMembers(await describeGroup(client, group, type))
   if (type !== 'classic') return progressOf(client, description)
   const members = description.members.map((member) => withoutHidden(member, user))
   return progressOf(client, { ...description, members })

@@ -1,5 +1,6 @@
 /** Reads the past of a group from the transitions of its chart. */
 
+import type { Diagnosis } from '../../../runtime/observe/model/diagnosis.ts'
 import type { EventOf } from '../../../runtime/observe/model/events.ts'
 import type { GroupKind } from '../../../runtime/observe/model/groups.ts'
 import { stateName } from './format.ts'
@@ -44,6 +45,8 @@ const reasons = new Map([
   ['loaded', 'The coordinator loaded the group'],
 ])
 
+const departures = new Set(['LeaveGroup', 'membersLeft', 'sessionExpired'])
+
 function reasonOf({ event: { type, joiner } }: Transition): string {
   if (type === 'JoinGroup')
     return joiner === 'new' ? 'A new member joined' : 'A member joined again'
@@ -56,9 +59,12 @@ export type Rebalance = {
   key: string
   beganMs: number
   reason: string
+  /** A member that has gone is its reason. */
+  isDeparture: boolean
   /** Null while it is under way. */
   endedMs: number | null
-  state: string
+  /** Null for an eviction that has begun no rebalance. */
+  state: string | null
   epoch: number | null
 }
 
@@ -70,11 +76,14 @@ export function rebalancesIn(transitions: readonly Transition[]): Rebalance[] {
   for (const transition of transitions) {
     const { timeMs, node, seq } = transition
     const state = stateAfter(transition)
-    if (!isSettled(state) && all.at(-1)?.endedMs !== null) {
+    // When the last member goes, the rebalance begins and ends in one transition.
+    const begins = !isSettled(state) || departures.has(transition.event.type)
+    if (begins && all.at(-1)?.endedMs !== null) {
       all.push({
         key: `${node} ${seq}`,
         beganMs: timeMs,
         reason: reasonOf(transition),
+        isDeparture: departures.has(transition.event.type),
         endedMs: null,
         state,
         epoch: null,
@@ -87,4 +96,26 @@ export function rebalancesIn(transitions: readonly Transition[]): Rebalance[] {
     if (isSettled(state)) open.endedMs = timeMs
   }
   return all.reverse()
+}
+
+/** The coordinator notes an eviction and its transition within one step, or once that is stored. */
+const SAME_STEP_MS = 250
+
+/** The transitions do not tell who was evicted, and miss the evictions during a rebalance. */
+export function withEvictions(
+  rebalances: readonly Rebalance[],
+  evictions: Diagnosis['evictions'],
+): Rebalance[] {
+  const all = rebalances.map((one) => ({ ...one }))
+  for (const [index, { timeMs, reason }] of evictions.entries()) {
+    const begun = all.find(
+      (one) => one.isDeparture && Math.abs(one.beganMs - timeMs) < SAME_STEP_MS,
+    )
+    if (begun !== undefined) Object.assign(begun, { reason, isDeparture: false })
+    else {
+      const times = { beganMs: timeMs, endedMs: timeMs }
+      all.push({ key: `${index}`, ...times, reason, isDeparture: false, state: null, epoch: null })
+    }
+  }
+  return all.sort((a, b) => b.beganMs - a.beganMs)
 }

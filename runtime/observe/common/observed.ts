@@ -1,3 +1,4 @@
+import type { GroupQuestions } from '../model/groups.ts'
 import type { AnswerTo, InputOf, Question } from '../model/questions.ts'
 import type { History } from './history.ts'
 import type { NodeParts } from './parts.ts'
@@ -10,5 +11,11 @@ export type Recorder = (observed: Observed) => () => void
 
 export type Answering<Name extends Question> = (
   observed: Observed,
+  input: InputOf<Name>,
+) => AnswerTo<Name> | Promise<AnswerTo<Name>>
+
+/** Needs no observer, whose recorders would slow the node down from then on. */
+export type AnsweringOfGroups<Name extends keyof GroupQuestions> = (
+  parts: NodeParts,
   input: InputOf<Name>,
 ) => AnswerTo<Name> | Promise<AnswerTo<Name>>

@@ -18,6 +18,7 @@ import type { Authorizer } from '../../../actors/security/authorizer/rights.ts'
 import type { Endpoint, Link } from '../../../transport/links/link.ts'
 import type { Address } from '../../../transport/tcp/socket.ts'
 import type { NodeConfig } from '../../config/types.ts'
+import type { Journal } from './journal.ts'
 
 /** A request at the moment when an injected fault hits it. */
 export type Faulted = Pick<Served, 'api' | 'request' | 'caller'> & {
@@ -62,6 +63,7 @@ export type NodeParts = {
   served: Tap<Served>
   /** Denials, throttles and injected faults. */
   obstacles: Tap<Obstacle>
+  journal: Journal
   /** Only an embedded node has this. The test kit reports here. */
   faulted: Tap<Faulted> | undefined
   /** The bytes that count against quotas. */

@@ -13,6 +13,7 @@ export const isSameClient = (a: ClientName, b: ClientName): boolean =>
 export type Debt = {
   step: 'JoinGroup' | 'SyncGroup' | 'revocation'
   leftMs: number
+  waitedMs: number
   /** Those that it must revoke. */
   partitions: TopicPartition[]
 }
@@ -21,6 +22,8 @@ export type MemberFacts = ClientName & {
   memberId: string
   /** Its subscription, with regular expressions resolved. */
   topics: string[]
+  /** The regular expression of a member of a consumer group, if no topic matches it. */
+  unmatched: string | null
   /** Null while the coordinator holds a request of the member, which then sends no heartbeats. */
   session: { timeoutMs: number; leftMs: number } | null
   owes: Debt | null
@@ -29,6 +32,8 @@ export type MemberFacts = ClientName & {
 export type GroupPartition = TopicPartition & {
   /** The start offset in a share group, which its coordinator does not know. Null without one. */
   committed: number | null
+  /** When that was last committed, perhaps unchanged. */
+  committedAgoMs: number | null
   /** -1 if there is none. */
   leader: number
   replicas: number[]
@@ -51,15 +56,37 @@ export type GroupFacts = {
   missingTopics: string[]
   /** Null if nothing was committed. */
   committedAgoMs: number | null
+  /** Compare it with that of a `MemberEvent`. */
+  offsetsSum: number
   /** The offsets in transactions that have not ended. */
   pending: (TopicPartition & { producerId: number })[]
-  /** Why the topology of a streams group cannot run. */
+  /** Why the topology of a streams group cannot run, unless the coordinator mends that itself. */
   topologyProblem: string | null
   /** The topics that `topologyProblem` may name. */
   topologyTopics: string[]
 }
 
+/** Something that has happened to a member, or to a client that wanted to become one. */
+export type MemberEvent = ClientName & {
+  /** `rejoined`: a classic group has a new generation, and its leader was a member before. */
+  what: 'joined' | 'rejoined' | 'left' | 'sessionExpired' | 'rebalanceTimeout' | 'refused'
+  memberId: string
+  agoMs: number
+  /** The timeout that has passed. For `joined`, the member's rebalance timeout. */
+  timeoutMs: number
+  /** The error of `refused`, or the reason that a Java client gives for `left`. */
+  detail: string
+  /** The sum of the group's committed offsets at that time, which shows whether they have moved since. */
+  offsetsSum: number
+  /** The member has sent a request after its removal, so its process was not dead. */
+  wasAlive: boolean
+}
+
 export type CoordinatorAnswer = {
+  /** The broker's time. */
+  nowMs: number
+  /** An address at which clients reach the broker. */
+  address: string
   /** The offset of the metadata image behind `coordinator`. */
   offset: number
   /** The group's partition of `__consumer_offsets`; null until that topic exists. */
@@ -69,6 +96,8 @@ export type CoordinatorAnswer = {
   /** Set if that partition has too few in-sync replicas to store commits. */
   shortage: { isr: number[]; minIsr: number } | null
   group: GroupFacts | null
+  /** The oldest comes first. */
+  events: MemberEvent[]
 }
 
 /** A null offset stands for the first record. */
@@ -81,6 +110,11 @@ export type ShareFacts = {
   inFlightMax: number
   /** Some of them can be delivered again. */
   hasAvailable: boolean
+  /** The first unfinished record, if it has come back without an acknowledgement. */
+  returned: { deliveries: number; deliveriesMax: number } | null
+  lockMs: number
+  /** `share.auto.offset.reset` has chosen the end of the log, and no record was delivered since. */
+  isAtFirstOffset: boolean
   locks: { memberId: string; records: number; leftMs: number }[]
 }
 
@@ -98,22 +132,34 @@ export type LeaderFacts = TopicPartition & {
   stillMs: number
   /** When `next` has last risen; null if nobody has seen that. */
   movedAgoMs: number | null
-  /** Records have arrived while somebody looked. */
-  hasGrown: boolean
+  /** For how long records had waited before it rose. */
+  lastWaitMs: number
   /** The transaction that holds the last stable offset. */
   heldBy: number | null
   /** Null unless a share session reads the partition. */
   share: ShareFacts | null
 }
 
-/** The fetches of one client at one broker, since somebody looks at its group. */
+/** The latest answer with records of a partition. */
+export type Delivery = {
+  from: number
+  /** Exclusive. */
+  to: number
+  agoMs: number
+  /** How many fetches in a row have got records from that offset. */
+  times: number
+  /** The size of the first batch, if that is more than the fetch had asked for. */
+  oversizedBytes: number | null
+}
+
+/** The fetches of one connection. */
 export type FetchFacts = ClientName & {
   agoMs: number
   isReadCommitted: boolean
   /** It has a fetch session, so its requests do not name all partitions that it reads. */
   hasSession: boolean
-  /** `deliveries`: how many fetches in a row have got records from that offset. */
-  positions: (TopicPartition & { offset: number; deliveries: number; agoMs: number })[]
+  /** `agoMs`: when a fetch last included the partition. */
+  positions: (TopicPartition & { offset: number; agoMs: number; delivery: Delivery | null })[]
 }
 
 /** An ACL, with the names that `kafka-acls` takes. */
@@ -155,13 +201,13 @@ export type ObstacleFacts = {
   faults: FaultFacts[]
 }
 
-/** The latest attempt of a client to join has failed with this error. */
-export type RefusalFacts = ClientName & { api: string; error: string; agoMs: number }
-
 export type ReadingAnswer = {
   partitions: LeaderFacts[]
   fetches: FetchFacts[]
-  refusals: RefusalFacts[]
+  /** For how long the broker has noted fetches. */
+  notedMs: number
+  /** It has noted them since its start. */
+  isComplete: boolean
   /** A member of another group has the client id and the host of a member of this one. */
   sharesClientId: boolean
 }
@@ -176,12 +222,19 @@ export type TransactionFacts = {
 
 export type GroupQuestions = {
   group: { input: { group: string }; answer: CoordinatorAnswer }
-  /** Also lets the broker note the requests of these clients for a while. */
+  /** Also lets the broker note the fetches of clients for a while. */
   groupReading: {
     /** `stillMs` begins anew when `phase` changes. */
     input: { group: string; phase: string; clients: ClientName[]; partitions: Position[] }
     answer: ReadingAnswer
   }
+  /** Null for partitions that have none. It waits for the share coordinators. */
+  startOffsets: {
+    input: { group: string; partitions: TopicPartition[] }
+    answer: (number | null)[]
+  }
+  /** For each name, a topic with a similar one, of which this broker leads records. */
+  similarTopics: { input: { topics: readonly string[] }; answer: [name: string, similar: string][] }
   obstacles: { input: object; answer: ObstacleFacts }
   /** Null while the broker loads transactions. */
   transactionsOf: { input: { producerIds: number[] }; answer: TransactionFacts[] | null }

@@ -1,10 +1,11 @@
 /** The page Groups in Chromium, with a consumer of KafkaJS. */
 
 import { logLevel, Partitioners } from 'kafkajs'
+import type { Locator, Page } from 'playwright-core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Cluster, startCluster } from '../../../cli/package/index.ts'
-import { assertAccessible, type Browser, openBrowser } from '../../support/browser.ts'
+import { assertAccessible, type Browser, openBrowser, wide } from '../../support/browser.ts'
 import { Kafka } from '../../support/patient/kafkajs.ts'
 import { skipUnless } from '../../support/peers.ts'
 
@@ -25,6 +26,16 @@ test.after.each(() => browser.closePages())
 test.after(async () => {
   await Promise.all([browser.close(), cluster.close()])
 })
+
+/** These are visible at 390 px, without scrolling to the side. */
+async function assertOnPhone(page: Page, ...parts: Locator[]): Promise<void> {
+  await page.setViewportSize({ width: 390, height: 844 })
+  for (const part of parts) {
+    const { x, width } = (await part.boundingBox())!
+    assert.ok(x + width <= 390, `${part} ends at ${x + width} px`)
+  }
+  await page.setViewportSize(wide)
+}
 
 test('a user finds out why a consumer stands still, rewinds its group, and deletes it', async () => {
   const kafka = new Kafka({
@@ -53,7 +64,14 @@ test('a user finds out why a consumer stands still, rewinds its group, and delet
 
     const page = await browser.open(`${cluster.consoleUrl}/#/groups`)
     await page.getByLabel('Filter').fill('<script>')
-    await page.getByRole('table', { name: 'Groups' }).getByText('orders').waitFor()
+    const list = page.getByRole('table', { name: 'Groups' })
+    await list.getByText('orders', { exact: true }).waitFor()
+    await list.getByText('An open transaction holds back orders-0.').waitFor()
+    await assertOnPhone(
+      page,
+      list.getByText('Stalled'),
+      list.getByRole('columnheader', { name: 'Lag' }),
+    )
     await assertAccessible(page)
     await page.getByRole('link', { name: groupId }).press('Enter')
     await page.getByRole('heading', { name: groupId }).waitFor()
@@ -66,6 +84,8 @@ test('a user finds out why a consumer stands still, rewinds its group, and delet
       .getByText('A new member joined')
       .first()
       .waitFor()
+    const offsets = page.getByRole('table', { name: 'Offsets and lag' })
+    await assertOnPhone(page, offsets.getByRole('columnheader', { name: 'Lag' }))
     await assertAccessible(page)
 
     await transaction.commit()

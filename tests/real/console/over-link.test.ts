@@ -13,12 +13,16 @@ import type { ClusterStatus } from '../../../runtime/observe/model/status.ts'
 import { observeOverLink } from '../../../runtime/observe/over-link.ts'
 import { formatNodes } from '../../../runtime/storage/format/format.ts'
 import { silentLogger } from '../../../runtime/system/logging.ts'
+import { CreateTopics } from '../../../transport/schemas/19-create-topics.ts'
+import { DiagnoseGroup } from '../../../transport/schemas/diagnose-group.ts'
 import { temporaryFolder } from '../../support/folders.ts'
 import { eventually, HANG_MS } from '../../support/hang.ts'
 import { clusterId, writeNatsConfig } from '../../support/nats-config.ts'
+import { openClient } from '../../support/patient/client.ts'
 import { skipUnless } from '../../support/peers.ts'
 import { freePorts } from '../../support/ports.ts'
 import { rejects } from '../../support/rejects.ts'
+import { classicMember } from '../../unit/console/groups/consumers.ts'
 import { last, type Program, start } from '../support/processes.ts'
 import { realSuite } from '../support/real-suite.ts'
 
@@ -90,6 +94,24 @@ test('the events of all nodes that answer are merged', async () => {
     () => observer.events({ kinds: ['mark'], limit: 10 }),
     (marks) => `${marks.map(({ node }) => node).sort()}` === '1,2,3,4',
   )
+})
+
+test('a broker asks the coordinator over the link why a group stands still', async () => {
+  const { host, port } = nodes[RELEASED - 1]!.listeners[0]!
+  const client = openClient({ bootstrapServers: `${host}:${port}` })
+  const assignments = [{ partitionIndex: 0, brokerIds: [BROKER] }]
+  const topics = [
+    { name: '__consumer_offsets', numPartitions: -1, replicationFactor: -1, assignments },
+  ]
+  await client.request(CreateTopics, { topics, timeoutMs: HANG_MS })
+  await classicMember({ client, clientId: '', group: 'billing', topic: 'orders' }).join()
+  const { summary } = await client.request(
+    DiagnoseGroup,
+    { groupId: 'billing' },
+    { node: RELEASED },
+  )
+  client.close()
+  assert.is(summary, 'The subscribed topic “orders” does not exist.')
 })
 
 test('a node refuses invalid questions, and keeps answering', async () => {

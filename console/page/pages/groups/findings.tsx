@@ -1,5 +1,11 @@
 /** The answer to the question why a consumer stands still. */
-import type { Diagnosis, Finding, Verdict } from '../../../model/groups.ts'
+import {
+  type Diagnosis,
+  type Finding,
+  isStall,
+  type Level,
+  type Verdict,
+} from '../../../../runtime/observe/model/diagnosis.ts'
 import { href } from '../../common/route.ts'
 import { Copyable } from '../../components/copy.tsx'
 import { Badge, type Tone } from '../../components/parts.tsx'
@@ -11,46 +17,52 @@ const marks = {
   play: 'M9.5 7.5v9l7-4.5z',
 }
 
-const verdicts: Record<
+/** `label` is for the list of groups. */
+export const verdicts: Record<
   Verdict,
-  { tone: Tone; mark: keyof typeof marks; title: string; text?: string }
+  { tone: Tone; mark: keyof typeof marks; title: string; label: string }
 > = {
-  stops: { tone: 'bad', mark: 'stop', title: 'Why this consumer stands still' },
-  delays: {
+  stops: { tone: 'bad', mark: 'stop', title: 'Why this consumer stands still', label: 'Stalled' },
+  delays: { tone: 'pending', mark: 'wait', title: 'This consumer has to wait', label: 'Delayed' },
+  warns: {
     tone: 'pending',
     mark: 'wait',
-    title: 'This consumer has to wait',
-    text: 'The group rebalances, and then goes on by itself.',
+    title: 'This consumer may stand still',
+    label: 'Warning',
   },
-  caughtUp: {
-    tone: 'good',
-    mark: 'done',
-    title: 'This group has caught up',
-    text: 'It has reached the end of its partitions.',
+  rebalancing: {
+    tone: 'neutral',
+    mark: 'wait',
+    title: 'This group rebalances',
+    label: 'Rebalancing',
   },
-  reading: {
-    tone: 'good',
-    mark: 'play',
-    title: 'This group is reading',
-    text: 'Records are left, and its consumers are working on them.',
-  },
+  caughtUp: { tone: 'good', mark: 'done', title: 'This group has caught up', label: 'Caught up' },
+  reading: { tone: 'good', mark: 'play', title: 'This group is reading', label: 'Reading' },
+  working: { tone: 'good', mark: 'play', title: 'This group is working', label: 'Working' },
   watching: {
     tone: 'neutral',
     mark: 'wait',
     title: 'The console is watching this group',
-    text: 'No obstacle is known yet. A member that does not fetch or commit is reported after 10 s.',
+    label: 'Watching',
+  },
+  noRecords: {
+    tone: 'neutral',
+    mark: 'wait',
+    title: 'This group has got no records yet',
+    label: 'No records yet',
   },
   noPartitions: {
     tone: 'neutral',
     mark: 'done',
     title: 'This group reads no partitions',
-    text: 'Its members subscribe to no topic, or use the group for something else.',
+    label: 'No partitions',
   },
 }
 
-const levels: Record<Finding['level'], { tone: Tone; label: string }> = {
+const levels: Record<Level, { tone: Tone; label: string }> = {
   stops: { tone: 'bad', label: 'Blocker' },
   delays: { tone: 'pending', label: 'Delay' },
+  warns: { tone: 'pending', label: 'Warning' },
   note: { tone: 'neutral', label: 'Note' },
 }
 
@@ -88,11 +100,11 @@ const Found = ({ cause, level, title, evidence, advice, command, topic }: Findin
   </li>
 )
 
-export function Findings({ verdict, findings, omissions }: Diagnosis) {
+export function Findings({ verdict, summary, findings, omissions }: Diagnosis) {
   if (verdict === null) return null
-  const { tone, mark, title, text } = verdicts[verdict]
-  const isExplained = findings.some(({ level }) => level !== 'note')
-  const sentences = [...(isExplained ? [] : [text]), ...omissions]
+  const { tone, mark, title } = verdicts[verdict]
+  const isExplained = isStall(verdict) || verdict === 'noRecords'
+  const sentences = [...(isExplained ? [] : [summary]), ...omissions]
   return (
     <section class={`card groups-verdict tone-${tone}`} aria-label="Diagnosis">
       <div class="one-row groups-headline">

@@ -1,7 +1,8 @@
 /** One group. Its diagnosis is a call of its own, which also answers while the coordinator does not. */
 
 import { useRef, useState } from 'preact/hooks'
-import { type Diagnosis, type GroupDetail, totalLag } from '../../../model/groups.ts'
+import type { Diagnosis } from '../../../../runtime/observe/model/diagnosis.ts'
+import { type GroupDetail, totalLag } from '../../../model/groups.ts'
 import { count, NOTHING, orNothing } from '../../common/format.ts'
 import { chartOfKind } from '../../common/group-history.ts'
 import { href } from '../../common/route.ts'
@@ -54,7 +55,7 @@ function Detail({ detail, diagnosis, isLive }: DetailProps) {
       {isLive && <Assignment {...detail} />}
       {isLive && <Partitions detail={detail} trend={trend} />}
       <Members detail={detail} isLive={isLive} />
-      {type !== 'share' && <Rebalances group={group} type={type} />}
+      <Rebalances group={group} type={type} evictions={diagnosis.evictions} />
     </>
   )
 }

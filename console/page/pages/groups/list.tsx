@@ -1,18 +1,32 @@
-/** All groups. The server filters them, and only those of the shown page are described. */
+/** All groups. The server filters and sorts them, and only those of the shown page are examined. */
 import { useRef } from 'preact/hooks'
+import { sortedBy } from '../../../../actors/common/lists.ts'
+import { isStall } from '../../../../runtime/observe/model/diagnosis.ts'
 import {
   GROUPS_PER_PAGE,
   type GroupFilter,
+  type GroupVerdict,
   groupKinds,
   type GroupList as Listed,
   type ListedGroup,
+  SORTED_BY_LAG_MAX,
 } from '../../../model/groups.ts'
 import { count, counted, NOTHING, orNothing } from '../../common/format.ts'
 import { href, route, setQuery } from '../../common/route.ts'
 import { isLive } from '../../common/source.ts'
 import { useCall, useLatest } from '../../common/use-call.ts'
-import { Button, Card, Empty, Field, Notice, Page, Problem } from '../../components/parts.tsx'
+import {
+  Badge,
+  Button,
+  Card,
+  Empty,
+  Field,
+  Notice,
+  Page,
+  Problem,
+} from '../../components/parts.tsx'
 import { type Column, numeric, Table } from '../../components/table.tsx'
+import { verdicts } from './findings.tsx'
 import { LagBar, longestOf, State } from './labels.tsx'
 
 const REFRESH_MS = 3_000
@@ -24,6 +38,7 @@ function filterOf(query: URLSearchParams): GroupFilter {
     type: query.get('kind') ?? '',
     state: query.get('state') ?? '',
     page: Number.isInteger(page) && page > 0 && page < 1e6 ? page - 1 : 0,
+    order: query.get('order') === 'name' || !isLive() ? 'name' : 'lag',
   }
 }
 
@@ -61,6 +76,14 @@ function Filters({ filter, states }: { filter: GroupFilter; states: Listed['stat
           )}
         </select>
       </Field>
+      {isLive() && (
+        <Field label="Sort by">
+          <select value={filter.order} onChange={set('order')}>
+            <option value="lag">Lag</option>
+            <option value="name">Name</option>
+          </select>
+        </Field>
+      )}
     </div>
   )
 }
@@ -97,28 +120,58 @@ const NoGroups = ({ text, type, state }: GroupFilter) =>
     </p>
   )
 
-const isInTrace = ({ title }: Column<ListedGroup>): boolean => title !== 'Lag' && title !== 'Topics'
+const isInTrace = ({ title }: Column<ListedGroup>): boolean =>
+  !['Lag', 'Diagnosis', 'Topics'].includes(title)
+
+function Mark({ verdict, summary }: GroupVerdict) {
+  if (verdict === null) return null
+  const { tone, label } = verdicts[verdict]
+  if (!isStall(verdict)) return <span class="muted">{label}</span>
+  return (
+    <span title={summary}>
+      <Badge tone={tone}>{label}</Badge> <span class="groups-why">{summary}</span>
+    </span>
+  )
+}
 
 function Rows({ groups, filter }: { groups: ListedGroup[]; filter: GroupFilter }) {
-  const names = groups.flatMap(({ group, type }) =>
-    type === null || group === '' ? [] : { group, type },
-  )
+  // In the order of their ids, so that a change of the lags does not start other calls.
+  const byId = sortedBy(groups, ({ group }) => group).filter(({ group }) => group !== '')
+  const names = byId.flatMap(({ group, type }) => (type === null ? [] : { group, type }))
   const size = useRef(0)
   // Groups with many partitions cost more, so they are read less often.
   const repeat = { everyMs: Math.max(REFRESH_MS, size.current) }
   const asked = useCall('groupSummaries', names.length === 0 ? null : { groups: names }, repeat)
   size.current = asked.answer?.reduce((sum, { partitions }) => sum + partitions, 0) ?? 0
-  const summaries = new Map(asked.answer?.map((summary) => [summary.group, summary]))
-  const longest = longestOf(asked.answer ?? [])
+  const summaries = new Map(useLatest(asked.answer)?.map((summary) => [summary.group, summary]))
+  const ids = byId.map(({ group }) => group)
+  const examined = useCall(
+    'groupVerdicts',
+    isLive() && ids.length > 0 ? { groups: ids } : null,
+    repeat,
+  )
+  const marks = new Map(useLatest(examined.answer)?.map((one) => [one.group, one]))
+  const lagOf = ({ group, lag = summaries.get(group)?.lag ?? null }: ListedGroup) => ({ lag })
+  const longest = longestOf(groups.map(lagOf))
   const columns: Column<ListedGroup>[] = [
     {
       title: 'Group',
-      cell: ({ group }) =>
-        group === '' ? '(empty id)' : <a href={href(['groups', group])}>{group}</a>,
+      cell: ({ group }) => (
+        <span class="groups-name">
+          {group === '' ? '(empty id)' : <a href={href(['groups', group])}>{group}</a>}
+        </span>
+      ),
+    },
+    numeric('Lag', (row) => <LagBar {...lagOf(row)} longest={longest} />),
+    {
+      title: 'Diagnosis',
+      cell({ group }) {
+        const mark = marks.get(group)
+        return mark ? <Mark {...mark} /> : NOTHING
+      },
     },
     { title: 'State', cell: ({ state }) => <State state={state} /> },
     numeric('Members', ({ group }) => orNothing(summaries.get(group)?.members)),
-    numeric('Lag', ({ group }) => <LagBar lag={summaries.get(group)?.lag} longest={longest} />),
     { title: 'Kind', cell: ({ type }) => type ?? NOTHING },
     { title: 'Topics', cell: ({ group }) => summaries.get(group)?.topics.join(', ') || NOTHING },
   ]
@@ -139,9 +192,14 @@ function Rows({ groups, filter }: { groups: ListedGroup[]; filter: GroupFilter }
 
 export function GroupList() {
   const filter = filterOf(route.value.query)
-  const { answer, error } = useCall('groups', filter, { everyMs: REFRESH_MS })
+  const size = useRef(0)
+  // The lag of each group takes two requests, so a long list is sorted less often.
+  const everyMs = Math.max(REFRESH_MS, filter.order === 'lag' ? 10 * size.current : 0)
+  const { answer, error } = useCall('groups', filter, { everyMs })
   // The last list stays while the next one is on its way, so that typing does not make it flicker.
   const list = useLatest(answer)
+  const isTooLong = filter.order === 'lag' && (list?.matching ?? 0) > SORTED_BY_LAG_MAX
+  size.current = isTooLong ? 0 : (list?.matching ?? 0)
   return (
     <Page
       title="Groups"
@@ -153,6 +211,12 @@ export function GroupList() {
         <Notice tone="pending">
           The groups of broker {list.silent.join(' and ')} are missing here, because it does not
           answer or still loads them.
+        </Notice>
+      )}
+      {isTooLong && (
+        <Notice tone="pending">
+          More than {count(SORTED_BY_LAG_MAX)} groups are sorted by name. Filter them to sort by
+          lag.
         </Notice>
       )}
       {list === undefined ? (

@@ -68,13 +68,20 @@ export function Partitions({ detail, trend }: { detail: GroupDetail; trend: Tren
     return <span class={`groups-trend tone-${tone}`}>{text}</span>
   }
   const columns: Column<PartitionProgress>[] = [
-    { title: 'Topic', cell: ({ topic }) => <TopicLink topic={topic} /> },
+    {
+      title: 'Topic',
+      cell: ({ topic }) => (
+        <span class="groups-name">
+          <TopicLink topic={topic} />
+        </span>
+      ),
+    },
     numeric('Partition', ({ partition }) => partition),
+    numeric('Lag', ({ lag }) => <LagBar lag={lag} longest={longest} />),
     numeric(type === 'share' ? 'Start offset' : 'Committed', ({ committed }) =>
       orNothing(committed),
     ),
     numeric('End', ({ end }) => orNothing(end)),
-    numeric('Lag', ({ lag }) => <LagBar lag={lag} longest={longest} />),
     { title: 'Trend', cell: trendCell },
     { title: 'Member', cell: (one) => ownerText(owners.get(keyOf(one))) },
   ]

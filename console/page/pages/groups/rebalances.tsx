@@ -1,14 +1,20 @@
 /** The last rebalances of a group. */
+import type { Diagnosis } from '../../../../runtime/observe/model/diagnosis.ts'
 import type { GroupName } from '../../../model/groups.ts'
-import { duration, orNothing, time } from '../../common/format.ts'
-import { chartOfKind, type Rebalance, rebalancesIn } from '../../common/group-history.ts'
+import { duration, NOTHING, orNothing, time } from '../../common/format.ts'
+import {
+  chartOfKind,
+  type Rebalance,
+  rebalancesIn,
+  withEvictions,
+} from '../../common/group-history.ts'
 import { href } from '../../common/route.ts'
 import { now } from '../../common/source.ts'
 import { useEvents } from '../../common/use-call.ts'
 import { type Column, numeric, TableCard } from '../../components/table.tsx'
 import { State } from './labels.tsx'
 
-export function Rebalances({ group, type }: GroupName) {
+export function Rebalances({ group, type, evictions }: GroupName & Pick<Diagnosis, 'evictions'>) {
   const { answer } = useEvents(
     {
       kinds: ['transition'],
@@ -19,15 +25,16 @@ export function Rebalances({ group, type }: GroupName) {
     },
     { everyMs: 2_000 },
   )
-  // There is no answer for a user who may not see transitions.
-  if (answer === undefined) return null
+  // A share group has no rebalances, and a user who may not see transitions gets no answer.
+  const transitions = type === 'share' ? undefined : answer
+  if (transitions === undefined && evictions.length === 0) return null
   const columns: Column<Rebalance>[] = [
     {
       title: 'Began',
       cell: ({ beganMs }) => <a href={href(['timeline'], { at: beganMs })}>{time(beganMs)}</a>,
     },
     { title: 'Reason', cell: ({ reason }) => reason },
-    { title: 'Result', cell: ({ state }) => <State state={state} /> },
+    { title: 'Result', cell: ({ state }) => (state === null ? NOTHING : <State state={state} />) },
     numeric(type === 'classic' ? 'Generation' : 'Epoch', ({ epoch }) => orNothing(epoch)),
     numeric('Duration', ({ beganMs, endedMs }) =>
       endedMs === null
@@ -39,7 +46,7 @@ export function Rebalances({ group, type }: GroupName) {
     <TableCard
       title="Last rebalances"
       columns={columns}
-      rows={rebalancesIn(answer)}
+      rows={withEvictions(rebalancesIn(transitions ?? []), evictions)}
       keyOf={({ key }) => key}
       visibleRows={6}
       empty="No rebalance is recorded. The nodes keep only their latest transitions."

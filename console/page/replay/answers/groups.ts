@@ -106,6 +106,7 @@ export const groupAnswers: ReplayAnswers = {
   },
   groupDiagnosis(moment, { group }) {
     const { type = null, coordinator = null, epoch = null } = groupsAt(moment).get(group) ?? {}
-    return { type, coordinator, epoch, partitions: 0, verdict: null, findings: [], omissions: [] }
+    const unknown = { verdict: null, summary: '', findings: [], omissions: [], evictions: [] }
+    return { type, coordinator, epoch, partitions: 0, isPartial: false, ...unknown }
   },
 }

@@ -1,10 +1,13 @@
 /** The answers of coordinators: about a group, and about the transactions that it waits for. */
 import type { BrokerHost } from '../../../../actors/apis/hosts/broker.ts'
+import { portionsOf } from '../../../../actors/common/lists.ts'
 import type { Group, Shard } from '../../../../actors/coordinators/group/common/shard.ts'
-import { OFFSETS_TOPIC } from '../../../../actors/metadata/topic-names.ts'
+import { OFFSETS_TOPIC, SHARE_STATE_TOPIC } from '../../../../actors/metadata/topic-names.ts'
 import { hasMinIsr } from '../../../../actors/replica/state/partition.ts'
-import { KafkaError } from '../../../../transport/protocol/errors.ts'
-import type { Answering } from '../../common/observed.ts'
+import { orNone, topicsIn } from '../../../client/consumer-protocol.ts'
+import { unlessRefused as unlessFailed } from '../../../client/failures.ts'
+import { type Entry, offsetsSumOf, unlessRefused } from '../../common/journal.ts'
+import type { AnsweringOfGroups } from '../../common/observed.ts'
 import {
   type GroupFacts,
   type GroupPartition,
@@ -14,18 +17,21 @@ import {
 import { MEMBERS_MAX, rosterOf } from './members.ts'
 
 const PARTITIONS_MAX = 2_000
+const EVENTS_KEPT_MS = 30 * 60_000
+const SUMMARIES_AT_ONCE = 100
 
-/** @returns undefined if the coordinator refuses, because it loads or another broker has that role */
-function unlessRefused<T>(read: () => T): T | undefined {
-  try {
-    return read()
-  } catch (why) {
-    if (why instanceof KafkaError) return undefined
-    throw why
-  }
+/** A consumer that crashes before its first commit leaves no other trace of its topics. */
+function formerTopics(entries: readonly Entry[]): string[] {
+  const { subscription = [] } = entries.findLast(({ what }) => what === 'joined') ?? {}
+  return Array.isArray(subscription) ? subscription : orNone(topicsIn, subscription)
 }
 
-function factsOf(host: BrokerHost, shard: Shard, group: Group): GroupFacts {
+function factsOf(
+  host: BrokerHost,
+  shard: Shard,
+  group: Group,
+  entries: readonly Entry[],
+): GroupFacts {
   const image = host.image()
   const { members, ...roster } = rosterOf(host, group)
   const partitions = new Map<string, GroupPartition>()
@@ -35,7 +41,8 @@ function factsOf(host: BrokerHost, shard: Shard, group: Group): GroupFacts {
     const state = image.topicByName(of.topic)?.partition(of.partition)
     if (state === undefined) return undefined
     const { partition, leader, replicas } = state
-    const row = { topic: of.topic, partition, leader, replicas, committed: null, owners: [] }
+    const unread = { committed: null, committedAgoMs: null }
+    const row = { topic: of.topic, partition, leader, replicas, owners: [], ...unread }
     partitions.set(keyOf(of), row)
     return row
   }
@@ -44,9 +51,13 @@ function factsOf(host: BrokerHost, shard: Shard, group: Group): GroupFacts {
     for (const each of owned) rowOf(each)?.owners.push(index)
   }
   const missingTopics: string[] = []
-  for (const topic of new Set(members.flatMap(({ topics }) => topics))) {
+  const isLeft = members.length === 0 && roster.isSubscribed && group.type !== 'share'
+  const offsetsSum = offsetsSumOf(shard, group.groupId)
+  const subscribed =
+    isLeft && offsetsSum === 0 ? formerTopics(entries) : members.flatMap(({ topics }) => topics)
+  for (const topic of new Set(subscribed)) {
     const count = image.topicByName(topic)?.partitionCount() ?? 0
-    if (count === 0) missingTopics.push(topic)
+    if (count === 0 && !isLeft) missingTopics.push(topic)
     for (let partition = 0; partition < count && partitions.size < PARTITIONS_MAX; partition++) {
       rowOf({ topic, partition })
     }
@@ -54,7 +65,10 @@ function factsOf(host: BrokerHost, shard: Shard, group: Group): GroupFacts {
   let committedAtMs = -1
   for (const [key, { offset, commitTimestampMs }] of shard.offsets.allCommitted(group.groupId)) {
     const row = rowOf(key)
-    if (row !== undefined && offset >= 0) row.committed = offset
+    if (row !== undefined && offset >= 0) {
+      row.committed = offset
+      row.committedAgoMs = Math.max(0, host.clock.now() - commitTimestampMs)
+    }
     committedAtMs = Math.max(committedAtMs, commitTimestampMs)
   }
   const pending = [...shard.pending.of(group.groupId)].slice(0, PARTITIONS_MAX)
@@ -66,30 +80,62 @@ function factsOf(host: BrokerHost, shard: Shard, group: Group): GroupFacts {
     isCut: partitions.size >= PARTITIONS_MAX || members.length >= MEMBERS_MAX,
     missingTopics,
     committedAgoMs: committedAtMs < 0 ? null : Math.max(0, host.clock.now() - committedAtMs),
+    offsetsSum,
     pending: pending.map(({ key, producerId }) => ({ ...key, producerId })),
   }
 }
 
-export const groupOf: Answering<'group'> = ({ broker, loader }, { group: groupId }) => {
-  const { offset } = loader.image()
+export const groupOf: AnsweringOfGroups<'group'> = (parts, { group: groupId }) => {
+  const { broker, loader, clock, journal } = parts
+  const listener = parts.listeners().find(({ isController }) => !isController)?.advertised
+  const address = listener ? `${listener.host}:${listener.port}` : 'HOST:PORT'
+  const nowMs = clock.now()
+  const own = { offset: loader.image().offset, nowMs, address }
   if (broker === undefined)
-    return { offset, coordinator: null, isServing: false, shortage: null, group: null }
+    return { ...own, coordinator: null, isServing: false, shortage: null, group: null, events: [] }
   const { host } = broker
   const at = host.image().topicByName(OFFSETS_TOPIC)?.partition(host.groups.partitionFor(groupId))
   const shard = unlessRefused(() => host.groups.shardFor(groupId))
   const group = shard?.groups.get(groupId)
+  const entries = journal
+    .entriesOf(groupId)
+    .filter(({ atMs }) => atMs <= nowMs && nowMs - atMs < EVENTS_KEPT_MS)
   const row =
     shard && host.replicas.findByName({ topic: OFFSETS_TOPIC, partition: shard.partition })
   return {
-    offset,
+    ...own,
     coordinator: at ? { partition: at.partition, leader: at.leader, replicas: at.replicas } : null,
     isServing: shard !== undefined,
     shortage: row && !hasMinIsr(row) ? { isr: [...row.context.isr], minIsr: row.minIsr } : null,
-    group: shard && group ? factsOf(host, shard, group) : null,
+    group: shard && group ? factsOf(host, shard, group, entries) : null,
+    events: entries.map(({ atMs, subscription: _, ...event }) => ({
+      ...event,
+      agoMs: nowMs - atMs,
+    })),
   }
 }
 
-export const transactionsOf: Answering<'transactionsOf'> = ({ broker, clock }, { producerIds }) => {
+export const startOffsets: AnsweringOfGroups<'startOffsets'> = async ({ broker }, input) => {
+  async function startOf({ topic, partition }: TopicPartition): Promise<number | null> {
+    const image = broker?.host.image()
+    const topicId = image?.topicByName(topic)?.id
+    // A question does not create the internal topic.
+    if (topicId === undefined || image?.topicByName(SHARE_STATE_TOPIC) === undefined) return null
+    const summary = await broker?.host.shareState.persister
+      .summary({ groupId: input.group, topicId, partition }, true)
+      .catch(unlessFailed)
+    return summary !== undefined && summary.startOffset >= 0 ? summary.startOffset : null
+  }
+  const offsets: (number | null)[] = []
+  for (const some of portionsOf(input.partitions.slice(0, PARTITIONS_MAX), SUMMARIES_AT_ONCE))
+    offsets.push(...(await Promise.all(some.map(startOf))))
+  return offsets
+}
+
+export const transactionsOf: AnsweringOfGroups<'transactionsOf'> = (
+  { broker, clock },
+  { producerIds },
+) => {
   const wanted = new Set(producerIds)
   const all = unlessRefused(() => broker?.host.transactions.list() ?? [])
   if (all === undefined) return null

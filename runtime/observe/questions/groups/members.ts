@@ -15,6 +15,7 @@ import {
   groupState,
   type StreamsGroup,
 } from '../../../../actors/coordinators/group/streams/group.ts'
+import { statusCodes } from '../../../../actors/coordinators/group/streams/status.ts'
 import {
   roles,
   type TaskList,
@@ -62,12 +63,12 @@ function sessionsOf(host: BrokerHost, group: ConsumerGroup | ShareGroup | Stream
 
 function revocation(
   timers: Deadlines,
-  memberId: string,
+  { memberId, timeoutMs }: { memberId: string; timeoutMs: number },
   partitions: TopicPartition[],
 ): Debt | null {
   const leftMs = timers.leftMs(memberId)
   if (leftMs === undefined || partitions.length === 0) return null
-  return { step: 'revocation', leftMs, partitions }
+  return { step: 'revocation', leftMs, waitedMs: timeoutMs - leftMs, partitions }
 }
 
 function classicStep(group: classic.Group, member: classic.Member): Debt['step'] | undefined {
@@ -81,7 +82,7 @@ function classicRoster(host: BrokerHost, group: classic.Group): Roster {
   const all = firstOf(group.members)
   const isSubscribed = group.protocolType === 'consumer'
   const longestMs = Math.max(0, ...all.map(({ rebalanceTimeoutMs }) => rebalanceTimeoutMs))
-  const leftMs = group.stateTimestampMs + longestMs - clock.now()
+  const waitedMs = clock.now() - group.stateTimestampMs
   const members = all.map((member) => {
     const { memberId, clientId, session, protocols, sessionTimeoutMs: timeoutMs } = member
     const step = classicStep(group, member)
@@ -92,9 +93,13 @@ function classicRoster(host: BrokerHost, group: classic.Group): Roster {
       clientId,
       host: hostOf(member.clientHost),
       topics: subscription === undefined ? [] : orNone(topicsIn, subscription),
+      unmatched: null,
       owned: isSubscribed ? flat(orNone(assignedIn, member.assignment)) : [],
       session: waits ? null : { timeoutMs, leftMs: session.deadlineMs - clock.monotonic() },
-      owes: step === undefined ? null : { step, leftMs, partitions: [] },
+      owes:
+        step === undefined
+          ? null
+          : { step, leftMs: longestMs - waitedMs, waitedMs, partitions: [] },
     }
   })
   const { state, generationId: epoch } = group
@@ -105,14 +110,20 @@ function consumerRoster(host: BrokerHost, group: ConsumerGroup): Roster {
   const sessionOf = sessionsOf(host, group)
   const members = firstOf(group.members).map(({ memberId, settings, assigned, revoking }) => {
     const held = byName(host, listOf(revoking))
+    const { regex } = settings.subscription
     return {
       memberId,
       clientId: settings.clientId,
       host: hostOf(settings.clientHost),
       topics: [...topicsOf(group, [settings.subscription])],
+      unmatched: group.resolved.get(regex)?.size === 0 ? regex : null,
       owned: [...byName(host, listOf(assigned)), ...held],
       session: sessionOf(memberId, settings.classic?.sessionTimeoutMs),
-      owes: revocation(group.rebalances, memberId, held),
+      owes: revocation(
+        group.rebalances,
+        { memberId, timeoutMs: settings.rebalanceTimeoutMs },
+        held,
+      ),
     }
   })
   const { state, groupEpoch: epoch } = group
@@ -126,6 +137,7 @@ function shareRoster(host: BrokerHost, group: ShareGroup): Roster {
     clientId: subscription.clientId,
     host: hostOf(subscription.clientHost),
     topics: subscription.subscribedTopicNames,
+    unmatched: null,
     owned: byName(host, listOfTarget(assigned)),
     session: sessionOf(memberId),
     owes: null,
@@ -154,13 +166,21 @@ function streamsRoster(host: BrokerHost, group: StreamsGroup): Roster {
     clientId: metadata.clientId,
     host: hostOf(metadata.clientHost),
     topics,
+    unmatched: null,
     owned: [assigned, revoking].flatMap((tasks) => partitionsOf(taskList(tasks, 'activeTasks'))),
     session: sessionOf(memberId),
-    owes: revocation(group.revocations, memberId, partitionsOf(taskList(revoking, ...roles))),
+    owes: revocation(
+      group.revocations,
+      { memberId, timeoutMs: metadata.rebalanceTimeoutMs },
+      partitionsOf(taskList(revoking, ...roles)),
+    ),
   }))
   const state = groupState(group)
-  const problems = [group.configured?.problem?.statusDetail, ...(group.creation?.failures ?? [])]
-  const topologyProblem = state === 'NotReady' ? problems.filter(Boolean).join(' ') : null
+  const { statusCode, statusDetail } = group.configured?.problem ?? {}
+  const failures = group.creation?.failures ?? []
+  const isMended = statusCode === statusCodes.MISSING_INTERNAL_TOPICS && failures.length === 0
+  const problems = state === 'NotReady' && !isMended ? [statusDetail, ...failures] : []
+  const topologyProblem = problems.filter(Boolean).join(' ') || null
   const internal = group.topology?.subtopologies.flatMap((one) => one.stateChangelogTopics) ?? []
   const topologyTopics = [...topics, ...internal.map(({ name }) => name)]
   return {

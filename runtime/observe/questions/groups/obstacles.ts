@@ -1,10 +1,6 @@
-/**
- * Keeps the latest denials, throttles and injected faults of a broker. It runs from the start on,
- * because a client that is refused often ends before somebody opens the console.
- */
+/** The denials, throttles and injected faults that clients have met at a broker, and that are still there. */
 
 import { rangeBits } from '../../../../actors/common/addresses.ts'
-import type { Obstacle } from '../../../../actors/common/obstacle.ts'
 import { patternTypes, permissionTypes, WILDCARD } from '../../../../actors/metadata/acls.ts'
 import { matchesOf } from '../../../../actors/quota/precedence.ts'
 import {
@@ -13,52 +9,16 @@ import {
   resources,
 } from '../../../../actors/security/authorizer/rights.ts'
 import { hostOf } from '../../../client/group-members.ts'
-import type { Answering, Observed, Recorder } from '../../common/observed.ts'
+import { consumerRights, type Kept } from '../../common/kept-obstacles.ts'
+import type { AnsweringOfGroups } from '../../common/observed.ts'
+import type { NodeParts } from '../../common/parts.ts'
 import type { DenialFacts, DenyRule, FaultFacts, ThrottleFacts } from '../../model/groups.ts'
 
-type Client = { principal: string; clientAddress: string; clientId: string }
-type Kept<Kind = Obstacle['kind']> = Extract<Obstacle, { kind: Kind }> & {
-  client: Client
-  atMs: number
-}
-
-/** Each kind has this limit, so that many throttles do not push a denial out. */
-const KEPT_MAX = 200
 const DENIAL_KEPT_MS = 15 * 60_000
 /** A throttled client reads for a moment between two pauses. */
 const BETWEEN_PAUSES_MS = 3_000
-/** Clients choose their ids and the names, and one can have 32 KB. */
-const KEY_LENGTH_MAX = 1_000
 
-const consumerRights = ['Group:Read', 'Group:Describe', 'Topic:Read', 'Topic:Describe'] as const
-
-const kept = new WeakMap<Observed, Record<Obstacle['kind'], Map<string, Kept>>>()
-
-function subjectOf(obstacle: Obstacle): string | undefined {
-  if (obstacle.kind === 'throttle') return obstacle.quota
-  if (obstacle.kind === 'fault') return `${obstacle.api} ${obstacle.groups} ${obstacle.topic}`
-  const isOfConsumer = consumerRights.some((right) => right === obstacle.right)
-  return isOfConsumer ? `${obstacle.right} ${obstacle.name}` : undefined
-}
-
-export const recordObstacles: Recorder = (observed) => {
-  const buffers = { denial: new Map(), throttle: new Map(), fault: new Map() }
-  kept.set(observed, buffers)
-  return observed.obstacles.listen((obstacle) => {
-    const { principal, clientAddress, clientId } = obstacle.client
-    const subject = subjectOf(obstacle)
-    const key = `${principal} ${clientAddress} ${clientId} ${subject}`
-    if (subject === undefined || clientId === undefined || key.length > KEY_LENGTH_MAX) return
-    const buffer = buffers[obstacle.kind]
-    // The reported client may refer to its connection, so it is copied.
-    const client = { principal, clientAddress, clientId: clientId ?? '' }
-    buffer.delete(key)
-    buffer.set(key, { ...obstacle, client, atMs: observed.clock.now() })
-    if (buffer.size > KEPT_MAX) buffer.delete(buffer.keys().next().value)
-  })
-}
-
-const metBy = ({ clock }: Observed, { client, atMs }: Kept) => ({
+const metBy = ({ clock }: NodeParts, { client, atMs }: Kept) => ({
   principal: client.principal,
   clientId: client.clientId,
   host: hostOf(client.clientAddress),
@@ -66,7 +26,7 @@ const metBy = ({ clock }: Observed, { client, atMs }: Kept) => ({
 })
 
 /** An ACL that denies the right. Granting it would not help while that exists. */
-function ruleAgainst({ loader }: Observed, denial: Omit<DenialFacts, 'rule'>): DenyRule | null {
+function ruleAgainst({ loader }: NodeParts, denial: Omit<DenialFacts, 'rule'>): DenyRule | null {
   const { principal, host, resource, name } = denial
   const acls = loader.image().acls()
   const covering = [principal, `User:${WILDCARD}`].flatMap((each) =>
@@ -95,7 +55,7 @@ function ruleAgainst({ loader }: Observed, denial: Omit<DenialFacts, 'rule'>): D
   return null
 }
 
-function denialOf(observed: Observed, denial: Kept<'denial'>): DenialFacts[] {
+function denialOf(observed: NodeParts, denial: Kept<'denial'>): DenialFacts[] {
   const met = metBy(observed, denial)
   const right = consumerRights.find((each) => each === denial.right)
   if (right === undefined || met.agoMs > DENIAL_KEPT_MS) return []
@@ -110,7 +70,7 @@ function denialOf(observed: Observed, denial: Kept<'denial'>): DenialFacts[] {
   return [{ ...facts, rule: ruleAgainst(observed, facts) }]
 }
 
-function throttleOf(observed: Observed, throttle: Kept<'throttle'>): ThrottleFacts[] {
+function throttleOf(observed: NodeParts, throttle: Kept<'throttle'>): ThrottleFacts[] {
   const { quota, throttleMs, client } = throttle
   const met = metBy(observed, throttle)
   if (met.agoMs > throttleMs + BETWEEN_PAUSES_MS) return []
@@ -122,13 +82,13 @@ function throttleOf(observed: Observed, throttle: Kept<'throttle'>): ThrottleFac
   return [{ ...met, quota, throttleMs, limit }]
 }
 
-function faultOf(observed: Observed, fault: Kept<'fault'>): FaultFacts[] {
+function faultOf(observed: NodeParts, fault: Kept<'fault'>): FaultFacts[] {
   const { api, groups, topic = null, effect } = fault
   return fault.lasts() ? [{ ...metBy(observed, fault), api, groups, topic, effect }] : []
 }
 
-export const obstaclesOf: Answering<'obstacles'> = (observed) => {
-  const all = Object.values(kept.get(observed) ?? {}).flatMap((buffer) => [...buffer.values()])
+export const obstaclesOf: AnsweringOfGroups<'obstacles'> = (observed) => {
+  const all = observed.journal.obstacles()
   return {
     denials: all.flatMap((one) => (one.kind === 'denial' ? denialOf(observed, one) : [])),
     throttles: all.flatMap((one) => (one.kind === 'throttle' ? throttleOf(observed, one) : [])),

@@ -4,19 +4,28 @@ import { grouped } from '../../../../actors/common/lists.ts'
 import type { Log } from '../../../../actors/ports/partition-log.ts'
 import { leaderLog } from '../../../../actors/replica/state/partition.ts'
 import { lastStableOffset } from '../../../../actors/replica/state/readable.ts'
-import { isFree, isLocked, sizeOf } from '../../../../actors/share-partition/in-flight.ts'
+import { ACQUIRED, isFree, isLocked, sizeOf } from '../../../../actors/share-partition/in-flight.ts'
 import type { SharePartition } from '../../../../actors/share-partition/types.ts'
-import type { Answering } from '../../common/observed.ts'
-import { keyOf, type LeaderFacts, type ShareFacts } from '../../model/groups.ts'
+import { nearest } from '../../../config/edit-distance.ts'
+import type { Journal } from '../../common/journal.ts'
+import type { AnsweringOfGroups } from '../../common/observed.ts'
+import type { NodeParts } from '../../common/parts.ts'
+import { type Look, type Standings, timeStanding } from '../../common/standing.ts'
+import { keyOf, type ShareFacts } from '../../model/groups.ts'
+import { fetchesOf } from './fetches.ts'
 import { markerSkipper } from './unread.ts'
-import { clientKey, type Watch, watchOf } from './watch.ts'
 
 const LOCK_OWNERS_MAX = 10
-const REFUSAL_KEPT_MS = 120_000
-const SHARING_KEPT_MS = 30_000
+const WATCHED_GROUPS_MAX = 256
+const WATCHED_PARTITIONS_MAX = 50_000
+const WATCH_MS = 5 * 60_000
+const COMPARED_TOPICS_MAX = 5_000
+const SIMILAR_MAX = 5
 
-function shareFactsOf({ flight, settings, ports }: SharePartition): ShareFacts {
-  const { recordLocksMax, isolationLevel } = settings()
+function shareFactsOf({ flight, settings, ports, resetTo }: SharePartition): ShareFacts {
+  const { recordLocksMax, isolationLevel, deliveryCountLimit, lockDurationMs } = settings()
+  const [first] = flight.spans
+  const hasReturned = first !== undefined && first.deliveryCount > Number(first.state === ACQUIRED)
   const byMember = grouped(flight.spans.filter(isLocked), ({ memberId }) => memberId)
   const nowMs = ports.dataClock.monotonic()
   return {
@@ -24,6 +33,11 @@ function shareFactsOf({ flight, settings, ports }: SharePartition): ShareFacts {
     inFlight: flight.endOffset - flight.startOffset,
     inFlightMax: recordLocksMax,
     hasAvailable: flight.spans.some(isFree),
+    returned: hasReturned
+      ? { deliveries: first.deliveryCount, deliveriesMax: deliveryCountLimit }
+      : null,
+    lockMs: lockDurationMs,
+    isAtFirstOffset: flight.endOffset === resetTo && settings().autoOffsetReset === 'latest',
     locks: [...byMember].slice(0, LOCK_OWNERS_MAX).map(([memberId, spans]) => ({
       memberId,
       records: spans.reduce((sum, span) => sum + sizeOf(span), 0),
@@ -35,39 +49,30 @@ function shareFactsOf({ flight, settings, ports }: SharePartition): ShareFacts {
 const holderOf = (log: Log, lastStable: number): number | null =>
   log.producers().find((one) => one.currentTxnFirstOffset === lastStable)?.producerId ?? null
 
-/** A group that could not read before gets its full time again when records become readable. */
-function timeStanding(watch: Watch, phase: string, all: LeaderFacts[], nowMs: number): void {
-  const before = watch.phase === phase ? watch.standing : undefined
-  watch.phase = phase
-  watch.standing = new Map()
-  for (const facts of all) {
-    const { next, lastStable, highWatermark } = facts
-    const known = before?.get(keyOf(facts))
-    const firstEnd = known?.firstEnd ?? highWatermark
-    facts.hasGrown = highWatermark > firstEnd
-    // A group that has started at the end has nothing to commit until a record arrives.
-    const isFirst = facts.hasGrown && watch.partitions.get(keyOf(facts)) === null
-    const readable = isFirst ? 'first' : 'readable'
-    const look = next >= highWatermark ? 'read' : next < lastStable ? readable : 'unstable'
-    const stands = look !== 'read' && known?.look === look && known.next === next
-    const sinceMs = stands ? known.sinceMs : nowMs
-    const movedAtMs = next > (known?.next ?? next) ? nowMs : known?.movedAtMs
-    watch.standing.set(keyOf(facts), { next, look, sinceMs, movedAtMs, firstEnd })
-    facts.stillMs = nowMs - sinceMs
-    facts.movedAgoMs = movedAtMs === undefined ? null : nowMs - movedAtMs
+/** By node and group. The group that was not asked for longest comes first. */
+const watches = new WeakMap<Journal, Map<string, Standings>>()
+
+function watchOf({ journal, clock }: NodeParts, group: string): Standings {
+  const all = watches.get(journal) ?? new Map<string, Standings>()
+  watches.set(journal, all)
+  const known = all.get(group)
+  const watch = known !== undefined && clock.now() - (known.lookedAtMs ?? 0) < WATCH_MS ? known : {}
+  all.delete(group)
+  let partitions = 0
+  for (const each of all.values()) partitions += each.partitions?.size ?? 0
+  for (const [oldest, each] of all) {
+    if (all.size < WATCHED_GROUPS_MAX && partitions < WATCHED_PARTITIONS_MAX) break
+    partitions -= each.partitions?.size ?? 0
+    all.delete(oldest)
   }
+  all.set(group, watch)
+  return watch
 }
 
-export const groupReading: Answering<'groupReading'> = (observed, input) => {
-  const host = observed.broker?.host
-  const nowMs = observed.clock.now()
-  const watch = watchOf(observed, input.group)
-  watch.clients = new Set(input.clients.map(clientKey))
-  watch.partitions = new Map(input.partitions.map((one) => [keyOf(one), one.committed]))
-  for (const key of watch.fetchers.keys()) if (!watch.clients.has(key)) watch.fetchers.delete(key)
-
+export const groupReading: AnsweringOfGroups<'groupReading'> = (parts, input) => {
+  const host = parts.broker?.host
   const skipMarkers = markerSkipper()
-  const partitions = input.partitions.flatMap(({ topic, partition, committed }): LeaderFacts[] => {
+  const looks = input.partitions.flatMap(({ topic, partition, committed }): Look[] => {
     const row = host?.replicas.peekByName({ topic, partition })
     const log = row && leaderLog(row)
     if (row === undefined || log === undefined) return []
@@ -91,27 +96,40 @@ export const groupReading: Answering<'groupReading'> = (observed, input) => {
         minIsr,
         isr: [...row.context.isr],
         next: skipMarkers(log, from, lastStable),
-        stillMs: 0,
-        movedAgoMs: null,
-        hasGrown: false,
         heldBy: lastStable < highWatermark ? holderOf(log, lastStable) : null,
         share: share ? shareFactsOf(share) : null,
       },
     ]
   })
-  timeStanding(watch, input.phase, partitions, nowMs)
-
-  const aged = <T extends { atMs: number }>({ atMs, ...rest }: T) => ({
-    ...rest,
-    agoMs: nowMs - atMs,
+  const partitions = timeStanding(watchOf(parts, input.group), looks, {
+    phase: input.phase,
+    nowMs: parts.clock.now(),
+    uncommitted: new Set(input.partitions.filter((one) => one.committed === null).map(keyOf)),
   })
-  return {
-    partitions,
-    fetches: [...watch.fetchers.values()].map((fetcher) => ({
-      ...aged(fetcher),
-      positions: Array.from(fetcher.positions.values(), ({ connectionId: _, ...at }) => aged(at)),
-    })),
-    refusals: [...watch.refusals.values()].map(aged).filter(({ agoMs }) => agoMs < REFUSAL_KEPT_MS),
-    sharesClientId: nowMs - watch.sharedAtMs < SHARING_KEPT_MS,
+  return { partitions, ...fetchesOf(parts, input) }
+}
+
+const withoutDigits = (name: string): string => name.replace(/\d/g, '')
+
+/** Names that differ only in their numbers, such as `orders-v1` and `orders-v2`, are no typing errors. */
+export const similarTopics: AnsweringOfGroups<'similarTopics'> = ({ broker, loader }, input) => {
+  const names: string[] = []
+  for (const { name } of loader.image().topics()) if (names.push(name) >= COMPARED_TOPICS_MAX) break
+  function hasRecords(topic: string): boolean {
+    const partitions = loader.image().topicByName(topic)?.partitionCount() ?? 0
+    for (let partition = 0; partition < partitions; partition++)
+      if (broker?.host.replicas.peekByName({ topic, partition })?.highWatermark) return true
+    return false
   }
+  return input.topics.slice(0, SIMILAR_MAX).flatMap((topic): [string, string][] => {
+    const most = topic.length > 5 ? 2 : 1
+    const others = names.filter(
+      (name) =>
+        Math.abs(name.length - topic.length) <= most &&
+        withoutDigits(name) !== withoutDigits(topic) &&
+        hasRecords(name),
+    )
+    const similar = nearest(topic, others, most)
+    return similar === undefined ? [] : [[topic, similar]]
+  })
 }

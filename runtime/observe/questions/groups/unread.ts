@@ -12,7 +12,7 @@ import {
   nextOffset,
   producerId,
 } from '../../../../transport/records/batch.ts'
-import type { Answering } from '../../common/observed.ts'
+import type { AnsweringOfGroups } from '../../common/observed.ts'
 
 /** How much one question reads, of one partition and of all. Beyond that, all offsets count as records. */
 const PARTITION_BYTES = 64 * 1024
@@ -42,7 +42,7 @@ export function markerSkipper(): (log: Log, from: number, lastStable: number) =>
   }
 }
 
-export const readToMarkers: Answering<'readToMarkers'> = ({ broker }, { partitions }) => {
+export const readToMarkers: AnsweringOfGroups<'readToMarkers'> = ({ broker }, { partitions }) => {
   const skipMarkers = markerSkipper()
   return partitions.filter((position) => {
     const row = broker?.host.replicas.peekByName(position)

@@ -113,6 +113,8 @@ export function addDailyScenarios(test: Test, cluster: () => { servers: string }
     assert.equal(await lag(), [0, 0])
     await succeeded(samsa(['groups', 'reset', 'billing', '--to', '1', '-p', '1']))
     assert.equal(await lag(), [0, 1])
+    const [described] = await succeeded(samsa(['groups', 'billing', '--json']))
+    assert.ok(JSON.parse(described ?? '')[0].diagnosis.summary, 'any cluster gives a diagnosis')
     const unread = await succeeded(samsa(['consume', 'bills', '--group', 'billing']))
     assert.equal(unread, ['d'])
     assert.equal(await lag(), [0, 0])

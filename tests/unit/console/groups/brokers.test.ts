@@ -4,7 +4,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Cluster } from '../../../../cli/package/index.ts'
 import { startCluster } from '../../../../cli/package/index.ts'
-import { diagnose } from '../../../../console/calls/groups/diagnosis/diagnose.ts'
+import { diagnose } from '../../../../runtime/diagnosis/diagnose.ts'
 import { callConsole } from '../../../support/console.ts'
 import { classicMember, closeClients, seatAt } from './consumers.ts'
 import { examining } from './support.ts'
@@ -28,16 +28,16 @@ async function reading(name: string, replicas: number[], config = {}) {
   await cluster.createTopic(name, { replicas: [replicas], config })
   await classicMember(seatAt(cluster, name)).join()
   const examined = examining(cluster, name)
-  await examined.isHealthy()
+  await examined.isIdle()
   return examined
 }
 
 test('the leader is frozen, and then gone', async () => {
-  const { finds, isHealthy } = await reading('lonely', [other])
+  const { finds, isIdle } = await reading('lonely', [other])
   cluster.node(other).freeze()
   assert.match(await finds(['leader']), new RegExp(`broker ${other},? is frozen`))
   cluster.node(other).thaw()
-  await isHealthy()
+  await isIdle()
 
   await cluster.node(other).stop()
   assert.match(await finds(['leader']), new RegExp(`broker ${other},? is stopped`))
@@ -47,11 +47,11 @@ test('the leader is frozen, and then gone', async () => {
   })
   assert.is(partitions[0].lag, null)
   await cluster.node(other).start()
-  await isHealthy()
+  await isIdle()
 })
 
 test('the high watermark stands still below min.insync.replicas', async () => {
-  const { finds, isHealthy } = await reading('strict', [coordinator, other], {
+  const { finds, isIdle } = await reading('strict', [coordinator, other], {
     'min.insync.replicas': 2,
   })
   await cluster.node(other).stop()
@@ -60,15 +60,15 @@ test('the high watermark stands still below min.insync.replicas', async () => {
     new RegExp(`ISR \\[${coordinator}\\], and min.insync.replicas is 2`),
   )
   await cluster.node(other).start()
-  await isHealthy()
+  await isIdle()
 })
 
 test('the coordinator is gone, and the group is not taken for a missing one', async () => {
-  const { finds, isHealthy } = await reading('orphan', [other])
+  const { finds, isIdle } = await reading('orphan', [other])
   cluster.node(coordinator).kill()
   assert.match(await finds(['coordinator']), new RegExp(`broker ${coordinator},? is stopped`))
   await cluster.node(coordinator).start()
-  await isHealthy()
+  await isIdle()
 })
 
 test('a coordinator that still loads delays the group', () => {
@@ -81,8 +81,10 @@ test('a coordinator that still loads delays the group', () => {
     denials: [],
     throttles: [],
     faults: [],
-    refusals: [],
-    sharesClientId: false,
+    events: [],
+    nowMs: 0,
+    notes: null,
+    similarTopics: new Map(),
     areTransactionsComplete: true,
     hasHiddenTopics: false,
     mayDescribeQuotas: true,

@@ -101,9 +101,9 @@ test('a member that does not fetch, one that repeats a record, and one that does
     await finds(['notFetching'], passTime),
     /does not fetch stuck-0.*client “stuck” on 127.0.0.1/s,
   )
-  assert.match(await finds(['sameOffset'], () => fetchAt(seat, 0)), /fetches stuck-0 from offset 0/)
+  assert.match(await finds(['sameOffset'], () => fetchAt(seat, 0)), /reads stuck-0 from offset 0/)
   assert.match(
-    await finds(['notCommitting'], () => fetchAt(seat, 5)),
+    await finds(['notCommitting'], () => passTime().then(() => fetchAt(seat, 5))),
     /the committed offset is 0.*fetches from offset 5/,
   )
   await member.commit(5)
@@ -113,12 +113,22 @@ test('a member that does not fetch, one that repeats a record, and one that does
 test('a member that gets the same records again is found at once', async () => {
   const { seat, member, finds, isHealthy } = await reading('throws', 5)
   const text = await finds(['sameOffset'], () => fetchAt(seat, 2))
-  assert.match(text, /from offset 2, and has got the same records \d+ times in a row/)
+  assert.match(text, /has got throws-0 from offset 2 \d+ times/)
   await member.commit(5)
   await isHealthy()
 })
 
-test('a new group that starts behind older records is caught up', async () => {
+test('a member works on a large batch, and gets a warning only after minutes', async () => {
+  const { seat, member, diagnosis, finds, isHealthy } = await reading('batch', 1_000)
+  await fetchAt(seat, 0)
+  for (let round = 0; round < 6; round++) await isHealthy('working', passTime)
+  assert.is((await diagnosis()).summary, 'A member is working on what it fetched from batch-0.')
+  assert.match(await finds(['stuck'], passTime), /^warns: .*waited in batch-0 for 5(\.\d)? min/s)
+  await member.commit(1_000)
+  await isHealthy()
+})
+
+test('a new group that starts behind older records is told so', async () => {
   await cluster.createTopic('latest')
   await cluster.produce('latest', records(5))
   const seat = seatAt(cluster, 'latest')
@@ -126,9 +136,10 @@ test('a new group that starts behind older records is caught up', async () => {
   const { diagnosis, finds, until } = examining(cluster, 'latest')
   const waitAt = (offset: number) => () => passTime().then(() => fetchAt(seat, offset))
   assert.match(await finds(['atEnd'], waitAt(5)), /^note: .*offset 0 to 4.*fromBeginning/s)
-  await until('caught up', ({ verdict }) => verdict === 'caughtUp', waitAt(5))
+  await until('no records', ({ verdict }) => verdict === 'noRecords', waitAt(5))
   await cluster.produce('latest', records(1))
   assert.equal((await diagnosis()).findings, [], 'it gets time to commit the new record')
+  await fetchAt(seat, 5)
   await finds(['notCommitting'], waitAt(6))
 })
 
@@ -167,20 +178,17 @@ test('a member whose unread records were deleted has nothing to commit', async (
     await isHealthy('caughtUp', () => passTime().then(() => fetchAt(seat, 5)))
 })
 
-test('a slow member that takes its partitions in turn is reading', async () => {
+test('a slow member that takes its partitions in turn gets a warning only after minutes', async () => {
   await cluster.createTopic('slow', { partitions: 2 })
   for (const partition of [0, 1]) await cluster.produce('slow', records(1_000), { partition })
   const member = classicMember(seatAt(cluster, 'slow'), [0, 1])
   await member.join()
-  const { finds, until } = examining(cluster, 'slow')
+  const { finds, isHealthy } = examining(cluster, 'slow')
   let offset = 0
-  const text = await finds(['busy'], () => passTime().then(() => member.commit(++offset)))
-  assert.match(text, /^note: A member makes progress in other partitions, but not in slow-1/)
-  await until(
-    'reading',
-    ({ verdict }) => verdict === 'reading',
-    () => member.commit(++offset),
-  )
+  const work = () => passTime().then(() => member.commit(++offset))
+  for (let round = 0; round < 5; round++) await isHealthy('reading', work)
+  const text = await finds(['busy'], work)
+  assert.match(text, /^warns: A member makes progress in other partitions, but not in slow-1/)
 })
 
 test('an open transaction stops only read_committed, and its marker is no lag', async () => {
@@ -221,34 +229,34 @@ test('offsets wait in an open transaction', async () => {
 })
 
 test('a rebalance waits for a member, and then the second member is one too many', async () => {
-  const { member, finds, isHealthy } = await reading('crowd', 0)
+  const { member, finds, isIdle } = await reading('crowd', 0)
   const second = classicMember(seatAt(cluster, 'crowd', { clientId: 'second' }))
   const joined = second.join()
   assert.match(
-    await finds(['rebalance']),
+    await finds(['rebalance'], passTime),
     new RegExp(`${member.own.memberId} .* has not sent JoinGroup.* in \\d+ min`),
   )
   await Promise.all([member.join(), joined])
-  assert.match(await finds(['idleMembers']), /^note: .* 1 of 2 will get no records/)
+  assert.match(await finds(['emptyTopic', 'idleMembers']), /note: .* 1 of 2 will get no records/)
   await second.leave()
   await member.join()
-  await isHealthy()
+  await isIdle()
 })
 
 test('a member is silent until its session ends', async () => {
-  const { member, finds, isHealthy } = await reading('silent', 0)
+  const { member, finds, isIdle } = await reading('silent', 0)
   await cluster.clock.advance(0.6 * LONG_MS)
   assert.match(
     await finds(['silentMember']),
     /last heartbeat was \d+ min ago\. It is removed when its session ends in \d+ min/,
   )
   await member.commit(0)
-  await isHealthy()
+  await isIdle()
 })
 
 test('a member of a consumer group does not revoke a partition', async () => {
   await cluster.createTopic('revoke', { partitions: 2 })
-  const { finds, isHealthy } = examining(cluster, 'revoke')
+  const { finds, isIdle } = examining(cluster, 'revoke')
   const [first, second] = ['first', 'second'].map((id) =>
     consumerMember(seatAt(cluster, 'revoke'), id),
   )
@@ -256,7 +264,7 @@ test('a member of a consumer group does not revoke a partition', async () => {
   await second!.beat()
   await first!.until(1, false)
   assert.match(
-    await finds(['revocation']),
+    await finds(['revocation'], passTime),
     /first .* still holds revoke-\d.* rebalance timeout passes in \d+ min/,
   )
   const { members } = await call('group', { group: 'revoke', type: 'consumer' })
@@ -265,19 +273,19 @@ test('a member of a consumer group does not revoke a partition', async () => {
     [waiting.subscribed, waiting.assigned, waiting.target[0].partitions.length],
     [['revoke'], [], 1],
   )
-  await isHealthy('caughtUp', () => first!.beat().then(() => second!.beat()))
+  await isIdle(() => first!.beat().then(() => second!.beat()))
 })
 
 test('a subscribed topic does not exist', async () => {
   const member = consumerMember(seatAt(cluster, 'typo'), 'a')
-  const { finds, isHealthy } = examining(cluster, 'typo')
+  const { finds, isIdle } = examining(cluster, 'typo')
   await member.beat()
   assert.match(
     await finds(['missingTopic']),
     /kafka-topics --bootstrap-server 127.0.0.1:\d+ --create --topic typo/,
   )
   await cluster.createTopic('typo')
-  await isHealthy('caughtUp', member.beat)
+  await isIdle(member.beat)
 })
 
 test('the assignor has left a partition out', async () => {
@@ -319,23 +327,23 @@ test('a quota throttles a member', async () => {
 })
 
 test('an injected fault holds a fetch', async () => {
-  const { seat, finds, isHealthy } = await reading('fault', 0)
+  const { seat, finds, isIdle } = await reading('fault', 0)
   const fault = cluster.fault({ api: 'Fetch', clientId: 'fault' }, { hold: true })
   const fetching = fetchAt(seat, 0)
   assert.match(await finds(['fault']), /hits the Fetch requests of client “fault”/)
   fault.remove()
   await fetching
-  await isHealthy()
+  await isIdle()
 })
 
 test('the coordinator refuses a client that wants to join', async () => {
   await cluster.createTopic('hasty')
   const member = classicMember(seatAt(cluster, 'hasty'))
-  const { finds, isHealthy } = examining(cluster, 'hasty')
+  const { finds, isIdle } = examining(cluster, 'hasty')
   const text = await finds(['joinRefused', 'noGroup'], () => member.join(1).catch(() => {}))
   assert.match(text, /INVALID_SESSION_TIMEOUT.*group.min.session.timeout.ms/s)
   await member.join()
-  await isHealthy()
+  await isIdle()
 })
 
 test('the records of a share group are locked, and then fill the limit', async () => {
@@ -367,11 +375,11 @@ test('the records of a share group are locked, and then fill the limit', async (
 
 test('the topology of a streams group lacks its source topic', async () => {
   const seat = seatAt(cluster, 'words')
-  const { finds, isHealthy } = examining(cluster, 'words')
+  const { finds, isIdle } = examining(cluster, 'words')
   await joinStreams(seat, 'a')
   assert.match(await finds(['topology']), /Source topics words are missing/)
   await cluster.createTopic('words')
-  await isHealthy('caughtUp', () => joinStreams(seat, 'a'))
+  await isIdle(() => joinStreams(seat, 'a'))
   const { members } = await call('group', { group: 'words', type: 'streams' })
   assert.equal(members[0].target, [{ topic: 'words', partitions: [0] }])
 })

@@ -87,7 +87,7 @@ test('a share group is reset, too, and loses its offsets', async () => {
   )
 })
 
-test('the list is filtered and comes in pages', async () => {
+test('the list is filtered, sorted and marked, and comes in pages', async () => {
   const { client } = seatAt(cluster, 'tool')
   const offsets = new Map([['orders', new Map([[0, 1]])]])
   const ids = Array.from({ length: 60 }, (_, index) => `Shop-${100 + index}`)
@@ -100,6 +100,13 @@ test('the list is filtered and comes in pages', async () => {
     [60, 2, 10, 'Shop-150'],
   )
   assert.is((await list({ type: 'share' })).matching, 0)
+  await commitOffsets(client, { group: 'Shop-159' }, new Map([['orders', new Map([[0, 0]])]]))
+  const [first, second] = (await list({ order: 'lag' })).groups
+  assert.equal([first.group, first.lag - second.lag, second.group], ['Shop-159', 1, 'Shop-100'])
+  await cluster.clock.advance('1m')
+  assert.equal(await call('groupVerdicts', { groups: ['Shop-159'] }), [
+    { group: 'Shop-159', verdict: 'stops', summary: 'The group has no members.' },
+  ])
   const groups = ids.map((group) => ({ group, type: 'classic' }))
   await rejects(call('groupSummaries', { groups }), /at most 25 groups/)
 })

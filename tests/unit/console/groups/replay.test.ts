@@ -3,7 +3,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../../../cli/package/index.ts'
-import { rebalancesIn } from '../../../../console/page/common/group-history.ts'
+import { rebalancesIn, withEvictions } from '../../../../console/page/common/group-history.ts'
 import { groupAnswers } from '../../../../console/page/replay/answers/groups.ts'
 import { momentOf } from '../../../../console/page/replay/common/trace.ts'
 import { callConsole, watchConsole } from '../../../support/console.ts'
@@ -68,6 +68,18 @@ test('the transitions of a cluster tell its groups, members and rebalances', asy
     closeClients()
     await cluster.close()
   }
+})
+
+test('the eviction of the last member is among the rebalances', async () => {
+  await using cluster = await startCluster({ brokers: 1, console: true })
+  const call = (name: string, input: object) => callConsole(cluster.consoleUrl, name, input)
+  await classicMember(seatAt(cluster, 'slow')).join(600_000).finally(closeClients)
+  await cluster.clock.advance('10m')
+  const events = await call('events', { kinds: ['transition'], charts: ['group'], limit: 99 })
+  const { evictions } = await call('groupDiagnosis', { group: 'slow' })
+  const [newest] = withEvictions(rebalancesIn(events), evictions)
+  assert.is(newest?.reason, 'The session of client “slow” on 127.0.0.1 expired after 10 min')
+  assert.is(rebalancesIn(events)[0]?.state, 'Empty')
 })
 
 test.run()

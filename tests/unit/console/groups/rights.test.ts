@@ -56,7 +56,7 @@ test('a client is refused before it joins, then for its topic, and then by a rul
   const seat = { ...seatOf('client', 'orders'), group }
   const member = classicMember(seat)
   await rejects(member.join(), { code: 'GROUP_AUTHORIZATION_FAILED' })
-  const { finds, isHealthy } = examining(cluster, group, sessions.admin)
+  const { finds, isIdle } = examining(cluster, group, sessions.admin)
   const refused = await finds(['denial', 'noGroup'])
   assert.match(refused, /^stops: User:client lacks the right Describe on group “it's mine”/)
   assert.ok(
@@ -87,7 +87,7 @@ test('a client is refused before it joins, then for its topic, and then by a rul
     /--remove --deny-principal User:client --deny-host '\*' --operation Read --topic ord --resource-pattern-type prefixed/,
   )
   await cluster.setAcls([allowed])
-  await isHealthy()
+  await isIdle()
 })
 
 test('a user who may only describe a group does not learn the names of refused users', async () => {

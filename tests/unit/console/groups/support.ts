@@ -1,7 +1,7 @@
 /** Waits for the findings about a group. */
 
 import type { Cluster } from '../../../../cli/package/index.ts'
-import type { Cause, Diagnosis } from '../../../../console/model/groups.ts'
+import type { Cause, Diagnosis } from '../../../../runtime/observe/model/diagnosis.ts'
 import { callConsole } from '../../../support/console.ts'
 import { eventually } from '../../../support/hang.ts'
 
@@ -42,6 +42,14 @@ export function examining(cluster: Cluster, group: string, headers = {}) {
         ])
         .join('\n')
     },
+    /** Repeats `step` until nothing is wrong but that the topic has never had a record. */
+    isIdle: (step?: () => Promise<unknown>) =>
+      until(
+        'an idle group',
+        ({ verdict, findings }) =>
+          verdict === 'noRecords' && `${findings.map(({ cause }) => cause)}` === 'emptyTopic',
+        step,
+      ),
     /** Repeats `step` until the group has no finding, and this verdict. */
     isHealthy: (verdict: Diagnosis['verdict'] = 'caughtUp', step?: () => Promise<unknown>) =>
       until(

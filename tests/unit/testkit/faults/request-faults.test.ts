@@ -1,5 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { FIRST_OWN_KEY } from '../../../../actors/apis/18-api-versions.ts'
 import { brokerTable } from '../../../../actors/apis/tables/broker.ts'
 import type { Cluster } from '../../../../cli/package/index.ts'
 import { startCluster } from '../../../../cli/package/index.ts'
@@ -176,7 +177,9 @@ test('a transaction is committed, but its producer never learns of it', async ()
 })
 
 test('faults know every api that brokers offer', () => {
-  const offered = Array.from(brokerTable.values(), ({ api }) => api.name)
+  const offered = [...brokerTable.values()].flatMap(({ api }) =>
+    api.key < FIRST_OWN_KEY ? api.name : [],
+  )
   const unknown = offered.filter((name) => !apiNames.some((known) => known === name))
   assert.equal(unknown, [], `add ${unknown} to testkit/common/api-name.ts`)
   assert.equal([...offered].sort(), [...apiNames].sort())

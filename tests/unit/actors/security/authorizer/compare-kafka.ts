@@ -40,7 +40,7 @@ if (skipUnless('java', 'kafka-jars')) {
   })
 
   // Kafka lacks Samsa's own request.
-  for (const row of table.filter(({ api }) => api !== 'DescribeMigration')) {
+  for (const row of table.filter(({ api }) => !/^(DescribeMigration|DiagnoseGroup)$/.test(api))) {
     test(`${row.api} needs ${row.needs.join(' and ') || 'no right'}`, async () => {
       const [theirs, ours] = await onBoth(({ run }) => run(row))
       const found = [

@@ -178,6 +178,7 @@ const ofCluster = [
   }),
   ...rows('DescribeAcls DescribeQuorum ListPartitionReassignments', ['Cluster:Describe']),
   ...rows('DescribeMigration', ['Cluster:Describe']),
+  ...rows('DiagnoseGroup', ['Group:Describe']),
   ...rows('DescribeUserScramCredentials', ['Cluster:Describe'], { on: 'broker' }),
   ...rows('DescribeLogDirs', ['Cluster:Describe'], { since: 3 }),
   ...rows('DescribeLogDirs', ['Cluster:Describe'], { until: 2, hides: 'logDir' }),

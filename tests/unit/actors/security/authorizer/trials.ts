@@ -25,6 +25,7 @@ import { nodeOf } from '../../../../../transport/protocol/schema.ts'
 import { CreateTopics } from '../../../../../transport/schemas/19-create-topics.ts'
 import { apisByName } from '../../../../../transport/schemas/all.ts'
 import { DescribeMigration } from '../../../../../transport/schemas/describe-migration.ts'
+import { DiagnoseGroup } from '../../../../../transport/schemas/diagnose-group.ts'
 import { config } from '../../../../real/differential/config.ts'
 import { type Plain, plain, symbols } from '../../../../real/differential/normalise.ts'
 import { temporaryFolder } from '../../../../support/folders.ts'
@@ -238,7 +239,9 @@ export async function openTrials(ports: Ports) {
 
   /** @returns the trials that contradict the row, and the answers that refuse a request */
   async function run(row: Row) {
-    const api = apisByName.get(row.api) ?? DescribeMigration
+    const api =
+      apisByName.get(row.api) ??
+      (row.api === DiagnoseGroup.name ? DiagnoseGroup : DescribeMigration)
     const wrong: string[] = []
     const refusals: Record<string, Plain> = {}
     for (const { on, version, user } of trialsOf(row)) {

@@ -1,8 +1,8 @@
 /** Findings about the brokers that a group needs: its coordinator and the leaders of its partitions. */
-import { grouped } from '../../../../actors/common/lists.ts'
-import { keyOf } from '../../../../runtime/observe/model/groups.ts'
-import type { Finding } from '../../../model/groups.ts'
-import { count } from '../../../page/common/format.ts'
+import { grouped } from '../../../actors/common/lists.ts'
+import type { Finding } from '../../observe/model/diagnosis.ts'
+import { keyOf } from '../../observe/model/groups.ts'
+import { count } from '../../observe/model/words.ts'
 import { eachOf, type Facts, ledOf, partitionNames, type Rule, someOf } from './facts.ts'
 
 const conditionOf = ({ conditions }: Facts, broker: number) =>

@@ -1,8 +1,8 @@
 /** Findings about transactions that hold back the records or the offsets of a group. */
-import { grouped } from '../../../../actors/common/lists.ts'
-import { keyOf } from '../../../../runtime/observe/model/groups.ts'
-import type { Finding } from '../../../model/groups.ts'
-import { count, duration } from '../../../page/common/format.ts'
+import { grouped } from '../../../actors/common/lists.ts'
+import type { Finding } from '../../observe/model/diagnosis.ts'
+import { keyOf } from '../../observe/model/groups.ts'
+import { count, duration } from '../../observe/model/words.ts'
 import {
   commandOf,
   eachOf,
@@ -54,7 +54,7 @@ function heldBack(held: Led[]): Pick<Finding, 'cause' | 'level' | 'evidence' | '
   const isSure = held.some(isReadCommitted)
   return {
     cause: 'openTransaction',
-    level: isSure ? 'stops' : 'note',
+    level: isSure ? 'stops' : 'warns',
     topic: held[0]?.topic,
     evidence: [
       ...eachOf(
@@ -64,7 +64,7 @@ function heldBack(held: Led[]): Pick<Finding, 'cause' | 'level' | 'evidence' | '
       ),
       isSure
         ? 'The group reads with read_committed, so it gets nothing from the last stable offset on, not even the records of other producers.'
-        : 'Only consumers with read_committed wait, which is the default of KafkaJS and librdkafka. No fetch of this group was seen yet.',
+        : 'Only consumers with read_committed wait, which is the default of KafkaJS and librdkafka. The isolation level of this group is not known.',
     ],
   }
 }
@@ -72,6 +72,8 @@ function heldBack(held: Led[]): Pick<Finding, 'cause' | 'level' | 'evidence' | '
 export const openTransactions: Rule = (facts) => {
   const byProducer = grouped(ledOf(facts).filter(standsAtLastStable), ({ at }) => at.heldBy)
   return [...byProducer].flatMap(([producerId, held]): Finding | [] => {
+    // The next fetch will tell whether the group reads with read_committed.
+    if (!held.some((one) => isReadCommitted(one) || one.at.stillMs >= STILL_MS)) return []
     const transaction = openOf(facts, producerId)
     const { evidence, ...shared } = heldBack(held)
     const title = `An open transaction holds back ${partitionNames(held)}.`
@@ -82,6 +84,7 @@ export const openTransactions: Rule = (facts) => {
     const { at } = held.find((one) => one.at.stillMs >= STILL_MS) ?? {}
     if (at === undefined) return []
     if (!facts.areTransactionsComplete) {
+      if (facts.notes === null) return { ...shared, title, evidence, advice: END_IT }
       const advice =
         'Its coordinator may be down. Start all brokers, so that it can end the transaction.'
       return { ...shared, title, evidence, advice }

@@ -1,31 +1,28 @@
 /**
- * Gathers the facts about a group from the brokers, as far as the user may know them. It asks them
- * through the observer, so it also works while the coordinator or a leader is down.
+ * Gathers the facts about a group from Samsa's brokers, as far as the user may know them. It does not
+ * use Kafka's protocol, so it also works while the coordinator or a leader is down.
  */
 
-import { maySee, type Requester } from '../../../actors/security/authorizer/rights.ts'
-import type { Client } from '../../../runtime/client/client.ts'
-import { shareProgress } from '../../../runtime/client/committed.ts'
-import { unlessRefused } from '../../../runtime/client/failures.ts'
-import { CONSOLE_CLIENT_ID } from '../../../runtime/observe/common/console-client.ts'
-import { HIDDEN } from '../../../runtime/observe/common/fields.ts'
+import { grouped } from '../../actors/common/lists.ts'
+import { maySee, type Requester } from '../../actors/security/authorizer/rights.ts'
+import { CONSOLE_CLIENT_ID } from '../observe/common/console-client.ts'
+import { HIDDEN } from '../observe/common/fields.ts'
 import {
   type ClientName,
   type DenialFacts,
-  type FetchFacts,
   type GroupFacts,
-  type GroupPartition,
   isSameClient,
   keyOf,
+  type MemberEvent,
   type ObstacleFacts,
   type ReadingAnswer,
   type TopicPartition,
-} from '../../../runtime/observe/model/groups.ts'
-import { nextTurn } from '../../../runtime/system/clock.ts'
-import { UserError } from '../../../runtime/system/user-error.ts'
-import type { CallContext } from '../../common/call.ts'
-import { type Brokers, brokersOf } from './brokers.ts'
-import type { Facts, PartitionFacts } from './diagnosis/facts.ts'
+} from '../observe/model/groups.ts'
+import { nextTurn } from '../system/clock.ts'
+import { UserError } from '../system/user-error.ts'
+import type { Brokers } from './brokers.ts'
+import { fetchesAt, fetchOf, notesOf } from './readers.ts'
+import { emptyTopicsOf, type Facts, type PartitionFacts } from './rules/facts.ts'
 
 /** The requests of a consumer that name no group. A producer may have the same client id. */
 const readingApis = ['Fetch', 'ListOffsets', 'Metadata', 'OffsetForLeaderEpoch']
@@ -72,8 +69,7 @@ function withoutAcls(denial: DenialFacts, user: Requester): DenialFacts {
 
 function obstaclesOf(
   all: ObstacleFacts[],
-  groupId: string,
-  group: GroupFacts | null,
+  { groupId, group, former }: { groupId: string; group: GroupFacts | null; former: ClientName[] },
   user: Requester,
 ): ObstacleFacts {
   const members = group?.members ?? []
@@ -83,17 +79,16 @@ function obstaclesOf(
     )
   const topics = new Set(group?.partitions.map(({ topic }) => topic))
   // A consumer that was refused a topic may have left, or may never have joined.
-  const mayHaveRead = (principal: string, topic: string) =>
+  const mayHaveRead = ({ principal, name: topic, ...client }: DenialFacts) =>
     members.length === 0 &&
+    (former.length === 0 || former.some((one) => isSameClient(one, client))) &&
     (topics.size === 0 || topics.has(topic)) &&
     maySee(user, 'Topic:Describe', topic) &&
     (principal === user.principal || maySee(user, 'Cluster:ClusterAction'))
   const denials = all
     .flatMap((each) => each.denials)
     .filter((one) =>
-      one.resource === 'Group'
-        ? one.name === groupId
-        : reads(one, one.name) || mayHaveRead(one.principal, one.name),
+      one.resource === 'Group' ? one.name === groupId : reads(one, one.name) || mayHaveRead(one),
     )
     .map((one) => withoutAcls(one, user))
   const throttles = all.flatMap((each) => each.throttles).filter((one) => reads(one, null))
@@ -110,56 +105,38 @@ function obstaclesOf(
   }
 }
 
-type Fetches = (Omit<FetchFacts, 'positions'> & {
-  node: number
-  positions: Map<string, FetchFacts['positions'][number]>
-})[]
-
-/** Consumers may read from a follower, so the fetches at all replicas count. */
-function fetchOf(
-  partition: GroupPartition,
-  owners: ClientName[],
-  fetches: Fetches,
-): PartitionFacts['fetch'] {
-  const seen = fetches
-    .filter(
-      (one) =>
-        partition.replicas.includes(one.node) && owners.some((owner) => isSameClient(owner, one)),
-    )
-    .map(({ agoMs, isReadCommitted, hasSession, positions, node }) => {
-      const position = positions.get(keyOf(partition))
-      const isInSession = hasSession && (position !== undefined || node === partition.leader)
-      const includedAgoMs = isInSession ? agoMs : (position?.agoMs ?? null)
-      const { offset = null, deliveries = 0 } = position ?? {}
-      return { agoMs, isReadCommitted, includedAgoMs, offset, deliveries }
-    })
-  const never = Number.MAX_SAFE_INTEGER
-  return seen.sort((a, b) => (a.includedAgoMs ?? never) - (b.includedAgoMs ?? never))[0] ?? null
-}
-
-function partitionsOf(group: GroupFacts, readings: Map<number, ReadingAnswer>): PartitionFacts[] {
-  const answers = [...readings]
+function partitionsOf(
+  group: GroupFacts,
+  readings: Map<number, ReadingAnswer>,
+  former: ClientName[],
+): PartitionFacts[] {
   const led = new Map(
-    answers.flatMap(([node, { partitions }]) =>
+    [...readings].flatMap(([node, { partitions }]) =>
       partitions.map((at) => [`${node} ${keyOf(at)}`, at] as const),
     ),
   )
-  const fetches = answers.flatMap(([node, answer]) =>
-    answer.fetches.map((one) => ({
-      ...one,
-      node,
-      positions: new Map(one.positions.map((at) => [keyOf(at), at])),
-    })),
+  const fetches = fetchesAt(readings)
+  return group.partitions.map((partition) => {
+    const at = led.get(`${partition.leader} ${keyOf(partition)}`) ?? null
+    const owners = partition.owners.flatMap((index) => group.members[index] ?? [])
+    const readers = owners.length > 0 ? owners : former
+    return { ...partition, at, fetch: fetchOf({ ...partition, at }, readers, fetches) }
+  })
+}
+
+/** The clients of the members that have left lately. They may be about to join again. */
+function formerClients(events: MemberEvent[]): ClientName[] {
+  const members = events.filter(({ what }) => what !== 'refused')
+  return [...grouped(members, ({ host, clientId }) => `${host} ${clientId}`).values()].flatMap(
+    ([first]) => (first ? { clientId: first.clientId, host: first.host } : []),
   )
-  return group.partitions.map((partition) => ({
-    ...partition,
-    at: led.get(`${partition.leader} ${keyOf(partition)}`) ?? null,
-    fetch: fetchOf(
-      partition,
-      partition.owners.flatMap((index) => group.members[index] ?? []),
-      fetches,
-    ),
-  }))
+}
+
+async function similarTopicsOf(brokers: Brokers, topics: string[], user: Requester) {
+  if (topics.length === 0) return new Map<string, string>()
+  const answers = await brokers.ask('similarTopics', () => ({ topics }))
+  const pairs = [...answers.values()].flat().sort()
+  return new Map(pairs.filter(([, similar]) => maySee(user, 'Topic:Describe', similar)))
 }
 
 async function transactionsOf(brokers: Brokers, producerIds: number[], user: Requester) {
@@ -188,73 +165,82 @@ async function coordinatorOf(brokers: Brokers, group: string) {
     )
   }
   if (newest === undefined) throw new UserError('no broker runs; start one')
-  const { coordinator } = newest
+  const { coordinator, nowMs, address } = newest
   const own = answers.get(coordinator?.leader ?? -1)
-  return { isServing: false, shortage: null, group: null, ...own, coordinator }
+  const unknown = { isServing: false, shortage: null, group: null, events: [], nowMs, address }
+  return { ...unknown, ...own, coordinator }
 }
 
 /**
  * The coordinator of a share group does not have its start offsets, and a leader has them only while
  * members fetch. The share coordinators are asked only if all brokers run, so that nothing waits.
  */
-async function addStartOffsets(
-  client: Client,
-  brokers: Brokers,
-  groupId: string,
-  group: GroupFacts,
-): Promise<void> {
+async function addStartOffsets(brokers: Brokers, groupId: string, group: GroupFacts, node: number) {
   if (brokers.running.length < brokers.all.length) return
-  const progress = await shareProgress(client, groupId).catch(unlessRefused)
-  for (const one of group.partitions)
-    one.committed = progress?.offsets.get(one.topic)?.get(one.partition) ?? null
+  const partitions = group.partitions.map(({ topic, partition }) => ({ topic, partition }))
+  const answers = await brokers.ask('startOffsets', () => ({ group: groupId, partitions }), [node])
+  for (const [index, one] of group.partitions.entries())
+    one.committed = answers.get(node)?.[index] ?? null
 }
 
-export async function gatherFacts(
-  { observer, user, client }: CallContext,
+/** The watch of a group is shared by all users, so it gets the hidden partitions, too. */
+function askLeaders(
+  brokers: Brokers,
   groupId: string,
-): Promise<Facts> {
-  const brokers = await brokersOf(observer)
-  const { group: whole, ...coordination } = await coordinatorOf(brokers, groupId)
-  if (whole?.kind === 'share') await addStartOffsets(client, brokers, groupId, whole)
-  const { visible: group = null, hasHiddenTopics = false } = whole ? withoutHidden(whole, user) : {}
-  // The watch of a group is shared by all users, so it gets the hidden partitions, too.
+  whole: GroupFacts | null,
+  former: ClientName[],
+) {
+  const members = whole?.members ?? []
   const reading = {
     group: groupId,
-    phase: `${whole?.epoch} ${whole?.state}`,
-    clients: (whole?.members ?? []).map(({ clientId, host }) => ({ clientId, host })),
+    // A group that is deleted and created again repeats its epochs, but not its member ids.
+    phase: `${whole?.epoch} ${whole?.state} ${members[0]?.memberId}`,
+    clients: [...members.map(({ clientId, host }) => ({ clientId, host })), ...former],
   }
+  return brokers.ask('groupReading', (broker) => ({
+    ...reading,
+    partitions: (whole?.partitions ?? [])
+      .filter(({ replicas }) => replicas.includes(broker))
+      .map(({ topic, partition, committed }) => ({ topic, partition, committed })),
+  }))
+}
+
+/** The caller checks that the user may describe the group. @throws UserError if the coordinator cannot be asked */
+export async function gatherFacts(
+  brokers: Brokers,
+  groupId: string,
+  user: Requester,
+): Promise<Facts> {
+  const { group: whole, address, ...coordination } = await coordinatorOf(brokers, groupId)
+  const { events, coordinator } = coordination
+  if (whole?.kind === 'share')
+    await addStartOffsets(brokers, groupId, whole, coordinator?.leader ?? -1)
+  const { visible: group = null, hasHiddenTopics = false } = whole ? withoutHidden(whole, user) : {}
+  const former = formerClients(events)
   const [readings, obstacles] = await Promise.all([
-    brokers.ask('groupReading', (broker) => ({
-      ...reading,
-      partitions: (whole?.partitions ?? [])
-        .filter(({ replicas }) => replicas.includes(broker))
-        .map(({ topic, partition, committed }) => ({ topic, partition, committed })),
-    })),
+    askLeaders(brokers, groupId, whole, former),
     brokers.ask('obstacles', () => ({})),
   ])
-  const partitions = group === null ? [] : partitionsOf(group, readings)
+  const partitions = group === null ? [] : partitionsOf(group, readings, former)
   await nextTurn()
   const producerIds = new Set([
     ...partitions.flatMap(({ at }) => at?.heldBy ?? []),
     ...(group?.pending ?? []).map(({ producerId }) => producerId),
   ])
-  const address = brokers.running.find(({ status }) => status !== null)?.status?.listeners[0]
+  const doubtful = [...(group?.missingTopics ?? []), ...emptyTopicsOf({ group, partitions })]
   return {
     ...coordination,
     groupId,
     group,
     partitions,
     hasHiddenTopics,
-    ...obstaclesOf([...obstacles.values()], groupId, group, user),
+    ...obstaclesOf([...obstacles.values()], { groupId, group, former }, user),
     ...(await transactionsOf(brokers, [...producerIds], user)),
-    refusals: newestOf(
-      [...readings.values()].flatMap((each) => each.refusals),
-      (one) => `${one.host} ${one.clientId}`,
-    ),
-    sharesClientId: [...readings.values()].some((each) => each.sharesClientId),
+    similarTopics: await similarTopicsOf(brokers, doubtful, user),
+    notes: notesOf([...readings.values()], whole?.members ?? [], events),
     conditions: new Map(brokers.all.map(({ id, condition }) => [id, condition])),
     overTcp: brokers.overTcp,
-    bootstrapServer: address === undefined ? 'HOST:PORT' : `${address.host}:${address.port}`,
+    bootstrapServer: address,
     mayDescribeQuotas: maySee(user, 'Cluster:DescribeConfigs'),
   }
 }

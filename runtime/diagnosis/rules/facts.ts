@@ -1,21 +1,22 @@
 /** The facts from which a diagnosis is made, and the words that its findings share. */
 
+import type { Finding } from '../../observe/model/diagnosis.ts'
 import type {
+  ClientName,
   CoordinatorAnswer,
+  Delivery,
   FetchFacts,
   GroupFacts,
   GroupPartition,
   LeaderFacts,
   MemberFacts,
   ObstacleFacts,
-  RefusalFacts,
   TopicPartition,
   TransactionFacts,
-} from '../../../../runtime/observe/model/groups.ts'
-import { keyOf } from '../../../../runtime/observe/model/groups.ts'
-import type { Condition } from '../../../../runtime/observe/model/status.ts'
-import type { Finding } from '../../../model/groups.ts'
-import { listed } from '../../../model/words.ts'
+} from '../../observe/model/groups.ts'
+import { keyOf } from '../../observe/model/groups.ts'
+import type { Condition } from '../../observe/model/status.ts'
+import { listed } from '../../observe/model/words.ts'
 
 export type PartitionFacts = GroupPartition & {
   /** Null if no running broker leads it. */
@@ -29,12 +30,15 @@ type Reading = {
   includedAgoMs: number | null
   /** The offset from which the owner has fetched last. */
   offset: number | null
-  /** How many fetches in a row have got records from that offset. */
-  deliveries: number
+  delivery: Delivery | null
+  /** How often any connection of the owner has got records from `delivery.from`. */
+  timesInAll: number
+  /** Some connection of the owner has got records of the partition. */
+  hasGotRecords: boolean
 }
 
 export type Facts = ObstacleFacts &
-  Pick<CoordinatorAnswer, 'coordinator' | 'isServing' | 'shortage'> & {
+  Pick<CoordinatorAnswer, 'coordinator' | 'isServing' | 'shortage' | 'events' | 'nowMs'> & {
     groupId: string
     /** The brokers that run, but cannot be asked. */
     overTcp?: readonly number[]
@@ -47,9 +51,16 @@ export type Facts = ObstacleFacts &
     transactions: (Omit<TransactionFacts, 'transactionalId'> & { transactionalId: string | null })[]
     /** Each broker has told its transactions, so a missing one has no coordinator. */
     areTransactionsComplete: boolean
-    refusals: RefusalFacts[]
-    /** The fetches may be those of another group. */
-    sharesClientId: boolean
+    /** What the brokers know of fetches. Null if they tell only what Kafka's protocol offers. */
+    notes: {
+      forMs: number
+      /** They have noted all fetches of the present members. */
+      isComplete: boolean
+      /** The fetches may be those of another group. */
+      sharesClientId: boolean
+    } | null
+    /** For a topic that is missing or empty, one with records and a similar name. */
+    similarTopics: ReadonlyMap<string, string>
     /** The user may not describe some topics of the group, so they are left out. */
     hasHiddenTopics: boolean
     mayDescribeQuotas: boolean
@@ -76,7 +87,33 @@ export const hasMoved = ({ at }: Led): boolean => (at.movedAgoMs ?? STILL_MS) < 
 
 export const isFetched = ({ fetch }: Led): boolean => (fetch?.includedAgoMs ?? STILL_MS) < STILL_MS
 
+/** The default of max.poll.interval.ms. Most clients leave their group if one batch takes longer. */
+export const WORK_MS_MAX = 300_000
+
+export const ownersOf = ({ group }: Facts, { owners }: PartitionFacts): MemberFacts[] =>
+  owners.flatMap((index) => group?.members[index] ?? [])
+
+/** The subscribed topics that have never had a record. */
+export function emptyTopicsOf({
+  group,
+  partitions,
+}: Pick<Facts, 'group' | 'partitions'>): string[] {
+  const topics = new Set(group?.members.flatMap((member) => member.topics))
+  const isEmpty = new Map<string, boolean>()
+  for (const { topic, at } of partitions)
+    isEmpty.set(topic, (isEmpty.get(topic) ?? true) && at?.logEnd === 0)
+  return [...topics].filter((topic) => isEmpty.get(topic)).sort()
+}
+
+/** Kafka Streams and Kafka Connect commit every 30 s and 60 s by default, and may restore their state first. */
+export const commitsRarely = ({ group }: Facts): boolean =>
+  group?.kind === 'streams' ||
+  (group?.members ?? []).some(({ clientId }) =>
+    /-StreamThread-|^connector-consumer-/.test(clientId),
+  )
+
 const NAMED_MAX = 4
+const NAME_LENGTH_MAX = 250
 
 /** @example 'a, b and c', 'a, b, c, d and 7 more' */
 export function someOf(names: readonly (string | number)[]): string {
@@ -94,8 +131,15 @@ export function eachOf<T>(all: readonly T[], sentence: (one: T) => string): stri
   return more > 0 ? [...sentences, `The same holds for ${more} more.`] : sentences
 }
 
-export const memberName = ({ memberId, clientId, host }: MemberFacts): string =>
-  `${memberId} (client “${clientId}” on ${host})`
+/** Clients choose their ids, and one can have 32 KB. */
+export const clipped = (text: string): string =>
+  text.length > NAME_LENGTH_MAX ? `${text.slice(0, NAME_LENGTH_MAX)}…` : text
+
+export const clientName = ({ clientId, host }: ClientName): string =>
+  `client “${clipped(clientId)}” on ${host}`
+
+export const memberName = (member: ClientName & { memberId: string }): string =>
+  `${clipped(member.memberId)} (${clientName(member)})`
 
 /** Clients choose the names in a command, so a shell must not read anything into them. */
 const quoted = (word: string): string =>

@@ -1,24 +1,29 @@
 /** Findings about the members of a group, their subscriptions and their assignment. */
-import { grouped } from '../../../../actors/common/lists.ts'
-import { keyOf, type MemberFacts } from '../../../../runtime/observe/model/groups.ts'
-import type { Finding } from '../../../model/groups.ts'
-import { counted, duration } from '../../../page/common/format.ts'
+import { grouped } from '../../../actors/common/lists.ts'
+import type { Finding } from '../../observe/model/diagnosis.ts'
+import { keyOf, type MemberFacts } from '../../observe/model/groups.ts'
+import { counted, duration } from '../../observe/model/words.ts'
+import { departureText, isDeparture } from './departures.ts'
 import {
-  commandOf,
+  clipped,
   eachOf,
   type Facts,
+  hasMoved,
   hasUnread,
   type Led,
   ledOf,
   memberName,
+  ownersOf,
   partitionNames,
   type Rule,
   STILL_MS,
+  someOf,
 } from './facts.ts'
 
 /** Consumers that assign partitions themselves are no members, but they commit. */
-export const commitsWithoutMembers = ({ group }: Facts): boolean =>
-  group !== null && !group.isSubscribed && (group.committedAgoMs ?? STILL_MS) < STILL_MS
+export const commitsWithoutMembers = (facts: Facts): boolean =>
+  facts.group?.isSubscribed === false &&
+  ((facts.group.committedAgoMs ?? STILL_MS) < STILL_MS || ledOf(facts).some(hasMoved))
 
 export const noMembers: Rule = (facts) => {
   const { group, groupId, coordinator, isServing } = facts
@@ -34,13 +39,18 @@ export const noMembers: Rule = (facts) => {
   }
   if (group.members.length > 0 || commitsWithoutMembers(facts)) return []
   const unread = ledOf(facts).filter(hasUnread)
+  // Kafka's protocol does not tell the time of the last commit, so only watching shows such consumers.
+  const mayCommit = facts.notes === null && !group.isSubscribed
+  if (mayCommit && !unread.some(({ at }) => at.stillMs >= STILL_MS)) return []
   const { committedAgoMs: agoMs } = group
+  const last = facts.events.findLast(isDeparture)
   return {
     cause: 'noMembers',
     level: unread.length > 0 || facts.partitions.length === 0 ? 'stops' : 'note',
     title: 'The group has no members.',
     evidence: [
       `Its state is ${group.state}.${agoMs === null ? '' : ` The last commit was ${duration(agoMs)} ago.`}`,
+      ...(last === undefined ? [] : [departureText(last)]),
       ...(unread.length > 0 ? [`Records wait in ${partitionNames(unread)}.`] : []),
     ],
     advice:
@@ -48,30 +58,14 @@ export const noMembers: Rule = (facts) => {
   }
 }
 
-export const missingTopics: Rule = (facts) => {
-  const { group } = facts
-  if (group === null || group.kind === 'streams') return []
-  return group.missingTopics.map((topic) => {
-    const subscribers = group.members.filter(({ topics }) => topics.includes(topic))
-    return {
-      cause: 'missingTopic',
-      level: 'stops',
-      title: `The subscribed topic “${topic}” does not exist.`,
-      evidence: eachOf(subscribers, (member) => `${memberName(member)} subscribes to it.`),
-      advice: 'Correct the name in the consumer, or create the topic.',
-      command: commandOf(facts, 'kafka-topics', ['--create', '--topic', topic]),
-    }
-  })
-}
-
 export const topologyNotReady: Rule = ({ group }) =>
-  group?.state !== 'NotReady'
+  !group?.topologyProblem
     ? []
     : {
         cause: 'topology',
         level: 'stops',
-        title: 'The topology is not ready, so no member gets tasks.',
-        evidence: [group.topologyProblem || 'The state of the group is NotReady.'],
+        title: `The topology is not ready, so no member gets tasks. ${clipped(group.topologyProblem)}`,
+        evidence: ['The state of the group is NotReady.'],
         advice:
           'Create the missing source topics, and give topics that are joined the same number of partitions. The coordinator creates internal topics itself.',
       }
@@ -95,9 +89,10 @@ function removalOf(member: MemberFacts): string {
   return `${heard}It is removed when ${ends.join(', or when ')}.`
 }
 
+/** Members learn of a rebalance from their next heartbeat, so each healthy one waits for a few seconds. */
 export const awaitedMembers: Rule = ({ group }) => {
   const late = (group?.members ?? []).filter(
-    ({ owes }) => owes !== null && owes.step !== 'revocation',
+    ({ owes }) => owes !== null && owes.step !== 'revocation' && owes.waitedMs >= STILL_MS,
   )
   if (late.length === 0) return []
   return {
@@ -114,7 +109,9 @@ export const awaitedMembers: Rule = ({ group }) => {
 }
 
 export const pendingRevocations: Rule = ({ group }) => {
-  const holders = (group?.members ?? []).filter(({ owes }) => owes?.step === 'revocation')
+  const holders = (group?.members ?? []).filter(
+    ({ owes }) => owes?.step === 'revocation' && owes.waitedMs >= STILL_MS,
+  )
   if (holders.length === 0) return []
   const held = ({ owes }: MemberFacts) => owes?.partitions ?? []
   return {
@@ -140,7 +137,7 @@ export const silentMembers: Rule = ({ group }) => {
     title: `No heartbeats arrive from ${counted(silent.length, 'member')}, whose partitions stay assigned.`,
     evidence: eachOf(silent, (one) => `${memberName(one)} is silent. ${removalOf(one)}`),
     advice:
-      'Its process has ended or is blocked. KafkaJS sends no heartbeats while a handler runs, so call heartbeat() in a long one.',
+      'Its process has ended or is blocked. KafkaJS may send no heartbeats while a handler runs, so call heartbeat() in a long one.',
   }
 }
 
@@ -183,9 +180,35 @@ const unownedOf = (facts: Facts): [string, Led[]][] => {
   return isSettled(facts) ? [...grouped(unowned, ({ topic }) => topic)] : []
 }
 
+const haveOtherTopics = ({ group }: Facts): boolean =>
+  new Set(group?.members.map(({ topics }) => `${[...topics].sort()}`)).size > 1
+
+/** KafkaJS assigns only the topics of the leader, and to all members. Each ignores those that it lacks. */
+export const differentSubscriptions: Rule = (facts) => {
+  if (facts.group?.kind !== 'classic' || !isSettled(facts) || !haveOtherTopics(facts)) return []
+  const lost = facts.partitions.filter(
+    (one) =>
+      isSubscribed(facts, one.topic) &&
+      !ownersOf(facts, one).some(({ topics }) => topics.includes(one.topic)),
+  )
+  if (lost.length === 0) return []
+  return {
+    cause: 'subscriptions',
+    level: 'stops',
+    title: `The members subscribe to different topics, and so nobody reads ${partitionNames(lost)}.`,
+    evidence: eachOf(
+      facts.group.members,
+      (one) => `${memberName(one)} subscribes to ${someOf(one.topics.map(clipped)) || 'no topic'}.`,
+    ),
+    advice:
+      'Give each set of topics a group id of its own, or subscribe all members to the same topics. Some assignors, such as that of KafkaJS, use only the subscription of the leader.',
+  }
+}
+
 export const unassignedPartitions: Rule = (facts) =>
   unownedOf(facts).flatMap(([topic, unowned]): Finding | [] => {
     const names = partitionNames(unowned)
+    if (haveOtherTopics(facts) && isSubscribed(facts, topic)) return []
     if (!isSubscribed(facts, topic)) {
       return {
         cause: 'unassigned',
@@ -206,6 +229,6 @@ export const unassignedPartitions: Rule = (facts) =>
         (one) => `Records have waited in ${keyOf(one)} for ${duration(one.at.stillMs)} or longer.`,
       ),
       advice:
-        'Subscribe all members to the same topics, since some assignors use only the leader’s subscription. If the partitions are new, restart a member to start a rebalance.',
+        'If the partitions are new, restart a member, or wait for its metadata.max.age.ms. Otherwise check the assignor.',
     }
   })

@@ -1,15 +1,14 @@
 /** Findings about requests that were refused or held back: by ACLs, quotas, the coordinator or a fault. */
+
+import type { Finding } from '../../observe/model/diagnosis.ts'
 import {
   type DenialFacts,
   isSameClient,
+  type MemberEvent,
   type ThrottleFacts,
-} from '../../../../runtime/observe/model/groups.ts'
-import type { Finding } from '../../../model/groups.ts'
-import { bytes, duration } from '../../../page/common/format.ts'
-import { commandOf, type Facts, type Rule, someOf } from './facts.ts'
-
-const metBy = ({ clientId, host }: { clientId: string; host: string }): string =>
-  `client “${clientId}” on ${host}`
+} from '../../observe/model/groups.ts'
+import { bytes, duration } from '../../observe/model/words.ts'
+import { clientName, commandOf, type Facts, type Rule, someOf } from './facts.ts'
 
 function remedyOf(facts: Facts, { principal, resource, name, rule }: DenialFacts) {
   const flag = `--${resource.toLowerCase()}`
@@ -36,11 +35,11 @@ export const missingRights: Rule = (facts) => {
   const members = facts.group?.members ?? []
   return facts.denials.map((denial): Finding => {
     const { principal, operation, resource, name, agoMs } = denial
-    const isMember = members.some((member) => isSameClient(member, denial))
+    const isMember = [...members, ...facts.events].some((member) => isSameClient(member, denial))
     const isSure = isMember || (resource === 'Group' && members.length === 0)
     const error = `${resource.toUpperCase()}_AUTHORIZATION_FAILED`
     const evidence = [
-      `A request of ${metBy(denial)} was refused with ${error} ${duration(agoMs)} ago.`,
+      `A request of ${clientName(denial)} was refused with ${error} ${duration(agoMs)} ago.`,
     ]
     if (resource === 'Topic' && !isMember) {
       evidence.push('Such a request names no group, so check that this client is your consumer.')
@@ -62,6 +61,7 @@ const joinAdvice: Record<string, string> = {
     'Give all members an assignor in common. KafkaJS names its assignor differently from other clients, so they cannot share a group.',
   GROUP_MAX_SIZE_REACHED:
     'Stop some members, or raise the largest group size in the configuration of the brokers.',
+  INVALID_REGULAR_EXPRESSION: 'Correct the pattern. The coordinator reads it as RE2.',
   FENCED_INSTANCE_ID: 'Give each consumer a group.instance.id of its own.',
   UNRELEASED_INSTANCE_ID:
     'Give each consumer a group.instance.id of its own, or wait until the session of the former one ends.',
@@ -70,18 +70,40 @@ const joinAdvice: Record<string, string> = {
     'A group of another kind has this id. Choose another id, or delete that group.',
 }
 
-export const refusedJoins: Rule = ({ refusals, faults, group }) =>
-  refusals
-    .filter((refusal) => !faults.some((fault) => isSameClient(fault, refusal)))
-    .map((refusal) => ({
+const joinReasons: Record<string, string> = {
+  INVALID_SESSION_TIMEOUT: 'its session timeout is out of range',
+  INCONSISTENT_GROUP_PROTOCOL: 'it has no assignor or protocol in common with the group',
+  GROUP_MAX_SIZE_REACHED: 'the group is full',
+  INVALID_REGULAR_EXPRESSION: 'its pattern is invalid',
+  FENCED_INSTANCE_ID: 'another consumer has the same group.instance.id',
+  UNRELEASED_INSTANCE_ID: 'another consumer has the same group.instance.id',
+  UNSUPPORTED_ASSIGNOR: 'the brokers lack its assignor',
+  GROUP_ID_NOT_FOUND: 'the group is of another kind',
+}
+
+/** Most clients give up when they are refused. If others do the work, that is soon no news. */
+const REFUSAL_BESIDE_MEMBERS_MS = 120_000
+
+export const refusedJoins: Rule = ({ events, group }) => {
+  const hasMembers = Boolean(group?.members.length)
+  const refusals = new Map<string, MemberEvent>()
+  for (const event of events) {
+    const key = clientName(event)
+    if (event.what === 'refused') refusals.set(key, event)
+    // Two consumers with one instance id fence each other in turn, so a join proves nothing.
+    else if (event.what === 'joined' && refusals.get(key)?.detail !== 'FENCED_INSTANCE_ID')
+      refusals.delete(key)
+  }
+  return [...refusals]
+    .filter(([, { agoMs }]) => !hasMembers || agoMs < REFUSAL_BESIDE_MEMBERS_MS)
+    .map(([client, { detail: error, agoMs }]) => ({
       cause: 'joinRefused',
-      level: group?.members.length ? 'note' : 'stops',
-      title: `The coordinator does not let ${metBy(refusal)} join.`,
-      evidence: [
-        `Its ${refusal.api} was answered with ${refusal.error} ${duration(refusal.agoMs)} ago.`,
-      ],
-      advice: joinAdvice[refusal.error] ?? 'The page Requests shows the request and its answer.',
+      level: hasMembers ? 'warns' : 'stops',
+      title: `The coordinator refuses ${client}${joinReasons[error] ? `, because ${joinReasons[error]}` : ` with ${error}`}.`,
+      evidence: [`It answered with ${error} ${duration(agoMs)} ago.`],
+      advice: joinAdvice[error] ?? 'The log of the consumer has the message of this error.',
     }))
+}
 
 function limitOf(facts: Facts, { quota, limit }: ThrottleFacts) {
   if (limit === null) {
@@ -115,7 +137,7 @@ export const quotas: Rule = (facts) =>
     return {
       cause: 'quota',
       level: 'delays',
-      title: `The quota ${quota} throttles ${metBy(throttle)}.`,
+      title: `The quota ${quota} throttles ${clientName(throttle)}.`,
       evidence: [
         `A broker paused it for ${duration(throttleMs)}, ${duration(agoMs)} ago.${left}`,
         ...evidence,
@@ -128,7 +150,7 @@ export const injectedFaults: Rule = ({ faults }) =>
   faults.map((fault) => ({
     cause: 'fault',
     level: 'stops',
-    title: `An injected fault hits the ${fault.api} requests of ${metBy(fault)}.`,
+    title: `An injected fault hits the ${fault.api} requests of ${clientName(fault)}.`,
     evidence: [`The fault ${fault.effect}. Its last hit was ${duration(fault.agoMs)} ago.`],
     advice: 'Remove the fault on the page Faults, or call cluster.clearFaults().',
   }))

@@ -1,0 +1,29 @@
+/**
+ * DiagnoseGroup v0, Samsa's own: why a group stands still.
+ *
+ * - Any broker answers, and asks the others. The answer is NOT_COORDINATOR only if it reaches the
+ *   coordinator over TCP, which carries no such questions.
+ * - The answer leaves out the topics, users and transactional ids that the caller may not describe.
+ */
+import { errorCodes, refuse } from '../../transport/protocol/errors.ts'
+import { DiagnoseGroup } from '../../transport/schemas/diagnose-group.ts'
+import { handler } from '../requests/handler.ts'
+import { requesterOf } from '../security/authorizer/rights.ts'
+import type { BrokerHost } from './hosts/broker.ts'
+
+export const diagnoseGroup = handler<typeof DiagnoseGroup, BrokerHost>(
+  DiagnoseGroup,
+  { versions: [0, 0], needs: { 'Group:Describe': ({ groupId }) => groupId } },
+  ({ groupId }, caller, { diagnoseGroup }) =>
+    diagnoseGroup?.(groupId, requesterOf(caller)) ??
+    refuse('UNSUPPORTED_VERSION', 'this broker cannot diagnose groups'),
+  (_, error, errorMessage) => ({
+    errorCode: errorCodes[error],
+    errorMessage,
+    verdict: '',
+    summary: '',
+    findings: [],
+    omissions: [],
+    isPartial: false,
+  }),
+)

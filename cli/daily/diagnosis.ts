@@ -1,0 +1,74 @@
+/** Tells why groups stand still, for `samsa groups`. */
+import { portionsOf } from '../../actors/common/lists.ts'
+import type { Client } from '../../runtime/client/client.ts'
+import { unlessRefused } from '../../runtime/client/failures.ts'
+import { examining, type Told } from '../../runtime/diagnosis/ask.ts'
+import { isStall } from '../../runtime/observe/model/diagnosis.ts'
+import { printable } from '../../runtime/system/printable.ts'
+import { sleep } from '../../transport/timers.ts'
+
+const LOOK_EVERY_MS = 1_000
+const GROUPS_AT_ONCE = 10
+const LISTED_MAX = 200
+
+const labels: Record<string, string> = {
+  stops: 'Blocker',
+  delays: 'Delay',
+  warns: 'Warning',
+  note: 'Note',
+}
+
+const isOpen = (told: Told | undefined): boolean =>
+  told?.verdict === 'watching' || told?.verdict === 'working'
+
+/**
+ * Looks at the groups until each has a verdict, or until the time is over.
+ *
+ * @returns undefined for a group about which the brokers refuse to tell
+ */
+export async function diagnoseAll(
+  client: Client,
+  groups: readonly string[],
+  { watchMs, onWatch }: { watchMs: number; onWatch?(groups: string[]): void },
+): Promise<Map<string, Told | undefined>> {
+  const { clock } = client
+  const endMs = clock.monotonic() + watchMs
+  const all = new Map<string, Told | undefined>()
+  let open = groups.map((group) => ({ group, look: examining(client, group) }))
+  for (let round = 0; ; round++) {
+    for (const some of portionsOf(open, GROUPS_AT_ONCE)) {
+      const answers = await Promise.all(some.map(({ look }) => look().catch(unlessRefused)))
+      for (const [index, { group }] of some.entries()) all.set(group, answers[index])
+    }
+    open = open.filter(({ group }) => isOpen(all.get(group)))
+    if (open.length === 0 || clock.monotonic() >= endMs) return all
+    if (round === 0) onWatch?.(open.map(({ group }) => group))
+    await sleep(clock, LOOK_EVERY_MS)
+  }
+}
+
+export function diagnosisText({ verdict, summary, findings, omissions }: Told): string {
+  const found = findings.flatMap(({ level, title, evidence, advice, command }) => [
+    `${labels[level] ?? level}: ${title}`,
+    ...[...evidence, advice, ...(command === null ? [] : [`$ ${command}`])].map((it) => `  ${it}`),
+  ])
+  const isSaid = isStall(verdict) || findings.some(({ title }) => title === summary)
+  return [...(isSaid ? [] : [summary]), ...found, ...omissions].map(printable).join('\n')
+}
+
+/** One line for each group whose stall shows at the first look. */
+export async function stallLines(client: Client, groups: readonly string[]): Promise<string[]> {
+  const all = await diagnoseAll(client, groups.slice(0, LISTED_MAX), { watchMs: 0 })
+  const lines = [...all].flatMap(([group, told]) =>
+    told !== undefined && isStall(told.verdict) ? printable(`${group}: ${told.summary}`) : [],
+  )
+  const rest = `Only the first ${LISTED_MAX} groups were examined.`
+  return groups.length > LISTED_MAX ? [...lines, rest] : lines
+}
+
+/** A group is not listed if its clients are refused, or while its coordinator is down. */
+export async function whyUnlisted(client: Client, group: string): Promise<string | undefined> {
+  const told = await examining(client, group)().catch(unlessRefused)
+  const first = told?.findings.find(({ cause, level }) => cause !== 'noGroup' && level !== 'note')
+  return first && isStall(told?.verdict ?? '') ? `${first.title} ${first.advice}` : undefined
+}

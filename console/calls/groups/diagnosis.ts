@@ -1,0 +1,35 @@
+/** Tells why groups stand still. The brokers are asked through the observer, so the rights are checked here. */
+import { demand, maySee } from '../../../actors/security/authorizer/rights.ts'
+import { brokersOf } from '../../../runtime/diagnosis/brokers.ts'
+import { diagnose } from '../../../runtime/diagnosis/diagnose.ts'
+import { gatherFacts } from '../../../runtime/diagnosis/gather.ts'
+import type { Diagnosis } from '../../../runtime/observe/model/diagnosis.ts'
+import { UserError } from '../../../runtime/system/user-error.ts'
+import type { CallContext } from '../../common/call.ts'
+import type { GroupVerdict } from '../../model/groups.ts'
+
+export async function groupDiagnosis(
+  { observer, user }: CallContext,
+  group: string,
+): Promise<Diagnosis> {
+  demand(user, 'Group:Describe', group)
+  return diagnose(await gatherFacts(await brokersOf(observer), group, user))
+}
+
+export async function groupVerdicts(
+  { observer, user, signal }: CallContext,
+  groups: readonly string[],
+): Promise<GroupVerdict[]> {
+  const brokers = await brokersOf(observer)
+  const verdicts: GroupVerdict[] = []
+  for (const group of groups.filter((name) => maySee(user, 'Group:Describe', name))) {
+    signal.throwIfAborted()
+    const facts = await gatherFacts(brokers, group, user).catch((why: unknown) => {
+      if (!(why instanceof UserError)) throw why
+    })
+    if (facts === undefined) continue
+    const { verdict, summary } = diagnose(facts)
+    verdicts.push({ group, verdict, summary })
+  }
+  return verdicts
+}

@@ -1,0 +1,46 @@
+/** Asks any cluster why a group stands still: Samsa with DiagnoseGroup, and Kafka with its own APIs. */
+import type { Response } from '../../transport/protocol/api.ts'
+import { DiagnoseGroup } from '../../transport/schemas/diagnose-group.ts'
+import type { Client } from '../client/client.ts'
+import { check, unlessCode } from '../client/failures.ts'
+import { askCoordinator } from '../client/groups.ts'
+import type { Standings } from '../observe/common/standing.ts'
+import { isStall } from '../observe/model/diagnosis.ts'
+import { gatherByProtocol } from './by-protocol.ts'
+import { diagnose } from './diagnose.ts'
+
+type Answer = Response<typeof DiagnoseGroup>
+
+/** A newer broker may have verdicts and causes that this release lacks, so they are plain text. */
+export type Told = Pick<Answer, 'verdict' | 'summary' | 'findings' | 'omissions'>
+
+/** Any broker can answer, also while the coordinator is down, unless it reaches that over TCP. */
+async function askSamsa(client: Client, groupId: string): Promise<Answer> {
+  const checked = (answer: Answer) => {
+    check(answer.errorCode, `group ${groupId}`, answer.errorMessage)
+    return answer
+  }
+  const answer = await client
+    .retrying(() => client.request(DiagnoseGroup, { groupId }))
+    .then(checked)
+    .catch(unlessCode('NOT_COORDINATOR'))
+  return answer ?? askCoordinator(client, groupId, DiagnoseGroup, { groupId }, { checked })
+}
+
+/** @returns a function that looks at the group. Some causes show only after several looks. */
+export function examining(client: Client, groupId: string): () => Promise<Told> {
+  const standings: Standings = {}
+  async function byProtocol(): Promise<Told> {
+    const { verdict, summary, findings, omissions } = diagnose(
+      await gatherByProtocol(client, groupId, standings),
+    )
+    const plain = findings.map(({ topic: _, ...finding }) => ({ command: null, ...finding }))
+    return { verdict: verdict ?? '', summary, findings: plain, omissions }
+  }
+  return async () => {
+    const answer = await askSamsa(client, groupId).catch(unlessCode('UNSUPPORTED_VERSION'))
+    if (answer === undefined || (answer.isPartial && !isStall(answer.verdict))) return byProtocol()
+    const { verdict, summary, findings, omissions } = answer
+    return { verdict, summary, findings, omissions }
+  }
+}

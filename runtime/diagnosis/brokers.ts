@@ -1,0 +1,96 @@
+/** The brokers that a diagnosis asks. It asks only those that run, because a frozen one would keep it waiting. */
+
+import type { ClusterObserver } from '../observe/cluster.ts'
+import type { NodeParts } from '../observe/common/parts.ts'
+import type { GroupQuestions } from '../observe/model/groups.ts'
+import type { AnswerTo, InputOf } from '../observe/model/questions.ts'
+import type { Condition } from '../observe/model/status.ts'
+import { askOther, isOverTcp } from '../observe/over-link.ts'
+import { answerAboutGroups } from '../observe/questions/groups/answers.ts'
+import { nextTurn } from '../system/clock.ts'
+import { UserError } from '../system/user-error.ts'
+
+type Question = keyof GroupQuestions
+type Ask = <Name extends Question>(
+  node: number,
+  name: Name,
+  input: InputOf<Name>,
+) => Promise<AnswerTo<Name>>
+
+export type Brokers = ReturnType<typeof asking>
+
+function asking(all: { id: number; condition: Condition; isOverTcp?: boolean }[], ask: Ask) {
+  const running = all.filter(({ condition }) => condition === 'running')
+  const ids = running.map(({ id }) => id)
+  return {
+    all,
+    running,
+    /** They run, but cannot be asked. */
+    overTcp: running.filter(({ isOverTcp }) => isOverTcp).map(({ id }) => id),
+    isRunning: (id: number) => ids.includes(id),
+    /**
+     * Leaves out the brokers that do not answer.
+     *
+     * @param only absent: all that run
+     */
+    async ask<Name extends Question>(
+      name: Name,
+      inputOf: (broker: number) => InputOf<Name>,
+      only = ids,
+    ) {
+      const answers = new Map<number, AnswerTo<Name>>()
+      const failures: unknown[] = []
+      const asked: Promise<unknown>[] = []
+      for (const node of only) {
+        asked.push(
+          ask(node, name, inputOf(node)).then(
+            (answer) => answers.set(node, answer),
+            (why) => failures.push(why),
+          ),
+        )
+        // The brokers may share this process, and each needs some milliseconds for a large group.
+        await nextTurn()
+      }
+      await Promise.all(asked)
+      for (const why of failures) if (!(why instanceof UserError)) throw why
+      return answers
+    },
+  }
+}
+
+/** The brokers as a console sees them. */
+export const brokersOf = async (observer: ClusterObserver): Promise<Brokers> =>
+  asking(
+    (await observer.watch()).nodes.filter(({ isBroker }) => isBroker),
+    observer.ask,
+  )
+
+/** The nodes of an embedded cluster. */
+export type LocalNodes = { nodes(): NodeParts[]; isFrozen(id: number): boolean }
+
+export function localBrokers({ nodes, isFrozen }: LocalNodes): Brokers {
+  const brokers = nodes().filter(({ broker }) => broker !== undefined)
+  const byId = new Map(brokers.map((parts) => [parts.node.nodeId, parts]))
+  const all = [...byId].map(([id, { isOver }]) => {
+    const condition: Condition = isOver() ? 'stopped' : isFrozen(id) ? 'frozen' : 'running'
+    return { id, condition }
+  })
+  return asking(all, async (id, name, input) => {
+    const parts = byId.get(id)
+    if (parts === undefined || parts.isOver()) throw new UserError(`node ${id} does not run`)
+    return answerAboutGroups(parts, name, input)
+  })
+}
+
+/** The brokers as one of them sees them. */
+export function brokersOverLink(parts: NodeParts): Brokers {
+  const own = parts.node.nodeId
+  const all = Array.from(parts.loader.image().brokers().values(), ({ id, fenced }) => ({
+    id,
+    condition: fenced && id !== own ? ('unreachable' as const) : ('running' as const),
+    isOverTcp: id !== own && isOverTcp(parts, id),
+  }))
+  return asking(all, (id, name, input) =>
+    id === own ? answerAboutGroups(parts, name, input) : askOther(parts, id, { name, input }),
+  )
+}

@@ -1,0 +1,151 @@
+/**
+ * Tells why a group stands still. It is a pure function of the gathered facts, and each finding quotes
+ * the facts that it rests on.
+ */
+import { type Diagnosis, type Finding, levels, type Verdict } from '../observe/model/diagnosis.ts'
+import { belowMinIsr, coordinatorTrouble, leaderTrouble } from './rules/brokers.ts'
+import {
+  endlessRebalances,
+  evictionReason,
+  expiredSessions,
+  missedPolls,
+  restarts,
+} from './rules/departures.ts'
+import {
+  type Facts,
+  hasMoved,
+  hasUnread,
+  isFetched,
+  ledOf,
+  partitionNames,
+  type Rule,
+  STILL_MS,
+} from './rules/facts.ts'
+import {
+  awaitedMembers,
+  commitsWithoutMembers,
+  differentSubscriptions,
+  idleMembers,
+  noMembers,
+  pendingRevocations,
+  silentMembers,
+  topologyNotReady,
+  unassignedPartitions,
+} from './rules/membership.ts'
+import { injectedFaults, missingRights, quotas, refusedJoins } from './rules/obstacles.ts'
+import { inHandOf, offsetsOutOfRange, repeatedRecords, stalledMembers } from './rules/progress.ts'
+import { shareLocks } from './rules/share.ts'
+import { missingTopics, mistypedTopics, noRecords, noTopics, waitsAtEnd } from './rules/topics.ts'
+import { openTransactions, pendingOffsets } from './rules/transactions.ts'
+
+const FINDINGS_PER_RULE_MAX = 5
+
+const findingsOf = (facts: Facts, rules: Rule[]): Finding[] =>
+  rules.flatMap((rule) => [rule(facts)].flat().slice(0, FINDINGS_PER_RULE_MAX))
+
+/** These causes lie outside the consumer's loop, and last until somebody changes something. */
+const conditions: Rule[] = [
+  ...[coordinatorTrouble, missingRights, injectedFaults, refusedJoins, leaderTrouble, belowMinIsr],
+  ...[missingTopics, noTopics, mistypedTopics, topologyNotReady, differentSubscriptions],
+  ...[openTransactions, pendingOffsets, quotas, offsetsOutOfRange],
+]
+
+/**
+ * A consumer in a loop is silent, gone, joining and fetching in turn. Only the first of these rules
+ * that applies is reported, and it replaces the symptoms, so that the diagnosis does not flicker.
+ */
+const loops: Rule[] = [expiredSessions, missedPolls, repeatedRecords, restarts, endlessRebalances]
+
+const symptoms: Rule[] = [
+  ...[awaitedMembers, pendingRevocations, silentMembers, shareLocks],
+  ...[stalledMembers, unassignedPartitions, noMembers, idleMembers],
+]
+
+function loopOrSymptoms(facts: Facts): Finding[] {
+  for (const rule of loops) {
+    const found = findingsOf(facts, [rule])
+    if (found.length > 0) return found
+  }
+  return findingsOf(facts, symptoms)
+}
+
+type State = { verdict: Verdict; summary: string }
+
+/** Describes a group that has no stall. */
+function stateOf(facts: Facts): State {
+  const { group, partitions, notes, hasHiddenTopics } = facts
+  if (/Rebalance|Assigning|NotReady/.test(group?.state ?? ''))
+    return { verdict: 'rebalancing', summary: 'The group rebalances.' }
+  const led = ledOf(facts)
+  const unread = led.filter((one) => hasUnread(one) && !waitsAtEnd(facts, one))
+  if (partitions.length === 0 && !hasHiddenTopics)
+    return { verdict: 'noPartitions', summary: 'The group reads no partitions.' }
+  if (unread.length === 0) {
+    return led.length > 0 && led.length === partitions.length
+      ? { verdict: 'caughtUp', summary: 'The group has reached the end of its partitions.' }
+      : { verdict: 'watching', summary: 'The progress of some partitions is not known.' }
+  }
+  if (led.some(hasMoved) || commitsWithoutMembers(facts))
+    return { verdict: 'reading', summary: 'Records are left, and the offsets of the group move.' }
+  const held = unread.filter((one) => inHandOf(facts, one))
+  const done = group?.kind === 'share' ? 'acknowledged' : 'committed'
+  if (held.length > 0) {
+    const summary = held.some(isFetched)
+      ? `A member has read records of ${partitionNames(held)}, and has not ${done} them yet.`
+      : `A member is working on what it fetched from ${partitionNames(held)}.`
+    return { verdict: 'working', summary }
+  }
+  const names = partitionNames(unread)
+  const mayHold = unread.some((one) => inHandOf(facts, one) === undefined && one.owners.length > 0)
+  const hasWaited = unread.some(({ at }) => at.stillMs >= STILL_MS)
+  if (mayHold && hasWaited) {
+    const summary = `The offsets of ${names} do not move. A member may be working on what it fetched.`
+    return { verdict: 'working', summary }
+  }
+  const isUnfetched = notes !== null && !unread.some(isFetched)
+  const summary = `Records wait in ${names}, and no ${isUnfetched ? 'fetch or commit' : 'commit'} was seen yet.`
+  return { verdict: 'watching', summary }
+}
+
+function omissionsOf({ group, notes, hasHiddenTopics }: Facts, isPartial: boolean): string[] {
+  return [
+    hasHiddenTopics && 'You may not describe some topics of this group, so they were not examined.',
+    isPartial &&
+      'Brokers that are reached over TCP cannot be asked, so their partitions were not examined.',
+    notes === null &&
+      'Kafka’s protocol tells nothing of evictions, fetches, refused requests and throttling, so these were not examined.',
+    group?.isCut && 'The group is very large, so only a part of it was examined.',
+  ].filter((sentence) => typeof sentence === 'string')
+}
+
+export function diagnose(facts: Facts): Diagnosis {
+  const { group, coordinator, partitions, overTcp, events, nowMs } = facts
+  const findings = [...findingsOf(facts, conditions), ...loopOrSymptoms(facts)].sort(
+    (a, b) => levels.indexOf(a.level) - levels.indexOf(b.level),
+  )
+  const [worst] = findings
+  let state: State =
+    worst === undefined || worst.level === 'note'
+      ? stateOf(facts)
+      : { verdict: worst.level, summary: worst.title }
+  const why = state.verdict === 'caughtUp' ? noRecords(facts) : undefined
+  if (why !== undefined) {
+    findings.unshift(why)
+    state = { verdict: 'noRecords', summary: why.title }
+  }
+  const isPartial = partitions.some(({ leader }) => overTcp?.includes(leader))
+  return {
+    type: group?.kind ?? null,
+    epoch: group?.epoch ?? null,
+    coordinator: coordinator === null || coordinator.leader < 0 ? null : coordinator.leader,
+    partitions: partitions.length,
+    ...state,
+    findings,
+    omissions: omissionsOf(facts, isPartial),
+    isPartial,
+    evictions: events.flatMap((event) => {
+      const reason = evictionReason(event)
+      return reason === undefined ? [] : { timeMs: nowMs - event.agoMs, reason }
+    }),
+  }
+}

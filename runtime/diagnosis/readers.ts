@@ -1,0 +1,91 @@
+/** Finds the fetches of a partition's owner. A Fetch names no group, so they are told by client id and host. */
+import { grouped } from '../../actors/common/lists.ts'
+import {
+  type ClientName,
+  type FetchFacts,
+  keyOf,
+  type MemberEvent,
+  type MemberFacts,
+  type ReadingAnswer,
+} from '../observe/model/groups.ts'
+import { type Facts, type PartitionFacts, STILL_MS, WORK_MS_MAX } from './rules/facts.ts'
+
+type Connection = Omit<FetchFacts, 'positions'> & {
+  node: number
+  positions: Map<string, FetchFacts['positions'][number]>
+  /** Its session may include partitions of which the broker has noted nothing. */
+  mayIncludeMore: boolean
+}
+
+const clientKey = ({ clientId, host }: ClientName): string => `${host} ${clientId}`
+
+/** @returns the connections of each client */
+export const fetchesAt = (readings: Map<number, ReadingAnswer>): Map<string, Connection[]> =>
+  grouped(
+    [...readings].flatMap(([node, { fetches, isComplete }]) =>
+      fetches.map((one) => ({
+        ...one,
+        node,
+        positions: new Map(one.positions.map((at) => [keyOf(at), at])),
+        mayIncludeMore: one.hasSession && !isComplete,
+      })),
+    ),
+    clientKey,
+  )
+
+const NEVER = Number.MAX_SAFE_INTEGER
+
+/**
+ * KafkaJS and librdkafka give all consumers the same client id by default, and a consumer that starts
+ * again has new connections. So of several connections, one that is in use counts, and of those the
+ * one that is nearest to the group's offset. Consumers may also read from a follower.
+ */
+export function fetchOf(
+  partition: Omit<PartitionFacts, 'fetch'>,
+  owners: ClientName[],
+  fetches: Map<string, Connection[]>,
+): PartitionFacts['fetch'] {
+  const [key, next] = [keyOf(partition), partition.at?.next ?? partition.committed ?? 0]
+  const seen = [...new Set(owners.map(clientKey))]
+    .flatMap((client) => fetches.get(client) ?? [])
+    .filter(({ node, positions }) => node === partition.leader || positions.has(key))
+    .map(({ agoMs, isReadCommitted, positions, mayIncludeMore }) => {
+      const { offset = null, delivery = null, ...position } = positions.get(key) ?? { agoMs: null }
+      const includedAgoMs = position.agoMs ?? (mayIncludeMore ? agoMs : null)
+      return { agoMs, isReadCommitted, includedAgoMs, offset, delivery }
+    })
+  type Seen = (typeof seen)[number]
+  const holdsNext = ({ delivery }: Seen) =>
+    delivery !== null && delivery.from <= next && next < delivery.to
+  const isInUse = (one: Seen) => holdsNext(one) || (one.includedAgoMs ?? NEVER) < STILL_MS
+  const distanceOf = (one: Seen) => (holdsNext(one) ? 0 : Math.abs((one.offset ?? NEVER) - next))
+  const [best] = seen.sort(
+    (a, b) =>
+      Number(isInUse(b)) - Number(isInUse(a)) || distanceOf(a) - distanceOf(b) || a.agoMs - b.agoMs,
+  )
+  if (best === undefined) return null
+  const deliveries = seen.flatMap(({ delivery }) => delivery ?? [])
+  const repeats = deliveries.filter(({ from }) => from === best.delivery?.from)
+  return {
+    ...best,
+    hasGotRecords: deliveries.length > 0,
+    timesInAll: repeats.reduce((sum, { times }) => sum + times, 0),
+  }
+}
+
+export function notesOf(
+  readings: ReadingAnswer[],
+  members: MemberFacts[],
+  events: MemberEvent[],
+): Facts['notes'] {
+  const joins = events.filter(({ what }) => what === 'joined')
+  const ages = new Map(joins.map(({ memberId, agoMs }) => [memberId, agoMs]))
+  const oldestMs = Math.max(0, ...members.map(({ memberId }) => ages.get(memberId) ?? NEVER))
+  return {
+    forMs: Math.min(NEVER, ...readings.map(({ notedMs }) => notedMs)),
+    isComplete: readings.every(
+      ({ notedMs, isComplete }) => notedMs >= oldestMs || (isComplete && notedMs > WORK_MS_MAX),
+    ),
+    sharesClientId: readings.some(({ sharesClientId }) => sharesClientId),
+  }
+}

@@ -1,0 +1,224 @@
+/** Findings about members that are evicted, or that leave and come back again and again. */
+import type { Finding } from '../../observe/model/diagnosis.ts'
+import type { MemberEvent } from '../../observe/model/groups.ts'
+import { counted, duration } from '../../observe/model/words.ts'
+import {
+  clientName,
+  clipped,
+  type Facts,
+  hasUnread,
+  ledOf,
+  memberName,
+  type Rule,
+  STILL_MS,
+} from './facts.ts'
+
+/** `join` is missing if the member joined long ago. */
+type Departure = MemberEvent & { join: MemberEvent | undefined }
+
+export const isDeparture = ({ what }: MemberEvent): boolean =>
+  what === 'left' || what === 'sessionExpired' || what === 'rebalanceTimeout'
+
+/** Java's consumer of a classic group gives this reason. */
+const hasPollTimeout = ({ detail }: MemberEvent): boolean => detail.includes('poll timeout')
+
+/** @returns undefined unless the member was too late */
+export function evictionReason(event: MemberEvent): string | undefined {
+  const [client, timeout] = [clientName(event), duration(event.timeoutMs)]
+  if (event.what === 'sessionExpired') return `The session of ${client} expired after ${timeout}`
+  if (event.what === 'rebalanceTimeout')
+    return `The rebalance timeout of ${client} passed after ${timeout}`
+  const hasLeft = event.what === 'left' && hasPollTimeout(event)
+  return hasLeft ? `The max.poll.interval.ms of ${client} passed` : undefined
+}
+
+export function departureText(event: MemberEvent): string {
+  const { what, detail, agoMs, wasAlive } = event
+  const when = `${duration(agoMs)} ago`
+  if (what === 'left')
+    return `${memberName(event)} left ${when}${detail ? `, with the reason “${clipped(detail)}”` : ''}.`
+  return `${memberName(event)} was removed ${when}${wasAlive ? ', and sent a request afterwards' : ''}.`
+}
+
+function departuresOf({ events }: Facts): Departure[] {
+  const joins = new Map<string, MemberEvent>()
+  return events.flatMap((event) => {
+    if (event.what === 'joined') joins.set(event.memberId, event)
+    return isDeparture(event) ? { ...event, join: joins.get(event.memberId) } : []
+  })
+}
+
+const stayOf = ({ join, agoMs }: Departure): number =>
+  join === undefined ? Number.POSITIVE_INFINITY : join.agoMs - agoMs
+
+/**
+ * The last of these departures, and those before it that form a loop: each member joined after the
+ * one before had gone. The members of a rolling restart, or of a process that dies, form none.
+ */
+function loopOf(departures: Departure[]) {
+  const all: Departure[] = []
+  for (const one of departures.toReversed()) {
+    const later = all[0]
+    if (later === undefined || one.agoMs >= (later.join?.agoMs ?? Number.NaN)) all.unshift(one)
+  }
+  const [last, before] = [all.at(-1), all.at(-2)]
+  return last && { all, last, before, gapMs: (before ?? last).agoMs - last.agoMs }
+}
+
+type Loop = NonNullable<ReturnType<typeof loopOf>>
+
+/** The coordinator has no offsets of a share group. */
+const hasMovedSince = (facts: Facts, { offsetsSum, agoMs }: MemberEvent): boolean =>
+  facts.group?.kind === 'share'
+    ? ledOf(facts).some(({ at }) => (at.movedAgoMs ?? agoMs) < agoMs)
+    : (facts.group?.offsetsSum ?? 0) !== offsetsSum
+
+/** A group that has committed nothing has partitions only while it has members. */
+const hasWork = (facts: Facts): boolean =>
+  ledOf(facts).some(hasUnread) || (facts.partitions.length === 0 && !facts.group?.members.length)
+
+/** Between two evictions, a member may look healthy for as long as its timeout. */
+function lasts(facts: Facts, { last, before, gapMs }: Loop, timeoutMs: number): boolean {
+  if (!hasWork(facts)) return false
+  const lastJoin = facts.events.findLast(({ what }) => what === 'joined')
+  const hasSuccessor = lastJoin !== undefined && lastJoin.agoMs <= last.agoMs
+  // The coordinator deletes a group without members and offsets.
+  if (!facts.group?.members.length) {
+    const isLast = facts.events.findLast(isDeparture)?.agoMs === last.agoMs
+    // Without members, a consumer that assigns its partitions itself may have moved the offsets.
+    return isLast && !hasMovedSince(facts, last)
+  }
+  if (before === undefined) {
+    // A process that was killed once, and started again, is no fault.
+    const isAlive = last.wasAlive || last.what === 'left'
+    if (!isAlive || hasMovedSince(facts, last)) return false
+  }
+  const quietMs = hasSuccessor ? lastJoin.agoMs : last.agoMs
+  const limitMs = 2 * Math.max(gapMs, timeoutMs) + STILL_MS
+  return quietMs < limitMs && last.agoMs < 2 * limitMs
+}
+
+const timesOf = ({ all }: Loop): string => (all.length === 1 ? 'once' : counted(all.length, 'time'))
+
+function evicted(facts: Facts, { all, last, before }: Loop): Pick<Finding, 'level' | 'evidence'> {
+  const hasMoved = hasMovedSince(facts, before ?? last)
+  return {
+    level: hasMoved ? 'delays' : 'stops',
+    evidence: [
+      ...all.slice(-2).map(departureText),
+      hasMoved
+        ? 'Each time, the group rebalances, and the records since the last commit are handled again.'
+        : 'The offsets have not moved since, so the next member gets the same records.',
+    ],
+  }
+}
+
+const BLOCKED =
+  'Its handler takes longer than that. Raise the session timeout (sessionTimeout in KafkaJS, session.timeout.ms, or the group’s own with the newer protocols), or make the handler faster. KafkaJS may send no heartbeats while a handler runs, so call heartbeat() in a long one.'
+const ENDED_OR_BLOCKED =
+  'If its process has ended, read its log and start it again. If it runs, its handler takes longer than that: raise the session timeout, or call heartbeat() in a long handler of KafkaJS.'
+
+export const expiredSessions: Rule = (facts) => {
+  const loop = loopOf(departuresOf(facts).filter(({ what }) => what === 'sessionExpired'))
+  if (loop === undefined || !lasts(facts, loop, loop.last.timeoutMs)) return []
+  return {
+    cause: 'sessionExpired',
+    title: `The session of a member has expired ${timesOf(loop)}, because it sent no heartbeat for ${duration(loop.last.timeoutMs)}.`,
+    ...evicted(facts, loop),
+    advice: loop.all.some(({ wasAlive }) => wasAlive) ? BLOCKED : ENDED_OR_BLOCKED,
+  }
+}
+
+/** Clients send their max.poll.interval.ms as the rebalance timeout. */
+const pollIntervalOf = ({ join, timeoutMs }: Departure): number => join?.timeoutMs || timeoutMs
+
+/** Most clients give no reason. Such a member has left just after that time, and committed nothing. */
+function seemsTooSlow(one: Departure): boolean {
+  const [stayMs, limitMs] = [stayOf(one), pollIntervalOf(one)]
+  const isJustAfter = limitMs > 0 && stayMs >= 0.9 * limitMs && stayMs < 2 * limitMs + STILL_MS
+  return one.what === 'left' && one.detail === '' && isJustAfter
+}
+
+const isTooSlow = (one: Departure): boolean =>
+  one.what === 'rebalanceTimeout' || (one.what === 'left' && hasPollTimeout(one))
+
+export const missedPolls: Rule = (facts) => {
+  const isStanding = (one: Departure) => !hasMovedSince(facts, one)
+  const late = departuresOf(facts).filter(
+    (one) => isTooSlow(one) || (seemsTooSlow(one) && isStanding(one)),
+  )
+  const loop = loopOf(late)
+  if (loop === undefined || (loop.all.length === 1 && !isTooSlow(loop.last))) return []
+  const limitMs = pollIntervalOf(loop.last)
+  if (!lasts(facts, loop, limitMs)) return []
+  return {
+    cause: 'pollInterval',
+    title: `A member has lost its partitions ${timesOf(loop)}, because it took longer than max.poll.interval.ms${limitMs > 0 ? ` (${duration(limitMs)})` : ''}.`,
+    ...evicted(facts, loop),
+    advice:
+      'Raise max.poll.interval.ms (rebalanceTimeout in KafkaJS), lower max.poll.records, or make the handler faster.',
+  }
+}
+
+const LOOPS_MIN = 3
+const SHORT_STAY_MS = 60_000
+
+/** Supervisors double their pause before each restart. */
+const mayGoOn = ({ last, gapMs }: Loop): boolean => last.agoMs < Math.max(2 * STILL_MS, 3 * gapMs)
+
+/** The members that have left in a loop, while the offsets were what they are now. */
+export function restartsOf(facts: Facts): Loop | undefined {
+  const loop = loopOf(
+    departuresOf(facts).filter((one) => one.what === 'left' && !hasMovedSince(facts, one)),
+  )
+  return loop !== undefined && mayGoOn(loop) ? loop : undefined
+}
+
+export const restarts: Rule = (facts) => {
+  const loop = restartsOf(facts)
+  if (loop === undefined || loop.all.length < LOOPS_MIN || !hasWork(facts)) return []
+  return {
+    cause: 'restarts',
+    level: 'stops',
+    title: `A consumer has joined and left ${timesOf(loop)}, and the offsets have not moved.`,
+    evidence: loop.all.slice(-2).map(departureText),
+    advice:
+      'Read its log. If it fails on the first unread record, handle that error, or stop the consumer and shift the offset by 1.',
+  }
+}
+
+const REJOINS_MIN = 5
+
+/** In a classic group, all members stop for each rebalance. */
+export const endlessRebalances: Rule = (facts) => {
+  const { group, events } = facts
+  if (group?.kind !== 'classic' || group.members.length === 0) return []
+  const found = { cause: 'endlessRebalances', level: 'delays' } as const
+  const loop = loopOf(departuresOf(facts).filter((one) => stayOf(one) < SHORT_STAY_MS))
+  const joins = new Map(
+    events.filter(({ what }) => what === 'joined').map((one) => [one.memberId, one.agoMs]),
+  )
+  const sinceMs = loop?.all.at(-LOOPS_MIN)?.agoMs ?? Number.NaN
+  const isDisturbed = group.members.some(
+    ({ memberId }) => (joins.get(memberId) ?? Number.POSITIVE_INFINITY) > sinceMs,
+  )
+  if (loop !== undefined && isDisturbed && mayGoOn(loop)) {
+    return {
+      ...found,
+      title: `The group rebalances again and again, because ${clientName(loop.last)} keeps joining and leaving.`,
+      evidence: loop.all.slice(-LOOPS_MIN).map(departureText),
+      advice:
+        'Read the log of that consumer. If it is meant to come and go, give it a group id of its own.',
+    }
+  }
+  const rejoins = events.slice(events.findLastIndex(({ what }) => what !== 'rejoined') + 1)
+  const [first, last] = [rejoins.at(-REJOINS_MIN), rejoins.at(-1)]
+  if (first === undefined || last === undefined || first.agoMs > SHORT_STAY_MS) return []
+  return {
+    ...found,
+    title: 'The group rebalances again and again, although its members stay the same.',
+    evidence: [`It has had ${REJOINS_MIN} generations in the last ${duration(first.agoMs)}.`],
+    advice:
+      'Look for code that subscribes again or enforces a rebalance, and for topics that come and go under a pattern.',
+  }
+}

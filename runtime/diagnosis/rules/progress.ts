@@ -1,0 +1,274 @@
+/** Findings about partitions whose records could be read, but whose offsets do not move. */
+import { grouped } from '../../../actors/common/lists.ts'
+import type { Finding } from '../../observe/model/diagnosis.ts'
+import { isSameClient, keyOf, type MemberFacts } from '../../observe/model/groups.ts'
+import { bytes, count, counted, duration } from '../../observe/model/words.ts'
+import { restartsOf } from './departures.ts'
+import {
+  commitsRarely,
+  eachOf,
+  type Facts,
+  hasUnread,
+  isFetched,
+  type Led,
+  ledOf,
+  memberName,
+  ownersOf,
+  partitionNames,
+  type Rule,
+  STILL_MS,
+  someOf,
+  WORK_MS_MAX,
+} from './facts.ts'
+import { isSilent } from './membership.ts'
+import { waitsAtEnd } from './topics.ts'
+import { isReadCommitted } from './transactions.ts'
+
+const hasWaited = (one: Led): boolean => hasUnread(one) && one.at.stillMs >= STILL_MS
+
+const isOutside = ({ at }: Led, offset: number | null | undefined): boolean =>
+  typeof offset === 'number' && (offset < at.logStart || offset > at.logEnd)
+
+/** A consumer that has already reset its position only lacks a commit. */
+const isOutOfRange = (one: Led): boolean =>
+  isOutside(one, one.committed) && isOutside(one, one.fetch?.offset ?? one.committed)
+
+export const offsetsOutOfRange: Rule = (facts) => {
+  const outside = ledOf(facts).filter(isOutOfRange)
+  // The leaders of a share group move its offsets into the range themselves.
+  if (outside.length === 0 || facts.group?.kind === 'share') return []
+  const isStuck = (one: Led) => hasWaited(one) || (one.committed ?? 0) > one.at.logEnd
+  return {
+    cause: 'outOfRange',
+    level: outside.some(isStuck) ? 'stops' : 'note',
+    title: `The committed offset of ${partitionNames(outside)} is out of range.`,
+    evidence: eachOf(
+      outside,
+      ({ at, committed }) =>
+        `The group has committed ${count(committed ?? 0)}, but ${keyOf(at)} starts at ${count(at.logStart)} and ends at ${count(at.logEnd)}.`,
+    ),
+    advice:
+      'Reset the offsets. Otherwise auto.offset.reset decides: latest skips all present records, and none makes the consumer fail.',
+    topic: outside[0]?.topic,
+  }
+}
+
+/** Another finding tells why this member does nothing. */
+const isExcused = (facts: Facts, member: MemberFacts): boolean =>
+  member.owes !== null ||
+  (member.session === null && facts.notes !== null) ||
+  isSilent(member) ||
+  [...facts.denials, ...facts.throttles, ...facts.faults].some((met) => isSameClient(met, member))
+
+const REPEATS_MIN = 3
+/** Three groups whose consumers have the same client id also get the same records three times. */
+const REPEATS_IN_ALL_MIN = 5
+/** Longer than the pauses of KafkaJS between two attempts. */
+const REPEAT_KEPT_MS = 45_000
+
+/** A consumer that crashes has other connections after each start, and no partitions in between. */
+function isRepeated(facts: Facts, { fetch, at }: Led, restarts: number): boolean {
+  const delivery = fetch?.delivery
+  if (!fetch || !delivery || delivery.from < at.next || delivery.agoMs > REPEAT_KEPT_MS)
+    return false
+  // Java's consumer has asked for the next records before it crashes.
+  if (restarts > 1 && delivery.from === at.next) return fetch.timesInAll >= REPEATS_MIN
+  if (fetch.offset !== delivery.from) return false
+  if (delivery.times >= REPEATS_MIN) return true
+  if (delivery.oversizedBytes !== null) return fetch.timesInAll >= REPEATS_MIN
+  return fetch.timesInAll >= REPEATS_IN_ALL_MIN && !facts.notes?.sharesClientId
+}
+
+export const repeatedRecords: Rule = (facts) => {
+  const restarts = restartsOf(facts)?.all.length ?? 0
+  const repeated = ledOf(facts).filter((one) => hasUnread(one) && isRepeated(facts, one, restarts))
+  const [first] = repeated
+  if (first === undefined) return []
+  const { from = 0, oversizedBytes = null } = first.fetch?.delivery ?? {}
+  const place = `${keyOf(first)} from offset ${count(from)}`
+  const shared = {
+    level: 'stops',
+    topic: first.topic,
+    evidence: eachOf(
+      repeated,
+      (one) =>
+        `It has got ${keyOf(one)} from offset ${count(one.fetch?.delivery?.from ?? 0)} ${counted(one.fetch?.timesInAll ?? 0, 'time')}.`,
+    ),
+  } as const
+  // Most clients accept a large batch, and only one that cannot drops its connection at once.
+  if (oversizedBytes !== null && first.fetch?.delivery?.times === 1 && restarts === 0) {
+    return {
+      ...shared,
+      cause: 'tooLarge',
+      title: `A consumer fetches ${place} again and again, where a batch of ${bytes(oversizedBytes)} exceeds its limit.`,
+      advice:
+        'Raise receive.message.max.bytes, fetch.max.bytes and max.partition.fetch.bytes of the consumer above that size.',
+    }
+  }
+  return {
+    ...shared,
+    cause: 'sameOffset',
+    title: `A consumer reads ${place} again and again.`,
+    advice:
+      'Its handler probably throws on the record at that offset, or on one soon after it. Handle the error, or stop the consumer and move the offset behind that record.',
+  }
+}
+
+/** How many records the owner has fetched and not committed. Undefined if that is not known. */
+export function inHandOf({ notes }: Facts, { at, fetch }: Led): number | undefined {
+  if (at.share !== null) return at.share.locks.reduce((sum, { records }) => sum + records, 0)
+  const to = Math.max(fetch?.delivery?.to ?? 0, fetch?.offset ?? 0)
+  if (to > at.next) return to - at.next
+  return notes?.isComplete || fetch?.delivery ? 0 : undefined
+}
+
+const WORK_MS_MIN = 30_000
+const WORK_MS_PER_RECORD = 500
+/** Twice the interval in which Kafka Connect commits by default. */
+const RARE_COMMITS_MS = 120_000
+
+/** How long the offset may stand still: longer with more records, and for a group that was slow before. */
+export function patienceFor(facts: Facts, { at }: Led, records = 0): number {
+  const leastMs = commitsRarely(facts) ? RARE_COMMITS_MS : WORK_MS_MIN
+  const usualMs = Math.max(records * WORK_MS_PER_RECORD, 2 * at.lastWaitMs)
+  return Math.max(leastMs, Math.min(usualMs, WORK_MS_MAX))
+}
+
+type Stall = 'busy' | 'notFetching' | 'stuck' | 'notCommitting' | 'notAdvancing'
+
+/** The indexes of the members whose offsets move, and of those that may hold records. */
+type Occupied = { moving: ReadonlySet<number>; holding: ReadonlySet<number> }
+
+/** Longer than the interval of automatic commits. */
+const RECOMMIT_MS = 8_000
+
+function isLeftOut(facts: Facts, one: Led, { moving, holding }: Occupied): boolean {
+  const { fetch, owners, at } = one
+  if (isFetched(one) || (facts.notes?.forMs ?? 0) < STILL_MS) return false
+  if (commitsRarely(facts) && at.stillMs < RARE_COMMITS_MS) return false
+  const inHand = inHandOf(facts, one)
+  const isMoving = owners.some((index) => moving.has(index))
+  const fetchesOthers = fetch !== null && fetch.offset !== null && fetch.agoMs < STILL_MS
+  // A handler that pauses its partition leaves the rest of its batch.
+  const hasBegun = (one.committed ?? 0) > (fetch?.delivery?.from ?? Number.POSITIVE_INFINITY)
+  if (fetchesOthers && (inHand === 0 || (hasBegun && !isMoving))) return true
+  return inHand === 0 && !isMoving && !owners.some((index) => holding.has(index))
+}
+
+/** @returns undefined while a healthy consumer could look the same */
+function stallOf(facts: Facts, one: Led, occupied: Occupied): Stall | undefined {
+  const { at, owners, committedAgoMs } = one
+  if (isLeftOut(facts, one, occupied)) return 'notFetching'
+  // A share group has no commits, and its locks have findings of their own.
+  if (facts.group?.kind === 'share' && facts.notes !== null) return undefined
+  if (owners.some((index) => occupied.moving.has(index)))
+    return at.stillMs >= WORK_MS_MAX ? 'busy' : undefined
+  const inHand = inHandOf(facts, one)
+  // Java's consumer commits in poll(), so it has finished its batch and got no further.
+  if (committedAgoMs !== null && at.stillMs - committedAgoMs >= RECOMMIT_MS) return 'stuck'
+  const isOwn = !facts.notes?.sharesClientId
+  if (isFetched(one) && isOwn) {
+    if (at.stillMs < patienceFor(facts, one)) return undefined
+    return inHand ? 'notCommitting' : 'notAdvancing'
+  }
+  if (at.stillMs < patienceFor(facts, one, inHand ?? at.highWatermark - at.next)) return undefined
+  if (inHand === 0 && owners.some((index) => occupied.holding.has(index))) return undefined
+  return inHand && !isFetched(one) ? 'stuck' : 'notAdvancing'
+}
+
+const committedOf = ({ committed }: Led): string =>
+  committed === null ? 'no offset is committed' : `the committed offset is ${count(committed)}`
+
+const positionOf = ({ fetch }: Led): string =>
+  typeof fetch?.offset === 'number' ? ` The member fetches from offset ${count(fetch.offset)}.` : ''
+
+const waitOf = (one: Led): string =>
+  `Records have waited in ${keyOf(one)} for ${duration(one.at.stillMs)} or longer, and ${committedOf(one)}.`
+
+const stalls: Record<Stall, { does: string; evidence(one: Led): string; advice: string }> = {
+  busy: {
+    does: 'makes progress in other partitions, but not in',
+    evidence: waitOf,
+    advice:
+      'A slow handler takes the partitions in turn. Handle more of them at once, or add members. If one never gets its turn, check whether it is paused or its handler fails.',
+  },
+  notFetching: {
+    does: 'sends heartbeats, but does not fetch',
+    evidence: (one) =>
+      `Records have waited in ${keyOf(one)} for ${duration(one.at.stillMs)} or longer, and broker ${one.leader} has answered no fetch for it in the last ${duration(STILL_MS)}.`,
+    advice:
+      'Resume the partition if the consumer has paused it. Otherwise check that it polls, that it can reach that broker, and that auto.offset.reset is not none.',
+  },
+  stuck: {
+    does: 'has stopped at a record of',
+    evidence: waitOf,
+    advice:
+      'Look for a handler that never returns, a paused partition, or a record that the consumer cannot deserialize. Java’s poll() throws on such a record until you seek behind it.',
+  },
+  notCommitting: {
+    does: 'fetches, but does not commit',
+    evidence: (one) =>
+      `${keyOf(one)} ends at ${count(one.at.highWatermark)}, and for ${duration(one.at.stillMs)} or longer, ${committedOf(one)}.${positionOf(one)}`,
+    advice:
+      'Commit after handling, or turn automatic commits on. Also look for a handler that never returns, since librdkafka goes on fetching meanwhile.',
+  },
+  notAdvancing: {
+    does: 'gets no further in',
+    evidence: waitOf,
+    advice: 'Look for a handler that never returns, a paused partition, or missing commits.',
+  },
+}
+
+/** The client of Kafka 4.4 does this with Kafka's brokers, too. */
+const AFTER_MARKER =
+  'After an answer with only a transaction marker, Java’s share consumer waits out its poll, so poll with a short timeout.'
+const SHARED_ID =
+  'A member of another group has the same client id and host, so their fetches look alike. Give each consumer its own client id to learn more.'
+
+function adviceFor({ group, notes }: Facts, stall: Stall): string {
+  const { advice } = stalls[stall]
+  if (group?.kind === 'share') return `Check that the consumer polls. ${AFTER_MARKER}`
+  return stall === 'notAdvancing' && notes?.sharesClientId ? `${advice} ${SHARED_ID}` : advice
+}
+
+export const stalledMembers: Rule = (facts) => {
+  const { group, shortage } = facts
+  if (group === null || shortage !== null || /Rebalance/.test(group.state)) return []
+  const led = ledOf(facts)
+  const pending = new Set(group.pending.map(keyOf))
+  const stalled = led.filter(
+    (one) =>
+      hasWaited(one) &&
+      (one.at.next < one.at.lastStable || isReadCommitted(one) === false) &&
+      !one.at.share?.returned &&
+      !(isOutOfRange(one) || waitsAtEnd(facts, one) || pending.has(keyOf(one))) &&
+      one.owners.length > 0 &&
+      ownersOf(facts, one).every((it) => it.topics.includes(one.topic) && !isExcused(facts, it)),
+  )
+  const having = (test: (one: Led) => boolean) =>
+    new Set(led.filter(test).flatMap((one) => one.owners))
+  const occupied = {
+    moving: having((one) => (one.at.movedAgoMs ?? WORK_MS_MAX) < patienceFor(facts, one)),
+    holding: having(
+      (one) => hasUnread(one) && !waitsAtEnd(facts, one) && inHandOf(facts, one) !== 0,
+    ),
+  }
+  return [...grouped(stalled, (one) => stallOf(facts, one, occupied))].flatMap(
+    ([cause, partitions]): Finding | [] => {
+      if (cause === undefined) return []
+      const { does, evidence } = stalls[cause]
+      const members = [...new Set(partitions.flatMap((one) => ownersOf(facts, one)))]
+      return {
+        cause,
+        level: cause === 'notFetching' ? 'stops' : 'warns',
+        title: `${members.length === 1 ? 'A member' : `Each of ${members.length} members`} ${does} ${partitionNames(partitions)}.`,
+        evidence: [
+          ...eachOf(partitions, evidence),
+          `This concerns ${someOf(members.map(memberName))}.`,
+        ],
+        advice: adviceFor(facts, cause),
+        topic: partitions[0]?.topic,
+      }
+    },
+  )
+}

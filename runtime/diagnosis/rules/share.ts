@@ -1,0 +1,94 @@
+/** Findings about the records of a share group that are locked, or that come back. */
+import type { Finding } from '../../observe/model/diagnosis.ts'
+import { keyOf } from '../../observe/model/groups.ts'
+import { count, counted, duration } from '../../observe/model/words.ts'
+import {
+  commandOf,
+  eachOf,
+  type Led,
+  ledOf,
+  partitionNames,
+  type Rule,
+  STILL_MS,
+  someOf,
+} from './facts.ts'
+import { inHandOf, patienceFor } from './progress.ts'
+
+const isFull = ({ at: { share, next, highWatermark } }: Led): boolean =>
+  share !== null &&
+  share.inFlight >= share.inFlightMax &&
+  !share.hasAvailable &&
+  next + share.inFlight < highWatermark
+
+const isLocked = ({ at }: Led): boolean => (at.share?.locks.length ?? 0) > 0
+
+const locksOf = ({ at }: Led): string =>
+  someOf(
+    (at.share?.locks ?? []).map(
+      ({ memberId, records, leftMs }) =>
+        `member ${memberId} has locked ${counted(records, 'record')} for another ${duration(Math.max(0, leftMs))}`,
+    ),
+  ) || 'no record is locked'
+
+/** The default of group.share.max.partition.max.record.locks. Brokers refuse a higher limit. */
+const LOCKS_MAX = 4_000
+
+const redelivered = (returned: Led[]): Finding => ({
+  cause: 'redelivered',
+  level: 'stops',
+  title: `Records of ${partitionNames(returned)} come back without an acknowledgement, and are delivered again.`,
+  evidence: eachOf(
+    returned,
+    ({ at }) =>
+      `Offset ${count(at.next)} of ${keyOf(at)} was delivered ${counted(at.share?.returned?.deliveries ?? 0, 'time')}. After ${at.share?.returned?.deliveriesMax} deliveries, the group gives it up.`,
+  ),
+  advice: `A member releases them, or takes longer than their lock of ${duration(returned[0]?.at.share?.lockMs ?? 0)}. Raise share.record.lock.duration.ms of the group, lower max.poll.records, or renew the locks. Reject a record that can never be handled.`,
+  topic: returned[0]?.topic,
+})
+
+export const shareLocks: Rule = (facts) => {
+  const standing = ledOf(facts).filter(({ at }) => at.stillMs >= STILL_MS)
+  const returned = standing.filter(({ at }) => at.share?.returned)
+  const others = standing.filter(({ at }) => !at.share?.returned)
+  const full = others.filter(isFull)
+  const locked = others.filter(
+    (one) =>
+      isLocked(one) &&
+      !isFull(one) &&
+      one.at.stillMs >= patienceFor(facts, one, inHandOf(facts, one)),
+  )
+  const findings = returned.length > 0 ? [redelivered(returned)] : []
+  if (full.length > 0) {
+    const limit = full[0]?.at.share?.inFlightMax ?? 0
+    const config = `share.partition.max.record.locks=${Math.min(2 * limit, LOCKS_MAX)}`
+    const words = ['--alter', '--group', facts.groupId, '--add-config', config]
+    findings.push({
+      cause: 'inFlightLimit',
+      level: 'delays',
+      title: `The limit of records in flight is reached in ${partitionNames(full)}, so no new ones are delivered.`,
+      evidence: eachOf(
+        full,
+        (one) =>
+          `In ${keyOf(one)}, ${count(one.at.share?.inFlight ?? 0)} offsets are in flight and the limit is ${count(one.at.share?.inFlightMax ?? 0)}: ${locksOf(one)}.`,
+      ),
+      advice:
+        'Acknowledge the oldest records, since the limit counts from the first unfinished one. Or raise the limit, up to group.share.max.partition.max.record.locks.',
+      ...(limit < LOCKS_MAX && { command: commandOf(facts, 'kafka-configs', words) }),
+    })
+  }
+  if (locked.length > 0) {
+    findings.push({
+      cause: 'lockedRecords',
+      level: 'warns',
+      title: `Records of ${partitionNames(locked)} are locked and not acknowledged.`,
+      evidence: eachOf(
+        locked,
+        (one) =>
+          `${keyOf(one)} has stood at offset ${count(one.at.next)} for ${duration(one.at.stillMs)}: ${locksOf(one)}.`,
+      ),
+      advice:
+        'Acknowledge or release the records. Other members get them only when share.record.lock.duration.ms has passed.',
+    })
+  }
+  return findings
+}

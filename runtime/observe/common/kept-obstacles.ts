@@ -1,0 +1,46 @@
+/** Keeps the latest denials, throttles and injected faults of a broker. */
+import type { Obstacle } from '../../../actors/common/obstacle.ts'
+import type { Tap } from '../../../actors/common/tap.ts'
+import type { Clock } from '../../../actors/ports/clock.ts'
+
+export type Kept<Kind = Obstacle['kind']> = Extract<Obstacle, { kind: Kind }> & {
+  client: { principal: string; clientAddress: string; clientId: string }
+  atMs: number
+}
+
+/** Each kind has this limit, so that many throttles do not push a denial out. */
+const KEPT_MAX = 200
+/** Clients choose their ids and the names, and one can have 32 KB. */
+export const NAMES_LENGTH_MAX = 1_000
+
+export const consumerRights = [
+  'Group:Read',
+  'Group:Describe',
+  'Topic:Read',
+  'Topic:Describe',
+] as const
+
+function subjectOf(obstacle: Obstacle): string | undefined {
+  if (obstacle.kind === 'throttle') return obstacle.quota
+  if (obstacle.kind === 'fault') return `${obstacle.api} ${obstacle.groups} ${obstacle.topic}`
+  const isOfConsumer = consumerRights.some((right) => right === obstacle.right)
+  return isOfConsumer ? `${obstacle.right} ${obstacle.name}` : undefined
+}
+
+/** @returns a function that lists them */
+export function keepObstacles(obstacles: Tap<Obstacle>, clock: Clock): () => Kept[] {
+  const buffers = { denial: new Map(), throttle: new Map(), fault: new Map() }
+  obstacles.listen((obstacle) => {
+    const { principal, clientAddress, clientId } = obstacle.client
+    const subject = subjectOf(obstacle)
+    const key = `${principal} ${clientAddress} ${clientId} ${subject}`
+    if (subject === undefined || clientId === undefined || key.length > NAMES_LENGTH_MAX) return
+    const buffer = buffers[obstacle.kind]
+    // The reported client may refer to its connection, so it is copied.
+    const client = { principal, clientAddress, clientId: clientId ?? '' }
+    buffer.delete(key)
+    buffer.set(key, { ...obstacle, client, atMs: clock.now() })
+    if (buffer.size > KEPT_MAX) buffer.delete(buffer.keys().next().value)
+  })
+  return () => Object.values(buffers).flatMap((buffer) => [...buffer.values()])
+}

@@ -1,0 +1,60 @@
+/** Times how long the partitions of a group stand still, by comparing each look with the one before. */
+import { keyOf, type LeaderFacts } from '../model/groups.ts'
+
+export type Look = Omit<LeaderFacts, 'stillMs' | 'movedAgoMs' | 'lastWaitMs'>
+
+type Standing = {
+  next: number
+  /** The wait begins anew when this changes. */
+  state: string
+  sinceMs: number
+  movedAtMs: number | undefined
+  lastWaitMs: number
+  /** The high watermark at the first look. */
+  firstEnd: number
+}
+
+/** The last look at a group. Begin with an empty object. */
+export type Standings = { phase?: string; lookedAtMs?: number; partitions?: Map<string, Standing> }
+
+type Looking = {
+  /** The waits begin anew when this changes. */
+  phase: string
+  nowMs: number
+  /** The keys of the partitions without a committed offset. */
+  uncommitted: ReadonlySet<string>
+}
+
+const GAP_MS_MAX = 15_000
+
+/** A group that could not read before gets its full time again when records become readable. */
+export function timeStanding(standings: Standings, looks: Look[], looking: Looking): LeaderFacts[] {
+  const { phase, nowMs, uncommitted } = looking
+  const before = standings.partitions
+  const isSamePhase = standings.phase === phase
+  const partitions = new Map<string, Standing>()
+  const { lookedAtMs = nowMs } = standings
+  // After a long gap, the offsets may have moved long ago.
+  const roseAtMs = nowMs - lookedAtMs > GAP_MS_MAX ? lookedAtMs : nowMs
+  Object.assign(standings, { phase, partitions, lookedAtMs: nowMs })
+  return looks.map((look) => {
+    const { next, lastStable, highWatermark } = look
+    const key = keyOf(look)
+    const last = before?.get(key)
+    // The test kit can set the date back.
+    const known = last !== undefined && last.sinceMs <= nowMs ? last : undefined
+    const firstEnd = known?.firstEnd ?? highWatermark
+    // A group that has started at the end has nothing to commit until a record arrives.
+    const readable = highWatermark > firstEnd && uncommitted.has(key) ? 'first' : 'readable'
+    const state = next >= highWatermark ? 'read' : next < lastStable ? readable : 'unstable'
+    const stands = isSamePhase && state !== 'read' && known?.state === state && known.next === next
+    const sinceMs = stands ? known.sinceMs : nowMs
+    const hasRisen = known !== undefined && next > known.next
+    const movedAtMs = hasRisen ? roseAtMs : known?.movedAtMs
+    const hadWaited = hasRisen && known.state !== 'read'
+    const lastWaitMs = hadWaited ? roseAtMs - known.sinceMs : (known?.lastWaitMs ?? 0)
+    partitions.set(key, { next, state, sinceMs, movedAtMs, lastWaitMs, firstEnd })
+    const movedAgoMs = movedAtMs === undefined ? null : nowMs - movedAtMs
+    return { ...look, stillMs: nowMs - sinceMs, movedAgoMs, lastWaitMs }
+  })
+}
