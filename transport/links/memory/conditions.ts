@@ -47,7 +47,8 @@ export function networkConditions(clock: LinkClock, chance: () => number) {
 
   function passSlowly(from: number, to: number, deliver: () => void): void {
     if (isCut(from, to)) return
-    const applying = rules.filter(({ ids }) => ids.has(from) && ids.has(to))
+    // A broker and the controller of the same node also talk through the link.
+    const applying = rules.filter(({ ids }) => from !== to && ids.has(from) && ids.has(to))
     if (applying.some(({ lossRate = 0 }) => chance() < lossRate)) return
     const ms = delayOf(applying)
     if (ms === 0) arrive(from, to, deliver)

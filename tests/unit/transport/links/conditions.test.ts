@@ -1,5 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { networkConditions } from '../../../../transport/links/memory/conditions.ts'
 import { memoryNetwork } from '../../../../transport/links/memory/memory.ts'
 import { fakeClock } from '../../../support/clock.ts'
 
@@ -69,6 +70,17 @@ test('messages are lost by chance until the network is healed', async () => {
   network.heal()
   assert.is(await ask('healed'), 'healed')
   assert.equal(heard, ['lucky', 'healed'])
+})
+
+test('a node reaches itself at once, whatever lies between it and others', async () => {
+  const { clock } = await twoNodes()
+  const { pass, lose, delay } = networkConditions(clock, () => 0)
+  lose([1, 2], 1)
+  delay([1, 2], { ms: 100 })
+  const arrived: string[] = []
+  pass(1, 1, () => arrived.push('own controller'))
+  pass(1, 2, () => arrived.push('other node'))
+  assert.equal(arrived, ['own controller'])
 })
 
 test.run()
