@@ -11,9 +11,14 @@ const lessons: Record<LessonName, Lesson> = { election, isr, zombie }
 
 function host(lesson: Lesson, stage: Stage, { codeOf, kit }: StagePorts) {
   const steps = lesson.play(stage)
+  /** The replicas as the last step leaves them. The topic is deleted right afterwards. */
+  let result: LessonProgress['replicas'] | undefined
   async function takeStep(): Promise<LessonStep> {
     const { done, value } = await steps.next()
-    if (done) return { text: value }
+    if (done) {
+      result = stage.partition.replicas()
+      return { text: value }
+    }
     const { text, button, waiting } = value
     const code = value.code.map((each) => (typeof each === 'string' ? each : codeOf(each)))
     return { text, next: { button, waiting, code } }
@@ -23,7 +28,8 @@ function host(lesson: Lesson, stage: Stage, { codeOf, kit }: StagePorts) {
     throw why
   }
   const work = { takeStep, interrupt: stage.leave, restore: stage.restore }
-  return hostLesson({ clock: kit.world.clock, halt }, work)
+  const replicas = () => result ?? stage.partition.replicas()
+  return { ...hostLesson({ clock: kit.world.clock, halt }, work), replicas }
 }
 
 function checkCluster({ needs }: Lesson, { nodes, endings }: StagePorts): void {
@@ -82,7 +88,7 @@ export function createLessons(ports: StagePorts) {
     },
     progress(): LessonProgress | undefined {
       if (current === undefined) return undefined
-      const { run, name, stage, actor, steps } = current
+      const { run, name, stage, actor, steps, replicas } = current
       const { value, context } = actor.getSnapshot()
       const state = typeof value === 'string' ? value : 'restoring'
       return {
@@ -92,7 +98,7 @@ export function createLessons(ports: StagePorts) {
         steps: [...steps],
         ...context,
         topic: stage.topic,
-        replicas: stage.partition.replicas(),
+        replicas: replicas(),
       }
     },
   }

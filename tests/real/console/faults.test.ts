@@ -109,6 +109,9 @@ test('the lesson on the zombie is played to its end', async () => {
     await assertAccessible(page)
   })
   assert.match(text, /A consumer reads “first” and “acks=all at the new leader”\./)
+  // The topic is deleted by now, but the table still shows the logs after the truncation.
+  const replicas = page.getByRole('table', { name: 'Replicas' })
+  assert.is(await replicas.getByText('Follower', { exact: true }).count(), 2)
 })
 
 test('without a test kit, the page explains why it has no buttons', async () => {
