@@ -15,7 +15,9 @@ import {
 import { CONSOLE_CLIENT_ID } from '../../runtime/observe/common/console-client.ts'
 import type { NodeParts } from '../../runtime/observe/common/parts.ts'
 import { backgroundClock } from '../../runtime/system/clock.ts'
-import { type Dial, dialBy, dialNobody, dialTcp, reachable } from '../../transport/tcp/dial.ts'
+import { type Dial, dialBy, dialTcp } from '../../transport/tcp/dial.ts'
+import { dialNobody } from '../../transport/tcp/failed-socket.ts'
+import { reachable } from '../../transport/tcp/ip.ts'
 import { contextOf } from '../../transport/tcp/tls.ts'
 import { HttpError } from '../errors.ts'
 

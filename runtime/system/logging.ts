@@ -12,8 +12,6 @@ import type { Logger } from '../../actors/ports/logger.ts'
 import { systemClock } from './clock.ts'
 import { printable } from './printable.ts'
 
-const require = /* @__PURE__ */ createRequire(import.meta.url)
-
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent'
 
 export type LogOptions = {
@@ -52,7 +50,7 @@ const shownStack = (stack: string): string =>
 
 /** `12:30:01.123  info  broker fenced  brokerId=2 from=unfenced to=fenced` */
 export function humanLine(json: string): string {
-  const pc = require('picocolors') as typeof import('picocolors')
+  const pc = createRequire(import.meta.url)('picocolors') as typeof import('picocolors')
   const entry = JSON.parse(json) as Record<string, unknown>
   const time = new Date(Number(entry['time'])).toISOString().slice(11, 23)
   const [name, colour] = shownLevels[Number(entry['level'])] ?? [String(entry['level']), 'dim']
@@ -65,7 +63,7 @@ export function humanLine(json: string): string {
 }
 
 export function createLogger({ level, json, write, fields = {} }: LogOptions): Logger {
-  const { pino } = require('pino') as typeof import('pino')
+  const { pino } = createRequire(import.meta.url)('pino') as typeof import('pino')
   const stream: DestinationStream = {
     // JSON leaves some control characters as they are.
     write: (line) => write(json ? `${printable(line.trimEnd())}\n` : humanLine(line)),

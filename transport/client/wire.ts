@@ -7,7 +7,8 @@ import {
   type Request,
 } from '../protocol/api.ts'
 import { KafkaError } from '../protocol/errors.ts'
-import { type ClientSocketEvents, type Dial, failedSocket } from '../tcp/dial.ts'
+import type { ClientSocketEvents, Dial } from '../tcp/dial.ts'
+import { failedSocket } from '../tcp/failed-socket.ts'
 import { type FrameReader, frameReader } from '../tcp/frames.ts'
 import type { Address } from '../tcp/socket.ts'
 import type { Timer, Timers } from '../timers.ts'

@@ -66,28 +66,3 @@ export const dialBy =
 
 export const dialTcp: Dial = ({ host, port }, events) =>
   clientSocket(connect({ host, port, lookup: ipv4First, onread: events.into }), events)
-
-/** A socket that has failed before it connected. */
-export function failedSocket(events: ClientSocketEvents, why: Error): ClientSocket {
-  void Promise.resolve().then(() => events.closed(why))
-  return { write() {}, setBusy() {}, destroy() {} }
-}
-
-/** Fails as a connection to a broker that does not run, without trying: another program may have its port. */
-export const dialNobody: Dial = (_, events) =>
-  failedSocket(
-    events,
-    Object.assign(new Error('the broker does not run'), { code: 'ECONNREFUSED' }),
-  )
-
-const loopbacks = new Map([
-  ['', '127.0.0.1'],
-  ['0.0.0.0', '127.0.0.1'],
-  ['::', '::1'],
-])
-
-/** A socket of this machine that listens on all interfaces is reached on the loopback address. */
-export const reachable = ({ host, port }: Address): Address => ({
-  host: loopbacks.get(host) ?? host,
-  port,
-})

@@ -38,3 +38,15 @@ export const ipv4First: LookupFunction = (name, options, found) =>
   void import('node:dns')
     .then(({ lookup }) => lookup(name, { ...options, verbatim: false }, found))
     .catch((why) => found(why, []))
+
+const loopbacks = new Map([
+  ['', '127.0.0.1'],
+  ['0.0.0.0', '127.0.0.1'],
+  ['::', '::1'],
+])
+
+/** A socket of this machine that listens on all interfaces is reached on the loopback address. */
+export const reachable = ({ host, port }: Address): Address => ({
+  host: loopbacks.get(host) ?? host,
+  port,
+})

@@ -3,7 +3,8 @@
  * requests, so one queue holds those that were sent, followed by those that wait.
  */
 import { errorMessage } from '../error-message.ts'
-import { type ClientSocket, type Dial, failedSocket } from '../tcp/dial.ts'
+import type { ClientSocket, Dial } from '../tcp/dial.ts'
+import { failedSocket } from '../tcp/failed-socket.ts'
 import { frameReader } from '../tcp/frames.ts'
 import type { Address } from '../tcp/socket.ts'
 import type { Timer, Timers } from '../timers.ts'

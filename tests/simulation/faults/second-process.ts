@@ -9,7 +9,7 @@ import { createKillSwitch, killableClock, killableDisk } from '../../../runtime/
 import { type NodeOptions, type RunningNode, startNode } from '../../../runtime/node/node.ts'
 import type { NodeParts } from '../../../runtime/observe/common/parts.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
-import { dialNobody } from '../../../transport/tcp/dial.ts'
+import { dialNobody } from '../../../transport/tcp/failed-socket.ts'
 import { must, Violation } from '../checkers/violation.ts'
 import type { Formatted, SimNode } from '../world/cluster.ts'
 import { createDisk } from '../world/disk.ts'

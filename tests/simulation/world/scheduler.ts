@@ -5,13 +5,12 @@
  * `process._tickCallback` drains promises only inside a macrotask, so the tasks run within
  * `setImmediate`. If the function is missing, each task gets a `setImmediate` of its own.
  */
+
 import type { Clock } from '../../../actors/ports/clock.ts'
+import { type Task, taskHeap } from '../../../testkit/common/task-heap.ts'
 import type { Timer } from '../../../transport/timers.ts'
 import { Violation } from '../checkers/violation.ts'
 import type { TraceListener } from './trace.ts'
-
-/** `run` is undefined once the task has left the heap. `place` is its index there. */
-export type Task = { at: number; order: number; place: number; run: (() => void) | undefined }
 
 export type Scheduler = {
   /** Simulated ms since the start of the history. */
@@ -113,43 +112,6 @@ export function createScheduler(): Scheduler {
       claimed = steps
     },
     isClaimed: () => claimed === steps,
-  }
-}
-
-const isBefore = (a: Task, b: Task) => a.at < b.at || (a.at === b.at && a.order < b.order)
-
-/** Most timers are timeouts that never fire. They leave at once, which keeps the heap small. */
-function taskHeap() {
-  const tasks: Task[] = []
-
-  function put(task: Task, at: number): void {
-    tasks[at] = task
-    task.place = at
-  }
-
-  /** Fills a gap with the task, and moves it up or down until the order is right. */
-  function fill(gap: number, task: Task): void {
-    let at = gap
-    while (at > 0 && isBefore(task, tasks[(at - 1) >> 1]!)) {
-      put(tasks[(at - 1) >> 1]!, at)
-      at = (at - 1) >> 1
-    }
-    for (let child = at * 2 + 1; child < tasks.length; child = at * 2 + 1) {
-      if (child + 1 < tasks.length && isBefore(tasks[child + 1]!, tasks[child]!)) child++
-      if (!isBefore(tasks[child]!, task)) break
-      put(tasks[child]!, at)
-      at = child
-    }
-    put(task, at)
-  }
-
-  return {
-    peek: (): Task | undefined => tasks[0],
-    push: (task: Task): void => fill(tasks.push(task) - 1, task),
-    remove(task: Task): void {
-      const last = tasks.pop()!
-      if (last !== task) fill(task.place, last)
-    },
   }
 }
 

@@ -1,7 +1,8 @@
 /** The client of ZooKeeper, with servers that are down, silent or broken. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Dial, failedSocket } from '../../../../transport/tcp/dial.ts'
+import type { Dial } from '../../../../transport/tcp/dial.ts'
+import { failedSocket } from '../../../../transport/tcp/failed-socket.ts'
 import { connectZooKeeper, type SessionSettings } from '../../../../transport/zookeeper/client.ts'
 import { frameOf } from '../../../../transport/zookeeper/jute.ts'
 import { ZooKeeperError } from '../../../../transport/zookeeper/zookeeper.ts'

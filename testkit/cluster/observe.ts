@@ -1,0 +1,40 @@
+/** Records what happens in an embedded cluster, for its console and for the playground. */
+import { type LocalObserver, observeLocalNodes } from '../../runtime/observe/cluster.ts'
+import type { Condition } from '../../runtime/observe/model/status.ts'
+import type { Kit } from '../kit.ts'
+import { followOperations } from './in-force.ts'
+import type { Member } from './member.ts'
+
+export type ConsoleParts = {
+  clusterId: string
+  members: readonly Member[]
+  kit: Kit
+  warn(text: string): void
+}
+
+/** Call it before the nodes start, so that it sees their first election. */
+export function observeCluster({ clusterId, members, kit }: ConsoleParts) {
+  const observer: LocalObserver = observeLocalNodes({
+    clusterId,
+    clock: kit.clock.steady,
+    cuts: () => inForce.cuts(members.map(({ node }) => node.id)),
+    nodes: () =>
+      members
+        .map(({ node: { id }, isBroker, isController }) => ({
+          id,
+          isBroker,
+          isController,
+          condition: conditionOf(id),
+        }))
+        .sort((a, b) => a.id - b.id),
+  })
+  /** A node that starts or hands its partitions over runs, too. Its broker's state tells the rest. */
+  function conditionOf(id: number): Condition {
+    if (!observer.local().some(({ observed }) => observed.node.nodeId === id)) return 'stopped'
+    return kit.nodeKit(id).isFrozen() ? 'frozen' : 'running'
+  }
+  const inForce = followOperations(observer.mark, (id) => conditionOf(id) !== 'stopped')
+  kit.operations.listen(inForce.note)
+  kit.starts.listen(observer.add)
+  return { observer, inForce, conditionOf }
+}
