@@ -1,28 +1,19 @@
 /** The frame around all pages: the navigation, the state of the connection, and the theme. */
 
-import type { FunctionComponent } from 'preact'
-import { useErrorBoundary, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import type { SessionInfo } from '../../http/access/model.ts'
 import { outage } from './common/live.ts'
 import { href, route } from './common/route.ts'
 import { logOut, session } from './common/session.ts'
 import { isMigrating, source } from './common/source.ts'
+import { Guarded } from './components/guarded.tsx'
 import { Icon } from './components/icon.tsx'
 import { Badge, Button, Card, Dialog, Empty, Notice, Page } from './components/parts.tsx'
+import { ThemeSwitch } from './components/theme-switch.tsx'
 import { LoginForm } from './login.tsx'
 import { pages } from './pages.ts'
 import { ReplayBar } from './replay/bar.tsx'
 import './shell.css'
-
-const { dataset } = document.documentElement
-dataset['theme'] = localStorage.getItem('theme') ?? ''
-
-function switchTheme(): void {
-  const prefersDark = matchMedia('(prefers-color-scheme: dark)').matches
-  const isDark = dataset['theme'] ? dataset['theme'] === 'dark' : prefersDark
-  dataset['theme'] = isDark ? 'light' : 'dark'
-  localStorage.setItem('theme', dataset['theme'])
-}
 
 function Connection() {
   if (source.value?.isLive === false) return <Badge tone="pending">Replay</Badge>
@@ -80,16 +71,6 @@ const NoSuchPage = () => (
   </Page>
 )
 
-/** A page that fails, for example on a damaged trace, leaves the navigation intact. */
-function Guarded({ Content }: { Content: FunctionComponent }) {
-  const [error] = useErrorBoundary((why) => console.error(why))
-  return error ? (
-    <Notice tone="bad">This page cannot be shown: {String(error)}</Notice>
-  ) : (
-    <Content />
-  )
-}
-
 const Sidebar = ({ current, info }: { current: string; info: SessionInfo }) => (
   <header class="sidebar">
     <div>
@@ -115,9 +96,7 @@ const Sidebar = ({ current, info }: { current: string; info: SessionInfo }) => (
       <div class="row sidebar-end">
         <Account {...info} />
         <Connection />
-        <Button isSmall aria-label="Switch between light and dark" onClick={switchTheme}>
-          <Icon name="theme" />
-        </Button>
+        <ThemeSwitch />
       </div>
     </div>
   </header>
