@@ -7,24 +7,19 @@
  * way. The other commands are split, so that each loads only its own part. The charts are there in both
  * formats.
  */
+
 import { spawnSync } from 'node:child_process'
-import {
-  chmodSync,
-  existsSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { chmodSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
+import { type BuildOptions, build, type Plugin } from 'esbuild'
 import { buildApart } from './apart.ts'
 import { scriptCodecs, startCodecs } from './codecs.ts'
 import { buildPage } from './console/page.ts'
+import { playgroundHtml } from './console/playground.ts'
 import { buildDaily } from './daily.ts'
+import { licensesOf } from './licenses.ts'
 import { describeSources, noteBuilt } from './sources.js'
 import { copyTypes } from './types.ts'
 
@@ -117,24 +112,6 @@ const lazyCharts: Plugin = {
   },
 }
 
-/** Licences ask that their text goes along with the code. */
-function writeLicenses(inputs: Metafile['inputs']): void {
-  const names = new Set(
-    Object.keys(inputs).flatMap(
-      (path) => /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? [],
-    ),
-  )
-  const texts = [...names].sort().map((name) => {
-    const folder = join(root, 'node_modules', name)
-    const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each))
-    const { version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
-    const text = file === undefined ? '' : readFileSync(join(folder, file), 'utf8')
-    return `${name} ${version} (${license})\n\n${text.trim()}\n`
-  })
-  const heading = 'The .cjs files in runtime/, and console/page/, contain these packages:\n'
-  writeFileSync(join(dist, 'licenses.txt'), [heading, ...texts].join(`\n${'-'.repeat(72)}\n\n`))
-}
-
 /**
  * `import` gets the instance that `require` gets, so that a process never has two. Node reads a file
  * that is imported from CommonJS twice, the first time slowly, to find its names: it gets a small one.
@@ -166,7 +143,8 @@ const sources = describeSources(root)
 if (existsSync(dist)) rmSync(dist, { recursive: true })
 const LIBRARY = { in: 'cli/package/library.ts', out: 'runtime/library' }
 const apart = await buildApart(cached, LIBRARY)
-const [page, library, daily, scripts] = await Promise.all([
+const [playground, page, library, daily, scripts] = await Promise.all([
+  playgroundHtml(),
   buildPage(join(dist, 'console/page')),
   build({
     ...cached,
@@ -204,13 +182,16 @@ const [page, library, daily, scripts] = await Promise.all([
   }),
   build({ ...split, entryPoints: charts, chunkNames: 'machines/chunks/[name]-[hash]' }),
 ])
-writeLicenses({
+const bundled = {
   ...page.inputs,
   ...apart.inputs,
   ...library.metafile.inputs,
   ...daily.inputs,
   ...scripts.metafile.inputs,
-})
+}
+const heading = 'The .cjs files in runtime/, and console/page/, contain these packages:'
+writeFileSync(join(dist, 'licenses.txt'), licensesOf(heading, bundled))
+writeFileSync(join(dist, 'console/playground.html'), playground)
 writeEntries(['UserError', 'startCluster', 'streamLogger'])
 writeTypes()
 chmodSync(join(dist, 'runtime/cli/samsa.js'), 0o755)

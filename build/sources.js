@@ -7,9 +7,8 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 /** The folders of the product. */
-export const PRODUCT = 'actors cli console http machines registry runtime testkit transport'.split(
-  ' ',
-)
+export const PRODUCT =
+  'actors cli console http machines playground registry runtime testkit transport'.split(' ')
 const FOLDERS = [...PRODUCT, 'build']
 const FILES = ['package.json', 'package-lock.json', 'tsconfig.json']
 

@@ -408,6 +408,18 @@ program
   )
 
 program
+  .command('playground')
+  .description('write one HTML file with a cluster and a tour of KRaft, which needs only a browser')
+  .argument('<file>', 'such as playground.html')
+  .addHelpText(
+    'after',
+    '\nOpen the file in a browser, send it to a colleague, or put it on any web server. It needs no network.',
+  )
+  .action((file) =>
+    running(false, async () => (await import('./playground.ts')).writePlayground(file)),
+  )
+
+program
   .command('raft-perf')
   .description('measure the metadata quorum alone: committed records a second, commit latency')
   .option('--record-size <bytes>', 'the size of each record', count(32, 1_000_000), 256)

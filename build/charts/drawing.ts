@@ -28,8 +28,9 @@ const isLarge = (state: AnyStateNode): boolean => statesFrom(state).length - 1 >
 export async function drawCharts(layOut: LayOut): Promise<Drawing[]> {
   const drawings: Drawing[] = []
   for (const chart of await allCharts()) {
-    // The page shows the actors of nodes, and a lesson belongs to no node.
-    if (chart.machine.id !== 'lesson') drawings.push(await drawingOf(chart, layOut))
+    // The page shows the actors of nodes, and these two belong to no node.
+    if (!['lesson', 'player'].includes(chart.machine.id))
+      drawings.push(await drawingOf(chart, layOut))
   }
   return drawings
 }

@@ -2,25 +2,33 @@
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { build, type Metafile } from 'esbuild'
+import { type BuildOptions, build, type Metafile } from 'esbuild'
 import { drawCharts } from '../charts/drawing.ts'
 import { storedLayouts } from '../charts/layouts.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const PAGE = 'console/page'
 
+export const pageOptions = {
+  absWorkingDir: root,
+  bundle: true,
+  minify: true,
+  format: 'esm',
+  target: ['chrome123', 'firefox120', 'safari17.5'],
+  logLevel: 'warning',
+} satisfies BuildOptions
+
+export const drawings = async () => ({
+  DRAWINGS: JSON.stringify(await drawCharts(storedLayouts().layOut)),
+})
+
 export async function buildPage(outdir: string): Promise<Metafile> {
   const { metafile } = await build({
-    absWorkingDir: root,
+    ...pageOptions,
     entryPoints: { console: `${PAGE}/main.tsx` },
     outdir,
-    bundle: true,
-    minify: true,
-    format: 'esm',
-    target: ['chrome123', 'firefox120', 'safari17.5'],
-    define: { DRAWINGS: JSON.stringify(await drawCharts(storedLayouts().layOut)) },
+    define: await drawings(),
     metafile: true,
-    logLevel: 'warning',
   })
   for (const name of ['index.html', 'icon.svg'])
     copyFileSync(join(root, PAGE, name), join(outdir, name))

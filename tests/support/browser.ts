@@ -10,9 +10,12 @@ import { HANG_MS, until } from './hang.ts'
 export const wide = { width: 1440, height: 900 }
 export const narrow = { width: 420, height: 860 }
 
+export const pathOf = (program: string): string =>
+  execFileSync('which', [program], { encoding: 'utf8' }).trim()
+
 export async function openBrowser() {
   const browser = await chromium.launch({
-    executablePath: execFileSync('which', ['chromium'], { encoding: 'utf8' }).trim(),
+    executablePath: pathOf('chromium'),
     timeout: HANG_MS,
     // The page needs no network, and the browser's own services must not look for one.
     args: [

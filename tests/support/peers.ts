@@ -93,6 +93,7 @@ function inPath(program: string): boolean {
 
 const found = {
   chromium: () => inPath('chromium'),
+  firefox: () => inPath('firefox-esr'),
   git: () => inPath('git'),
   prometheus: () => inPath('prometheus') && inPath('promtool'),
   kcat: () => inPath('kcat'),

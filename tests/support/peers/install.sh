@@ -8,8 +8,8 @@ set -euo pipefail
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
 packages=(nats-server openssl iproute2 kcat python3-confluent-kafka ruby-foreman maven)
-# For the console and the metrics.
-packages+=(chromium fonts-inter prometheus)
+# For the console, the playground and the metrics.
+packages+=(chromium firefox-esr fonts-inter prometheus)
 # The tests of the image copy these packages of examples/Dockerfile from this machine. Other tests ask ps, too.
 packages+=(curl net-tools netcat-openbsd procps)
 # For the clients that are compiled here: a Java program, and librdkafka inside a package for Node.

@@ -1,0 +1,24 @@
+/** Licences ask that their text goes along with the code. */
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { Metafile } from 'esbuild'
+
+const root = fileURLToPath(new URL('..', import.meta.url))
+
+/** The licences of all packages among the inputs of a bundle. */
+export function licensesOf(heading: string, inputs: Metafile['inputs']): string {
+  const names = new Set(
+    Object.keys(inputs).flatMap(
+      (path) => /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? [],
+    ),
+  )
+  const texts = [...names].sort().map((name) => {
+    const folder = join(root, 'node_modules', name)
+    const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each))
+    const { version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
+    const text = file === undefined ? '' : readFileSync(join(folder, file), 'utf8')
+    return `${name} ${version} (${license})\n\n${text.trim()}\n`
+  })
+  return [`${heading}\n`, ...texts].join(`\n${'-'.repeat(72)}\n\n`)
+}

@@ -1,0 +1,45 @@
+/**
+ * The questions of the page. Of the console's calls, it gets only those that observe. The others send
+ * requests to the brokers, and those would change the run without being part of its link.
+ */
+import { metadataLogCalls } from '../console/calls/metadata-log.ts'
+import { observedCalls } from '../console/calls/observed.ts'
+import { requestCalls } from '../console/calls/requests.ts'
+import type { Call, CallContext, CallTable } from '../console/common/call.ts'
+import type { CallName } from '../console/model/calls.ts'
+import { check } from '../runtime/config/shape.ts'
+import { UserError } from '../runtime/system/user-error.ts'
+import type { Question } from './model/exchange.ts'
+import { textOf } from './model/link.ts'
+import type { Playback } from './playback.ts'
+
+const { migration: _, ...observing } = observedCalls
+const calls: CallTable = { ...observing, ...metadataLogCalls, ...requestCalls }
+
+function refuse(): never {
+  throw new UserError('This needs a cluster outside the browser.')
+}
+
+export function answerTo(
+  { name, input }: Question,
+  playback: Playback,
+  clock: CallContext['clock'],
+) {
+  if (name === 'link') return textOf(playback.script())
+  if (!Object.hasOwn(calls, name)) refuse()
+  const call = calls[name as CallName] as Call<CallName>
+  check(call.input(), input)
+  const context: CallContext = {
+    observer: playback.run.observer,
+    clock,
+    signal: new AbortController().signal,
+    registry: undefined,
+    get client() {
+      return refuse()
+    },
+    get user() {
+      return refuse()
+    },
+  }
+  return call.run(context, input)
+}

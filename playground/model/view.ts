@@ -1,0 +1,113 @@
+/** What the page shows of a run, as plain JSON. Times are milliseconds of the cluster since its start. */
+import type { Entity, EventOf } from '../../runtime/observe/model/events.ts'
+import type { ClusterStatus } from '../../runtime/observe/model/status.ts'
+import type { Group, Mode, Topic } from './actions.ts'
+
+/** The id of a node, or the name of a client, such as `producer-1` or `admin`. */
+export type Peer = number | string
+
+export const ADMIN = 'admin'
+
+export type Message = {
+  id: number
+  from: Peer
+  to: Peer
+  api: string
+  isAnswer: boolean
+  /** Its content in a few words. */
+  text: string
+  /** A heartbeat, a probe, or a fetch without news. */
+  isRoutine: boolean
+  sentAtMs: number
+  arrivesAtMs: number
+  /** Nobody got it, because the receiver was dead or cut off. */
+  isLost?: boolean
+}
+
+export type Cell = {
+  offset: number
+  epoch: number
+  /** The value of a record, the kind of a marker, or the type of a metadata record. */
+  text: string
+  /** More about it. */
+  title: string
+}
+
+export type ReplicaView = {
+  node: number
+  /** The outermost state of its chart, or `dead`. A dead node shows its last log. */
+  role: string
+  epoch: number
+  isInSync: boolean
+  endOffset: number
+  highWatermark: number
+  /** The last records. */
+  cells: Cell[]
+}
+
+export type LogView = { topic: string; partition: number; replicas: ReplicaView[] }
+
+export const METADATA_LOG = '__cluster_metadata'
+
+type OfClient = {
+  id: number
+  name: string
+  topic: Topic
+  isSlow: boolean
+  isCrashed: boolean
+  /** Why it does not get on, while it does not. */
+  trouble: string | undefined
+}
+
+export type ProducerView = OfClient & {
+  kind: 'producer'
+  rate: number
+  mode: Mode
+  /** With `acks=0`, records count when they are sent; in a transaction, when it commits. */
+  acknowledged: number
+  waiting: number
+  failed: number
+  /** Acknowledged, but not in the log of the partition's leader. */
+  lost: number
+}
+
+export type ConsumerView = OfClient & {
+  kind: 'consumer'
+  group: Group
+  /** Undefined while it joins. */
+  partitions: number[] | undefined
+  read: number
+}
+
+export type ClientView = ProducerView | ConsumerView
+
+export const CHARTS = [
+  'quorum',
+  'controller',
+  'brokerRegistration',
+  'brokerLifecycle',
+  'replica',
+  'group',
+  'transaction',
+] as const
+export type Chart = (typeof CHARTS)[number]
+
+/** One running chart. `state` has the paths of its innermost states, and `changes` its last transitions. */
+export type ChartView = {
+  chart: Chart
+  node: number
+  entity: Entity
+  state: string
+  changes: EventOf<'transition'>[]
+}
+
+export type View = {
+  status: ClusterStatus
+  logs: LogView[]
+  clients: ClientView[]
+  charts: ChartView[]
+  /** The latest messages that have arrived or were lost, the oldest first. */
+  messages: Message[]
+  /** The latest action that has failed, and why. */
+  problem: string | undefined
+}

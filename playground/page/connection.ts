@@ -1,0 +1,91 @@
+/** Starts the Worker, and turns what it sends into signals. It is also the source of the console's pages. */
+import { batch, computed, signal } from '@preact/signals'
+import { CallError, now, type Source, source, statuses } from '../../console/page/common/source.ts'
+import type { Action } from '../model/actions.ts'
+import type { Command, Frame, ToPage } from '../model/exchange.ts'
+import type { View } from '../model/view.ts'
+
+/** The code of the Worker, from the build. */
+declare const WORKER: string
+
+const STATUSES_MAX = 300
+
+export const frame = signal<Frame | undefined>(undefined)
+export const view = signal<View | undefined>(undefined)
+/** Rises with each run. */
+export const runNumber = signal(0)
+/** The Worker could not start, or has thrown an error that nobody caught. */
+export const breakdown = signal<string | undefined>(undefined)
+
+/** A part of the frame that wakes its readers only when its content changes, not with each frame. */
+function partOfFrame<T>(pick: (of: Frame | undefined) => T) {
+  const text = computed(() => JSON.stringify({ part: pick(frame.value) }))
+  return computed((): T => JSON.parse(text.value).part)
+}
+
+export const state = computed(() => frame.value?.state ?? 'starting')
+export const speed = computed(() => frame.value?.speed)
+export const lesson = partOfFrame((of) => of?.lesson)
+export const notice = partOfFrame((of) => of?.notice)
+export const replayEndMs = computed(() => frame.value?.replayEndMs)
+export const isMoving = computed(() => state.value === 'playing' || state.value === 'stepping')
+
+const worker = new Worker(URL.createObjectURL(new Blob([WORKER], { type: 'text/javascript' })))
+const waiting = new Map<number, (answer: Extract<ToPage, { type: 'answer' }>) => void>()
+let lastId = 0
+
+export const send = (command: Command): void => worker.postMessage(command)
+export const act = (action: Action): void => send({ type: 'act', action })
+
+/** @throws CallError */
+export function ask<Answer>(name: string, input: unknown): Promise<Answer> {
+  const id = ++lastId
+  worker.postMessage({ type: 'ask', id, name, input })
+  return new Promise((resolve, reject) => {
+    waiting.set(id, ({ answer, refusal }) =>
+      refusal === undefined ? resolve(answer as Answer) : reject(new CallError(refusal)),
+    )
+  })
+}
+
+function receive(latest: Frame): void {
+  if (latest.state === 'starting' && view.peek() !== undefined) {
+    view.value = undefined
+    statuses.value = []
+    runNumber.value++
+  }
+  frame.value = latest
+  if (latest.view === undefined) return
+  if (view.peek() === undefined) source.value = { isLive: true, call: ask } satisfies Source
+  view.value = latest.view
+  // The timeline fills the gaps between events from a status of each second.
+  const { status } = latest.view
+  const second = Math.floor(status.timeMs / 1_000) * 1_000
+  statuses.value = [
+    ...statuses
+      .peek()
+      .filter(({ timeMs }) => timeMs < second)
+      .slice(-STATUSES_MAX),
+    status,
+  ]
+  now.value = status.timeMs
+}
+
+worker.onmessage = ({ data }: MessageEvent<ToPage>) => {
+  if (data.type === 'frame') return batch(() => receive(data.frame))
+  waiting.get(data.id)?.(data)
+  waiting.delete(data.id)
+}
+
+worker.onerror = ({ message = 'the browser has refused to start it' }) => {
+  breakdown.value = message
+}
+
+// Nobody can watch a hidden tab, so its time stands still. No node notices that.
+let wasMoving: 'play' | 'step' | undefined
+document.addEventListener('visibilitychange', () => {
+  if (document.hidden) {
+    wasMoving = isMoving.peek() ? (state.peek() === 'stepping' ? 'step' : 'play') : undefined
+    send({ type: 'pause' })
+  } else if (wasMoving !== undefined) send({ type: wasMoving })
+})

@@ -1,0 +1,56 @@
+/** The latest messages that have arrived, the newest first. */
+import { signal } from '@preact/signals'
+import { Card, Empty } from '../../console/page/components/parts.tsx'
+import type { Message } from '../model/view.ts'
+import { send, view } from './connection.ts'
+import { apiText } from './picture.tsx'
+import { timeText } from './time.tsx'
+
+const SHOWN_MAX = 30
+
+const showsRoutine = signal(false)
+
+function toggle(): void {
+  showsRoutine.value = !showsRoutine.value
+  send({ type: 'routine', isShown: showsRoutine.value })
+}
+
+const Line = ({ message }: { message: Message }) => (
+  <li class={message.isLost ? 'lost' : ''}>
+    <span class="mono muted">{timeText(message.arrivesAtMs)}</span>
+    <span>
+      {message.from} → {message.to} <b>{apiText(message)}</b>
+      {message.isAnswer && ' answer'}
+      {message.text && `: ${message.text}`}
+      {message.isLost && ' (lost)'}
+    </span>
+  </li>
+)
+
+export function Messages() {
+  const messages = (view.value?.messages ?? []).filter(
+    ({ isRoutine }) => showsRoutine.value || !isRoutine,
+  )
+  const routine = (
+    <label class="one-row caption" title="“Next message” then stops at these, too">
+      <input type="checkbox" checked={showsRoutine.value} onChange={toggle} />
+      Heartbeats and empty fetches
+    </label>
+  )
+  return (
+    <div class="play-messages">
+      <Card title="Messages" actions={routine} isFlush>
+        {messages.length === 0 && <Empty>Nothing has arrived yet.</Empty>}
+        {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
+        <ol tabIndex={0} aria-label="Messages, the newest first">
+          {messages
+            .slice(-SHOWN_MAX)
+            .reverse()
+            .map((message) => (
+              <Line key={message.id} message={message} />
+            ))}
+        </ol>
+      </Card>
+    </div>
+  )
+}

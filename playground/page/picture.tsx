@@ -1,0 +1,182 @@
+/** The nodes and clients, with the messages on their way between them. */
+import type { Tone } from '../../console/page/components/parts.tsx'
+import { type ClusterNodeStatus, newestMetadata } from '../../runtime/observe/model/status.ts'
+import { ADMIN, type ClientView, type Message, type Peer } from '../model/view.ts'
+import { frame, view } from './connection.ts'
+import './picture.css'
+
+type Point = { x: number; y: number }
+
+const [WIDTH, HEIGHT] = [380, 330]
+const NODE = { width: 112, height: 58 }
+const CLIENT = { width: 86, height: 22 }
+const CLIENTS_IN_ROW = 4
+/** Messages in the two directions pass each other at twice this distance. */
+const LANE_PX = 9
+
+const nodePlaces: Point[] = [
+  { x: WIDTH / 2, y: 36 },
+  { x: 62, y: 200 },
+  { x: WIDTH - 62, y: 200 },
+]
+
+export const LINKS = [
+  [1, 2],
+  [1, 3],
+  [2, 3],
+] as const
+
+export const isCut = (node: number, other: number): boolean =>
+  view.value?.status.cuts.some((pair) => pair.includes(node) && pair.includes(other)) ?? false
+
+function placeOf(peer: Peer): Point {
+  if (typeof peer === 'number') return nodePlaces[peer - 1] ?? { x: 0, y: 0 }
+  if (peer === ADMIN) return { x: 48, y: 18 }
+  const index = Number(peer.split('-')[1]) - 1
+  return { x: 49 + (index % CLIENTS_IN_ROW) * 94, y: 286 + Math.floor(index / CLIENTS_IN_ROW) * 28 }
+}
+
+const boxAt = ({ x, y }: Point, { width, height }: typeof NODE) => ({
+  x: x - width / 2,
+  y: y - height / 2,
+  width,
+  height,
+  rx: 8,
+})
+
+const roleTones: Record<string, Tone> = { leader: 'leader', follower: 'follower' }
+
+function NodeBox({
+  node: { id, condition, status },
+  isFenced,
+}: {
+  node: ClusterNodeStatus
+  isFenced: boolean
+}) {
+  const { x, y } = placeOf(id)
+  const { state = '', epoch } = status?.quorum ?? {}
+  const tone = condition === 'running' ? (roleTones[state] ?? 'pending') : 'bad'
+  const role = { running: state, stopped: 'dead' }[condition as string] ?? condition
+  return (
+    <g class={`play-node tone-${tone} ${condition}`}>
+      <rect {...boxAt({ x, y }, NODE)} />
+      <text x={x} y={y - 11} class="name">
+        Node {id}
+        {isFenced && <tspan class="fenced"> fenced</tspan>}
+      </text>
+      <text x={x} y={y + 5} class="role">
+        {role}
+      </text>
+      <text x={x} y={y + 20}>
+        {epoch !== undefined && `quorum epoch ${epoch}`}
+      </text>
+    </g>
+  )
+}
+
+const toneOfClient = ({ isCrashed, trouble, isSlow }: ClientView): Tone =>
+  isCrashed || trouble ? 'bad' : isSlow ? 'pending' : 'accent'
+
+const ClientBox = ({ name, tone }: { name: string; tone: Tone }) => (
+  <g class={`play-node tone-${tone}`}>
+    <rect {...boxAt(placeOf(name), CLIENT)} />
+    <text x={placeOf(name).x} y={placeOf(name).y + 4}>
+      {name}
+    </text>
+  </g>
+)
+
+/** How far from its middle a way in this direction leaves the box of a peer. */
+function edgeOf(peer: Peer, dx: number, dy: number): number {
+  const { width, height } = typeof peer === 'number' ? NODE : CLIENT
+  return Math.min(width / 2 / Math.abs(dx), height / 2 / Math.abs(dy))
+}
+
+export const apiText = ({ api }: Message): string =>
+  api === 'Fetch.metadata' ? 'Fetch (metadata)' : api
+
+function Flight({ message, nowMs }: { message: Message; nowMs: number }) {
+  const { from, to, sentAtMs, arrivesAtMs, isRoutine, isAnswer } = message
+  const [start, end] = [placeOf(from), placeOf(to)]
+  const length = Math.hypot(end.x - start.x, end.y - start.y)
+  const [dx, dy] = [(end.x - start.x) / length, (end.y - start.y) / length]
+  const [first, last] = [edgeOf(from, dx, dy), length - edgeOf(to, dx, dy)]
+  const isStopped = typeof from === 'number' && typeof to === 'number' && isCut(from, to)
+  const share = Math.min(isStopped ? 0.45 : 1, (nowMs - sentAtMs) / (arrivesAtMs - sentAtMs))
+  const along = first + (last - first) * share
+  const at = (distance: number) => ({
+    x: start.x + dx * distance - dy * LANE_PX,
+    y: start.y + dy * distance + dx * LANE_PX,
+  })
+  const [tail, head] = [at(first), at(along)]
+  const label = message.api === 'Fetch.metadata' ? 'Fetch' : message.api
+  const half = label.length * 3.5
+  return (
+    <g class={`play-flight ${isRoutine ? 'routine' : ''} ${isAnswer ? 'answer' : ''}`}>
+      <line class="trail" x1={tail.x} y1={tail.y} x2={head.x} y2={head.y} />
+      <circle cx={head.x} cy={head.y} r={isRoutine ? 3 : 6} />
+      {!isRoutine && (
+        <text x={Math.min(WIDTH - half, Math.max(half, head.x))} y={head.y + (dx > 0 ? 20 : -11)}>
+          {label}
+        </text>
+      )}
+    </g>
+  )
+}
+
+/** Only this part is drawn for each frame. */
+function Flights() {
+  const { inFlight = [], nowMs = 0 } = frame.value ?? {}
+  return (
+    <g>
+      {inFlight.map((message) => (
+        <Flight key={message.id} message={message} nowMs={nowMs} />
+      ))}
+    </g>
+  )
+}
+
+function Link({ pair: [one, other] }: { pair: readonly [number, number] }) {
+  const [start, end] = [placeOf(one), placeOf(other)]
+  return (
+    <g class={`play-link ${isCut(one, other) ? 'cut' : ''}`}>
+      <line x1={start.x} y1={start.y} x2={end.x} y2={end.y} />
+      {isCut(one, other) && (
+        <path d={`M${(start.x + end.x) / 2 - 7} ${(start.y + end.y) / 2 - 7}l14 14m0 -14l-14 14`} />
+      )}
+    </g>
+  )
+}
+
+export function Picture() {
+  const { status, clients = [] } = view.value ?? {}
+  const brokers = (status && newestMetadata(status)?.brokers) ?? []
+  const roles = status?.nodes.map(
+    ({ id, condition, status }) =>
+      `node ${id} is ${condition === 'running' ? status?.quorum.state : condition}`,
+  )
+  return (
+    <svg
+      class="play-picture"
+      viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
+      role="img"
+      aria-label={roles?.join(', ')}
+    >
+      {LINKS.map((pair) => (
+        <Link key={pair} pair={pair} />
+      ))}
+      {status?.nodes.map((node) => (
+        <NodeBox
+          key={node.id}
+          node={node}
+          isFenced={brokers.some(({ id, isFenced }) => id === node.id && isFenced)}
+        />
+      ))}
+      <ClientBox name={ADMIN} tone="neutral" />
+      {clients.map((client) => (
+        <ClientBox key={client.id} name={client.name} tone={toneOfClient(client)} />
+      ))}
+      <Flights />
+    </svg>
+  )
+}

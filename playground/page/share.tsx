@@ -1,0 +1,60 @@
+/** Makes a link of the run so far, and opens the link of somebody else. */
+import { useState } from 'preact/hooks'
+import { href } from '../../console/page/common/route.ts'
+import { useAction } from '../../console/page/common/use-call.ts'
+import { Copyable } from '../../console/page/components/copy.tsx'
+import { Button, Dialog, Field, Problem } from '../../console/page/components/parts.tsx'
+import { ask } from './connection.ts'
+import { open } from './opening.ts'
+
+function Paste({ onDone }: { onDone(): void }) {
+  const [text, setText] = useState('')
+  function submit(event: Event): void {
+    event.preventDefault()
+    open({ run: text.trim().replace(/^.*[?&]run=/s, '') })
+    onDone()
+  }
+  return (
+    <form class="row of-fields" onSubmit={submit}>
+      <Field label="A link that you have received">
+        <input
+          required
+          size={44}
+          value={text}
+          onInput={({ currentTarget }) => setText(currentTarget.value)}
+        />
+      </Field>
+      <Button type="submit">Open</Button>
+    </form>
+  )
+}
+
+export function Share() {
+  const [isOpen, setOpen] = useState(false)
+  const [link, setLink] = useState<string>()
+  const making = useAction(async () => {
+    setLink(undefined)
+    setOpen(true)
+    setLink(new URL(href(['play'], { run: await ask<string>('link', {}) }), location.href).href)
+  })
+  return (
+    <>
+      <Button onClick={() => making.run()}>Share</Button>
+      {isOpen && (
+        <Dialog title="Share this run" onClose={() => setOpen(false)}>
+          <div class="stack play-share">
+            <p>
+              The link holds the seed and all actions so far, and replays the same messages at the
+              same times.
+              {location.protocol === 'file:' &&
+                ' It names a file on your computer, so send the file, too. The receiver can paste the link below.'}
+            </p>
+            <Problem error={making.error} />
+            {link && <Copyable label="the link" text={link} />}
+            <Paste onDone={() => setOpen(false)} />
+          </div>
+        </Dialog>
+      )}
+    </>
+  )
+}

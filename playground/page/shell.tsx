@@ -1,0 +1,107 @@
+/** The frame of the playground: its pages, the lesson, and the controls of the time. */
+import type { FunctionComponent } from 'preact'
+import { useEffect } from 'preact/hooks'
+import { href, route } from '../../console/page/common/route.ts'
+import { Guarded } from '../../console/page/components/guarded.tsx'
+import { Empty, Notice } from '../../console/page/components/parts.tsx'
+import { ThemeSwitch } from '../../console/page/components/theme-switch.tsx'
+import { ChartsPage } from '../../console/page/pages/charts/charts.tsx'
+import { RequestsPage } from '../../console/page/pages/requests/requests.tsx'
+import { TimelinePage } from '../../console/page/pages/timeline/timeline.tsx'
+import { LiveCharts } from './charts.tsx'
+import { Clients } from './clients.tsx'
+import { breakdown, notice, runNumber, state, view } from './connection.ts'
+import { Guide, LessonChoice } from './guide.tsx'
+import { Logs } from './logs.tsx'
+import { Messages } from './messages.tsx'
+import { NodeControls } from './nodes.tsx'
+import { Picture } from './picture.tsx'
+import { Share } from './share.tsx'
+import { TimeControls } from './time.tsx'
+import './shell.css'
+
+declare const ICON: string
+
+function PlayPage() {
+  useEffect(() => {
+    document.title = 'Samsa playground'
+  }, [])
+  return (
+    <div class="play">
+      <h1 class="only-read">A Kafka cluster in this page</h1>
+      <section class="card play-cluster" aria-label="Nodes and clients">
+        <Picture />
+        <NodeControls />
+      </section>
+      <LiveCharts />
+      <Messages />
+      <Logs />
+      <Clients />
+    </div>
+  )
+}
+
+const pages: [name: string, title: string, Content: FunctionComponent][] = [
+  ['play', 'Cluster', PlayPage],
+  ['charts', 'All charts', ChartsPage],
+  ['timeline', 'Timeline', TimelinePage],
+  ['requests', 'Requests', RequestsPage],
+]
+
+function Notices() {
+  const shown = notice.value
+  return (
+    <>
+      {breakdown.value && <Notice tone="bad">The cluster has stopped: {breakdown.value}</Notice>}
+      {shown && <Notice tone={shown.isBad ? 'bad' : 'good'}>{shown.text}</Notice>}
+      <Problem />
+    </>
+  )
+}
+
+function Problem() {
+  const problem = view.value?.problem
+  return problem ? <Notice tone="bad">The last action has failed: {problem}</Notice> : null
+}
+
+function Content({ Page }: { Page: FunctionComponent }) {
+  if (view.value !== undefined) return <Guarded key={runNumber.value} Content={Page} />
+  const isOver = state.value === 'over' || breakdown.value !== undefined
+  return (
+    <Empty>{isOver ? 'Choose a lesson or free play above.' : 'Three nodes are starting…'}</Empty>
+  )
+}
+
+export function Shell() {
+  const [current, , Page = PlayPage] = pages.find(([name]) => name === route.value.path[0]) ?? [
+    'play',
+  ]
+  return (
+    <>
+      <header class="row play-header">
+        <span class="one-row play-brand">
+          <img src={ICON} alt="" width="26" height="26" />
+          Samsa playground
+        </span>
+        <nav class="tabs" aria-label="Pages">
+          {pages.map(([name, title]) => (
+            <a key={name} href={href([name])} aria-current={name === current ? 'page' : undefined}>
+              {title}
+            </a>
+          ))}
+        </nav>
+        <LessonChoice />
+        <Share />
+        <ThemeSwitch />
+      </header>
+      <main class="play-main">
+        <div class="play-bar">
+          <Guide />
+          <TimeControls />
+        </div>
+        <Notices />
+        <Content key={current} Page={Page} />
+      </main>
+    </>
+  )
+}

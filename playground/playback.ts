@@ -1,0 +1,137 @@
+/** Lets the time of one run pass, and stops it where a lesson, a replay or a single step demands that. */
+import { ACTIONS_MAX, type Action, RUN_MS_MAX, type Script } from './model/actions.ts'
+import type { Frame } from './model/exchange.ts'
+import type { Message } from './model/view.ts'
+import type { Run } from './run/run.ts'
+import { type Guide, guideThrough } from './tour/tour.ts'
+
+/** A message then takes about 0.4 s. */
+const STEP_SPEED = 0.08
+/** A step ends after this long without a message. */
+const STEP_MS_MAX = 60_000
+
+export type Stop = 'stopReached' | 'limitReached'
+
+/** What is to happen in a run, beside the visitor's actions. */
+export type Plan = { script?: Script; lesson?: number }
+
+type State = {
+  guide: Guide | undefined
+  /** What is left of a script. */
+  due: Script['actions']
+  end: Script['end']
+  speed: number
+  /** Ahead of the run's time by less than a millisecond, for smooth slow motion. */
+  shownMs: number
+  stepEndMs: number
+  notice: Frame['notice']
+}
+
+type Passing = {
+  realMs: number
+  /** False when the page should get its next frame. */
+  hasTime(): boolean
+  /** Present if the time is to stop at the next message. */
+  step?: { showsRoutine: boolean } | undefined
+}
+
+export type Playback = ReturnType<typeof createPlayback>
+
+function verdictOn(run: Run, checksum: number): Frame['notice'] {
+  return run.network.checksum() === checksum
+    ? {
+        isBad: false,
+        text: 'The replay has ended, and every message was the same as in the first run.',
+      }
+    : {
+        isBad: true,
+        text: 'The replay has ended, but its messages differ from those of the first run. The link was changed, or made with another version of Samsa.',
+      }
+}
+
+/** @returns whether the lesson lets the time pass */
+function followGuide(state: State): boolean {
+  const speed = state.guide?.speed()
+  // The visitor may let the time go on from here, so it must not keep the speed of a preparation.
+  state.speed = speed ?? (Number.isFinite(state.speed) ? state.speed : 1)
+  return speed !== undefined
+}
+
+/** Performs the actions of the script that are due. @returns whether the replay has ended now */
+async function replay(run: Run, state: State): Promise<boolean> {
+  const { due, end } = state
+  for (let next = due[0]; next !== undefined && next.atMs <= run.nowMs(); next = due[0]) {
+    due.shift()
+    await run.perform(next.action)
+  }
+  if (end === undefined || run.nowMs() < end.atMs) return false
+  Object.assign(state, { end: undefined, notice: verdictOn(run, end.checksum) })
+  followGuide(state)
+  return true
+}
+
+async function pass(run: Run, state: State, passing: Passing): Promise<Stop | undefined> {
+  const { realMs, hasTime, step } = passing
+  const endsStep = (message: Message | undefined) =>
+    message !== undefined && (step?.showsRoutine || !message.isRoutine)
+  const stepSpeed = () => (run.network.inFlight().some(endsStep) ? STEP_SPEED : Infinity)
+  const speedNow = () => (step ? stepSpeed() : state.speed)
+  const speed = speedNow()
+  const targetMs = state.shownMs + realMs * speed
+  while (run.nowMs() < Math.floor(targetMs)) {
+    const limits = [state.due[0]?.atMs, state.end?.atMs].flatMap((atMs) => atMs ?? [])
+    await run.advance(Math.min(Math.floor(targetMs), RUN_MS_MAX, ...limits))
+    state.shownMs = run.nowMs()
+    const hasEnded = await replay(run, state)
+    const isToRead = (await state.guide?.look()) && !followGuide(state)
+    const hasStepped =
+      step && (endsStep(run.network.justArrived()) || run.nowMs() >= state.stepEndMs)
+    if (run.nowMs() >= RUN_MS_MAX) return 'limitReached'
+    if (hasEnded || isToRead || hasStepped) return 'stopReached'
+    if (speedNow() !== speed || !hasTime()) return undefined
+  }
+  state.shownMs = targetMs
+  return undefined
+}
+
+export function createPlayback(run: Run, { script, lesson }: Plan) {
+  const state: State = {
+    guide: lesson === undefined ? undefined : guideThrough(lesson, run),
+    due: [...(script?.actions ?? [])],
+    end: script?.end,
+    speed: 1,
+    shownMs: run.nowMs(),
+    stepEndMs: 0,
+    notice: undefined,
+  }
+
+  return {
+    run,
+    state,
+    pass: (passing: Passing) => pass(run, state, passing),
+    /** Begins the plan, or the lesson's next step. @returns whether the time should pass */
+    async proceed(): Promise<boolean> {
+      if (state.guide === undefined) return !(await replay(run, state))
+      await state.guide.proceed()
+      return followGuide(state)
+    },
+    beginStep(): void {
+      state.stepEndMs = run.nowMs() + STEP_MS_MAX
+    },
+    /** The visitor takes over, so a lesson or a replay ends here. */
+    async act(action: Action): Promise<void> {
+      if (run.script().actions.length >= ACTIONS_MAX) {
+        state.notice = {
+          isBad: true,
+          text: `A run can have ${ACTIONS_MAX} actions. Please begin a new one.`,
+        }
+        return
+      }
+      Object.assign(state, { guide: undefined, due: [], end: undefined, notice: undefined })
+      followGuide(state)
+      await run.perform(action)
+    },
+    /** The whole script, also while a replay has not reached its end. */
+    script: (): Script => (state.end !== undefined && script !== undefined ? script : run.script()),
+  }
+}

@@ -1,0 +1,45 @@
+/** The Worker of the playground. It runs the cluster, so that the page stays quick whatever that does. */
+import type { Clock } from '../actors/ports/clock.ts'
+import { errorMessage } from '../transport/error-message.ts'
+import { answerTo } from './calls.ts'
+import type { Question, ToPage, ToWorker } from './model/exchange.ts'
+import { nextTurn } from './platform/browser.ts'
+import { createPlayer } from './player.ts'
+
+/** Node's types lack the scope of a Worker. */
+declare const self: Pick<Clock, 'setTimeout' | 'clearTimeout'> & {
+  postMessage(message: ToPage): void
+  onmessage(event: { data: ToWorker }): void
+  onunhandledrejection(event: { reason: unknown }): void
+}
+
+const clock: Clock = {
+  now: () => Date.now(),
+  monotonic: () => performance.now(),
+  setTimeout: (run, ms) => self.setTimeout(run, ms),
+  clearTimeout: (timer) => self.clearTimeout(timer),
+}
+
+let player: ReturnType<typeof createPlayer> | undefined
+
+async function answer(question: Question): Promise<void> {
+  const outcome = await player
+    ?.read((playback) => answerTo(question, playback, clock))
+    .then(
+      (answered) => ({ answer: answered }),
+      (why: unknown) => ({ refusal: errorMessage(why) }),
+    )
+  self.postMessage({ type: 'answer', id: question.id, ...outcome })
+}
+
+self.onmessage = ({ data }) => {
+  if (data.type === 'ask') void answer(data)
+  else if (player !== undefined) void player.command(data)
+  else if (data.type === 'open')
+    player = createPlayer(
+      { clock, nextTurn, show: (frame) => self.postMessage({ type: 'frame', frame }) },
+      data.opening,
+    )
+}
+
+self.onunhandledrejection = ({ reason }) => player?.fail(reason)

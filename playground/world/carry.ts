@@ -1,0 +1,47 @@
+/** Takes the messages of the link between nodes over the playground's network. */
+import { MetadataFetch } from '../../actors/quorum/fetch-wire.ts'
+import { joined } from '../../transport/joined.ts'
+import type { Carried, Carry } from '../../transport/links/memory/memory.ts'
+import { headOf } from '../../transport/links/rpc.ts'
+import type { Api, Request, Response } from '../../transport/protocol/api.ts'
+import { decoder } from '../../transport/protocol/codec.ts'
+import { Fetch } from '../../transport/schemas/01-fetch.ts'
+import { apisByName } from '../../transport/schemas/all.ts'
+import { type Caption, captionOfAnswer, captionOfRequest } from './captions.ts'
+import type { Network } from './network.ts'
+
+function captionOf({ api: name, request, answer }: Carried): Caption {
+  const api = name === MetadataFetch.name ? Fetch : apisByName.get(name)
+  // Probes are the only frequent ones of Samsa's own messages.
+  if (api === undefined) return { text: '', isRoutine: request.length === 0 }
+  if (answer?.length === 0) return { text: 'refused', isRoutine: false }
+  const asked = joined(request)
+  const { version, bytes } = headOf(asked)
+  if (answer === undefined)
+    return captionOfRequest(api, decoder(api.request, version)(asked, bytes) as Request<Api>)
+  const answered = decoder(api.response, version)(joined(answer), 0)
+  return captionOfAnswer(api, version, answered as Response<Api>)
+}
+
+/** @param reaches whether a message of one node gets to another now */
+export function carryOver(network: Network, reaches: (from: number, to: number) => boolean): Carry {
+  /** A fetch after one with news tells the leader how far the follower has come, so it is no routine. */
+  const hadNews = new Set<string>()
+
+  return (message, arrive) => {
+    const { from, to, api, request, answer } = message
+    if (from === to) return arrive()
+    const caption = captionOf(message)
+    if (answer === undefined) caption.isRoutine &&= !hadNews.delete(`${from} ${to} ${api}`)
+    else if (!caption.isRoutine) hadNews.add(`${to} ${from} ${api}`)
+    network.send(
+      { from, to, api, isAnswer: answer !== undefined, ...caption },
+      answer ?? request,
+      () => {
+        const isReached = reaches(from, to)
+        arrive()
+        return isReached
+      },
+    )
+  }
+}

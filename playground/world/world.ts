@@ -1,0 +1,53 @@
+/** The world of a run: its own time, a disk in memory, a network that can be watched, and a seed. */
+import type { Random } from '../../actors/ports/random.ts'
+import { memoryDisk } from '../../runtime/system/disk/memory-disk.ts'
+import type { ClusterWorld } from '../../testkit/cluster/start.ts'
+import { chanceOf } from '../../testkit/common/splitmix.ts'
+import { sleep } from '../../transport/timers.ts'
+import { ADMIN } from '../model/view.ts'
+import { carryOver } from './carry.ts'
+import { createNetwork } from './network.ts'
+import { createSockets } from './sockets.ts'
+import { createTime } from './time.ts'
+
+function seededRandom(seed: number): Random {
+  const next = chanceOf(seed)
+  const below = (bound: number) => Math.floor(next() * bound)
+  return {
+    next,
+    below,
+    uuid() {
+      const bytes = Array.from({ length: 16 }, () => below(256))
+      // So the text begins with no dash, and is none of Kafka's reserved ids.
+      return Buffer.from([1 + below(127), ...bytes.slice(1)]).toString('base64url')
+    },
+  }
+}
+
+type Ports = {
+  seed: number
+  nextTurn(): Promise<void>
+  /** Whether a message of one node gets to another now. */
+  reaches(from: number, to: number): boolean
+}
+
+export function createWorld({ seed, nextTurn, reaches }: Ports) {
+  const time = createTime(nextTurn)
+  const { clock } = time
+  const random = seededRandom(seed)
+  const network = createNetwork(clock, random)
+  const { openListener, dialAs } = createSockets(network)
+  const disk = memoryDisk({ now: clock.now, later: () => sleep(clock, 0) })
+  const ofCluster: ClusterWorld = {
+    clock,
+    timers: clock,
+    random,
+    openListener,
+    dial: dialAs(ADMIN),
+    carry: carryOver(network, reaches),
+    openFolder: () => ({ folder: '/data', disk }),
+  }
+  return { time, clock, random, network, dialAs, ofCluster }
+}
+
+export type World = ReturnType<typeof createWorld>

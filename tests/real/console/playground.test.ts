@@ -1,0 +1,161 @@
+/** The playground as a colleague gets it: one file, opened from the disk in Chromium, and from a web server in Firefox. */
+
+import { once } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { gzipSync } from 'node:zlib'
+import type { Page } from 'playwright-core'
+import { launch } from 'puppeteer-core'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { writePlayground } from '../../../cli/playground.ts'
+import { textOf } from '../../../playground/model/link.ts'
+import { assertAccessible, type Browser, openBrowser, pathOf, wide } from '../../support/browser.ts'
+import { temporaryFolder } from '../../support/folders.ts'
+import { HANG_MS, until } from '../../support/hang.ts'
+import { skipUnless } from '../../support/peers.ts'
+import { rejects } from '../../support/rejects.ts'
+import { endRuns, visitAtRandom } from '../../unit/playground/support.ts'
+
+const SAME = 'every message was the same'
+const folder = temporaryFolder()
+const file = join(folder, 'site/playground.html')
+const address = pathToFileURL(file).href
+
+let browser: Browser
+let page: Page
+/** What the page has loaded beside its file and its Worker. */
+const fetched: string[] = []
+let shared = ''
+
+test.before(async () => {
+  browser = await openBrowser()
+  await writePlayground(file)
+  page = await browser.open('about:blank')
+  page.context().on('request', (request) => {
+    if (!/^(blob|data):/.test(request.url()) && !request.url().startsWith(address))
+      fetched.push(request.url())
+  })
+})
+test.after(async () => {
+  await browser.closePages().finally(browser.close)
+  await endRuns()
+})
+
+const button = (name: string | RegExp) => page.getByRole('button', { name, exact: true })
+const timeShown = () => page.getByRole('timer').innerText()
+
+async function replayToEnd(): Promise<void> {
+  await button('To the end').click()
+  await page.getByText('The replay has ended').waitFor()
+  assert.match(await page.getByRole('main').innerText(), SAME)
+}
+
+test('the file has at most 1.2 MB with gzip, and replaces no file of another kind', async () => {
+  assert.ok(gzipSync(readFileSync(file)).length <= 1_200_000)
+  const own = join(folder, 'index.html')
+  writeFileSync(own, '<h1>Mine</h1>')
+  await rejects(writePlayground(own), /exists and is no playground/)
+  await rejects(writePlayground(folder), /ends in \.html/)
+})
+
+test('it opens with the tour, and an election runs through the charts', async () => {
+  await page.goto(address)
+  await page.getByText('These three Kafka nodes run in your browser').waitFor()
+  await page.getByLabel('Lesson').selectOption('2')
+  await button(/^Kill node \d$/).click()
+  await page.getByText('asks for pre-votes').waitFor()
+  await page.getByRole('img', { name: /is in the state prospective/ }).waitFor()
+  await page.locator('.play-flight', { hasText: 'Vote' }).first().waitFor()
+  await assertAccessible(page)
+  await button('Next message').click()
+  await page.getByRole('listitem').filter({ hasText: 'Vote: pre-vote' }).first().waitFor()
+})
+
+test('a visitor runs clients and faults, looks at the other pages, and shares the run', async () => {
+  await page.goto(`${address}#/play?seed=42`)
+  await page.getByLabel('acks of producer-1').selectOption({ label: 'transactions' })
+  await page.getByText(/, [1-9]\d* read/).waitFor()
+  await button('kill node 2').click()
+  await button('crash consumer-2').click()
+  await button('Add a consumer').click()
+  await button('Pause').click()
+  await assertAccessible(page)
+  for (const [name, text] of [
+    ['All charts', 'prospective'],
+    ['Timeline', /node 2 is killed/i],
+    ['Requests', 'Produce'],
+  ] as const) {
+    await page.getByRole('link', { name, exact: true }).click()
+    await page.getByRole('main').getByText(text).locator('visible=true').first().waitFor()
+  }
+  await button('Share').click()
+  shared = new URL(await page.getByRole('dialog').locator('code').innerText()).hash
+  await page.getByLabel('A link that you have received').fill(`https://example.org/${shared}`)
+  await button('Open').click()
+  await replayToEnd()
+})
+
+test('the time stands still in a hidden tab, and goes on afterwards', async () => {
+  const hide = (value: boolean) =>
+    page.evaluate(`Object.defineProperty(document, 'hidden', { value: ${value}, configurable: true })
+      document.dispatchEvent(new Event('visibilitychange'))`)
+  await button('Play').click()
+  await button('Pause').waitFor()
+  await hide(true)
+  await button('Play').waitFor()
+  const stoppedAt = await timeShown()
+  await hide(false)
+  await until(async () => (await timeShown()) !== stoppedAt, 'the time goes on')
+})
+
+test('a run under Node replays in the browser, byte for byte', async () => {
+  await page.goto(`${address}#/play?run=${textOf((await visitAtRandom(3, 12)).script())}`)
+  await replayToEnd()
+})
+
+test('markup in a link stays text, and the page has fetched nothing', async () => {
+  const markup = '<img src=x onerror=alert(1)>'
+  await page.goto(`${address}#/play?run=${encodeURIComponent(markup)}`)
+  await page.getByRole('alert').getByText(markup).waitFor()
+  assert.equal(fetched, [])
+})
+
+test('Firefox replays the run of Chromium from a web server, and plays a lesson', async () => {
+  const server = createServer((_, response) =>
+    response.writeHead(200, { 'content-type': 'text/html' }).end(readFileSync(file)),
+  )
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening')
+  // Playwright drives only its own build of Firefox. The browser's services must not look for a network.
+  const firefox = await launch({
+    browser: 'firefox',
+    executablePath: pathOf('firefox-esr'),
+    extraPrefsFirefox: { 'network.dns.disabled': true },
+    defaultViewport: wide,
+    timeout: HANG_MS,
+  })
+  try {
+    const other = await firefox.newPage()
+    const find = (text: string, within = 'main') =>
+      other.locator(`${within} ::-p-text(${text})`).setTimeout(HANG_MS)
+    await other.goto(`http://127.0.0.1:${(server.address() as AddressInfo).port}/${shared}`)
+    await find('To the end').click()
+    assert.match(
+      await find('The replay has ended')
+        .map((notice) => notice.textContent)
+        .wait(),
+      SAME,
+    )
+    await other.goto(`${address}#/play?lesson=3`)
+    await find('Kill node', '.play-guide').click()
+    await find('it has nothing to load').wait()
+  } finally {
+    await firefox.close()
+    server.close()
+  }
+})
+
+if (skipUnless('chromium', 'firefox')) test.run()

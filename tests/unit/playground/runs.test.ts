@@ -1,0 +1,87 @@
+/** Runs of the playground repeat exactly, and their time passes only as the visitor says. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { NODES } from '../../../playground/model/actions.ts'
+import { scriptIn, textOf } from '../../../playground/model/link.ts'
+import type { Run } from '../../../playground/run/run.ts'
+import { endRuns, pass, playbackOf, playToStop, visitAtRandom } from './support.ts'
+
+async function replayed(link: string) {
+  const script = scriptIn(link)
+  const playback = await playbackOf(script.seed, { script })
+  playback.state.speed = Number.POSITIVE_INFINITY
+  if (await playback.proceed()) await playToStop(playback)
+  return playback
+}
+
+async function mendAll(run: Run): Promise<void> {
+  for (const node of NODES) {
+    await run.perform({ do: 'thaw', node })
+    await run.perform({ do: 'reconnect', node })
+  }
+  await pass(run, 11_000)
+  for (const node of NODES) if (!run.nodes.node(node)) await run.perform({ do: 'start', node })
+  await pass(run, 15_000)
+}
+
+for (const seed of [1, 2]) {
+  test(`the link of a random visit replays it, although nobody looks this time (seed ${seed})`, async () => {
+    const run = await visitAtRandom(seed, 30)
+    await mendAll(run)
+    const { status, clients, messages } = await run.view()
+    assert.equal(
+      status.nodes.map((node) => node.status?.broker?.state),
+      ['running', 'running', 'running'],
+    )
+    const again = await replayed(textOf(run.script()))
+    assert.match(again.state.notice?.text ?? '', 'every message was the same')
+    const view = await again.run.view()
+    assert.equal([view.clients, view.messages], [clients, messages])
+  })
+}
+
+test('a link whose action was moved by a millisecond says that it plays another run', async () => {
+  const { run } = await playbackOf(3)
+  await run.perform({ do: 'kill', node: 1 })
+  await pass(run, 1_000)
+  const script = run.script()
+  script.actions[0]!.atMs++
+  assert.match((await replayed(textOf(script))).state.notice?.text ?? '', 'messages differ')
+})
+
+test('each step ends when one message has arrived', async () => {
+  const playback = await playbackOf(1)
+  const { run } = playback
+  await playback.act({ do: 'kill', node: 1 })
+  const arrived = () => run.network.arrived().filter(({ isRoutine }) => !isRoutine)
+  for (let steps = 0; steps < 10; steps++) {
+    const before = arrived().at(-1)
+    playback.beginStep()
+    await playToStop(playback, { showsRoutine: false })
+    assert.equal(arrived().slice(-2), [before, run.network.justArrived()])
+  }
+})
+
+test('a consumer skips the transaction of a producer that has crashed', async () => {
+  const { run } = await playbackOf(1)
+  await run.perform({ do: 'topic', topic: 'orders', partitions: 1, leader: 1 })
+  await run.perform({ do: 'producer', client: 1, topic: 'orders', rate: 5, mode: 'transactions' })
+  await run.perform({ do: 'consumer', client: 2, topic: 'orders', group: 'billing' })
+  await pass(run, 4_000)
+  await run.perform({ do: 'slow', client: 1 })
+  await pass(run, 5_000)
+  await run.perform({ do: 'crash', client: 1 })
+  await run.perform({ do: 'tune', client: 1, rate: 0, mode: 'transactions' })
+  await run.perform({ do: 'restart', client: 1 })
+  await pass(run, 7_000)
+  const { clients, logs } = await run.view()
+  const [producer, consumer] = clients
+  assert.is(logs[1]!.replicas[0]!.cells.at(-1)!.text, 'abort')
+  assert.ok(producer?.kind === 'producer' && consumer?.kind === 'consumer')
+  assert.ok(producer.acknowledged > 0 && producer.failed > 0)
+  assert.is(consumer.read, producer.acknowledged)
+})
+
+test.after.each(endRuns)
+
+test.run()
