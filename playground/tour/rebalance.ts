@@ -13,7 +13,7 @@ import {
   watch,
 } from './cues.ts'
 
-const group = 'billing'
+const GROUP = 'billing'
 
 const partitionsOf = (run: Run, id: number): number[] =>
   run
@@ -21,18 +21,18 @@ const partitionsOf = (run: Run, id: number): number[] =>
     .flatMap((each) => (each.id === id && each.kind === 'consumer' && each.partitions) || [])
 
 export const rebalance: Lesson = function* (run) {
-  const isIn = (state: string) => run.nodes.groupState(group).includes(state)
+  const isIn = (state: string) => run.nodes.groupState(GROUP).includes(state)
   const owns = (id: number, count: number) => partitionsOf(run, id).length === count
   yield show('group', 'topics')
   yield* createTopic(run, cast(run).second, 2)
   yield act({ do: 'producer', client: 1, topic: TOPIC, rate: 1, mode: 'all' })
-  yield act({ do: 'consumer', client: 2, topic: TOPIC, group })
+  yield act({ do: 'consumer', client: 2, topic: TOPIC, group: GROUP })
   yield skipTo(() => owns(2, 2))
   yield say(
-    `Consumer-2 is the only member of the group ${group}, so it reads both partitions.`,
+    `Consumer-2 is the only member of the group ${GROUP}, so it reads both partitions.`,
     'Add a consumer',
   )
-  yield act({ do: 'consumer', client: 3, topic: TOPIC, group })
+  yield act({ do: 'consumer', client: 3, topic: TOPIC, group: GROUP })
   yield watch('The new consumer finds the group’s coordinator, and sends JoinGroup.', 0.25, () =>
     isIn('preparingRebalance'),
   )
