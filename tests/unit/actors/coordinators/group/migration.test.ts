@@ -128,7 +128,11 @@ for (const [why, settings, terms] of [
   ['upgrade is disabled', policy('DOWNGRADE'), {}],
   ['does not use the consumer', {}, { protocolType: 'connect' }],
   ['malformed', {}, { assignment: Buffer.from('?') }],
-  ['custom assignor', {}, { assignment: classicAssignment('orders', [0], Buffer.from('data')) }],
+  [
+    'custom assignor is in use. Please refer to the documentation',
+    {},
+    { assignment: classicAssignment('orders', [0], Buffer.from('data')) },
+  ],
 ] as const) {
   test(`a refused upgrade leaves the classic group alone: ${why}`, async () => {
     const on = await consumerWorld(settings)

@@ -134,6 +134,17 @@ test('a static member returns to its tasks without a rebalance, even in a full g
   assert.is(errorOf(await a.beat({ memberEpoch: epoch })), 'FENCED_INSTANCE_ID')
 })
 
+test("a member with a wrong epoch is fenced in Kafka's words", async () => {
+  const a = (await streamsCoordinator()).member('a')
+  await beats(a)
+  const { epoch } = a
+  const { errorMessage } = await a.beat({ memberEpoch: epoch + 5 })
+  assert.match(
+    errorMessage!,
+    `has a greater member epoch (${epoch + 5}) than the one known by the group coordinator (${epoch}).`,
+  )
+})
+
 test('a request to shut down reaches all members, until the group is empty', async () => {
   const { member } = await streamsCoordinator()
   const [a, b] = [member('a'), member('b')]

@@ -77,6 +77,23 @@ test('without a plugin, no description is asked for or accepted', async () => {
   assert.is(await sendDescription(coordinator), 'UNSUPPORTED_VERSION')
 })
 
+test("a description is refused in Kafka's words", async () => {
+  const request = { groupId, memberId: 'a', topologyEpoch: 7, topologyDescription: description }
+  async function refusalWith(settings = {}) {
+    const { member, broker } = await streamsCoordinator(settings)
+    await member('a').beat()
+    return (await broker().ask(updateHandler, Update, 0, request)).errorMessage
+  }
+  assert.is(
+    await refusalWith(),
+    'The broker has no streams group topology description plugin configured.',
+  )
+  assert.is(
+    await refusalWith({ 'group.streams.topology.description.plugin.class': 'Any' }),
+    "Topology epoch 7 does not match the group's current topology epoch 0.",
+  )
+})
+
 test('a coordinator asks for the description until it has one', async () => {
   const coordinator = await streamsCoordinator({
     'group.streams.topology.description.plugin.class': 'Any',
