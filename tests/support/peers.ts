@@ -93,7 +93,8 @@ function inPath(program: string): boolean {
 
 const found = {
   chromium: () => inPath('chromium'),
-  firefox: () => inPath('firefox-esr'),
+  firefox: () =>
+    inPath('firefox-esr') && existsSync(join(peersFolder, 'node_modules/puppeteer-core')),
   git: () => inPath('git'),
   prometheus: () => inPath('prometheus') && inPath('promtool'),
   kcat: () => inPath('kcat'),

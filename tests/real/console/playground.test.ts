@@ -3,12 +3,12 @@
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
+import { createRequire } from 'node:module'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { gzipSync } from 'node:zlib'
 import type { Page } from 'playwright-core'
-import { launch } from 'puppeteer-core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { writePlayground } from '../../../cli/playground.ts'
@@ -16,7 +16,7 @@ import { textOf } from '../../../playground/model/link.ts'
 import { assertAccessible, type Browser, openBrowser, pathOf, wide } from '../../support/browser.ts'
 import { temporaryFolder } from '../../support/folders.ts'
 import { HANG_MS, until } from '../../support/hang.ts'
-import { skipUnless } from '../../support/peers.ts'
+import { peersFolder, skipUnless } from '../../support/peers.ts'
 import { rejects } from '../../support/rejects.ts'
 import { endRuns, visitAtRandom } from '../../unit/playground/support.ts'
 
@@ -130,6 +130,7 @@ test('Firefox replays the run of Chromium from a web server, and plays a lesson'
   )
   await once(server.listen(0, '127.0.0.1').unref(), 'listening')
   // Playwright drives only its own build of Firefox. The browser's services must not look for a network.
+  const { launch } = createRequire(join(peersFolder, 'package.json'))('puppeteer-core')
   const firefox = await launch({
     browser: 'firefox',
     executablePath: pathOf('firefox-esr'),
@@ -145,7 +146,7 @@ test('Firefox replays the run of Chromium from a web server, and plays a lesson'
     await find('To the end').click()
     assert.match(
       await find('The replay has ended')
-        .map((notice) => notice.textContent)
+        .map((notice: { textContent: string }) => notice.textContent)
         .wait(),
       SAME,
     )

@@ -48,10 +48,10 @@ runtimes=$!
 
 # Not among the project's dependencies: a package named node would shadow the node of every script.
 peers="$root/.cache/peers"
-if [ ! -e "$peers/node_modules/node/bin/node" ] || [ ! -e "$peers/node_modules/@platformatic/kafka" ]; then
+if ! ls "$peers"/node_modules/{node/bin/node,@platformatic/kafka,puppeteer-core} >/dev/null 2>&1; then
   mkdir -p "$peers"
   [ -e "$peers/package.json" ] || echo '{ "private": true }' > "$peers/package.json"
-  npm install --prefix "$peers" --no-audit --no-fund --loglevel=error node@24 @platformatic/kafka@2
+  npm install --prefix "$peers" --no-audit --no-fund --loglevel=error node@24 @platformatic/kafka@2 puppeteer-core@24
 fi
 "$root/tests/support/peers/clients.sh"
 wait "$runtimes"
