@@ -11,7 +11,8 @@ const root = fileURLToPath(new URL('..', import.meta.url))
 const { dependencies } = JSON.parse(
   readFileSync(new URL('../package.json', import.meta.url), 'utf8'),
 )
-const needed = ['elkjs', 'esbuild', 'preact', 'tsx', 'typescript', ...Object.keys(dependencies)]
+const tools = ['@noble/hashes', 'buffer', 'elkjs', 'esbuild', 'preact', 'tsx', 'typescript']
+const needed = [...tools, ...Object.keys(dependencies)]
 
 if (needed.some((name) => !existsSync(new URL(`../node_modules/${name}`, import.meta.url)))) {
   console.error('samsa: installing the dependencies of the build')

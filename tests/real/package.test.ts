@@ -59,6 +59,12 @@ test('the installed command starts a cluster, and Ctrl-C ends it', async () => {
   assert.is(cluster.lines.at(-1), '{"event":"stopped"}')
 })
 
+test('the installed command writes the playground', async () => {
+  await project.npx('samsa', 'playground', 'site/index.html')
+  const html = readFileSync(join(project.folder, 'site/index.html'), 'utf8')
+  assert.match(html, 'These three Kafka nodes run in your browser')
+})
+
 test('all files that the library loads later are in the package', () => {
   const folder = join(installed, 'dist/runtime')
   const library = readFileSync(join(folder, 'library.cjs'), 'utf8')

@@ -21,10 +21,10 @@ await writePlayground(file)
 const browser = await openBrowser()
 const viewport = { width: clip.width, height: 900 }
 const page = await browser.open(`${pathToFileURL(file).href}#/play?lesson=2`, { viewport })
-// The controls would flicker in the film.
-await page
-  .locator('.play-time')
-  .evaluate((controls) => controls.style.setProperty('display', 'none'))
+await page.locator('.play-buttons').waitFor()
+// Nobody can press the buttons in a film.
+for (const controls of ['.play-time', '.play-buttons'])
+  await page.locator(controls).evaluate((element) => element.style.setProperty('display', 'none'))
 const next = page.locator('.play-guide .primary[aria-disabled=false]')
 const nowMs = async () =>
   Number.parseFloat((await page.locator('[role=timer]').textContent()) ?? '') * 1_000
