@@ -35,7 +35,7 @@ export type Cell = {
 
 export type ReplicaView = {
   node: number
-  /** The outermost state of its chart, or `dead`. A dead node shows its last log. */
+  /** The outermost state of its chart, or `starting`, `stopping` or `dead`. These show the last log. */
   role: string
   epoch: number
   isInSync: boolean

@@ -100,7 +100,8 @@ export function createLogs(nodes: Nodes, observedOf: (id: number) => Observed | 
     const last = lastSeen.get(key)
     if (source === undefined) {
       const empty = { node, epoch: 0, isInSync: true, endOffset: 0, highWatermark: 0, cells: [] }
-      return { ...(last ?? empty), role: nodes.node(node) ? 'starting' : 'dead' }
+      const role = nodes.isStopping(node) ? 'stopping' : nodes.node(node) ? 'starting' : 'dead'
+      return { ...(last ?? empty), role }
     }
     const { endOffset } = source
     const view = { ...source, node, cells: source.cells(endOffset - CELLS, endOffset) }

@@ -12,8 +12,11 @@ export function nodesOf(kit: Kit) {
   const node = (id: number): NodeParts | undefined =>
     kit.nodes().find((parts) => parts.node.nodeId === id && !parts.isOver())
 
+  /** The broker closes its logs before the node's controller has handed over. */
+  const isStopping = (id: number): boolean => node(id)?.broker?.state() === 'shuttingDown'
+
   const replica = (id: number, topic: string, partition: number): Partition | undefined =>
-    node(id)?.broker?.host.replicas.peekByName({ topic, partition })
+    isStopping(id) ? undefined : node(id)?.broker?.host.replicas.peekByName({ topic, partition })
 
   /** By the newest metadata of all nodes. */
   const partitionState = (topic: string, partition: number) =>
@@ -21,6 +24,7 @@ export function nodesOf(kit: Kit) {
 
   return {
     node,
+    isStopping,
     replica,
     partitionState,
     image: kit.image,
