@@ -37,10 +37,12 @@ export const clientNamed = (
 function launch(world: World, { state, ledger }: Omit<Entry, 'running'>): Running {
   const sockets = new Set<ReturnType<Dial>>()
   let [isOver, isClosing] = [false, false]
+  let disconnects = 0
   // A crash also ends the connections of the client's forks.
   const dial: Dial = (address, events) => {
     const closed = (why?: Error) => {
       sockets.delete(socket)
+      disconnects++
       events.closed(why)
     }
     const socket = world.dialAs(state.name)(address, { ...events, closed })
@@ -53,7 +55,7 @@ function launch(world: World, { state, ledger }: Omit<Entry, 'running'>): Runnin
     client.close()
     for (const socket of sockets) socket.destroy()
   }
-  const process = { client, isOver: () => isOver }
+  const process = { client, isOver: () => isOver, disconnects: () => disconnects }
   if (state.kind === 'consumer') {
     void consume(process, state, () => isClosing).then(crash)
     const close = () => {

@@ -55,7 +55,7 @@ export async function consume(process: Process, state: ConsumerView, isClosing: 
       heartbeats = startHeartbeats(client, member)
       const isOver = () => isEnding() || heartbeats?.isOver() === true
       if (!isOver()) Object.assign(state, { partitions: member.partitions, trouble: undefined })
-      if (member.partitions.length > 0) await work({ client, isOver }, state, member)
+      if (member.partitions.length > 0) await work({ ...process, isOver }, state, member)
       while (!isOver()) await sleep(client.clock, RETRY_MS)
     } catch (why) {
       if (process.isOver() || mustJoinAgain(why)) continue

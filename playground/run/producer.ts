@@ -26,6 +26,8 @@ type Producing = Process & {
   state: ProducerState
   leaders: number[]
   lookups: number
+  /** `disconnects()` at the last lookup. */
+  knownDisconnects: number
   turn: number
 }
 
@@ -57,13 +59,16 @@ async function lookUpLeaders(producing: Producing): Promise<void> {
   const [topic] = (await client.request(Metadata, body, { node })).topics
   check(topic?.errorCode ?? NONE, state.topic)
   for (const each of topic?.partitions ?? []) producing.leaders[each.partitionIndex] = each.leaderId
+  producing.knownDisconnects = producing.disconnects()
 }
 
 /** Tells the visitor of each failure, and looks for the leaders before it tries again. */
 function retrying<T>(producing: Producing, work: () => Promise<T>): Promise<T> {
   const { client, state } = producing
-  let isStale = producing.leaders.length === 0
-  return client.retrying(async () => {
+  // With `acks=0`, a broker can report an error only by closing the connection.
+  const hasHungUp = state.mode === '0' && producing.disconnects() > producing.knownDisconnects
+  let isStale = producing.leaders.length === 0 || hasHungUp
+  async function attempt(): Promise<T> {
     try {
       if (isStale) await lookUpLeaders(producing)
       return await work()
@@ -74,7 +79,8 @@ function retrying<T>(producing: Producing, work: () => Promise<T>): Promise<T> {
       await sleep(client.clock, RETRY_MS)
       throw why
     }
-  })
+  }
+  return client.retrying(attempt, { newTopic: true })
 }
 
 async function identityOf(client: Client, transactionalId: string | null): Promise<Identity> {
@@ -164,7 +170,14 @@ async function sendSome(producing: Producing, sending: Omit<Batch, 'values'>, on
 /** Runs until the process is over. After a failure, it begins again with a new identity. */
 export async function produce(process: Process, state: ProducerState, onStored: OnStored) {
   const { client, isOver } = process
-  const producing: Producing = { ...process, state, leaders: [], lookups: 0, turn: 0 }
+  const producing: Producing = {
+    ...process,
+    state,
+    leaders: [],
+    lookups: 0,
+    knownDisconnects: 0,
+    turn: 0,
+  }
   void makeRecords(process, state)
   while (!isOver()) {
     const { mode } = state
