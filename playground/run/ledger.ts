@@ -5,34 +5,57 @@ import type { Stored } from './producer.ts'
 
 export type Ledger = ReturnType<typeof createLedger>
 
-export function createLedger(nodes: Nodes, topic: string) {
-  /** These are not below the high watermark yet, so the verdict may still change. */
-  let open: (Stored & { isMissing?: boolean })[] = []
-  let lostForGood = 0
+type Entry = Stored & { isMissing: boolean }
+
+/** A verdict holds as long as the leader does, so each leader reads a record only once. */
+function ofPartition(nodes: Nodes, topic: string, partition: number) {
+  /** These are not below the high watermark yet, so another leader may change the verdict. */
+  const open: Entry[] = []
+  /** The first so many of them have the verdict of the leader in this epoch. */
+  let judged = { count: 0, epoch: -1 }
+  let lost = 0
 
   function check(): void {
-    open = open.filter((record) => {
-      const leader = nodes.leader(topic, record.partition)
-      if (leader?.log === undefined) return true
-      const { offset, value } = record
-      if (offset < leader.log.startOffset()) return false
-      const isSettled = offset < leader.highWatermark
-      record.isMissing = cellsOf(leader.log, offset, offset + 1)[0]?.text !== value
-      if (isSettled && record.isMissing) lostForGood++
-      return !isSettled
-    })
+    const leader = nodes.leader(topic, partition)
+    if (leader?.log === undefined) return
+    const { log, highWatermark, context } = leader
+    for (const entry of open.slice(judged.epoch === context.leaderEpoch ? judged.count : 0)) {
+      const { offset, value } = entry
+      if (offset < log.startOffset()) continue
+      const isMissing = cellsOf(log, offset, offset + 1)[0]?.text !== value
+      lost += Number(isMissing) - Number(entry.isMissing)
+      entry.isMissing = isMissing
+    }
+    const firstOpen = open.findIndex(({ offset }) => offset >= highWatermark)
+    open.splice(0, firstOpen < 0 ? open.length : firstOpen)
+    judged = { count: open.length, epoch: context.leaderEpoch }
   }
 
   return {
-    /** With `acks=0`, nobody has told the producer anything. */
-    add(stored: readonly Stored[]): void {
-      open.push(...stored.filter(({ offset }) => offset >= 0))
-      if (open.length % CHECK_EVERY < stored.length) check()
+    add(stored: Stored): void {
+      open.push({ ...stored, isMissing: false })
+      if (open.length - judged.count >= CHECK_EVERY) check()
     },
     lost(): number {
       check()
-      return lostForGood + open.filter(({ isMissing }) => isMissing).length
+      return lost
     },
+  }
+}
+
+export function createLedger(nodes: Nodes, topic: string) {
+  const partitions = new Map<number, ReturnType<typeof ofPartition>>()
+
+  return {
+    /** With `acks=0`, nobody has told the producer anything. */
+    add(all: readonly Stored[]): void {
+      for (const stored of all.filter(({ offset }) => offset >= 0)) {
+        const own = partitions.get(stored.partition) ?? ofPartition(nodes, topic, stored.partition)
+        partitions.set(stored.partition, own)
+        own.add(stored)
+      }
+    },
+    lost: (): number => [...partitions.values()].reduce((sum, each) => sum + each.lost(), 0),
   }
 }
 

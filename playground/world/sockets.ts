@@ -17,6 +17,8 @@ export const FIRST_PORT = 9092
 
 const LENGTH_BYTES = 4
 const HOST = '127.0.0.1'
+/** Only a producer with `acks=0` sends so many. With full buffers, Kafka's producer would time out and close. */
+const UNREAD_MAX = 500
 
 type Listening = { accept: Accept; open: Set<Socket> }
 type Ends = { network: Network; client: string; node: number; id: string }
@@ -116,6 +118,7 @@ function connect(ends: Ends, find: () => Listening | undefined, events: ClientSo
     write(chunks) {
       const frame = Buffer.concat(chunks).subarray(LENGTH_BYTES)
       network.send({ from: client, to: node, ...frames.request(frame) }, [frame], () => {
+        if (unread.length >= UNREAD_MAX) closeServer()
         const isOpen = server !== undefined
         if (isOpen) unread.push(frame)
         handOn()

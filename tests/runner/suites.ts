@@ -64,7 +64,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/cli/': { node24: 'again' },
   'tests/unit/console/groups/': { run: 'all', seconds: 3 },
   'tests/unit/console/groups/findings.test.ts': { run: 'short' },
-  'tests/unit/playground/runs.test.ts': { needs: 'spare', seconds: 10 },
+  'tests/unit/playground/runs.test.ts': { needs: 'spare', seconds: 14 },
   'tests/unit/playground/tour.test.ts': { needs: 'spare', seconds: 5 },
   'tests/unit/runtime/config/': { node24: 'again' },
   'tests/unit/testkit/cluster/': { node24: 'again' },

@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert'
 import { NODES } from '../../../playground/model/actions.ts'
 import { scriptIn, textOf } from '../../../playground/model/link.ts'
 import type { Run } from '../../../playground/run/run.ts'
+import { cast, producer } from '../../../playground/tour/cues.ts'
 import { endRuns, pass, playbackOf, playToStop, visitAtRandom } from './support.ts'
 
 async function replayed(link: string) {
@@ -80,6 +81,77 @@ test('a consumer skips the transaction of a producer that has crashed', async ()
   assert.ok(producer?.kind === 'producer' && consumer?.kind === 'consumer')
   assert.ok(producer.acknowledged > 0 && producer.failed > 0)
   assert.is(consumer.read, producer.acknowledged)
+})
+
+test('a producer keeps its records until its topic exists', async () => {
+  const { run } = await playbackOf(1)
+  await run.perform({ do: 'producer', client: 1, topic: 'orders', rate: 5, mode: '1' })
+  await pass(run, 1_000)
+  await run.perform({ do: 'topic', topic: 'orders', partitions: 1, leader: 1 })
+  await pass(run, 2_000)
+  assert.is(producer(run, 1).failed, 0)
+  assert.ok(producer(run, 1).acknowledged > 5)
+})
+
+test('with acks=0, a producer finds the new leader when the former one hangs up', async () => {
+  const { run } = await playbackOf(1)
+  const old = cast(run).third
+  await run.perform({ do: 'topic', topic: 'orders', partitions: 1, leader: old })
+  await run.perform({ do: 'producer', client: 1, topic: 'orders', rate: 2, mode: '0' })
+  await pass(run, 2_000)
+  await run.perform({ do: 'isolate', node: old })
+  await pass(run, 11_000)
+  await run.perform({ do: 'reconnect', node: old })
+  const end = () => run.nodes.leader('orders', 0)!.log!.endOffset()
+  const before = end()
+  await pass(run, 6_000)
+  assert.ok(end() > before, 'no record has reached the new leader')
+})
+
+test('records with acks=0 do not pile up at a frozen broker for ever', async () => {
+  const { run } = await playbackOf(1)
+  const { third } = cast(run)
+  await run.perform({ do: 'topic', topic: 'orders', partitions: 1, leader: third })
+  await run.perform({ do: 'producer', client: 1, topic: 'orders', rate: 100, mode: '0' })
+  await pass(run, 1_500)
+  await run.perform({ do: 'freeze', node: third })
+  await pass(run, 6_000)
+  const { acknowledged: sent } = producer(run, 1)
+  await pass(run, 1_000)
+  assert.is(producer(run, 1).acknowledged, sent)
+})
+
+test('the count of lost records reads each record once, also while none is committed', async () => {
+  const { run } = await playbackOf(1)
+  const { second, third } = cast(run)
+  await run.perform({ do: 'topic', topic: 'orders', partitions: 1, leader: second })
+  await run.perform({ do: 'producer', client: 1, topic: 'orders', rate: 20, mode: '1' })
+  await pass(run, 1_500)
+  await run.perform({ do: 'cut', node: second, other: third })
+  await pass(run, 1_000)
+  assert.is(producer(run, 1).lost, 0)
+  const log = run.nodes.leader('orders', 0)!.log!
+  let reads = 0
+  log.read = () => {
+    reads++
+    return Buffer.alloc(0)
+  }
+  assert.equal([producer(run, 1).lost, reads], [0, 0])
+})
+
+test('the page may look at any moment of a clean stop', async () => {
+  const { run } = await playbackOf(1)
+  const { controller } = cast(run)
+  await run.perform({ do: 'topic', topic: 'orders', partitions: 1, leader: controller })
+  await run.perform({ do: 'producer', client: 1, topic: 'orders', rate: 2, mode: '1' })
+  await pass(run, 1_500)
+  await run.perform({ do: 'stop', node: controller })
+  const roles = new Set<string>()
+  while (!roles.has('dead')) {
+    await run.advance(run.nowMs() + 1_000)
+    roles.add((await run.view()).logs[1]!.replicas[controller - 1]!.role)
+  }
+  assert.equal([...roles].slice(-2), ['stopping', 'dead'])
 })
 
 test.after.each(endRuns)
