@@ -59,7 +59,11 @@ export const election: Lesson = function* (run) {
     `Kill node ${first}`,
   )
   yield act({ do: 'kill', node: first })
-  yield watch('The fetches of the followers fail.', SLOWLY, () => nodeThatIs(run, 'prospective'))
+  yield watch(
+    'The fetches of the followers fail, and Samsa’s own probes find the leader dead; Kafka would wait 2 s (controller.quorum.fetch.timeout.ms).',
+    SLOWLY,
+    () => nodeThatIs(run, 'prospective'),
+  )
   yield say(
     `Node ${nodeThatIs(run, 'prospective')} has given up on its leader, and asks for pre-votes to learn whether it could win.`,
   )
@@ -116,7 +120,7 @@ export const standby: Lesson = function* (run) {
   const tookMs = run.nowMs() - electedAtMs
   yield say(`Node ${next} is the active controller ${seconds(tookMs)} after its election.`)
   yield watch(
-    `It finds node ${first} dead, and moves the partitions that this node led.`,
+    `It moves the partitions of node ${first} once Samsa’s own probes find that node dead; Kafka would wait 9 s for its heartbeats.`,
     SLOWLY,
     () => {
       return node(next)?.loader.image().brokers().get(first)?.fenced

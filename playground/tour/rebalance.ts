@@ -29,7 +29,7 @@ export const rebalance: Lesson = function* (run) {
   yield act({ do: 'consumer', client: 2, topic: TOPIC, group: GROUP })
   yield skipTo(() => owns(2, 2))
   yield say(
-    `Consumer-2 is the only member of the group ${GROUP}, so it reads both partitions.`,
+    `Consumer-2 is the only member of the classic group ${GROUP}, so it reads both partitions.`,
     'Add a consumer',
   )
   yield act({ do: 'consumer', client: 3, topic: TOPIC, group: GROUP })
@@ -54,7 +54,7 @@ export const rebalance: Lesson = function* (run) {
   )
   yield act({ do: 'crash', client: 2 })
   yield watch(
-    `Nobody reads ${TOPIC}-${partitionsOf(run, 2)} until the session of consumer-2 expires after 10 s (session.timeout.ms).`,
+    `Nobody reads ${TOPIC}-${partitionsOf(run, 2)} until the session of consumer-2 expires (session.timeout.ms is 10 s here, and 45 s by default).`,
     1,
     () => owns(3, 2),
   )
