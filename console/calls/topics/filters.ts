@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { compileRegex } from '../../../actors/common/regex.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
 import type { RecordEntry } from '../../../transport/records/entry.ts'
-import { readingOf, toHex } from '../../model/decoders.ts'
+import { readingOf } from '../../model/decoders.ts'
 import { valuesAt } from '../../model/json-text.ts'
 import {
   type BySchema,
@@ -74,30 +74,31 @@ function textTest(operator: Operator, value: string, warn: Warn): (text: string)
   return operator === 'matches' ? patternTest(value, warn) : () => true
 }
 
-function textsBy(decoder: Decoders['key'], bytes: Buffer | null): Text[] {
+function textsBy(decoder: Decoders['key'], bytes: Buffer | null, isCompared: boolean): Text[] {
   if (bytes === null) return [null]
   if (decoder === 'hex' || decoder === 'base64') return [bytes.toString(decoder)]
   const text = readingOf(bytes, decoder)?.text
   if (text === undefined) return textsOf(bytes)
-  // A guessed number may be other data. The spaces keep its hex digits from counting as a number.
-  return decoder === 'auto' ? [text, toHex(bytes)] : [text]
+  // A guessed number may be other data, but its hex digits must not count as a second number.
+  return decoder === 'auto' && !isCompared ? [text, ...textsOf(bytes)] : [text]
 }
 
 /** A key or value as its decoder shows it. Further texts are other ways to write it. */
-export function textsOfPart(which: 'key' | 'value', entry: Searched): Text[] {
+export function textsOfPart(which: 'key' | 'value', entry: Searched, isCompared = false): Text[] {
   if (entry.decoded !== null) return [entry.decoded[which]]
   const json = entry.bySchema[which]?.json
-  if (json === undefined) return textsBy(entry.decoders[which], entry[which])
+  if (json === undefined) return textsBy(entry.decoders[which], entry[which], isCompared)
   // Many keys are plain strings in Avro, and people search them without quotes.
   return /^"[^\\]*"$/.test(json) ? [json.slice(1, -1), json] : [json]
 }
 
-function reader({ field, name }: Filter, warn: Warn) {
+function reader({ field, name, operator }: Filter, warn: Warn) {
+  const isCompared = operator === 'atLeast' || operator === 'atMost'
   return (entry: Searched): Text[] => {
     if (field === 'offset') return [String(entry.offset)]
     if (field === 'time') return [String(entry.timestamp)]
     if (field === 'key' || field === 'value') {
-      const texts = textsOfPart(field, entry)
+      const texts = textsOfPart(field, entry, isCompared)
       if (!name) return texts
       const json = texts[0] ?? ''
       if (json.length <= JSON_CHARACTERS) return valuesAt(json, name)
