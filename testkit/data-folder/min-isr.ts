@@ -7,7 +7,7 @@ import { staticMinIsr } from '../../actors/controller/min-isr.ts'
 import { clusterMinIsr, isElrEnabled, MIN_ISR } from '../../actors/metadata/elr-version.ts'
 import { alterConfigs } from '../../runtime/client/configs.ts'
 import { storedProperties } from '../../runtime/config/properties.ts'
-import type { Disk } from '../../runtime/system/disk/disk.ts'
+import { type Disk, exists } from '../../runtime/system/disk/disk.ts'
 import { join } from '../../transport/platform/paths.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { sleep } from '../../transport/timers.ts'
@@ -46,7 +46,8 @@ export async function restoreMinIsr(kit: Kit): Promise<void> {
 export async function applyChangedMinIsr(kit: Kit, disk: Disk, folder: string): Promise<void> {
   const file = join(folder, FILE_NAME)
   const option = optionOf(kit)
-  if (option === (storedProperties(disk, file).get(MIN_ISR) ?? '1')) return
+  // A crash may have left the file empty, and then the value in force is unknown.
+  if (option === (exists(disk, file) ? storedProperties(disk, file).get(MIN_ISR) : '1')) return
   await restoreMinIsr(kit)
   disk.writeFile(file, Buffer.from(`${MIN_ISR}=${option}\n`))
 }
