@@ -48,9 +48,12 @@ const shownStack = (stack: string): string =>
     .map(printable)
     .join('\n')
 
+let colours: typeof import('picocolors') | undefined
+
 /** `12:30:01.123  info  broker fenced  brokerId=2 from=unfenced to=fenced` */
 export function humanLine(json: string): string {
-  const pc = createRequire(import.meta.url)('picocolors') as typeof import('picocolors')
+  colours ??= createRequire(import.meta.url)('picocolors') as typeof import('picocolors')
+  const pc = colours
   const entry = JSON.parse(json) as Record<string, unknown>
   const time = new Date(Number(entry['time'])).toISOString().slice(11, 23)
   const [name, colour] = shownLevels[Number(entry['level'])] ?? [String(entry['level']), 'dim']
