@@ -19,7 +19,7 @@ type ChoiceProps<T> = {
   value: T
   of: readonly T[]
   text?(value: T): string
-  onPick(value: T): void
+  onPick(value: NoInfer<T>): void
 }
 
 const Choice = <T extends string | number>({
