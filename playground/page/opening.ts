@@ -1,4 +1,5 @@
 /** The address says what the playground opens: `#/play?lesson=2`, `#/play?seed=7` or `#/play?run=…`. */
+import { signal } from '@preact/signals'
 import { href, route } from '../../console/page/common/route.ts'
 import { SEED_MAX } from '../model/actions.ts'
 import { LESSONS, type Opening } from '../model/exchange.ts'
@@ -16,19 +17,35 @@ function openingIn(query: URLSearchParams): Opening | undefined {
   return { kind: 'lesson', lesson: LESSONS[Number(lesson) - 1] ? Number(lesson) - 1 : 0 }
 }
 
+const FIRST_LESSON = new URLSearchParams({ lesson: '1' })
+
+/** The address of what is open. The tab Cluster leads there, so that a reload finds it again. */
+export const openAddress = signal('')
+
+function openIfNew(query: URLSearchParams): void {
+  const opening = openingIn(query)
+  const address = href(['play'], Object.fromEntries(query))
+  // The way back from another tab must not begin the run again.
+  if (opening === undefined || address === openAddress.peek()) return
+  openAddress.value = address
+  send({ type: 'open', opening })
+}
+
 /** Opens what the address names, now and whenever it changes. */
 export function followAddress(): void {
-  send({ type: 'open', opening: openingIn(route.peek().query) ?? { kind: 'lesson', lesson: 0 } })
+  const first = route.peek().query
+  openIfNew(openingIn(first) ? first : FIRST_LESSON)
   addEventListener('hashchange', () => {
     const { path, query } = route.peek()
-    const opening = path[0] === 'play' ? openingIn(query) : undefined
-    if (opening !== undefined) send({ type: 'open', opening })
+    if (path.length === 0) openIfNew(FIRST_LESSON)
+    else if (path[0] === 'play') openIfNew(query)
   })
 }
 
-/** Also if the address names it already. */
-export function open(query: { lesson: number } | { seed: number } | { run: string }): void {
+/** Begins again if it is open already. */
+export function open(query: Record<string, string | number>): void {
   const address = href(['play'], query)
+  openAddress.value = ''
   if (location.hash === address) dispatchEvent(new Event('hashchange'))
   else location.hash = address
 }

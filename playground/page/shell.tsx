@@ -15,6 +15,7 @@ import { Guide, LessonChoice } from './guide.tsx'
 import { Logs } from './logs.tsx'
 import { Messages } from './messages.tsx'
 import { NodeControls } from './nodes.tsx'
+import { openAddress } from './opening.ts'
 import { Picture } from './picture.tsx'
 import { Share } from './share.tsx'
 import { TimeControls } from './time.tsx'
@@ -85,7 +86,11 @@ export function Shell() {
         </span>
         <nav class="tabs" aria-label="Pages">
           {pages.map(([name, title]) => (
-            <a key={name} href={href([name])} aria-current={name === current ? 'page' : undefined}>
+            <a
+              key={name}
+              href={name === 'play' ? openAddress.value : href([name])}
+              aria-current={name === current ? 'page' : undefined}
+            >
               {title}
             </a>
           ))}

@@ -92,8 +92,12 @@ test('a visitor runs clients and faults, looks at the other pages, and shares th
     await page.getByRole('link', { name, exact: true }).click()
     await page.getByRole('main').getByText(text).locator('visible=true').first().waitFor()
   }
+  const pausedAt = await timeShown()
+  await page.evaluate('history.go(-3)')
+  await button('start node 2').waitFor()
   await button('Share').click()
   shared = new URL(await page.getByRole('dialog').locator('code').innerText()).hash
+  assert.is(await timeShown(), pausedAt, 'Back keeps the run')
   await page.getByLabel('A link that you have received').fill(`https://example.org/${shared}`)
   await button('Open').click()
   await replayToEnd()
