@@ -4,15 +4,28 @@ import { href } from '../../console/page/common/route.ts'
 import { useAction } from '../../console/page/common/use-call.ts'
 import { Copyable } from '../../console/page/components/copy.tsx'
 import { Button, Dialog, Field, Problem } from '../../console/page/components/parts.tsx'
+import { scriptIn } from '../model/link.ts'
 import { ask } from './connection.ts'
 import { open } from './opening.ts'
 
+/** @throws LinkError before a damaged link can replace the present run */
+function queryIn(pasted: string): Record<string, string> {
+  // Mail programs break long lines.
+  const text = pasted.replace(/\s/g, '')
+  const [, name = 'run', value = text] = /[?&](run|seed|lesson)=([^&]*)/.exec(text) ?? []
+  scriptIn(value)
+  return { [name]: value }
+}
+
 function Paste({ onDone }: { onDone(): void }) {
   const [text, setText] = useState('')
+  const opening = useAction(async () => {
+    open(queryIn(text))
+    onDone()
+  })
   function submit(event: Event): void {
     event.preventDefault()
-    open({ run: text.trim().replace(/^.*[?&]run=/s, '') })
-    onDone()
+    opening.run()
   }
   return (
     <form class="row of-fields" onSubmit={submit}>
@@ -25,6 +38,7 @@ function Paste({ onDone }: { onDone(): void }) {
         />
       </Field>
       <Button type="submit">Open</Button>
+      <Problem error={opening.error} />
     </form>
   )
 }

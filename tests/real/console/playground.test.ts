@@ -98,6 +98,9 @@ test('a visitor runs clients and faults, looks at the other pages, and shares th
   await button('Share').click()
   shared = new URL(await page.getByRole('dialog').locator('code').innerText()).hash
   assert.is(await timeShown(), pausedAt, 'Back keeps the run')
+  await page.getByLabel('A link that you have received').fill(shared.slice(0, 30))
+  await button('Open').click()
+  await page.getByRole('dialog').getByText('This link is damaged').waitFor()
   await page.getByLabel('A link that you have received').fill(`https://example.org/${shared}`)
   await button('Open').click()
   await replayToEnd()
