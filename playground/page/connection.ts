@@ -1,5 +1,5 @@
 /** Starts the Worker, and turns what it sends into signals. It is also the source of the console's pages. */
-import { batch, computed, signal } from '@preact/signals'
+import { batch, computed, effect, signal } from '@preact/signals'
 import { CallError, now, type Source, source, statuses } from '../../console/page/common/source.ts'
 import type { Action } from '../model/actions.ts'
 import type { Command, Frame, ToPage } from '../model/exchange.ts'
@@ -71,8 +71,26 @@ function receive(latest: Frame): void {
   now.value = status.timeMs
 }
 
+let undrawn: Frame | undefined
+
+function draw(): void {
+  const latest = undrawn
+  undrawn = undefined
+  if (latest !== undefined) batch(() => receive(latest))
+}
+
+/** A slow computer skips frames. If it drew them all, it would fall behind, and Pause would come late. */
+function drawSoon(latest: Frame): void {
+  const isStarting = latest.state === 'starting'
+  const newestView = latest.view ?? (isStarting ? undefined : undrawn?.view)
+  if (undrawn === undefined) requestAnimationFrame(draw)
+  undrawn = { ...latest, ...(newestView && { view: newestView }) }
+  // The start of a run must not be skipped, and a hidden tab gets no animation frames.
+  if (isStarting || document.hidden) draw()
+}
+
 worker.onmessage = ({ data }: MessageEvent<ToPage>) => {
-  if (data.type === 'frame') return batch(() => receive(data.frame))
+  if (data.type === 'frame') return drawSoon(data.frame)
   waiting.get(data.id)?.(data)
   waiting.delete(data.id)
 }
@@ -82,10 +100,18 @@ worker.onerror = ({ message = 'the browser has refused to start it' }) => {
 }
 
 // Nobody can watch a hidden tab, so its time stands still. No node notices that.
-let wasMoving: 'play' | 'step' | undefined
+// A link may also open in a tab that is hidden from the start.
+const isHidden = signal(document.hidden)
 document.addEventListener('visibilitychange', () => {
-  if (document.hidden) {
-    wasMoving = isMoving.peek() ? (state.peek() === 'stepping' ? 'step' : 'play') : undefined
+  isHidden.value = document.hidden
+})
+let wasMoving: 'play' | 'step' | undefined
+effect(() => {
+  if (isHidden.value && isMoving.value) {
+    wasMoving = state.peek() === 'stepping' ? 'step' : 'play'
     send({ type: 'pause' })
-  } else if (wasMoving !== undefined) send({ type: wasMoving })
+  } else if (!isHidden.value && wasMoving !== undefined) {
+    send({ type: wasMoving })
+    wasMoving = undefined
+  }
 })
