@@ -8,7 +8,7 @@ import './picture.css'
 type Point = { x: number; y: number }
 
 const [WIDTH, HEIGHT] = [380, 330]
-const NODE = { width: 112, height: 58 }
+const NODE = { width: 116, height: 58 }
 const CLIENT = { width: 86, height: 22 }
 const CLIENTS_IN_ROW = 4
 /** Messages in the two directions pass each other at twice this distance. */
@@ -56,7 +56,11 @@ function NodeBox({
   const { x, y } = placeOf(id)
   const { state = '', epoch } = status?.quorum ?? {}
   const tone = condition === 'running' ? (roleTones[state] ?? 'pending') : 'bad'
-  const role = { running: state, stopped: 'dead' }[condition as string] ?? condition
+  // A bare “follower” would contradict a lesson in which this node leads a partition.
+  const role =
+    { running: state in roleTones ? `quorum ${state}` : state, stopped: 'dead' }[
+      condition as string
+    ] ?? condition
   return (
     <g class={`play-node tone-${tone} ${condition}`}>
       <rect {...boxAt({ x, y }, NODE)} />
@@ -68,7 +72,7 @@ function NodeBox({
         {role}
       </text>
       <text x={x} y={y + 20}>
-        {epoch !== undefined && `quorum epoch ${epoch}`}
+        {epoch !== undefined && `in epoch ${epoch}`}
       </text>
     </g>
   )
