@@ -1,15 +1,16 @@
 /** The nodes and clients, with the messages on their way between them. */
 import type { Tone } from '../../console/page/components/parts.tsx'
 import { type ClusterNodeStatus, newestMetadata } from '../../runtime/observe/model/status.ts'
+import { NODES } from '../model/actions.ts'
 import { ADMIN, type ClientView, type Message, type Peer } from '../model/view.ts'
 import { frame, view } from './connection.ts'
+import { labelPlacer, type Point } from './labels.ts'
 import './picture.css'
-
-type Point = { x: number; y: number }
 
 const [WIDTH, HEIGHT] = [380, 330]
 const NODE = { width: 116, height: 58 }
 const CLIENT = { width: 86, height: 22 }
+const DOT = { width: 12, height: 12 }
 const CLIENTS_IN_ROW = 4
 /** Messages in the two directions pass each other at twice this distance. */
 const LANE_PX = 9
@@ -99,8 +100,8 @@ function edgeOf(peer: Peer, dx: number, dy: number): number {
 export const apiText = ({ api }: Message): string =>
   api === 'Fetch.metadata' ? 'Fetch (metadata)' : api
 
-function Flight({ message, nowMs }: { message: Message; nowMs: number }) {
-  const { from, to, sentAtMs, arrivesAtMs, isRoutine, isAnswer } = message
+function flightOf(message: Message, nowMs: number) {
+  const { from, to, sentAtMs, arrivesAtMs } = message
   const [start, end] = [placeOf(from), placeOf(to)]
   const length = Math.hypot(end.x - start.x, end.y - start.y)
   const [dx, dy] = [(end.x - start.x) / length, (end.y - start.y) / length]
@@ -112,30 +113,42 @@ function Flight({ message, nowMs }: { message: Message; nowMs: number }) {
     x: start.x + dx * distance - dy * LANE_PX,
     y: start.y + dy * distance + dx * LANE_PX,
   })
-  const [tail, head] = [at(first), at(along)]
-  const label = message.api === 'Fetch.metadata' ? 'Fetch' : message.api
-  const half = label.length * 3.5
-  return (
-    <g class={`play-flight ${isRoutine ? 'routine' : ''} ${isAnswer ? 'answer' : ''}`}>
-      <line class="trail" x1={tail.x} y1={tail.y} x2={head.x} y2={head.y} />
-      <circle cx={head.x} cy={head.y} r={isRoutine ? 3 : 6} />
-      {!isRoutine && (
-        <text x={Math.min(WIDTH - half, Math.max(half, head.x))} y={head.y + (dx > 0 ? 20 : -11)}>
-          {label}
-        </text>
-      )}
-    </g>
+  // A label that has no room at its dot moves toward the middle of the way.
+  const nearby = [0, 0.25, 0.5, 0.75, 1].map((part) =>
+    at(along + ((first + last) / 2 - along) * part),
   )
+  return { message, tail: at(first), head: at(along), nearby }
 }
 
 /** Only this part is drawn for each frame. */
-function Flights() {
+function Flights({ clients }: { clients: string[] }) {
   const { inFlight = [], nowMs = 0 } = frame.value ?? {}
+  const flights = inFlight.map((message) => flightOf(message, nowMs))
+  const place = labelPlacer(WIDTH, [
+    ...NODES.map((id) => boxAt(placeOf(id), NODE)),
+    ...clients.map((name) => boxAt(placeOf(name), CLIENT)),
+    ...flights.filter(({ message }) => !message.isRoutine).map(({ head }) => boxAt(head, DOT)),
+  ])
   return (
     <g>
-      {inFlight.map((message) => (
-        <Flight key={message.id} message={message} nowMs={nowMs} />
-      ))}
+      {flights.map(({ message: { id, api, isRoutine, isAnswer }, tail, head, nearby }) => {
+        const label = api === 'Fetch.metadata' ? 'Fetch' : api
+        const middle = isRoutine ? undefined : place(label, nearby)
+        return (
+          <g
+            key={id}
+            class={`play-flight ${isRoutine ? 'routine' : ''} ${isAnswer ? 'answer' : ''}`}
+          >
+            <line class="trail" x1={tail.x} y1={tail.y} x2={head.x} y2={head.y} />
+            <circle cx={head.x} cy={head.y} r={isRoutine ? 3 : DOT.width / 2} />
+            {middle && (
+              <text x={middle.x} y={middle.y + 4}>
+                {label}
+              </text>
+            )}
+          </g>
+        )
+      })}
     </g>
   )
 }
@@ -180,7 +193,7 @@ export function Picture() {
       {clients.map((client) => (
         <ClientBox key={client.id} name={client.name} tone={toneOfClient(client)} />
       ))}
-      <Flights />
+      <Flights clients={[ADMIN, ...clients.map(({ name }) => name)]} />
     </svg>
   )
 }
