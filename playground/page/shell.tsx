@@ -1,6 +1,6 @@
 /** The frame of the playground: its pages, the lesson, and the controls of the time. */
 import type { FunctionComponent } from 'preact'
-import { useEffect } from 'preact/hooks'
+import { useEffect, useState } from 'preact/hooks'
 import { href, route } from '../../console/page/common/route.ts'
 import { Guarded } from '../../console/page/components/guarded.tsx'
 import { Empty, Notice } from '../../console/page/components/parts.tsx'
@@ -10,7 +10,7 @@ import { RequestsPage } from '../../console/page/pages/requests/requests.tsx'
 import { TimelinePage } from '../../console/page/pages/timeline/timeline.tsx'
 import { LiveCharts } from './charts.tsx'
 import { Clients } from './clients.tsx'
-import { breakdown, notice, runNumber, state, view } from './connection.ts'
+import { breakdown, lesson, notice, runNumber, state, view } from './connection.ts'
 import { Guide, LessonChoice } from './guide.tsx'
 import { Logs } from './logs.tsx'
 import { Messages } from './messages.tsx'
@@ -27,17 +27,26 @@ function PlayPage() {
   useEffect(() => {
     document.title = 'Samsa playground'
   }, [])
+  // Only the list of clients shows which consumer reads which partition.
+  // It stays there when a click in it ends the lesson.
+  const [isAboutGroups, setAboutGroups] = useState(false)
+  if (!isAboutGroups && lesson.value?.focus.chart === 'group') setAboutGroups(true)
   return (
     <div class="play">
       <h1 class="only-read">A Kafka cluster in this page</h1>
-      <section class="card play-cluster" aria-label="Nodes and clients">
-        <Picture />
-        <NodeControls />
-      </section>
-      <LiveCharts />
-      <Messages />
-      <Logs />
-      <Clients />
+      <div class="play-column">
+        <section class="card play-cluster" aria-label="Nodes and clients">
+          <Picture />
+          <NodeControls />
+        </section>
+        <Messages />
+      </div>
+      <div class="play-column">
+        <LiveCharts />
+        {isAboutGroups && <Clients />}
+        <Logs />
+        {!isAboutGroups && <Clients />}
+      </div>
     </div>
   )
 }

@@ -22,8 +22,8 @@ const browser = await openBrowser()
 const viewport = { width: clip.width, height: 900 }
 const page = await browser.open(`${pathToFileURL(file).href}#/play?lesson=2`, { viewport })
 await page.locator('.play-buttons').waitFor()
-// Nobody can press the buttons in a film.
-for (const controls of ['.play-time', '.play-buttons'])
+// Nobody can press the buttons in a film, and the list of messages would be cut off.
+for (const controls of ['.play-time', '.play-buttons', '.play-messages'])
   await page.locator(controls).evaluate((element) => element.style.setProperty('display', 'none'))
 const next = page.locator('.play-guide .primary[aria-disabled=false]')
 const nowMs = async () =>
