@@ -1,5 +1,6 @@
 /** The end of each log on each node, record by record. */
 
+import { useWidth } from '../../console/page/common/use-width.ts'
 import { Badge, Card } from '../../console/page/components/parts.tsx'
 import { toneOf } from '../../console/page/pages/charts/states.ts'
 import { type Cell, type LogView, METADATA_LOG, type ReplicaView } from '../model/view.ts'
@@ -7,8 +8,11 @@ import { lesson, view } from './connection.ts'
 import './logs.css'
 
 /** The names of metadata records are long. */
-const METADATA_CELLS = 6
-const CELLS = 14
+const METADATA_CELL = { px: 118, max: 6 }
+const CELL = { px: 48, max: 14 }
+/** Below this width, the badges of a node stand one below the other. */
+const NARROW_PX = 600
+const HEAD_PX = { wide: 256, narrow: 136 }
 const epochTones = ['follower', 'accent', 'pending', 'leader']
 
 const CellView = ({ cell, isCommitted }: { cell: Cell; isCommitted: boolean }) => (
@@ -54,17 +58,21 @@ function ReplicaRow({ replica, offsets }: { replica: ReplicaView; offsets: numbe
 
 function Log({ log: { topic, partition, replicas } }: { log: LogView }) {
   const isMetadata = topic === METADATA_LOG
-  const length = isMetadata ? METADATA_CELLS : CELLS
+  const [ref, width] = useWidth<HTMLElement>()
+  const head = width < NARROW_PX ? 'narrow' : 'wide'
+  const { px, max } = isMetadata ? METADATA_CELL : CELL
+  const length = Math.max(2, Math.min(max, Math.floor((width - HEAD_PX[head]) / px)))
   const first = Math.max(0, ...replicas.map(({ endOffset }) => endOffset - length))
   const offsets = Array.from({ length }, (_, index) => first + index)
   const name = isMetadata ? 'Metadata log' : `${topic}-${partition}`
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
-    <section class="play-log" aria-label={name} tabIndex={0}>
+    <section ref={ref} class={`play-log ${head}`} aria-label={name}>
       <table>
         <thead>
           <tr>
-            <th scope="col">{name}</th>
+            <th scope="col" style={{ width: `${HEAD_PX[head]}px` }}>
+              {name}
+            </th>
             {offsets.map((offset) => (
               <th key={offset} scope="col">
                 {offset}
@@ -86,15 +94,14 @@ export function Logs() {
   const [metadata, ...partitions] = view.value?.logs ?? []
   const logs =
     lesson.value?.focus.log === 'metadata' ? [metadata, ...partitions] : [...partitions, metadata]
+  const example = view.value?.clients.length ? ' 1.7 is record 7 of producer-1.' : ''
   return (
-    <div class="play-logs">
-      <Card
-        title="Logs"
-        hint="Each epoch has a colour, and records above a node’s high watermark are pale. 2.7 is record 7 of producer-2."
-        isFlush
-      >
-        {logs.map((log) => log && <Log key={`${log.topic} ${log.partition}`} log={log} />)}
-      </Card>
-    </div>
+    <Card
+      title="Logs"
+      hint={`Each epoch has a colour, and records above a node’s high watermark are pale.${example}`}
+      isFlush
+    >
+      {logs.map((log) => log && <Log key={`${log.topic} ${log.partition}`} log={log} />)}
+    </Card>
   )
 }
