@@ -36,21 +36,28 @@ function nextOf({ lesson: index, step, button, isOver }: LessonView): [string, (
     : ['Play freely', openFreePlay]
 }
 
-function textWithoutLesson(): string {
-  if (state.value === 'starting' || state.value === 'over') return ''
+function wordsOf(current: LessonView | undefined): [title: string, text: string] {
+  if (current !== undefined) {
+    const { lesson: index, text } = current
+    return [`Lesson ${index + 1} of ${LESSONS.length}: ${LESSONS[index]}`, text]
+  }
+  if (state.value === 'starting') return ['Starting', '']
+  if (state.value === 'over') return ['No cluster runs', '']
   return replayEndMs.value === undefined
-    ? 'The cluster is yours: kill a node, cut a link, or add a client below. “Share” makes a link that replays all of it.'
-    : 'This is a replay. If you do something to the cluster, the run goes your way from there.'
+    ? [
+        'Free play',
+        'The cluster is yours: kill a node, cut a link, or add a client below. “Share” makes a link that replays all of it.',
+      ]
+    : [
+        'Replay',
+        'This is a replay. If you do something to the cluster, the run goes your way from there.',
+      ]
 }
 
 export function Guide() {
   const current = lesson.value
   const [label, onClick] = current ? nextOf(current) : []
-  const title = current
-    ? `Lesson ${current.lesson + 1} of ${LESSONS.length}: ${LESSONS[current.lesson]}`
-    : replayEndMs.value === undefined
-      ? 'Free play'
-      : 'Replay'
+  const [title, text] = wordsOf(current)
   return (
     <section class={`card play-guide ${current?.isOver ? 'over' : ''}`} aria-label="Guide">
       <div>
@@ -58,7 +65,7 @@ export function Guide() {
           {title}
           {current?.isOver && ' · Result'}
         </span>
-        <p aria-live="polite">{current?.text ?? textWithoutLesson()}</p>
+        <p aria-live="polite">{text}</p>
       </div>
       {current?.isOver && (
         <Button onClick={() => open({ lesson: current.lesson + 1 })}>Again</Button>
