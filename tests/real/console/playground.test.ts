@@ -79,6 +79,8 @@ test('a visitor runs clients and faults, looks at the other pages, and shares th
   await page.goto(`${address}#/play?seed=42`)
   await page.getByLabel('acks of producer-1').selectOption({ label: 'transactions' })
   await page.getByText(/, [1-9]\d* read/).waitFor()
+  await button('Registrations').click()
+  await page.locator('.play-chart .tone-accent.badge', { hasText: 'unfenced' }).first().waitFor()
   await button('kill node 2').click()
   await button('crash consumer-2').click()
   await button('Add a consumer').click()
