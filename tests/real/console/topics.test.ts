@@ -141,7 +141,7 @@ test('a topic remembers its decoder and columns; a record is copied and sent aga
   await page.getByLabel('Decoder of keys').selectOption('Long')
   await press(page, 'Add a column')
   await page.locator('#topics-paths option[value="user.id"]').waitFor({ state: 'attached' })
-  await page.getByLabel('JSON path of the column').fill('user.id')
+  await page.keyboard.type('user.id')
   await page.keyboard.press('Enter')
   await page.goto(`${cluster.consoleUrl}/#/topics/typed`)
   await page.reload()

@@ -1,5 +1,5 @@
 /** Chooses the decoders of keys and values, and the JSON fields that get a column. */
-import { useState } from 'preact/hooks'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { decoderNames, decoderTitles } from '../../../../model/decoders.ts'
 import { pathsIn } from '../../../../model/json-text.ts'
 import { COLUMNS_MAX, type FieldColumn, type ListedRecord } from '../../../../model/records.ts'
@@ -19,6 +19,8 @@ type NewProps = { records: ListedRecord[]; onAdd(column: FieldColumn): void }
 function NewColumn({ records, onAdd }: NewProps) {
   const [part, setPart] = useState<FieldColumn['part']>('value')
   const [path, setPath] = useState('')
+  const input = useRef<HTMLInputElement>(null)
+  useLayoutEffect(() => input.current?.focus(), [])
   const texts = records.slice(0, SAMPLED_RECORDS).map((record) => record[part]?.text ?? '')
   function submit(event: Event): void {
     event.preventDefault()
@@ -33,6 +35,7 @@ function NewColumn({ records, onAdd }: NewProps) {
         onChange={(to) => setPart(to)}
       />
       <input
+        ref={input}
         aria-label="JSON path of the column"
         placeholder="JSON path, such as user.id"
         list="topics-paths"
@@ -60,7 +63,7 @@ export function LayoutBar({ topic, layout, records, isInternal }: Props) {
   const { decoders, columns } = layout
   const change = (changes: Partial<Layout>) => setLayout(topic, { ...layout, ...changes })
   function add(column: FieldColumn): void {
-    change({ columns: [...columns, column] })
+    if (!columns.map(titleOf).includes(titleOf(column))) change({ columns: [...columns, column] })
     setAdding(false)
   }
   return (
