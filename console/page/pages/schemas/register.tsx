@@ -94,6 +94,10 @@ function summaryOf({ outcome, version, level }: DraftVerdict): [title: string, t
     : ['Compatible', `This schema may follow version ${version}, by ${byLevel}.`]
 }
 
+/** The registry advises the sender of an HTTP request. */
+const withAdviceForForm = (reason: string): string =>
+  reason.replace(/add "schemaType": "\w+" to the request/, 'choose its format in the form')
+
 function Verdict({ draft, verdict }: { draft: SchemaDraft; verdict: DraftVerdict }) {
   const { outcome, reasons, lines, version } = verdict
   const [title, text] = summaryOf(verdict)
@@ -113,7 +117,7 @@ function Verdict({ draft, verdict }: { draft: SchemaDraft; verdict: DraftVerdict
         <p>{text}</p>
         {reasons.map((reason, at) => (
           <p key={at} class="schemas-reason">
-            {sentence(reason)}
+            {sentence(withAdviceForForm(reason))}
           </p>
         ))}
         {outcome === 'accepted' && (
