@@ -2,7 +2,7 @@
 import { Button } from '../../console/page/components/parts.tsx'
 import { LESSONS, type LessonView } from '../model/exchange.ts'
 import { isMoving, lesson, replayEndMs, send, state } from './connection.ts'
-import { open, openFreePlay } from './opening.ts'
+import { open, openFreePlay, openQuery } from './opening.ts'
 
 const FREE = 'free'
 
@@ -43,6 +43,11 @@ function wordsOf(current: LessonView | undefined): [title: string, text: string]
   }
   if (state.value === 'starting') return ['Starting', '']
   if (state.value === 'over') return ['No cluster runs', '']
+  if (replayEndMs.value === undefined && state.value !== 'playing')
+    return [
+      'Free play',
+      'The time stands still. You can change the cluster, and “Play” or “Next message” shows what follows.',
+    ]
   return replayEndMs.value === undefined
     ? [
         'Free play',
@@ -58,6 +63,9 @@ export function Guide() {
   const current = lesson.value
   const [label, onClick] = current ? nextOf(current) : []
   const [title, text] = wordsOf(current)
+  // An action of the visitor's own ends a lesson, and so does a replay.
+  const hasLeftLesson =
+    !current && state.value !== 'starting' && openQuery.value.lesson !== undefined
   return (
     <section class={`card play-guide ${current?.isOver ? 'over' : ''}`} aria-label="Guide">
       <div>
@@ -69,6 +77,9 @@ export function Guide() {
       </div>
       {current?.isOver && (
         <Button onClick={() => open({ lesson: current.lesson + 1 })}>Again</Button>
+      )}
+      {hasLeftLesson && (
+        <Button onClick={() => open(openQuery.value)}>Begin the lesson again</Button>
       )}
       {label && (
         // A disabled button would lose the focus, and the keyboard would have to find it again.

@@ -1,5 +1,5 @@
 /** The address says what the playground opens: `#/play?lesson=2`, `#/play?seed=7` or `#/play?run=…`. */
-import { signal } from '@preact/signals'
+import { computed, signal } from '@preact/signals'
 import { href, route } from '../../console/page/common/route.ts'
 import { SEED_MAX } from '../model/actions.ts'
 import { LESSONS, type Opening } from '../model/exchange.ts'
@@ -21,6 +21,9 @@ const FIRST_LESSON = new URLSearchParams({ lesson: '1' })
 
 /** The address of what is open. The tab Cluster leads there, so that a reload finds it again. */
 export const openAddress = signal('')
+export const openQuery = computed(() =>
+  Object.fromEntries(new URLSearchParams(openAddress.value.split('?')[1])),
+)
 
 function openIfNew(query: URLSearchParams): void {
   const opening = openingIn(query)

@@ -73,6 +73,10 @@ test('it opens with the tour, and an election runs through the charts', async ()
   await assertAccessible(page)
   await button('Next message').click()
   await page.getByRole('listitem').filter({ hasText: 'Vote: pre-vote' }).first().waitFor()
+  await button('cut 2–3').click()
+  await page.getByText('The time stands still').waitFor()
+  await button('Begin the lesson again').click()
+  await button(/^Kill node \d$/).waitFor()
 })
 
 test('a visitor runs clients and faults, looks at the other pages, and shares the run', async () => {
