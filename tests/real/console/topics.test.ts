@@ -79,7 +79,7 @@ test('records show their transactions as they end, and are searched and sent aga
   await row(page, 'first').waitFor({ state: 'detached' })
 
   await press(page, 'Add a filter')
-  await page.getByLabel('JSON path').fill('id')
+  await page.getByLabel('JSON path').fill('.id')
   await page.getByLabel('Operator').selectOption('is')
   await page.getByLabel('Compared with').fill(LONG)
   await page.keyboard.press('Enter')
@@ -141,7 +141,7 @@ test('a topic remembers its decoder and columns; a record is copied and sent aga
   await page.getByLabel('Decoder of keys').selectOption('Long')
   await press(page, 'Add a column')
   await page.locator('#topics-paths option[value="user.id"]').waitFor({ state: 'attached' })
-  await page.keyboard.type('user.id')
+  await page.keyboard.type('$.user.id')
   await page.keyboard.press('Enter')
   await page.goto(`${cluster.consoleUrl}/#/topics/typed`)
   await page.reload()

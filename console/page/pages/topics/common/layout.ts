@@ -25,6 +25,9 @@ function withStorage<T>(work: (storage: Storage) => T): T | undefined {
 
 export const titleOf = ({ part, path }: FieldColumn): string => `${part}.${path}`
 
+/** Users of JSONPath and jq write `$.items[*].sku` and `.items[].sku` for `items.sku`. */
+export const plainPath = (typed: string): string => typed.trim().replace(/^\$?\.|\[\*?\]/g, '')
+
 function columnsIn(text: string): FieldColumn[] {
   try {
     const titles = [...new Set<string>(JSON.parse(text))].slice(0, COLUMNS_MAX)

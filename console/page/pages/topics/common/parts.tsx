@@ -121,3 +121,10 @@ export function download(name: string, parts: BlobPart[]): void {
   link.click()
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000)
 }
+
+export const PathHint = ({ path }: { path: string }) =>
+  /\[\d+\]/.test(path) ? (
+    <span class="caption" role="status">
+      A path takes no index: <code>items.sku</code> finds the field in all elements of an array.
+    </span>
+  ) : null

@@ -10,7 +10,8 @@ import { parameter, setQuery } from '../../../common/route.ts'
 import { Button, Notice } from '../../../components/parts.tsx'
 import { filtersInAddress, setFilters } from '../common/address.ts'
 import { dateTime } from '../common/content.ts'
-import { Chip, Choice, Switch } from '../common/parts.tsx'
+import { plainPath } from '../common/layout.ts'
+import { Chip, Choice, PathHint, Switch } from '../common/parts.tsx'
 
 const fields: [FilterField, string][] = [
   ['value', 'Value'],
@@ -68,9 +69,11 @@ function NewFilter({ onAdd }: { onAdd(filter: Filter): void }) {
   const [filter, setFilter] = useState(blank('value'))
   const { field, name = '', operator, value } = filter
   const change = (changes: Partial<Filter>) => setFilter({ ...filter, ...changes })
+  const hasPath = name !== '' && (field === 'key' || field === 'value')
   function submit(event: Event): void {
     event.preventDefault()
-    onAdd(field === 'time' ? { ...filter, value: String(Date.parse(value)) } : filter)
+    if (field === 'time') onAdd({ ...filter, value: String(Date.parse(value)) })
+    else onAdd(hasPath ? { ...filter, name: plainPath(name) } : filter)
   }
   return (
     <form class="row topics-new-filter" onSubmit={submit}>
@@ -109,6 +112,7 @@ function NewFilter({ onAdd }: { onAdd(filter: Filter): void }) {
       <Button type="submit" kind="primary">
         Apply
       </Button>
+      {hasPath && <PathHint path={name} />}
     </form>
   )
 }

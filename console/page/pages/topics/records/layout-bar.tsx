@@ -4,8 +4,8 @@ import { decoderNames, decoderTitles } from '../../../../model/decoders.ts'
 import { pathsIn } from '../../../../model/json-text.ts'
 import { COLUMNS_MAX, type FieldColumn, type ListedRecord } from '../../../../model/records.ts'
 import { Button } from '../../../components/parts.tsx'
-import { type Layout, setLayout, titleOf } from '../common/layout.ts'
-import { Chip, Choice } from '../common/parts.tsx'
+import { type Layout, plainPath, setLayout, titleOf } from '../common/layout.ts'
+import { Chip, Choice, PathHint } from '../common/parts.tsx'
 
 const parts = [
   ['key', 'Key'],
@@ -24,7 +24,7 @@ function NewColumn({ records, onAdd }: NewProps) {
   const texts = records.slice(0, SAMPLED_RECORDS).map((record) => record[part]?.text ?? '')
   function submit(event: Event): void {
     event.preventDefault()
-    onAdd({ part, path: path.trim() })
+    onAdd({ part, path: plainPath(path) })
   }
   return (
     <form class="row topics-new-filter" onSubmit={submit}>
@@ -52,6 +52,7 @@ function NewColumn({ records, onAdd }: NewProps) {
       <Button type="submit" kind="primary">
         Add
       </Button>
+      <PathHint path={path} />
     </form>
   )
 }
