@@ -112,8 +112,8 @@ export function Shell() {
         <div class="play-bar">
           <Guide />
           <TimeControls />
+          <Notices />
         </div>
-        <Notices />
         <Content key={current} Page={Page} />
       </main>
     </>
