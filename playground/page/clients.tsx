@@ -84,14 +84,16 @@ function Producer({
   )
 }
 
-const Consumer = ({ client: { group, partitions, read, isCrashed } }: { client: ConsumerView }) => (
-  <span>
-    in the group {group},{' '}
-    {!isCrashed &&
-      (partitions === undefined ? 'joining, ' : `partitions ${partitions.join(', ') || 'none'}, `)}
-    {read} read
-  </span>
-)
+function Consumer({ client }: { client: ConsumerView }) {
+  const { topic, group, partitions, read, isCrashed } = client
+  const owned = partitions?.map((partition) => `${topic}-${partition}`).join(', ')
+  return (
+    <span>
+      in the group {group}, {read} read
+      {!isCrashed && (owned === undefined ? ', joining' : `, assigned ${owned || 'no partition'}`)}
+    </span>
+  )
+}
 
 const slowness = {
   producer: 'Its messages take 400 ms longer, and its transactions stay open for 8 s',
