@@ -8,15 +8,21 @@
 import { errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { DiagnoseGroup } from '../../transport/schemas/diagnose-group.ts'
 import { handler } from '../requests/handler.ts'
-import { requesterOf } from '../security/authorizer/rights.ts'
+import { demand, requesterOf } from '../security/authorizer/rights.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 export const diagnoseGroup = handler<typeof DiagnoseGroup, BrokerHost>(
   DiagnoseGroup,
-  { versions: [0, 0], needs: { 'Group:Describe': ({ groupId }) => groupId } },
-  ({ groupId }, caller, { diagnoseGroup }) =>
-    diagnoseGroup?.(groupId, requesterOf(caller)) ??
-    refuse('UNSUPPORTED_VERSION', 'this broker cannot diagnose groups'),
+  { versions: [0, 0], needs: { 'Group:Describe': 'inHandler' } },
+  ({ groupId }, caller, { diagnoseGroup }) => {
+    // Without its client id, a denial of this request is not taken for that of a consumer.
+    const user = requesterOf(caller)
+    demand(user, 'Group:Describe', groupId)
+    return (
+      diagnoseGroup?.(groupId, user) ??
+      refuse('UNSUPPORTED_VERSION', 'this broker cannot diagnose groups')
+    )
+  },
   (_, error, errorMessage) => ({
     errorCode: errorCodes[error],
     errorMessage,

@@ -124,6 +124,8 @@ test('the answer hides the topics that the user may not describe', async () => {
   assert.not.match(JSON.stringify(await look()), 'secret')
   await cluster.setAcls([{ user: 'admin', allow: 'All', group: 'audit' }])
   await rejects(look(), { code: 'GROUP_AUTHORIZATION_FAILED' })
+  const failure = await cluster.until.lag('audit', 0, { timeoutMs: 1 }).catch(String)
+  assert.not.match(`${failure}`, 'lacks the right', 'a refused question is no finding')
 })
 
 test('the members are sorted', async () => {
