@@ -173,7 +173,14 @@ function Rows({ groups, filter }: { groups: ListedGroup[]; filter: GroupFilter }
     { title: 'State', cell: ({ state }) => <State state={state} /> },
     numeric('Members', ({ group }) => orNothing(summaries.get(group)?.members)),
     { title: 'Kind', cell: ({ type }) => type ?? NOTHING },
-    { title: 'Topics', cell: ({ group }) => summaries.get(group)?.topics.join(', ') || NOTHING },
+    {
+      title: 'Topics',
+      cell: ({ group }) => (
+        <span class="groups-name groups-topics">
+          {summaries.get(group)?.topics.join(', ') || NOTHING}
+        </span>
+      ),
+    },
   ]
   return (
     <>
