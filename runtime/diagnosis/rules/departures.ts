@@ -114,9 +114,16 @@ function evicted(facts: Facts, { all, last, before }: Loop): Pick<Finding, 'leve
 }
 
 const BLOCKED =
-  'Its handler takes longer than that. Raise the session timeout (sessionTimeout in KafkaJS, session.timeout.ms, or the group’s own with the newer protocols), or make the handler faster. KafkaJS may send no heartbeats while a handler runs, so call heartbeat() in a long one.'
+  'Its handler takes longer than that. Raise the session timeout, which is sessionTimeout in KafkaJS and session.timeout.ms elsewhere, or make the handler faster. KafkaJS may send no heartbeats while a handler runs, so call heartbeat() in a long one.'
 const ENDED_OR_BLOCKED =
   'If its process has ended, read its log and start it again. If it runs, its handler takes longer than that: raise the session timeout, or call heartbeat() in a long handler of KafkaJS.'
+
+/** In the newer groups, the coordinator sets the timeout, and clients send heartbeats in the background. */
+function sessionAdvice({ group }: Facts, { all }: Loop): string {
+  if (group !== null && group.kind !== 'classic')
+    return `Its process has ended or was blocked, so read its log. To allow longer pauses, raise ${group.kind}.session.timeout.ms of the group.`
+  return all.some(({ wasAlive }) => wasAlive) ? BLOCKED : ENDED_OR_BLOCKED
+}
 
 export const expiredSessions: Rule = (facts) => {
   const loop = loopOf(departuresOf(facts).filter(({ what }) => what === 'sessionExpired'))
@@ -125,7 +132,7 @@ export const expiredSessions: Rule = (facts) => {
     cause: 'sessionExpired',
     title: `The session of a member has expired ${timesOf(loop)}, because it sent no heartbeat for ${duration(loop.last.timeoutMs)}.`,
     ...evicted(facts, loop),
-    advice: loop.all.some(({ wasAlive }) => wasAlive) ? BLOCKED : ENDED_OR_BLOCKED,
+    advice: sessionAdvice(facts, loop),
   }
 }
 
