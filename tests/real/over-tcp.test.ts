@@ -5,10 +5,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { type ClientOptions, openClient } from '../../runtime/client/client.ts'
+import { commitOffsets } from '../../runtime/client/committed.ts'
 import { produce } from '../../runtime/client/produce.ts'
 import { records } from '../../runtime/client/records.ts'
 import { createTopic } from '../../runtime/client/topics.ts'
 import { nodeConfig } from '../../runtime/config/config.ts'
+import { examining } from '../../runtime/diagnosis/ask.ts'
 import { linkFamilies } from '../../runtime/metrics/families/link.ts'
 import { type RunningNode, startNode } from '../../runtime/node/node.ts'
 import { askBootstrapServer } from '../../runtime/node/tcp/link.ts'
@@ -127,7 +129,9 @@ async function clusterOf(shared: Properties, options: FormatOptions & { isStatic
 }
 
 test('four nodes replicate without NATS, and follow brokers to their new ports', async () => {
-  const { begin, beginAll, write, observers } = await clusterOf({})
+  const { begin, beginAll, write, nodes, observers } = await clusterOf({
+    'offsets.topic.num.partitions': '1',
+  })
   await beginAll([...VOTERS, 4])
   await write('before', 4)
   for (const id of VOTERS) await (await begin(id)).ready(4)
@@ -141,6 +145,19 @@ test('four nodes replicate without NATS, and follow brokers to their new ports',
   const expected = 'running true,running true,running true,running false'
   await eventually('the console shows all nodes', conditions, (all) => `${all}` === expected)
   await rejects(observer.ask(1, 'status', {}), /node 1 is reached over TCP/)
+
+  // Only the coordinator can diagnose a group, and the client asks the other leaders itself.
+  const atEnd = new Map([['after', new Map([0, 1, 2, 3].map((partition) => [partition, 2]))]])
+  for (const { listeners } of nodes.values()) {
+    const client = openClient({ bootstrapServers: `127.0.0.1:${listeners[0]?.port}` })
+    ends.push(client.close)
+    await commitOffsets(client, { group: 'billing' }, atEnd)
+    await eventually(
+      'a verdict',
+      examining(client, 'billing'),
+      ({ verdict }) => verdict === 'caughtUp',
+    )
+  }
 })
 
 test('nodes log in with TLS, PLAIN and SCRAM, and one that cannot is told why', async () => {
