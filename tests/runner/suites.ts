@@ -184,6 +184,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/schema-avro-java.test.ts': { seconds: 5 },
   'tests/real/schema-clients.test.ts': { seconds: 10 },
   'tests/real/schema-registry-nodes.test.ts': { needs: 'waits', seconds: 15 },
+  'tests/real/stalls.test.ts': { needs: 'waits', seconds: 80 },
   'tests/real/tools.test.ts': { seconds: 65 },
   'tests/real/transfers.test.ts': { needs: 'alone', seconds: 35 },
   'tests/real/zookeeper.test.ts': { needs: 'alone', seconds: 90 },

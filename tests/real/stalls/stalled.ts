@@ -1,0 +1,552 @@
+/** The ways in which real consumers come to stand still, and what the diagnosis must say. */
+import { check } from '../../../runtime/client/failures.ts'
+import { IncrementalAlterConfigs } from '../../../transport/schemas/44-incremental-alter-configs.ts'
+import { AlterClientQuotas } from '../../../transport/schemas/49-alter-client-quotas.ts'
+import { SUITE_HANG_MS, sleep } from '../../support/hang.ts'
+import {
+  type ClientKind,
+  type Consumer,
+  FLOW,
+  FORBIDDEN,
+  OFFLINE,
+  type Stage,
+  type Stall,
+} from './scene.ts'
+
+export const newProtocol = { 'group.protocol': 'consumer' }
+const FOR_EVER_MS = SUITE_HANG_MS
+const GROUP_RESOURCE = 32
+
+/** Fills the situation's topic, and starts one consumer. */
+export const reading =
+  (values: number | string[], client: ClientKind, consumer: Consumer = {}, partitions = 1) =>
+  async (stage: Stage) => {
+    await stage.fill(values, partitions)
+    await stage.consume(client, consumer)
+  }
+
+const restarted = (client: ClientKind, consumer: Consumer) => async (stage: Stage) => {
+  await stage.stopAll()
+  await stage.consume(client, consumer)
+}
+
+export async function configureGroup(
+  { admin, name }: Stage,
+  config: Record<string, string | number>,
+) {
+  const configs = Object.entries(config).map(([name, value]) => ({ name, value: `${value}` }))
+  const resources = [{ resourceType: GROUP_RESOURCE, resourceName: name, configs }]
+  const { responses } = await admin.request(IncrementalAlterConfigs, { resources })
+  check(responses[0]!.errorCode, name, responses[0]!.errorMessage)
+}
+
+/** A share consumer gets its records only after its group has started. */
+const sharing = (lockMs: number) => async (stage: Stage) => {
+  await stage.fill(0)
+  await configureGroup(stage, { 'share.record.lock.duration.ms': lockMs })
+  await stage.consume('share', { handlerMs: FOR_EVER_MS })
+  await stage.untilCommitted()
+  await stage.cluster.produce(stage.name, [{ value: 'a' }])
+}
+
+const startsAtEnd = {
+  cause: 'atEnd',
+  level: 'note',
+  says: /has started at the end of .*-0, behind the older records/,
+} as const
+
+const ofKafkaJs: Stall[] = [
+  {
+    name: 'slow-handler',
+    about: 'a handler takes 9 s, and the session timeout is 6 s',
+    // With several brokers, KafkaJS sends a heartbeat after each idle fetch, so that must be slow, too.
+    play: reading(5, 'kafkajs', {
+      handlerMs: 9_000,
+      config: { sessionTimeout: 6_000, maxWaitTimeInMs: 9_000 },
+    }),
+    cause: 'sessionExpired',
+    level: 'stops',
+    says: /session of a member has expired (once|\d+ times), because it sent no heartbeat for 6 s/,
+    later: /expired ([3-9]|\d\d) times/,
+    advises: /^Its handler takes longer than that\. Raise the session timeout/,
+    mend: restarted('kafkajs', {}),
+  },
+  {
+    name: 'poison-record',
+    about: 'a handler throws on the third record, so KafkaJS retries, crashes and restarts',
+    play: reading(['a', 'b', 'poison', 'c'], 'kafkajs'),
+    cause: 'sameOffset',
+    level: 'stops',
+    says: /reads poison-record-0 from offset 2 again and again/,
+    later: /got poison-record-0 from offset 2 \d\d+ times/,
+    advises: /handler probably throws/,
+    mend: restarted('kafkajs', { handlerMs: -1 }),
+  },
+  {
+    name: 'paused-partition',
+    about: 'one of two partitions is paused',
+    play: reading(3, 'kafkajs', { paused: 1 }, 2),
+    cause: 'notFetching',
+    level: 'stops',
+    says: /does not fetch paused-partition-1\./,
+    advises: /Resume the partition/,
+    mend: restarted('kafkajs', {}),
+  },
+  {
+    name: 'mistyped-topic',
+    about: 'the subscription has created a topic with a mistyped name',
+    async play(stage) {
+      await stage.fill(3, 1, 'invoices')
+      await stage.consume('kafkajs', { topics: ['invocies'] })
+    },
+    cause: 'emptyTopic',
+    level: 'warns',
+    says: /“invocies” has never had a record\. Did you mean “invoices”\?/,
+    advises: /Compare the name/,
+    byProtocol: 'emptyTopic',
+    mend: restarted('kafkajs', { topics: ['invoices'] }),
+  },
+  {
+    name: 'no-producer',
+    about: 'nobody writes to the topic',
+    play: reading(0, 'kafkajs'),
+    cause: 'emptyTopic',
+    level: 'note',
+    says: /“no-producer” has never had a record\./,
+    advises: /Compare the name/,
+    mend: ({ cluster, name }) => cluster.produce(name, [{ value: 'a' }]),
+  },
+  {
+    name: 'starts-at-latest',
+    about: 'a new group lacks fromBeginning',
+    play: reading(3, 'kafkajs', { isLatest: true }),
+    ...startsAtEnd,
+    advises: /fromBeginning/,
+  },
+  {
+    name: 'never-commits',
+    about: 'automatic commits are off, and the handler commits nothing',
+    play: reading(3, 'kafkajs', { commits: false }),
+    cause: 'notCommitting',
+    level: 'warns',
+    says: /fetches, but does not commit never-commits-0/,
+    advises: /turn automatic commits on/,
+    byProtocol: 'notAdvancing',
+  },
+  {
+    name: 'open-transaction',
+    about: 'a producer never ends its transaction',
+    async play(stage) {
+      await reading(1, 'kafkajs')(stage)
+      await stage.transact()
+    },
+    cause: 'openTransaction',
+    level: 'stops',
+    says: /An open transaction holds back open-transaction-0/,
+    advises: /start a producer with the same transactional id/,
+    byProtocol: 'openTransaction',
+    mend: ({ transact }) => transact('commit'),
+  },
+  {
+    name: FORBIDDEN,
+    about: 'the consumer may not read its topic, and so gives up',
+    play: reading(3, 'kafkajs'),
+    cause: 'denial',
+    level: 'stops',
+    says: /lacks the right Read on topic “missing-acl”/,
+    advises: /Grant Read/,
+  },
+  {
+    name: 'too-many-members',
+    about: 'two members share one partition',
+    async play(stage) {
+      await reading(3, 'kafkajs')(stage)
+      await stage.untilCommitted()
+      await stage.consume('kafkajs')
+    },
+    cause: 'idleMembers',
+    level: 'note',
+    says: /more members than partitions, so 1 of 2 will get no records/,
+    advises: /Add partitions/,
+    hasNoLag: true,
+    byProtocol: 'idleMembers',
+  },
+  {
+    name: 'other-subscriptions',
+    about: 'two applications with different topics share a group id',
+    async play(stage) {
+      await stage.fill(3, 1, 'shipments')
+      await stage.fill(0)
+      await Promise.all([
+        stage.consume('kafkajs'),
+        stage.consume('kafkajs', { topics: ['shipments'] }),
+      ])
+      await stage.cluster.produce(stage.name, [{ value: 'a' }])
+      stage.repeat(2_000, () => stage.cluster.produce('shipments', [{ value: 'a' }]))
+    },
+    cause: 'subscriptions',
+    level: 'stops',
+    says: /subscribe to different topics, and so nobody reads/,
+    advises: /a group id of its own/,
+    hasNoLag: true,
+    byProtocol: 'subscriptions',
+  },
+  {
+    name: 'short-session',
+    about: 'the session timeout is below that of the brokers',
+    play: reading(3, 'kafkajs', { config: { sessionTimeout: 4_000 } }),
+    cause: 'joinRefused',
+    level: 'stops',
+    says: /refuses client “short-session” .* because its session timeout is out of range/,
+    advises: /group\.min\.session\.timeout\.ms/,
+    mend: restarted('kafkajs', {}),
+  },
+  {
+    name: 'stopped-consumer',
+    about: 'the only consumer was stopped',
+    async play(stage) {
+      await reading(3, 'kafkajs')(stage)
+      await stage.untilCommitted()
+      await stage.stopAll()
+      await stage.cluster.produce(stage.name, [{ value: 'a' }])
+    },
+    cause: 'noMembers',
+    level: 'stops',
+    says: /has no members/,
+    advises: /Start a consumer/,
+    byProtocol: 'noMembers',
+    mend: restarted('kafkajs', {}),
+  },
+  {
+    name: 'endless-rebalances',
+    about: 'a second member keeps joining and leaving',
+    async play({ consume, repeat }) {
+      const quick = { topics: [FLOW], config: { maxWaitTimeInMs: 1_000, heartbeatInterval: 1_000 } }
+      await consume('kafkajs', quick)
+      repeat(1_000, async () => {
+        const stop = await consume('kafkajs', { ...quick, clientId: 'restless' })
+        await sleep(1_000)
+        await stop()
+      })
+    },
+    cause: 'endlessRebalances',
+    level: 'delays',
+    says: /rebalances again and again, because client “restless” .* keeps joining and leaving/,
+    advises: /Read the log of that consumer/,
+    hasNoLag: true,
+  },
+]
+
+const ofConfluent: Stall[] = [
+  {
+    name: 'slow-poll',
+    about: 'librdkafka leaves, because a record takes longer than max.poll.interval.ms',
+    play: reading(5, 'confluent', {
+      handlerMs: 9_000,
+      config: {
+        'max.poll.interval.ms': 6_000,
+        'session.timeout.ms': 6_000,
+        'heartbeat.interval.ms': 1_000,
+      },
+    }),
+    cause: 'pollInterval',
+    level: 'stops',
+    says: /lost its partitions \d+ times, because it took longer than max\.poll\.interval\.ms \(6 s\)/,
+    advises: /Raise max\.poll\.interval\.ms/,
+  },
+  {
+    name: 'quota',
+    about: 'a quota allows 1 kB a second',
+    async play(stage) {
+      const entity = [{ entityType: 'client-id', entityName: stage.name }]
+      const ops = [{ key: 'consumer_byte_rate', value: 1_000, remove: false }]
+      await stage.admin.request(AlterClientQuotas, { entries: [{ entity, ops }] })
+      await stage.fill(0)
+      for (let batch = 0; batch < 10; batch++)
+        await stage.cluster.produce(stage.name, [{ value: 'x'.repeat(500_000) }])
+      await stage.consume('confluent')
+    },
+    cause: 'quota',
+    level: 'delays',
+    says: /consumer_byte_rate throttles client “quota”/,
+    advises: /Raise the quota/,
+  },
+  {
+    name: 'large-record',
+    about: 'a record is larger than the answers that the consumer accepts',
+    play: reading(['x'.repeat(300_000)], 'confluent', {
+      config: {
+        'message.max.bytes': 100_000,
+        'fetch.max.bytes': 100_000,
+        'receive.message.max.bytes': 200_000,
+        'reconnect.backoff.ms': 3_000,
+      },
+    }),
+    cause: 'tooLarge',
+    level: 'stops',
+    says: /large-record-0 from offset 0 again and again, where a batch of 300 kB exceeds its limit/,
+    advises: /Raise receive\.message\.max\.bytes/,
+  },
+  {
+    name: 'other-assignors',
+    about: 'librdkafka cannot join a group of KafkaJS',
+    async play(stage) {
+      await reading(3, 'kafkajs')(stage)
+      await stage.consume('confluent', { clientId: 'newcomer' })
+    },
+    cause: 'joinRefused',
+    level: 'warns',
+    says: /refuses client “newcomer” .* no assignor or protocol in common/,
+    advises: /an assignor in common/,
+    hasNoLag: true,
+  },
+  {
+    name: 'missing-topic',
+    about: 'a member of a consumer group subscribes to a topic that does not exist',
+    async play(stage) {
+      await stage.fill(3, 1, 'payments')
+      await stage.consume('confluent', { topics: ['payment'], config: newProtocol })
+    },
+    cause: 'missingTopic',
+    level: 'stops',
+    says: /“payment” does not exist\. Did you mean “payments”\?/,
+    advises: /Correct the name/,
+    byProtocol: 'missingTopic',
+    mend: ({ fill }) => fill(3, 1, 'payment'),
+  },
+  {
+    name: 'unmatched-regex',
+    about: 'no topic matches the pattern of a consumer group',
+    play: ({ consume }) => consume('confluent', { pattern: '^audit-.*', config: newProtocol }),
+    cause: 'noTopics',
+    level: 'stops',
+    says: /No topic matches the pattern “.*audit-\.\*.*”/,
+    advises: /must match the whole name/,
+    mend: ({ fill }) => fill(3, 1, 'audit-trail'),
+  },
+  {
+    name: 'taken-instance-id',
+    about: 'two members of a consumer group have the same instance id',
+    async play(stage) {
+      const config = { ...newProtocol, 'group.instance.id': 'one' }
+      await reading(3, 'confluent', { config })(stage)
+      await stage.untilCommitted()
+      await stage.consume('confluent', { config })
+    },
+    cause: 'joinRefused',
+    level: 'warns',
+    says: /another consumer has the same group\.instance\.id/,
+    advises: /a group\.instance\.id of its own/,
+    hasNoLag: true,
+  },
+  {
+    name: OFFLINE,
+    about: 'the only replica of the partition is on a stopped broker',
+    play: ({ consume }) => consume('confluent'),
+    cause: 'leader',
+    level: 'stops',
+    says: /No broker leads offline-partition-0/,
+    advises: /Start a broker/,
+    byProtocol: 'leader',
+  },
+]
+
+const ofPlatformatic: Stall[] = [
+  {
+    name: 'default-mode',
+    about: '@platformatic/kafka starts at the end by default',
+    play: reading(3, 'platformatic', { isLatest: true }),
+    ...startsAtEnd,
+    advises: /reset its offsets/,
+  },
+  {
+    name: 'no-autocommit',
+    about: 'a member of a consumer group commits nothing',
+    play: reading(3, 'platformatic', { commits: false, config: { groupProtocol: 'consumer' } }),
+    cause: 'notCommitting',
+    level: 'warns',
+    says: /fetches, but does not commit no-autocommit-0/,
+    advises: /Commit after handling/,
+  },
+]
+
+const ofJava: Stall[] = [
+  {
+    name: 'poll-timeout',
+    about: 'a batch takes longer than max.poll.interval.ms',
+    play: reading(7, 'java', {
+      handlerMs: 1_000,
+      commitsEachBatch: true,
+      config: { 'max.poll.interval.ms': 4_000, 'heartbeat.interval.ms': 1_000 },
+    }),
+    cause: 'pollInterval',
+    level: 'stops',
+    says: /lost its partitions (once|\d+ times), because it took longer than max\.poll\.interval\.ms \(4 s\)/,
+    later: /partitions ([3-9]|\d\d) times/,
+    advises: /lower max\.poll\.records/,
+  },
+  {
+    name: 'crash-loop',
+    about: 'the application ends at a record, and is started again',
+    play: reading(['poison', 'a'], 'java', { commitsEachBatch: true }),
+    cause: 'sameOffset',
+    level: 'stops',
+    says: /reads crash-loop-0 from offset 0 again and again/,
+    advises: /move the offset behind that record/,
+  },
+  {
+    name: 'garbled-record',
+    about: 'poll() throws on a record that it cannot deserialize',
+    play: reading(['a', 'garbled', ...Array(1_000).fill('a')], 'java', { config: newProtocol }),
+    cause: 'stuck',
+    level: 'warns',
+    says: /has stopped at a record of garbled-record-0/,
+    advises: /cannot deserialize/,
+  },
+  {
+    name: 'paused-in-session',
+    about: 'a partition is paused, and leaves the fetch session',
+    async play(stage) {
+      await reading(1, 'java', { paused: 1 }, 2)(stage)
+      await stage.untilCommitted()
+      await stage.cluster.produce(stage.name, [{ value: 'a' }], { partition: 1 })
+    },
+    cause: 'notFetching',
+    level: 'stops',
+    says: /does not fetch paused-in-session-1\./,
+    advises: /Resume the partition/,
+  },
+  {
+    name: 'mistyped-pattern',
+    about: 'no topic matches the pattern of a classic member',
+    play: ({ consume }) => consume('java', { pattern: '^nothing-.*' }),
+    cause: 'noTopics',
+    level: 'stops',
+    says: /subscribes to no topic/,
+    advises: /Correct the pattern/,
+    byProtocol: 'noTopics',
+  },
+  {
+    name: 'commits-the-end',
+    about: 'a new group starts at the end, and commits that',
+    play: reading(3, 'java', { isLatest: true }),
+    ...startsAtEnd,
+    advises: /auto\.offset\.reset=earliest/,
+    hasNoLag: true,
+  },
+  {
+    name: 'out-of-range',
+    about: 'retention has passed the committed offset, and auto.offset.reset is none',
+    async play(stage) {
+      await stage.fill(5)
+      await stage.commit(1)
+      await stage.cluster.deleteRecords(stage.name, 0, 3)
+      await stage.consume('java', { config: { 'auto.offset.reset': 'none' } })
+    },
+    cause: 'outOfRange',
+    level: 'stops',
+    says: /committed offset of out-of-range-0 is out of range/,
+    advises: /Reset the offsets/,
+    byProtocol: 'outOfRange',
+  },
+  {
+    name: 'fenced-instance',
+    about: 'two members of a classic group fence each other with one instance id',
+    async play(stage) {
+      const consumer = { config: { 'group.instance.id': 'one' } }
+      await reading(3, 'java', consumer)(stage)
+      await stage.untilCommitted()
+      await stage.consume('java', consumer)
+    },
+    cause: 'joinRefused',
+    level: 'warns',
+    says: /another consumer has the same group\.instance\.id/,
+    advises: /a group\.instance\.id of its own/,
+    hasNoLag: true,
+  },
+  ...(['classic', 'consumer'] as const).map(
+    (protocol): Stall => ({
+      name: `hung-${protocol}-member`,
+      about: `a handler never returns, and a second member joins the ${protocol} group`,
+      async play(stage) {
+        const config = { 'group.protocol': protocol, 'max.poll.interval.ms': FOR_EVER_MS }
+        await reading(3, 'java', { handlerMs: FOR_EVER_MS, config }, 2)(stage)
+        await stage.untilVerdict('working')
+        await stage.consume('java', { config, clientId: 'helper', handlerMs: FOR_EVER_MS })
+      },
+      cause: protocol === 'classic' ? 'rebalance' : 'revocation',
+      level: 'delays',
+      says:
+        protocol === 'classic'
+          ? /A rebalance waits for 1 member/
+          : /The revocation of .* is pending/,
+      advises: /handler/,
+    }),
+  ),
+]
+
+const ofShareGroups: Stall[] = [
+  {
+    name: 'expired-locks',
+    about: 'a share consumer takes longer than its locks last',
+    play: sharing(15_000),
+    cause: 'redelivered',
+    level: 'stops',
+    says: /expired-locks-0 come back without an acknowledgement/,
+    advises: /longer than their lock of 15 s\. Raise share\.record\.lock\.duration\.ms/,
+  },
+  {
+    name: 'locked-records',
+    about: 'a share consumer hangs, and its locks last long',
+    play: sharing(FOR_EVER_MS),
+    cause: 'lockedRecords',
+    level: 'warns',
+    says: /locked-records-0 are locked and not acknowledged/,
+    advises: /Acknowledge or release/,
+  },
+  {
+    name: 'share-at-latest',
+    about: 'a share group starts at the end by default',
+    play: reading(3, 'share'),
+    ...startsAtEnd,
+    advises: /share\.auto\.offset\.reset=earliest/,
+    hasNoLag: true,
+  },
+]
+
+/** Kafka Streams gives up on missing topics after this time. */
+const patient = { 'max.poll.interval.ms': FOR_EVER_MS }
+
+const ofStreams: Stall[] = [
+  {
+    name: 'missing-source',
+    about: 'the source topic of a streams group does not exist',
+    play: ({ consume }) => consume('streams', { config: patient }),
+    cause: 'topology',
+    level: 'stops',
+    says: /Source topics missing-source are missing/,
+    advises: /Create the missing source topics/,
+    byProtocol: 'topology',
+  },
+  {
+    name: 'unequal-join',
+    about: 'a streams group joins topics with different numbers of partitions',
+    async play(stage) {
+      await stage.fill(1, 3)
+      await stage.consume('streams', { topics: [stage.name, FLOW], config: patient })
+    },
+    cause: 'topology',
+    level: 'stops',
+    says: /topology is not ready.*partitions/,
+    advises: /the same number of partitions/,
+  },
+]
+
+export const stalls = [
+  ofKafkaJs,
+  ofConfluent,
+  ofPlatformatic,
+  ofJava,
+  ofShareGroups,
+  ofStreams,
+].flat()
