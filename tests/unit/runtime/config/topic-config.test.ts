@@ -216,6 +216,11 @@ test('a private key that was stored in place of the name of its file is not desc
   assert.not.match(JSON.stringify(describeClusterConfigs(stored)), 'hunter2')
 })
 
+test("a group's assignor is described as the broker's list, as Kafka does", () => {
+  const described = describeGroupConfigs(static_({}), map({}))
+  assert.is(described.find(({ name }) => name === 'streams.assignor.name')?.value, 'sticky')
+})
+
 test("a group's internal configurations are described once they are set", () => {
   const names = (values: Record<string, string>) =>
     describeGroupConfigs(static_({}), map(values)).map(({ name }) => name)
