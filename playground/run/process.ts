@@ -1,5 +1,7 @@
 /** One start of a producer or consumer, until it crashes or closes. */
+
 import type { Client } from '../../runtime/client/client.ts'
+import { NobodyAnswers } from '../../runtime/client/first-answer.ts'
 import { errorMessage } from '../../transport/error-message.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 
@@ -10,5 +12,12 @@ export type Process = {
   disconnects(): number
 }
 
+/** The client's own advice is about addresses, which a visitor cannot change. */
+export function failureText(why: unknown): string {
+  const isAlone =
+    why instanceof Error && [why, why.cause].some((each) => each instanceof NobodyAnswers)
+  return isAlone ? 'no broker answers' : errorMessage(why)
+}
+
 export const troubleOf = (why: unknown): string =>
-  why instanceof KafkaError ? why.code : errorMessage(why)
+  why instanceof KafkaError ? why.code : failureText(why)

@@ -1,4 +1,5 @@
 /** One run: a cluster of three nodes in a world of its own, its clients, and all that was done to them. */
+
 import { present } from '../../actors/common/invariant.ts'
 import { createTopic } from '../../runtime/client/topics.ts'
 import { silentLogger } from '../../runtime/system/logging.ts'
@@ -14,6 +15,7 @@ import { createCharts } from './charts.ts'
 import { clientNamed, createClients } from './clients.ts'
 import { createLogs } from './logs.ts'
 import { nodesOf } from './nodes.ts'
+import { failureText } from './process.ts'
 
 const MEGABYTE = 1024 * 1024
 const START_MS_MAX = 60_000
@@ -138,7 +140,7 @@ export async function startRun(seed: number, nextTurn: () => Promise<void>) {
     try {
       await ('client' in action ? clients.perform(action) : operate(action))
     } catch (why) {
-      problem = errorMessage(why)
+      problem = failureText(why)
     }
   }
 

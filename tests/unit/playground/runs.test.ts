@@ -50,6 +50,14 @@ test('a link whose action was moved by a millisecond says that it plays another 
   assert.match((await replayed(textOf(script))).state.notice?.text ?? '', 'messages differ')
 })
 
+test('without a node, a new topic fails in words that fit the page', async () => {
+  const { run } = await playbackOf(1)
+  for (const node of NODES) await run.perform({ do: 'kill', node })
+  await run.perform({ do: 'topic', topic: 'orders', partitions: 1, leader: 1 })
+  await pass(run, 2_000)
+  assert.is((await run.view()).problem, 'no broker answers')
+})
+
 test('each step ends when one message has arrived', async () => {
   const playback = await playbackOf(1)
   const { run } = playback
