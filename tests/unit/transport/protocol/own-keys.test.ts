@@ -1,0 +1,16 @@
+/** Samsa's own APIs are declared in files of their own, so nothing else keeps their keys apart. */
+import { readdirSync, readFileSync } from 'node:fs'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+
+const folder = new URL('../../../../transport/schemas/', import.meta.url)
+
+test("each of Samsa's own APIs has a key of its own", () => {
+  const keys = readdirSync(folder)
+    .filter((name) => name.endsWith('.ts'))
+    .flatMap((name) => readFileSync(new URL(name, folder), 'utf8').match(/\bkey: 10_\d+/g) ?? [])
+  assert.ok(keys.length > 1)
+  assert.equal(keys, [...new Set(keys)])
+})
+
+test.run()
