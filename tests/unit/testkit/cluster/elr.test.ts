@@ -1,6 +1,6 @@
 /** Eligible leader replicas in an embedded cluster, as its user sees them. */
 
-import { rmSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -86,6 +86,9 @@ test('the option min.insync.replicas applies after a reset, and after a start wi
     await minIsrOf(cluster, '3')
   })
   await run(undefined, async (cluster) => assert.is(await minIsrOf(cluster), '3'))
+  // After a crash in the middle of the write, nobody knows the option of the last start.
+  writeFileSync(join(dataDir, 'min-isr.properties'), '')
+  await run(undefined, (cluster) => has(cluster, '1').then(() => {}))
 })
 
 /** Node 1 leads `orders` and has one record, like node 2. */
