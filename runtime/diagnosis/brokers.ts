@@ -17,31 +17,38 @@ type Ask = <Name extends Question>(
   input: InputOf<Name>,
 ) => Promise<AnswerTo<Name>>
 
-export type Brokers = ReturnType<typeof asking>
+type Broker = { id: number; condition: Condition; isOverTcp?: boolean }
 
-function asking(all: { id: number; condition: Condition; isOverTcp?: boolean }[], ask: Ask) {
+export type Brokers = {
+  all: Broker[]
+  running: Broker[]
+  /** They run, but cannot be asked. */
+  overTcp: number[]
+  isRunning(id: number): boolean
+  /** The same brokers, of which only these get questions. */
+  among(ids: number[]): Brokers
+  /** Leaves out the brokers that do not answer. */
+  ask<Name extends Question>(
+    name: Name,
+    inputOf: (broker: number) => InputOf<Name>,
+  ): Promise<Map<number, AnswerTo<Name>>>
+}
+
+/** @param only absent: all that run */
+export function asking(all: Broker[], ask: Ask, only?: number[]): Brokers {
   const running = all.filter(({ condition }) => condition === 'running')
   const ids = running.map(({ id }) => id)
   return {
     all,
     running,
-    /** They run, but cannot be asked. */
     overTcp: running.filter(({ isOverTcp }) => isOverTcp).map(({ id }) => id),
     isRunning: (id: number) => ids.includes(id),
-    /**
-     * Leaves out the brokers that do not answer.
-     *
-     * @param only absent: all that run
-     */
-    async ask<Name extends Question>(
-      name: Name,
-      inputOf: (broker: number) => InputOf<Name>,
-      only = ids,
-    ) {
+    among: (some) => asking(all, ask, some),
+    async ask<Name extends Question>(name: Name, inputOf: (broker: number) => InputOf<Name>) {
       const answers = new Map<number, AnswerTo<Name>>()
       const failures: unknown[] = []
       const asked: Promise<unknown>[] = []
-      for (const node of only) {
+      for (const node of only ?? ids) {
         asked.push(
           ask(node, name, inputOf(node)).then(
             (answer) => answers.set(node, answer),

@@ -111,7 +111,7 @@ function omissionsOf({ group, notes, hasHiddenTopics }: Facts, isPartial: boolea
   return [
     hasHiddenTopics && 'You may not describe some topics of this group, so they were not examined.',
     isPartial &&
-      'Brokers that are reached over TCP cannot be asked, so their partitions were not examined.',
+      'Some brokers are reached over TCP, do not answer or run an older release, so their partitions were not examined.',
     notes === null &&
       'Kafka’s protocol tells nothing of evictions, fetches, refused requests and throttling, so these were not examined.',
     group?.isCut && 'The group is very large, so only a part of it was examined.',
@@ -119,7 +119,7 @@ function omissionsOf({ group, notes, hasHiddenTopics }: Facts, isPartial: boolea
 }
 
 export function diagnose(facts: Facts): Diagnosis {
-  const { group, coordinator, partitions, overTcp, events, nowMs } = facts
+  const { group, coordinator, partitions, unexamined, events, nowMs } = facts
   const findings = [...findingsOf(facts, conditions), ...loopOrSymptoms(facts)].sort(
     (a, b) => levels.indexOf(a.level) - levels.indexOf(b.level),
   )
@@ -133,7 +133,7 @@ export function diagnose(facts: Facts): Diagnosis {
     findings.unshift(why)
     state = { verdict: 'noRecords', summary: why.title }
   }
-  const isPartial = partitions.some(({ leader }) => overTcp?.includes(leader))
+  const isPartial = partitions.some(({ leader }) => unexamined?.includes(leader))
   return {
     type: group?.kind ?? null,
     epoch: group?.epoch ?? null,

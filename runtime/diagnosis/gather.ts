@@ -157,18 +157,26 @@ async function transactionsOf(brokers: Brokers, producerIds: number[], user: Req
 
 async function coordinatorOf(brokers: Brokers, group: string) {
   const answers = await brokers.ask('group', () => ({ group }))
-  const [newest] = [...answers.values()].sort((a, b) => b.offset - a.offset)
-  const asked = newest === undefined ? brokers.overTcp[0] : newest.coordinator?.leader
-  if (asked !== undefined && brokers.overTcp.includes(asked)) {
+  // A broker of an older release has no journal, and notes fetches in another form.
+  const usable = new Map([...answers].filter(([, { events }]) => events !== undefined))
+  const unexamined = brokers.running.map(({ id }) => id).filter((id) => !usable.has(id))
+  const [newest] = [...usable.values()].sort((a, b) => b.offset - a.offset)
+  const asked = newest === undefined ? unexamined[0] : newest.coordinator?.leader
+  if (asked !== undefined && unexamined.includes(asked)) {
+    const why = brokers.overTcp.includes(asked)
+      ? 'it reaches it over TCP'
+      : 'that does not answer, or runs an older release'
     throw new UserError(
-      `this console cannot ask broker ${asked} about the group, because it reaches it over TCP; open the console of that broker`,
+      `this console cannot ask broker ${asked} about the group, because ${why}; open the console of that broker`,
     )
   }
   if (newest === undefined) throw new UserError('no broker runs; start one')
   const { coordinator, nowMs, address } = newest
-  const own = answers.get(coordinator?.leader ?? -1)
+  const own = usable.get(coordinator?.leader ?? -1)
   const unknown = { isServing: false, shortage: null, group: null, events: [], nowMs, address }
-  return { ...unknown, ...own, coordinator }
+  // A silent broker would delay each further question.
+  const answering = brokers.among([...answers.keys()])
+  return { ...unknown, ...own, coordinator, unexamined, answering }
 }
 
 /**
@@ -178,7 +186,9 @@ async function coordinatorOf(brokers: Brokers, group: string) {
 async function addStartOffsets(brokers: Brokers, groupId: string, group: GroupFacts, node: number) {
   if (brokers.running.length < brokers.all.length) return
   const partitions = group.partitions.map(({ topic, partition }) => ({ topic, partition }))
-  const answers = await brokers.ask('startOffsets', () => ({ group: groupId, partitions }), [node])
+  const answers = await brokers
+    .among([node])
+    .ask('startOffsets', () => ({ group: groupId, partitions }))
   for (const [index, one] of group.partitions.entries())
     one.committed = answers.get(node)?.[index] ?? null
 }
@@ -206,19 +216,19 @@ function askLeaders(
 }
 
 /** The caller checks that the user may describe the group. @throws UserError if the coordinator cannot be asked */
-export async function gatherFacts(
-  brokers: Brokers,
-  groupId: string,
-  user: Requester,
-): Promise<Facts> {
-  const { group: whole, address, ...coordination } = await coordinatorOf(brokers, groupId)
-  const { events, coordinator } = coordination
+export async function gatherFacts(all: Brokers, groupId: string, user: Requester): Promise<Facts> {
+  const found = await coordinatorOf(all, groupId)
+  const { group: whole, address, answering: brokers, ...coordination } = found
+  const { events, coordinator, unexamined } = coordination
+  const examined = all.among(
+    all.running.map(({ id }) => id).filter((id) => !unexamined.includes(id)),
+  )
   if (whole?.kind === 'share')
     await addStartOffsets(brokers, groupId, whole, coordinator?.leader ?? -1)
   const { visible: group = null, hasHiddenTopics = false } = whole ? withoutHidden(whole, user) : {}
   const former = formerClients(events)
   const [readings, obstacles] = await Promise.all([
-    askLeaders(brokers, groupId, whole, former),
+    askLeaders(examined, groupId, whole, former),
     brokers.ask('obstacles', () => ({})),
   ])
   const partitions = group === null ? [] : partitionsOf(group, readings, former)
@@ -236,10 +246,9 @@ export async function gatherFacts(
     hasHiddenTopics,
     ...obstaclesOf([...obstacles.values()], { groupId, group, former }, user),
     ...(await transactionsOf(brokers, [...producerIds], user)),
-    similarTopics: await similarTopicsOf(brokers, doubtful, user),
+    similarTopics: await similarTopicsOf(examined, doubtful, user),
     notes: notesOf([...readings.values()], whole?.members ?? [], events),
     conditions: new Map(brokers.all.map(({ id, condition }) => [id, condition])),
-    overTcp: brokers.overTcp,
     bootstrapServer: address,
     mayDescribeQuotas: maySee(user, 'Cluster:DescribeConfigs'),
   }

@@ -41,7 +41,7 @@ export type Facts = ObstacleFacts &
   Pick<CoordinatorAnswer, 'coordinator' | 'isServing' | 'shortage' | 'events' | 'nowMs'> & {
     groupId: string
     /** The brokers that run, but cannot be asked. */
-    overTcp?: readonly number[]
+    unexamined?: readonly number[]
     /** The address for commands. */
     bootstrapServer: string
     conditions: ReadonlyMap<number, Condition>

@@ -204,6 +204,8 @@ export type ObstacleFacts = {
 export type ReadingAnswer = {
   partitions: LeaderFacts[]
   fetches: FetchFacts[]
+  /** The console of an older release fails without it. */
+  refusals: []
   /** For how long the broker has noted fetches. */
   notedMs: number
   /** It has noted them since its start. */

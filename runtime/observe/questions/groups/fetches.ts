@@ -246,5 +246,5 @@ export function fetchesOf(
   const sharesClientId = own.some(
     ({ group, atMs }) => group !== null && group !== input.group && since(atMs) < SHARING_KEPT_MS,
   )
-  return { fetches, notedMs: since(sinceMs), isComplete, sharesClientId }
+  return { fetches, refusals: [], notedMs: since(sinceMs), isComplete, sharesClientId }
 }
