@@ -5,6 +5,7 @@
 
 import { grouped } from '../../actors/common/lists.ts'
 import { maySee, type Requester } from '../../actors/security/authorizer/rights.ts'
+import { refuse } from '../../transport/protocol/errors.ts'
 import { CONSOLE_CLIENT_ID } from '../observe/common/console-client.ts'
 import { HIDDEN } from '../observe/common/fields.ts'
 import {
@@ -34,6 +35,15 @@ function withoutHidden(group: GroupFacts, user: Requester) {
     return decided.get(topic) === true
   }
   const shown = <T extends TopicPartition>(all: T[]) => all.filter(({ topic }) => isShown(topic))
+  // Kafka describes no member of a newer group to a user who may not describe all its topics.
+  const assigned = group.partitions.filter(({ owners }) => owners.length > 0)
+  const needed = [
+    ...assigned.map(({ topic }) => topic),
+    ...group.topologyTopics,
+    ...(group.isCut ? group.members.flatMap(({ topics }) => topics) : []),
+  ]
+  if (group.kind !== 'classic' && !needed.every(isShown))
+    refuse('TOPIC_AUTHORIZATION_FAILED', 'you may not describe all topics of the group')
   const visible: GroupFacts = {
     ...group,
     partitions: shown(group.partitions),
@@ -44,7 +54,6 @@ function withoutHidden(group: GroupFacts, user: Requester) {
       topics: topics.filter(isShown),
       owes: owes && { ...owes, partitions: shown(owes.partitions) },
     })),
-    topologyProblem: group.topologyTopics.every(isShown) ? group.topologyProblem : null,
   }
   return { visible, hasHiddenTopics: [...decided.values()].includes(false) }
 }
@@ -215,7 +224,11 @@ function askLeaders(
   }))
 }
 
-/** The caller checks that the user may describe the group. @throws UserError if the coordinator cannot be asked */
+/**
+ * The caller checks that the user may describe the group.
+ *
+ * @throws UserError if the coordinator cannot be asked, KafkaError TOPIC_AUTHORIZATION_FAILED
+ */
 export async function gatherFacts(all: Brokers, groupId: string, user: Requester): Promise<Facts> {
   const found = await coordinatorOf(all, groupId)
   const { group: whole, address, answering: brokers, ...coordination } = found

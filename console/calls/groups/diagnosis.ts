@@ -5,6 +5,7 @@ import { diagnose } from '../../../runtime/diagnosis/diagnose.ts'
 import { gatherFacts } from '../../../runtime/diagnosis/gather.ts'
 import type { Diagnosis } from '../../../runtime/observe/model/diagnosis.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
+import { KafkaError } from '../../../transport/protocol/errors.ts'
 import type { CallContext } from '../../common/call.ts'
 import type { GroupVerdict } from '../../model/groups.ts'
 
@@ -25,7 +26,7 @@ export async function groupVerdicts(
   for (const group of groups.filter((name) => maySee(user, 'Group:Describe', name))) {
     signal.throwIfAborted()
     const facts = await gatherFacts(brokers, group, user).catch((why: unknown) => {
-      if (!(why instanceof UserError)) throw why
+      if (!(why instanceof UserError || why instanceof KafkaError)) throw why
     })
     if (facts === undefined) continue
     const { verdict, summary } = diagnose(facts)
