@@ -17,6 +17,9 @@ import {
 import { MEMBERS_MAX, rosterOf } from './members.ts'
 
 const PARTITIONS_MAX = 2_000
+/** Of all members together. The rules compare them with each other, and a client may name any number. */
+const SUBSCRIBED_MAX = 100_000
+const MISSING_MAX = 100
 const EVENTS_KEPT_MS = 30 * 60_000
 const SUMMARIES_AT_ONCE = 100
 
@@ -33,7 +36,9 @@ function factsOf(
   entries: readonly Entry[],
 ): GroupFacts {
   const image = host.image()
-  const { members, ...roster } = rosterOf(host, group)
+  const { members: whole, ...roster } = rosterOf(host, group)
+  const topicsMax = Math.min(PARTITIONS_MAX, SUBSCRIBED_MAX / whole.length)
+  const members = whole.map((one) => ({ ...one, topics: one.topics.slice(0, topicsMax) }))
   const partitions = new Map<string, GroupPartition>()
   function rowOf(of: TopicPartition): GroupPartition | undefined {
     const known = partitions.get(keyOf(of))
@@ -48,7 +53,11 @@ function factsOf(
   }
 
   for (const [index, { owned }] of members.entries()) {
-    for (const each of owned) rowOf(each)?.owners.push(index)
+    for (const each of owned) {
+      const owners = rowOf(each)?.owners
+      // The leader of a classic group may name a partition many times.
+      if (owners?.at(-1) !== index) owners?.push(index)
+    }
   }
   const missingTopics: string[] = []
   const isLeft = members.length === 0 && roster.isSubscribed && group.type !== 'share'
@@ -77,8 +86,11 @@ function factsOf(
     kind: group.type,
     members: members.map(({ owned: _, ...member }) => member),
     partitions: [...partitions.values()],
-    isCut: partitions.size >= PARTITIONS_MAX || members.length >= MEMBERS_MAX,
-    missingTopics,
+    isCut:
+      partitions.size >= PARTITIONS_MAX ||
+      members.length >= MEMBERS_MAX ||
+      whole.some(({ topics }) => topics.length > topicsMax),
+    missingTopics: missingTopics.slice(0, MISSING_MAX),
     committedAgoMs: committedAtMs < 0 ? null : Math.max(0, host.clock.now() - committedAtMs),
     offsetsSum,
     pending: pending.map(({ key, producerId }) => ({ ...key, producerId })),

@@ -1,0 +1,62 @@
+/** What a diagnosis keeps from its caller, and how much work a client can cause with it. */
+
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { type Cluster, startCluster } from '../../../../cli/package/index.ts'
+import { subscriptionTo } from '../../../../runtime/client/consumer-protocol.ts'
+import { examining } from '../../../../runtime/diagnosis/ask.ts'
+import { JoinGroup } from '../../../../transport/schemas/11-join-group.ts'
+import { rejects } from '../../../support/rejects.ts'
+import {
+  classicMember,
+  closeClients,
+  consumerMember,
+  joinStreams,
+  LONG_MS,
+  longSessions,
+  seatAt,
+  shareMember,
+} from '../../console/groups/consumers.ts'
+
+let cluster: Cluster
+
+test.before(async () => {
+  const config = { ...longSessions, 'allow.everyone.if.no.acl.found': true }
+  cluster = await startCluster({ brokers: 1, acls: [], config })
+})
+test.after.each(closeClients)
+test.after(() => cluster.close())
+
+test('the members of the newer groups are hidden with their topics, as in Kafka', async () => {
+  await cluster.createTopic('secret')
+  const groups = ['consumer', 'share', 'streams']
+  const seatOf = (group: string) => ({ ...seatAt(cluster, group), topic: 'secret' })
+  await consumerMember(seatOf('consumer'), 'a').until(1)
+  await shareMember(seatOf('share'), 'a')
+  await joinStreams(seatOf('streams'), 'a')
+  const look = (group: string) => examining(seatOf(group).client, group)()
+  for (const group of groups) await look(group)
+  await cluster.setAcls([{ user: 'admin', allow: 'All', topic: 'secret' }])
+  for (const group of groups) await rejects(look(group), { code: 'TOPIC_AUTHORIZATION_FAILED' })
+})
+
+test('only a part of a huge subscription is examined', async () => {
+  const seat = seatAt(cluster, 'huge')
+  const member = classicMember(seat)
+  await member.join()
+  const metadata = subscriptionTo(Array.from({ length: 5_000 }, (_, index) => `t${index}`))
+  const body = {
+    groupId: 'huge',
+    memberId: member.own.memberId,
+    protocolType: 'consumer',
+    protocols: [{ name: 'range', metadata }],
+    sessionTimeoutMs: LONG_MS,
+    rebalanceTimeoutMs: LONG_MS,
+  }
+  assert.is((await seat.client.request(JoinGroup, body, { upTo: 3 })).errorCode, 0)
+  const { summary, omissions } = await examining(seat.client, 'huge')()
+  assert.match(summary, '“t0” does not exist')
+  assert.match(`${omissions}`, 'only a part of it was examined')
+})
+
+test.run()
