@@ -1,5 +1,6 @@
 /** Findings about requests that were refused or held back: by ACLs, quotas, the coordinator or a fault. */
 
+import { HIDDEN } from '../../observe/common/fields.ts'
 import type { Finding } from '../../observe/model/diagnosis.ts'
 import {
   type DenialFacts,
@@ -13,11 +14,13 @@ import { clientName, commandOf, type Facts, type Rule, someOf } from './facts.ts
 function remedyOf(facts: Facts, { principal, resource, name, rule }: DenialFacts) {
   const flag = `--${resource.toLowerCase()}`
   if (rule === null) {
+    // An ACL for the name * would cover all groups or topics.
+    const isExact = principal !== `User:${HIDDEN}` && name !== '*'
     const grant = ['--add', '--allow-principal', principal, '--operation', 'Read', flag, name]
     return {
       advice:
-        'Grant Read, which includes Describe. Then start the consumer again if it has given up.',
-      command: commandOf(facts, 'kafka-acls', grant),
+        'Grant Read, which includes Describe, and remove any ACL that denies it. Then start the consumer again if it has given up.',
+      ...(isExact && { command: commandOf(facts, 'kafka-acls', grant) }),
     }
   }
   const words = [

@@ -98,7 +98,7 @@ test('a user who may only describe a group does not learn the names of refused u
   assert.match(await findingsOf(sessions.admin), /User:eve lacks/)
   const findings = await findingsOf(sessions.client)
   assert.match(findings, /User:\[hidden\] lacks/)
-  assert.not.match(findings, /User:eve/)
+  assert.not.match(findings, /User:eve|kafka-acls/)
 })
 
 test('a user learns nothing about groups, topics and transactional ids without the right Describe', async () => {
