@@ -127,10 +127,10 @@ export function createKit({ world, timers, network, log, chance, ...cluster }: P
   const whyUnavailable = (id: number) =>
     running().includes(id) ? ports.whyUnreachable(id) : 'is dead'
   const registry = () => kit.registry
-  async function diagnose(group: string, user: Requester) {
+  async function diagnose(groupId: string, user: Requester, bootstrapServer?: string) {
     const { answerLocally } = await import('../runtime/diagnosis/serve.ts')
     const isFrozen = (id: number) => ports.ofNode(id).isFrozen()
-    return answerLocally({ nodes: view.nodes, isFrozen }, group, user)
+    return answerLocally({ nodes: view.nodes, isFrozen }, { groupId, user, bootstrapServer })
   }
 
   const kit: Kit = {

@@ -1,25 +1,31 @@
 /**
  * DiagnoseGroup v0, Samsa's own: why a group stands still.
  *
- * - Any broker answers, and asks the others. The answer is NOT_COORDINATOR only if it reaches the
- *   coordinator over TCP, which carries no such questions.
+ * - Any broker answers, and asks the others. The answer is NOT_COORDINATOR only if it cannot ask the
+ *   coordinator, such as over TCP, which carries no such questions.
  * - The answer leaves out the topics, users and transactional ids that the caller may not describe.
+ *   As in Kafka, a group of the newer protocols with such a topic is not described at all.
  */
 import { errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { DiagnoseGroup } from '../../transport/schemas/diagnose-group.ts'
 import { handler } from '../requests/handler.ts'
 import { demand, requesterOf } from '../security/authorizer/rights.ts'
+import { endpointOf } from './common/locate-partition.ts'
 import type { BrokerHost } from './hosts/broker.ts'
 
 export const diagnoseGroup = handler<typeof DiagnoseGroup, BrokerHost>(
   DiagnoseGroup,
   { versions: [0, 0], needs: { 'Group:Describe': 'inHandler' } },
-  ({ groupId }, caller, { diagnoseGroup }) => {
+  ({ groupId }, caller, { diagnoseGroup, image, nodeId }) => {
     // Without its client id, a denial of this request is not taken for that of a consumer.
     const user = requesterOf(caller)
     demand(user, 'Group:Describe', groupId)
+    // The caller may not reach other listeners, and Kafka does not tell it their addresses.
+    const own = image().brokers().get(nodeId)
+    const at = own && endpointOf(own, caller.listenerName)
+    const address = at && `${at.host.includes(':') ? `[${at.host}]` : at.host}:${at.port}`
     return (
-      diagnoseGroup?.(groupId, user) ??
+      diagnoseGroup?.(groupId, user, address ?? 'HOST:PORT') ??
       refuse('UNSUPPORTED_VERSION', 'this broker cannot diagnose groups')
     )
   },

@@ -11,12 +11,19 @@ import { gatherFacts } from './gather.ts'
 
 type Answer = Response<typeof DiagnoseGroup>
 
-async function answer(brokers: Brokers, groupId: string, user: Requester): Promise<Answer> {
+type Asked = { groupId: string; user: Requester; bootstrapServer?: string | undefined }
+
+async function answer(brokers: Brokers, asked: Asked): Promise<Answer> {
+  const { groupId, user } = asked
   const facts = await gatherFacts(brokers, groupId, user).catch((why: unknown) => {
     if (!(why instanceof UserError)) throw why
     return refuse('NOT_COORDINATOR', 'this broker cannot ask the coordinator of the group')
   })
-  const { verdict, summary, findings, omissions, isPartial } = diagnose(facts)
+  const { bootstrapServer = facts.bootstrapServer } = asked
+  const { verdict, summary, findings, omissions, isPartial } = diagnose({
+    ...facts,
+    bootstrapServer,
+  })
   return {
     errorCode: errorCodes.NONE,
     errorMessage: null,
@@ -28,8 +35,7 @@ async function answer(brokers: Brokers, groupId: string, user: Requester): Promi
   }
 }
 
-export const answerOverLink = (parts: NodeParts, groupId: string, user: Requester) =>
-  answer(brokersOverLink(parts), groupId, user)
+export const answerOverLink = (parts: NodeParts, asked: Asked) =>
+  answer(brokersOverLink(parts), asked)
 
-export const answerLocally = (nodes: LocalNodes, groupId: string, user: Requester) =>
-  answer(localBrokers(nodes), groupId, user)
+export const answerLocally = (nodes: LocalNodes, asked: Asked) => answer(localBrokers(nodes), asked)

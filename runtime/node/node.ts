@@ -185,9 +185,9 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
 function serveOthers(parts: NodeParts): void {
   serveQuestions(parts)
   if (parts.broker === undefined) return
-  parts.broker.host.diagnoseGroup = async (groupId, user) => {
+  parts.broker.host.diagnoseGroup = async (groupId, user, bootstrapServer) => {
     const { answerOverLink } = await import('../diagnosis/serve.ts')
-    return answerOverLink(parts, groupId, user)
+    return answerOverLink(parts, { groupId, user, bootstrapServer })
   }
 }
 

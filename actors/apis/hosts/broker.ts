@@ -35,7 +35,11 @@ export type BrokerHost = Features &
     /** The address of the Schema Registry in this process, which starts after the broker. */
     registryUrl?: () => string | undefined
     /** It needs all brokers, so the code that connects the nodes sets it. */
-    diagnoseGroup?: (groupId: string, user: Requester) => Promise<Response<typeof DiagnoseGroup>>
+    diagnoseGroup?: (
+      groupId: string,
+      user: Requester,
+      bootstrapServer?: string,
+    ) => Promise<Response<typeof DiagnoseGroup>>
     readonly encodedTopics: EncodedTopics
     /** -1 before the registration. */
     brokerEpoch(): number

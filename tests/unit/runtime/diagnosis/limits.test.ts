@@ -4,8 +4,10 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Cluster, startCluster } from '../../../../cli/package/index.ts'
 import { subscriptionTo } from '../../../../runtime/client/consumer-protocol.ts'
+import { askCoordinator } from '../../../../runtime/client/groups.ts'
 import { examining } from '../../../../runtime/diagnosis/ask.ts'
 import { JoinGroup } from '../../../../transport/schemas/11-join-group.ts'
+import { DiagnoseGroup } from '../../../../transport/schemas/diagnose-group.ts'
 import { rejects } from '../../../support/rejects.ts'
 import {
   classicMember,
@@ -21,8 +23,12 @@ import {
 let cluster: Cluster
 
 test.before(async () => {
-  const config = { ...longSessions, 'allow.everyone.if.no.acl.found': true }
-  cluster = await startCluster({ brokers: 1, acls: [], config })
+  const config = {
+    ...longSessions,
+    'offsets.topic.num.partitions': 1,
+    'allow.everyone.if.no.acl.found': true,
+  }
+  cluster = await startCluster({ brokers: 2, acls: [], config })
 })
 test.after.each(closeClients)
 test.after(() => cluster.close())
@@ -53,10 +59,31 @@ test('only a part of a huge subscription is examined', async () => {
     sessionTimeoutMs: LONG_MS,
     rebalanceTimeoutMs: LONG_MS,
   }
-  assert.is((await seat.client.request(JoinGroup, body, { upTo: 3 })).errorCode, 0)
+  assert.is(
+    (await askCoordinator(seat.client, 'huge', JoinGroup, body, { upTo: 3, checked() {} }))
+      .errorCode,
+    0,
+  )
   const { summary, omissions } = await examining(seat.client, 'huge')()
   assert.match(summary, '“t0” does not exist')
   assert.match(`${omissions}`, 'only a part of it was examined')
+})
+
+test('a command names the address at which the caller has reached the broker', async () => {
+  const seat = seatAt(cluster, 'lost')
+  await classicMember(seat).join()
+  for (const { nodeId: node, host, port } of (await seat.client.metadata([])).brokers) {
+    const { findings } = await seat.client.request(DiagnoseGroup, { groupId: 'lost' }, { node })
+    assert.match(`${findings[0]?.command}`, `--bootstrap-server ${host}:${port} `)
+  }
+})
+
+test('no command grants a right on all groups', async () => {
+  const seat = seatAt(cluster, '*')
+  await cluster.setAcls([{ user: 'ANONYMOUS', allow: 'Describe', group: '*' }])
+  await rejects(classicMember(seat).join(), { code: 'GROUP_AUTHORIZATION_FAILED' })
+  const [finding] = (await examining(seat.client, '*')()).findings
+  assert.equal([finding?.cause, finding?.command], ['denial', null])
 })
 
 test.run()
