@@ -8,6 +8,7 @@ import { UserError } from '../system/user-error.ts'
 import { type Brokers, brokersOverLink, type LocalNodes, localBrokers } from './brokers.ts'
 import { diagnose } from './diagnose.ts'
 import { gatherFacts } from './gather.ts'
+import { createQueue, type Queue } from './queue.ts'
 
 type Answer = Response<typeof DiagnoseGroup>
 
@@ -35,7 +36,12 @@ async function answer(brokers: Brokers, asked: Asked): Promise<Answer> {
   }
 }
 
-export const answerOverLink = (parts: NodeParts, asked: Asked) =>
-  answer(brokersOverLink(parts), asked)
+const queues = new WeakMap<NodeParts, Queue>()
+
+export function answerOverLink(parts: NodeParts, asked: Asked): Promise<Answer> {
+  const queue = queues.get(parts) ?? createQueue()
+  queues.set(parts, queue)
+  return queue(() => answer(brokersOverLink(parts), asked))
+}
 
 export const answerLocally = (nodes: LocalNodes, asked: Asked) => answer(localBrokers(nodes), asked)

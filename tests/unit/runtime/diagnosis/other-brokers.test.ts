@@ -5,9 +5,10 @@ import * as assert from 'uvu/assert'
 import { asking } from '../../../../runtime/diagnosis/brokers.ts'
 import { diagnose } from '../../../../runtime/diagnosis/diagnose.ts'
 import { gatherFacts } from '../../../../runtime/diagnosis/gather.ts'
+import { createQueue } from '../../../../runtime/diagnosis/queue.ts'
 import type { CoordinatorAnswer, GroupFacts } from '../../../../runtime/observe/model/groups.ts'
 import { UserError } from '../../../../runtime/system/user-error.ts'
-import { rejects } from '../../../support/rejects.ts'
+import { failureOf, rejects } from '../../../support/rejects.ts'
 
 const user = { principal: 'User:ANONYMOUS', clientAddress: '' }
 const place = { topic: 'orders', partition: 0 }
@@ -54,5 +55,20 @@ for (const second of ['silent', 'older'] as const) {
     assert.equal(askedOfSecond, second === 'silent' ? ['group'] : ['group', 'obstacles'])
   })
 }
+
+test('a few diagnoses run at once, further ones wait, and the rest is refused', async () => {
+  const queue = createQueue()
+  let [running, most] = [0, 0]
+  async function work(): Promise<never> {
+    most = Math.max(most, ++running)
+    await Promise.resolve()
+    running--
+    throw new Error('done')
+  }
+  const ends = await Promise.all(Array.from({ length: 300 }, () => failureOf(queue(work))))
+  assert.equal([most, ends.filter((end) => end === 'done').length], [4, 204])
+  assert.match(`${ends.at(-1)}`, 'too many diagnoses wait')
+  assert.is(await failureOf(queue(work)), 'done')
+})
 
 test.run()
