@@ -200,10 +200,10 @@ const stalls: Record<Stall, { does: string; evidence(one: Led): string; advice: 
       'Resume the partition if the consumer has paused it. Otherwise check that it polls, that it can reach that broker, and that auto.offset.reset is not none.',
   },
   stuck: {
-    does: 'has stopped at a record of',
+    does: 'is slow or has stopped at a record of',
     evidence: waitOf,
     advice:
-      'Look for a handler that never returns, a paused partition, or a record that the consumer cannot deserialize. Java’s poll() throws on such a record until you seek behind it.',
+      'If its handler is only slow, commit more often: KafkaJS commits after a whole batch, unless you set autoCommitInterval. Otherwise look for a handler that never returns, a paused partition, or a record that the consumer cannot deserialize. Java’s poll() throws on such a record until you seek behind it.',
   },
   notCommitting: {
     does: 'fetches, but does not commit',
