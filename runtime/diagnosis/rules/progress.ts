@@ -142,6 +142,10 @@ type Occupied = { moving: ReadonlySet<number>; holding: ReadonlySet<number> }
 /** Longer than the interval of automatic commits. */
 const RECOMMIT_MS = 8_000
 
+/** A handler that pauses its partition leaves the rest of its batch. */
+const hasBegun = ({ committed, fetch }: Led): boolean =>
+  (committed ?? 0) > (fetch?.delivery?.from ?? Number.POSITIVE_INFINITY)
+
 function isLeftOut(facts: Facts, one: Led, { moving, holding }: Occupied): boolean {
   const { fetch, owners, at } = one
   if (isFetched(one) || (facts.notes?.forMs ?? 0) < STILL_MS) return false
@@ -149,9 +153,7 @@ function isLeftOut(facts: Facts, one: Led, { moving, holding }: Occupied): boole
   const inHand = inHandOf(facts, one)
   const isMoving = owners.some((index) => moving.has(index))
   const fetchesOthers = fetch !== null && fetch.offset !== null && fetch.agoMs < STILL_MS
-  // A handler that pauses its partition leaves the rest of its batch.
-  const hasBegun = (one.committed ?? 0) > (fetch?.delivery?.from ?? Number.POSITIVE_INFINITY)
-  if (fetchesOthers && (inHand === 0 || (hasBegun && !isMoving))) return true
+  if (fetchesOthers && (inHand === 0 || (hasBegun(one) && !isMoving))) return true
   return inHand === 0 && !isMoving && !owners.some((index) => holding.has(index))
 }
 
@@ -161,9 +163,13 @@ function stallOf(facts: Facts, one: Led, occupied: Occupied): Stall | undefined 
   if (isLeftOut(facts, one, occupied)) return 'notFetching'
   // A share group has no commits, and its locks have findings of their own.
   if (facts.group?.kind === 'share' && facts.notes !== null) return undefined
-  if (owners.some((index) => occupied.moving.has(index)))
-    return at.stillMs >= WORK_MS_MAX ? 'busy' : undefined
   const inHand = inHandOf(facts, one)
+  if (owners.some((index) => occupied.moving.has(index))) {
+    // A batch may wait long for its turn, but a consumer finishes one that it has begun.
+    const isAbandoned = hasBegun(one) && Boolean(inHand) && !isFetched(one)
+    const limitMs = isAbandoned ? patienceFor(facts, one, inHand) : WORK_MS_MAX
+    return at.stillMs >= limitMs ? 'busy' : undefined
+  }
   // Java's consumer commits in poll(), so it has finished its batch and got no further.
   if (committedAgoMs !== null && at.stillMs - committedAgoMs >= RECOMMIT_MS) return 'stuck'
   const isOwn = !facts.notes?.sharesClientId
@@ -190,7 +196,7 @@ const stalls: Record<Stall, { does: string; evidence(one: Led): string; advice: 
     does: 'makes progress in other partitions, but not in',
     evidence: waitOf,
     advice:
-      'A slow handler takes the partitions in turn. Handle more of them at once, or add members. If one never gets its turn, check whether it is paused or its handler fails.',
+      'Check whether the partition is paused, or its handler hangs or fails. Otherwise a slow handler takes the partitions in turn: handle more of them at once, or add members.',
   },
   notFetching: {
     does: 'sends heartbeats, but does not fetch',

@@ -192,6 +192,23 @@ test('a slow member that takes its partitions in turn gets a warning only after 
   assert.match(text, /^warns: A member makes progress in other partitions, but not in slow-1/)
 })
 
+test('a member leaves a batch unfinished, and goes on in another partition', async () => {
+  await cluster.createTopic('paused', { partitions: 2 })
+  for (const partition of [0, 1]) await cluster.produce('paused', records(20), { partition })
+  const seat = seatAt(cluster, 'paused')
+  const member = classicMember(seat, [0, 1])
+  await member.join()
+  await fetchAt(seat, 0)
+  await member.commit(1)
+  const { diagnosis, finds } = examining(cluster, 'paused')
+  for (let offset = 1; offset < 6; offset++) {
+    await diagnosis()
+    await passTime()
+    await member.commit(offset, 1)
+  }
+  assert.match(await finds(['busy']), /but not in paused-0.*whether the partition is paused/s)
+})
+
 test('an open transaction stops only read_committed, and its marker is no lag', async () => {
   const { seat, member, finds, isHealthy } = await reading('open', 0)
   const { transaction, close } = await transactionOf('checkout')
