@@ -34,7 +34,7 @@ export const noMembers: Rule = (facts) => {
       level: 'stops',
       title: 'This group does not exist.',
       evidence: [`The cluster has no members and no offsets under the id “${groupId}”.`],
-      advice: 'Start the consumer. If it runs, check its group id and its bootstrap servers.',
+      advice: 'Start the consumer. If it runs, check its group id and its bootstrap servers, and that it calls run() or poll().',
     }
   }
   if (group.members.length > 0 || commitsWithoutMembers(facts)) return []

@@ -110,7 +110,7 @@ export const repeatedRecords: Rule = (facts) => {
     cause: 'sameOffset',
     title: `A consumer reads ${place} again and again.`,
     advice:
-      'Its handler probably throws on the record at that offset, or on one soon after it. Handle the error, or stop the consumer and move the offset behind that record.',
+      'Its handler probably throws on the record at that offset, or on one soon after it. Handle the error, or stop the consumer and move the offset behind that record. With eachBatchAutoResolve off, KafkaJS also repeats records until you call resolveOffset().',
   }
 }
 
@@ -231,9 +231,16 @@ const AFTER_MARKER =
 const SHARED_ID =
   'A member of another group has the same client id and host, so their fetches look alike. Give each consumer its own client id to learn more.'
 
-function adviceFor({ group, notes }: Facts, stall: Stall): string {
+const ONE_SHORT =
+  'If the consumer commits by hand, it must commit the offset of the handled record plus 1.'
+
+const isOneShort = ({ at, committed, fetch }: Led): boolean =>
+  committed === at.highWatermark - 1 && fetch?.offset === at.highWatermark
+
+function adviceFor({ group, notes }: Facts, stall: Stall, partitions: Led[]): string {
   const { advice } = stalls[stall]
   if (group?.kind === 'share') return `Check that the consumer polls. ${AFTER_MARKER}`
+  if (partitions.every(isOneShort)) return `${ONE_SHORT} ${advice}`
   return stall === 'notAdvancing' && notes?.sharesClientId ? `${advice} ${SHARED_ID}` : advice
 }
 
@@ -272,7 +279,7 @@ export const stalledMembers: Rule = (facts) => {
           ...eachOf(partitions, evidence),
           `This concerns ${someOf(members.map(memberName))}.`,
         ],
-        advice: adviceFor(facts, cause),
+        advice: adviceFor(facts, cause, partitions),
         topic: partitions[0]?.topic,
       }
     },

@@ -58,7 +58,7 @@ export const noTopics: Rule = ({ group, hasHiddenTopics }) => {
     evidence: eachOf(idle, (member) => `${memberName(member)} has no topic.`),
     advice: pattern
       ? 'Correct the pattern, which must match the whole name. The consumer needs the right Describe on the topics.'
-      : 'Correct the pattern. KafkaJS applies it only when it subscribes, so create the topics first.',
+      : 'Correct the pattern. KafkaJS applies it only when it subscribes, so create the topics first. Also await subscribe() before run().',
   }
 }
 

@@ -82,7 +82,7 @@ test('a healthy group has no finding while it reads, nor when it has caught up',
 })
 
 test('a group that does not exist, and one whose members have left', async () => {
-  assert.match(await examining(cluster, 'left').finds(['noGroup']), /does not exist/)
+  assert.match(await examining(cluster, 'left').finds(['noGroup']), /does not exist.*calls run/s)
   const { member, finds, isHealthy } = await reading('left', 2)
   await member.leave()
   assert.match(
@@ -105,6 +105,11 @@ test('a member that does not fetch, one that repeats a record, and one that does
   assert.match(
     await finds(['notCommitting'], () => passTime().then(() => fetchAt(seat, 5))),
     /the committed offset is 0.*fetches from offset 5/,
+  )
+  await member.commit(4)
+  assert.match(
+    await finds(['notCommitting'], () => passTime().then(() => fetchAt(seat, 5))),
+    /the offset of the handled record plus 1/,
   )
   await member.commit(5)
   await isHealthy()
