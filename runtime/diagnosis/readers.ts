@@ -8,7 +8,13 @@ import {
   type MemberFacts,
   type ReadingAnswer,
 } from '../observe/model/groups.ts'
-import { type Facts, type PartitionFacts, STILL_MS, WORK_MS_MAX } from './rules/facts.ts'
+import {
+  type Facts,
+  type PartitionFacts,
+  REPEATS_MIN,
+  STILL_MS,
+  WORK_MS_MAX,
+} from './rules/facts.ts'
 
 type Connection = Omit<FetchFacts, 'positions'> & {
   node: number
@@ -66,8 +72,10 @@ export function fetchOf(
   if (best === undefined) return null
   const deliveries = seen.flatMap(({ delivery }) => delivery ?? [])
   const repeats = deliveries.filter(({ from }) => from === best.delivery?.from)
+  const loops = repeats.filter(({ times }) => times >= REPEATS_MIN)
   return {
     ...best,
+    loopedAgoMs: loops.length === 0 ? null : Math.min(...loops.map(({ agoMs }) => agoMs)),
     hasGotRecords: deliveries.length > 0,
     timesInAll: repeats.reduce((sum, { times }) => sum + times, 0),
   }

@@ -33,6 +33,8 @@ type Reading = {
   delivery: Delivery | null
   /** How often any connection of the owner has got records from `delivery.from`. */
   timesInAll: number
+  /** The latest of those deliveries that one connection has got again and again. */
+  loopedAgoMs: number | null
   /** Some connection of the owner has got records of the partition. */
   hasGotRecords: boolean
 }
@@ -82,6 +84,9 @@ export const hasUnread = ({ at }: Led): boolean => Math.max(at.next, at.logStart
 
 /** Twice the interval in which clients commit by default, and in which KafkaJS repeats a fetch. */
 export const STILL_MS = 10_000
+
+/** A connection may get the same records twice after an error, but not more often. */
+export const REPEATS_MIN = 3
 
 export const hasMoved = ({ at }: Led): boolean => (at.movedAgoMs ?? STILL_MS) < STILL_MS
 

@@ -15,6 +15,7 @@ import {
   memberName,
   ownersOf,
   partitionNames,
+  REPEATS_MIN,
   type Rule,
   STILL_MS,
   someOf,
@@ -60,7 +61,6 @@ const isExcused = (facts: Facts, member: MemberFacts): boolean =>
   isSilent(member) ||
   [...facts.denials, ...facts.throttles, ...facts.faults].some((met) => isSameClient(met, member))
 
-const REPEATS_MIN = 3
 /** Three groups whose consumers have the same client id also get the same records three times. */
 const REPEATS_IN_ALL_MIN = 5
 /** Longer than the pauses of KafkaJS between two attempts. */
@@ -74,7 +74,7 @@ function isRepeated(facts: Facts, { fetch, at }: Led, restarts: number): boolean
   // Java's consumer has asked for the next records before it crashes.
   if (restarts > 1 && delivery.from === at.next) return fetch.timesInAll >= REPEATS_MIN
   if (fetch.offset !== delivery.from) return false
-  if (delivery.times >= REPEATS_MIN) return true
+  if (fetch.loopedAgoMs !== null && fetch.loopedAgoMs <= REPEAT_KEPT_MS) return true
   if (delivery.oversizedBytes !== null) return fetch.timesInAll >= REPEATS_MIN
   return fetch.timesInAll >= REPEATS_IN_ALL_MIN && !facts.notes?.sharesClientId
 }

@@ -123,6 +123,14 @@ test('a member that gets the same records again is found at once', async () => {
   await isHealthy()
 })
 
+test('a member that repeats a record stays reported when it connects again', async () => {
+  const { seat, diagnosis } = await reading('reconnects', 5)
+  for (let round = 0; round < 3; round++) await fetchAt(seat, 0)
+  await passTime()
+  await fetchAt(seatAt(cluster, 'reconnects'), 0)
+  assert.match((await diagnosis()).summary, 'reads reconnects-0 from offset 0 again and again')
+})
+
 test('a member works on a large batch, and gets a warning only after minutes', async () => {
   const { seat, member, diagnosis, finds, isHealthy } = await reading('batch', 1_000)
   await fetchAt(seat, 0)
