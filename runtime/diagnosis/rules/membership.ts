@@ -34,7 +34,8 @@ export const noMembers: Rule = (facts) => {
       level: 'stops',
       title: 'This group does not exist.',
       evidence: [`The cluster has no members and no offsets under the id “${groupId}”.`],
-      advice: 'Start the consumer. If it runs, check its group id and its bootstrap servers, and that it calls run() or poll().',
+      advice:
+        'Start the consumer. If it runs, check its group id and its bootstrap servers, and that it calls run() or poll().',
     }
   }
   if (group.members.length > 0 || commitsWithoutMembers(facts)) return []
@@ -148,6 +149,8 @@ const isSettled = ({ group, hasHiddenTopics }: Facts): boolean =>
 export const idleMembers: Rule = (facts) => {
   const { group, partitions } = facts
   if (group === null || group.kind === 'share' || !isSettled(facts)) return []
+  // Then more partitions would not help the idle member.
+  if ([differentSubscriptions(facts)].flat().length > 0) return []
   const byTopic = grouped(partitions, ({ topic }) => topic)
   const busy = new Set(partitions.flatMap(({ owners }) => owners))
   const widthOf = ({ topics }: MemberFacts) =>

@@ -274,6 +274,16 @@ test('a rebalance waits for a member, and then the second member is one too many
   await isIdle()
 })
 
+test('members with different topics are not told to add partitions', async () => {
+  const { member, finds } = await reading('mixed', 1)
+  await cluster.createTopic('other-topic')
+  await cluster.produce('other-topic', records(1))
+  const joined = classicMember({ ...seatAt(cluster, 'mixed'), topic: 'other-topic' }).join()
+  await finds(['rebalance'], passTime)
+  await Promise.all([member.join(), joined])
+  assert.match(await finds(['subscriptions']), /nobody reads other-topic-0/)
+})
+
 test('a member is silent until its session ends', async () => {
   const { member, finds, isIdle } = await reading('silent', 0)
   await cluster.clock.advance(0.6 * LONG_MS)
