@@ -34,14 +34,23 @@ export async function diagnoseAll(
   const { clock } = client
   const endMs = clock.monotonic() + watchMs
   const all = new Map<string, Told | undefined>()
-  let open = groups.map((group) => ({ group, look: examining(client, group) }))
-  for (let round = 0; ; round++) {
-    for (const some of portionsOf(open, GROUPS_AT_ONCE)) {
+  const watched = groups.map((group) => ({ group, look: examining(client, group) }))
+  async function lookAt(these: typeof watched): Promise<void> {
+    for (const some of portionsOf(these, GROUPS_AT_ONCE)) {
       const answers = await Promise.all(some.map(({ look }) => look().catch(unlessRefused)))
       for (const [index, { group }] of some.entries()) all.set(group, answers[index])
     }
+  }
+  let open = watched
+  for (let round = 0; ; round++) {
+    await lookAt(open)
+    const fresh = new Set(open)
     open = open.filter(({ group }) => isOpen(all.get(group)))
-    if (open.length === 0 || clock.monotonic() >= endMs) return all
+    if (open.length === 0 || clock.monotonic() >= endMs) {
+      // The earlier verdicts would contradict the offsets that are printed beside them.
+      await lookAt(watched.filter((one) => !fresh.has(one)))
+      return all
+    }
     if (round === 0) onWatch?.(open.map(({ group }) => group))
     await sleep(clock, LOOK_EVERY_MS)
   }

@@ -2,9 +2,10 @@
 
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { diagnoseAll } from '../../../../cli/daily/diagnosis.ts'
 import { type Cluster, startCluster } from '../../../../cli/package/index.ts'
 import { examining } from '../../../../runtime/diagnosis/ask.ts'
-import { eventually } from '../../../support/hang.ts'
+import { eventually, HANG_MS } from '../../../support/hang.ts'
 import { rejects } from '../../../support/rejects.ts'
 import { inProcess } from '../../cli/support/in-process.ts'
 import {
@@ -106,6 +107,27 @@ test('a leader begins one rebalance after the other', async () => {
   const member = classicMember(seat)
   for (let round = 0; round < 6; round++) await member.join()
   assert.match((await look()).summary, 'although its members stay the same')
+})
+
+test('a stall that ends while another group is watched is not reported', async () => {
+  const [early, late] = [await withRecords('early'), await withRecords('late')]
+  const [gone, waiting] = [classicMember(early.seat), classicMember(late.seat)]
+  await gone.join()
+  await gone.commit(0)
+  await gone.leave()
+  await waiting.join()
+  assert.equal(await early.causes(), ['noMembers'])
+  async function recover() {
+    const next = classicMember(early.seat)
+    await next.join()
+    await next.commit(3)
+    await waiting.commit(3)
+  }
+  const told = await diagnoseAll(early.seat.client, ['early', 'late'], {
+    watchMs: HANG_MS,
+    onWatch: () => void recover(),
+  })
+  assert.is(told.get('early')?.verdict, 'caughtUp')
 })
 
 test('a group that is refused is not listed, and the command tells why', async () => {
