@@ -167,6 +167,11 @@ export const missedPolls: Rule = (facts) => {
   }
 }
 
+/** How many members were evicted while the offsets were what they are now. */
+export const evictionsInPlace = (facts: Facts): number =>
+  facts.events.filter((one) => evictionReason(one) !== undefined && !hasMovedSince(facts, one))
+    .length
+
 const LOOPS_MIN = 3
 const SHORT_STAY_MS = 60_000
 

@@ -3,7 +3,7 @@ import { grouped } from '../../../actors/common/lists.ts'
 import type { Finding } from '../../observe/model/diagnosis.ts'
 import { isSameClient, keyOf, type MemberFacts } from '../../observe/model/groups.ts'
 import { bytes, count, counted, duration } from '../../observe/model/words.ts'
-import { restartsOf } from './departures.ts'
+import { evictionsInPlace, restartsOf } from './departures.ts'
 import {
   commitsRarely,
   eachOf,
@@ -81,7 +81,14 @@ function isRepeated(facts: Facts, { fetch, at }: Led, restarts: number): boolean
 
 export const repeatedRecords: Rule = (facts) => {
   const restarts = restartsOf(facts)?.all.length ?? 0
-  const repeated = ledOf(facts).filter((one) => hasUnread(one) && isRepeated(facts, one, restarts))
+  // The successor of an evicted member gets the same records, although no handler has thrown.
+  const timesMin = REPEATS_MIN + evictionsInPlace(facts)
+  const repeated = ledOf(facts).filter(
+    (one) =>
+      hasUnread(one) &&
+      (one.fetch?.timesInAll ?? 0) >= timesMin &&
+      isRepeated(facts, one, restarts),
+  )
   const [first] = repeated
   if (first === undefined) return []
   const { from = 0, oversizedBytes = null } = first.fetch?.delivery ?? {}

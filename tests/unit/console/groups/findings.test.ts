@@ -131,6 +131,18 @@ test('a member that repeats a record stays reported when it connects again', asy
   assert.match((await diagnosis()).summary, 'reads reconnects-0 from offset 0 again and again')
 })
 
+test('records that come again after an eviction do not blame the handler', async () => {
+  const { seat, member, diagnosis, finds } = await reading('evicted', 5)
+  for (let round = 0; round < 2; round++) await fetchAt(seat, 0)
+  await member.join(LONG_MS / 3)
+  await cluster.clock.advance(LONG_MS / 3)
+  await finds(['sessionExpired'])
+  await classicMember(seat).join()
+  await fetchAt(seat, 0)
+  assert.not.match((await diagnosis()).summary, 'again and again')
+  await finds(['sameOffset'], () => fetchAt(seat, 0))
+})
+
 test('a member works on a large batch, and gets a warning only after minutes', async () => {
   const { seat, member, diagnosis, finds, isHealthy } = await reading('batch', 1_000)
   await fetchAt(seat, 0)
