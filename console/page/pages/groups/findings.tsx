@@ -49,7 +49,7 @@ export const verdicts: Record<
     tone: 'neutral',
     mark: 'wait',
     title: 'This group has got no records yet',
-    label: 'No records yet',
+    label: 'Got no records',
   },
   noPartitions: {
     tone: 'neutral',
