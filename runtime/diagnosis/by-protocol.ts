@@ -158,7 +158,9 @@ export async function gatherByProtocol(
   const unknown = {
     ...{ groupId, nowMs, coordinator: null, isServing: true, shortage: null, notes: null },
     ...{ events: [], denials: [], throttles: [], faults: [], similarTopics: new Map() },
-    ...{ areTransactionsComplete: false, mayDescribeQuotas: false },
+    areTransactionsComplete: false,
+    // The brokers have checked the rights for all these facts, and they include no quotas.
+    maySee: (right) => right !== 'Cluster:DescribeConfigs',
     bootstrapServer: brokers.map(({ host, port }) => `${host}:${port}`)[0] ?? 'HOST:PORT',
     conditions: new Map<number, Condition>(brokers.map(({ nodeId }) => [nodeId, 'running'])),
   }

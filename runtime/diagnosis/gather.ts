@@ -263,6 +263,6 @@ export async function gatherFacts(all: Brokers, groupId: string, user: Requester
     notes: notesOf([...readings.values()], whole?.members ?? [], events),
     conditions: new Map(brokers.all.map(({ id, condition }) => [id, condition])),
     bootstrapServer: address,
-    mayDescribeQuotas: maySee(user, 'Cluster:DescribeConfigs'),
+    maySee: (right, name) => maySee(user, right, name),
   }
 }

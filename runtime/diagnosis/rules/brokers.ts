@@ -1,5 +1,7 @@
 /** Findings about the brokers that a group needs: its coordinator and the leaders of its partitions. */
+
 import { grouped } from '../../../actors/common/lists.ts'
+import { OFFSETS_TOPIC } from '../../../actors/metadata/topic-names.ts'
 import type { Finding } from '../../observe/model/diagnosis.ts'
 import { keyOf } from '../../observe/model/groups.ts'
 import { count } from '../../observe/model/words.ts'
@@ -14,6 +16,11 @@ const conditionsOf = (facts: Facts, brokers: readonly number[]): string =>
 const revive = (facts: Facts, broker: number): string =>
   `${conditionOf(facts, broker) === 'frozen' ? 'Thaw' : 'Start'} broker ${broker}. Otherwise an in-sync replica takes over once the controller has fenced it, if there is one.`
 
+const belowMinimum = (facts: Facts, topic: string, minIsr: number): string =>
+  facts.maySee('Topic:DescribeConfigs', topic)
+    ? `and min.insync.replicas is ${minIsr}`
+    : 'which is less than min.insync.replicas'
+
 const START_REPLICA = 'Start a broker that has an in-sync replica.'
 const RESTORE_ISR =
   'Start the missing replicas or repair their link, or lower min.insync.replicas of the topic.'
@@ -22,7 +29,8 @@ export const coordinatorTrouble: Rule = (facts) => {
   const { coordinator, isServing, shortage } = facts
   if (coordinator === null) return []
   const { leader, replicas } = coordinator
-  const name = `__consumer_offsets-${coordinator.partition}`
+  const name = `${OFFSETS_TOPIC}-${coordinator.partition}`
+  const seesReplicas = facts.maySee('Topic:Describe', OFFSETS_TOPIC)
   const found = (
     title: string,
     evidence: string,
@@ -30,7 +38,7 @@ export const coordinatorTrouble: Rule = (facts) => {
     level: Finding['level'] = 'stops',
   ): Finding => ({ cause: 'coordinator', level, title, evidence: [evidence], advice })
   if (leader < 0) {
-    const evidence = `The group is stored in ${name}, which has no leader: ${conditionsOf(facts, replicas)}.`
+    const evidence = `The group is stored in ${name}, which has no leader${seesReplicas ? `: ${conditionsOf(facts, replicas)}` : ''}.`
     return found(
       'The group has no coordinator, so no member can join or commit.',
       evidence,
@@ -57,7 +65,9 @@ export const coordinatorTrouble: Rule = (facts) => {
     )
   }
   if (shortage === null) return []
-  const evidence = `${name} has the ISR [${shortage.isr}], and min.insync.replicas is ${shortage.minIsr}.`
+  const evidence = seesReplicas
+    ? `${name} has the ISR [${shortage.isr}], ${belowMinimum(facts, OFFSETS_TOPIC, shortage.minIsr)}.`
+    : `${name} has fewer in-sync replicas than min.insync.replicas.`
   return found('The coordinator cannot store commits or new members.', evidence, RESTORE_ISR)
 }
 
@@ -97,7 +107,7 @@ export const belowMinIsr: Rule = (facts) => {
     evidence: eachOf(
       short,
       ({ at }) =>
-        `${keyOf(at)} has the ISR [${at.isr}], and min.insync.replicas is ${at.minIsr}. Consumers can read up to offset ${count(at.highWatermark)}, and the log ends at ${count(at.logEnd)}.`,
+        `${keyOf(at)} has the ISR [${at.isr}], ${belowMinimum(facts, at.topic, at.minIsr)}. Consumers can read up to offset ${count(at.highWatermark)}, and the log ends at ${count(at.logEnd)}.`,
     ),
     advice: RESTORE_ISR,
     topic: short[0]?.topic,

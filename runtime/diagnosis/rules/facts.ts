@@ -1,5 +1,6 @@
 /** The facts from which a diagnosis is made, and the words that its findings share. */
 
+import type { Right } from '../../../actors/security/authorizer/rights.ts'
 import type { Finding } from '../../observe/model/diagnosis.ts'
 import type {
   ClientName,
@@ -65,7 +66,8 @@ export type Facts = ObstacleFacts &
     similarTopics: ReadonlyMap<string, string>
     /** The user may not describe some topics of the group, so they are left out. */
     hasHiddenTopics: boolean
-    mayDescribeQuotas: boolean
+    /** A finding quotes a setting only if Kafka would show it to the user. */
+    maySee(right: Right, name?: string): boolean
   }
 
 export type Rule = (facts: Facts) => Finding | Finding[]

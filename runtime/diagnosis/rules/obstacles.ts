@@ -116,7 +116,7 @@ function limitOf(facts: Facts, { quota, limit }: ThrottleFacts) {
     }
   }
   const advice = 'Raise the quota or remove it. The current pause still runs to its end.'
-  if (!facts.mayDescribeQuotas) return { evidence: [], advice }
+  if (!facts.maySee('Cluster:DescribeConfigs')) return { evidence: [], advice }
   const value = quota === 'request_percentage' ? `${limit.value} %` : `${bytes(limit.value)}/s`
   const owners = limit.entity.map(({ entityType, entityName }) =>
     entityName === null ? `the default ${entityType}` : `${entityType} “${entityName}”`,

@@ -30,19 +30,22 @@ const locksOf = ({ at }: Led): string =>
     ),
   ) || 'no record is locked'
 
+const inFlightOf = ({ at: { share } }: Led): string =>
+  `${count(share?.inFlight ?? 0)} offsets are in flight and the limit is ${count(share?.inFlightMax ?? 0)}: `
+
 /** The default of group.share.max.partition.max.record.locks. Brokers refuse a higher limit. */
 const LOCKS_MAX = 4_000
 
-const redelivered = (returned: Led[]): Finding => ({
+const redelivered = (returned: Led[], seesLimits: boolean): Finding => ({
   cause: 'redelivered',
   level: 'stops',
   title: `Records of ${partitionNames(returned)} come back without an acknowledgement, and are delivered again.`,
   evidence: eachOf(
     returned,
     ({ at }) =>
-      `Offset ${count(at.next)} of ${keyOf(at)} was delivered ${counted(at.share?.returned?.deliveries ?? 0, 'time')}. After ${at.share?.returned?.deliveriesMax} deliveries, the group gives it up.`,
+      `Offset ${count(at.next)} of ${keyOf(at)} was delivered ${counted(at.share?.returned?.deliveries ?? 0, 'time')}. After ${seesLimits ? at.share?.returned?.deliveriesMax : 'share.delivery.count.limit'} deliveries, the group gives it up.`,
   ),
-  advice: `A member releases them, or takes longer than their lock of ${duration(returned[0]?.at.share?.lockMs ?? 0)}. Raise share.record.lock.duration.ms of the group, lower max.poll.records, or renew the locks. Reject a record that can never be handled.`,
+  advice: `A member releases them, or takes longer than their lock${seesLimits ? ` of ${duration(returned[0]?.at.share?.lockMs ?? 0)}` : ''}. Raise share.record.lock.duration.ms of the group, lower max.poll.records, or renew the locks. Reject a record that can never be handled.`,
   topic: returned[0]?.topic,
 })
 
@@ -57,7 +60,8 @@ export const shareLocks: Rule = (facts) => {
       !isFull(one) &&
       one.at.stillMs >= patienceFor(facts, one, inHandOf(facts, one)),
   )
-  const findings = returned.length > 0 ? [redelivered(returned)] : []
+  const seesLimits = facts.maySee('Group:DescribeConfigs', facts.groupId)
+  const findings = returned.length > 0 ? [redelivered(returned, seesLimits)] : []
   if (full.length > 0) {
     const limit = full[0]?.at.share?.inFlightMax ?? 0
     const config = `share.partition.max.record.locks=${Math.min(2 * limit, LOCKS_MAX)}`
@@ -68,12 +72,11 @@ export const shareLocks: Rule = (facts) => {
       title: `The limit of records in flight is reached in ${partitionNames(full)}, so no new ones are delivered.`,
       evidence: eachOf(
         full,
-        (one) =>
-          `In ${keyOf(one)}, ${count(one.at.share?.inFlight ?? 0)} offsets are in flight and the limit is ${count(one.at.share?.inFlightMax ?? 0)}: ${locksOf(one)}.`,
+        (one) => `In ${keyOf(one)}, ${seesLimits ? inFlightOf(one) : ''}${locksOf(one)}.`,
       ),
       advice:
         'Acknowledge the oldest records, since the limit counts from the first unfinished one. Or raise the limit, up to group.share.max.partition.max.record.locks.',
-      ...(limit < LOCKS_MAX && { command: commandOf(facts, 'kafka-configs', words) }),
+      ...(seesLimits && limit < LOCKS_MAX && { command: commandOf(facts, 'kafka-configs', words) }),
     })
   }
   if (locked.length > 0) {

@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert'
 import type { Cluster } from '../../../../cli/package/index.ts'
 import { startCluster } from '../../../../cli/package/index.ts'
 import { diagnose } from '../../../../runtime/diagnosis/diagnose.ts'
+import type { Facts } from '../../../../runtime/diagnosis/rules/facts.ts'
 import { callConsole } from '../../../support/console.ts'
 import { classicMember, closeClients, seatAt } from './consumers.ts'
 import { examining } from './support.ts'
@@ -71,29 +72,45 @@ test('the coordinator is gone, and the group is not taken for a missing one', as
   await isIdle()
 })
 
-test('a coordinator that still loads delays the group', () => {
-  const { verdict, findings } = diagnose({
-    groupId: 'g',
-    bootstrapServer: 'a:1',
-    group: null,
-    partitions: [],
-    transactions: [],
-    denials: [],
-    throttles: [],
-    faults: [],
-    events: [],
-    nowMs: 0,
-    notes: null,
-    similarTopics: new Map(),
-    areTransactionsComplete: true,
-    hasHiddenTopics: false,
-    mayDescribeQuotas: true,
+const loading: Facts = {
+  groupId: 'g',
+  bootstrapServer: 'a:1',
+  group: null,
+  partitions: [],
+  transactions: [],
+  denials: [],
+  throttles: [],
+  faults: [],
+  events: [],
+  nowMs: 0,
+  notes: null,
+  similarTopics: new Map(),
+  areTransactionsComplete: true,
+  hasHiddenTopics: false,
+  maySee: () => true,
+  coordinator: { partition: 7, leader: 1, replicas: [1] },
+  isServing: false,
+  shortage: null,
+  conditions: new Map([[1, 'running']]),
+}
 
-    coordinator: { partition: 7, leader: 1, replicas: [1] },
-    isServing: false,
-    shortage: null,
-    conditions: new Map([[1, 'running']]),
-  })
+test('a finding quotes replicas and settings only for a user who may describe them', () => {
+  const short = { ...loading, isServing: true, shortage: { isr: [1], minIsr: 2 } }
+  const evidenceFor = (...rights: string[]) =>
+    diagnose({ ...short, maySee: (right) => rights.includes(right) }).findings[0]!.evidence.join()
+  assert.match(
+    evidenceFor('Topic:Describe', 'Topic:DescribeConfigs'),
+    '[1], and min.insync.replicas is 2',
+  )
+  assert.match(evidenceFor('Topic:Describe'), '[1], which is less than min.insync.replicas.')
+  assert.is(
+    evidenceFor(),
+    '__consumer_offsets-7 has fewer in-sync replicas than min.insync.replicas.',
+  )
+})
+
+test('a coordinator that still loads delays the group', () => {
+  const { verdict, findings } = diagnose(loading)
   assert.is(verdict, 'delays')
   assert.equal(
     findings.map(({ title }) => title),
