@@ -1,6 +1,7 @@
 /** Gathers the facts about a group that Kafka's protocol tells. It is for brokers that lack DiagnoseGroup. */
 
 import { grouped } from '../../actors/common/lists.ts'
+import type { Right } from '../../actors/security/authorizer/rights.ts'
 import { errorName } from '../../transport/protocol/errors.ts'
 import type { Client, ClusterMetadata } from '../client/client.ts'
 import { unlessCode, unlessRefused } from '../client/failures.ts'
@@ -160,7 +161,7 @@ export async function gatherByProtocol(
     ...{ events: [], denials: [], throttles: [], faults: [], similarTopics: new Map() },
     areTransactionsComplete: false,
     // The brokers have checked the rights for all these facts, and they include no quotas.
-    maySee: (right) => right !== 'Cluster:DescribeConfigs',
+    maySee: (right: Right) => right !== 'Cluster:DescribeConfigs',
     bootstrapServer: brokers.map(({ host, port }) => `${host}:${port}`)[0] ?? 'HOST:PORT',
     conditions: new Map<number, Condition>(brokers.map(({ nodeId }) => [nodeId, 'running'])),
   }

@@ -8,7 +8,7 @@ import { temporaryFolder } from '../../../runtime/system/temporary-folder.ts'
 import { openBrowser } from '../../support/browser.ts'
 
 const TARGET = new URL('../../../docs/guide/console/election.png', import.meta.url)
-const clip = { x: 0, y: 50, width: 1_340, height: 490 }
+const clip = { x: 0, y: 50, width: 1_340, height: 545 }
 /** The film shows a millisecond of the cluster for so long. */
 const SLOW_MOTION = 12
 const FRAME_MS = 60
