@@ -30,7 +30,8 @@ async function versionsAt(client: Client, broker: ClusterMetadata['brokers'][num
   const title = `${host}:${port} (id: ${node} rack: ${rack} isFenced: false) ->`
   const { apis, apisByKey } = await import('../../transport/schemas/all.ts')
   try {
-    const body = { clientSoftwareName: 'samsa', clientSoftwareVersion: '1' }
+    // To the name `samsa`, a broker would also list APIs that Kafka's tool does not see.
+    const body = { clientSoftwareName: 'samsa-script', clientSoftwareVersion: '1' }
     const answer = await client.request(ApiVersions, body, { node, upTo: API_VERSIONS_UP_TO })
     check(answer.errorCode, `broker ${node}`)
     const offered = new Map(answer.apiKeys.map((range) => [range.apiKey, range]))
