@@ -78,7 +78,9 @@ async function play(title: string, buttons: RegExp[], atLastButton = async () =>
   }
   await page.getByText('the cluster is whole again').or(failure).waitFor()
   assert.equal(await failure.allTextContents(), [])
-  const text = await steps.innerText()
+  // The topic is deleted by now, but the page still shows its replicas.
+  const table = await page.getByRole('table', { name: 'Replicas' }).allInnerTexts()
+  const text = [await steps.innerText(), ...table].join('\n')
   await button('All lessons').click()
   assert.is((await callConsole(cluster.consoleUrl, 'inForce')).count, 0)
   assert.ok(cluster.nodes.every((node) => node.isRunning()))
@@ -109,9 +111,7 @@ test('the lesson on the zombie is played to its end', async () => {
     await assertAccessible(page)
   })
   assert.match(text, /A consumer reads “first” and “acks=all at the new leader”\./)
-  // The topic is deleted by now, but the table still shows the logs after the truncation.
-  const replicas = page.getByRole('table', { name: 'Replicas' })
-  assert.is(await replicas.getByText('Follower', { exact: true }).count(), 2)
+  assert.is(text.match(/\bFollower\b/g)?.length, 2)
 })
 
 test('without a test kit, the page explains why it has no buttons', async () => {
