@@ -16,8 +16,8 @@ const chartIds = (): string[] =>
     .filter((name) => name.endsWith('.ts'))
     .map((name) => readFileSync(new URL(name, machines), 'utf8'))
     .flatMap((text) => /createMachine\(\{.*?\bid: '(.+?)'/s.exec(text)?.[1] ?? [])
-    // The test kit plays lessons, and a simulation has no kit.
-    .filter((id) => id !== 'lesson')
+    // The test kit and the playground host these two, and a simulation has neither.
+    .filter((id) => id !== 'lesson' && id !== 'player')
 
 test('every chart reports its changes of state, and names what it decides about', async () => {
   const workload = ['groups', 'consumers', 'streams', 'shares', 'transactions', 'schemas'] as const
