@@ -31,9 +31,6 @@ export const watch = (text: string, speed: number, until: () => unknown): Cue =>
 /** For the preparations of a lesson. */
 export const skipTo = (until: () => unknown): Cue => ({ until, speed: Number.POSITIVE_INFINITY })
 
-export const seconds = (ms: number): string =>
-  ms < 1_000 ? `${ms} ms` : `${(ms / 1_000).toFixed(1)} s`
-
 /** The node whose quorum replica is in this state. */
 export const nodeThatIs = ({ nodes }: Run, state: string): number | undefined =>
   NODES.find((id) => nodes.role(id)?.state === state)

@@ -1,4 +1,5 @@
 /** The lessons on the metadata quorum and the controller. */
+import { duration } from '../../runtime/observe/model/words.ts'
 import { NODES } from '../model/actions.ts'
 import {
   act,
@@ -10,7 +11,6 @@ import {
   pass,
   SLOWLY,
   say,
-  seconds,
   show,
   TOPIC,
   watch,
@@ -118,7 +118,7 @@ export const standby: Lesson = function* (run) {
     activeController(run),
   )
   const tookMs = run.nowMs() - electedAtMs
-  yield say(`Node ${next} is the active controller ${seconds(tookMs)} after its election.`)
+  yield say(`Node ${next} is the active controller ${duration(tookMs)} after its election.`)
   yield watch(
     `It moves the partitions of node ${first} once Samsa’s own probes find that node dead; Kafka would wait 9 s for its heartbeats.`,
     SLOWLY,

@@ -1,5 +1,7 @@
 /** Says in a few words what a message contains. */
+
 import { errorFinder } from '../../runtime/observe/common/error-codes.ts'
+import { counted } from '../../runtime/observe/model/words.ts'
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 import { errorName } from '../../transport/protocol/errors.ts'
 import { batches, recordCount } from '../../transport/records/batch.ts'
@@ -23,7 +25,7 @@ function countIn(bytes: Buffer | null | undefined): number {
   return bytes ? [...batches(bytes)].reduce((sum, at) => sum + recordCount(bytes, at), 0) : 0
 }
 
-const records = (count: number): string => (count === 1 ? '1 record' : `${count} records`)
+const records = (count: number): string => counted(count, 'record')
 
 const fetched = (answer: Response<typeof apis.Fetch>) =>
   partitionsOf(answer.responses).filter(
