@@ -91,14 +91,18 @@ export function EmptyTopic({ topic, partitions, onClose, onTried }: Props & { on
             cannot be undone. The topic keeps its configuration, and its offsets go on counting.
             Consumers that lag behind continue as their <code>auto.offset.reset</code> says.
           </p>
-          <Field label="Type the name of the topic">
-            <input name="topic" required autofocus autocomplete="off" />
-          </Field>
+          <NameField />
         </Form>
       )}
     </Dialog>
   )
 }
+
+const NameField = () => (
+  <Field label="Type the name of the topic">
+    <input name="topic" required autofocus autocomplete="off" />
+  </Field>
+)
 
 export function DeleteTopic({ topic, partitions, onClose }: Props) {
   const remove = useAction(async (field: Fields) => {
@@ -113,9 +117,7 @@ export function DeleteTopic({ topic, partitions, onClose }: Props) {
           This deletes <b>{topic}</b> with its {counted(partitions, 'partition')} and all records.
           It cannot be undone.
         </p>
-        <Field label="Type the name of the topic">
-          <input name="topic" required autofocus autocomplete="off" />
-        </Field>
+        <NameField />
       </Form>
     </Dialog>
   )
