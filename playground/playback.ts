@@ -12,12 +12,12 @@ const STEP_MS_MAX = 60_000
 
 export type Stop = 'stopReached' | 'limitReached'
 
-/** What is to happen in a run, beside the visitor's actions. */
+/** A run may follow a script or a lesson. */
 export type Plan = { script?: Script; lesson?: number }
 
 type State = {
   guide: Guide | undefined
-  /** What is left of a script. */
+  /** These actions of the script have not happened yet. */
   due: Script['actions']
   end: Script['end']
   speed: number

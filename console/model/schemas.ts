@@ -61,7 +61,7 @@ export type SchemaDraft = {
   references: readonly (SchemaPlace & { name: string })[]
 }
 
-/** What registering a draft would do. */
+/** Tells whether the registry would accept a draft. */
 export type DraftVerdict = {
   /** `known`: the subject has this schema already. */
   outcome: 'known' | 'invalid' | 'incompatible' | 'accepted'

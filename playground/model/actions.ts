@@ -1,5 +1,5 @@
 /**
- * What a visitor can do to the cluster. An action has no free text, so a link can hold nothing but
+ * A visitor changes the cluster with these actions. An action has no free text, so a link can hold nothing but
  * numbers and the words of this file.
  */
 

@@ -1,4 +1,4 @@
-/** What the page and its Worker tell each other. */
+/** The page and its Worker exchange these messages. */
 import type { Action } from './actions.ts'
 import type { Chart, Message, View } from './view.ts'
 
@@ -32,7 +32,7 @@ export type Command =
   | { type: 'routine'; isShown: boolean }
   | { type: 'act'; action: Action }
 
-/** What the page shows beside the picture during a step. */
+/** During a step, the page shows this chart and these logs first. */
 export type Focus = { chart: Chart; log: 'metadata' | 'topics' }
 
 export type LessonView = {

@@ -1,4 +1,4 @@
-/** What the page shows of a run, as plain JSON. Times are milliseconds of the cluster since its start. */
+/** The Worker describes a run to the page with these types, as plain JSON. Times are milliseconds of the cluster since its start. */
 import type { Entity, EventOf } from '../../runtime/observe/model/events.ts'
 import type { ClusterStatus } from '../../runtime/observe/model/status.ts'
 import type { Group, Mode, Topic } from './actions.ts'

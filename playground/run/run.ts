@@ -25,7 +25,7 @@ const WATCH_EVERY_MS = 1_000
 const config = {
   'min.insync.replicas': 2,
   'auto.create.topics.enable': false,
-  // Without these, the metadata log shows only what has happened.
+  // NoOpRecords and preferred elections would fill the metadata log without a cause that the visitor sees.
   'metadata.max.idle.interval.ms': 0,
   'auto.leader.rebalance.enable': false,
   'offsets.topic.num.partitions': 1,

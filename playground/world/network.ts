@@ -68,7 +68,7 @@ export function createNetwork(clock: Clock, random: Random) {
       [kept.others.at(-1), kept.routine.at(-1)].find(
         (message) => message?.arrivesAtMs === clock.monotonic(),
       ),
-    /** Of the bytes and times of all messages so far. */
+    /** The checksum covers the bytes and times of all messages so far. */
     checksum: () => checksum,
   }
 }
