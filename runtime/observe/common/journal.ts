@@ -6,6 +6,7 @@
 import type { BrokerHost } from '../../../actors/apis/hosts/broker.ts'
 import type { Obstacle } from '../../../actors/common/obstacle.ts'
 import type { Tap } from '../../../actors/common/tap.ts'
+import { partitionOf } from '../../../actors/coordinators/base/partition.ts'
 import type { Eviction } from '../../../actors/coordinators/group/common/environment.ts'
 import type { Shard } from '../../../actors/coordinators/group/common/shard.ts'
 import type { MetadataLoader } from '../../../actors/metadata/loader.ts'
@@ -90,8 +91,15 @@ export function createJournal({ clock, loader, obstacles, host }: Ports) {
   /** The group with the oldest last entry comes first. */
   const groups = new Map<string, Entry[]>()
   const shardOf = (groupId: string) => unlessRefused(() => host()?.groups.shardFor(groupId))
-  loader.listen((_, { deletedTopics }) => {
+  loader.listen((image, { deletedTopics, changedPartitions, fromSnapshot }) => {
     for (const { name } of deletedTopics.values()) if (name === OFFSETS_TOPIC) groups.clear()
+    const offsets = groups.size > 0 ? image.topicByName(OFFSETS_TOPIC) : undefined
+    if (offsets === undefined || !(fromSnapshot || changedPartitions.has(offsets.id))) return
+    // If this broker gets the group back, its entries would lack all that has happened in between.
+    for (const groupId of groups.keys()) {
+      const leader = offsets.partition(partitionOf(groupId, offsets.partitionCount()))?.leader ?? -1
+      if (leader >= 0 && leader !== host()?.nodeId) groups.delete(groupId)
+    }
   })
 
   function add(groupId: string, { clientId, clientAddress }: Client, noted: Noted): void {

@@ -2,12 +2,14 @@
 
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { OFFSETS_TOPIC } from '../../../../actors/metadata/topic-names.ts'
 import { type Cluster, startCluster } from '../../../../cli/package/index.ts'
 import { subscriptionTo } from '../../../../runtime/client/consumer-protocol.ts'
 import { askCoordinator } from '../../../../runtime/client/groups.ts'
 import { examining } from '../../../../runtime/diagnosis/ask.ts'
 import { JoinGroup } from '../../../../transport/schemas/11-join-group.ts'
 import { DiagnoseGroup } from '../../../../transport/schemas/diagnose-group.ts'
+import { eventually } from '../../../support/hang.ts'
 import { rejects } from '../../../support/rejects.ts'
 import {
   classicMember,
@@ -76,6 +78,24 @@ test('a command names the address at which the caller has reached the broker', a
     const { findings } = await seat.client.request(DiagnoseGroup, { groupId: 'lost' }, { node })
     assert.match(`${findings[0]?.command}`, `--bootstrap-server ${host}:${port} `)
   }
+})
+
+test('a coordinator that gets its role back does not report what its successor has seen end', async () => {
+  await cluster.createTopic('moved')
+  const seat = seatAt(cluster, 'moved')
+  const look = examining(seat.client, 'moved')
+  const causes = async () => (await look()).findings.map(({ cause }) => cause)
+  const member = classicMember(seat)
+  await rejects(member.join(1), { code: 'INVALID_SESSION_TIMEOUT' })
+  assert.equal(await causes(), ['joinRefused', 'noGroup'])
+  async function moveTo(node: number) {
+    await cluster.moveLeader(OFFSETS_TOPIC, 0, node)
+    return eventually('the next coordinator', causes, (found) => !found.includes('coordinator'))
+  }
+  const first = await cluster.until.leader(OFFSETS_TOPIC, 0)
+  assert.equal(await moveTo(first === 1 ? 2 : 1), ['noGroup'])
+  await member.join()
+  assert.equal(await moveTo(first), ['emptyTopic'])
 })
 
 test('no command grants a right on all groups', async () => {
