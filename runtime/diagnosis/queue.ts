@@ -1,7 +1,7 @@
 /** A node refuses all questions while too many are open, also those of consoles. So diagnoses take turns. */
 import { refuse } from '../../transport/protocol/errors.ts'
 
-const AT_ONCE = 4
+export const DIAGNOSES_AT_ONCE = 4
 const WAITING_MAX = 200
 
 export type Queue = <T>(work: () => Promise<T>) => Promise<T>
@@ -12,7 +12,7 @@ export function createQueue(): Queue {
   return async (work) => {
     if (waiting.length >= WAITING_MAX)
       refuse('THROTTLING_QUOTA_EXCEEDED', 'too many diagnoses wait; try again')
-    if (running < AT_ONCE) running++
+    if (running < DIAGNOSES_AT_ONCE) running++
     else await new Promise<void>((begin) => waiting.push(begin))
     try {
       return await work()

@@ -1,8 +1,10 @@
 /** Tells why groups stand still. The brokers are asked through the observer, so the rights are checked here. */
+import { portionsOf } from '../../../actors/common/lists.ts'
 import { demand, maySee } from '../../../actors/security/authorizer/rights.ts'
 import { brokersOf } from '../../../runtime/diagnosis/brokers.ts'
 import { diagnose } from '../../../runtime/diagnosis/diagnose.ts'
 import { gatherFacts } from '../../../runtime/diagnosis/gather.ts'
+import { DIAGNOSES_AT_ONCE } from '../../../runtime/diagnosis/queue.ts'
 import type { Diagnosis } from '../../../runtime/observe/model/diagnosis.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
 import { KafkaError } from '../../../transport/protocol/errors.ts'
@@ -22,15 +24,19 @@ export async function groupVerdicts(
   groups: readonly string[],
 ): Promise<GroupVerdict[]> {
   const brokers = await brokersOf(observer)
-  const verdicts: GroupVerdict[] = []
-  for (const group of groups.filter((name) => maySee(user, 'Group:Describe', name))) {
-    signal.throwIfAborted()
+  async function verdictOf(group: string): Promise<GroupVerdict[]> {
     const facts = await gatherFacts(brokers, group, user).catch((why: unknown) => {
       if (!(why instanceof UserError || why instanceof KafkaError)) throw why
     })
-    if (facts === undefined) continue
+    if (facts === undefined) return []
     const { verdict, summary } = diagnose(facts)
-    verdicts.push({ group, verdict, summary })
+    return [{ group, verdict, summary }]
+  }
+  const shown = groups.filter((name) => maySee(user, 'Group:Describe', name))
+  const verdicts: GroupVerdict[] = []
+  for (const some of portionsOf(shown, DIAGNOSES_AT_ONCE)) {
+    signal.throwIfAborted()
+    verdicts.push(...(await Promise.all(some.map(verdictOf))).flat())
   }
   return verdicts
 }
