@@ -174,9 +174,9 @@ async function coordinatorOf(brokers: Brokers, group: string) {
   if (asked !== undefined && unexamined.includes(asked)) {
     const why = brokers.overTcp.includes(asked)
       ? 'it reaches it over TCP'
-      : 'that does not answer, or runs an older release'
+      : 'that broker does not answer or runs an older release'
     throw new UserError(
-      `this console cannot ask broker ${asked} about the group, because ${why}; open the console of that broker`,
+      `this console cannot ask broker ${asked} about the group, because ${why}; open the console of that broker, or use samsa groups`,
     )
   }
   if (newest === undefined) throw new UserError('no broker runs; start one')
