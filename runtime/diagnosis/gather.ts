@@ -214,6 +214,7 @@ function askLeaders(
     group: groupId,
     // A group that is deleted and created again repeats its epochs, but not its member ids.
     phase: `${whole?.epoch} ${whole?.state} ${members[0]?.memberId}`,
+    topics: [...new Set(whole?.partitions.map(({ topic }) => topic))],
     clients: [...members.map(({ clientId, host }) => ({ clientId, host })), ...former],
   }
   return brokers.ask('groupReading', (broker) => ({

@@ -133,12 +133,14 @@ const WORK_MS_MIN = 30_000
 const WORK_MS_PER_RECORD = 500
 /** Twice the interval in which Kafka Connect commits by default. */
 const RARE_COMMITS_MS = 120_000
+/** One long pause must not hide all later stalls. */
+const LEARNED_MS_MAX = 30 * 60_000
 
 /** How long the offset may stand still: longer with more records, and for a group that was slow before. */
 export function patienceFor(facts: Facts, { at }: Led, records = 0): number {
   const leastMs = commitsRarely(facts) ? RARE_COMMITS_MS : WORK_MS_MIN
-  const usualMs = Math.max(records * WORK_MS_PER_RECORD, 2 * at.lastWaitMs)
-  return Math.max(leastMs, Math.min(usualMs, WORK_MS_MAX))
+  const guessedMs = Math.min(records * WORK_MS_PER_RECORD, WORK_MS_MAX)
+  return Math.max(leastMs, guessedMs, Math.min(2 * at.lastWaitMs, LEARNED_MS_MAX))
 }
 
 type Stall = 'busy' | 'notFetching' | 'stuck' | 'notCommitting' | 'notAdvancing'
@@ -174,7 +176,7 @@ function stallOf(facts: Facts, one: Led, occupied: Occupied): Stall | undefined 
   if (owners.some((index) => occupied.moving.has(index))) {
     // A batch may wait long for its turn, but a consumer finishes one that it has begun.
     const isAbandoned = hasBegun(one) && Boolean(inHand) && !isFetched(one)
-    const limitMs = isAbandoned ? patienceFor(facts, one, inHand) : WORK_MS_MAX
+    const limitMs = Math.max(patienceFor(facts, one, inHand), isAbandoned ? 0 : WORK_MS_MAX)
     return at.stillMs >= limitMs ? 'busy' : undefined
   }
   // Java's consumer commits in poll(), so it has finished its batch and got no further.
@@ -198,7 +200,24 @@ const positionOf = ({ fetch }: Led): string =>
 const waitOf = (one: Led): string =>
   `Records have waited in ${keyOf(one)} for ${duration(one.at.stillMs)} or longer, and ${committedOf(one)}.`
 
-const stalls: Record<Stall, { does: string; evidence(one: Led): string; advice: string }> = {
+/** These figures let the reader work out whether the handler could still be busy. */
+function batchOf(one: Led, facts: Facts): string {
+  const [inHand, { lastWaitMs }] = [inHandOf(facts, one), one.at]
+  return [
+    waitOf(one),
+    inHand && `The member has fetched ${counted(inHand, 'record')} from there on.`,
+    lastWaitMs && `The longest wait that ended with a commit took ${duration(lastWaitMs)}.`,
+  ]
+    .filter(Boolean)
+    .join(' ')
+}
+
+const IF_SLOW =
+  'A broker cannot tell a slow handler from one that hangs, but the log of the consumer can: a slow one still begins new records, and commits when its batch is done. In that case, wait or commit more often, as with autoCommitInterval in KafkaJS.'
+
+type Words = { does: string; evidence(one: Led, facts: Facts): string; advice: string }
+
+const stalls: Record<Stall, Words> = {
   busy: {
     does: 'makes progress in other partitions, but not in',
     evidence: waitOf,
@@ -214,21 +233,20 @@ const stalls: Record<Stall, { does: string; evidence(one: Led): string; advice: 
   },
   stuck: {
     does: 'is slow or has stopped at a record of',
-    evidence: waitOf,
-    advice:
-      'If its handler is only slow, commit more often: KafkaJS commits after a whole batch, unless you set autoCommitInterval. Otherwise look for a handler that never returns, a paused partition, or a record that the consumer cannot deserialize. Java’s poll() throws on such a record until you seek behind it.',
+    evidence: batchOf,
+    advice: `${IF_SLOW} Otherwise look for a handler that never returns, a paused partition, or a record that the consumer cannot deserialize. Java’s poll() throws on such a record until you seek behind it.`,
   },
   notCommitting: {
     does: 'fetches, but does not commit',
     evidence: (one) =>
       `${keyOf(one)} ends at ${count(one.at.highWatermark)}, and for ${duration(one.at.stillMs)} or longer, ${committedOf(one)}.${positionOf(one)}`,
     advice:
-      'Commit after handling, or turn automatic commits on. Also look for a handler that never returns, since librdkafka goes on fetching meanwhile.',
+      'Commit after handling, or turn automatic commits on. Also look for a handler that is slow or never returns, since librdkafka goes on fetching meanwhile.',
   },
   notAdvancing: {
-    does: 'gets no further in',
-    evidence: waitOf,
-    advice: 'Look for a handler that never returns, a paused partition, or missing commits.',
+    does: 'is slow or gets no further in',
+    evidence: batchOf,
+    advice: `${IF_SLOW} Otherwise look for a handler that never returns, a paused partition, or missing commits.`,
   },
 }
 
@@ -236,7 +254,12 @@ const stalls: Record<Stall, { does: string; evidence(one: Led): string; advice: 
 const AFTER_MARKER =
   'After an answer with only a transaction marker, Java’s share consumer waits out its poll, so poll with a short timeout.'
 const SHARED_ID =
-  'A member of another group has the same client id and host, so their fetches look alike. Give each consumer its own client id to learn more.'
+  'Another group reads with the same client id, so the brokers cannot tell which of the two fetches.'
+const OWN_ID =
+  'To learn more, give each application its own client id: clientId in KafkaJS, and client.id elsewhere.'
+/** Their users cannot commit, nor turn automatic commits on. */
+const RARE_COMMITS =
+  'Look for a processor or a task that hangs, or for state that is still being restored. Otherwise lower commit.interval.ms in Kafka Streams, or offset.flush.interval.ms in Kafka Connect.'
 
 const ONE_SHORT =
   'If the consumer commits by hand, it must commit the offset of the handled record plus 1.'
@@ -244,11 +267,11 @@ const ONE_SHORT =
 const isOneShort = ({ at, committed, fetch }: Led): boolean =>
   committed === at.highWatermark - 1 && fetch?.offset === at.highWatermark
 
-function adviceFor({ group, notes }: Facts, stall: Stall, partitions: Led[]): string {
+function adviceFor(facts: Facts, stall: Stall, partitions: Led[]): string {
   const { advice } = stalls[stall]
-  if (group?.kind === 'share') return `Check that the consumer polls. ${AFTER_MARKER}`
-  if (partitions.every(isOneShort)) return `${ONE_SHORT} ${advice}`
-  return stall === 'notAdvancing' && notes?.sharesClientId ? `${advice} ${SHARED_ID}` : advice
+  if (facts.group?.kind === 'share') return `Check that the consumer polls. ${AFTER_MARKER}`
+  if (stall === 'notCommitting' && commitsRarely(facts)) return RARE_COMMITS
+  return partitions.every(isOneShort) ? `${ONE_SHORT} ${advice}` : advice
 }
 
 export const stalledMembers: Rule = (facts) => {
@@ -268,7 +291,9 @@ export const stalledMembers: Rule = (facts) => {
   const having = (test: (one: Led) => boolean) =>
     new Set(led.filter(test).flatMap((one) => one.owners))
   const occupied = {
-    moving: having((one) => (one.at.movedAgoMs ?? WORK_MS_MAX) < patienceFor(facts, one)),
+    moving: having(
+      (one) => (one.at.movedAgoMs ?? Number.POSITIVE_INFINITY) < patienceFor(facts, one),
+    ),
     holding: having(
       (one) => hasUnread(one) && !waitsAtEnd(facts, one) && inHandOf(facts, one) !== 0,
     ),
@@ -278,15 +303,16 @@ export const stalledMembers: Rule = (facts) => {
       if (cause === undefined) return []
       const { does, evidence } = stalls[cause]
       const members = [...new Set(partitions.flatMap((one) => ownersOf(facts, one)))]
+      const isHidden = cause === 'notAdvancing' && facts.notes?.sharesClientId
       return {
         cause,
         level: cause === 'notFetching' ? 'stops' : 'warns',
-        title: `${members.length === 1 ? 'A member' : `Each of ${members.length} members`} ${does} ${partitionNames(partitions)}.`,
+        title: `${members.length === 1 ? 'A member' : `Each of ${members.length} members`} ${does} ${partitionNames(partitions)}.${isHidden ? ` ${SHARED_ID}` : ''}`,
         evidence: [
-          ...eachOf(partitions, evidence),
+          ...eachOf(partitions, (one) => evidence(one, facts)),
           `This concerns ${someOf(members.map(memberName))}.`,
         ],
-        advice: adviceFor(facts, cause, partitions),
+        advice: `${adviceFor(facts, cause, partitions)}${isHidden ? ` ${OWN_ID}` : ''}`,
         topic: partitions[0]?.topic,
       }
     },

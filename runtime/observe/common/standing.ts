@@ -51,8 +51,9 @@ export function timeStanding(standings: Standings, looks: Look[], looking: Looki
     const sinceMs = stands ? known.sinceMs : nowMs
     const hasRisen = known !== undefined && next > known.next
     const movedAtMs = hasRisen ? roseAtMs : known?.movedAtMs
-    const hadWaited = hasRisen && known.state !== 'read'
-    const lastWaitMs = hadWaited ? roseAtMs - known.sinceMs : (known?.lastWaitMs ?? 0)
+    // A wait for a transaction or for a new member tells nothing about the speed of the handler.
+    const hadWorked = hasRisen && isSamePhase && !['read', 'unstable'].includes(known.state)
+    const lastWaitMs = Math.max(known?.lastWaitMs ?? 0, hadWorked ? roseAtMs - known.sinceMs : 0)
     partitions.set(key, { next, state, sinceMs, movedAtMs, lastWaitMs, firstEnd })
     const movedAgoMs = movedAtMs === undefined ? null : nowMs - movedAtMs
     return { ...look, stillMs: nowMs - sinceMs, movedAgoMs, lastWaitMs }

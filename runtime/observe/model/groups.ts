@@ -132,7 +132,7 @@ export type LeaderFacts = TopicPartition & {
   stillMs: number
   /** When `next` has last risen; null if nobody has seen that. */
   movedAgoMs: number | null
-  /** For how long records had waited before it rose. */
+  /** The longest time that records have waited before it rose. Older consoles read this name. */
   lastWaitMs: number
   /** The transaction that holds the last stable offset. */
   heldBy: number | null
@@ -210,7 +210,7 @@ export type ReadingAnswer = {
   notedMs: number
   /** It has noted them since its start. */
   isComplete: boolean
-  /** A member of another group has the client id and the host of a member of this one. */
+  /** A member of another group may read the same topics, under the same client id and host. */
   sharesClientId: boolean
 }
 
@@ -227,7 +227,14 @@ export type GroupQuestions = {
   /** Also lets the broker note the fetches of clients for a while. */
   groupReading: {
     /** `stillMs` begins anew when `phase` changes. */
-    input: { group: string; phase: string; clients: ClientName[]; partitions: Position[] }
+    input: {
+      group: string
+      phase: string
+      /** All topics of the group. The console of an older release does not send them. */
+      topics?: string[]
+      clients: ClientName[]
+      partitions: Position[]
+    }
     answer: ReadingAnswer
   }
   /** Null for partitions that have none. It waits for the share coordinators. */

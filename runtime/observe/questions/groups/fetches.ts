@@ -9,7 +9,7 @@ import type { Fetch } from '../../../../transport/schemas/01-fetch.ts'
 import type { Timer } from '../../../../transport/timers.ts'
 import { hostOf } from '../../../client/group-members.ts'
 import { isOwnClient } from '../../common/console-client.ts'
-import type { Journal } from '../../common/journal.ts'
+import { type Journal, unlessRefused } from '../../common/journal.ts'
 import { NAMES_LENGTH_MAX } from '../../common/kept-obstacles.ts'
 import type { Recorder } from '../../common/observed.ts'
 import type { NodeParts } from '../../common/parts.ts'
@@ -21,6 +21,7 @@ import type {
   ReadingAnswer,
 } from '../../model/groups.ts'
 import { keyOf } from '../../model/groups.ts'
+import { rosterOf } from './members.ts'
 
 type Position = {
   offset: number
@@ -58,6 +59,7 @@ const POSITIONS_MAX = 50_000
 /** The default of connections.max.idle.ms. */
 const ENDED_AFTER_MS = 600_000
 const SHARING_KEPT_MS = 30_000
+const COMPARED_GROUPS_MAX = 50
 const READ_COMMITTED = 1
 
 const notedApis = new Set(['Fetch', 'ShareFetch', 'Heartbeat', 'ConsumerGroupHeartbeat'])
@@ -212,6 +214,19 @@ function notesOf(parts: NodeParts): Notes {
 
 const clientKey = ({ clientId, host }: ClientName): string => `${host} ${clientId}`
 
+/** These groups have sent their heartbeats to this broker, so it knows their subscriptions. */
+function mayRead({ broker }: NodeParts, groups: string[], topics: string[] | undefined): boolean {
+  if (broker === undefined || topics === undefined || groups.length > COMPARED_GROUPS_MAX)
+    return groups.length > 0
+  const { host } = broker
+  const wanted = new Set(topics)
+  return groups.some((groupId) => {
+    const group = unlessRefused(() => host.groups.shardFor(groupId))?.groups.get(groupId)
+    if (group === undefined || group.members.size === 0) return true
+    return rosterOf(host, group).members.some((one) => one.topics.some((it) => wanted.has(it)))
+  })
+}
+
 /** The fetches of the group's clients, as far as they concern its partitions. */
 export function fetchesOf(
   parts: NodeParts,
@@ -243,8 +258,9 @@ export function fetchesOf(
     })
     return { clientId, host, positions, ...aged(fetch) }
   })
-  const sharesClientId = own.some(
-    ({ group, atMs }) => group !== null && group !== input.group && since(atMs) < SHARING_KEPT_MS,
+  const others = own.flatMap(({ group, atMs }) =>
+    group !== null && group !== input.group && since(atMs) < SHARING_KEPT_MS ? group : [],
   )
+  const sharesClientId = mayRead(parts, [...new Set(others)], input.topics)
   return { fetches, refusals: [], notedMs: since(sinceMs), isComplete, sharesClientId }
 }

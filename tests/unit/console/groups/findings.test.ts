@@ -20,6 +20,7 @@ import {
   joinStreams,
   LONG_MS,
   longSessions,
+  type Seat,
   seatAt,
   shareMember,
 } from './consumers.ts'
@@ -55,6 +56,18 @@ async function reading(name: string, unread: number, partitions = 1) {
   await member.join()
   await member.commit(0)
   return { seat, member, ...examining(cluster, name) }
+}
+
+/** @returns a step in which time passes, and the new member sends a heartbeat and a fetch */
+async function joinedAt(seat: Seat, offset: number) {
+  const { own, join } = classicMember(seat)
+  await join()
+  const beat = { groupId: seat.group, memberId: own.memberId, generationId: own.generation }
+  return async () => {
+    await passTime()
+    await seat.client.request(Heartbeat, beat)
+    await fetchAt(seat, offset)
+  }
 }
 
 async function transactionOf(transactionalId: string) {
@@ -154,6 +167,26 @@ test('a member works on a large batch, and gets a warning only after minutes', a
   await isHealthy()
 })
 
+test('a member gets twice the time of its slowest batch, also after a quick one', async () => {
+  const { seat, member, diagnosis, finds } = await reading('slowest', 30)
+  async function workFor(looks: number, offset: number) {
+    await fetchAt(seat, offset)
+    const causes = new Set<string>()
+    for (let look = 0; look < looks; look++) {
+      for (const { cause } of (await diagnosis()).findings) causes.add(cause)
+      await passTime()
+    }
+    return [...causes]
+  }
+  assert.equal(await workFor(35, 0), ['stuck'])
+  assert.match(await finds(['stuck']), /has fetched 30 records.*cannot tell.*log of the consumer/s)
+  await member.commit(10)
+  assert.equal(await workFor(1, 10), [])
+  await member.commit(20)
+  assert.equal(await workFor(35, 20), [])
+  assert.match(await finds(['stuck'], passTime), /longest wait that ended with a commit took/)
+})
+
 test('a new group that starts behind older records is told so', async () => {
   await cluster.createTopic('latest')
   await cluster.produce('latest', records(5))
@@ -182,19 +215,26 @@ test('Kafka Streams gets more time to commit', async () => {
     await work()
     assert.equal((await diagnosis()).findings, [])
   }
-  await finds(['notCommitting'], work)
+  assert.match(await finds(['notCommitting'], work), 'commit.interval.ms')
 })
 
 test('the fetches of another group with the same client id prove nothing', async () => {
   const { seat, finds } = await reading('twin', 5)
-  const other = seatAt(cluster, 'twin')
-  async function readInOtherGroup() {
-    await passTime()
-    await other.client.request(Heartbeat, { groupId: 'other', memberId: 'a', generationId: 1 })
-    await fetchAt(other, 5)
-  }
-  assert.match(await finds(['notAdvancing'], readInOtherGroup), /its own client id/)
+  const other = { ...seatAt(cluster, 'twin'), group: 'second-twin' }
+  const readInOtherGroup = await joinedAt(other, 5)
+  assert.match(
+    await finds(['notAdvancing'], readInOtherGroup),
+    /^warns: .* in twin-0\. Another group reads with the same client id, .*\n.*clientId in KafkaJS/s,
+  )
   await finds(['sameOffset'], () => fetchAt(seat, 0).then(() => fetchAt(other, 5)))
+})
+
+test('a group with the same client id and other topics hides nothing', async () => {
+  const { seat, finds } = await reading('namesake', 5)
+  await cluster.createTopic('elsewhere')
+  const other = seatAt(cluster, 'elsewhere', { clientId: 'namesake' })
+  const readInOtherGroup = await joinedAt(other, 0)
+  await finds(['notCommitting'], () => readInOtherGroup().then(() => fetchAt(seat, 5)))
 })
 
 test('a member whose unread records were deleted has nothing to commit', async () => {
