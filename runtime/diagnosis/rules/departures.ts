@@ -121,7 +121,7 @@ const ENDED_OR_BLOCKED =
 /** In the newer groups, the coordinator sets the timeout, and clients send heartbeats in the background. */
 function sessionAdvice({ group }: Facts, { all }: Loop): string {
   if (group !== null && group.kind !== 'classic')
-    return `Its process has ended or was blocked, so read its log. To allow longer pauses, raise ${group.kind}.session.timeout.ms of the group.`
+    return `Its process has ended or was blocked, so read its log. To allow longer pauses, raise ${group.kind}.session.timeout.ms of the group, up to group.${group.kind}.max.session.timeout.ms of the brokers.`
   return all.some(({ wasAlive }) => wasAlive) ? BLOCKED : ENDED_OR_BLOCKED
 }
 

@@ -49,7 +49,7 @@ export const offsetsOutOfRange: Rule = (facts) => {
         `The group has committed ${count(committed ?? 0)}, but ${keyOf(at)} starts at ${count(at.logStart)} and ends at ${count(at.logEnd)}.`,
     ),
     advice:
-      'Reset the offsets. Otherwise auto.offset.reset decides: latest skips all present records, and none makes the consumer fail.',
+      'Stop the consumers, and reset the offsets. Otherwise auto.offset.reset decides: latest skips all present records, and none makes the consumer fail.',
     topic: outside[0]?.topic,
   }
 }
@@ -109,7 +109,7 @@ export const repeatedRecords: Rule = (facts) => {
       cause: 'tooLarge',
       title: `A consumer fetches ${place} again and again, where a batch of ${bytes(oversizedBytes)} exceeds its limit.`,
       advice:
-        'Raise receive.message.max.bytes, fetch.max.bytes and max.partition.fetch.bytes of the consumer above that size.',
+        'Raise receive.message.max.bytes, fetch.max.bytes and max.partition.fetch.bytes of the consumer above that size. librdkafka starts only if the first exceeds the second by 512 bytes or more.',
     }
   }
   return {

@@ -446,7 +446,7 @@ const ofJava: Stall[] = [
     cause: 'outOfRange',
     level: 'stops',
     says: /committed offset of out-of-range-0 is out of range/,
-    advises: /Reset the offsets/,
+    advises: /Stop the consumers, and reset the offsets/,
     byProtocol: 'outOfRange',
   },
   {
