@@ -14,7 +14,8 @@ import { skipUnless } from '../support/peers.ts'
 import { inProcess } from '../unit/cli/support/in-process.ts'
 import { healthy } from './stalls/healthy.ts'
 import { type Healthy, openScene, type Stage, type Stall } from './stalls/scene.ts'
-import { stalls } from './stalls/stalled.ts'
+import { stallsOfJava } from './stalls/stalled-java.ts'
+import { stallsOfNode } from './stalls/stalled-node.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('stalls')
@@ -164,7 +165,11 @@ async function playHealthy({ name, play, shows }: Healthy, stage: Stage): Promis
 const words = process.env['SITUATIONS']?.split(',') ?? ['']
 const situations = [
   ...healthy.map((one) => ({ ...one, kind: 'healthy', run: playHealthy.bind(null, one) })),
-  ...stalls.map((one) => ({ ...one, kind: one.cause, run: playStall.bind(null, one) })),
+  ...[...stallsOfNode, ...stallsOfJava].map((one) => ({
+    ...one,
+    kind: one.cause,
+    run: playStall.bind(null, one),
+  })),
 ].filter(({ name }) => words.some((word) => name.includes(word)))
 
 if (skipUnless('javac', 'java-clients', 'confluent-node', 'node24', 'platformatic-kafka')) {

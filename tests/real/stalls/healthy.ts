@@ -1,7 +1,7 @@
 /** Consumers that are slow, idle or restarted, but healthy. The diagnosis must find nothing. */
 import { sleep } from '../../support/hang.ts'
 import { type ClientKind, type Consumer, FLOW, type Healthy, type Stage } from './scene.ts'
-import { newProtocol, reading } from './stalled.ts'
+import { newProtocol, reading } from './steps.ts'
 
 const following =
   (client: ClientKind, consumer: Consumer = {}) =>
