@@ -1,5 +1,6 @@
 /** Tables for people: columns with plain padding, numbers to the right. */
 import pc from 'picocolors'
+import { counted as inWords } from '../../runtime/observe/model/words.ts'
 import { printable } from '../../runtime/system/printable.ts'
 
 type Cell = string | number | null
@@ -33,6 +34,5 @@ export function tableOf<T>(items: readonly T[], columns: Record<string, (item: T
 /** Each text stays one line, whatever a user or a broker has put into it. */
 export const lines = (texts: readonly string[]): string => texts.map(printable).join('\n')
 
-/** `1 record`, `2 records`. */
-export const counted = (count: number, noun: string): string =>
-  `${count} ${noun}${count === 1 ? '' : 's'}`
+/** Commands write numbers without separators, because scripts read them: `wrote 1000 records`. */
+export const counted = (value: number, noun: string): string => inWords(value, noun, String)

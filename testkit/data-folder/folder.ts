@@ -8,6 +8,7 @@ import type { MetadataImage, PartitionState } from '../../actors/metadata/image.
 import type { Voter } from '../../actors/quorum/types.ts'
 import type { Client } from '../../runtime/client/client.ts'
 import { check } from '../../runtime/client/failures.ts'
+import { counted } from '../../runtime/observe/model/words.ts'
 import { META_PROPERTIES } from '../../runtime/storage/files/meta-properties.ts'
 import { removeFile } from '../../runtime/storage/files/small-files.ts'
 import { rewriteLostVotes } from '../../runtime/storage/quorum/lost-votes.ts'
@@ -107,7 +108,7 @@ export function noteLoss(
 }
 
 function checkLayout(folder: string, held: Layout, layout: Layout): void {
-  if (described(held) === described(layout)) return
+  if (held.brokers === layout.brokers && held.controllers === layout.controllers) return
   throw new UserError(
     `${folder} holds a cluster of ${described(held)}, not ${described(layout)}; start it with --brokers ${held.brokers} --controllers ${held.controllers}, choose another folder (--data DIR), or keep nothing (--ephemeral)`,
   )
@@ -159,10 +160,8 @@ export async function electSurvivors(
   return true
 }
 
-const several = (count: number, what: string): string => `${count} ${what}${count === 1 ? '' : 's'}`
-
-/** For messages. */
+/** For messages. Plain digits spare each start the cost of a number format. */
 export const described = ({ brokers, controllers }: Layout): string =>
   controllers === 0
-    ? several(brokers, 'combined node')
-    : `${several(controllers, 'controller')} and ${several(brokers, 'broker')}`
+    ? counted(brokers, 'combined node', String)
+    : `${counted(controllers, 'controller', String)} and ${counted(brokers, 'broker', String)}`

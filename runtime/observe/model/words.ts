@@ -15,8 +15,8 @@ const wholeNumbers = onFirstUse(() => new Intl.NumberFormat('en-US', { maximumFr
 export const count = (value: number): string => wholeNumbers().format(value)
 
 /** @example '1 topic', '3 topics' */
-export const counted = (value: number, noun: string): string =>
-  `${count(value)} ${noun}${value === 1 ? '' : 's'}`
+export const counted = (value: number, noun: string, digitsOf = count): string =>
+  `${digitsOf(value)} ${noun}${value === 1 ? '' : 's'}`
 
 const short = (value: number): string => String(Number(value.toFixed(value < 10 ? 1 : 0)))
 
