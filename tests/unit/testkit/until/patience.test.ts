@@ -41,7 +41,7 @@ test('the environment sets the limit of waits that have none', async () => {
       rejects(startCluster(), /SAMSA_WAIT_TIMEOUT_MS.*milliseconds from 1/),
     )
   }
-  process.env['SAMSA_WAIT_TIMEOUT_MS'] = before
+  process.env['SAMSA_WAIT_TIMEOUT_MS'] = before ?? ''
   await Promise.all(waits)
 })
 
