@@ -20,6 +20,7 @@ export type DecodedParts = Record<Part, Decoded | undefined>
 
 const ID_END = 5
 const GUID_END = 17
+const LONG_BYTES = 8
 export const schemaHeaderNames = { key: '__key_schema_id', value: '__value_schema_id' } as const
 
 /** Ids count from 1. Small numbers of eight bytes, which are common keys, begin like the id 0. */
@@ -46,6 +47,10 @@ export function framed(record: Parts, part: Part): ReturnType<typeof idIn> {
   // The indexes of a Protobuf message follow the id, also in a header.
   return named ? { ...named, payload: Buffer.concat([named.payload, bytes]) } : idIn(bytes)
 }
+
+/** A Long from 2^24 on begins like a schema id, and its last bytes may even fit that schema. */
+export const mayBeLong = (record: Parts, part: Part): boolean =>
+  record[part]?.length === LONG_BYTES && record.headers[schemaHeaderNames[part]] === undefined
 
 export const looksEncoded = (record: Parts): boolean =>
   framed(record, 'value') !== undefined || framed(record, 'key') !== undefined

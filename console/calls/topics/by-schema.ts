@@ -5,10 +5,11 @@ import { RegistryError, registryClient } from '../../../runtime/client/schemas/r
 import {
   type Decoded,
   framed,
+  mayBeLong,
   type Part,
   type Parts,
+  parts,
   type SchemaId,
-  schemaHeaderNames,
 } from '../../../runtime/client/wire-format.ts'
 import type { AskRegistry } from '../../../runtime/schemas/common/rest.ts'
 import type { BySchema, Decoders, SchemaMark } from '../../model/records.ts'
@@ -17,7 +18,6 @@ import { formatOf } from '../../model/schemas.ts'
 type Origin = Omit<SchemaMark, 'format'>
 
 const ORIGINS_MAX = 1_000
-const LONG_BYTES = 8
 
 /** Makes a decoder for one slice of a search. It remembers schemas, which other users may not see. */
 export function schemaDecoder(ask: AskRegistry, clock: Clock, topic: string) {
@@ -53,21 +53,13 @@ export function schemaDecoder(ask: AskRegistry, clock: Clock, topic: string) {
     return { mark, json: written ?? JSON.stringify(found.json) }
   }
 
-  /**
-   * A Long from 2^24 on begins like a schema id, and its last bytes may even fit that schema.
-   * So eight bytes count only if they fit a schema of the topic's own subject.
-   */
-  function isLong(record: Parts, part: Part, found: BySchema[Part]): boolean {
-    if (record[part]?.length !== LONG_BYTES || record.headers[schemaHeaderNames[part]]) return false
-    // A subject may begin with its context, as in `:staging:orders-key`.
-    return found?.mark?.place?.subject.split(':').at(-1) !== `${topic}-${part}`
-  }
-
   return async (record: Parts, decoders: Decoders): Promise<BySchema> => {
-    const decoded = await decode(topic, record)
+    const encoded = parts.filter((part) => decoders[part] !== 'auto')
+    const decoded = await decode(topic, record, encoded)
     async function of(part: Part): Promise<BySchema[Part]> {
-      const found = await marked(record, part, decoded[part])
-      return decoders[part] === 'auto' && isLong(record, part, found) ? undefined : found
+      // The page can show a number, also if the user has no rights in the registry.
+      const isLong = decoded[part]?.error && !encoded.includes(part) && mayBeLong(record, part)
+      return isLong ? undefined : marked(record, part, decoded[part])
     }
     return { key: await of('key'), value: await of('value') }
   }

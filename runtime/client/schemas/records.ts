@@ -23,8 +23,10 @@ export async function addDecoded(
   for (const [index, record] of records.entries()) {
     if (index % RECORDS_PER_TURN === RECORDS_PER_TURN - 1) await nextTurn()
     if (!looksEncoded(record)) continue
+    const decoded = await decode(topic, record)
+    if (decoded.key === undefined && decoded.value === undefined) continue
     // It is not enumerable, so that the record can be compared and written again as before.
-    Object.defineProperty(record, 'decoded', { value: await decode(topic, record) })
+    Object.defineProperty(record, 'decoded', { value: decoded })
   }
 }
 

@@ -124,6 +124,32 @@ test('a Long is not taken for a schema id, unless the topic has that schema', as
   assert.is((await found('orders')).at(-1)?.key?.text, '"ab"')
 })
 
+test('the console and the test kit agree on which eight bytes are a Long', async () => {
+  const key = await encoded('orders-key', '"ab"')
+  const value = await encoded('orders-value', '{"id":1,"item":"a"}')
+  const time = Buffer.from('0000018bcfe56800', 'hex')
+  assert.equal([key.length, value.length], [8, 8])
+  await cluster.createTopic('mixed', { partitions: 1 })
+  // The last record is a copy from the topic orders, as in a queue of dead letters.
+  await cluster.produce('mixed', [
+    { key, value: 'text' },
+    { key: time, value },
+    { key, value },
+  ])
+  const records = await cluster.records('mixed')
+  assert.is(records[0]?.decoded, undefined)
+  assert.equal([records[1]?.decoded?.key, records[1]?.json()], [undefined, { id: 1, item: 'a' }])
+  assert.is(records[2]?.decoded?.key?.json, 'ab')
+  assert.equal(
+    (await found('mixed')).map((record) => `${record.key?.text} ${record.value?.text}`),
+    [
+      `${key.readBigInt64BE()} text`,
+      '1700000000000 {"id":1,"item":"a"}',
+      '"ab" {"id":1,"item":"a"}',
+    ],
+  )
+})
+
 test('JSON keeps its long numbers, and wrong JSON is refused with its field', async () => {
   for (const cents of [LONG, `"${LONG}"`]) {
     await cluster.produce('prices', [

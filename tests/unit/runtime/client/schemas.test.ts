@@ -37,7 +37,7 @@ function known(answers: Record<string, unknown>) {
   const decode = decoder(registry, { monotonic: () => state.now })
   const decodeValue = async (value: Buffer, headers = {}) =>
     (await decode('t', { key: null, value, headers })).value
-  return { state, decodeValue }
+  return { state, decode, decodeValue }
 }
 
 const seven = Buffer.from([14])
@@ -96,6 +96,31 @@ test('a schema is fetched once, and bytes that only look like the wire format st
     assert.is(await decodeValue(Buffer.from([0, 0, 0, 1])), undefined)
   }
   assert.is(state.asked.length, 3)
+})
+
+test('eight bytes are a key of a schema, unless it belongs to other topics', async () => {
+  const subjects = [['u-key', ':.eu:t-key'], ['com.example.Id'], [], ['u-key'], ['t-value']]
+  const { state, decode } = known(
+    Object.fromEntries(
+      subjects.flatMap((names, at) => [
+        [`/schemas/ids/${at + 1}?subject=t-key`, { schema: '"string"' }],
+        [
+          `/schemas/ids/${at + 1}/versions?subject=t-key`,
+          names.map((subject) => ({ subject, version: 1 })),
+        ],
+      ]),
+    ),
+  )
+  const eight = (id: number) => withId(id, Buffer.from('\x04ab'))
+  const keyOf = async (id: number) =>
+    (await decode('t', { key: eight(id), value: null, headers: {} })).key
+  for (const id of [1, 2, 3]) assert.is((await keyOf(id))?.json, 'ab')
+  for (const id of [4, 5, 6]) assert.is(await keyOf(id), undefined)
+  state.asked.length = 0
+  await keyOf(4)
+  assert.equal(state.asked, [])
+  state.isDown = true
+  assert.is((await keyOf(7))?.error, 'it is down')
 })
 
 test('a registry that is down is asked again later, but not for each record', async () => {
