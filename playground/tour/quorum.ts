@@ -23,10 +23,10 @@ export const metadataLog: Lesson = function* (run) {
   yield show('quorum', 'metadata')
   yield* pass(run, 3_000)
   yield say(
-    'These three Kafka nodes run in your browser, and each is both a controller and a broker.',
+    'These three Kafka nodes run in your browser with Samsa’s code, and each is both a controller and a broker.',
   )
   yield say(
-    `All that the cluster knows of itself is in the metadata log, and only its leader, node ${controller}, appends to it.`,
+    `The metadata log holds the cluster’s brokers, topics and configurations, and only its leader, node ${controller}, writes new records.`,
     'Create a topic',
   )
   const before = end()
@@ -40,12 +40,12 @@ export const metadataLog: Lesson = function* (run) {
     return (node(controller)?.quorum.highWatermark() ?? 0) >= appended
   })
   yield say(
-    'Two of three nodes have the records, so they are committed and survive the loss of any node.',
+    'Two of three nodes have the records, so they are committed and survive the loss of any one node.',
   )
   yield watch('The next fetches tell the followers that the records are committed.', SLOWLY, () =>
     NODES.every((id) => node(id)?.loader.image().topicByName(TOPIC)),
   )
-  return `Each node has replayed the same records in the same order, so all three agree on ${TOPIC}, and a node that was away only has to fetch what it missed.`
+  return `Each node has replayed the same records in the same order, so all three agree on ${TOPIC}, and a node that was away only has to fetch what it missed, or a snapshot.`
 }
 
 export const election: Lesson = function* (run) {
@@ -67,8 +67,10 @@ export const election: Lesson = function* (run) {
   yield say(
     `Node ${nodeThatIs(run, 'prospective')} has given up on its leader, and asks for pre-votes to learn whether it could win.`,
   )
-  yield watch('A voter grants a pre-vote only if it has lost the leader, too.', SLOWLY, () =>
-    nodeThatIs(run, 'candidate'),
+  yield watch(
+    'A voter grants a pre-vote only if it has lost the leader, too, and its own log is not ahead.',
+    SLOWLY,
+    () => nodeThatIs(run, 'candidate'),
   )
   const candidate = nodeThatIs(run, 'candidate')
   yield say(
@@ -118,7 +120,9 @@ export const standby: Lesson = function* (run) {
     activeController(run),
   )
   const tookMs = run.nowMs() - electedAtMs
-  yield say(`Node ${next} is the active controller ${duration(tookMs)} after its election.`)
+  yield say(
+    `Node ${next} is the active controller ${duration(tookMs)} after its election, although the playground delays each message.`,
+  )
   yield watch(
     `It moves the partitions of node ${first} once Samsa’s own probes find that node dead; Kafka would wait 9 s for its heartbeats.`,
     SLOWLY,
@@ -126,7 +130,7 @@ export const standby: Lesson = function* (run) {
       return node(next)?.loader.image().brokers().get(first)?.fenced
     },
   )
-  return `The PartitionChange records at the end of the log are the first decisions of node ${next}, and they leave no partition with node ${first} as its leader.`
+  return `With the last records of the log, node ${next} has fenced broker ${first} and left no partition with it as the leader.`
 }
 
 export const fencing: Lesson = function* (run) {
@@ -156,5 +160,5 @@ export const fencing: Lesson = function* (run) {
     0.25,
     () => !isFenced(),
   )
-  return `Broker ${broker} is unfenced by another record in the log, and ${TOPIC}-0 stays with broker ${leader()} until a preferred election.`
+  return `Broker ${broker} is unfenced by another record in the log, and ${TOPIC}-0 stays with broker ${leader()} until a preferred election, which Kafka runs every 5 minutes and the playground never.`
 }

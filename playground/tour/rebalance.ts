@@ -37,11 +37,13 @@ export const rebalance: Lesson = function* (run) {
     isIn('preparingRebalance'),
   )
   yield say('The coordinator holds the answer back until all members have joined again.')
-  yield watch('Consumer-2 learns of the rebalance from its next heartbeat.', 0.25, () =>
-    isIn('completingRebalance'),
+  yield watch(
+    'Consumer-2 learns of the rebalance from its next heartbeat (every second here, and every 3 s by default).',
+    0.25,
+    () => isIn('completingRebalance'),
   )
   yield say(
-    'Both have joined, and one of them now assigns the partitions and sends the result with SyncGroup.',
+    'Both have joined, and the one that leads the group now assigns the partitions and sends the result with SyncGroup.',
   )
   yield watch(
     'The coordinator stores the assignment, and hands it out.',

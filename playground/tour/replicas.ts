@@ -50,7 +50,7 @@ export const shrinkingIsr: Lesson = function* (run) {
     () => producer(run, 1).trouble,
   )
   yield say(
-    `Node ${follower} is in the ISR but cannot fetch, so the high watermark stands still and the producer waits.`,
+    `Node ${follower} is in the ISR but cannot fetch, so the high watermark stands still and the producer gets no acknowledgement.`,
   )
   yield watch(
     `The leader gives node ${follower} 30 s to catch up (replica.lag.time.max.ms), and looks every 15 s.`,
@@ -64,7 +64,7 @@ export const shrinkingIsr: Lesson = function* (run) {
     return isr().length === 2 && at(leader)?.highWatermark === end(leader)
   })
   yield say(
-    `The ISR is now ${listed(isr())}, which is enough for min.insync.replicas=2, so the high watermark moves on.`,
+    `The ISR is now ${listed(isr())}, which is enough for this cluster’s min.insync.replicas=2, so the high watermark moves on.`,
     'Mend the link',
   )
   yield act({ do: 'mend', node: leader, other: follower })
@@ -130,7 +130,7 @@ export const zombie: Lesson = function* (run) {
     0.25,
     () => isr().length === 3 && at(old)?.highWatermark === 2,
   )
-  return 'All three logs are the same again, and record 1.2, which only the zombie had, is gone.'
+  return 'All three logs are the same again, and record 1.2, which only the zombie had, is gone although it was acknowledged with acks=1.'
 }
 
 export const acks: Lesson = function* (run) {
@@ -156,7 +156,7 @@ export const acks: Lesson = function* (run) {
   )
   const leader = successorOf(old) ?? 0
   yield say(
-    `Producer-2 got errors, so it has repeated its records at the new leader, node ${leader}, while producer-1 has noticed nothing.`,
+    `The requests of producer-2 timed out (after 2 s here, and 30 s by default), so it has repeated its records at the new leader, node ${leader}, while producer-1 has noticed nothing.`,
     `Reconnect node ${old}`,
   )
   yield act({ do: 'reconnect', node: old })
