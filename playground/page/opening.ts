@@ -25,19 +25,32 @@ export const openQuery = computed(() =>
   Object.fromEntries(new URLSearchParams(openAddress.value.split('?')[1])),
 )
 
+/** The addresses of the other tabs do not name the run, so the browser keeps it for a reload. */
+const STORED = 'samsa-playground-opened'
+
+function withStorage<T>(use: (storage: Storage) => T): T | undefined {
+  try {
+    return use(sessionStorage)
+  } catch {
+    return undefined // the browser allows this page no storage
+  }
+}
+
 function openIfNew(query: URLSearchParams): void {
   const opening = openingIn(query)
   const address = href(['play'], Object.fromEntries(query))
   // The way back from another tab must not begin the run again.
   if (opening === undefined || address === openAddress.peek()) return
   openAddress.value = address
+  withStorage((storage) => storage.setItem(STORED, String(query)))
   send({ type: 'open', opening })
 }
 
 /** Opens what the address names, now and whenever it changes. */
 export function followAddress(): void {
-  const first = route.peek().query
-  openIfNew(openingIn(first) ? first : FIRST_LESSON)
+  const { path: shown, query: given } = route.peek()
+  const stored = shown.length > 0 && withStorage((storage) => storage.getItem(STORED))
+  openIfNew([given, new URLSearchParams(stored || '')].find(openingIn) ?? FIRST_LESSON)
   addEventListener('hashchange', () => {
     const { path, query } = route.peek()
     if (path.length === 0) openIfNew(FIRST_LESSON)

@@ -125,6 +125,14 @@ test('the time stands still in a hidden tab, and goes on afterwards', async () =
   await until(async () => (await timeShown()) !== stoppedAt, 'the time goes on')
 })
 
+test('a reload on another tab opens the same run', async () => {
+  await page.goto(`${address}#/play?lesson=4`)
+  await button(/^Freeze node \d$/).waitFor()
+  await page.getByRole('link', { name: 'Timeline', exact: true }).click()
+  await page.reload()
+  assert.match(await page.getByText(/^Lesson \d of/).innerText(), 'Lesson 4')
+})
+
 test('a run under Node replays in the browser, byte for byte', async () => {
   await page.goto(`${address}#/play?run=${textOf((await visitAtRandom(3, 12)).script())}`)
   await replayToEnd()
