@@ -5,8 +5,18 @@
  * Ids and names also occur within sentences and errors, so pages do not wrap them one by one:
  * a hook of Preact hands every text that needs it to `UserText`. Spaces at the ends are marked if the
  * text is the only child of its element. Lines stay in `pre` and in the classes `fields` and `lines`.
+ * A text field cannot mark characters, so the same hook lets a note below it show them.
  */
-import { type ComponentChildren, Fragment, options, type VNode } from 'preact'
+import {
+  type ComponentChildren,
+  Fragment,
+  h,
+  options,
+  type Ref,
+  type RefObject,
+  type VNode,
+} from 'preact'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { printable } from '../../../runtime/system/printable.ts'
 import './user-text.css'
 
@@ -31,10 +41,6 @@ const joined = (pieces: string[]): string =>
 /** For the places that take no elements, such as an option or the title of the window. */
 export const visible = (text: string): string =>
   joined(text.split(hiddenInLine)).replace(/ (?= )/g, '\u00a0')
-
-/** An input cannot mark these characters, so a form shows such a text a second time. */
-export const hasHiddenCharacter = (text: string): boolean =>
-  hiddenInBlock.test(text.replaceAll('\r\n', '\n'))
 
 /** `whole`: the spaces at its ends are marked. `block`: it keeps its lines and tabs. */
 type Place = 'whole' | 'part' | 'block'
@@ -75,7 +81,67 @@ function mapped(children: ComponentChildren, show: Show): ComponentChildren {
 const takesOnlyText = new Set(['option', 'title', 'text', 'tspan'])
 const keepingLines = (text: string): string => joined(text.split(hiddenInBlock))
 
-type Props = { children?: ComponentChildren; class?: unknown; title?: unknown }
+type Props = {
+  children?: ComponentChildren
+  class?: unknown
+  title?: unknown
+  type?: unknown
+  value?: unknown
+}
+type FieldElement = HTMLInputElement | HTMLTextAreaElement
+
+const EXCERPT_MAX = 300
+const EXCERPT_LEAD = 40
+
+/** The text around the first hidden character, or '' if it has none. */
+function excerptOf(text: string, hasLines: boolean): string {
+  const whole = hasLines ? text.replaceAll('\r\n', '\n') : text
+  const first = whole.search(hasLines ? hiddenInBlock : hiddenInLine)
+  if (first < 0) return ''
+  const from = Math.max(0, Math.min(first - EXCERPT_LEAD, whole.length - EXCERPT_MAX))
+  const to = from + EXCERPT_MAX
+  return `${from > 0 ? '…' : ''}${whole.slice(from, to)}${to < whole.length ? '…' : ''}`
+}
+
+/** @param value what the page gave to the field. An input drops the line breaks of it. */
+function HiddenNote({ field, value }: { field: RefObject<FieldElement | null>; value: unknown }) {
+  const [excerpt, setExcerpt] = useState('')
+  useLayoutEffect(() => {
+    const element = field.current
+    if (element === null) return undefined
+    const show = (text: string) => setExcerpt(excerptOf(text, element.type === 'textarea'))
+    const onInput = () => show(element.value)
+    show(typeof value === 'string' ? value : element.value)
+    element.addEventListener('input', onInput)
+    return () => element.removeEventListener('input', onInput)
+  })
+  return excerpt ? (
+    <small class="muted hidden-note" role="status">
+      With its hidden characters: <code>{excerpt}</code>
+    </small>
+  ) : null
+}
+
+type TextFieldProps = { tag: string; given: Props; outer: Ref<FieldElement> | undefined }
+
+/** True while `TextField` makes its own element, which the hook must not wrap again. */
+let isWrapping = false
+
+function TextField({ tag, given, outer }: TextFieldProps) {
+  const field = useRef<FieldElement>(null)
+  function ref(element: FieldElement | null): void {
+    field.current = element
+    if (typeof outer === 'function') outer(element)
+    else if (outer) outer.current = element
+  }
+  isWrapping = true
+  const element = h(tag, { ...given, ref })
+  isWrapping = false
+  return [element, <HiddenNote field={field} value={given.value} />]
+}
+
+const isTextField = (tag: unknown, { type = 'text' }: Props): boolean =>
+  tag === 'textarea' || (tag === 'input' && (type === 'text' || type === 'search'))
 
 function protect(type: unknown, props: Props): void {
   const { children, title } = props
@@ -99,6 +165,9 @@ options.vnode = (vnode: VNode<Props>) => {
   const { type, props } = vnode
   // Preact also reports each text, and so those that a component returns without an element.
   if (typeof props === 'string') Object.assign(vnode, { props: keepingLines(props) })
-  else if (typeof type === 'string' || type === Fragment) protect(type, props)
+  else if (isTextField(type, props) && !isWrapping) {
+    const wrapped = { tag: type, given: props, outer: vnode.ref }
+    Object.assign(vnode, { type: TextField, props: wrapped, ref: undefined })
+  } else if (typeof type === 'string' || type === Fragment) protect(type, props)
   next?.(vnode)
 }

@@ -120,6 +120,19 @@ test("users' text shows its spaces and its hidden characters, on every page", as
   assert.is(await page.locator('tbody .user-space').count(), 1, 'only the key ends in a space')
   const value = await page.getByRole('figure', { name: 'Value' }).innerText()
   assert.is(value, '{\n  "a": "x\\u202ey"\n}')
+  await press(page, 'Send again')
+  const notes = page.getByRole('dialog').getByText('With its hidden characters')
+  await until(async () => (await notes.count()) === 4, 'key, value, header and its name are marked')
+  await assertAccessible(page)
+  await press(page, 'Send')
+  await page.getByText('The record is in odd').waitFor()
+  const [first, again] = await cluster.records('odd')
+  assert.equal(
+    [again?.key, again?.value, again?.headers],
+    [first?.key, first?.value, first?.headers],
+  )
+  await page.getByLabel('Topic', { exact: true }).fill(`${'a'.repeat(400)}\u2066b`)
+  await notes.getByText('a\\u2066b').waitFor()
   for (const path of ['topics/odd/groups', `groups/${encodeURIComponent(odd)}`, 'requests']) {
     await page.goto(`${cluster.consoleUrl}/#/${path}`)
     await page.reload()

@@ -6,7 +6,6 @@ import { href } from '../../../common/route.ts'
 import { call } from '../../../common/source.ts'
 import { useAction, useCall } from '../../../common/use-call.ts'
 import { Button, Dialog, Field, Notice } from '../../../components/parts.tsx'
-import { hasHiddenCharacter } from '../../../components/user-text.tsx'
 import { keyOf } from '../common/address.ts'
 import { type Draft, draftOf } from '../common/content.ts'
 import { layoutOf } from '../common/layout.ts'
@@ -15,8 +14,6 @@ import { draftLikePart, EncodingInputs, encoded } from './encoding.tsx'
 
 type Header = { name: string; value: Draft }
 type RecordDraft = { key: Draft; value: Draft; headers: Header[] }
-
-const HIDDEN_SHOWN = 300
 
 const emptyText: Draft = { form: 'text', text: '' }
 
@@ -74,12 +71,6 @@ function DraftInput({
         ]}
         onChange={(form) => onChange({ ...draft, form, unedited: null })}
       />
-      {!isNull && hasHiddenCharacter(draft.text) && (
-        <p class="muted topics-origin">
-          With its hidden characters: <code>{draft.text.slice(0, HIDDEN_SHOWN)}</code>
-          {draft.text.length > HIDDEN_SHOWN && '…'}
-        </p>
-      )}
     </div>
   )
 }
