@@ -24,7 +24,7 @@ const kafkaStates: [inChart: RegExp, state: string][] = [
   [/^NotReady/, 'NotReady'],
 ]
 
-export function stateAfter({ to }: Transition): string {
+export function stateAfter({ to }: Pick<Transition, 'to'>): string {
   const name = stateName(to)
   return kafkaStates.find(([inChart]) => inChart.test(name))?.[1] ?? name
 }

@@ -85,9 +85,16 @@ export type MarkEvent = {
   text: string
 }
 
-/** Only a trace has these two kinds. A running node is asked for them instead. */
+/** Only a trace has these three kinds. A running node is asked for them instead. */
 type MetadataEvent = { kind: 'metadata'; record: LogRecord }
 type PassageEvent = { kind: 'passage'; passage: Passage }
+/** The groups that the coordinators hold. A group without members has no transitions that tell of it. */
+export type GroupsEvent = {
+  kind: 'groups'
+  groups: { group: string; chart: string; node: number; state: StateValue }[]
+  /** Each partition of `__consumer_offsets` has a coordinator, so there are no other groups. */
+  isWhole: boolean
+}
 
 export type EventBody =
   | TransitionEvent
@@ -96,6 +103,7 @@ export type EventBody =
   | MarkEvent
   | MetadataEvent
   | PassageEvent
+  | GroupsEvent
 export type EventKind = EventBody['kind']
 
 /** The `node` of a mark that concerns the whole cluster. */

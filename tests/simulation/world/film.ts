@@ -5,6 +5,7 @@
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { History } from '../../../runtime/observe/common/history.ts'
 import type { NodeParts } from '../../../runtime/observe/common/parts.ts'
+import { WHOLE_CLUSTER } from '../../../runtime/observe/model/events.ts'
 import { isMilestone } from '../../../runtime/observe/model/milestones.ts'
 import {
   type ClusterNodeStatus,
@@ -24,6 +25,7 @@ import { statusOf } from '../../../runtime/observe/questions/status.ts'
 import type { Timer } from '../../../transport/timers.ts'
 import { Violation } from '../checkers/violation.ts'
 import type { SimCluster, SimNode } from './cluster.ts'
+import { heldGroups } from './held-groups.ts'
 import { recordMetadata } from './record-metadata.ts'
 import { recordPassages } from './record-passages.ts'
 import { type Scheduler, wallStartMs } from './scheduler.ts'
@@ -139,6 +141,9 @@ export function createFilm(seed: number, { scheduler, cluster, tell }: Ports): F
     if (isDue) {
       last.dueMs = (Math.floor(scheduler.now() / statusEveryMs) + 1) * statusEveryMs
       for (const { id, parts } of cluster.nodes) if (parts) observers.get(id)?.watch()
+      const groups = heldGroups(cluster.nodes.flatMap(({ parts }) => parts ?? []))
+      const event = { ...groups, node: WHOLE_CLUSTER, timeMs: clock.now() }
+      tell('observed', { event } satisfies ObservedLine)
     }
     // Reading all statuses after each step would take longer than the history itself.
     const nodes = cluster.nodes.map((node) => [

@@ -55,7 +55,7 @@ function describe(what: string, fields: Fields): [who: string, words: string] {
     }
     case 'observed': {
       const { node, kind, timeMs: _, ...more } = fields['event'] as Fields
-      return [whoOf(node), `observed ${kind} ${others(more)}`]
+      return [kind === 'groups' ? 'world' : whoOf(node), `observed ${kind} ${others(more)}`]
     }
     case 'status':
       return [

@@ -2,6 +2,7 @@
 
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { groupAnswers } from '../../../console/page/replay/answers/groups.ts'
 import { momentOf } from '../../../console/page/replay/common/trace.ts'
 import { type Limits, readTrace } from '../../../console/page/replay/read.ts'
 import { rejects } from '../../support/rejects.ts'
@@ -93,6 +94,27 @@ test('a wrong file gets a reason and advice', async () => {
   await refused('x'.repeat(300), /lines are too long/)
   await refused(`${lines[0]}\n`, /ends before the first node starts/)
   await refused(`${lines[0]}\n{"ms":1,"what":"status"}\n${lines[1]}\n`, /line 2 is damaged/)
+})
+
+test('an idle group outlasts the failover of its coordinator, until it is deleted', async () => {
+  const held = (ms: number, isWhole: boolean, ...nodes: number[]) => {
+    const groups = nodes.map((node) => ({ group: 'idle', chart: 'group', node, state: 'empty' }))
+    const event = { kind: 'groups', node: -1, timeMs: START_MS + ms, groups, isWhole }
+    return { ms, what: 'observed', event }
+  }
+  const all = [first, status(0), held(1, true, 1), held(2, false), held(3, true, 2), held(4, true)]
+  const downgrade = [
+    { ms: 5, ...chart, on: 'xstate.init', from: null, to: 'stable' },
+    { ms: 5, ...chart, chart: 'consumerGroup', on: 'allClassic', from: 'Stable', to: 'Dead' },
+  ]
+  const trace = await read([...all, ...downgrade].map((line) => JSON.stringify(line)).join('\n'))
+  const coordinatorAt = (ms: number, group = 'idle') =>
+    groupAnswers.groupDiagnosis?.(momentOf(trace, START_MS + ms), { group }).coordinator
+  assert.equal(
+    [1, 2, 3, 4].map((ms) => coordinatorAt(ms)),
+    [1, 1, 2, null],
+  )
+  assert.is(coordinatorAt(5, chart.entity.groupId), 1, 'a group that became classic stays')
 })
 
 test.run()

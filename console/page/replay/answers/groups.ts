@@ -1,4 +1,6 @@
-/** The groups of a trace, as far as the transitions of their charts tell. A trace has no offsets. */
+/** The groups of a trace, as far as their transitions and their coordinators tell. A trace has no offsets. */
+import { grouped } from '../../../../actors/common/lists.ts'
+import type { GroupsEvent } from '../../../../runtime/observe/model/events.ts'
 import {
   type GroupDetail,
   type GroupMember,
@@ -33,30 +35,60 @@ function noteMember({ members }: Replayed, { entity, to }: Transition): void {
   else members.set(memberId, stateName(to))
 }
 
-function groupsAt(moment: Moment): Map<string, Replayed> {
-  const groups = new Map<string, Replayed>()
-  for (const transition of moment.all('transition')) {
-    const { chart, entity, event, node } = transition
-    const group = String(entity['groupId'])
-    const known = groups.get(group)
-    if (chart === 'consumerMember' && known !== undefined) noteMember(known, transition)
-    const type = kindOfChart.get(chart)
-    // A former coordinator may let the group go after the next one has loaded it.
-    const isHandedOver = event.type === 'unloaded' || event.type === 'stopped'
-    if (type === undefined || isHandedOver || transition.status === 'stopped') continue
-    const state = stateAfter(transition)
-    const before = known?.type === type ? known : undefined
-    const isEmpty = state === 'Empty'
-    groups.set(group, {
+type Groups = Map<string, Replayed>
+type Seen = Pick<Replayed, 'group' | 'type' | 'state' | 'coordinator'>
+
+function noteState(groups: Groups, seen: Seen, transition?: Transition): void {
+  const known = groups.get(seen.group)
+  const before = known?.type === seen.type ? known : undefined
+  if (seen.state === 'Dead') {
+    // A group that changes its type begins as the new one before it ends as the old one.
+    if (before !== undefined) groups.delete(seen.group)
+    return
+  }
+  const isEmpty = seen.state === 'Empty'
+  groups.set(seen.group, {
+    ...seen,
+    epoch: (transition && epochIn(transition)) ?? before?.epoch ?? null,
+    members: isEmpty ? new Map() : (before?.members ?? new Map()),
+    counted: isEmpty ? 0 : ((transition && countIn(transition)) ?? before?.counted ?? null),
+  })
+}
+
+function noteTransition(groups: Groups, transition: Transition): void {
+  const { chart, entity, event, node } = transition
+  const group = String(entity['groupId'])
+  const known = groups.get(group)
+  if (chart === 'consumerMember' && known !== undefined) noteMember(known, transition)
+  const type = kindOfChart.get(chart)
+  // A former coordinator may let the group go after the next one has loaded it.
+  const isHandedOver = event.type === 'unloaded' || event.type === 'stopped'
+  if (type === undefined || isHandedOver || transition.status === 'stopped') return
+  noteState(groups, { group, type, state: stateAfter(transition), coordinator: node }, transition)
+}
+
+function noteHeld(groups: Groups, { groups: all, isWhole }: GroupsEvent): void {
+  const held = grouped(all, ({ group }) => group)
+  for (const group of groups.keys()) if (isWhole && !held.has(group)) groups.delete(group)
+  for (const [group, copies] of held) {
+    // A former coordinator that is cut off still holds its groups.
+    const copy = copies.find(({ node }) => node === groups.get(group)?.coordinator) ?? copies[0]
+    const type = copy && kindOfChart.get(copy.chart)
+    if (copy === undefined || type === undefined) continue
+    noteState(groups, {
       group,
       type,
-      state,
-      coordinator: node,
-      epoch: epochIn(transition) ?? before?.epoch ?? null,
-      members: isEmpty ? new Map() : (before?.members ?? new Map()),
-      counted: isEmpty ? 0 : (countIn(transition) ?? before?.counted ?? null),
+      state: stateAfter({ to: copy.state }),
+      coordinator: copy.node,
     })
-    if (state === 'Dead') groups.delete(group)
+  }
+}
+
+function groupsAt(moment: Moment): Groups {
+  const groups: Groups = new Map()
+  for (const event of moment.all('transition', 'groups')) {
+    if (event.kind === 'groups') noteHeld(groups, event)
+    else noteTransition(groups, event)
   }
   return groups
 }

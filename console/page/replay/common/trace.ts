@@ -32,8 +32,8 @@ export type Moment = {
   status: ClusterStatus
   /** As the call `events` answers. */
   events<Kind extends EventKind>(query: EventQuery<Kind>): EventOf<Kind>[]
-  /** All events of a kind up to this moment, the oldest first. The trace has each transition. */
-  all<Kind extends EventKind>(kind: Kind): EventOf<Kind>[]
+  /** All events of these kinds up to this moment, the oldest first. The trace has each transition. */
+  all<Kind extends EventKind>(...kinds: Kind[]): EventOf<Kind>[]
 }
 
 /** How many entries are not later than this time. */
@@ -66,7 +66,10 @@ export function momentOf(trace: Trace, timeMs: number): Moment {
       }
       return found.reverse() as EventOf<Kind>[]
     },
-    all: <Kind extends EventKind>(kind: Kind) =>
-      events.filter((each): each is EventOf<Kind> => each.kind === kind && each.timeMs <= timeMs),
+    all: <Kind extends EventKind>(...kinds: Kind[]) =>
+      events.filter(
+        (each): each is EventOf<Kind> =>
+          kinds.some((kind) => kind === each.kind) && each.timeMs <= timeMs,
+      ),
   }
 }
