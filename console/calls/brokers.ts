@@ -45,6 +45,7 @@ async function configsOf(client: Client, broker: number | undefined): Promise<Br
 
 /** Brokers would store these, and never read them. @throws UserError */
 function checkName(name: string): void {
+  if (name.includes('=')) throw new UserError('write the name and the value in separate fields')
   if (!isKnown(name)) throw new UserError(noSuch(name, 'configuration', settableOf(0)))
   if (isReadOnly(name)) {
     throw new UserError(`${name} is read-only; write it to the broker's file, and restart it`)

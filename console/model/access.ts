@@ -57,6 +57,6 @@ export type AccessCalls = {
   setPassword: { input: NewPassword; answer: Nothing }
   deleteUser: { input: { user: string }; answer: Nothing }
   quotaList: { input: { contains: string }; answer: Listed<QuotaRow> }
-  /** An empty value removes a quota. Those that are not named stay. */
-  setQuotas: { input: QuotaRow; answer: Nothing }
+  /** An empty value removes a quota. Those that are not named stay. `isNew` refuses to replace one. */
+  setQuotas: { input: QuotaRow & { isNew?: boolean | undefined }; answer: Nothing }
 }

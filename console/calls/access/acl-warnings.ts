@@ -4,6 +4,7 @@ import {
   aclKey,
   createAclTable,
   patternTypes,
+  permissionTypes,
   WILDCARD,
 } from '../../../actors/metadata/acls.ts'
 import {
@@ -82,6 +83,13 @@ function changesForEverybody({ before, after }: Authorizers, pattern: Acl): stri
   ].filter((each) => each !== false)
 }
 
+function idleDenials(add: readonly Acl[], { superUsers }: AuthorizerSettings): string[] {
+  const denied = add.filter(({ permissionType }) => permissionType === permissionTypes.deny)
+  return [...new Set(denied.map(({ principal }) => principal))]
+    .filter((principal) => superUsers.has(principal))
+    .map((principal) => `${principal} is a super user, so no ACL denies it anything.`)
+}
+
 export function warningsOf(
   { before, add, remove }: Change,
   { user, settings = defaults }: { user: Requester; settings: AuthorizerSettings | undefined },
@@ -104,6 +112,7 @@ export function warningsOf(
   ])
   return [
     ...lockOuts(both, add, user),
+    ...idleDenials(add, settings),
     ...patterns.flatMap((pattern) => changesForEverybody(both, pattern)),
   ].slice(0, WARNINGS_MAX)
 }

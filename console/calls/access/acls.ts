@@ -50,17 +50,24 @@ const aclsOf = (row: AclRow): Acl[] =>
     operation: codeOf(operationCodes, operation),
   }))
 
-/** Kafka stores the first three too, but they never apply, and so give a false sense of safety. */
+/** Kafka stores most of these too, but they never apply, and so give a false sense of safety. */
 function faultOf(acl: Acl): string | undefined {
   const { principal, host, resourceName: name, patternType } = acl
   if (principal.endsWith(WILDCARD) && principal !== EVERYBODY) {
     return `${principal}: principals have no prefixes; write a name, or * for everybody`
+  }
+  const [, user] = /^user\s*:\s*(.*)$/is.exec(principal) ?? []
+  if (user !== undefined && (user === '' || principal !== `User:${user}`)) {
+    return `${principal}: write User:${user || 'NAME'}`
   }
   if (host !== WILDCARD && rangeBits(host) === undefined) {
     return `${host}: write an IP address, a range such as 10.0.0.0/8, or * for all hosts`
   }
   if (name.includes(WILDCARD) && (name !== WILDCARD || patternType !== patternTypes.literal)) {
     return `${name}: a * may stand only at the end of a name`
+  }
+  if (acl.resourceType === resources.Topic.code && name !== WILDCARD && /[^\w.-]/.test(name)) {
+    return `${name}: give one topic; its name has only letters, digits, ".", "_" and "-"`
   }
   return aclFault(acl)
 }

@@ -1,3 +1,4 @@
+import { UserError } from '../../../runtime/system/user-error.ts'
 import type { Listed } from '../../model/access.ts'
 
 const ROWS_MAX = 2_000
@@ -5,6 +6,11 @@ const ROWS_MAX = 2_000
 export const listed = <Row>(all: Row[], passes: (row: Row) => boolean): Listed<Row> => {
   const matching = all.filter(passes)
   return { total: all.length, matching: matching.length, rows: matching.slice(0, ROWS_MAX) }
+}
+
+/** Only ACLs name a user as a principal. @throws UserError */
+export function checkUserName(user: string): void {
+  if (/^user:/i.test(user)) throw new UserError(`${user}: write the name without "User:"`)
 }
 
 export const contains = (name: string, wanted: string): boolean =>

@@ -1,23 +1,25 @@
 /** Lists and changes client quotas with the user's client, so the brokers check the rights. */
 import * as v from 'valibot'
 import { grouped, sortedBy } from '../../../actors/common/lists.ts'
+import type { Client } from '../../../runtime/client/client.ts'
 import { QUOTA_NAMES } from '../../../runtime/client/quota-names.ts'
 import {
   alterQuotas,
+  type Entity,
   entityTypes,
   listQuotas,
   type Quota,
   quotaText,
   quotaValueOf,
 } from '../../../runtime/client/quotas.ts'
-import { named, oneOf, options, text } from '../../../runtime/config/shape.ts'
+import { flag, named, oneOf, options, text } from '../../../runtime/config/shape.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
 import type { CallTable } from '../../common/call.ts'
 import type { QuotaRow } from '../../model/access.ts'
-import { contains, listed } from './common.ts'
+import { checkUserName, contains, listed } from './common.ts'
 
 /** Sorts by user, then by client id. A default comes before the names. */
-const keyOf = ({ entity }: Quota): string =>
+const keyOf = ({ entity }: { entity: Entity }): string =>
   entityTypes.map((type) => (type in entity ? `0${entity[type] ?? ''}` : '1')).join('\0')
 
 const rowOf = (same: Quota[]): QuotaRow => ({
@@ -26,6 +28,25 @@ const rowOf = (same: Quota[]): QuotaRow => ({
   ),
   values: Object.fromEntries(same.map(({ name, value }) => [name, quotaText(name, value)])),
 })
+
+/** Kafka would store these as names that no client has. @throws UserError */
+function checkNames(entity: Entity): void {
+  for (const name of Object.values(entity)) {
+    const sign = /\*|^<default>$/.exec(name ?? '')?.[0]
+    if (sign) throw new UserError(`a quota takes no ${sign}; give a name, or none for the default`)
+  }
+  checkUserName(entity.user ?? '')
+}
+
+/** @throws UserError */
+async function checkUnset(client: Client, entity: Entity, names: string[]): Promise<void> {
+  const old = (await listQuotas(client)).find(
+    (each) => keyOf(each) === keyOf({ entity }) && names.includes(each.name),
+  )
+  if (old === undefined) return
+  const value = quotaText(old.name, old.value)
+  throw new UserError(`${old.name} is ${value} already; choose its row to change it`)
+}
 
 export const quotaCalls: CallTable = {
   quotaList: {
@@ -45,19 +66,18 @@ export const quotaCalls: CallTable = {
       return options({
         entity: options({ user: part, 'client-id': part, ip: part }),
         values: named(text(), 'quotas by their names', oneOf('quota', QUOTA_NAMES)),
+        isNew: v.optional(flag()),
       })
     },
-    async run({ client }, { entity, values }) {
+    async run({ client }, { entity, values, isNew }) {
       const parts = Object.entries(entity).map(([type, name]) => [type, name || null] as const)
       const changes = Object.entries(values).map(
         ([name, text]) => [name, text === '' ? null : quotaValueOf(name, text)] as const,
       )
-      // Kafka would store it as a name that no client has.
-      const isPattern = parts.some(([, name]) => name?.includes('*'))
-      if (isPattern && changes.some(([, value]) => value !== null)) {
-        throw new UserError('a quota takes no *; give a name, or none for the default')
-      }
-      await alterQuotas(client, Object.fromEntries(parts), new Map(changes))
+      const of: Entity = Object.fromEntries(parts)
+      if (changes.some(([, value]) => value !== null)) checkNames(of)
+      if (isNew) await checkUnset(client, of, Object.keys(values))
+      await alterQuotas(client, of, new Map(changes))
       return {}
     },
   },

@@ -10,7 +10,7 @@ import type { ClusterObserver } from '../../../runtime/observe/cluster.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
 import type { CallTable } from '../../common/call.ts'
 import { type NewPassword, SCRAM_NAMES } from '../../model/access.ts'
-import { contains, listed } from './common.ts'
+import { checkUserName, contains, listed } from './common.ts'
 
 /** Unlike other messages, it does not quote the value. */
 const NO_PASSWORD = 'give a text that is not empty'
@@ -30,6 +30,8 @@ const credentialsOf = async (client: Client, user: string) =>
 
 async function setPassword(client: Client, { user, password, mechanisms, isNew }: NewPassword) {
   if (mechanisms.length === 0) throw new UserError('choose at least one mechanism')
+  if (isNew) checkUserName(user)
+  if (isNew && user === '*') throw new UserError('in ACLs, * stands for everybody; give a name')
   const before = await credentialsOf(client, user)
   if (isNew && before.length > 0) {
     throw new UserError(`the user ${user} exists; choose its row to change the password`)

@@ -75,4 +75,9 @@ test('ACLs for everybody open and close a resource too, also through a wider pat
   )
 })
 
+test('a denial for a super user is told to have no effect', () => {
+  assert.match(warnings({ add: [{ user: 'admin', deny: 'Read', topic: '*' }] }), /is a super user/)
+  assert.is(warnings({ add: [{ ...reads, user: 'admin' }] }), '')
+})
+
 test.run()

@@ -117,6 +117,10 @@ test('an ACL that could never apply is refused', async () => {
   const add = (fields: object) =>
     call('changeAcls', { add: [{ ...reader, ...fields }], remove: [] })
   await rejects(add({ principal: 'User:a*' }), /principals have no prefixes/)
+  for (const principal of ['user:ada', 'User: ada'])
+    await rejects(add({ principal }), /write User:ada/)
+  await rejects(add({ principal: 'User:' }), /write User:NAME/)
+  await rejects(add({ name: 'orders, payments' }), /give one topic/)
   await rejects(add({ host: 'laptop' }), /write an IP address/)
   await rejects(add({ name: '*' }), /only at the end/)
   await rejects(add({ operations: ['Raed'] }), /did you mean Read/)
@@ -138,6 +142,8 @@ test('a user is added, changes their own password, and is deleted', async () => 
   await cluster.setAcls([{ user: 'ada', allow: 'Alter', cluster: true }])
   await logIn('ada', 'ada-secret')
   await rejects(call('setPassword', ada), /the user ada exists/)
+  await rejects(call('setPassword', { ...ada, user: 'User:ada' }), /without "User:"/)
+  await rejects(call('setPassword', { ...ada, user: '*' }), /stands for everybody/)
 
   await as('ada')('setPassword', { ...ada, password: SECRET, mechanisms: [both[1]], isNew: false })
   await soon(async () => {
@@ -167,6 +173,10 @@ test('quotas are set in units, for names and for defaults, and the others of an 
 
   await rejects(set(entity, { producer_byte_rate: 'fast' }), /such as 10MB/)
   await rejects(set({ user: '*' }, { request_percentage: '5' }), /takes no \*/)
+  await rejects(set({ user: '<default>' }, { request_percentage: '5' }), /none for the default/)
+  await rejects(set({ user: 'User:ada' }, { request_percentage: '5' }), /without "User:"/)
+  const again = { entity, values: { producer_byte_rate: '1MB' }, isNew: true }
+  await rejects(call('setQuotas', again), /is 10MB\/s already/)
   await rejects(set(entity, ofIp.values), /connection_creation_rate/)
   await set(entity, { producer_byte_rate: '', consumer_byte_rate: '' })
   await shows([ofIp])

@@ -102,7 +102,9 @@ function QuotaDialog({ row, onClose }: { row: QuotaRow | undefined; onClose(): v
       .map(({ name }) => [name, field(name).trim()] as const)
       .filter(([name, value]) => value !== (before[name] ?? ''))
     if (!row && changed.length === 0) throw new Error('give at least one quota')
-    await call('setQuotas', { entity, values: Object.fromEntries(changed) }).then(onClose)
+    await call('setQuotas', { entity, values: Object.fromEntries(changed), isNew: !row }).then(
+      onClose,
+    )
   }
   const save = useAction(set)
   const remove = row && (

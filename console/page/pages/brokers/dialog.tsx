@@ -30,7 +30,14 @@ const risks: [names: RegExp, warning: string][] = [
     /^min\.insync\.replicas$/,
     'Partitions with fewer in-sync replicas refuse writes with acks=all.',
   ],
-  [/max\.connection|(^|\.)ssl\./, 'A wrong value can lock out all clients, and this console too.'],
+  [
+    /^message\.max\.bytes$/,
+    'Brokers refuse larger batches, also those that store groups and offsets.',
+  ],
+  [
+    /max\.connection|(^|\.)(ssl|sasl)\./,
+    'A wrong value can lock out all clients, and this console too.',
+  ],
 ]
 
 const SECRET_NAME = /password|secret|jaas|\.key$/

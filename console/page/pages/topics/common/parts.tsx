@@ -91,11 +91,19 @@ type FormProps = {
   more?: ComponentChildren
 }
 
+/** The browser takes spaces for an answer to `required`, but the forms trim them. */
+function isFilled(form: HTMLFormElement): boolean {
+  for (const input of form.querySelectorAll<HTMLInputElement>('input[required]'))
+    if (input.type === 'text' && input.value.trim() === '') input.value = ''
+  return form.reportValidity()
+}
+
 export const Form = ({ submit, kind = 'primary', action, children, more }: FormProps) => (
   <form
     class="stack topics-form"
     onSubmit={(event) => {
       event.preventDefault()
+      if (!isFilled(event.currentTarget)) return
       const data = new FormData(event.currentTarget)
       if (!action.isBusy) action.run((name) => String(data.get(name) ?? ''))
     }}
