@@ -19,6 +19,7 @@ const ofClient = { ApiVersions: 3, InitProducerId: 5, Metadata: 13, Produce: 12 
 
 const ofDailyCommands = {
   ...ofClient,
+  CreateTopics: 7,
   DescribeCluster: 2,
   DescribeConfigs: 4,
   DescribeGroups: 6,
@@ -88,8 +89,7 @@ const pluginWith = (entries: string[]): Plugin => ({
   },
 })
 
-export const dailyCodecs = pluginWith(apiEntries(ofDailyCommands))
-export const scriptCodecs = pluginWith(apiEntries({ ...ofClient, CreateTopics: 7 }))
+export const clientCodecs = pluginWith(apiEntries(ofDailyCommands))
 export const startCodecs = pluginWith([
   ...apiEntries(ofStart),
   ...recordVersions.flatMap(([{ codec }, version]) => entriesOf(codec, version)),

@@ -1,11 +1,10 @@
 /**
  * Writes `dist/`, which is what users install.
  *
- * The library is one CommonJS file that contains most of its dependencies: `require` works everywhere,
- * Jest loads one module instead of hundreds, and `import` leads to the same instance. A small file
- * beside it loads it through a code cache. The daily commands and Kafka's scripts are loaded in the same
- * way. The other commands are split, so that each loads only its own part. The charts are there in both
- * formats.
+ * The library and the commands that run nodes are one bundle of CommonJS files, which contains most of
+ * their dependencies: `require` works everywhere, Jest loads a few modules instead of hundreds, and `import`
+ * leads to the same instance. The daily commands and Kafka's scripts are a smaller bundle. Both are loaded
+ * through a code cache. The charts are there in both formats.
  */
 
 import { spawnSync } from 'node:child_process'
@@ -14,13 +13,12 @@ import { tmpdir } from 'node:os'
 import { join, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type BuildOptions, build, type Plugin } from 'esbuild'
-import { buildApart } from './apart.ts'
-import { scriptCodecs, startCodecs } from './codecs.ts'
+import { clientCodecs, startCodecs } from './codecs.ts'
 import { buildPage } from './console/page.ts'
 import { playgroundHtml } from './console/playground.ts'
-import { buildDaily } from './daily.ts'
 import { licensesOf } from './licenses.ts'
 import { describeSources, noteBuilt } from './sources.js'
+import { buildSplit } from './split.ts'
 import { copyTypes } from './types.ts'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
@@ -47,60 +45,48 @@ const commonJs = {
   banner: {
     js: "'use strict';const moduleUrl = require('node:url').pathToFileURL(__filename).href",
   },
-  // Jest refuses `import()` in CommonJS.
-  supported: { 'dynamic-import': false },
-} satisfies BuildOptions
-
-const split = {
-  ...shared,
-  format: 'esm',
-  packages: 'external',
-  splitting: true,
-  chunkNames: 'chunks/[name]-[hash]',
-} satisfies BuildOptions
-
-const cached = {
-  ...commonJs,
-  metafile: true,
-  // Names stay, for stack traces.
-  minifyWhitespace: true,
-  minifySyntax: true,
-  lineLimit: 120,
 } satisfies BuildOptions
 
 const charts = readdirSync(join(root, 'machines'), { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('.ts'))
   .map((name) => `machines/${name.replaceAll(sep, '/')}`)
 
-/**
- * Texts that few clients ask for become a file of their own, so that `import 'samsa'` need not parse
- * them. They import nothing, so that no module is there twice.
- */
-const DOCUMENTATION = 'actors/config/documentation/documentation'
-const documentationApart: Plugin = {
-  name: 'documentation-apart',
-  setup({ onResolve }) {
-    onResolve({ filter: /\/documentation\.ts$/ }, ({ kind }) =>
-      kind === 'dynamic-import' ? { path: `../${DOCUMENTATION}.cjs`, external: true } : undefined,
-    )
-  },
-}
-
-/**
- * The daily commands and Kafka's scripts run in their own bundles. Here, they would cut the shared code
- * into more files.
- */
-const withoutDaily: Plugin = {
-  name: 'without-daily',
+/** Leaves out the commands that run in the other bundle. */
+const without = (isOther: (importer: string, path: string) => boolean): Plugin => ({
+  name: 'without-other-commands',
   setup({ onResolve }) {
     onResolve({ filter: /^\./ }, ({ kind, importer, path }) =>
-      kind === 'dynamic-import' &&
-      (/daily[\\/][\w-]*commands?\.ts$/.test(importer) || path.includes('kafka-scripts'))
-        ? { external: true }
-        : undefined,
+      kind === 'dynamic-import' && isOther(importer, path) ? { external: true } : undefined,
     )
   },
-}
+})
+
+const buildNodes = () =>
+  buildSplit({
+    root,
+    folder: 'dist/runtime',
+    entries: { library: './cli/package/library.ts', command: './cli/samsa.ts' },
+    core: './cli/package/library.ts',
+    external: ['nats'],
+    plugins: [
+      without(
+        (importer, path) =>
+          /daily[\\/][\w-]*commands?\.ts$/.test(importer) || path.includes('kafka-scripts'),
+      ),
+      lazyCharts,
+      startCodecs,
+    ],
+  })
+
+const buildClients = () =>
+  buildSplit({
+    root,
+    folder: 'dist/runtime/cli',
+    entries: { daily: './cli/samsa.ts', scripts: './cli/package/scripts.ts' },
+    core: './runtime/client/client.ts',
+    external: ['@bufbuild/protobuf', '@cfworker/json-schema'],
+    plugins: [without((importer) => importer.endsWith('samsa.ts')), clientCodecs],
+  })
 
 const lazyCharts: Plugin = {
   name: 'lazy-charts',
@@ -141,58 +127,37 @@ function writeTypes(): void {
 
 const sources = describeSources(root)
 if (existsSync(dist)) rmSync(dist, { recursive: true })
-const LIBRARY = { in: 'cli/package/library.ts', out: 'runtime/library' }
-const apart = await buildApart(cached, LIBRARY)
-const [playground, page, library, daily, scripts] = await Promise.all([
+const [playground, page, nodes, clients] = await Promise.all([
   playgroundHtml(),
   buildPage(join(dist, 'console/page')),
+  buildNodes(),
+  buildClients(),
   build({
-    ...cached,
-    entryPoints: [LIBRARY],
-    external: ['nats'],
-    plugins: [documentationApart, ...apart.plugins, lazyCharts, startCodecs],
-  }),
-  buildDaily(cached),
-  build({
-    ...cached,
-    entryPoints: { 'runtime/cli/scripts': 'cli/package/scripts.ts' },
-    plugins: [scriptCodecs],
-  }),
-  build({
-    ...shared,
-    format: 'esm',
+    ...commonJs,
     entryPoints: { 'runtime/cli/samsa': 'cli/package/command.ts' },
   }),
   build({
     ...commonJs,
-    entryPoints: {
-      'runtime/load': 'cli/package/load.ts',
-      'runtime/cli/load-daily': 'cli/package/load-daily.ts',
-      'runtime/cli/load-scripts': 'cli/package/load-scripts.ts',
-    },
+    entryPoints: { 'runtime/load': 'cli/package/load.ts' },
     external: ['./library.cjs'],
   }),
-  build({ ...commonJs, entryPoints: [`${DOCUMENTATION}.ts`] }),
   build({ ...commonJs, entryPoints: charts, packages: 'external' }),
-  // In one build, each chart would be a file of its own for the command, too, which slows its start.
   build({
-    ...split,
-    entryPoints: { 'runtime/cli/program': 'cli/samsa.ts' },
-    plugins: [withoutDaily],
+    ...shared,
+    format: 'esm',
+    packages: 'external',
+    splitting: true,
+    entryPoints: charts,
+    chunkNames: 'machines/chunks/[name]-[hash]',
   }),
-  build({ ...split, entryPoints: charts, chunkNames: 'machines/chunks/[name]-[hash]' }),
 ])
-const bundled = {
-  ...page.inputs,
-  ...apart.inputs,
-  ...library.metafile.inputs,
-  ...daily.inputs,
-  ...scripts.metafile.inputs,
-}
+const bundled = { ...page.inputs, ...nodes, ...clients }
 const heading = 'The .cjs files in runtime/, and console/page/, contain these packages:'
 writeFileSync(join(dist, 'licenses.txt'), licensesOf(heading, bundled))
 writeFileSync(join(dist, 'console/playground.html'), playground)
 writeEntries(['UserError', 'startCluster', 'streamLogger'])
+// Scripts name this file. Node starts the other one faster, because it is no ES module.
+writeFileSync(join(dist, 'runtime/cli/samsa.js'), "#!/usr/bin/env node\nimport './samsa.cjs'\n")
 writeTypes()
-chmodSync(join(dist, 'runtime/cli/samsa.js'), 0o755)
+for (const name of ['samsa.js', 'samsa.cjs']) chmodSync(join(dist, 'runtime/cli', name), 0o755)
 noteBuilt(root, sources)

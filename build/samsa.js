@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { isBuildCurrent } from './sources.js'
 
 if (isBuildCurrent(fileURLToPath(new URL('..', import.meta.url)))) {
-  await import('../dist/runtime/cli/samsa.js')
+  await import('../dist/runtime/cli/samsa.cjs')
 } else {
   await import('tsx/esm').catch((error) => {
     if (error.code !== 'ERR_MODULE_NOT_FOUND') throw error

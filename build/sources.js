@@ -35,7 +35,7 @@ export function describeSources(root) {
 
 /** The files that the command loads. A build that is interrupted may have removed only some. */
 const describeBuild = (root) =>
-  ['dist/chunks', 'dist/runtime', 'dist/runtime/cli']
+  ['dist/runtime', 'dist/runtime/parts', 'dist/runtime/cli', 'dist/runtime/cli/parts']
     .flatMap((folder) => readdirSync(join(root, folder)).map((name) => `${folder}/${name}\n`))
     .filter((line) => line.endsWith('js\n'))
     .sort()

@@ -2,9 +2,10 @@
 import { resolve } from 'node:path'
 import { hostNamesOf, httpAddressOf } from '../runtime/config/console.ts'
 import type { SaslMechanism, SecurityProtocol } from '../runtime/config/listeners.ts'
-import type { LogLevel } from '../runtime/system/logging.ts'
+import { type LogLevel, streamLogger } from '../runtime/system/logging.ts'
 import { UserError } from '../runtime/system/user-error.ts'
 import type { ClusterOptions } from '../testkit/cluster/options.ts'
+import { lateLogger } from './common/late-logger.ts'
 import { pairsOf } from './common/pairs.ts'
 import type { InspectArguments } from './inspect/option.ts'
 import type { Setup } from './setup/setup.ts'
@@ -88,7 +89,7 @@ export async function clusterOptions(
   const schemaRegistry = registryAt === true ? usual : registryAt
   if (schemaRegistry) httpAddressOf('--schema-registry', schemaRegistry)
   const release = given.kafkaVersion === undefined ? {} : await releaseNamed(given.kafkaVersion)
-  const { streamLogger } = await import('../runtime/system/logging.ts')
+  const logs = { level: 'debug', ...(given.json && { json: true }) } as const
   return {
     ...(given.acls && { acls: [] }),
     ...setup,
@@ -108,6 +109,9 @@ export async function clusterOptions(
       saslMechanism: given.saslMechanism.toUpperCase() as SaslMechanism,
     }),
     keepAlive: true,
-    log: streamLogger(process.stderr, { level, ...(given.json ? { json: true } : {}) }),
+    log: lateLogger(
+      () => level,
+      () => streamLogger(process.stderr, logs),
+    ),
   }
 }

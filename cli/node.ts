@@ -5,13 +5,13 @@
 import pc from 'picocolors'
 import { nodeConfigOf } from '../runtime/config/node-file.ts'
 import type { NodeConfig } from '../runtime/config/types.ts'
+import { startNode } from '../runtime/node/node.ts'
 import type { NodeParts } from '../runtime/observe/common/parts.ts'
 import { checkFormatted } from '../runtime/storage/format/check-formatted.ts'
 import { formatOnce } from '../runtime/storage/format/first-start.ts'
 import { type LogLevel, streamLogger } from '../runtime/system/logging.ts'
 import { UserError } from '../runtime/system/user-error.ts'
 import { deferred } from '../testkit/common/deferred.ts'
-import { letHeapGrow } from './common/heap.ts'
 import { pairsOf } from './common/pairs.ts'
 import { type InspectArguments, inspected } from './inspect/option.ts'
 import { untilLeaderAnswers, warnWithoutLeader, watchLostLog } from './no-leader.ts'
@@ -45,7 +45,6 @@ export async function runNode(
   options: NodeOptions,
   hooks: Hooks = {},
 ): Promise<void> {
-  letHeapGrow()
   const log = streamLogger(process.stderr, {
     level: options.logLevel,
     fields: { node: config.nodeId },
@@ -56,7 +55,6 @@ export async function runNode(
   checkFormatted(config)
   const endWithoutLog = watchLostLog(config, log)
   const { promise: lacksLog, resolve: fail } = deferred<Error>()
-  const { startNode } = await import('../runtime/node/node.ts')
   const hasConsole = config.config.list('console.listeners').length > 0
   const { openNodeConsole } = hasConsole ? await import('./node-console.ts') : {}
   const hasRegistry = config.config.list('schema.registry.listeners').length > 0

@@ -7,7 +7,6 @@ import { constants } from 'node:os'
 import { UserError } from '../runtime/system/user-error.ts'
 import { startObservedCluster } from '../testkit/cluster/cluster.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
-import { letHeapGrow } from './common/heap.ts'
 import { signals } from './common/signals.ts'
 import { startControlServer } from './control-server.ts'
 import { inspected } from './inspect/option.ts'
@@ -17,7 +16,6 @@ import { type Child, type Ended, startChild } from './run/child.ts'
 /** @throws UserError, or the error that ended the cluster */
 export async function run([name, ...args]: string[], options: ClusterArguments): Promise<void> {
   if (!name) throw new UserError('name a command, such as samsa run -- npm test')
-  letHeapGrow()
   let child: Child | undefined
   let asked: NodeJS.Signals | undefined
   const pass = (signal: NodeJS.Signals) => {

@@ -6,6 +6,7 @@ import { resolve } from 'node:path'
 import pc from 'picocolors'
 import { backgroundClock } from '../runtime/system/clock.ts'
 import { printable } from '../runtime/system/printable.ts'
+import { startObservedCluster } from '../testkit/cluster/cluster.ts'
 import type { ClusterOptions } from '../testkit/cluster/options.ts'
 import type { Cluster } from '../testkit/cluster/type.ts'
 import type { ControlServer } from '../testkit/control/server.ts'
@@ -13,7 +14,6 @@ import { described } from '../testkit/data-folder/folder.ts'
 import { ADMIN_PASSWORD } from '../testkit/security/access.ts'
 import type { ClientFiles } from './client-files.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
-import { letHeapGrow } from './common/heap.ts'
 import { startControlServer } from './control-server.ts'
 import { inspected } from './inspect/option.ts'
 import { reportWhileSlow, startStage } from './slow-work.ts'
@@ -90,9 +90,7 @@ export async function start(
   defaultPort: number,
   complete = (given: ClusterOptions) => given,
 ): Promise<void> {
-  letHeapGrow()
   const print = progressPrinter(options.json ?? false)
-  const importing = import('../testkit/cluster/cluster.ts')
   // A wrong option is told before anything begins.
   const read = await clusterOptions({ ...options, console: consoleAt(options) }, defaultPort)
   const beside = await besideContainers(options)
@@ -104,7 +102,6 @@ export async function start(
     { nodes: described(options), folder },
     pc.dim(`starting ${described(options)} in ${printable(folder)}`),
   )
-  const { startObservedCluster } = await importing
   const { observe, stage } = startStage(options.brokers + options.controllers, inspect)
   const starting = startObservedCluster(
     given,

@@ -1,14 +1,35 @@
 #!/usr/bin/env node
 /**
- * The installed `samsa`. Loading code takes most of a daily command's time, so these commands have a
- * small bundle with a code cache, and so have Kafka's scripts. All others load only their own modules,
- * which saves nodes memory.
+ * The installed `samsa`. Loading code takes most of a command's time, so all code comes through a cache.
+ * The commands that are only clients have a smaller bundle than those that contain a node.
  */
-import { createRequire } from 'node:module'
+import { join } from 'node:path'
 import { isDailyCommand } from '../daily/command-names.ts'
+import { loadCached } from './code-cache.ts'
+import type * as Scripts from './scripts.ts'
+import { tuneForNodes } from './v8-flags.ts'
 
-const called = process.argv.slice(2).find((word) => word !== '--')
-const load = (file: string) => createRequire(import.meta.url)(file)
-if (called === 'script') load('./load-scripts.cjs')
-else if (called === '__complete' || isDailyCommand(called)) load('./load-daily.cjs')
-else await import(new URL('./program.js', import.meta.url).href)
+/** A node is often killed, so it does not wait for its end. Its first clients have come by then. */
+const KEEP_AFTER_MS = 5_000
+
+const [called = '', ...args] = process.argv.slice(process.argv[2] === '--' ? 3 : 2)
+const nameOf = (word = '') => /^[a-z_][a-z_-]*/.exec(word)?.[0] ?? 'help'
+
+function load(file: string, use: string): unknown {
+  const { exports, keep } = loadCached(join(__dirname, file), use)
+  // Only a command that did real work fills its cache.
+  if (args.some((word) => /^--?(h|help|version)$/.test(word))) return exports
+  process.once('exit', (code) => void (code === 0 && keep()))
+  setTimeout(keep, KEEP_AFTER_MS).unref()
+  return exports
+}
+
+if (called === 'script') {
+  const { main, reportFailure } = load('scripts.cjs', `script-${nameOf(args[0])}`) as typeof Scripts
+  void main(args, reportFailure)
+} else {
+  const name = nameOf(called)
+  const isClient = name === 'help' || name === '__complete' || isDailyCommand(name)
+  if (!isClient) tuneForNodes()
+  load(isClient ? 'daily.cjs' : '../command.cjs', name)
+}

@@ -13,7 +13,7 @@ function load(): typeof Library {
   if (runInThisContext('globalThis') !== globalThis || !existsSync(file)) {
     return require('./library.cjs')
   }
-  const { exports, keep } = loadCached(file, require)
+  const { exports, keep } = loadCached(file, 'library')
   const library = exports as typeof Library
   library.onFirstClose(keep)
   return library

@@ -13,7 +13,6 @@ import pc from 'picocolors'
 import { nodeConfig } from '../../runtime/config/config.ts'
 import { formatNodes } from '../../runtime/storage/format/format.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
-import { letHeapGrow } from '../common/heap.ts'
 import { startInProcess } from './in-process.ts'
 import { startInProcesses } from './in-processes.ts'
 import type { LoadPlan } from './load.ts'
@@ -34,7 +33,6 @@ const ELECTED_WITHIN_MS = 20_000
 
 /** @throws UserError, or the error that ended a voter */
 export async function raftPerf(options: RaftPerfOptions): Promise<void> {
-  letHeapGrow()
   const folder = folderOf(options.data)
   try {
     const quorum = await startQuorum(options, folder)

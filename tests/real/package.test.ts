@@ -2,7 +2,7 @@
  * The npm package, installed as users do: from git, from a folder and as a packed file. It is used
  * from CommonJS and ES modules, and with old and new TypeScript.
  */
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import * as assert from 'uvu/assert'
@@ -65,12 +65,18 @@ test('the installed command writes the playground', async () => {
   assert.match(html, 'These three Kafka nodes run in your browser')
 })
 
-test('all files that the library loads later are in the package', () => {
+test('all files that the bundles load are in the package', () => {
   const folder = join(installed, 'dist/runtime')
-  const library = readFileSync(join(folder, 'library.cjs'), 'utf8')
-  const later = [...library.matchAll(/require\("(\.[^"]+)"\)/g)].map(([, path]) => path!)
-  assert.not.equal(later, [])
-  for (const path of later) assert.ok(existsSync(join(folder, path)), path)
+  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+  const loaded = names
+    .filter((name) => name.endsWith('.cjs') && !name.includes('code-cache'))
+    .flatMap((name) => {
+      const text = readFileSync(join(folder, name), 'utf8')
+      const paths = text.matchAll(/require\(\s*"(\.[^"]+\.cjs)"\)/g)
+      return Array.from(paths, ([, path]) => join(folder, name, '..', path!))
+    })
+  assert.ok(loaded.length > 100)
+  for (const path of loaded) assert.ok(existsSync(path), path)
 })
 
 test('the installed daily commands work without their code cache, and then with it', async () => {

@@ -38,8 +38,9 @@ function builtCheckout() {
     cpSync(join(root, path), at(path))
   for (const room of PRODUCT) write(`${room}/deep/a.ts`, '// 1')
   write('cli/samsa.ts', command(`'sources' as string`))
-  write('dist/runtime/cli/samsa.js', command(`'build'`))
-  write('dist/chunks/a.js', '')
+  write('dist/runtime/cli/samsa.cjs', command(`'build'`))
+  write('dist/runtime/parts/a.cjs', '')
+  write('dist/runtime/cli/parts/a.cjs', '')
   noteBuilt(folder, describeSources(folder))
   return { folder, at, write }
 }
@@ -57,7 +58,7 @@ const changes: Record<string, (checkout: Checkout) => void> = {
   'a source was renamed': ({ at }) => renameSync(at('actors/deep/a.ts'), at('actors/deep/b.ts')),
   'the dependencies have changed': ({ write }) => write('package-lock.json', '{}'),
   'the build did not end': ({ at }) => rmSync(at('dist/sources.txt')),
-  'the build was removed in part': ({ at }) => rmSync(at('dist/chunks/a.js')),
+  'the build was removed in part': ({ at }) => rmSync(at('dist/runtime/parts/a.cjs')),
   'there is no build': ({ at }) => rmSync(at('dist'), { recursive: true }),
 }
 

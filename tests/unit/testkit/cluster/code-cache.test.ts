@@ -1,7 +1,6 @@
 /** The code cache of the package: it saves compiling, and never changes what a module does. */
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Loaded, loadCached } from '../../../../cli/package/code-cache.ts'
@@ -14,48 +13,59 @@ test.before.each(() => {
 })
 
 const file = () => join(folder, 'module.cjs')
-const cached = () => readdirSync(join(folder, 'code-cache'))
+const cached = () => readdirSync(join(folder, 'code-cache/test'))
 const write = (code: string) => writeFileSync(file(), code)
-const load = () => loadCached(file(), createRequire(file()))
+const load = () => loadCached(file(), 'test')
 const answerOf = ({ exports }: Loaded) => (exports as { answer(): unknown }).answer()
 
 test('a module finds what Node gives to each module', () => {
-  write('exports.answer = () => [__filename, __dirname, require("node:path").join("a", "b")]')
-  assert.equal(answerOf(load()), [file(), dirname(file()), join('a', 'b')])
+  write('exports.answer = () => [__filename, require("node:path").join("a", "b")]')
+  assert.equal(answerOf(load()), [file(), join('a', 'b')])
 })
 
 test('what one process keeps saves the next one the compiling', () => {
   const first = load()
-  assert.is(first.isCached, false)
+  assert.is(first.isCached(), false)
   assert.is(answerOf(first), 1)
   first.keep()
   const second = load()
-  assert.is(second.isCached, true)
+  assert.is(second.isCached(), true)
   assert.is(answerOf(second), 1)
+})
+
+test('a file that is loaded later runs once, and gets its cache when it is first used', () => {
+  writeFileSync(join(folder, 'part.cjs'), 'exports.calls = 0')
+  write('exports.answer = () => ++require("./part.cjs").calls')
+  load().keep()
+  for (const isCached of [false, true]) {
+    const loaded = load()
+    assert.equal([answerOf(loaded), answerOf(loaded), loaded.isCached()], [1, 2, isCached])
+    loaded.keep()
+  }
 })
 
 test('a module that was changed runs as it is now, also if its length is the same', () => {
   load().keep()
   write('exports.answer = () => 2')
   const changed = load()
-  assert.is(changed.isCached, false)
+  assert.is(changed.isCached(), false)
   assert.is(answerOf(changed), 2)
 })
 
 test('a damaged cache is not used, and is replaced', () => {
   load().keep()
   const [name = ''] = cached()
-  const path = join(folder, 'code-cache', name)
+  const path = join(folder, 'code-cache/test', name, 'module.cjs')
   const whole = readFileSync(path)
   const changed = Buffer.from(whole)
   changed[whole.length >> 1]! ^= 1
   for (const damaged of [changed, whole.subarray(0, -1), Buffer.alloc(whole.length), '']) {
     writeFileSync(path, damaged)
     const loaded = load()
-    assert.is(loaded.isCached, false)
+    assert.is(loaded.isCached(), false)
     assert.is(answerOf(loaded), 1)
     loaded.keep()
-    assert.is(load().isCached, true)
+    assert.is(load().isCached(), true)
   }
 })
 
@@ -64,15 +74,15 @@ test('a package that cannot be written to works without a cache', () => {
   const loaded = load()
   loaded.keep()
   assert.is(answerOf(loaded), 1)
-  assert.is(load().isCached, false)
+  assert.is(load().isCached(), false)
 })
 
 test('the caches of many versions of Node do not pile up', () => {
-  mkdirSync(join(folder, 'code-cache'))
-  for (let n = 0; n < 20; n++) writeFileSync(join(folder, 'code-cache', `v20.${n}`), '')
+  for (let n = 0; n < 20; n++)
+    mkdirSync(join(folder, `code-cache/test/v20.${n}`), { recursive: true })
   load().keep()
   assert.is(cached().length, 8)
-  assert.is(load().isCached, true)
+  assert.is(load().isCached(), true)
 })
 
 test.run()
