@@ -32,8 +32,6 @@ export type Plan = {
   /** One for each form. All are compared with the same runs of Kafka. */
   ours: readonly System[]
   theirs: System
-  /** Kafka's figures from an earlier comparison. If they are given, Kafka does not run again. */
-  kept?: Measures
   pairs: number
   scale: number
   isHour: boolean
@@ -71,13 +69,12 @@ export async function compare(workload: Workload, heat: Heat, plan: Plan): Promi
     title: workload.title,
     form: ours.form,
     heat: workload.kind === 'system' ? 'own' : heat,
-    theirs: measured.get(plan.theirs) ?? Array<Measures>(plan.pairs).fill(plan.kept!),
+    theirs: measured.get(plan.theirs)!,
     ours: measured.get(ours)!,
   }))
 }
 
-const systemsOf = ({ ours, theirs, kept }: Plan): readonly System[] =>
-  kept === undefined ? [theirs, ...ours] : ours
+const systemsOf = ({ ours, theirs }: Plan): readonly System[] => [theirs, ...ours]
 
 const titleOf = ({ name, form }: System): string => (name === 'Kafka' ? name : `${name} ${form}`)
 

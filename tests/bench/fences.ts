@@ -32,16 +32,9 @@ const slackMs = 1_000
  */
 export function watched(system: System, config: Record<string, string> = {}) {
   const counts = new Set<() => Fences>()
-  let asked: Fences = { wanted: 0, false: 0 }
   const fences = () => sumOf([...counts].map((count) => count()))
   return {
     fences,
-    /** Since the last call. */
-    fencesSince(): Fences {
-      const before = asked
-      asked = fences()
-      return { wanted: asked.wanted - before.wanted, false: asked.false - before.false }
-    },
     system: {
       ...system,
       async create(folder: string, extra?: Record<string, string>) {

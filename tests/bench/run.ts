@@ -10,20 +10,15 @@ import { kafkaLibs, kafkaVersion } from '../support/peers.ts'
 import { type Comparison, compare, type WarmClusters, withClusters } from './compare.ts'
 import { sumOf, watched } from './fences.ts'
 import { buildLoad, buildNatsServer } from './go-programs.ts'
-import { describeMachine } from './machine.ts'
-import { keptFigures, pagesOf, writePages, writeReport } from './report.ts'
 import { sizedWorkloads } from './scale/catalogue.ts'
 import { measureSizes } from './scale/sizes.ts'
 import { kafka } from './systems/kafka.ts'
 import { samsaEmbedded } from './systems/samsa-embedded.ts'
 import { samsaOverTcp, samsaProcesses } from './systems/samsa-processes.ts'
 import type { Form } from './systems/system.ts'
-import { fencesLine, rowsOf, terminalTable } from './table.ts'
+import { fencesLine, terminalTable } from './table.ts'
 import { workloads } from './workloads/catalogue.ts'
-import type { Heat, Measures, Workload } from './workloads/workload.ts'
-
-/** The report in the repository. */
-const keptReport = join(root, 'docs/benchmark')
+import type { Heat, Workload } from './workloads/workload.ts'
 
 type Options = {
   embedded?: true
@@ -38,9 +33,6 @@ type Options = {
   shared?: true
   session?: number
   json?: true
-  report?: string | true
-  keptKafka?: true
-  pages?: true
   sizes?: number[]
   only?: 'samsa' | 'kafka'
   limit: number
@@ -85,22 +77,8 @@ const program = new Command('npm run bench --')
   )
   .option('--session <ms>', 'broker.session.timeout.ms of both sides; for trying out', positive)
   .option('--json', 'one JSON object a comparison, with every single figure')
-  .option(
-    '--report [folder]',
-    'add the results to figures.json there (default: docs/benchmark), and write its pages and plots',
-  )
-  .option('--pages', 'measure nothing: write the pages and plots again from the stored results')
-  .option(
-    '--kept-kafka',
-    'reuse Kafka’s figures from the report instead of running it; fair for memory, not for times',
-  )
   .option('--sizes <partitions...>', 'the sizes of scale or scale-controllers', sizes)
-  .addOption(
-    new Option(
-      '--only <system>',
-      'scale: measure one system; --report keeps the results of the other',
-    ).choices(['samsa', 'kafka']),
-  )
+  .addOption(new Option('--only <system>', 'scale: measure one system').choices(['samsa', 'kafka']))
   .option(
     '--limit <seconds>',
     'scale: a size that takes longer is recorded as failed',
@@ -115,7 +93,7 @@ are built once): tests/support/peers/install.sh brings what is missing.
 
   npm run bench -- --embedded --quick
   npm run bench -- --workload produce-100 kill-leader --heat warm
-  npm run bench -- --both --tcp --report
+  npm run bench -- --both --tcp
   npm run bench -- --embedded --workload mixed-memory --hour --pairs 1
   npm run bench -- --workload scale --only samsa --sizes 0 10000`,
   )
@@ -198,22 +176,6 @@ const forms = [
   ...(options.both || !options.embedded ? [samsaProcesses] : []),
   ...(options.tcp ? [samsaOverTcp] : []),
 ]
-const folder = options.report === true ? keptReport : options.report
-if (options.shared && folder !== undefined) {
-  refuse('--shared lets workloads run on nodes that were just restarted: omit it or --report')
-}
-if (options.pages) {
-  const given = Object.keys(options).filter((name) => program.getOptionValueSource(name) === 'cli')
-  if (given.some((name) => name !== 'pages' && name !== 'report')) {
-    refuse('--pages measures nothing: omit all other options but --report')
-  }
-  const stored = folder ?? keptReport
-  if (Object.keys(pagesOf(stored)).length === 0)
-    refuse(`${stored} has no results yet: omit --pages`)
-  writePages(stored)
-  say(`written: the pages in ${stored}`)
-  process.exit(0)
-}
 
 const sized = sizedWorkloads.find(({ name }) => options.workload?.includes(name))
 if (sized !== undefined) {
@@ -230,7 +192,6 @@ if (sized !== undefined) {
     sizes,
     limit,
     scale,
-    folder,
     isJson: json === true,
     told: say,
   })
@@ -254,51 +215,17 @@ const plan = {
   told: say,
 }
 
-/** The figures for `--kept-kafka`. */
-function kept(workload: Workload, heat: Heat): { kept?: Measures } {
-  if (!options.keptKafka) return {}
-  const of = { workload: workload.name, heat: workload.kind === 'system' ? 'own' : heat }
-  const figures = keptFigures(folder ?? keptReport, { ...of, scale: plan.scale })
-  if (figures === undefined) refuse(`the report has no ${workload.name} yet: omit --kept-kafka`)
-  return { kept: figures }
-}
-
-type Compared = { comparison: Comparison; workload: Workload }
-
-/** Write the report after each comparison, so that an interrupted run loses nothing. */
-function keep(workload: Workload, comparisons: readonly Comparison[]): void {
-  if (folder === undefined) return
-  const theirFences = theirs.fencesSince()
-  const machine = describeMachine()
-  for (const comparison of comparisons) {
-    const { form, heat } = comparison
-    const { fencesSince } = ours.find(({ system }) => system.form === form)!
-    writeReport(folder, {
-      workload: workload.name,
-      form,
-      heat,
-      scale: plan.scale,
-      at: new Date().toISOString(),
-      machine,
-      fences: { ours: fencesSince(), theirs: theirFences },
-      rows: rowsOf(comparison, workload),
-    })
-  }
-  say(`written: ${join(folder, 'README.md')}`)
-}
-
-const compared: Compared[] = []
+const compared: Comparison[] = []
 
 async function compareOn({ workload, heat }: Task, shared?: WarmClusters): Promise<void> {
   const suited = ours.map(({ system }) => system).filter(({ form }) => isOf(workload, form))
   if (suited.length === 0) return
-  const given = { ...plan, ours: suited, ...kept(workload, heat), ...(shared ? { shared } : {}) }
+  const given = { ...plan, ours: suited, ...(shared ? { shared } : {}) }
   const comparisons = await compare(workload, heat, given)
   for (const comparison of comparisons) {
-    compared.push({ comparison, workload })
+    compared.push(comparison)
     if (options.json) console.log(JSON.stringify(comparison))
   }
-  keep(workload, comparisons)
 }
 
 type Task = { workload: Workload; heat: Heat }
@@ -325,7 +252,6 @@ for (const properties of new Set(sharing.map(propertiesOf))) {
   })
 }
 for (const task of tasks()) if (!mayShare(task)) await compareOn(task)
-const rows = compared.flatMap(({ comparison, workload }) => rowsOf(comparison, workload))
 const fences = { ours: sumOf(ours.map((one) => one.fences())), theirs: theirs.fences() }
 if (options.json) console.log(JSON.stringify({ fences }))
-else console.log(`${terminalTable(rows)}\n${fencesLine(fences)}`)
+else console.log(`${terminalTable(compared)}\n${fencesLine(fences)}`)

@@ -8,8 +8,8 @@ export function median(values: readonly number[]): number {
 
 export type Ratio = { ratio: number; min: number; max: number }
 
-/** The ratio of the medians. `min` and `max` come from single pairs. Ours is the numerator. */
+/** The median of the ratios of the pairs, with the lowest and the highest. Ours is the numerator. */
 export function ratioOf(ours: readonly number[], theirs: readonly number[]): Ratio {
   const each = ours.map((value, index) => value / theirs[index]!)
-  return { ratio: median(ours) / median(theirs), min: Math.min(...each), max: Math.max(...each) }
+  return { ratio: median(each), min: Math.min(...each), max: Math.max(...each) }
 }

@@ -1,9 +1,6 @@
 /**
  * `npm run bench` runs against a real Kafka, and its output can be parsed. No times are asserted.
  */
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Comparison } from '../bench/compare.ts'
@@ -24,13 +21,12 @@ if (skipUnless('java', 'kafka-jars', 'go')) {
       env: quickJvms(),
     })
 
-  test('the benchmark compares a cold Kafka with three embedded nodes, and writes a report', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'samsa-report-'))
+  test('the benchmark compares a cold Kafka with three embedded nodes', async () => {
     const work = ['--workload', 'produce-100', 'start-fresh', '--heat', 'cold']
     const size = ['--embedded', '--scale', '0.01', '--pairs', '1']
     // A slow machine must not let a session expire.
     const session = ['--session', String(HANG_MS)]
-    const lines = await bench(...work, ...size, ...session, '--json', '--report', folder)
+    const lines = await bench(...work, ...size, ...session, '--json')
     const { fences } = JSON.parse(lines.pop()!) as { fences: BothFences }
     assert.equal([fences.ours.false, fences.theirs.false], [0, 0])
     const comparisons = lines.map((line) => JSON.parse(line) as Comparison)
@@ -43,17 +39,6 @@ if (skipUnless('java', 'kafka-jars', 'go')) {
       assert.equal(Object.keys(ours[0]!), Object.keys(theirs[0]!))
       for (const value of Object.values({ ...ours[0], ...theirs[0] })) assert.ok(value >= 0)
     }
-    assert.equal(readdirSync(folder).sort(), [
-      'README.md',
-      'figures.json',
-      'recovery.svg',
-      'tables.md',
-    ])
-
-    const again = ['--workload', 'start-fresh', ...size, '--kept-kafka', '--json']
-    const [beside] = await bench(...again, '--report', folder)
-    assert.equal((JSON.parse(beside!) as Comparison).theirs, comparisons[1]!.theirs)
-    rmSync(folder, { recursive: true })
   })
 
   test('the workload scale yields every figure of its table', async () => {

@@ -23,21 +23,14 @@ const REST_MS = 5_000
 /** The `endpointType` of DescribeCluster that lists controllers. */
 const CONTROLLER_ENDPOINTS = 2
 
-const atFullSize = (aim: number) => (partitions: number) =>
-  partitions === FULL_SIZE ? aim : undefined
-
 const figures: Record<string, SizedFigure> = {
   create: { title: 'creation, until the controllers are quiet', unit: 's' },
-  memory: { title: 'memory of the largest controller', unit: 'MB', aim: atFullSize(500) },
+  memory: { title: 'memory of the largest controller', unit: 'MB' },
   peak: { title: 'its peak until then', unit: 'MB' },
-  fence: { title: 'a broker ends, until it is fenced', unit: 's', aim: atFullSize(3) },
-  handOver: { title: 'a broker hands over, until it may stop', unit: 's', aim: atFullSize(3) },
-  failover: {
-    title: 'kill -9 of the active one, until a topic is created',
-    unit: 's',
-    aim: atFullSize(1),
-  },
-  join: { title: 'a new controller starts, until it is current', unit: 's', aim: atFullSize(10) },
+  fence: { title: 'a broker ends, until it is fenced', unit: 's' },
+  handOver: { title: 'a broker hands over, until it may stop', unit: 's' },
+  failover: { title: 'kill -9 of the active one, until a topic is created', unit: 's' },
+  join: { title: 'a new controller starts, until it is current', unit: 's' },
   snapshot: { title: 'the snapshot that it has fetched', unit: 'MB' },
 }
 

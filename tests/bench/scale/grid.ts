@@ -1,24 +1,16 @@
 /** The results of a workload as the cells of a table, with a column for each system and size. */
 import { short } from '../table.ts'
-import { aimOf, labelOf, type SizedResult, type SizedWorkload } from './sized.ts'
+import { labelOf, type SizedResult, type SizedWorkload } from './sized.ts'
 
 export const columnTitle = ({ system, partitions }: Pick<SizedResult, 'system' | 'partitions'>) =>
   `${system}, ${partitions === 0 ? 'empty' : partitions.toLocaleString('en')}`
 
-/** The aims are for those who run the benchmark, so the manual leaves them out. */
-export function gridOf(
-  { figures }: SizedWorkload,
-  results: readonly SizedResult[],
-  { withAims = false } = {},
-) {
+export function gridOf({ figures }: SizedWorkload, results: readonly SizedResult[]) {
   const lines = Object.entries(figures).map(([name, figure]) => [
     labelOf(figure),
     ...results.map((result) => {
       const value = result.measures[name]
-      if (value === undefined) return '–'
-      const aim = withAims ? aimOf(results, result, name, figure) : undefined
-      if (aim === undefined) return short(value)
-      return `${short(value)} (≤ ${short(aim)} ${value <= aim ? '✓' : '✗'})`
+      return value === undefined ? '–' : short(value)
     }),
   ])
   return { head: ['', ...results.map(columnTitle)], lines }

@@ -16,31 +16,19 @@ const REST_SECONDS = 10
 /** The time limit of the size ends a step, not the timeouts of its parts. */
 const DAY_MS = 86_400_000
 
-/** The aim at a million partitions. At 100,000 it is a tenth of that, plus the empty cluster. */
-const growing =
-  (aim: number): NonNullable<SizedFigure['aim']> =>
-  (partitions, empty) => {
-    if (partitions === 1_000_000) return aim
-    return partitions === 100_000 && empty !== undefined ? aim / 10 + empty : undefined
-  }
-
 const figures: Record<string, SizedFigure> = {
-  create: { title: 'creation, until the nodes are quiet', unit: 's', aim: growing(60) },
+  create: { title: 'creation, until the nodes are quiet', unit: 's' },
   topic: { title: 'one more topic', unit: 'ms' },
-  metadata: {
-    title: 'Metadata of all partitions',
-    unit: 'ms',
-    aim: (partitions) => (partitions === 100_000 ? 10 : undefined),
-  },
-  memory: { title: 'memory at rest', unit: 'MB', aim: growing(1_500) },
+  metadata: { title: 'Metadata of all partitions', unit: 'ms' },
+  memory: { title: 'memory at rest', unit: 'MB' },
   peak: { title: 'peak memory of the creation', unit: 'MB' },
   files: { title: 'files and folders' },
-  stop: { title: 'clean stop', unit: 's', aim: growing(10) },
-  restart: { title: 'restart, until a write', unit: 's', aim: growing(15) },
-  recovery: { title: 'restart after kill -9, until a write', unit: 's', aim: growing(30) },
-  load: { title: 'CPU at rest', unit: '% of a core', aim: growing(10) },
-  stall: { title: 'longest stall while serving', unit: 'ms', aim: () => 50, isSamsaOnly: true },
-  stallOfRestart: { title: 'longest stall of stops and starts', unit: 'ms', isSamsaOnly: true },
+  stop: { title: 'clean stop', unit: 's' },
+  restart: { title: 'restart, until a write', unit: 's' },
+  recovery: { title: 'restart after kill -9, until a write', unit: 's' },
+  load: { title: 'CPU at rest', unit: '% of a core' },
+  stall: { title: 'longest stall while serving', unit: 'ms' },
+  stallOfRestart: { title: 'longest stall of stops and starts', unit: 'ms' },
 }
 
 export const partitionsWorkload: SizedWorkload = {

@@ -1,9 +1,6 @@
-/** Runs a workload at each of its sizes, shows the progress, and keeps the results. */
-import { join } from 'node:path'
+/** Runs a workload at each of its sizes, shows the progress, and prints the results. */
 import { endScenario } from '../../real/support/processes.ts'
 import { inFolder, writeBack } from '../compare.ts'
-import { describeMachine } from '../machine.ts'
-import { writeSizedResult } from '../report.ts'
 import type { System } from '../systems/system.ts'
 import { plainTable } from '../table.ts'
 import { columnTitle, failuresOf, gridOf } from './grid.ts'
@@ -16,8 +13,6 @@ type Plan = {
   /** The seconds that one size may take. */
   limit: number
   scale: number
-  /** The folder of the report. */
-  folder: string | undefined
   isJson: boolean
   told(line: string): void
 }
@@ -29,14 +24,12 @@ export async function measureSizes(workload: SizedWorkload, plan: Plan): Promise
       const result = await measureSize(workload, { system, partitions }, plan)
       results.push(result)
       if (plan.isJson) console.log(JSON.stringify(result))
-      if (plan.folder !== undefined) writeSizedResult(plan.folder, result)
       // A larger size would fail, too.
       if (result.failure !== undefined) break
     }
   }
-  if (plan.folder !== undefined) plan.told(`written: ${join(plan.folder, 'scale.md')}`)
   if (plan.isJson) return
-  const { head, lines } = gridOf(workload, results, { withAims: true })
+  const { head, lines } = gridOf(workload, results)
   console.log([plainTable(head, lines), ...failuresOf(results)].join('\n'))
 }
 
@@ -52,13 +45,7 @@ const measureSize = (
       limit,
       told: (line) => told(`${columnTitle(size)}: ${line}`),
     })
-    const result = {
-      workload: workload.name,
-      ...size,
-      at: new Date().toISOString(),
-      machine: describeMachine(),
-      measures: steps.measures,
-    }
+    const result = { workload: workload.name, ...size, measures: steps.measures }
     try {
       await workload.measure({ ...size, folder, scale, steps })
       return result

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { load } from '../load.ts'
 import { withTls } from '../systems/tls.ts'
-import type { Aims, OnCluster } from './workload.ts'
+import type { OnCluster } from './workload.ts'
 
 type Read = {
   name: string
@@ -12,29 +12,14 @@ type Read = {
   records: number
   consumers: number
   size: number
-  aims: Aims
   /** The records are not in memory when they are read. */
   isFromDisk?: true
 }
 
-const fromMemory: Aims = {
-  'embedded warm': { throughput: 1.5, cpu: 0.5 },
-  'processes warm': { throughput: 1.5, cpu: 0.5 },
-  'embedded cold': { throughput: 1.5 },
-  'processes cold': { throughput: 1.5 },
-}
-const fromDisk: Aims = {
-  'embedded warm': { throughput: 1.2 },
-  'processes warm': { throughput: 1.2 },
-  'embedded cold': { throughput: 1 },
-  'processes cold': { throughput: 1 },
-}
-
-const reading = ({ name, title, records, consumers, size, aims, isFromDisk }: Read): OnCluster => ({
+const reading = ({ name, title, records, consumers, size, isFromDisk }: Read): OnCluster => ({
   kind: 'cluster',
   name,
   title: `${title}; all warm runs read the same records`,
-  aims,
   heats: ['cold', 'warm'],
   ...(isFromDisk ? { isWarmAnyway: true } : {}),
   onlyReads: true,
@@ -72,7 +57,6 @@ export const consumeWorkloads: OnCluster[] = [
     records: 3_000_000,
     consumers: 1,
     size: 100,
-    aims: fromMemory,
   }),
   {
     ...reading({
@@ -81,7 +65,6 @@ export const consumeWorkloads: OnCluster[] = [
       records: 1_000_000,
       consumers: 6,
       size: 1_024,
-      aims: fromMemory,
     }),
   },
   {
@@ -91,7 +74,6 @@ export const consumeWorkloads: OnCluster[] = [
       records: 1_000_000,
       consumers: 6,
       size: 1_024,
-      aims: { 'embedded warm': { throughput: 1 }, 'processes warm': { throughput: 1 } },
     }),
     heats: ['warm'],
     properties: withTls,
@@ -104,19 +86,12 @@ export const consumeWorkloads: OnCluster[] = [
     records: 1_200_000,
     consumers: 1,
     size: 1_024,
-    aims: fromDisk,
     isFromDisk: true,
   }),
   {
     kind: 'cluster',
     name: 'end-to-end',
     title: 'end-to-end latency, one record of 100 B at a time',
-    aims: {
-      'embedded warm': { p50: 0.6, p99: 0.5 },
-      'processes warm': { p50: 0.9, p99: 0.7 },
-      'embedded cold': { p50: 0.4, p99: 0.3 },
-      'processes cold': { p50: 0.4, p99: 0.3 },
-    },
     heats: ['cold', 'warm'],
     partitions: 1,
     async measure({ cluster, topic, scale, used }) {

@@ -25,12 +25,6 @@ const thousand: OnCluster = {
   kind: 'cluster',
   name: 'topic-1000',
   title: 'create a topic of 1,000 partitions with 3 replicas; delete it',
-  aims: {
-    'embedded warm': { create: 0.1, delete: 0.1 },
-    'processes warm': { create: 0.2, delete: 0.2 },
-    'embedded cold': { create: 0.1, delete: 0.1 },
-    'processes cold': { create: 0.1, delete: 0.1 },
-  },
   heats: ['cold', 'warm'],
   partitions: 1,
   async measure({ cluster, topic, scale, used }) {
@@ -55,7 +49,6 @@ const starting = (name: string, title: string, measure: OnSystem['measure']): On
   kind: 'system',
   name,
   title,
-  aims: { 'embedded warm': { time: 0.08 }, 'processes warm': { time: 0.15 } },
   measure,
 })
 
@@ -124,14 +117,12 @@ const startAfterKill = starting(
 const interrupted = (
   name: string,
   title: string,
-  aims: { embedded: number; processes: number },
   command: 'gap' | 'topics',
   what: (cluster: Cluster, told: { leader: number; controller: number }) => Promise<number>,
 ): OnCluster => ({
   kind: 'cluster',
   name,
   title,
-  aims: { 'embedded warm': { gap: aims.embedded }, 'processes warm': { gap: aims.processes } },
   heats: ['warm'],
   isWarmAnyway: true,
   endsNodes: true,
@@ -154,7 +145,6 @@ const interrupted = (
 const killLeader = interrupted(
   'kill-leader',
   'kill -9 of a partition’s leader: the longest time without an acknowledged write',
-  { embedded: 0.08, processes: 0.1 },
   'gap',
   async (cluster, { leader }) => {
     await cluster.kill(leader)
@@ -165,7 +155,6 @@ const killLeader = interrupted(
 const stopLeader = interrupted(
   'stop-leader',
   'clean stop of a partition’s leader: the longest time without an acknowledged write',
-  { embedded: 0.1, processes: 0.15 },
   'gap',
   async (cluster, { leader }) => {
     await cluster.stop(leader)
@@ -176,7 +165,6 @@ const stopLeader = interrupted(
 const killController = interrupted(
   'kill-controller',
   'kill -9 of the active controller: the longest time without a created topic',
-  { embedded: 0.15, processes: 0.2 },
   'topics',
   async (cluster, { controller }) => {
     await cluster.kill(controller)
@@ -188,10 +176,6 @@ const atRest: OnSystem = {
   kind: 'system',
   name: 'rest',
   title: 'at rest, after a topic was made and a record written',
-  aims: {
-    'embedded warm': { memory: 0.12, load: 0.2 },
-    'processes warm': { memory: 0.3, load: 0.5 },
-  },
   measure: (given) =>
     withCluster(given, async (cluster, beganAt) => {
       await untilWritten(cluster, beganAt)

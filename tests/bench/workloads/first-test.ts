@@ -24,7 +24,6 @@ export const firstTest: OnSystem = {
   name: 'npm-test',
   title: 'from npm test to the first produced record, a cluster of three started by the test',
   forms: ['embedded'],
-  aims: { 'embedded warm': { time: 0.1 } },
   async measure({ system, folder }) {
     const project = join(folder, 'project')
     mkdirSync(project)

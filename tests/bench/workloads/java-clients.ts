@@ -16,7 +16,6 @@ export const javaClientWorkloads: OnCluster[] = [
     title: 'ProducerPerformance, 1 KiB, batches of 64 KiB',
     heats: ['warm'],
     partitions: 6,
-    aims: {},
     async measure(bench) {
       const { cluster, topic, used } = bench
       const n = count(500_000, bench)
@@ -44,7 +43,6 @@ export const javaClientWorkloads: OnCluster[] = [
     title: 'ConsumerPerformance, 1 KiB from the page cache',
     heats: ['warm'],
     partitions: 6,
-    aims: {},
     async prepare(bench) {
       const { cluster, topic } = bench
       await load(cluster.bootstrap, 'produce', { t: topic, n: count(500_000, bench), s: 1_024 })
@@ -74,10 +72,6 @@ export const javaClientWorkloads: OnCluster[] = [
     title: 'EndToEndLatency, one record of 100 B at a time',
     heats: ['warm'],
     partitions: 1,
-    aims: {
-      'embedded warm': { p50: 0.6, p99: 0.5 },
-      'processes warm': { p50: 0.9, p99: 0.7 },
-    },
     async measure(bench) {
       const { cluster, topic, used } = bench
       const n = count(5_000, bench)

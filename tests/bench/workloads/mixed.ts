@@ -38,10 +38,6 @@ export const mixedWorkloads: OnCluster[] = [
     name: 'mixed',
     isWarmAnyway: true,
     title: '20 producers, 20 consumers in 4 groups, 5 minutes of 4,000 records/s of 100 B',
-    aims: {
-      'embedded warm': { p99: 0.5, cpuSeconds: 0.5 },
-      'processes warm': { p99: 0.8, cpuSeconds: 0.8 },
-    },
     heats: ['warm'],
     partitions: 12,
     measure: (bench) => mixed(bench, Math.max(5, Math.round(300 * bench.scale))),
@@ -51,7 +47,6 @@ export const mixedWorkloads: OnCluster[] = [
     name: 'mixed-memory',
     isWarmAnyway: true,
     title: 'memory under the mixed load, of an hour with --hour, of ten minutes without',
-    aims: { 'embedded warm': { memory: 0.051 }, 'processes warm': { memory: 0.3 } },
     heats: ['warm'],
     partitions: 12,
     measure: (bench) => {

@@ -2,7 +2,7 @@
 
 import { load } from '../load.ts'
 import { withTls } from '../systems/tls.ts'
-import type { Aims, Bench, Heat, Measures, OnCluster } from './workload.ts'
+import type { Bench, Heat, Measures, OnCluster } from './workload.ts'
 
 type Fast = {
   name: string
@@ -10,18 +10,10 @@ type Fast = {
   records: number
   flags: Record<string, string | number>
   partitions?: number
-  aims: Aims
   heats?: Heat[]
   isWarmAnyway?: true
   properties?: OnCluster['properties']
 }
-
-const throughputAims = (embedded: number, processes: number, cold: number): Aims => ({
-  'embedded warm': { throughput: embedded, cpu: 0.3 },
-  'processes warm': { throughput: processes, cpu: 0.8 },
-  'embedded cold': { throughput: cold, cpu: 0.25 },
-  'processes cold': { throughput: cold, cpu: 0.25 },
-})
 
 async function fast({ cluster, topic, scale, used }: Bench, { records, flags }: Fast) {
   const n = Math.max(1_000, Math.round(records * scale))
@@ -44,7 +36,6 @@ const asFast = (one: Fast): OnCluster => ({
   kind: 'cluster',
   name: one.name,
   title: one.title,
-  aims: one.aims,
   heats: one.heats ?? ['cold', 'warm'],
   ...(one.properties ? { properties: one.properties } : {}),
   ...(one.isWarmAnyway ? { isWarmAnyway: true } : {}),
@@ -57,12 +48,6 @@ const atRate = (rate: number): OnCluster => ({
   name: `rate-${rate}`,
   family: 'rate',
   title: `produce 100 B at ${rate.toLocaleString('en')} records/s, linger 0`,
-  aims: {
-    'embedded warm': { p50: 0.8, p99: 0.5, cpu: 0.5 },
-    'processes warm': { p50: 1, p99: 0.8, cpu: 0.8 },
-    'embedded cold': { p50: 0.6, p99: 0.3, cpu: 0.4 },
-    'processes cold': { p50: 0.6, p99: 0.3, cpu: 0.4 },
-  },
   heats: ['cold', 'warm'],
   partitions: 6,
   async measure({ cluster, topic, scale, used }) {
@@ -81,7 +66,6 @@ export const produceSmall = asFast({
   title: 'produce 100 B, 6 partitions, batches of 64 KiB',
   records: 3_000_000,
   flags: { s: 100 },
-  aims: throughputAims(2.5, 2, 4),
 })
 
 export const produceWorkloads: OnCluster[] = [
@@ -91,7 +75,6 @@ export const produceWorkloads: OnCluster[] = [
     title: 'produce 1 KiB',
     records: 500_000,
     flags: { s: 1_024 },
-    aims: throughputAims(2, 1, 3),
   }),
   asFast({
     name: 'produce-1k-tls',
@@ -100,28 +83,24 @@ export const produceWorkloads: OnCluster[] = [
     flags: { s: 1_024 },
     heats: ['warm'],
     properties: withTls,
-    aims: { 'embedded warm': { throughput: 1 }, 'processes warm': { throughput: 1 } },
   }),
   asFast({
     name: 'produce-10k',
     title: 'produce 10 KiB',
     records: 50_000,
     flags: { s: 10_240 },
-    aims: throughputAims(2, 1, 3),
   }),
   asFast({
     name: 'produce-1k-lz4',
     title: 'produce 1 KiB, lz4',
     records: 500_000,
     flags: { s: 1_024, codec: 'lz4' },
-    aims: throughputAims(2, 1, 3),
   }),
   asFast({
     name: 'produce-1k-zstd',
     title: 'produce 1 KiB, zstd',
     records: 500_000,
     flags: { s: 1_024, codec: 'zstd' },
-    aims: throughputAims(2, 1, 3),
   }),
   asFast({
     name: 'produce-disk',
@@ -130,10 +109,6 @@ export const produceWorkloads: OnCluster[] = [
     flags: { s: 1_024 },
     heats: ['warm'],
     isWarmAnyway: true,
-    aims: {
-      'embedded warm': { throughput: 1, cpu: 0.3 },
-      'processes warm': { throughput: 1, cpu: 0.8 },
-    },
   }),
   asFast({
     name: 'produce-1000-partitions',
@@ -141,12 +116,6 @@ export const produceWorkloads: OnCluster[] = [
     records: 300_000,
     flags: { s: 100, producers: 20, batch: 4_096 },
     partitions: 1_000,
-    aims: {
-      'embedded warm': { throughput: 1.2 },
-      'processes warm': { throughput: 0.9 },
-      'embedded cold': { throughput: 2 },
-      'processes cold': { throughput: 2 },
-    },
   }),
   asFast({
     name: 'produce-100-fsync',
@@ -157,7 +126,6 @@ export const produceWorkloads: OnCluster[] = [
     flags: { s: 100 },
     heats: ['warm'],
     properties: { Samsa: { 'log.flush.interval.messages': '1' } },
-    aims: { 'embedded warm': { throughput: 1 } },
   }),
   atRate(1_000),
   atRate(4_000),

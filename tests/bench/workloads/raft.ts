@@ -10,16 +10,14 @@ import type { OnSystem } from './workload.ts'
 type Quorum = Pick<RaftLoad, 'throughput' | 'lingerMs'> & {
   name: string
   title: string
-  aims: Record<string, number>
 }
 
-const quorum = ({ name, title, throughput, lingerMs, aims }: Quorum): OnSystem => ({
+const quorum = ({ name, title, throughput, lingerMs }: Quorum): OnSystem => ({
   kind: 'system',
   name,
   title,
   // `samsa raft-perf` opens no listeners.
   forms: ['embedded', 'processes'],
-  aims: { 'embedded warm': aims, 'processes warm': aims },
   measure({ system, folder, scale }) {
     const load = {
       recordSize: 256,
@@ -38,14 +36,12 @@ export const raftWorkloads: OnSystem[] = [
     title: 'three voters, 5,000 records/s of 256 B, fsynced, append linger 25 ms on both sides',
     throughput: 5_000,
     lingerMs: 25,
-    aims: { p99: 0.7 },
   }),
   quorum({
     name: 'raft-linger-0',
     title: 'three voters, 5,000 records/s of 256 B, fsynced, append linger 0 on both sides',
     throughput: 5_000,
     lingerMs: 0,
-    aims: { p99: 0.7 },
   }),
   quorum({
     name: 'raft-throughput',
@@ -53,6 +49,5 @@ export const raftWorkloads: OnSystem[] = [
       'three voters, as many records of 256 B as they commit, fsynced, append linger 25 ms (Kafka is offered the most that it survives)',
     throughput: 0,
     lingerMs: 25,
-    aims: { throughput: 1.5 },
   }),
 ]

@@ -9,7 +9,6 @@ export const shareWorkload: OnCluster = {
   kind: 'cluster',
   name: 'share-6',
   title: `share group of ${CONSUMERS} consumers, 100 B, 500 records a fetch, all accepted`,
-  aims: { 'embedded warm': { throughput: 2 } },
   heats: ['warm'],
   partitions: 6,
   async prepare({ cluster, topic, scale }) {

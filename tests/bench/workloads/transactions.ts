@@ -8,10 +8,6 @@ const transactionsOf = (producers: number, count: number): OnCluster => ({
   kind: 'cluster',
   name: `transactions-${producers}`,
   title: `transactions of ${RECORDS} records of 100 B, ${producers} producer${producers === 1 ? '' : 's'}`,
-  aims: {
-    'embedded warm': { transactions: 2, p50: 0.5 },
-    'processes warm': { transactions: 1, p50: 0.5 },
-  },
   heats: ['warm'],
   partitions: 6,
   async measure({ cluster, topic, scale, used }) {

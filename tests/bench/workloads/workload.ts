@@ -1,14 +1,14 @@
-/** A workload: the work, the figures that it measures, and the ratios to reach. */
+/** A workload: the work, and the figures that it measures. */
 import type { Cluster, Form, System } from '../systems/system.ts'
 
 /** Figures by name. Except for `throughput`, smaller is better. */
 export type Measures = Record<string, number>
 
-export type Figure = { title: string; unit: string; isBetterHigher?: true }
+export type Figure = { title: string; unit: string }
 
 export const figures: Record<string, Figure> = {
-  throughput: { title: 'throughput', unit: 'k records/s', isBetterHigher: true },
-  transactions: { title: 'transactions', unit: '1/s', isBetterHigher: true },
+  throughput: { title: 'throughput', unit: 'k records/s' },
+  transactions: { title: 'transactions', unit: '1/s' },
   cpu: { title: 'CPU', unit: 's per M records' },
   cpuSeconds: { title: 'CPU', unit: 's' },
   cores: { title: 'CPU', unit: 'cores' },
@@ -31,9 +31,6 @@ export const figures: Record<string, Figure> = {
 
 export type Heat = 'cold' | 'warm'
 
-/** The ratio to reach for a figure: at least for throughput, at most for all others. */
-export type Aims = Partial<Record<`${Form} ${Heat}`, Record<string, number>>>
-
 /** A new topic in a running cluster. */
 export type Bench = {
   cluster: Cluster
@@ -51,7 +48,6 @@ type Common = {
   title: string
   /** If absent: both. */
   forms?: Form[]
-  aims: Aims
 }
 
 /** Runs in a running cluster, on its own topic. */
