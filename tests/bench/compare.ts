@@ -43,6 +43,8 @@ export type Plan = {
   told(line: string): void
 }
 
+type Size = Pick<Plan, 'scale' | 'isHour'>
+
 /** Rounds are noisy, so compare three with the three before. A smaller rise does not count. */
 const noRise = 1.03
 const roundsMin = 6
@@ -129,16 +131,16 @@ async function runOnWarm(workload: OnCluster, plan: Plan, clusters: WarmClusters
   const runs = new Map<System, Runs>()
   for (const system of systemsOf(plan)) {
     const cluster = await clusters.of(system, workload.properties?.[system.name])
-    const warmUp = async (work: OnCluster, ofWork: Runs, atLeast: number) => {
-      if (plan.scale < 1 || workload.endsNodes || work.isWarmAnyway) return
-      if (clusters.isNewTo(cluster, work.family ?? work.name))
-        await repeat(work, system, ofWork, plan, atLeast)
-    }
+    const needsWarmUp = (work: OnCluster) =>
+      plan.scale >= 1 &&
+      !workload.endsNodes &&
+      !work.isWarmAnyway &&
+      clusters.isNewTo(cluster, work.family ?? work.name)
     // A new cluster is also cold in all parts that this workload does not use.
-    const rounds = system.name === 'Kafka' ? roundsMinOfJvm : roundsMin
-    await warmUp(produceSmall, runsOf(produceSmall, cluster, plan), rounds)
+    if (needsWarmUp(produceSmall)) await warmUp(system, cluster, plan.told)
     runs.set(system, runsOf(workload, cluster, plan))
-    await warmUp(workload, runs.get(system)!, roundsMin)
+    if (needsWarmUp(workload))
+      await repeat(workload, system, runs.get(system)!, plan.told, roundsMin)
   }
   const measured = await alternate(plan, workload, 'warm', (system, round) =>
     runs.get(system)!.next(`${workload.name}-${round}`),
@@ -179,6 +181,13 @@ export const withClusters = <T>(work: (clusters: WarmClusters) => Promise<T>): P
     }
   })
 
+/** Warms a new cluster with small records. */
+export function warmUp(system: System, cluster: Cluster, told: Plan['told']): Promise<void> {
+  const runs = runsOf(produceSmall, cluster, { scale: 1, isHour: false })
+  const rounds = system.name === 'Kafka' ? roundsMinOfJvm : roundsMin
+  return repeat(produceSmall, system, runs, told, rounds)
+}
+
 /**
  * Repeats the work until its throughput no longer rises: the compilers of a JVM need many rounds.
  */
@@ -186,7 +195,7 @@ async function repeat(
   workload: OnCluster,
   system: System,
   runs: Runs,
-  plan: Plan,
+  told: Plan['told'],
   atLeast: number,
 ) {
   const rates: number[] = []
@@ -199,14 +208,14 @@ async function repeat(
     rates.push(perSecond ?? 0)
     if (perSecond === undefined && rates.length === roundsWithout) return
     const done = `${workload.name} warming ${titleOf(system)} ${rates.length}`
-    plan.told(perSecond === undefined ? done : `${done}: ${Math.round(perSecond)} a second`)
+    told(perSecond === undefined ? done : `${done}: ${Math.round(perSecond)} a second`)
   }
 }
 
-type Runs = { next(topic: string): Promise<Measures>; end(): Promise<void> }
+export type Runs = { next(topic: string): Promise<Measures>; end(): Promise<void> }
 
 /** Each run gets a new topic, unless the workload can use its first one again. */
-function runsOf(workload: OnCluster, cluster: Cluster, plan: Plan): Runs {
+export function runsOf(workload: OnCluster, cluster: Cluster, plan: Size): Runs {
   let bench: Bench | undefined
   async function end() {
     if (bench !== undefined) await load(cluster.bootstrap, 'delete', { t: bench.topic })
@@ -223,7 +232,7 @@ function runsOf(workload: OnCluster, cluster: Cluster, plan: Plan): Runs {
   }
 }
 
-async function prepared(workload: OnCluster, cluster: Cluster, topic: string, plan: Plan) {
+async function prepared(workload: OnCluster, cluster: Cluster, topic: string, plan: Size) {
   await load(cluster.bootstrap, 'create', { t: topic, p: workload.partitions })
   const bench: Bench = {
     cluster,
@@ -252,7 +261,7 @@ const touchedBytes = 3 * 2 ** 30
  * The host of a virtual machine may reclaim free memory and return each page on its first use,
  * which makes writing to files five times as slow. So use the memory once before a run.
  */
-function touchMemory(scale: number): void {
+export function touchMemory(scale: number): void {
   const bytes = Math.floor(Math.min(touchedBytes * scale, freemem() / 2))
   spawnSync(process.execPath, ['-e', `Buffer.alloc(${bytes}, 1)`])
 }

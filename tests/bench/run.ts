@@ -9,7 +9,11 @@ import { root } from '../real/support/processes.ts'
 import { kafkaLibs, kafkaVersion } from '../support/peers.ts'
 import { type Comparison, compare, type WarmClusters, withClusters } from './compare.ts'
 import { sumOf, watched } from './fences.ts'
-import { buildLoad, buildNatsServer } from './go-programs.ts'
+import { buildKfake, buildLoad, buildNatsServer } from './go-programs.ts'
+import { measureHeadline, trialNames } from './headline/headline.ts'
+import { buildLibrdkafkaMock, librdkafkaFolder } from './headline/programs.ts'
+import { publish, RESULTS_FILE, readResults } from './headline/publish.ts'
+import { hasChanges } from './headline/set-up.ts'
 import { sizedWorkloads } from './scale/catalogue.ts'
 import { measureSizes } from './scale/sizes.ts'
 import { kafka } from './systems/kafka.ts'
@@ -21,6 +25,8 @@ import { workloads } from './workloads/catalogue.ts'
 import type { Heat, Workload } from './workloads/workload.ts'
 
 type Options = {
+  headline?: true
+  pages?: string | true
   embedded?: true
   both?: true
   tcp?: true
@@ -54,6 +60,14 @@ const program = new Command('npm run bench --')
     `Compares Samsa with Apache Kafka ${kafkaVersion}: same machine, same client, in alternation.`,
   )
   .option(
+    '--headline',
+    'measure all figures of the README, also beside two mocks, and write it and docs/benchmark: up to an hour',
+  )
+  .option(
+    '--pages [results]',
+    `measure nothing: write these pages again from the results of a run (default: ${RESULTS_FILE})`,
+  )
+  .option(
     '--embedded',
     'three Samsa nodes in one process; default: one process for each node, over NATS',
   )
@@ -68,7 +82,10 @@ const program = new Command('npm run bench --')
   )
   .option('--heat <heat>', 'cold, warm or both (default: both; with --quick warm)')
   .option('--pairs <n>', 'alternating pairs of each workload', positive, 5)
-  .option('--quick', 'throughput, latency and start, three pairs: about seven minutes')
+  .option(
+    '--quick',
+    'throughput, latency and start, three pairs: about seven minutes; with --headline: tiny loads, once',
+  )
   .option('--hour', 'mixed-memory for an hour on each side and pair; else ten minutes')
   .option('--scale <part>', 'a part of each workload’s size, for trying out', positive, 1)
   .option(
@@ -91,6 +108,12 @@ const program = new Command('npm run bench --')
 Needs Java 17 and Maven (Kafka's jars are fetched once) and Go (the load generator and a NATS server
 are built once): tests/support/peers/install.sh brings what is missing.
 
+--headline also needs a C compiler, librdkafka, a commit without changes, and its build. With --quick or
+--workload, it writes its pages to a temporary folder. Its workloads are:
+${trialNames.join(', ')}
+
+  npm run build && npm run bench -- --headline
+  npm run bench -- --headline --workload mock-test mock-bulk
   npm run bench -- --embedded --quick
   npm run bench -- --workload produce-100 kill-leader --heat warm
   npm run bench -- --both --tcp
@@ -134,11 +157,14 @@ function chosen(): readonly Workload[] {
   return options.quick ? quickOnes.map(workloadOf) : workloads
 }
 
+const refuseWithout = (what: string): never =>
+  refuse(`${what} is missing: tests/support/peers/install.sh brings it`)
+
 function need(command: string, args: string[], what: string): void {
   try {
     execFileSync(command, args, { stdio: 'ignore' })
   } catch {
-    refuse(`${what} is missing: tests/support/peers/install.sh brings it`)
+    refuseWithout(what)
   }
 }
 
@@ -153,7 +179,7 @@ function prepareKafka(): void {
   }
 }
 
-async function prepare(needs: { kafka: boolean; nats: boolean }): Promise<void> {
+async function prepare(needs: { kafka: boolean; nats: boolean; mocks?: true }): Promise<void> {
   need('go', ['version'], 'Go')
   if (needs.kafka) prepareKafka()
   say('building Samsa and what Go builds')
@@ -166,10 +192,49 @@ async function prepare(needs: { kafka: boolean; nats: boolean }): Promise<void> 
   mkdirSync(join(root, '.cache/bench'), { recursive: true })
   await buildLoad()
   if (needs.nats) await buildNatsServer()
+  if (needs.mocks) await Promise.all([buildKfake(), buildLibrdkafkaMock()])
+  // Node would read these certificates at each start, which takes up to 100 ms.
+  delete process.env['NODE_EXTRA_CA_CERTS']
 }
 
 // End all started processes and delete the folders.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(130))
+
+function refuseOthers(option: keyof Options, allowed: (keyof Options)[]): void {
+  const given = Object.keys(options).filter((name) => program.getOptionValueSource(name) === 'cli')
+  const other = given.find((name) => ![option, ...allowed].some((each) => each === name))
+  if (other !== undefined) refuse(`--${other} does not apply to --${option}: omit it`)
+}
+
+if (options.pages !== undefined) {
+  refuseOthers('pages', [])
+  const file = options.pages === true ? join(root, RESULTS_FILE) : options.pages
+  if (!existsSync(file)) refuse(`${file} does not exist: --headline writes it`)
+  const results = readResults(file)
+  if (results.sizes.scale !== 1) refuse(`${file} is from --quick: give the results of a full run`)
+  publish(root, results)
+  say('written: README.md and docs/benchmark')
+  process.exit(0)
+}
+
+if (options.headline) {
+  refuseOthers('headline', ['quick', 'workload', 'json'])
+  const { quick, json, workload: names } = options
+  const unknown = names?.find((name) => !trialNames.includes(name))
+  if (unknown) refuse(`--headline has no workload ${unknown}: it has ${trialNames.join(', ')}`)
+  if (!quick && names === undefined) {
+    if (hasChanges()) refuse('the page names a commit: commit your changes, or add --quick')
+    if (!isBuildCurrent(root)) refuse('dist is not the build of this commit: run npm run build')
+  }
+  need('cc', ['--version'], 'A C compiler')
+  if (!existsSync(librdkafkaFolder)) refuseWithout('librdkafka')
+  await prepare({ kafka: true, nats: true, mocks: true })
+  const plan = { isQuick: quick === true, names, isJson: json === true, told: say }
+  const isComplete = await measureHeadline(plan)
+  // A pipe may not have taken the whole page yet.
+  await new Promise((resolve) => process.stdout.write('', resolve))
+  process.exit(isComplete ? 0 : 1)
+}
 
 const forms = [
   ...(options.both || options.embedded ? [samsaEmbedded] : []),

@@ -40,6 +40,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 )
 
 var (
@@ -58,6 +59,7 @@ var (
 	groups    = flag.Int("groups", 4, "groups of the consumers")
 	seconds   = flag.Int("seconds", 10, "how long")
 	kept      = flag.Int("kept", 0, "records that a partition must have already")
+	greeting  = flag.Int("apiversions", -1, "highest version of ApiVersions; -1: the client's own")
 )
 
 type answer map[string]any
@@ -114,6 +116,11 @@ func client(options ...kgo.Opt) *kgo.Client {
 		kgo.SeedBrokers(strings.Split(servers, ",")...),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 50 * time.Millisecond }),
 		kgo.MetadataMinAge(50 * time.Millisecond),
+	}
+	if *greeting >= 0 {
+		versions := kversion.Stable()
+		versions.SetMaxKeyVersion(kmsg.ApiVersions.Int16(), int16(*greeting))
+		given = append(given, kgo.MaxVersions(versions))
 	}
 	if usesTLS {
 		// The benchmark has started these brokers itself.

@@ -83,7 +83,7 @@ export function createSteps({ folder, limit, told }: Given): Steps {
  *
  * @returns the seconds that these quarters took
  */
-async function quiet(pids: readonly number[]): Promise<number> {
+export async function quiet(pids: readonly number[]): Promise<number> {
   let busyAt = performance.now()
   for (let calm = 0; calm < 4; calm++) {
     if ((await coresBusy(pids, 0.25)) < 0.5) continue

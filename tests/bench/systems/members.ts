@@ -1,6 +1,6 @@
 /** The processes of one cluster by node id: starts, stops, kills and counts them. */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { appendFileSync } from 'node:fs'
+import { appendFileSync, closeSync, openSync } from 'node:fs'
 import { nodeIds } from './system.ts'
 
 type Member = { child: ChildProcess; exited: Promise<void> }
@@ -12,11 +12,10 @@ process.on('exit', () => {
 
 /** Writes its output to a file, so that a full pipe never blocks it. */
 export function startMember(command: string, args: string[], logFile: string): Member {
-  const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe', 'ipc'] })
+  const log = openSync(logFile, 'a')
+  const child = spawn(command, args, { stdio: ['ignore', log, log, 'ipc'] })
+  closeSync(log)
   alive.add(child)
-  const keep = (chunk: Buffer) => appendFileSync(logFile, chunk)
-  child.stdout!.on('data', keep)
-  child.stderr!.on('data', keep)
   const exited = new Promise<void>((resolve) => {
     child.on('error', (why) => {
       appendFileSync(logFile, `${why.message}\n`)

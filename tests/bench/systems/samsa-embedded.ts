@@ -6,7 +6,7 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../../real/support/processes.ts'
-import { freePorts, isFree } from '../../support/ports.ts'
+import { freePortRun } from './free-port-run.ts'
 import { endMember, startMember } from './members.ts'
 import { type Cluster, properties, type System } from './system.ts'
 import { bootstrapOf, usesTls } from './tls.ts'
@@ -30,7 +30,7 @@ export const embeddedOf = (build: string, options: object = {}): System => ({
   form: 'embedded',
   async create(folder, extra = {}): Promise<Cluster> {
     mkdirSync(folder, { recursive: true })
-    const first = await freePortRun()
+    const first = await freePortRun(3)
     const given = JSON.stringify({
       ...options,
       brokers: 3,
@@ -86,12 +86,3 @@ export const embeddedOf = (build: string, options: object = {}): System => ({
 })
 
 export const samsaEmbedded = embeddedOf(root)
-
-/** Finds three consecutive free ports. */
-async function freePortRun(): Promise<number> {
-  for (;;) {
-    const [first] = (await freePorts(1)) as [number]
-    const [second, third] = [first + 1, first + 2]
-    if ((await isFree(second)) && (await isFree(third))) return first
-  }
-}

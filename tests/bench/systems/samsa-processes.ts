@@ -1,13 +1,12 @@
 /** Samsa as `foreman start` runs it: a process for each node, and a NATS server unless they use TCP. */
-import { join } from 'node:path'
 import { root, run } from '../../real/support/processes.ts'
 import { freePorts } from '../../support/ports.ts'
 import { natsServer, natsServerTuning } from '../go-programs.ts'
 import { createMembers, endMember, startMember } from './members.ts'
 import { writeNodeFiles } from './node-files.ts'
+import { cliOf } from './samsa-command.ts'
 import { type Cluster, clusterId, type System } from './system.ts'
 
-const cliOf = (build: string) => join(build, 'dist/runtime/cli/samsa.js')
 export const samsaCli = cliOf(root)
 
 export function startNats(port: number, folder: string) {

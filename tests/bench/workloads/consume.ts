@@ -50,14 +50,16 @@ function dropPageCache(): void {
   }
 }
 
+export const readSmall = reading({
+  name: 'consume-1',
+  title: 'consume 100 B from the page cache, 1 consumer',
+  records: 3_000_000,
+  consumers: 1,
+  size: 100,
+})
+
 export const consumeWorkloads: OnCluster[] = [
-  reading({
-    name: 'consume-1',
-    title: 'consume 100 B from the page cache, 1 consumer',
-    records: 3_000_000,
-    consumers: 1,
-    size: 100,
-  }),
+  readSmall,
   {
     ...reading({
       name: 'consume-6',

@@ -142,7 +142,7 @@ const interrupted = (
   },
 })
 
-const killLeader = interrupted(
+export const killLeader = interrupted(
   'kill-leader',
   'kill -9 of a partition’s leader: the longest time without an acknowledged write',
   'gap',

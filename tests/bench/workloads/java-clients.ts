@@ -9,34 +9,36 @@ import type { Bench, OnCluster } from './workload.ts'
 const count = (records: number, { scale }: Bench): number =>
   Math.max(1_000, Math.round(records * scale))
 
-export const javaClientWorkloads: OnCluster[] = [
-  {
-    kind: 'cluster',
-    name: 'java-produce',
-    title: 'ProducerPerformance, 1 KiB, batches of 64 KiB',
-    heats: ['warm'],
-    partitions: 6,
-    async measure(bench) {
-      const { cluster, topic, used } = bench
-      const n = count(500_000, bench)
-      const { answer, cpu, peak } = await used(() =>
-        javaClient('ProducerPerformance', [
-          ...['--bootstrap-server', cluster.bootstrap, '--topic', topic],
-          ...['--num-records', String(n), '--record-size', '1024', '--throughput', '-1'],
-          ...['--command-property', 'acks=all', 'batch.size=65536', 'linger.ms=5'],
-        ]),
-      )
-      return {
-        throughput: numberIn(answer, /([\d.]+) records\/sec/) / 1e3,
-        p50: numberIn(answer, /(\d+) ms 50th/),
-        p99: numberIn(answer, /(\d+) ms 99th/),
-        p999: numberIn(answer, /(\d+) ms 99\.9th/),
-        cpu: (cpu / n) * 1e6,
-        peak,
-        clientCpu: answer.clientCpu,
-      }
-    },
+export const javaProduce: OnCluster = {
+  kind: 'cluster',
+  name: 'java-produce',
+  title: 'ProducerPerformance, 1 KiB, batches of 64 KiB',
+  heats: ['warm'],
+  partitions: 6,
+  async measure(bench) {
+    const { cluster, topic, used } = bench
+    const n = count(500_000, bench)
+    const { answer, cpu, peak } = await used(() =>
+      javaClient('ProducerPerformance', [
+        ...['--bootstrap-server', cluster.bootstrap, '--topic', topic],
+        ...['--num-records', String(n), '--record-size', '1024', '--throughput', '-1'],
+        ...['--command-property', 'acks=all', 'batch.size=65536', 'linger.ms=5'],
+      ]),
+    )
+    return {
+      throughput: numberIn(answer, /([\d.]+) records\/sec/) / 1e3,
+      p50: numberIn(answer, /(\d+) ms 50th/),
+      p99: numberIn(answer, /(\d+) ms 99th/),
+      p999: numberIn(answer, /(\d+) ms 99\.9th/),
+      cpu: (cpu / n) * 1e6,
+      peak,
+      clientCpu: answer.clientCpu,
+    }
   },
+}
+
+export const javaClientWorkloads: OnCluster[] = [
+  javaProduce,
   {
     kind: 'cluster',
     name: 'java-consume',

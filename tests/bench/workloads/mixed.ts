@@ -32,6 +32,16 @@ async function memoryUnder(bench: Bench, seconds: number): Promise<Measures> {
   return { memory, growth, peak: peak!, minutes: seconds / 60 }
 }
 
+export const memoryUnderLoad = (seconds: number): OnCluster => ({
+  kind: 'cluster',
+  name: 'mixed-memory',
+  isWarmAnyway: true,
+  title: `memory under the mixed load of ${seconds} s`,
+  heats: ['warm'],
+  partitions: 12,
+  measure: (bench) => memoryUnder(bench, Math.max(6, Math.round(seconds * bench.scale))),
+})
+
 export const mixedWorkloads: OnCluster[] = [
   {
     kind: 'cluster',
@@ -43,15 +53,8 @@ export const mixedWorkloads: OnCluster[] = [
     measure: (bench) => mixed(bench, Math.max(5, Math.round(300 * bench.scale))),
   },
   {
-    kind: 'cluster',
-    name: 'mixed-memory',
-    isWarmAnyway: true,
+    ...memoryUnderLoad(600),
     title: 'memory under the mixed load, of an hour with --hour, of ten minutes without',
-    heats: ['warm'],
-    partitions: 12,
-    measure: (bench) => {
-      const seconds = bench.isHour ? 3_600 : 600
-      return memoryUnder(bench, Math.max(6, Math.round(seconds * bench.scale)))
-    },
+    measure: (bench) => memoryUnderLoad(bench.isHour ? 3_600 : 600).measure(bench),
   },
 ]

@@ -43,7 +43,7 @@ const asFast = (one: Fast): OnCluster => ({
   measure: (bench) => fast(bench, one),
 })
 
-const atRate = (rate: number): OnCluster => ({
+export const atRate = (rate: number): OnCluster => ({
   kind: 'cluster',
   name: `rate-${rate}`,
   family: 'rate',

@@ -1,0 +1,140 @@
+/** Runs a schedule of scripted trials, and writes the pages from results. */
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { root } from '../../real/support/processes.ts'
+import { HANG_MS, NEVER_MS } from '../../support/hang.ts'
+import { inFolder } from '../compare.ts'
+import { GENERATED, pageOf } from './page.ts'
+import { pagesOf, publish, RESULTS_FILE, readResults } from './publish.ts'
+import type { Results } from './results.ts'
+import { runSchedule, type Schedule, type Trial } from './schedule.ts'
+import { withSpeed } from './speed.ts'
+
+const resultsOf = (runs: Results['runs'], failures: Results['failures'] = []): Results => ({
+  commit: 'abcd1234',
+  day: '2000-01-01',
+  machine: 'a processor, 2 cores',
+  versions: { 'Apache Kafka': '4.4.0' },
+  sizes: {
+    scale: 1,
+    bulkRecords: 3_000,
+    singleRecords: 100,
+    loadSeconds: 60,
+    partitions: 2_000,
+    mostPartitions: 9_000,
+  },
+  minutes: 45,
+  runs,
+  failures,
+})
+
+const each = (figure: string, ...values: (number | null)[]) =>
+  values.map((value) => (value === null ? null : { [figure]: value }))
+
+const results = resultsOf(
+  {
+    'mock-test': { samsa: each('later', 105, 105), kfake: each('later', 100, 100) },
+    'mock-bulk': {
+      samsa: [{ writes: 100, writeCpu: 6, reads: 300 }],
+      oneReplica: [{ writeCpu: 2 }],
+      kfake: [{ writes: 200, writeCpu: 2, reads: 100 }],
+      librdkafka: [{ writes: 50, writeCpu: 12 }],
+    },
+    failover: { kafka: each('gap', 10, null, 8, 4), samsa: each('gap', 1, 5, 2, 2) },
+    memory: { kafka: [null], samsa: each('memory', 150) },
+  },
+  [{ trial: 'memory', contender: 'kafka', why: 'it took more than 9 s' }],
+)
+
+test('a ratio pairs the runs of each round, and leaves out a round with a failed run', () => {
+  assert.match(pageOf(results), 'is killed | 8 s | 2 s | – | 0.25 (0.1–0.5, 3 pairs) | – |')
+})
+
+test('the page says where a mock is ahead, and what it cannot do', () => {
+  const page = pageOf(results)
+  const ahead = [
+    '- kfake is ahead of Samsa in 2 of 5 figures:',
+    '  - rate of 3,000 writes, by a factor of 2',
+    '  - CPU time for 3,000 writes, by a factor of 3',
+    '- librdkafka’s mock is ahead of Samsa in none of 3 figures.',
+  ]
+  assert.match(page, ahead.join('\n'))
+  assert.match(page, '| rate of reads | 300 thousand/s | 100 thousand/s | drops the records |')
+  assert.match(page, 'commit abcd1234')
+  assert.not.match(page, /undefined|NaN/)
+})
+
+test('the page names a failed run, and the README leaves out its sentence', () => {
+  assert.match(pageOf(results), '40 clients | failed | 150 MB |')
+  assert.match(pageOf(results), '- Kafka in `memory`: `it took more than 9 s`')
+  const readme = withSpeed('# A\n\n## Speed\n\nOld figures.\n\n## Next\n', results)
+  assert.match(
+    readme,
+    /^# A\n\n## Speed\n.*pause for 2 s\. On Kafka, they pause for 8 s\..*\n\n## Next\n$/s,
+  )
+  assert.not.match(readme, /Old figures|40 clients|undefined/)
+})
+
+test('a run replaces all files of older runs, and its results can be read again', () =>
+  inFolder(async (folder) => {
+    mkdirSync(join(folder, 'docs/benchmark'), { recursive: true })
+    writeFileSync(join(folder, 'docs/benchmark/old.svg'), '')
+    publish(folder, results)
+    assert.equal(readdirSync(join(folder, 'docs/benchmark')).sort(), ['README.md', 'results.json'])
+    assert.equal(readResults(join(folder, RESULTS_FILE)), results)
+  }))
+
+test('the README and the benchmark’s page follow from the stored results', () => {
+  const read = (path: string) => readFileSync(join(root, path), 'utf8')
+  const file = join(root, RESULTS_FILE)
+  if (!existsSync(file)) return assert.not.match(read('README.md'), GENERATED)
+  for (const [path, text] of Object.entries(pagesOf(readResults(file))))
+    assert.ok(read(path) === text, `${path} is outdated: npm run bench -- --pages`)
+})
+
+async function scheduled(prepare: Trial['prepare'], limits: Partial<Schedule> = {}) {
+  const seconds = { prepare: 0, round: 1 }
+  const trial: Trial = {
+    name: 'start',
+    contenders: ['kafka', 'samsa'],
+    rounds: 3,
+    seconds,
+    prepare,
+  }
+  const outcome = resultsOf({})
+  const patient = { budgetSeconds: NEVER_MS / 1_000, limitSeconds: HANG_MS / 1_000 }
+  await runSchedule(
+    { sessions: [[trial]], ...patient, told() {}, changed() {}, ...limits },
+    outcome,
+  )
+  return { runs: outcome.runs.start!, failures: outcome.failures.map(({ why }) => why) }
+}
+
+test('the contenders take turns, and a failed run ends its servers and costs only itself', async () => {
+  let [turn, ended] = [0, 0]
+  const { runs, failures } = await scheduled(async () => async (scope) => {
+    scope.defer(async () => ended++)
+    if (++turn === 3) throw new Error('ended with 1\n/some/folder/load: no leader')
+    return { turn }
+  })
+  assert.equal(runs, { kafka: each('turn', 1, 4, 5), samsa: each('turn', 2, null, 6) })
+  assert.equal([failures, ended], [['load: no leader'], 6])
+})
+
+test('a contender that hangs twice leaves the trial, and the other one goes on', async () => {
+  const { runs, failures } = await scheduled(
+    async (contender) => async () => (contender === 'kafka' ? new Promise(() => {}) : { time: 1 }),
+    { limitSeconds: 0.01 },
+  )
+  assert.equal(runs, { kafka: [null, null, null], samsa: each('time', 1, 1, 1) })
+  assert.equal(failures, Array(2).fill('it took more than 0.01 s'))
+})
+
+test('a schedule that would take too long ends each trial after two rounds', async () => {
+  const { runs } = await scheduled(async () => async () => ({ time: 1 }), { budgetSeconds: 0 })
+  assert.equal(runs.samsa, each('time', 1, 1))
+})
+
+test.run()

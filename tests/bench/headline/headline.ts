@@ -1,0 +1,90 @@
+/** `npm run bench -- --headline`: measures every figure of the README in one run, and writes the pages. */
+import { mkdtempSync, statSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { root } from '../../real/support/processes.ts'
+import { sessionsBesideKafka } from './beside-kafka.ts'
+import { trialsBesideMocks } from './beside-mocks.ts'
+import { pageOf } from './page.ts'
+import { publish, RESULTS_FILE, writeResults } from './publish.ts'
+import type { Results, Sizes } from './results.ts'
+import { runSchedule, type Trial } from './schedule.ts'
+import { describeSetUp } from './set-up.ts'
+
+const FULL: Sizes = {
+  scale: 1,
+  bulkRecords: 3_000_000,
+  singleRecords: 10_000,
+  loadSeconds: 60,
+  // Kafka needs minutes for 10,000.
+  partitions: 2_000,
+  mostPartitions: 1_000_000,
+}
+
+const QUICK: Sizes = {
+  scale: 0.01,
+  bulkRecords: 30_000,
+  singleRecords: 500,
+  loadSeconds: 6,
+  partitions: 100,
+  mostPartitions: 5_000,
+}
+
+const BUDGET_SECONDS = 55 * 60
+const LIMIT_SECONDS = 6 * 60
+
+const sessionsOf = (sizes: Sizes, told: Plan['told']): Trial[][] => [
+  trialsBesideMocks(sizes),
+  ...sessionsBesideKafka(sizes, told),
+]
+
+export const trialNames: string[] = sessionsOf(FULL, () => {}).flatMap((trials) =>
+  trials.map(({ name }) => name),
+)
+
+type Plan = {
+  isQuick: boolean
+  /** These trials only. */
+  names: readonly string[] | undefined
+  isJson: boolean
+  told(line: string): void
+}
+
+const once = (trial: Trial): Trial => ({
+  ...trial,
+  rounds: 1,
+  seconds: { prepare: trial.seconds.prepare / 10, round: trial.seconds.round / 2 },
+})
+
+const builtAt = () => statSync(join(root, 'dist/sources.txt'), { throwIfNoEntry: false })?.mtimeMs
+
+/** @returns whether every run succeeded */
+export async function measureHeadline({ isQuick, names, isJson, told }: Plan): Promise<boolean> {
+  const sizes = isQuick ? QUICK : FULL
+  const sessions = sessionsOf(sizes, told).map((trials) =>
+    trials
+      .filter(({ name }) => names?.includes(name) ?? true)
+      .map((trial) => (isQuick ? once(trial) : trial)),
+  )
+  const results: Results = { ...describeSetUp(sizes), minutes: 0, runs: {}, failures: [] }
+  const [beganAt, build] = [performance.now(), builtAt()]
+  const scratch = mkdtempSync(join(tmpdir(), 'samsa-headline-'))
+  told(`each result goes to ${join(scratch, RESULTS_FILE)} at once`)
+  function changed(): void {
+    results.minutes = Math.round((performance.now() - beganAt) / 6_000) / 10
+    writeResults(scratch, results)
+  }
+  // The load of a run that has failed may fail later, when nobody waits for it.
+  process.on('unhandledRejection', (why) => told(`after a failed run: ${why}`))
+  const limits = { budgetSeconds: BUDGET_SECONDS, limitSeconds: LIMIT_SECONDS }
+  await runSchedule({ sessions, ...limits, told, changed }, results)
+
+  const isOneBuild = builtAt() === build
+  if (!isOneBuild) told('Samsa was built again during the run, so the figures are of no commit')
+  const into = isQuick || names !== undefined || !isOneBuild ? scratch : root
+  publish(into, results)
+  console.log(isJson ? JSON.stringify(results) : pageOf(results))
+  told(`written: README.md and docs/benchmark in ${into}`)
+  if (results.failures.length > 0) told(`runs that failed: ${results.failures.length}`)
+  return isOneBuild && results.failures.length === 0
+}

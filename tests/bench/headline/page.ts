@@ -1,0 +1,204 @@
+/** Writes the benchmark's page. Every figure and every verdict in it follows from the results. */
+import { CONTENDERS, type Contender, MOCKS, medianOf, pairsOf, type Results } from './results.ts'
+import {
+  count,
+  kafkaRows,
+  LEVEL_PERCENT,
+  leadOf,
+  mockRows,
+  type Row,
+  rounded,
+  startRows,
+} from './rows.ts'
+
+export const GENERATED =
+  '<!-- `npm run bench -- --pages` writes this from results.json. Edit tests/bench/headline/. -->'
+
+const table = (head: readonly string[], lines: readonly (readonly string[])[]): string =>
+  [head, head.map(() => '---'), ...lines].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
+
+function figure(results: Results, { source, unit, absent }: Row, contender: Contender): string {
+  const value = medianOf(results, source, contender)
+  if (value !== undefined) return `${rounded(value, 3)} ${unit}`
+  const runs = results.runs[source[0]]?.[contender]
+  return absent?.[contender] ?? (runs?.every((run) => run === null) ? 'failed' : '–')
+}
+
+function ratio(results: Results, { source }: Row, ours: Contender, theirs: Contender): string {
+  const pairs = pairsOf(results, source, ours, theirs)
+  if (pairs === undefined) return '–'
+  const [middle, min, max] = [pairs.ratio, pairs.min, pairs.max].map((value) => rounded(value, 2))
+  return pairs.count === 1
+    ? `${middle} (1 pair)`
+    : `${middle} (${min}–${max}, ${pairs.count} pairs)`
+}
+
+const mockTable = (results: Results): string =>
+  table(
+    ['', 'Samsa', 'kfake', 'librdkafka’s mock', 'Samsa ÷ kfake', 'Samsa ÷ librdkafka'],
+    mockRows(results.sizes).map((row) => {
+      const { title, ours = 'samsa' } = row
+      const figures = [ours, ...MOCKS].map((contender) => figure(results, row, contender))
+      return [title, ...figures, ...MOCKS.map((mock) => ratio(results, row, ours, mock))]
+    }),
+  )
+
+const startTable = (results: Results): string =>
+  table(
+    ['', '`samsa start`', '`startCluster()`', 'Node alone', 'command ÷ library'],
+    startRows.map((row) => [
+      row.title,
+      ...(['samsa', 'library', 'node'] as const).map((each) => figure(results, row, each)),
+      ratio(results, row, 'samsa', 'library'),
+    ]),
+  )
+
+const kafkaTable = (results: Results): string =>
+  table(
+    ['', 'Kafka', 'Samsa', 'Samsa over NATS', 'Samsa ÷ Kafka', 'over NATS ÷ Kafka'],
+    kafkaRows(results.sizes).map((row) => [
+      row.title,
+      ...(['kafka', 'samsa', 'nats'] as const).map((each) => figure(results, row, each)),
+      ...(['samsa', 'nats'] as const).map((form) => ratio(results, row, form, 'kafka')),
+    ]),
+  )
+
+/** Names each figure in which the other one is ahead of a form of Samsa. */
+function leads(results: Results, rows: readonly Row[], form: Contender, other: Contender): string {
+  const [ours, theirs] = [CONTENDERS[form], CONTENDERS[other]]
+  const compared = rows.filter(({ source, ours = form }) => pairsOf(results, source, ours, other))
+  if (compared.length === 0) return `- ${theirs} and ${ours} were not compared.`
+  const ahead = compared.flatMap((row) => {
+    const lead = leadOf(results, row, row.ours ?? form, other)
+    return lead === undefined ? [] : `  - ${row.title}, by a factor of ${rounded(lead, 2)}`
+  })
+  const among = `of ${compared.length} figures`
+  if (ahead.length === 0) return `- ${theirs} is ahead of ${ours} in none ${among}.`
+  return [`- ${theirs} is ahead of ${ours} in ${ahead.length} ${among}:`, ...ahead].join('\n')
+}
+
+function mostPartitions(results: Results): string {
+  const of = (title: string, name: string, unit: Row['unit']) => [
+    title,
+    figure(results, { title, source: ['most-partitions', name], unit }, 'samsa'),
+  ]
+  return table(
+    [`Samsa with ${count(results.sizes.mostPartitions)} partitions, of which 1 % hold records`, ''],
+    [
+      of('creation', 'create', 's'),
+      of('memory', 'memory', 'MB'),
+      of('start after `kill -9`, until the first write', 'recovery', 's'),
+    ],
+  )
+}
+
+function setUp({ commit, day, minutes, machine, versions, sizes }: Results): string {
+  const software = Object.entries(versions).map((pair) => pair.join(' '))
+  const trial = sizes.scale === 1 ? [] : [['size', 'a trial with tiny loads and no warm-up']]
+  return table(
+    ['set-up', ''],
+    [
+      ['Samsa', `commit ${commit}`],
+      ['run', `${day}, ${Math.round(minutes)} min`],
+      ['machine', machine],
+      ['software', software.join(', ')],
+      ...trial,
+    ],
+  )
+}
+
+function failuresOf({ failures }: Results): string {
+  if (failures.length === 0) return ''
+  const lines = failures.map(
+    ({ trial, contender, why }) =>
+      `- ${CONTENDERS[contender]} in \`${trial}\`: \`${why.replaceAll('`', "'")}\``,
+  )
+  return `\n## Runs that failed\n\nThe figures above leave these runs out.\n\n${lines.join('\n')}\n`
+}
+
+const besideMocks = (results: Results): string => `## Beside the mocks
+
+Samsa runs as \`samsa start --ephemeral\`, with its console. [kfake](https://pkg.go.dev/github.com/twmb/franz-go/pkg/kfake) and librdkafka's mock cluster
+run as programs of their own. All have three brokers. Each run gets a new process without a warm-up, as a test does.
+
+${mockTable(results)}
+
+- A start lasts from the creation of the process until it prints its addresses.
+- A KafkaJS test creates a topic, writes ten records, and reads them in a new group. Five later tests follow the first one.
+  KafkaJS itself is warm, but it sleeps for 100 ms whenever it has created a topic.
+- franz-go writes records of 100 B to six partitions, in batches of 64 KiB and with \`acks=all\`, and then reads them. It sends single records at 2,000 a second, without linger.
+- Samsa's topics have three replicas, unless a row says one.
+
+librdkafka's mock does less than the other two in these runs:
+
+- It has no CreateTopics. Its topics exist from its start, so it runs only the rest of the KafkaJS test.
+- It delays a group's first rebalance by three seconds. The benchmark turns that delay off.
+- It keeps only the last 5 MB of each partition. So it drops most of the written records, and they cannot be read.
+
+### Where a mock is ahead
+
+${MOCKS.map((mock) => leads(results, mockRows(results.sizes), 'samsa', mock)).join('\n')}
+
+Both mocks are compiled programs that keep one copy of each record in memory, which all their brokers share. Samsa starts Node, and then does a cluster's work:
+
+- Each follower fetches each record into a log of its own, and a write with \`acks=all\` waits for that.
+- Three controllers elect a leader, and commit each topic and each change of a leader to the metadata log.
+- Groups and transactions keep their state in replicated topics.
+
+So a test can [kill a broker, cut a link or fill a disk](../guide/faults.md), and sees the elections, shrinking ISRs and truncations that Kafka would show.
+If your tests need none of that, and only the figures above count, use a mock.
+
+### The command and the library
+
+${startTable(results)}
+
+The first start after an installation has no code cache of V8, and writes one. All other runs of Samsa on this page have the cache.
+Beside the mocks, a process that ran the KafkaJS tests has written it. \`startCluster()\` includes the start of Node and the import, and has no console.`
+
+const besideKafka = (results: Results): string => `## Beside Apache Kafka
+
+Samsa runs as \`samsa start\`, with its console and a data folder. *Over NATS*, it has [one process for each node](../operate/setup.md#links-between-nodes).
+Kafka runs as three JVMs with the options of its start script (1 GB heap, G1), and logs only errors.
+All use three replicas, \`min.insync.replicas=2\` and \`acks=all\`, and do not sync partition data, which is Kafka's default.
+
+${kafkaTable(results)}
+
+- A start includes formatting the folders.
+- Writes, reads and single records use warm clusters: each has repeated the writes from franz-go until its rate stopped rising, and has run each other load before.
+  The clusters that are not measured stay idle meanwhile.
+- franz-go has the same loads as beside the mocks, and reads from the page cache. Java's producer is Kafka's \`ProducerPerformance\` with records of 1 KiB, in a new JVM for each run.
+- Both systems detect a killed leader with their defaults. Kafka waits for a timeout, while Samsa notices that the node has ended. If a machine goes silent, Samsa waits for the same timeout.
+  In one process, the [control port](../reference/control-api.md) kills the node.
+- The 40 clients are 20 producers with 4,000 records a second together, and 20 consumers in four groups. Each run has a new cluster, and the figure is the mean of the last third of the load.
+- Partitions come in topics of 1,000 on a new cluster, and 1 % of them get a record. Their creation lasts until the nodes use less than half a core.
+
+### Where Kafka is ahead
+
+${(['samsa', 'nats'] as const).map((form) => leads(results, kafkaRows(results.sizes), form, 'kafka')).join('\n')}
+
+### Many partitions
+
+${mostPartitions(results)}
+
+A partition [costs little until it gets records](../operate/many-partitions.md). Kafka did not run at this size.`
+
+export const pageOf = (results: Results): string => `# Benchmark
+
+${GENERATED}
+
+This page compares Samsa with two mocks and with Apache Kafka. All figures come from one run of \`npm run bench -- --headline\`, which takes up to an hour.
+It needs Linux, Java 17, Maven, Go, a C compiler and librdkafka, which \`tests/support/peers/install.sh\` installs. [results.json](results.json) has every single measurement.
+
+${setUp(results)}
+
+The systems take turns, and the two runs of one round form a *pair*. A figure is the median of its runs. A ratio is the median of the ratios of the pairs,
+with the lowest and the highest in parentheses, so it can differ from the ratio of the figures. More is better for a rate, and less for all other figures.
+A system is *ahead* if it is better by more than ${LEVEL_PERCENT} %. CPU time and resident memory include all processes of the servers, but not the clients or the page cache.
+
+Servers and clients share the machine's cores, so the client often limits a rate. The figures fit a laptop or a CI runner.
+They say nothing about large servers, where Kafka uses many cores and a Samsa node still has one thread.
+
+${besideMocks(results)}
+
+${besideKafka(results)}
+${failuresOf(results)}`

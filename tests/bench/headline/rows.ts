@@ -1,0 +1,81 @@
+/** The figures that the page shows, and how it writes them. */
+import { type Contender, pairsOf, type Results, type Sizes, type Source } from './results.ts'
+
+export type Row = {
+  title: string
+  source: Source
+  /** Of the stored figure. More is better only for a rate. */
+  unit: 'ms' | 's' | 'µs' | 'MB' | 'thousand/s'
+  /** The form of Samsa beside the mocks, if it is not the default one. */
+  ours?: Contender
+  /** Says why a contender has no figure. */
+  absent?: Partial<Record<Contender, string>>
+}
+
+export const count = (value: number): string => value.toLocaleString('en')
+
+export const rounded = (value: number, digits: number): string =>
+  value.toLocaleString('en', { maximumSignificantDigits: digits })
+
+const row = (title: string, source: Source, unit: Row['unit'], more: Partial<Row> = {}): Row => ({
+  title,
+  source,
+  unit,
+  ...more,
+})
+
+export function mockRows({ bulkRecords, singleRecords }: Sizes): Row[] {
+  const [writes, singles] = [
+    `${count(bulkRecords)} writes`,
+    `${count(singleRecords)} single records`,
+  ]
+  const one = { ours: 'oneReplica' } as const
+  const noAdmin = { absent: { librdkafka: 'no CreateTopics' } }
+  const dropped = { absent: { librdkafka: 'drops the records' } }
+  return [
+    row('start', ['mock-start', 'start'], 'ms'),
+    row('first KafkaJS test', ['mock-test', 'first'], 'ms', noAdmin),
+    row('later KafkaJS test', ['mock-test', 'later'], 'ms', noAdmin),
+    row('later KafkaJS test, once its topic exists', ['mock-test', 'withTopic'], 'ms'),
+    row('memory after the tests', ['mock-test', 'memory'], 'MB'),
+    row(`rate of ${writes}`, ['mock-bulk', 'writes'], 'thousand/s'),
+    row(`CPU time for ${writes}`, ['mock-bulk', 'writeCpu'], 's'),
+    row(`CPU time for ${writes} to one replica`, ['mock-bulk', 'writeCpu'], 's', one),
+    row('rate of reads', ['mock-bulk', 'reads'], 'thousand/s', dropped),
+    row('peak memory of these writes and reads', ['mock-bulk', 'peak'], 'MB', dropped),
+    row(`CPU time for ${singles}`, ['mock-single', 'cpu'], 's'),
+    row(`CPU time for ${singles} to one replica`, ['mock-single', 'cpu'], 's', one),
+    row('median latency of a single record', ['mock-single', 'p50'], 'ms'),
+  ]
+}
+
+export const startRows: Row[] = [
+  row('start with the code cache', ['mock-start', 'start'], 'ms'),
+  row('first start after an installation', ['mock-start', 'firstStart'], 'ms'),
+  row('memory after the start', ['mock-start', 'memory'], 'MB'),
+]
+
+export const kafkaRows = ({ loadSeconds, partitions }: Sizes): Row[] => [
+  row('start, until the first write', ['start', 'time'], 's'),
+  row('rate of writes from franz-go', ['writes', 'throughput'], 'thousand/s'),
+  row('CPU time for each of these writes', ['writes', 'cpu'], 'µs'),
+  row('rate of writes from Java’s producer', ['java-writes', 'throughput'], 'thousand/s'),
+  row('rate of reads', ['reads', 'throughput'], 'thousand/s'),
+  row('CPU time for each of these reads', ['reads', 'cpu'], 'µs'),
+  row('CPU time for a single record', ['single', 'cpu'], 'µs'),
+  row('median latency of a single record', ['single', 'p50'], 'ms'),
+  row('pause in writes after a leader is killed', ['failover', 'gap'], 's'),
+  row(`memory after ${loadSeconds} s with 40 clients`, ['memory', 'memory'], 'MB'),
+  row(`creation of ${count(partitions)} partitions`, ['partitions', 'create'], 's'),
+  row(`memory with ${count(partitions)} partitions`, ['partitions', 'memory'], 'MB'),
+]
+
+export const LEVEL_PERCENT = 10
+
+/** @returns how many times the other one is better than ours, if it is more than level */
+export function leadOf(results: Results, { source, unit }: Row, ours: Contender, other: Contender) {
+  const ratio = pairsOf(results, source, ours, other)?.ratio
+  if (ratio === undefined) return undefined
+  const lead = unit === 'thousand/s' ? 1 / ratio : ratio
+  return lead > 1 + LEVEL_PERCENT / 100 ? lead : undefined
+}

@@ -1,0 +1,153 @@
+/**
+ * Runs trials in rounds, in each of which every contender has one run. It keeps to the hour, and a
+ * run that fails or hangs costs only its own figures.
+ */
+import { endScenario } from '../../real/support/processes.ts'
+import { inFolder, words } from '../compare.ts'
+import type { Measures } from '../workloads/workload.ts'
+import { CONTENDERS, type Contender, type Results, type TrialName } from './results.ts'
+
+/** A folder, and the servers that must end before it is deleted. */
+export type Scope = { folder: string; defer(end: () => Promise<unknown>): void }
+
+/** @param scope ends with this run */
+export type Run = (scope: Scope) => Promise<Measures>
+
+export type Trial = {
+  name: TrialName
+  contenders: readonly Contender[]
+  rounds: number
+  /** Estimates for all contenders together, on two slow cores. */
+  seconds: { prepare: number; round: number }
+  /** Does all that is not measured. @param session ends after the last trial of the same session */
+  prepare(contender: Contender, session: Scope): Promise<Run>
+}
+
+export type Schedule = {
+  /** The trials of a session may share servers. */
+  sessions: readonly (readonly Trial[])[]
+  /** If the estimate exceeds this, trials end after their second round. */
+  budgetSeconds: number
+  /** A run that takes longer fails. A preparation may take twice as long, since it warms a JVM. */
+  limitSeconds: number
+  told(line: string): void
+  /** Called after each run. */
+  changed(): void
+}
+
+type Outcome = Pick<Results, 'runs' | 'failures'>
+
+const ROUNDS_MIN = 2
+/** A contender that has failed this often leaves the trial. */
+const FAILURES_MAX = 2
+
+export async function runSchedule(schedule: Schedule, outcome: Outcome): Promise<void> {
+  const progress = progressOf(schedule.sessions.flat())
+  for (const trials of schedule.sessions) {
+    await inScope(async (session) => {
+      for (const trial of trials) await runTrial(trial, session, { schedule, outcome, progress })
+    })
+  }
+}
+
+type Running = { schedule: Schedule; outcome: Outcome; progress: ReturnType<typeof progressOf> }
+
+async function runTrial(trial: Trial, session: Scope, { schedule, outcome, progress }: Running) {
+  const { name, contenders, rounds, seconds } = trial
+  const tell = (what: string) => schedule.told(`${progress.text()}  ${name} ${what}`)
+  const failuresOf = (contender: Contender) =>
+    outcome.failures.filter((each) => each.trial === name && each.contender === contender).length
+
+  async function attempt<T>(contender: Contender, work: () => Promise<T>): Promise<T | null> {
+    try {
+      return await work()
+    } catch (error) {
+      const text = error instanceof Error ? error.message : String(error)
+      tell(`${CONTENDERS[contender]} failed: ${text}`)
+      outcome.failures.push({ trial: name, contender, why: shortly(text) })
+      await endScenario()
+      return null
+    }
+  }
+
+  const entries = []
+  for (const contender of contenders) {
+    if (seconds.prepare > 0) tell(`prepares ${CONTENDERS[contender]}`)
+    const prepare = () => limited(2 * schedule.limitSeconds, trial.prepare(contender, session))
+    const measured: (Measures | null)[] = []
+    outcome.runs[name] = { ...outcome.runs[name], [contender]: measured }
+    entries.push({ contender, measured, run: await attempt(contender, prepare) })
+    progress.done(seconds.prepare / contenders.length)
+  }
+  for (let round = 0; round < rounds; round++) {
+    if (round >= ROUNDS_MIN && progress.totalSeconds() > schedule.budgetSeconds) {
+      tell(`ends after ${round} rounds, to keep to the hour`)
+      return progress.skip((rounds - round) * seconds.round)
+    }
+    // Each round begins with another contender, so that none always runs first.
+    const first = round % entries.length
+    for (const { contender, measured, run } of [
+      ...entries.slice(first),
+      ...entries.slice(0, first),
+    ]) {
+      const isOut = run === null || failuresOf(contender) >= FAILURES_MAX
+      const measures = isOut
+        ? null
+        : await attempt(contender, () =>
+            inScope((scope) => limited(schedule.limitSeconds, run(scope))),
+          )
+      measured.push(measures)
+      progress.done(seconds.round / contenders.length)
+      if (measures) tell(`${round + 1}/${rounds} ${CONTENDERS[contender]}: ${words(measures)}`)
+      schedule.changed()
+    }
+  }
+}
+
+const inScope = <T>(work: (scope: Scope) => Promise<T>): Promise<T> =>
+  inFolder(async (folder) => {
+    const ends: (() => Promise<unknown>)[] = []
+    try {
+      return await work({ folder, defer: (end) => void ends.push(end) })
+    } finally {
+      await Promise.allSettled(ends.map((end) => end()))
+    }
+  })
+
+function limited<T>(seconds: number, work: Promise<T>): Promise<T> {
+  let timer: NodeJS.Timeout | undefined
+  const late = new Promise<never>((_, reject) => {
+    timer = setTimeout(() => reject(new Error(`it took more than ${seconds} s`)), seconds * 1_000)
+  })
+  return Promise.race([work, late]).finally(() => clearTimeout(timer))
+}
+
+/** The last line of a program's output has the cause. The paths of this machine stay off the page. */
+const shortly = (text: string): string =>
+  (text.trim().split('\n').at(-1) ?? '').replaceAll(/(?<=^|\s)\/\S*\//g, '').slice(0, 200)
+
+/** The first runs say little about the machine, so the estimates count as this much evidence. */
+const TRUSTED_SECONDS = 600
+
+function progressOf(trials: readonly Trial[]) {
+  const beganAt = performance.now()
+  let left = trials.reduce(
+    (sum, { seconds, rounds }) => sum + seconds.prepare + rounds * seconds.round,
+    0,
+  )
+  let done = 0
+  const passed = () => (performance.now() - beganAt) / 1_000
+  const secondsLeft = () => (left * (passed() + TRUSTED_SECONDS)) / (done + TRUSTED_SECONDS)
+  const minutes = (seconds: number) => Math.max(0, Math.round(seconds / 60))
+  return {
+    done(seconds: number): void {
+      done += seconds
+      left -= seconds
+    },
+    skip(seconds: number): void {
+      left -= seconds
+    },
+    totalSeconds: () => passed() + secondsLeft(),
+    text: () => `[${minutes(passed())} min, about ${minutes(secondsLeft())} left]`,
+  }
+}

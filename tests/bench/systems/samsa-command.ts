@@ -1,0 +1,55 @@
+/** Samsa as most people run it: `samsa start` of the built package, with its console and a data folder. */
+import { mkdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { root } from '../../real/support/processes.ts'
+import { freePortRun } from './free-port-run.ts'
+import { endMember, startMember } from './members.ts'
+import { type Cluster, nodeIds, properties, type System } from './system.ts'
+
+/** @param build the folder that contains `dist` */
+export function cliOf(build: string): string {
+  const { bin } = JSON.parse(readFileSync(join(build, 'package.json'), 'utf8'))
+  return join(build, bin.samsa)
+}
+
+/** @param hasControl only a cluster with a control port can end a single node */
+export const samsaCommand = ({ hasControl = false } = {}): System => ({
+  name: 'Samsa',
+  form: 'embedded',
+  async create(folder, extra = {}): Promise<Cluster> {
+    mkdirSync(folder, { recursive: true })
+    const first = await freePortRun(nodeIds.length + 1)
+    const control = first + nodeIds.length
+    const args = [
+      ...[cliOf(root), 'start', '--data', join(folder, 'data'), '--port', String(first)],
+      ...(hasControl ? ['--control', String(control)] : []),
+      ...Object.entries({ ...properties, ...extra }).flatMap((pair) => [
+        '--config',
+        pair.join('='),
+      ]),
+    ]
+    const begin = () => startMember(process.execPath, args, join(folder, '1.log'))
+    let member = begin()
+    const tell = (what: 'kill' | 'stop' | 'start') => async (node: number) => {
+      if (!hasControl) throw new Error('this cluster has no control port')
+      const url = `http://127.0.0.1:${control}/nodes/${node}/${what}`
+      const answer = await fetch(url, { method: 'POST' })
+      const text = await answer.text()
+      if (!answer.ok) throw new Error(`${url}: ${text}`)
+    }
+    const killAll = () => endMember(member, 'SIGKILL')
+    return {
+      bootstrap: nodeIds.map((_, index) => `127.0.0.1:${first + index}`).join(),
+      pids: () => [member.child.pid!],
+      async start() {
+        member = begin()
+      },
+      kill: tell('kill'),
+      stop: tell('stop'),
+      restart: tell('start'),
+      killAll,
+      stopAll: (timeoutMs) => endMember(member, 'SIGTERM', timeoutMs),
+      close: killAll,
+    }
+  },
+})
