@@ -164,7 +164,7 @@ All use three replicas, \`min.insync.replicas=2\` and \`acks=all\`, and do not s
 ${kafkaTable(results)}
 
 - A start includes formatting the folders.
-- Writes, reads and single records use warm clusters: each has repeated the writes from franz-go until its rate stopped rising, and has run each other load before.
+- Writes, reads and single records use warm clusters: each has repeated the writes from franz-go until its rate stopped rising (at most 24 times), and has run each other load before.
   The clusters that are not measured stay idle meanwhile.
 - franz-go has the same loads as beside the mocks, and reads from the page cache. Java's producer is Kafka's \`ProducerPerformance\` with records of 1 KiB, in a new JVM for each run.
 - Both systems detect a killed leader with their defaults. Kafka waits for a timeout, while Samsa notices that the node has ended. If a machine goes silent, Samsa waits for the same timeout.
