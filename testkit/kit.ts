@@ -48,6 +48,7 @@ export type Kit = {
   faults: Faults
   requests: Requests
   network: NetworkFaults
+  showMessagesWhile: MemoryNetwork['showMessagesWhile']
   clock: ShiftedClock
   /** Lets new requests of clients wait, except the kit's own. @returns a function that ends this */
   pauseClients(): () => void
@@ -156,6 +157,7 @@ export function createKit({ world, timers, network, log, chance, ...cluster }: P
     faults,
     requests,
     network: ports.network,
+    showMessagesWhile: network.showMessagesWhile,
     clock,
     starts: createTap(),
     operations,

@@ -207,10 +207,11 @@ function connectParts(broker: BrokerPorts, isStopped: () => boolean) {
 }
 
 function fetchPorts(parts: Parts, findByName: FindByName) {
-  const { clock, image, hosting, leading, throttles } = parts
+  const { clock, image, link, hosting, leading, throttles } = parts
   return {
     clock,
     image,
+    link,
     sessions: createFetchSessions(parts),
     find: (entry: FetchEntry) =>
       entry.session.usesTopicIds ? hosting.find(entry) : findByName(entry),

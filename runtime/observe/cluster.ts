@@ -46,6 +46,8 @@ type Ports = {
 export type LocalObserver = ClusterObserver & {
   /** Call it for each start of a node, before its parts start. */
   add(parts: NodeParts): void
+  /** A page is open, so the frequent events are recorded. */
+  isWatched(): boolean
   mark(node: number, what: MarkEvent['what'], text: string): void
 }
 
@@ -83,6 +85,10 @@ export function observeLocalNodes({ clusterId, clock, nodes, cuts }: Ports): Loc
     add(parts) {
       const { nodeId } = parts.node
       observers.set(nodeId, observeNode(parts, historyOf(nodeId)))
+    },
+    isWatched() {
+      for (const observer of observers.values()) if (observer.isWatched()) return true
+      return false
     },
     mark: (node, what, text) =>
       historyOf(node).record('marks', clock.now(), { kind: 'mark', what, text }),

@@ -33,6 +33,7 @@ export type NodeObserver = {
   ask<Name extends Question>(name: Name, input: InputOf<Name>): Promise<AnswerTo<Name>>
   /** Records the frequent events, too. That ends by itself unless it is called again soon. */
   watch(): void
+  isWatched(): boolean
 }
 
 const answers: { [Name in Question]: Answering<Name> } = {
@@ -78,6 +79,7 @@ export function observeNode(parts: NodeParts, history: History): NodeObserver {
   return {
     observed,
     ask: async (name, input) => answers[name](observed, input),
+    isWatched: () => watching !== undefined,
     watch() {
       if (watching !== undefined) clock.clearTimeout(watching.timer)
       const ends = watching?.ends ?? whileWatched.map((record) => record(observed))

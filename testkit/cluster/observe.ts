@@ -36,5 +36,6 @@ export function observeCluster({ clusterId, members, kit }: ConsoleParts) {
   const inForce = followOperations(observer.mark, (id) => conditionOf(id) !== 'stopped')
   kit.operations.listen(inForce.note)
   kit.starts.listen(observer.add)
+  kit.showMessagesWhile(observer.isWatched)
   return { observer, inForce, conditionOf }
 }

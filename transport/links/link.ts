@@ -94,6 +94,12 @@ export type Probes = {
   onChange(listener: (up: boolean) => void): void
 }
 
+/**
+ * Returns the `self` of another link in this process, if a message to it and its answer would arrive at
+ * once, and nobody wants to see them. Then its node may be called instead.
+ */
+export type ReachesAtOnce = (nodeId: number) => Endpoint | undefined
+
 /** Carries messages that are not in Kafka's protocol. */
 export type Inboxes = {
   /**
@@ -177,6 +183,7 @@ export type Link = {
   askBootstrapServer?(address: { host: string; port: number }, timeoutMs: number): Promise<number[]>
   /** Which way requests to this node take, and when it last answered, in monotonic ms. Absent on a bus. */
   contactWith?(nodeId: number): { way: 'nats' | 'tcp'; answeredAt: number | undefined }
+  reachesAtOnce?: ReachesAtOnce | undefined
   /** Sets the one function that sees every `call`. */
   watchCalls(watch: WatchCall): void
   isUp(): boolean

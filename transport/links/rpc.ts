@@ -35,6 +35,7 @@ export function linkOver(bus: Bus): Link {
     dropped: bus.dropped,
     bus,
     inboxes: bus,
+    reachesAtOnce: bus.reachesAtOnce,
     connect: () => bus.connect(),
     call: (api, version, to, asked, options) => call(bus, api, version, to, asked, options, watch),
     serve: (api, versions, handle, isLent) => serveApi(bus, api, versions, handle, isLent),

@@ -8,7 +8,11 @@ import type { Partition } from '../state/partition.ts'
 import type { TopicIdPartition } from '../state/partition-map.ts'
 import type { FetchResponse, FetchState, SessionPartitions } from './session.ts'
 
-export type FetchedData = FetchResponse['responses'][number]['partitions'][number]
+type PartitionAnswer = FetchResponse['responses'][number]['partitions'][number]
+export type FetchedData = Pick<
+  PartitionAnswer,
+  'partitionIndex' | 'errorCode' | 'highWatermark' | 'logStartOffset' | 'divergingEpoch' | 'records'
+>
 
 /** The result for one partition of an answer. */
 export type Taken = 'progressed' | 'nothingNew' | 'retry' | 'gone'
@@ -94,6 +98,7 @@ export function createTakeAnswer(
       held = answer
       releaseIfTaken()
     },
+    takePartition,
     hasRest: (): boolean => rest.length > 0,
     takeRest,
   }

@@ -6,10 +6,12 @@
  *         added while a fetch waits at the leader, the next fetch is sent at once. If a topic is
  *         configured so, a fetch waits until all records that it acknowledges are synced.
  */
+
 import { errorName } from '../../../transport/protocol/errors.ts'
 import { InvariantError } from '../../common/invariant.ts'
-import type { Partition } from '../state/partition.ts'
+import type { FetchSession, Partition } from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
+import { createDirectFetcher } from './direct-fetch.ts'
 import { createTakeAnswer, type TakeAnswerPorts } from './fetch-response.ts'
 import { createFollowed, type FollowedPorts, RETRY_MS } from './followed.ts'
 import {
@@ -52,6 +54,8 @@ export function createFetcher(ports: FetcherPorts) {
   let state: 'idle' | 'due' | 'fetching' | 'backingOff' = 'idle'
   let stopped = false
   let failures = 0
+  /** A fetch that was overtaken may still be answered. */
+  let unanswered = 0
 
   /** Starts a new round at the end of this turn, so that it carries all changes of the turn. */
   function schedule() {
@@ -87,6 +91,7 @@ export function createFetcher(ports: FetcherPorts) {
     const round = ++rounds
     state = 'fetching'
     const request = session.build(round)
+    unanswered++
     try {
       const answer = await send(request, settings.timeoutMs)
       if (stopped) return
@@ -101,6 +106,8 @@ export function createFetcher(ports: FetcherPorts) {
         log.info({ leaderId, err: error }, 'fetch from the leader failed; trying again')
       session.restart()
       return backOff(pauseMs(settings, failures))
+    } finally {
+      unanswered--
     }
     schedule()
   }
@@ -130,7 +137,13 @@ export function createFetcher(ports: FetcherPorts) {
     if (failures++ > 0) backOff(pauseMs(settings, failures))
   }
 
+  const openRound = (leaders: FetchSession): number | undefined =>
+    !stopped && state === 'fetching' && unanswered === 1 && session.isInStepWith(leaders)
+      ? rounds
+      : undefined
+
   return {
+    ...createDirectFetcher(ports, partitions, answers.takePartition, openRound),
     add(partition: Partition): void {
       if (!stopped) followed.add(partition)
     },

@@ -4,11 +4,13 @@
  *
  * Source: Kafka's ReplicaFetcherManager and ReplicaFetcherThread.
  */
+
 import { type ErrorName, KafkaError } from '../../../transport/protocol/errors.ts'
 import { Fetch } from '../../../transport/schemas/01-fetch.ts'
 import type { Config } from '../../config/config.ts'
 import { type Log, StorageError } from '../../ports/partition-log.ts'
 import { empty } from '../reading/read.ts'
+import { offerFetchers } from '../state/direct-followers.ts'
 import type { Partition } from '../state/partition.ts'
 import type { ReplicaPorts } from '../state/ports.ts'
 import type { ReplicationThrottle } from '../state/throttles.ts'
@@ -30,6 +32,7 @@ export function createFollowing(ports: Ports) {
   const { link, table, isStopped } = ports
   const settings = fetcherSettings(ports.config)
   const fetchers = new Map<number, Fetcher>()
+  offerFetchers(link, fetchers)
   const shared = { ...ports, settings, startFetching: start }
 
   function fetcherOf(leaderId: number): Fetcher {

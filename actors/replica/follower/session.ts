@@ -11,7 +11,7 @@ import { LONG_MAX, ZERO_UUID } from '../../../transport/protocol/schema.ts'
 import type { Fetch } from '../../../transport/schemas/01-fetch.ts'
 import type { Log } from '../../ports/partition-log.ts'
 import { INITIAL_EPOCH, nextEpoch } from '../reading/fetch-session.ts'
-import type { Partition } from '../state/partition.ts'
+import type { FetchSession, Partition } from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
 
 export type FetchRequest = Request<typeof Fetch>
@@ -118,7 +118,11 @@ export function createSessionHandler(
     else restart()
   }
 
-  return { build, take, takeOvertaken, restart, isOpen: () => session.isOpen }
+  /** Whether the leader's session has got the latest fetch of this one. */
+  const isInStepWith = ({ id, epoch }: FetchSession): boolean =>
+    session.isOpen && session.id === id && session.epoch === epoch
+
+  return { build, take, takeOvertaken, restart, isInStepWith, isOpen: () => session.isOpen }
 }
 
 export type SessionPartitions = ReturnType<typeof createSessionPartitions>
@@ -195,6 +199,14 @@ export function createSessionPartitions(partitionBytesMax: number, joined: () =>
       }
       changed = new Set()
       return [...topics.values()]
+    },
+
+    /** Names one partition to a leader in this process, whose fetch of this round continues to wait. */
+    nameNow(state: FetchState, own: Log, round: number) {
+      changed.delete(state)
+      state.place = places++
+      noteSent(state, own, round)
+      return fetchOf(state, own, partitionBytesMax)
     },
 
     /** Names the partitions that the leader's session must forget. Call this after `toFetch`. */

@@ -9,6 +9,7 @@
  *         Records that the replication throttle holds back do not count as available, so their
  *         follower waits for its whole wait time.
  */
+
 import type { ErrorName } from '../../../transport/protocol/errors.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { Room } from '../../ports/partition-log.ts'
@@ -17,6 +18,7 @@ import type { FetchEntry, FetchSession, ParkedFetch, Partition } from '../state/
 import { unwatch, watch } from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
 import type { ReplicationThrottle } from '../state/throttles.ts'
+import { passDirectly } from './direct-fetch.ts'
 import type { FetchSessions, SessionRequest } from './fetch-session.ts'
 import { type Position, positionOf, readableBytes, refused } from './read.ts'
 import {
@@ -58,7 +60,7 @@ export type Fetched = { sessionId: number; partitions: FetchedPartition[] }
 /** The options that decide which replicas may answer. */
 type MayAnswer = Pick<FetchOptions, 'leaderOnly' | 'reader' | 'checkTopic'>
 
-type Ports = PortsOf<'clock' | 'image'> & {
+type Ports = PortsOf<'clock' | 'image' | 'link'> & {
   sessions: FetchSessions
   find(entry: FetchEntry): Partition | undefined
   /**
@@ -106,8 +108,9 @@ export function serveFetch(ports: Ports, options: FetchOptions): Fetched | Promi
     }
     const parked: ParkedFetch = {
       look: (changed) => {
-        if (isEnough(changed)) finish()
+        if (errors.size > 0 || isEnough(changed)) finish()
       },
+      passDirectly: (entry) => passDirectly(ports, entry, options, errors),
       giveUp: () => {
         leave()
         resolve({ sessionId: session.id, partitions: [] })

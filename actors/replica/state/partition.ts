@@ -50,6 +50,12 @@ export type FetchEntry = FetchPartition & {
 export type ParkedFetch = {
   /** Called with entries that may have more data, to check whether there is enough. */
   look(changed: Iterable<FetchEntry>): void
+  /**
+   * Passes the new records of an entry to a follower in this process, and continues to wait.
+   *
+   * @returns false if the fetch must be answered instead
+   */
+  passDirectly(entry: FetchEntry): boolean
   /** Called when the client no longer waits for the answer. */
   giveUp(): void
 }
@@ -189,7 +195,7 @@ export const leaderLog = ({ role, removed, log }: Partition): Log | undefined =>
  * With flush.messages=1, only synced records of a replica count. So what acks=all acknowledges is
  * on the disks of the whole ISR, as Kafka promises. Appends share syncs.
  */
-const countsSynced = (log: Log): boolean => log.config().flushMessages === 1
+export const countsSynced = (log: Log): boolean => log.config().flushMessages === 1
 
 /** Whether everything in this replica's log counts. */
 export const isSynced = (log: Log): boolean =>

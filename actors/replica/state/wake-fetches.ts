@@ -3,14 +3,17 @@ import type { FetchEntry, FetchSession, Partition } from './partition.ts'
 
 /** Wakes followers after these logs have grown. One answer carries as many logs as possible. */
 export function wakeFollowerFetches(grown: readonly Partition[]): void {
-  const sessions = new Set<FetchSession>()
+  let sessions: Set<FetchSession> | undefined
   for (const { replicaFetches } of grown) {
     for (const entry of replicaFetches) {
+      if (entry.session.parked?.passDirectly(entry)) continue
       entry.session.dirty.add(entry)
-      if (entry.session.parked !== undefined) sessions.add(entry.session)
+      if (entry.session.parked === undefined) continue
+      sessions ??= new Set()
+      sessions.add(entry.session)
     }
   }
-  for (const { dirty, parked } of sessions) parked?.look(dirty)
+  if (sessions !== undefined) for (const { dirty, parked } of sessions) parked?.look(dirty)
 }
 
 /**

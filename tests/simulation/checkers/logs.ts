@@ -184,6 +184,11 @@ export function createLogs(
   function soil(nodeId: number, path: string, position: number): void {
     if (!isLog(path)) return
     const positions = dirty.get(nodeId)!
+    if (positions.size === 0) {
+      // A leader may call its followers within one step, and its batch must be read before their copies.
+      dirty.delete(nodeId)
+      dirty.set(nodeId, positions)
+    }
     positions.set(path, Math.min(positions.get(path) ?? position, position))
     isDirty = true
   }
@@ -353,7 +358,7 @@ export function createLogs(
         )
       }
       cut.clear()
-      for (const [nodeId, paths] of dirty) {
+      for (const [nodeId, paths] of [...dirty]) {
         if (paths.size === 0) continue
         const all = [...paths].sort(([a], [b]) => (a < b ? -1 : 1))
         paths.clear()

@@ -91,8 +91,10 @@ export function drawScript(options: DrawOptions): Script {
   const shape = drawShape(options, random.fork('shape'))
   const maxPayload = options.nats ?? (options.mix === undefined ? drawNats(random.fork('nats')) : 0)
   const mayBeTcp = options.nats === undefined && options.mix === undefined && maxPayload === 0
-  if (options.tcp ?? (mayBeTcp && random.fork('tcp').chance(1 / 3))) shape.link = 'tcp'
+  if (options.direct) shape.link = 'direct'
+  else if (options.tcp ?? (mayBeTcp && random.fork('tcp').chance(1 / 3))) shape.link = 'tcp'
   else if (maxPayload > 0) shape.nats = { maxPayload }
+  else if (mayBeTcp && random.fork('direct').chance(0.5)) shape.link = 'direct'
   const platform =
     options.platform ??
     (options.mix === undefined ? drawPlatform(random.fork('platform')) : 'linux')

@@ -16,6 +16,8 @@ export type ShapeOptions = {
   nats?: number
   /** Use the production link over simulated TCP. If absent, the seed decides, unless `nats` or the mix of faults is given. */
   tcp?: boolean
+  /** Leaders call their followers, as in one process. It is drawn as `tcp` is. */
+  direct?: boolean
   /** If absent, the seed decides, or it is Linux if the mix of faults is given. */
   platform?: Platform
   /** Replaces the configuration that the seed draws. */

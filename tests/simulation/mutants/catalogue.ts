@@ -6,6 +6,7 @@ import { cleanupMutants } from './cleanup.ts'
 import { clientMutants } from './clients.ts'
 import { consumerGroupMutants } from './consumer-groups.ts'
 import { controllerMutants } from './controller.ts'
+import { directFetchMutants } from './direct-fetches.ts'
 import { diskMutants } from './disks.ts'
 import { edgeMutants } from './edges.ts'
 import { groupMutants } from './groups.ts'
@@ -34,6 +35,7 @@ export const mutants: readonly Mutant[] = [
   ...replicaMutants,
   ...nodeMutants,
   ...tcpMutants,
+  ...directFetchMutants,
   ...namedMutants,
   ...controllerMutants,
   ...groupMutants,

@@ -205,6 +205,12 @@ export function parseOptions(argv: readonly string[]): Options {
     )
     .addOption(
       new Option(
+        '--direct',
+        'let leaders call their followers, as in one process (default: as the seed draws)',
+      ).conflicts(['nats', 'tcp']),
+    )
+    .addOption(
+      new Option(
         '--platform <name>',
         "the rules of the nodes' disks (default: as the seed draws)",
       ).choices(platforms),
@@ -213,7 +219,16 @@ export function parseOptions(argv: readonly string[]): Options {
       new Option(
         '--migration',
         'play migrations from ZooKeeper, with faults of their own',
-      ).conflicts(['nodes', 'controllers', 'nats', 'platform', 'faults', 'workload', 'sendEvery']),
+      ).conflicts([
+        'nodes',
+        'controllers',
+        'nats',
+        'direct',
+        'platform',
+        'faults',
+        'workload',
+        'sendEvery',
+      ]),
     )
     .option(
       '--faulty <s>',
@@ -267,6 +282,7 @@ export function parseOptions(argv: readonly string[]): Options {
     controllers?: number
     nats?: number
     tcp?: boolean
+    direct?: boolean
     platform?: Platform
     migration?: boolean
     faulty: number
@@ -313,6 +329,7 @@ export function parseOptions(argv: readonly string[]): Options {
     return argv[at] === name ? [`${name} ${argv[at + 1]}`] : [argv[at]!]
   })
   if (options.tcp) given.push('--tcp')
+  if (options.direct) given.push('--direct')
   if (options.migration) given.push('--migration')
   return {
     seeds: options.seed === undefined ? options.seeds : { first: options.seed, last: options.seed },
@@ -323,6 +340,7 @@ export function parseOptions(argv: readonly string[]): Options {
       ...(options.controllers === undefined ? {} : { controllers: options.controllers }),
       ...(options.nats === undefined ? {} : { nats: options.nats }),
       ...(options.tcp && { tcp: true }),
+      ...(options.direct && { direct: true }),
       ...(options.platform && { platform: options.platform }),
       ...(options.migration && { migration: true }),
       ...(options.faults === undefined ? {} : { rates: options.faults }),

@@ -106,8 +106,11 @@ export type ClusterShape = {
   features?: string[]
   /** Use the production link over a simulated NATS server. If absent, use simulated links. */
   nats?: { maxPayload: number }
-  /** Use the production link over simulated TCP connections instead. */
-  link?: 'tcp'
+  /**
+   * `tcp`: use the production link over simulated TCP connections instead. `direct`: with simulated links,
+   * leaders call their followers, as in one process.
+   */
+  link?: 'tcp' | 'direct'
   /** How long a node's timer of 0 ms takes. If absent, no time, so no message arrives between two slices. */
   turnMs?: number
   /** The rules of the disks. If absent, those of Linux. */
@@ -147,11 +150,11 @@ const pathOf = (index: number) => (index === 0 ? first : `${first}-${index + 1}`
 export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimCluster {
   const { scheduler, random, trace } = ports
   const chance = random.fork('network')
-  const tcp = shape.link && createTcpNetwork(scheduler, chance, trace)
+  const tcp = shape.link === 'tcp' ? createTcpNetwork(scheduler, chance, trace) : undefined
   const network =
     tcp ??
     (shape.nats === undefined
-      ? createNetwork(scheduler, chance, trace)
+      ? createNetwork(scheduler, chance, trace, shape.link === 'direct')
       : createNatsNetwork(shape.nats.maxPayload, scheduler, chance, trace))
   const sockets = createSockets(scheduler, random.fork('sockets'), trace.detail)
   const ids = random.fork('ids')

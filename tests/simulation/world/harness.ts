@@ -76,7 +76,7 @@ type Shaped = {
   controllers?: number
   config?: Record<string, string>
   nats?: { maxPayload: number }
-  link?: 'tcp'
+  link?: 'tcp' | 'direct'
   features?: string[]
   partitions?: number
   /** The replicas of the topic `first`, which then has one partition. */

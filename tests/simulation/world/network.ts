@@ -130,6 +130,7 @@ export function createNetwork(
   scheduler: Scheduler,
   random: SeededRandom,
   trace: Trace,
+  isDirect = false,
 ): SimNetwork {
   const isOneProcess = random.chance(0.5)
   const members = new Map<number, Member>()
@@ -306,6 +307,17 @@ export function createNetwork(
     })
   }
 
+  /** As in one process. Some calls are refused by chance, so that calls and messages alternate. */
+  function reachesAtOnce(caller: Member, to: number): Endpoint | undefined {
+    const [asked, from] = [members.get(to), caller.self.nodeId]
+    if (!isThere(caller) || !isHeard(asked, caller) || !isHeard(caller, asked)) return undefined
+    if (!caller.isUp || !asked.isUp || asked.machine.isPaused() || network.intercept)
+      return undefined
+    if (network.isCut(from, to) || network.isCut(to, from) || random.chance(0.1)) return undefined
+    asked.machine.touch()
+    return asked.self
+  }
+
   function connect(member: Member): void {
     if (!isThere(member) || member.isConnected || between.areDown()) return
     between.enter(member)
@@ -388,6 +400,7 @@ export function createNetwork(
       },
       probe: (to, timeoutMs) =>
         member.isUp ? probe(member, to, timeoutMs) : Promise.resolve('unknown'),
+      ...(isDirect && { reachesAtOnce: (to: number) => reachesAtOnce(member, to) }),
       lastHeard: heard.at,
       onNobodyThere: (listener) => void missing.push(listener),
       isUp: () => member.isUp,

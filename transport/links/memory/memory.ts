@@ -26,6 +26,8 @@ import { pacedDeliveries } from './paced.ts'
 
 export type MemoryNetwork = Omit<Conditions, 'pass' | 'isCalm'> & {
   link(of: MemoryLinkOptions): Bus
+  /** While this is true, nodes do not call each other instead of sending messages. */
+  showMessagesWhile(isWatched: () => boolean): void
 }
 
 export type MemoryLinkOptions = {
@@ -75,6 +77,7 @@ export function memoryNetwork(of: MemoryNetworkOptions): MemoryNetwork {
   const members = new Map<number, Member>()
   const { pass, isCalm, ...conditions } = networkConditions(clock, chance)
   const { carry } = of
+  let isWatched = () => false
 
   function send(message: Carried, arrive: () => void): void {
     if (carry === undefined) pass(message.from, message.to, arrive)
@@ -158,8 +161,12 @@ export function memoryNetwork(of: MemoryNetworkOptions): MemoryNetwork {
         memberFor,
         send,
         isCalm: () => carry === undefined && isCalm(),
+        isWatched: () => isWatched(),
         remove,
       }),
+    showMessagesWhile(given) {
+      isWatched = given
+    },
     ...conditions,
   }
 }
@@ -180,6 +187,7 @@ type Network = {
   memberFor(caller: Member, id: number): Member | undefined
   send: Carry
   isCalm: Conditions['isCalm']
+  isWatched(): boolean
   remove(member: Member): void
 }
 
@@ -249,6 +257,10 @@ function memoryLink({ clusterId, self, onHandlerError }: MemoryLinkOptions, netw
         }, 0)
       })
     },
+    reachesAtOnce: (to) =>
+      state === 'up' && network.isCalm() && !network.isWatched()
+        ? network.memberFor(member, to)?.self
+        : undefined,
     lastHeard: heard.at,
     onNobodyThere: (listener) => void missing.push(listener),
     isUp: () => state === 'up',

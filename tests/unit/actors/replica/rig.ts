@@ -260,6 +260,7 @@ export async function startBrokers(
     })
     const link: Bus = {
       ...plain,
+      reachesAtOnce: (to) => (rig.onAnswer === asGiven ? plain.reachesAtOnce?.(to) : undefined),
       request: async (...asked) => {
         const answer = await plain.request(...asked)
         if (rig.onAnswer === asGiven) return answer

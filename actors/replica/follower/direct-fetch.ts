@@ -1,0 +1,49 @@
+/** The follower's side of `reading/direct-fetch.ts`: it takes records as if they came in an answer. */
+import type { Log } from '../../ports/partition-log.ts'
+import type { DirectFetcher } from '../state/direct-followers.ts'
+import { countsSynced, type FetchSession } from '../state/partition.ts'
+import type { PortsOf } from '../state/ports.ts'
+import type { FetchedData, TakeAnswerPorts } from './fetch-response.ts'
+import type { FetchState, SessionPartitions } from './session.ts'
+
+const notDiverging = { epoch: -1, endOffset: -1 }
+
+/** Opening many logs takes turns of its own, and so does a sync before the records count. */
+const appendsAtOnce = (own: Log): boolean => own.isOpen() && !countsSynced(own)
+
+/**
+ * @param openRound the round of the fetch that waits in this session of the leader; undefined unless it is
+ * the latest one, and no other answer can arrive
+ */
+export const createDirectFetcher = (
+  { find, halt }: Pick<TakeAnswerPorts, 'find'> & PortsOf<'halt'>,
+  session: SessionPartitions,
+  takePartition: (round: number, state: FetchState, data: FetchedData) => void,
+  openRound: (leaders: FetchSession) => number | undefined,
+): DirectFetcher => ({
+  takeDirectly(entry, { records, highWatermark, logStartOffset }) {
+    const round = openRound(entry.session)
+    const partition = round === undefined ? undefined : find(entry)
+    const state = partition && session.get(partition)
+    const own = partition?.log
+    if (round === undefined || state === undefined || own === undefined) return undefined
+    if (state.sentOffset !== entry.fetchOffset || !appendsAtOnce(own)) return undefined
+    try {
+      takePartition(round, state, {
+        partitionIndex: entry.partition,
+        errorCode: 0,
+        highWatermark,
+        logStartOffset,
+        divergingEpoch: notDiverging,
+        records,
+      })
+      const isFollowed = session.get(state.partition) === state && state.partition.log === own
+      if (isFollowed && own.endOffset() > state.sentOffset)
+        return session.nameNow(state, own, round)
+    } catch (error) {
+      // The caller is another node, and must go on.
+      halt(error)
+    }
+    return undefined
+  },
+})

@@ -1,0 +1,33 @@
+/** The followers in this process, which a leader can call instead of answering their fetches. */
+import type { Endpoint, Link } from '../../../transport/links/link.ts'
+import type { FetchEntry, FetchPartition } from './partition.ts'
+
+/** The part of an answer that a follower needs for new records. */
+export type DirectRecords = { records: Buffer; highWatermark: number; logStartOffset: number }
+
+/** The values that the follower's next fetch would have. */
+export type NextPosition = Pick<
+  FetchPartition,
+  'fetchOffset' | 'lastFetchedEpoch' | 'logStartOffset' | 'highWatermark'
+>
+
+/** The fetcher of a follower, as its leader sees it. */
+export type DirectFetcher = {
+  /**
+   * @param entry of a fetch that waits at the leader
+   * @returns undefined if that fetch needs an ordinary answer
+   */
+  takeDirectly(entry: FetchEntry, read: DirectRecords): NextPosition | undefined
+}
+
+const fetchersOf = new WeakMap<Endpoint, ReadonlyMap<number, DirectFetcher>>()
+
+/** @param fetchers by the id of their leader */
+export const offerFetchers = (link: Link, fetchers: ReadonlyMap<number, DirectFetcher>): void =>
+  void fetchersOf.set(link.self, fetchers)
+
+/** The fetcher by which another node follows this one, if messages between them would need no time. */
+export function directFetcher(link: Link, followerId: number): DirectFetcher | undefined {
+  const follower = link.reachesAtOnce?.(followerId)
+  return follower && fetchersOf.get(follower)?.get(link.self.nodeId)
+}
