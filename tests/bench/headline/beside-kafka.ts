@@ -157,7 +157,7 @@ const partitions = (sizes: Sizes): Trial => ({
   name: 'partitions',
   contenders: ['kafka', 'samsa'],
   rounds: 3,
-  seconds: { prepare: 0, round: 75 },
+  seconds: { prepare: 0, round: 90 },
   prepare: async (contender) => async (scope) => {
     const { create, memory } = await fill(contender, scope, sizes.partitions)
     return { create, memory }
@@ -167,8 +167,8 @@ const partitions = (sizes: Sizes): Trial => ({
 const mostPartitions = (sizes: Sizes): Trial => ({
   name: 'most-partitions',
   contenders: ['samsa'],
-  rounds: 3,
-  seconds: { prepare: 0, round: 90 },
+  rounds: 2,
+  seconds: { prepare: 0, round: 160 },
   prepare: async (contender) => async (scope) => {
     const { cluster, create, memory } = await fill(contender, scope, sizes.mostPartitions)
     await cluster.killAll()
