@@ -14,17 +14,23 @@ import { crc32 } from 'node:zlib'
 
 /** For each use. Each version of Node, and each set of its options, has a folder of its own. */
 const MAX_FOLDERS = 8
+/**
+ * A cache has only the functions that have run, and a first process may have had no clients. So a few
+ * processes add theirs. A cache of all functions would take twice as long to load.
+ */
+const MAX_WRITES = 4
 const DIGEST_BYTES = 8
 
 export type Loaded = {
   exports: unknown
   /** Whether all files until now came from the cache. */
   isCached(): boolean
-  /** Writes the cache of each file that had none, with all functions that have run until now. */
+  /** Adds the functions that have run until now to the cache, unless enough processes have done so. */
   keep(): void
 }
 
-type Compiled = { cache: string; source: Buffer; script: Script }
+type Cached = { code: Buffer; writes: number }
+type Compiled = { cache: string; source: Buffer; script: Script; cached: Cached | undefined }
 
 /** @param use names a separate cache, for a use of the bundle that runs other functions */
 export function loadCached(entry: string, use: string): Loaded {
@@ -34,55 +40,59 @@ export function loadCached(entry: string, use: string): Loaded {
   const folder = join(caches, `${process.version}-${process.arch}-${flags}`)
   const requirePackage = createRequire(entry)
   const modules = new Map<string, { exports: unknown }>()
-  const compiled: Compiled[] = []
+  const toKeep: Compiled[] = []
 
   function load(file: string): unknown {
     const known = modules.get(file)
     if (known !== undefined) return known.exports
-    const source = readFileSync(file)
-    const cache = join(folder, basename(file))
-    const cachedData = read(cache, source)
-    // The line break ends a comment in the last line.
-    const wrapped = `(function (exports, require, module, __filename) {${source}\n})`
-    const script = new Script(wrapped, { filename: file, cachedData })
-    if (cachedData === undefined || script.cachedDataRejected)
-      compiled.push({ cache, source, script })
+    const compiled = compile(file, join(folder, basename(file)))
+    if ((compiled.cached?.writes ?? 0) < MAX_WRITES) toKeep.push(compiled)
     const module = { exports: {} }
     const require = (name: string) =>
       name.startsWith('.') ? load(join(dirname(file), name)) : requirePackage(name)
-    script.runInThisContext()(module.exports, require, module, file)
+    compiled.script.runInThisContext()(module.exports, require, module, file)
     modules.set(file, module)
     return module.exports
   }
 
   return {
     exports: load(entry),
-    isCached: () => compiled.length === 0,
+    isCached: () => toKeep.every(({ cached }) => cached !== undefined),
     keep() {
-      if (compiled.length === 0) return
+      if (toKeep.length === 0) return
       try {
         makeRoom(caches, folder)
-        for (const each of compiled) write(each)
+        for (const each of toKeep) write(each)
       } catch {
         // The package may lie in a folder that only its owner can write to.
+        toKeep.length = 0
       }
-      compiled.length = 0
     },
   }
 }
 
-/**
- * V8 crashes if the code was damaged, and compares only the length of the source. The checksums of both
- * follow the code. Node before 20.15 has no `crc32`, and runs without a cache.
- */
-const digestOf = (source: Buffer, code: Buffer): Buffer =>
-  Buffer.from(Uint32Array.of(crc32(source), crc32(code)).buffer)
+function compile(file: string, cache: string): Compiled {
+  const source = readFileSync(file)
+  const cached = read(cache, source)
+  // The line break ends a comment in the last line.
+  const wrapped = `(function (exports, require, module, __filename) {${source}\n})`
+  const script = new Script(wrapped, { filename: file, cachedData: cached?.code })
+  return { cache, source, script, cached: script.cachedDataRejected ? undefined : cached }
+}
 
-function read(cache: string, source: Buffer): Buffer | undefined {
+/**
+ * V8 crashes if the code was damaged, and compares only the length of the source. So a file has the code,
+ * the number of its writes, and two checksums. Node before 20.15 has no `crc32`, and runs without a cache.
+ */
+const digestOf = (source: Buffer, content: Buffer): Buffer =>
+  Buffer.from(Uint32Array.of(crc32(source), crc32(content)).buffer)
+
+function read(cache: string, source: Buffer): Cached | undefined {
   try {
-    const content = readFileSync(cache)
-    const code = content.subarray(0, -DIGEST_BYTES)
-    return digestOf(source, code).equals(content.subarray(-DIGEST_BYTES)) ? code : undefined
+    const whole = readFileSync(cache)
+    const content = whole.subarray(0, -DIGEST_BYTES)
+    if (!digestOf(source, content).equals(whole.subarray(-DIGEST_BYTES))) return undefined
+    return { code: content.subarray(0, -1), writes: content.readUInt8(content.length - 1) }
   } catch {
     return undefined
   }
@@ -94,12 +104,18 @@ function makeRoom(caches: string, folder: string): void {
   for (const name of others.slice(MAX_FOLDERS - 1)) rmSync(join(caches, name), { recursive: true })
 }
 
-function write({ cache, source, script }: Compiled): void {
+function write(compiled: Compiled): void {
+  const { cache, source, script, cached } = compiled
   // Other processes may read or write the same file meanwhile.
   const unfinished = `${cache}.${process.pid}`
   // An empty file first, so that a folder without the right to write costs no time.
   writeFileSync(unfinished, '', { mode: 0o644 })
-  const code = script.createCachedData()
-  writeFileSync(unfinished, Buffer.concat([code, digestOf(source, code)]))
+  const now = script.createCachedData()
+  // In a long run, V8 drops the code of functions that only the start has needed.
+  const code = cached !== undefined && cached.code.length > now.length ? cached.code : now
+  const writes = (cached?.writes ?? 0) + 1
+  const content = Buffer.concat([code, Buffer.of(writes)])
+  writeFileSync(unfinished, Buffer.concat([content, digestOf(source, content)]))
   renameSync(unfinished, cache)
+  compiled.cached = { code, writes }
 }

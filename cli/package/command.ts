@@ -9,18 +9,18 @@ import { loadCached } from './code-cache.ts'
 import type * as Scripts from './scripts.ts'
 import { tuneForNodes } from './v8-flags.ts'
 
-/** A node is often killed, so it does not wait for its end. Its first clients have come by then. */
+/** A node is often killed, so its first cache does not wait for its end. Its first clients have come by then. */
 const KEEP_AFTER_MS = 5_000
 
 const [called = '', ...args] = process.argv.slice(process.argv[2] === '--' ? 3 : 2)
 const nameOf = (word = '') => /^[a-z_][a-z_-]*/.exec(word)?.[0] ?? 'help'
 
 function load(file: string, use: string): unknown {
-  const { exports, keep } = loadCached(join(__dirname, file), use)
+  const { exports, isCached, keep } = loadCached(join(__dirname, file), use)
   // Only a command that did real work fills its cache.
   if (args.some((word) => /^--?(h|help|version)$/.test(word))) return exports
   process.once('exit', (code) => void (code === 0 && keep()))
-  setTimeout(keep, KEEP_AFTER_MS).unref()
+  setTimeout(() => isCached() || keep(), KEEP_AFTER_MS).unref()
   return exports
 }
 

@@ -44,6 +44,19 @@ test('a file that is loaded later runs once, and gets its cache when it is first
   }
 })
 
+test('the next three processes add the functions that they have run, and later ones write nothing', () => {
+  const names = ['a', 'b', 'c', 'd', 'e']
+  write(names.map((name) => `exports.${name} = () => [${'Date.now(),'.repeat(99)}]`).join('\n'))
+  const sizes = names.map((name) => {
+    const loaded = load()
+    Reflect.get(Object(loaded.exports), name)()
+    loaded.keep()
+    return readFileSync(join(folder, 'code-cache/test', cached()[0]!, 'module.cjs')).length
+  })
+  const hasGrown = sizes.slice(1).map((size, at) => size > sizes[at]!)
+  assert.equal(hasGrown, [true, true, true, false])
+})
+
 test('a module that was changed runs as it is now, also if its length is the same', () => {
   load().keep()
   write('exports.answer = () => 2')
