@@ -1,5 +1,5 @@
 /**
- * Generates the codecs that a start, a daily command or a script needs. As part of a bundle they are in its
+ * Generates the codecs that a start, a first test, a daily command or a script needs. As part of a bundle they are in its
  * code cache, which does not keep what `new Function` compiles. Others are compiled on first use.
  *
  * `tests/real/package.test.ts` fails if a start needs a codec that is missing here.
@@ -44,6 +44,23 @@ const ofStart = {
   Vote: 2,
 }
 
+/** What a test asks first, in the versions of KafkaJS. The newest versions are added. */
+const ofFirstTest = {
+  ApiVersions: 2,
+  CreateTopics: 3,
+  Fetch: 11,
+  FindCoordinator: 2,
+  Heartbeat: 3,
+  JoinGroup: 5,
+  LeaveGroup: 3,
+  ListOffsets: 3,
+  Metadata: 6,
+  OffsetCommit: 5,
+  OffsetFetch: 4,
+  Produce: 7,
+  SyncGroup: 3,
+}
+
 const recordVersions = [
   [cluster.BeginTransactionRecord, 0],
   [cluster.BrokerRegistrationChangeRecord, 0],
@@ -66,25 +83,38 @@ const recordVersions = [
   [topics.TopicRecord, 0],
 ] as const
 
-function entriesOf(codec: Codec, version: number): string[] {
-  const { name } = codec
-  const layout = layoutOf(codec, version)
-  return [
-    `'encode ${name} v${version}'(w) {${encoderSource(layout)}}`,
-    `'decode ${name} v${version}'(r) {${decoderSource(layout)}}`,
-  ]
-}
+const encoderOf = (codec: Codec, version: number): string =>
+  `'encode ${codec.name} v${version}'(w) {${encoderSource(layoutOf(codec, version))}}`
+
+const decoderOf = (codec: Codec, version: number): string =>
+  `'decode ${codec.name} v${version}'(r) {${decoderSource(layoutOf(codec, version))}}`
+
+const entriesOf = (codec: Codec, version: number): string[] => [
+  encoderOf(codec, version),
+  decoderOf(codec, version),
+]
+
+const apiNamed = (name: string) => present(apisByName.get(name), `${name} is an api`)
 
 const apiEntries = (versions: Record<string, number>): string[] =>
   Object.entries(versions).flatMap(([name, version]) => {
-    const { request, response } = present(apisByName.get(name), `${name} is an api`)
+    const { request, response } = apiNamed(name)
     return [...entriesOf(request, version), ...entriesOf(response, version)]
+  })
+
+const servedEntries = (versions: Record<string, number>): string[] =>
+  Object.entries(versions).flatMap(([name, older]) => {
+    const { request, response, versions } = apiNamed(name)
+    return [older, versions[1]].flatMap((each) => [
+      decoderOf(request, each),
+      encoderOf(response, each),
+    ])
   })
 
 const pluginWith = (entries: string[]): Plugin => ({
   name: 'precompiled-codecs',
   setup({ onLoad }) {
-    const contents = `export const precompiled = {${entries.join(',\n')}}`
+    const contents = `export const precompiled = {${[...new Set(entries)].join(',\n')}}`
     onLoad({ filter: /protocol[\\/]precompiled\.ts$/ }, () => ({ contents }))
   },
 })
@@ -92,5 +122,6 @@ const pluginWith = (entries: string[]): Plugin => ({
 export const clientCodecs = pluginWith(apiEntries(ofDailyCommands))
 export const startCodecs = pluginWith([
   ...apiEntries(ofStart),
+  ...servedEntries(ofFirstTest),
   ...recordVersions.flatMap(([{ codec }, version]) => entriesOf(codec, version)),
 ])
