@@ -44,6 +44,9 @@ async function steps(built: string): Promise<void> {
   for (const path of ['opt/samsa/node_modules/typescript', 'usr/bin/kcat', 'usr/bin/git']) {
     assert.not.ok(existsSync(join(folder, path)), path)
   }
+  for (const use of ['code-cache/start', 'cli/code-cache/health']) {
+    assert.ok(existsSync(join(folder, 'opt/samsa/dist/runtime', use)), use)
+  }
 }
 
 async function oneContainer(): Promise<void> {
