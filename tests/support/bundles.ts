@@ -6,6 +6,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { build, type Plugin, transform } from 'esbuild'
+import { isBuildCurrent } from '../../build/sources.js'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
@@ -107,8 +108,9 @@ export function bundleInBatches(files: string[]): (file: string) => Promise<stri
   }
 }
 
-/** Bundles the `samsa` command. @returns its file */
+/** Bundles the `samsa` command, unless the build is current, which starts twice as fast. @returns its file */
 export async function bundleSamsa(): Promise<string> {
+  if (isBuildCurrent(root)) return join(root, 'dist/runtime/cli/samsa.cjs')
   const source = 'cli/samsa.ts'
   return (await bundleAll([source], { splitting: true }))(source)
 }
