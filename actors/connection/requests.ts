@@ -272,22 +272,30 @@ function respondLater<Host>(to: Dispatcher<Host>, call: Call, answer: Promise<An
 }
 
 function respond<Host>(dispatcher: Dispatcher<Host>, call: Call, answer: Answer<Api>): void {
-  const { row, open, api, request, caller, begunAt, meter, served, answerBytesMax: bytesMax } = call
-  const { header, receivedAt } = call
+  const { row, open, api, request, header, meter, answerBytesMax: bytesMax } = call
   const { unread } = dispatcher.service
-  if (served?.hasListeners) {
-    const { bytes: requestBytes, waitedFrom } = open
-    served.report({ api, request, answer, caller, requestBytes, receivedAt, begunAt, waitedFrom })
+  if (!isLive(row)) {
+    reportServed(call, answer)
+    return
   }
-  if (!isLive(row)) return
   call.logRequest?.()
   if (meter !== undefined)
     open.answer = dispatcher.encodeMetered(row, meter, { api, header, answer, bytesMax })
   else if (answer !== undefined)
     open.answer = encodeResponse(api, header.apiVersion, header.correlationId, answer, bytesMax)
+  reportServed(call, answer)
   if (api === ApiVersions && answer !== undefined) noteSoftware(row, request, answer)
   if (row.login !== undefined) noteLogin(row, row.login, () => finish(unread, row, open))
   else finish(unread, row, open)
+}
+
+function reportServed(call: Call, answer: Answer<Api>): void {
+  const { open, api, request, caller, receivedAt, begunAt, served } = call
+  if (!served?.hasListeners) return
+  const { bytes: requestBytes, waitedFrom } = open
+  const answerBytes = open.answer?.reduce((sum, { length }) => sum + length, 0)
+  // biome-ignore format: one line for each field would hide the rest
+  served.report({ api, request, answer, caller, requestBytes, answerBytes, receivedAt, begunAt, waitedFrom })
 }
 
 function fail<Host>({ halt }: Service<Host>, { row, api, caller }: Call, error: unknown): void {

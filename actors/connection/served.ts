@@ -11,6 +11,8 @@ export type Served = {
   answer: Answer<Api>
   caller: Caller
   requestBytes: number
+  /** Absent if no answer is sent. */
+  answerBytes?: number | undefined
   /** When the request had arrived completely, in monotonic ms. */
   receivedAt: number
   /** When the handler was called, in monotonic ms. */

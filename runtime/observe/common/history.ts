@@ -1,9 +1,16 @@
 /** The latest events of one node. It outlives a restart of the node within this process. */
 import { type EventBody, type EventQuery, fits, newest, type Recorded } from '../model/events.ts'
 
+/** Fields of an event that cost much, and that are made only if somebody reads them. */
+export type Details = {
+  /** The size that the event counts with. */
+  bytes: number
+  fields(): Partial<EventBody>
+}
+
 export type History = {
   /** @param buffer frequent events have a buffer of their own, so that they do not push rare ones out */
-  record(buffer: string, timeMs: number, body: EventBody): void
+  record(buffer: string, timeMs: number, body: EventBody, details?: Details): void
   find(query: EventQuery): Recorded[]
   /** Gives this time to all later events, after the date has gone back. */
   rewind(nowMs: number): void
@@ -26,6 +33,13 @@ export function createHistory(node: number, onEvent?: (event: Recorded) => void)
   const buffers = new Map<string, EventBuffer>()
   let bytes = 0
   let seq = 0
+  const unread = new WeakMap<Recorded, Details>()
+
+  function whole(event: Recorded): Recorded {
+    Object.assign(event, unread.get(event)?.fields())
+    unread.delete(event)
+    return event
+  }
 
   function dropOldest(buffer: EventBuffer): void {
     const freed = buffer.entries.shift()?.bytes ?? 0
@@ -36,12 +50,13 @@ export function createHistory(node: number, onEvent?: (event: Recorded) => void)
   const largest = () => [...buffers.values()].reduce((a, b) => (b.bytes > a.bytes ? b : a))
 
   return {
-    record(name, timeMs, body) {
+    record(name, timeMs, body, details) {
       const buffer = buffers.get(name) ?? { entries: [], bytes: 0 }
       buffers.set(name, buffer)
       // With the spread first, V8 gives each event a shape of its own, and `find` takes nine times as long.
       const event = { node, timeMs, seq: seq++, ...body }
-      const size = JSON.stringify(event).length
+      const size = details?.bytes ?? JSON.stringify(event).length
+      if (details !== undefined) unread.set(event, details)
       buffer.entries.push({ event, bytes: size })
       buffer.bytes += size
       bytes += size
@@ -55,7 +70,7 @@ export function createHistory(node: number, onEvent?: (event: Recorded) => void)
         for (const { event } of entries) if (fits(event, query)) found.push(event)
       }
       const events = newest(found, query.limit)
-      return query.isBrief ? events.map(brief) : events
+      return events.map(query.isBrief ? brief : whole)
     },
     rewind(nowMs) {
       for (const { entries } of buffers.values()) {

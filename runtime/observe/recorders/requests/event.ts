@@ -2,10 +2,11 @@
 import type { Served } from '../../../../actors/connection/served.ts'
 import type { Caller } from '../../../../actors/requests/handler.ts'
 import { clipped } from '../../common/fields.ts'
+import type { Details } from '../../common/history.ts'
 import type { Observed } from '../../common/observed.ts'
 import { groupsOf, topicsOf } from '../../common/subjects.ts'
 import type { Fields, RequestEvent } from '../../model/events.ts'
-import { readable } from './readable.ts'
+import { type Exchange, readable } from './readable.ts'
 import { isFetch } from './sorts.ts'
 
 const NAMES_MAX = 32
@@ -30,18 +31,40 @@ type Outcome = Pick<
   'durationMs' | 'errors' | 'faults' | 'isPending' | 'isRoutine' | 'skipped'
 >
 
+/**
+ * The messages of these APIs hold no secrets, and nothing changes them after the answer. A Fetch is not
+ * among them, because a few records can keep a large buffer in memory.
+ */
+const keptApis: ReadonlySet<string> = new Set([
+  ...['ApiVersions', 'Metadata', 'Produce', 'ListOffsets', 'InitProducerId', 'FindCoordinator'],
+  ...['JoinGroup', 'SyncGroup', 'LeaveGroup', 'OffsetCommit', 'OffsetFetch'],
+  ...['AddPartitionsToTxn', 'AddOffsetsToTxn', 'TxnOffsetCommit', 'EndTxn'],
+])
+const KEPT_BYTES_MAX = 4096
+/** About the size of an event's JSON: its head, and the share of each byte of its messages. */
+const [HEAD_BYTES, BYTES_PER_BYTE] = [500, 6]
+
+type Names = Map<string, string | undefined>
+type Seen = Pick<Served, 'api' | 'request' | 'answer' | 'caller'> &
+  Partial<Pick<Served, 'requestBytes' | 'answerBytes'>>
+
+/** Few events are ever opened, so small messages are kept, and made readable only then. */
 export function requestEvent(
   { loader }: Observed,
-  seen: Pick<Served, 'api' | 'request' | 'answer' | 'caller'>,
+  seen: Seen,
   outcome: Outcome,
-): RequestEvent {
-  const { api, caller } = seen
+): [RequestEvent, Details?] {
+  const { api, caller, requestBytes = 0, answerBytes = Number.POSITIVE_INFINITY } = seen
   const [request, answer] = [seen.request as Fields, seen.answer as Fields | undefined]
-  const topicNameOf = (topicId: string) => loader.image().topicById(topicId)?.name
-  const exchange = { api, version: caller.apiVersion, request, topicNameOf }
+  const names: Names = new Map()
+  function topicNameOf(topicId: string): string | undefined {
+    const name = loader.image().topicById(topicId)?.name
+    names.set(topicId, name)
+    return name
+  }
   // Within a session, a fetch names only the partitions that have changed.
   const naming = isFetch(api) && answer ? [answer, request] : [request]
-  return {
+  const event: RequestEvent = {
     kind: 'request',
     api: api.name,
     version: caller.apiVersion,
@@ -53,7 +76,27 @@ export function requestEvent(
     topics: shownNames(naming.flatMap((each) => topicsOf(withShortLists(each), topicNameOf))),
     groups: shownNames(groupsOf(request)),
     ...outcome,
-    request: readable(exchange, 'request', request),
-    ...(answer && { answer: readable(exchange, 'response', answer) }),
   }
+  const exchange = { api, version: caller.apiVersion, request, topicNameOf }
+  const bytes = requestBytes + answerBytes
+  if (bytes > KEPT_BYTES_MAX || !keptApis.has(api.name)) {
+    return [Object.assign(event, readableFields(exchange, answer))]
+  }
+  const fields = readableLater(exchange, answer, names)
+  return [event, { bytes: HEAD_BYTES + BYTES_PER_BYTE * bytes, fields }]
 }
+
+const readableFields = (exchange: Exchange, answer: Fields | undefined) => ({
+  request: readable(exchange, 'request', exchange.request),
+  ...(answer && { answer: readable(exchange, 'response', answer) }),
+})
+
+/**
+ * The result keeps neither the connection nor the node in memory.
+ *
+ * @param names those of the request's topics, which may be deleted before the event is read
+ */
+const readableLater =
+  ({ api, version, request }: Exchange, answer: Fields | undefined, names: Names) =>
+  () =>
+    readableFields({ api, version, request, topicNameOf: (id) => names.get(id) }, answer)

@@ -10,7 +10,7 @@ import { isFields, shownFields } from '../../common/fields.ts'
 import type { TopicNameOf } from '../../common/subjects.ts'
 import type { Fields } from '../../model/events.ts'
 
-type Exchange = { api: Api; version: number; request: Fields; topicNameOf: TopicNameOf }
+export type Exchange = { api: Api; version: number; request: Fields; topicNameOf: TopicNameOf }
 
 const DECODED_BYTES_MAX = 16 * 1024
 const DECODED_MEMBERS_MAX = 32

@@ -55,7 +55,7 @@ function createRecording(observed: Observed) {
     if (!isShown) return
     const outcome = { durationMs: 0, errors: [], faults: [fault], isRoutine: false, skipped: 0 }
     const event = requestEvent(observed, { ...seen, answer: undefined }, { ...outcome, isPending })
-    history.record('failed requests', clock.now(), event)
+    history.record('failed requests', clock.now(), ...event)
   }
 
   function onServed(seen: Served): void {
@@ -86,7 +86,7 @@ function createRecording(observed: Observed) {
       skipped: skipped[sort],
     })
     skipped[sort] = 0
-    history.record(`${sort} requests`, sum.lastMs - Math.round(tookMs), event)
+    history.record(`${sort} requests`, sum.lastMs - Math.round(tookMs), ...event)
   }
 
   const recording = { isWatched: false, onFaulted, onServed, sums: tallies.sums }

@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { InvariantError, invariant } from '../../../../actors/common/invariant.ts'
 import type { Log } from '../../../../actors/ports/partition-log.ts'
-import type { Taken } from '../../../../actors/replica/follower/fetch-response.ts'
+import type { FetchedData, Taken } from '../../../../actors/replica/follower/fetch-response.ts'
 import { createFetcher, type FetcherPorts } from '../../../../actors/replica/follower/fetcher.ts'
 import { newPartition, type Partition } from '../../../../actors/replica/state/partition.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
@@ -15,7 +15,7 @@ const test = suite('fetcher')
 
 type Request = Parameters<FetcherPorts['send']>[0]
 type Answer = Awaited<ReturnType<FetcherPorts['send']>>
-type FetchedData = Answer['responses'][number]['partitions'][number]
+type PartitionAnswer = Answer['responses'][number]['partitions'][number]
 type Sent = { request: Request; answer(of: Answer): void; lose(): void }
 
 const replicaOf = (name: string, isOpen = true): Partition => {
@@ -33,7 +33,7 @@ const replicaOf = (name: string, isOpen = true): Partition => {
   return partition
 }
 
-const dataOf = (highWatermark: number): FetchedData => ({
+const dataOf = (highWatermark: number): PartitionAnswer => ({
   partitionIndex: 0,
   errorCode: 0,
   highWatermark,

@@ -52,6 +52,17 @@ test('requests are recorded before a page opens, without contents and without th
   assert.equal([brief?.api, brief?.request], ['Produce', undefined])
 })
 
+test('a request that is opened after the deletion of its topic still shows the topic’s name', async () => {
+  await cluster.createTopic('gone')
+  const client = clientOf('by-id')
+  const { topics } = await client.request(Metadata, { topics: [{ name: 'gone' }] })
+  const { topicId } = topics[0]!
+  await client.request(Metadata, { topics: [{ name: null, topicId }] })
+  await cluster.deleteTopic('gone')
+  const last = (await recorded({ clientId: 'by-id', topic: 'gone' })).at(-1)
+  assert.ok(JSON.stringify(last?.request).includes(`${topicId} (gone)`))
+})
+
 test('a password in a configuration is not recorded', async () => {
   const changes = new Map([['ssl.key.password', 'open sesame']])
   await alterConfigs(clientOf('operator'), { type: 'broker', name: '' }, changes).catch(() => {})
