@@ -47,7 +47,7 @@ const dataOf = (highWatermark: number): PartitionAnswer => ({
   snapshotId: { endOffset: -1, epoch: -1 },
 })
 
-const partOf = (topicId: string, data: FetchedData): Answer['responses'] => [
+const partOf = (topicId: string, data: PartitionAnswer): Answer['responses'] => [
   { topic: '', topicId, partitions: [data] },
 ]
 
