@@ -131,4 +131,14 @@ export const diskMutants: Mutant[] = [
     patches: instead('runtime/storage/log/set-aside.ts', 'setAside', 'async () => {}'),
     run: { scenario: 'damage-is-set-aside' },
   },
+  {
+    name: 'replicas of a temporary cluster share bytes without comparing them',
+    rules: ['S25'],
+    patches: instead(
+      'runtime/system/disk/contents.ts',
+      'put',
+      '(blob, bytes, at) => (at > 0 && at + bytes.length <= blob.size) || original(blob, bytes, at)',
+    ),
+    run: { scenario: 'replicas-share-their-bytes' },
+  },
 ]

@@ -36,6 +36,7 @@ import type { SeededRandom } from './random.ts'
 import { createMachine, type Scheduler, withTurns } from './scheduler.ts'
 import { createSockets, type SimSockets } from './sockets.ts'
 import { createTcpNetwork, isForNodes, NODE_PORTS, tcpProperties } from './tcp-network.ts'
+import { createTemporaryDisk } from './temporary-disk.ts'
 import type { Trace } from './trace.ts'
 import { tracedDisk } from './traced-disk.ts'
 import { loggerOf } from './traced-log.ts'
@@ -115,6 +116,8 @@ export type ClusterShape = {
   turnMs?: number
   /** The rules of the disks. If absent, those of Linux. */
   platform?: Platform
+  /** The disk of temporary clusters repeats the calls of all nodes. That changes no history. */
+  hasTemporaryDisk?: boolean
 }
 
 export const WITHOUT_ELR = 'eligible.leader.replicas.version=0'
@@ -250,7 +253,10 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
   }
   for (const node of nodes) format(node)
 
+  const temporary = shape.hasTemporaryDisk ? createTemporaryDisk(ports) : undefined
+
   function ended(node: SimNode): void {
+    temporary?.ended(node)
     node.machine.touch()
     node.running = undefined
     node.end = undefined
@@ -332,7 +338,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     const [inside, outside] = [overTcp?.dial ?? dialNobody, node.dialOutside?.(own)]
     const dial: Dial = (address, events) =>
       (outside && !address.host.startsWith('node-') ? outside : inside)(address, events)
-    const disk = diskOn(platform, node.disk, {
+    const disk = diskOn(platform, temporary?.starting(node) ?? node.disk, {
       ...own,
       fail: (violation) => ports.onFailure(node, violation),
     })
