@@ -20,7 +20,8 @@ function complete(of: Node, value: unknown): unknown {
   if (of.type === 'array') return (value as unknown[]).map((each) => complete(of.of, each))
   if (of.type !== 'struct') return value
   const given = value as Record<string, unknown>
-  return Object.fromEntries(
-    Object.entries(of.fields).map(([name, field]) => [name, complete(nodeOf(field), given[name])]),
-  )
+  const whole: Record<string, unknown> = {}
+  for (const [name, field] of Object.entries(of.fields))
+    whole[name] = complete(nodeOf(field), given[name])
+  return whole
 }

@@ -66,6 +66,8 @@ export type SimDisk = Disk & {
   file(path: string): { data: Buffer; durable: Buffer | undefined } | undefined
   /** The names in a directory, even if the disk fails for its node. */
   names(path: string): string[]
+  /** The name in a directory that differs from this one at most in case. */
+  nameLike(path: string, name: string): string | undefined
   /** The paths of all files, with Kafka's names for the folders. */
   files(): Iterable<string>
   /** The content of a log file before it was last truncated. */
@@ -357,6 +359,13 @@ export function createDisk(machine: Machine, random: SeededRandom): SimDisk {
             ? durable.durable.bytes.subarray(0, durable.durable.size)
             : undefined,
       }
+    },
+    nameLike(path, name) {
+      const wanted = name.toLowerCase()
+      for (const each of directoryOf(path).names.keys()) {
+        if (each.length === name.length && each.toLowerCase() === wanted) return each
+      }
+      return undefined
     },
     names: (path) => [...directoryOf(path).names.keys()].sort(),
     *files() {

@@ -39,9 +39,8 @@ function ignoringCase(disk: SimDisk, { fail }: Ports): Disk {
   function found(path: string): string {
     if (path === '' || disk.stat(path) !== undefined) return path
     const parent = found(path.slice(0, path.lastIndexOf('/')))
-    const names = disk.stat(parent)?.isDirectory ? disk.names(parent) : []
-    const wanted = nameOf(path).toLowerCase()
-    return `${parent}/${names.find((name) => name.toLowerCase() === wanted) ?? nameOf(path)}`
+    const like = disk.stat(parent)?.isDirectory ? disk.nameLike(parent, nameOf(path)) : undefined
+    return `${parent}/${like ?? nameOf(path)}`
   }
 
   function changed(path: string): string {
