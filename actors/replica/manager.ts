@@ -25,7 +25,13 @@ import { type Fetched, type FetchOptions, serveFetch } from './reading/fetch.ts'
 import { createFetchSessions } from './reading/fetch-session.ts'
 import { chooseReplica } from './reading/replica-selector.ts'
 import { hostReplicaCharts, type ReplicaEffects } from './state/charts.ts'
-import { type FetchEntry, type Partition, viewOf, waitForCommit } from './state/partition.ts'
+import {
+  type FetchEntry,
+  hasDueWaiter,
+  type Partition,
+  viewOf,
+  waitForCommit,
+} from './state/partition.ts'
 import type { TopicIdPartition } from './state/partition-map.ts'
 import type { BrokerPorts } from './state/ports.ts'
 import type { Progress } from './state/progress.ts'
@@ -237,7 +243,7 @@ const replicaManager = ({ table, appends }: Parts, findByName: FindByName): Repl
   whenCommitted: (of, offset, then) => {
     const row = findByName(of)
     if (row === undefined || row.role !== 'leader') return then(false)
-    if (row.highWatermark > offset) return then(true)
+    if (row.highWatermark > offset && !hasDueWaiter(row)) return then(true)
     waitForCommit(row, { offset: offset + 1, gone: false, done: then })
   },
 })

@@ -8,7 +8,14 @@ import { invariant } from '../../common/invariant.ts'
 import type { Config } from '../../config/config.ts'
 import type { Log } from '../../ports/partition-log.ts'
 import { type Follower, isCaughtUp, isEligible, isStored } from '../state/isr.ts'
-import { countedEnd, hasMinIsr, isSynced, leaderLog, type Partition } from '../state/partition.ts'
+import {
+  countedEnd,
+  hasDueWaiter,
+  hasMinIsr,
+  isSynced,
+  leaderLog,
+  type Partition,
+} from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
 import { wakeConsumerFetches } from '../state/wake-fetches.ts'
 import { highWatermark } from './high-watermark.ts'
@@ -19,6 +26,7 @@ export const lagMsMax = (config: Config): number => config.int('replica.lag.time
 
 export function createAdvance({ clock, config, image, halt, progress }: Ports) {
   const syncing = new Set<Partition>()
+  const completing: Partition[] = []
 
   /** The maximal ISR, and caught-up replicas that are about to be proposed (P1, P8; KIP-497, 966). */
   function counted(partition: Partition, own: Log): readonly Follower[] {
@@ -53,6 +61,23 @@ export function createAdvance({ clock, config, image, halt, progress }: Ports) {
     wakeConsumerFetches(partition)
   }
 
+  /**
+   * A callback may append, and its records may be committed at once. So the other waiters stay in the list
+   * until it is their turn, and only the outermost call completes them.
+   */
+  function completeWaiters(partition: Partition): void {
+    if (!hasDueWaiter(partition) || completing.includes(partition)) return
+    completing.push(partition)
+    try {
+      while (hasDueWaiter(partition)) {
+        const waiter = partition.commitWaiters.shift()
+        if (waiter?.gone === false) waiter.done(true)
+      }
+    } finally {
+      completing.pop()
+    }
+  }
+
   /** Records that are appended meanwhile share the next sync. */
   function syncOwn(partition: Partition, own: Log): void {
     if (syncing.has(partition)) return
@@ -81,14 +106,4 @@ function raise(partition: Partition, next: number): boolean {
   partition.highWatermark = next
   partition.isHighWatermarkInDoubt = false
   return true
-}
-
-function completeWaiters({ commitWaiters, highWatermark }: Partition): void {
-  let reached = 0
-  for (const { offset } of commitWaiters) {
-    if (offset > highWatermark) break
-    reached++
-  }
-  if (reached === 0) return
-  for (const waiter of commitWaiters.splice(0, reached)) if (!waiter.gone) waiter.done(true)
 }

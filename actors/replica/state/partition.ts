@@ -228,6 +228,10 @@ export function waitForCommit(partition: Partition, waiter: CommitWaiter): void 
   }
 }
 
+/** The high watermark has reached a waiter that was not told yet. */
+export const hasDueWaiter = ({ commitWaiters, highWatermark }: Partition): boolean =>
+  (commitWaiters[0]?.offset ?? Number.POSITIVE_INFINITY) <= highWatermark
+
 /** Call it after a timeout, or abandoned entries pile up while the high watermark stands still. */
 export function dropGoneWaiters(partition: Partition): void {
   partition.commitWaiters = partition.commitWaiters.filter(({ gone }) => !gone)

@@ -55,6 +55,9 @@ export type ReplicaManager = {
     records: Buffer,
     options: AppendOptions,
   ): AppendResult | Promise<AppendResult>
-  /** Calls back once: true when the high watermark passes `offset`, false if the leadership ends. */
+  /**
+   * Calls back once: true when the high watermark passes `offset`, false if the leadership ends. The
+   * callbacks of a partition run in the order of their offsets.
+   */
   whenCommitted(of: TopicPartition, offset: number, then: (committed: boolean) => void): void
 }

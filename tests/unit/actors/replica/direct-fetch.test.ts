@@ -123,6 +123,30 @@ test('an append does not complete earlier writes, since its caller does not expe
   assert.ok(isCommitted)
 })
 
+for (const isr of [[1, 2], [1]]) {
+  test(`when the ISR shrinks to ${isr}, a write of a callback is committed after the earlier ones`, async () => {
+    await using rig = await started()
+    const { replicas } = rig.node(1).broker.host
+    const committed: string[] = []
+    function store(name: string, then = () => {}) {
+      const options = { requiredAcks: 1, timeoutMs: 1_000, origin: 'coordinator' } as const
+      void replicas.append(orders, batchOf([name]), options)
+      replicas.whenCommitted(orders, endsOf(rig)[0]! - 1, () => {
+        committed.push(name)
+        then()
+      })
+    }
+    rig.node(3).kill()
+    store('first', () => store('third'))
+    store('second')
+    await rig.clock.advance(10)
+    if (isr.length === 1) rig.fence(2, 1)
+    rig.lose(3, rowOf(rig, 1).topicId, isr)
+    await rig.clock.advance(10)
+    assert.equal(committed, ['first', 'second', 'third'])
+  })
+}
+
 test('the failed disk of a follower does not fail the write at its leader', async () => {
   await using rig = await started()
   rig.node(3).failDisk()
