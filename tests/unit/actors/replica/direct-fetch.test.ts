@@ -1,6 +1,7 @@
 /** In one process, a leader calls the followers whose fetches wait. All other cases use messages. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { giveBack, roomFor } from '../../../../transport/message-memory.ts'
 import { until } from '../../../support/hang.ts'
 import { producedError, produceTo } from './clients.ts'
 import { batchOf, type Rig, startBrokers } from './rig.ts'
@@ -84,6 +85,36 @@ test('a killed follower is not called', async () => {
   await rig.clock.advance(100)
   assert.is(rig.node(2).store.get(orders)!.endOffset(), 2)
   assert.is(rowOf(rig, 1).highWatermark, 1)
+})
+
+test('a restarted follower is not called for the waiting fetch of its former process', async () => {
+  await using rig = await started({ 'replica.fetch.wait.max.ms': '10000' })
+  rig.node(3).kill()
+  await rig.start(3)
+  await rig.clock.advance(1_000)
+  assert.is(rowOf(rig, 1).replicaFetches.size, 3)
+  const written = write(rig)
+  assert.is(rowOf(rig, 1).highWatermark, 2)
+  assert.is(await written, 'NONE')
+})
+
+test('large batches stay intact on all replicas, although they share their memory', async () => {
+  await using rig = await started()
+  const values = ['x', 'y', 'z'].map((letter) => letter.repeat(20_000))
+  for (const value of values) {
+    const sent = batchOf([value])
+    const lent = roomFor(sent.length)
+    sent.copy(lent)
+    void produceTo(rig, 1, 'orders', lent)
+    giveBack(lent)
+  }
+  assert.equal(endsOf(rig), [4, 4, 4])
+  for (let count = 0; count < 10; count++) roomFor(20_100).fill(0)
+  for (const id of [1, 2, 3]) {
+    const log = rig.node(id).store.get(orders)!
+    for (const [at, value] of values.entries())
+      assert.ok(log.read(at + 1, 1, 4, true).includes(value))
+  }
 })
 
 test('while somebody watches, the records travel in messages', async () => {
