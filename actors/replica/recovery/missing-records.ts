@@ -29,7 +29,14 @@ import {
   withoutLiveLeader,
 } from './copying-replicas.ts'
 import { ELECT_UNCLEANLY, type LocalLogs } from './local-logs.ts'
-import { type AskedTopic, type Asking, BYTES_MAX, endOf, type Longer } from './serve-replicas.ts'
+import {
+  type AskedTopic,
+  type Asking,
+  BYTES_MAX,
+  endOf,
+  type Longer,
+  PARTITIONS_MAX,
+} from './serve-replicas.ts'
 
 type Ports = ReplicaPorts & {
   logs: LocalLogs
@@ -83,12 +90,20 @@ function* roundsOf(ports: Ports): Generator<Promise<void>> {
   const peers = createPeers(ports, ports.store.sinceLastRun().proof)
   const warn = warnOfSilentElr(ports, peers.isSilent)
   for (const batch of awaitedReplicas(ports))
-    yield complete(ports, peers, batch).then(() => warn(batch))
+    yield complete(ports, peers, batch)
+      .then(() => warn(batch))
+      .then(() => pauseAfter(ports, batch))
   // A topic that allows unclean elections prefers a leader to its records, so nobody must answer.
   const optional = createPeers(ports, undefined)
   for (const batch of uncleanCandidates(ports))
-    yield withoutLiveLeader(ports, batch).then((left) => complete(ports, optional, left))
+    yield withoutLiveLeader(ports, batch)
+      .then((left) => complete(ports, optional, left))
+      .then(() => pauseAfter(ports, batch))
 }
+
+/** Within one process, answers need no turn of the event loop, and hundreds of full batches may follow. */
+const pauseAfter = ({ clock }: Ports, { length }: readonly Assigned[]) =>
+  length === PARTITIONS_MAX ? sleep(clock, 0) : undefined
 
 /** Only the answers of the others let such a replica lead again, even if its log is whole by now. */
 function hasGivenUpReplica({ nodeId, image }: Ports): boolean {

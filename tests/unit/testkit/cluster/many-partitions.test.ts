@@ -36,6 +36,16 @@ let cluster: Cluster
 /** Each used partition has one record for each of these. */
 const written: string[] = []
 
+/** The questions for missing records, and whether a broker has asked another twice in one turn. */
+const questions = { count: 0, inThisTurn: new Set<string>(), wasRepeated: false }
+
+function noteQuestion(between: string): void {
+  questions.count++
+  questions.wasRepeated ||= questions.inThisTurn.has(between)
+  questions.inThisTurn.add(between)
+  setImmediate(() => questions.inThisTurn.clear())
+}
+
 async function start(): Promise<void> {
   const config = {
     'replica.high.watermark.checkpoint.interval.ms': UPKEEP_MS,
@@ -45,6 +55,9 @@ async function start(): Promise<void> {
   }
   cluster = await startObservedCluster({ dataDir, config }, (node) => {
     parts.set(node.node.nodeId, node)
+    node.messages.listen(({ api, to }) => {
+      if (api.name === 'ReadReplicas') noteQuestion(`${node.node.nodeId} to ${to}`)
+    })
   })
 }
 
@@ -139,6 +152,11 @@ test('a cluster that was killed has all records', async () => {
   await cluster.close()
   await start()
   await assertWhole()
+})
+
+test('its brokers have asked each other for missing records in turns, between which others were served', () => {
+  assert.ok(questions.count > 6, `${questions.count} questions`)
+  assert.not(questions.wasRepeated)
 })
 
 test('a broker that restarts joins all ISRs again', async () => {
