@@ -47,6 +47,15 @@ export type MetadataLoader = Omit<QuorumListener, 'handleLoadSnapshot'> & {
  * bytes of snapshots for each byte of log.
  */
 const PARTITIONS_PER_LIMIT = 200_000
+/** A fenced broker usually comes back soon. That changes its partitions again, and outdates a snapshot. */
+const FACTOR_WHILE_FENCED = 3
+
+function limitFactor(image: MetadataImage): number {
+  const factor = image.partitionCount() / PARTITIONS_PER_LIMIT
+  if (factor <= 1) return 1
+  for (const { fenced } of image.brokers().values()) if (fenced) return factor * FACTOR_WHILE_FENCED
+  return factor
+}
 
 export function createLoader({ quorum, config, log, fault }: LoaderPorts): MetadataLoader {
   const listeners: MetadataListener[] = []
@@ -87,7 +96,7 @@ export function createLoader({ quorum, config, log, fault }: LoaderPorts): Metad
   function snapshotIfDue(): void {
     if (writing || catchingUp) return
     const { bytes, ms } = quorum.sinceSnapshot(image.offset + 1)
-    const factor = Math.max(1, image.partitionCount() / PARTITIONS_PER_LIMIT)
+    const factor = limitFactor(image)
     const large = bytes >= factor * config.int('metadata.log.max.record.bytes.between.snapshots')
     const interval = config.int('metadata.log.max.snapshot.interval.ms')
     const old = interval > 0 && bytes > 0 && ms >= interval

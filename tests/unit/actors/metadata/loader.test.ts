@@ -11,6 +11,7 @@ import { createLoader } from '../../../../actors/metadata/loader.ts'
 import { StorageError } from '../../../../actors/ports/partition-log.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
 import type { MetadataRecord } from '../../../../transport/records/metadata.ts'
+import { register } from '../migration/old-brokers/metadata.ts'
 import { history } from './histories.ts'
 import { leaderChange, topicRecords, wideTopicId } from './wide-topics.ts'
 
@@ -173,6 +174,18 @@ test('above 200,000 partitions, the log between two snapshots grows with the ima
   const { commit, size, started } = loading()
   for (let topic = 0; topic < 30; topic++) commit(...topicRecords(topic, 10_000))
   size.bytes = 30 * 1024 * 1024 - 1
+  commit()
+  assert.is(started(), 0)
+  size.bytes++
+  commit()
+  assert.is(started(), 1)
+})
+
+test('a large image waits for a fenced broker, but only until the log is three times as long', () => {
+  const { commit, size, started } = loading()
+  for (let topic = 0; topic < 30; topic++) commit(...topicRecords(topic, 10_000))
+  commit(register(1, { isOld: false, fenced: true }))
+  size.bytes = 90 * 1024 * 1024 - 1
   commit()
   assert.is(started(), 0)
   size.bytes++
