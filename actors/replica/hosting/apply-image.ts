@@ -11,6 +11,7 @@ import { areUnusedAtRest } from './unused.ts'
 
 /** A replica without a row takes less time than a look at the clock and a `yield`. */
 const UNUSED_PER_STEP = 64
+const RECONFIGURED_PER_STEP = 256
 
 export function createImageSteps(ports: Ports, loading: Loading) {
   const { image, store, table, unusedIsrs, logDirs } = ports
@@ -68,7 +69,7 @@ export function createImageSteps(ports: Ports, loading: Loading) {
       }
       yield* applyDelta(delta, all)
       areRowsNew = false
-      reconfigure(ports, delta)
+      yield* reconfigure(ports, delta)
       yield* reviewAfterBrokerChanges(ports, delta)
       done()
     },
@@ -84,8 +85,11 @@ function rowsToReconfigure({ image, table }: Ports, delta: MetadataDelta): Itera
   })
 }
 
-function reconfigure(ports: Ports, delta: MetadataDelta) {
+function* reconfigure(ports: Ports, delta: MetadataDelta): Generator<void> {
+  let count = 0
   for (const row of rowsToReconfigure(ports, delta)) {
+    if (++count % RECONFIGURED_PER_STEP === 0) yield
+    if (row.removed) continue
     const settings = ports.settingsOf(row.topic)
     orOffline(() => row.log?.reconfigure(settings.log))
     ports.leading.setMinIsr(row, settings.minIsr)

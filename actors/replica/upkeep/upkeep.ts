@@ -15,11 +15,19 @@ import type { PortsOf } from '../state/ports.ts'
 import { wakeAllFetches } from '../state/wake-fetches.ts'
 import { createCleaning } from './cleaning.ts'
 
-type Ports = PortsOf<'clock' | 'config' | 'store' | 'log' | 'table' | 'halt' | 'isStopped'> & {
+type Ports = PortsOf<
+  'nodeId' | 'image' | 'clock' | 'config' | 'store' | 'log' | 'table' | 'halt' | 'isStopped'
+> & {
   leading: Leading
 }
 
 const SLICE = 100
+/**
+ * A checkpoint looks at all logs in one turn. With many partitions, each node therefore has a slightly
+ * different period, so that the nodes of one process do not stall it together.
+ */
+const apartMs = ({ nodeId, image }: Ports): number =>
+  image().partitionCount() > 10_000 ? (nodeId % 10) * 50 : 0
 
 export function createUpkeep(ports: Ports) {
   const { clock, config, store, log, leading, table, halt } = ports
@@ -69,7 +77,8 @@ export function createUpkeep(ports: Ports) {
   }
 }
 
-function createScheduler({ clock, config, log, table, isStopped, halt }: Ports) {
+function createScheduler(ports: Ports) {
+  const { clock, config, log, table, isStopped, halt } = ports
   const timers = new Set<Timer>()
 
   function after(ms: number, task: () => void) {
@@ -103,7 +112,7 @@ function createScheduler({ clock, config, log, table, isStopped, halt }: Ports) 
   }
 
   function every(name: NodeConfigName<'int'>, task: () => void) {
-    after(config.int(name), () => {
+    after(config.int(name) + apartMs(ports), () => {
       attempt(task)
       every(name, task)
     })
