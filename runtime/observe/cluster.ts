@@ -87,7 +87,10 @@ export function observeLocalNodes({ clusterId, clock, nodes, cuts }: Ports): Loc
       observers.set(nodeId, observeNode(parts, historyOf(nodeId)))
     },
     isWatched() {
-      for (const observer of observers.values()) if (observer.isWatched()) return true
+      for (const { isWatched, observed } of observers.values()) {
+        // A node that has ended is not told when the page is closed.
+        if (isWatched() && !observed.isOver()) return true
+      }
       return false
     },
     mark: (node, what, text) =>
