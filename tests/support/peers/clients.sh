@@ -30,6 +30,7 @@ install_client() {
 # librdkafka's client for Node ships as a download that not every machine reaches, so it is compiled.
 # node-gyp would download Node's headers, too, unless they lie beside the program.
 # It is compiled without OpenSSL: Node 24 has a newer one than Debian 12, and both in one process crash at its end.
+# Optimizing it would take minutes, and the tests send few records.
 install_confluent_node() {
   local prefix header package="$1/node_modules/@confluentinc/kafka-javascript"
   prefix=$(node -p 'require("node:path").resolve(process.execPath, "../..")')
@@ -39,7 +40,7 @@ install_confluent_node() {
   echo '{ "private": true }' > "$1/package.json"
   npm install --prefix "$1" --no-audit --no-fund --loglevel=error --ignore-scripts \
     @confluentinc/kafka-javascript@1
-  sed -i "s/opts = '';/opts = '--disable-ssl --disable-curl --disable-gssapi';/" "$package/util/configure.js"
+  sed -i "s/opts = '';/opts = '--disable-ssl --disable-curl --disable-gssapi --disable-optimization --disable-debug-symbols';/" "$package/util/configure.js"
   grep -q disable-ssl "$package/util/configure.js"
   CKJS_LINKING=dynamic npm_config_build_from_source=true npm rebuild --prefix "$1" --loglevel=error
 }
