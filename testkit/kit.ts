@@ -119,7 +119,8 @@ export function createKit({ world, timers, network, log, chance, ...cluster }: P
     onObstacle: (node, obstacle) => observed.get(node)?.obstacles.report(obstacle),
     onHit: (node, faulted) => observed.get(node)?.faulted?.report(faulted),
   })
-  const own = ownClient({ ...world, clock: timers }, clock, cluster)
+  const ownWorld = { ...world, clock: timers }
+  const own = ownClient(ownWorld, clock, cluster)
   const { admit, ...pauses } = admission(own.clientId)
   const awaitCoordinator = awaitingCoordinators(timers, view.brokers)
   const ports = faultyPorts({ world, network, clock, timers, chance, report })
@@ -135,7 +136,7 @@ export function createKit({ world, timers, network, log, chance, ...cluster }: P
   }
 
   const kit: Kit = {
-    world: { ...world, clock: timers },
+    world: ownWorld,
     ...view,
     ...pauses,
     nodeKit(id) {
