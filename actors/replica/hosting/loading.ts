@@ -1,5 +1,4 @@
 /** Decides which replicas have a row, and creates and ends their rows. */
-import { isInternal } from '../../metadata/topic-names.ts'
 import type { Placement } from '../directories/placement.ts'
 import type { UnusedIsrs } from '../leader/unused-isrs.ts'
 import type { LocalLogs } from '../recovery/local-logs.ts'
@@ -145,9 +144,7 @@ function applyToRow(ports: LoadingPorts, rows: Rows, known: Partition | undefine
     if (known !== undefined) rows.end(known, charts.remove)
     logDirs.assignments.forget(now)
     const row = rows.create(now)
-    // The first group or transaction waits for the 50 partitions of its topic, most of which stay unused.
-    if (isInternal(now.topic) && row.log?.isUnused()) resumeRole(ports, row, now)
-    else updateRole(ports, row, now)
+    updateRole(ports, row, now)
     endSuspicion(nodeId, row, now)
     return takeOverProposal(ports, row)
   }
