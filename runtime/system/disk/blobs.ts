@@ -35,6 +35,10 @@ export const noBytes = Buffer.alloc(0)
 
 const costOf = (tail: Buffer) => (tail === noBytes ? 0 : tail.length + BUFFER_BYTES)
 
+/** Deno refuses ranges of `Buffer.compare` that Node accepts. */
+const areEqual = (a: Buffer, fromA: number, b: Buffer, fromB: number, length: number): boolean =>
+  a.subarray(fromA, fromA + length).equals(b.subarray(fromB, fromB + length))
+
 /** The memory of the tails, and their way into real files. */
 function createTails(spill: Spill | undefined) {
   /** The blobs that have a tail. The one that has not grown for the longest time comes first. */
@@ -121,11 +125,10 @@ export function createBlobs(spill: Spill | undefined) {
         const count = Math.min(COMPARED_BYTES, stored - at)
         if (compared === noBytes) compared = Buffer.allocUnsafeSlow(COMPARED_BYTES)
         spill?.files.read(blob.id, compared, 0, count, position + at)
-        if (bytes.compare(compared, 0, count, at, at + count) !== 0) return false
+        if (!areEqual(bytes, at, compared, 0, count)) return false
       }
       if (stored === length) return true
-      const start = position - blob.stored
-      return bytes.compare(blob.tail, start + stored, start + length, stored, length) === 0
+      return areEqual(bytes, stored, blob.tail, position - blob.stored + stored, length - stored)
     },
   }
 }
