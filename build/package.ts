@@ -67,7 +67,8 @@ const buildNodes = () =>
     folder: 'dist/runtime',
     entries: { library: './cli/package/library.ts', command: './cli/samsa.ts' },
     core: './cli/package/library.ts',
-    external: ['nats'],
+    // The main file of jsonc-parser requires its parts in a way that no bundler sees.
+    external: ['nats', 'jsonc-parser'],
     plugins: [
       without(
         (importer, path) =>
