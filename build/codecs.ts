@@ -44,7 +44,7 @@ const ofStart = {
   Vote: 2,
 }
 
-/** What a test asks first, in the versions of KafkaJS. The newest versions are added. */
+/** A typical test uses these APIs. KafkaJS sends these versions, and the newest ones are built, too. */
 const ofFirstTest = {
   ApiVersions: 2,
   CreateTopics: 3,

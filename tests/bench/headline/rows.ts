@@ -4,7 +4,7 @@ import { type Contender, pairsOf, type Results, type Sizes, type Source } from '
 export type Row = {
   title: string
   source: Source
-  /** Of the stored figure. More is better only for a rate. */
+  /** The figure is stored in this unit. More is better only for a rate. */
   unit: 'ms' | 's' | 'µs' | 'MB' | 'thousand/s'
   /** The form of Samsa beside the mocks, if it is not the default one. */
   ours?: Contender
