@@ -1,7 +1,7 @@
 /** Describes a request of a client as an event. */
 import type { Served } from '../../../../actors/connection/served.ts'
 import type { Caller } from '../../../../actors/requests/handler.ts'
-import { clipped } from '../../common/fields.ts'
+import { clipped, isFields } from '../../common/fields.ts'
 import type { Details } from '../../common/history.ts'
 import type { Observed } from '../../common/observed.ts'
 import { groupsOf, topicsOf } from '../../common/subjects.ts'
@@ -44,6 +44,17 @@ const KEPT_BYTES_MAX = 4096
 /** About the size of an event's JSON: its head, and the share of each byte of its messages. */
 const [HEAD_BYTES, BYTES_PER_BYTE] = [500, 6]
 
+/** Requests that arrive together share one Buffer, so a few bytes can keep much memory. */
+const HELD_BYTES_MAX = 16 * 1024
+
+/** The memory that stays allocated as long as the bytes in a message are kept. */
+function heldBytesOf(value: unknown): number {
+  if (value instanceof Uint8Array) return value.buffer.byteLength
+  let bytes = 0
+  if (isFields(value)) for (const each of Object.values(value)) bytes += heldBytesOf(each)
+  return bytes
+}
+
 type Names = Map<string, string | undefined>
 type Seen = Pick<Served, 'api' | 'request' | 'answer' | 'caller'> &
   Partial<Pick<Served, 'requestBytes' | 'answerBytes'>>
@@ -79,11 +90,11 @@ export function requestEvent(
   }
   const exchange = { api, version: caller.apiVersion, request, topicNameOf }
   const bytes = requestBytes + answerBytes
-  if (bytes > KEPT_BYTES_MAX || !keptApis.has(api.name)) {
-    return [Object.assign(event, readableFields(exchange, answer))]
-  }
+  const mayKeep = bytes <= KEPT_BYTES_MAX && keptApis.has(api.name)
+  const heldBytes = mayKeep ? heldBytesOf([request, answer]) : Number.POSITIVE_INFINITY
+  if (heldBytes > HELD_BYTES_MAX) return [Object.assign(event, readableFields(exchange, answer))]
   const fields = readableLater(exchange, answer, names)
-  return [event, { bytes: HEAD_BYTES + BYTES_PER_BYTE * bytes, fields }]
+  return [event, { bytes: HEAD_BYTES + BYTES_PER_BYTE * bytes + heldBytes, fields }]
 }
 
 const readableFields = (exchange: Exchange, answer: Fields | undefined) => ({
