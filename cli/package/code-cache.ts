@@ -6,7 +6,15 @@
  * The cache lies beside the bundle: a user who can write there can also change the bundle itself. If it is
  * missing, damaged or cannot be written, a file is compiled as usual.
  */
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { createRequire } from 'node:module'
 import { basename, dirname, join } from 'node:path'
 import { Script } from 'node:vm'
@@ -100,8 +108,12 @@ function read(cache: string, source: Buffer): Cached | undefined {
 
 function makeRoom(caches: string, folder: string): void {
   mkdirSync(folder, { recursive: true, mode: 0o755 })
-  const others = readdirSync(caches).filter((name) => name !== basename(folder))
-  for (const name of others.slice(MAX_FOLDERS - 1)) rmSync(join(caches, name), { recursive: true })
+  // The oldest ones go. Otherwise two that are in use could remove each other at every start.
+  const others = readdirSync(caches)
+    .filter((name) => name !== basename(folder))
+    .map((name) => ({ path: join(caches, name), writtenMs: statSync(join(caches, name)).mtimeMs }))
+    .sort((a, b) => b.writtenMs - a.writtenMs)
+  for (const { path } of others.slice(MAX_FOLDERS - 1)) rmSync(path, { recursive: true })
 }
 
 function write(compiled: Compiled): void {

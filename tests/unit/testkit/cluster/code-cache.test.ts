@@ -1,5 +1,5 @@
 /** The code cache of the package: it saves compiling, and never changes what a module does. */
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -96,6 +96,16 @@ test('the caches of many versions of Node do not pile up', () => {
   load().keep()
   assert.is(cached().length, 8)
   assert.is(load().isCached(), true)
+})
+
+test('the caches that were written last stay, whatever their names are', () => {
+  for (let n = 0; n < 8; n++) {
+    const path = join(folder, `code-cache/test/v20.${n}`)
+    mkdirSync(path, { recursive: true })
+    utimesSync(path, 1_000 + n, 1_000 + n)
+  }
+  load().keep()
+  assert.equal([cached().includes('v20.0'), cached().includes('v20.7')], [false, true])
 })
 
 test.run()
