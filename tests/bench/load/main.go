@@ -547,10 +547,11 @@ func healthy(ctx context.Context) answer {
 	admin := kadm.NewClient(asks)
 	for began := time.Now(); time.Since(began) < 2*time.Minute; time.Sleep(50 * time.Millisecond) {
 		lacking := 0
-		for _, p := range must(admin.ListTopics(ctx, *topic))[*topic].Partitions {
+		partitions := must(admin.ListTopics(ctx, *topic))[*topic].Partitions
+		for _, p := range partitions {
 			lacking += len(p.Replicas) - len(p.ISR)
 		}
-		if lacking == 0 {
+		if len(partitions) > 0 && lacking == 0 {
 			return answer{"ms": float64(time.Since(began).Microseconds()) / 1e3, "failed": 0}
 		}
 	}
@@ -562,8 +563,15 @@ func leader(ctx context.Context) answer {
 	asks := client()
 	defer asks.Close()
 	admin := kadm.NewClient(asks)
-	known := must(admin.ListTopics(ctx, *topic))[*topic]
-	return answer{"leader": known.Partitions[0].Leader, "controller": activeController(ctx, asks), "failed": 0}
+	// A new topic reaches each broker in its own time, and last one that has just started again.
+	for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(50 * time.Millisecond) {
+		p, isKnown := must(admin.ListTopics(ctx, *topic))[*topic].Partitions[0]
+		if isKnown && p.Leader >= 0 {
+			return answer{"leader": p.Leader, "controller": activeController(ctx, asks), "failed": 0}
+		}
+	}
+	fail(fmt.Errorf("%s has no leader after a minute", *topic))
+	return nil
 }
 
 func activeController(ctx context.Context, asks *kgo.Client) int32 {
