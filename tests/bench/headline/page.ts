@@ -128,6 +128,7 @@ ${mockTable(results)}
   KafkaJS itself is warm, but it sleeps for 100 ms whenever it has created a topic.
 - franz-go writes records of 100 B to six partitions, in batches of 64 KiB and with \`acks=all\`, and then reads them. It sends single records at 2,000 a second, without linger.
 - Samsa's topics have three replicas, unless a row says one.
+- Samsa writes large logs to a temporary file, whose page cache does not count as its memory. kfake keeps all records in its process, where they count.
 
 librdkafka's mock does less than the other two in these runs:
 
@@ -153,12 +154,14 @@ If your tests need none of that, and only the figures above count, use a mock.
 ${startTable(results)}
 
 The first start after an installation has no code cache of V8, and writes one. All other runs of Samsa on this page have the cache.
-Beside the mocks, a process that ran the KafkaJS tests has written it. \`startCluster()\` includes the start of Node and the import, and has no console.`
+The starts in the two tables above use the cache of such a first start. For the other figures beside the mocks, a process that ran the KafkaJS tests has written it.
+\`startCluster()\` includes the start of Node and the import, and has no console.`
 
 const besideKafka = (results: Results): string => `## Beside Apache Kafka
 
-Samsa runs as \`samsa start\`, with its console and a data folder. *Over NATS*, it has [one process for each node](../operate/setup.md#links-between-nodes).
-Kafka runs as three JVMs with the options of its start script (1 GB heap, G1), and logs only errors.
+Samsa runs as \`samsa start\`, with its console and a data folder. Its three nodes share one process, so they replicate without sockets.
+*Over NATS*, it has [one process for each node](../operate/setup.md#links-between-nodes), as Kafka has.
+Kafka runs as three JVMs with the options of its start script (a fixed heap of 1 GB each, G1), and logs only errors.
 All use three replicas, \`min.insync.replicas=2\` and \`acks=all\`, and do not sync partition data, which is Kafka's default.
 
 ${kafkaTable(results)}
@@ -194,6 +197,7 @@ ${setUp(results)}
 The systems take turns, and the two runs of one round form a *pair*. A figure is the median of its runs. A ratio is the median of the ratios of the pairs,
 with the lowest and the highest in parentheses, so it can differ from the ratio of the figures. More is better for a rate, and less for all other figures.
 A system is *ahead* if it is better by more than ${LEVEL_PERCENT} %. CPU time and resident memory include all processes of the servers, but not the clients or the page cache.
+No browser has Samsa's console open, which would slow the cluster down.
 
 Servers and clients share the machine's cores, so the client often limits a rate. The figures fit a laptop or a CI runner.
 They say nothing about large servers, where Kafka uses many cores and a Samsa node still has one thread.

@@ -43,7 +43,7 @@ function besideKafka(results: Results): string[] {
   return [
     bullet(
       sentence`Samsa accepts its first write after ${start('samsa')}, and Kafka after ${start('kafka')}.`,
-      sentence`After ${count(loadSeconds)} s under the load of 40 clients, Samsa needs ${memory('samsa')} of memory, and Kafka ${memory('kafka')}.`,
+      sentence`After ${count(loadSeconds)} s under the load of 40 clients, Samsa uses ${memory('samsa')} of memory, and Kafka ${memory('kafka')} with its default heaps.`,
     ),
     bullet(
       sentence`Samsa writes at ${writes('samsa')} times the rate of a warm Kafka from franz-go, and at ${java('samsa')} times from Java's producer.`,
@@ -55,6 +55,7 @@ function besideKafka(results: Results): string[] {
     ),
     bullet(
       sentence`After a leader is killed, writes pause for ${pause('samsa')}. On Kafka, they pause for ${pause('kafka')}.`,
+      sentence`If each node of Samsa has a process, and that is killed, they pause for ${pause('nats')}.`,
     ),
     bullet(
       sentence`Creating ${count(partitions)} partitions, of which 1 % hold records, takes ${cost('partitions', 'samsa')}. Kafka needs ${cost('partitions', 'kafka')}.`,
