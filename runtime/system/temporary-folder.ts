@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import timers from 'node:timers'
 import { promisify } from 'node:util'
 import { isKnown, pidNamespace } from './processes.ts'
+import { UserError } from './user-error.ts'
 
 const PREFIX = 'samsa-'
 /** Deno's sanitizer fails a test that leaves work in the background. */
@@ -41,10 +42,21 @@ export function temporaryFolder(beforeExit: () => void): TemporaryFolder {
     process.on('exit', removeAll)
     void removeAbandoned()
   }
-  const path = mkdtempSync(join(tmpdir(), PREFIX))
+  const path = create(tmpdir())
   writeOwner(path)
   open.set(path, beforeExit)
   return { path, remove: () => removeSoon(path, RETRIES_MAX) }
+}
+
+function create(parent: string): string {
+  try {
+    return mkdtempSync(join(parent, PREFIX))
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw cause
+    const variable = process.platform === 'win32' ? 'TEMP' : 'TMPDIR'
+    const remedy = `create it, or set ${variable} to another folder for temporary files`
+    throw new UserError(`${parent} does not exist; ${remedy}`, { cause })
+  }
 }
 
 const writeOwner = (path: string) => writeFileSync(join(path, OWNER_FILE), JSON.stringify(self()))

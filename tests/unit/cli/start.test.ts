@@ -24,7 +24,9 @@ test.before.each(() => {
 test.after.each(() => {})
 
 const samsa = (...args: string[]) =>
-  start(process.execPath, [...samsaArgs, 'start', ...args], { env: { TMPDIR: folder } })
+  start(process.execPath, [...samsaArgs, 'start', ...args], {
+    env: { TMPDIR: folder, TEMP: folder },
+  })
 
 const here = (...args: string[]) => samsa('--port', '0', '--data', join(folder, 'data'), ...args)
 
@@ -202,6 +204,13 @@ test('--ephemeral also leaves no folder if a node fails', async () => {
   assert.match(line, join(folder, data!, 'node-1'))
   assert.not.match(line, 'bug')
   assert.not.ok(existsSync(join(folder, data!)))
+})
+
+test('if the folder for temporary files is missing, the error names it and its variable', async () => {
+  folder = join(folder, 'missing')
+  const line = await refused(samsa('--brokers', '1', '--port', '0', '--ephemeral'))
+  assert.match(line, `${folder} does not exist`)
+  assert.match(line, /TMPDIR|TEMP/)
 })
 
 test('a cluster whose log output was closed still stops cleanly', async () => {
