@@ -17,7 +17,7 @@ import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
 import { startControlServer } from './control-server.ts'
 import { inspected } from './inspect/option.ts'
 import { reportWhileSlow, startStage } from './slow-work.ts'
-import { untilStopped } from './until-stopped.ts'
+import { isStopAsked, untilStopped } from './until-stopped.ts'
 
 type Print = (event: string, fields: Record<string, string>, line: string) => void
 
@@ -113,6 +113,8 @@ export async function start(
   let removeFiles = () => {}
   const ready = starting.then(async (cluster) => {
     control = await startControlServer(cluster, options)
+    // Scripts wait for the next line, and would use a cluster that is closing.
+    if (isStopAsked()) return
     printAddresses(cluster, control, print)
     beside?.announce(print)
     const { consolePassword: password } = cluster

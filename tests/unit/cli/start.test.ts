@@ -213,6 +213,20 @@ test('if the folder for temporary files is missing, the error names it and its v
   assert.match(line, /TMPDIR|TEMP/)
 })
 
+test('after Ctrl-C during the start, it does not say that the cluster is ready', async () => {
+  const early = `process.on('newListener', (name) => {
+    if (name === 'SIGINT') queueMicrotask(() => process.emit('SIGINT'))
+  })`
+  const preload = ['--import', `data:text/javascript,${encodeURIComponent(early)}`]
+  const args = ['start', '--brokers', '1', '--port', '0', '--ephemeral', '--json']
+  const program = start(process.execPath, [...preload, ...samsaArgs, ...args])
+  assert.is(await program.exited, 0)
+  assert.equal(
+    program.lines.map((line) => JSON.parse(line).event),
+    ['starting', 'stopping', 'stopped'],
+  )
+})
+
 test('a cluster whose log output was closed still stops cleanly', async () => {
   const program = here('--brokers', '1', '--log-level', 'info')
   await program.line(/^ready/)
