@@ -96,7 +96,7 @@ function warmTrials({ scale, singleRecords }: Sizes, told: Told): Trial[] {
   })
   return [
     warm(
-      { name: 'writes', rounds: 5, seconds: { prepare: 300, round: 32 } },
+      { name: 'writes', rounds: 5, seconds: { prepare: 450, round: 32 } },
       { workload: produceSmall, unmeasured: 0 },
     ),
     warm(

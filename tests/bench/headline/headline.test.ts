@@ -137,4 +137,19 @@ test('a schedule that would take too long ends each trial after two rounds', asy
   assert.equal(runs.samsa, each('time', 1, 1))
 })
 
+test('a trial keeps its rounds as long as later trials can save the time', async () => {
+  const trialOf = (name: Trial['name'], rounds: number): Trial => ({
+    name,
+    contenders: ['samsa'],
+    rounds,
+    seconds: { prepare: 0, round: 1e6 },
+    prepare: async () => async () => ({ time: 1 }),
+  })
+  const outcome = resultsOf({})
+  const sessions = [[trialOf('writes', 3)], [trialOf('memory', 20)]]
+  const limits = { budgetSeconds: 3_600, limitSeconds: HANG_MS / 1_000 }
+  await runSchedule({ sessions, ...limits, told() {}, changed() {} }, outcome)
+  assert.is(outcome.runs.writes?.samsa?.length, 3)
+})
+
 test.run()

@@ -26,7 +26,7 @@ export type Trial = {
 export type Schedule = {
   /** The trials of a session may share servers. */
   sessions: readonly (readonly Trial[])[]
-  /** If the estimate exceeds this, trials end after their second round. */
+  /** If the estimate exceeds this, trials end after their second round. The last ones do so first. */
   budgetSeconds: number
   /** A run that takes longer fails. A preparation may take twice as long, since it warms a JVM. */
   limitSeconds: number
@@ -80,7 +80,7 @@ async function runTrial(trial: Trial, session: Scope, { schedule, outcome, progr
     progress.done(seconds.prepare / contenders.length)
   }
   for (let round = 0; round < rounds; round++) {
-    if (round >= ROUNDS_MIN && progress.totalSeconds() > schedule.budgetSeconds) {
+    if (round >= ROUNDS_MIN && progress.leastSeconds(trial) > schedule.budgetSeconds) {
       tell(`ends after ${round} rounds, to keep to the hour`)
       return progress.skip((rounds - round) * seconds.round)
     }
@@ -137,7 +137,14 @@ function progressOf(trials: readonly Trial[]) {
   )
   let done = 0
   const passed = () => (performance.now() - beganAt) / 1_000
-  const secondsLeft = () => (left * (passed() + TRUSTED_SECONDS)) / (done + TRUSTED_SECONDS)
+  const pace = () => (passed() + TRUSTED_SECONDS) / (done + TRUSTED_SECONDS)
+  const savedAfter = (trial: Trial) =>
+    trials
+      .slice(trials.indexOf(trial) + 1)
+      .reduce(
+        (sum, { seconds, rounds }) => sum + Math.max(0, rounds - ROUNDS_MIN) * seconds.round,
+        0,
+      )
   const minutes = (seconds: number) => Math.max(0, Math.round(seconds / 60))
   return {
     done(seconds: number): void {
@@ -147,7 +154,8 @@ function progressOf(trials: readonly Trial[]) {
     skip(seconds: number): void {
       left -= seconds
     },
-    totalSeconds: () => passed() + secondsLeft(),
-    text: () => `[${minutes(passed())} min, about ${minutes(secondsLeft())} left]`,
+    /** The whole run, if this trial has all its rounds, and later ones have the fewest. */
+    leastSeconds: (trial: Trial) => passed() + (left - savedAfter(trial)) * pace(),
+    text: () => `[${minutes(passed())} min, about ${minutes(left * pace())} left]`,
   }
 }
