@@ -91,8 +91,8 @@ export function shiftedClock(clock: Clock): ShiftedClock {
 export type ClusterClock = {
   now(): Date
   /**
-   * Lets retention, compaction, sessions of consumers and expired offsets become due, and resolves when they
-   * were dealt with.
+   * Lets retention, sessions of consumers and expired offsets become due, and resolves when they were dealt
+   * with. It also starts compaction, which ends later.
    * @example await cluster.clock.advance('8 days')
    */
   advance(by: Duration): Promise<void>
