@@ -72,6 +72,8 @@ export type Kit = {
   /** The latest incarnation of each broker, running or not. */
   brokers(): BrokerHost[]
   hasAuthorizer(): boolean
+  /** Whether a broker that is not frozen compacts a log. */
+  isCompacting(): boolean
   writeMetadata: WriteMetadata
   voters: Voters
   until: Until
@@ -129,9 +131,9 @@ export function createKit({ world, timers, network, log, chance, ...cluster }: P
   const whyUnavailable = (id: number) =>
     running().includes(id) ? ports.whyUnreachable(id) : 'is dead'
   const registry = () => kit.registry
+  const isFrozen = (id: number) => ports.ofNode(id).isFrozen()
   async function diagnose(groupId: string, user: Requester, bootstrapServer?: string) {
     const { answerLocally } = await import('../runtime/diagnosis/serve.ts')
-    const isFrozen = (id: number) => ports.ofNode(id).isFrozen()
     return answerLocally({ nodes: view.nodes, isFrozen }, { groupId, user, bootstrapServer })
   }
 
@@ -160,6 +162,8 @@ export function createKit({ world, timers, network, log, chance, ...cluster }: P
     network: ports.network,
     showMessagesWhile: network.showMessagesWhile,
     clock,
+    isCompacting: () =>
+      view.brokers().some(({ nodeId, replicas }) => replicas.isCompacting() && !isFrozen(nodeId)),
     starts: createTap(),
     operations,
     mayFail: new Set(),

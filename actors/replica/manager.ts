@@ -78,6 +78,8 @@ export type Replicas = ReplicaManager & {
   abandon(): void
   /** True until the start has copied the records that its logs lack (P27). */
   mayLackRecords(): boolean
+  /** True until the cleaner finds no more log that is due. */
+  isCompacting(): boolean
   highWatermarks(): Iterable<TopicPartition & { offset: number }>
   directories(): LogDirectory[]
   space: LogStore['space']
@@ -134,6 +136,7 @@ export function createReplicas(broker: BrokerPorts): Replicas {
     },
     whenDirectoriesReported: logDirs.assignments.whenReported,
     start: parts.upkeep.start,
+    isCompacting: parts.upkeep.isCompacting,
     stop: () => {
       stopParts()
       for (const row of table.rows()) {

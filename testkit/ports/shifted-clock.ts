@@ -91,8 +91,8 @@ export function shiftedClock(clock: Clock): ShiftedClock {
 export type ClusterClock = {
   now(): Date
   /**
-   * Lets retention, sessions of consumers and expired offsets become due, and resolves when they were dealt
-   * with. It also starts compaction, which ends later.
+   * Lets retention, compaction, sessions of consumers and expired offsets become due, and resolves when they
+   * were dealt with.
    * @example await cluster.clock.advance('8 days')
    */
   advance(by: Duration): Promise<void>
@@ -109,8 +109,22 @@ export const clockControls: Controls<ClusterClock> = {
 
 const LAST_DATE_MS = Date.UTC(9999, 11, 31)
 
-export const clusterClock = (clock: ShiftedClock, report: Report): ClusterClock =>
-  withChecks<ClusterClock>('clock.', clockControls, {
+/** A slow disk or a busy producer can keep the cleaner at work for any time. */
+const COMPACTION_MS_MAX = 10_000
+
+export function clusterClock(
+  clock: ShiftedClock,
+  report: Report,
+  isCompacting: () => boolean,
+): ClusterClock {
+  async function jump(ms: number): Promise<void> {
+    await clock.advance(ms)
+    const endMs = clock.steady.monotonic() + COMPACTION_MS_MAX
+    // The cleaner also waits for its disk, which no jump shortens.
+    while (isCompacting() && clock.steady.monotonic() < endMs) await sleep(clock.steady, 1)
+  }
+
+  return withChecks<ClusterClock>('clock.', clockControls, {
     now: () => new Date(clock.steady.now()),
     async advance(by) {
       const ms = millisecondsOf(by)
@@ -118,6 +132,7 @@ export const clusterClock = (clock: ShiftedClock, report: Report): ClusterClock 
         throw new UserError(`clock.advance: ${by} leads beyond the year 9999; give less`)
       }
       report({ call: 'advance', by })
-      await holdingProcess(clock.advance(ms))
+      await holdingProcess(jump(ms))
     },
   })
+}

@@ -28,6 +28,7 @@ export function createCleaning(ports: Ports) {
   const { clock, config, table, isStopped, halt } = ports
   const { dirtyRatio, clean } = createCleaner(ports)
   let timer: Timer | undefined
+  let isBusy = false
 
   function after(ms: number, task: () => Promise<void>) {
     if (isStopped()) return
@@ -37,11 +38,13 @@ export function createCleaning(ports: Ports) {
   }
 
   async function round() {
+    isBusy = true
     let isAnyCleaned = false
     for (const row of await dueRows()) {
       // Much may have changed while the logs before this one were cleaned.
       if (dirtyRatio(row) >= 0 && (await clean(row))) isAnyCleaned = true
     }
+    isBusy = isAnyCleaned
     after(isAnyCleaned ? 0 : config.int('log.cleaner.backoff.ms'), round)
   }
 
@@ -58,6 +61,7 @@ export function createCleaning(ports: Ports) {
   }
 
   return {
+    isBusy: () => isBusy && !isStopped(),
     start(): void {
       if (config.bool('log.cleaner.enable')) after(config.int('log.cleaner.backoff.ms'), round)
     },

@@ -49,6 +49,7 @@ export function createUpkeep(ports: Ports) {
   }
 
   return {
+    isCompacting: cleaning.isBusy,
     start(): void {
       const sweepMs = () => config.int('replica.lag.time.max.ms') / 2
       everyRow(sweepMs(), sweepMs, (row) => leading.sweep(row))

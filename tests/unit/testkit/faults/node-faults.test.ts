@@ -123,6 +123,22 @@ test('old records are deleted when the time has come', async () => {
   assert.ok(cluster.clock.now().getTime() > Date.now() + 7 * 24 * 3_600_000)
 })
 
+test('a jump of the clock waits for the compaction that it starts', async () => {
+  const config = { 'cleanup.policy': 'compact', 'segment.ms': 60_000 }
+  await cluster.createTopic('prices', { partitions: 1, config })
+  const prices = ['1', '2', '3'].map((value) => ({ key: 'book', value }))
+  await cluster.produce('prices', prices)
+  await cluster.clock.advance('2 minutes')
+  await cluster.produce('prices', [{ key: 'pen', value: '4' }])
+  for (const { id } of cluster.nodes) cluster.disk(id).slow({ ms: 20 })
+  await cluster.clock.advance('1 minute')
+  const records = await cluster.records('prices')
+  assert.equal(
+    records.map(({ value }) => String(value)),
+    ['3', '4'],
+  )
+})
+
 test('the session of a consumer ends early, and it joins again', async () => {
   await cluster.produce('orders', [{ value: 'a book' }])
   const { stop } = await consuming(kafkaOf(cluster), 'billing', 'orders')
