@@ -79,8 +79,18 @@ export function loadCached(entry: string, use: string): Loaded {
   }
 }
 
+function sourceOf(file: string): Buffer {
+  try {
+    return readFileSync(file)
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw cause
+    const remedy = 'if Samsa was upgraded or moved while this process ran, restart it'
+    throw new Error(`${file} is missing; ${remedy}`, { cause })
+  }
+}
+
 function compile(file: string, cache: string): Compiled {
-  const source = readFileSync(file)
+  const source = sourceOf(file)
   const cached = read(cache, source)
   // The line break ends a comment in the last line.
   const wrapped = `(function (exports, require, module, __filename) {${source}\n})`

@@ -44,6 +44,11 @@ test('a file that is loaded later runs once, and gets its cache when it is first
   }
 })
 
+test('if an upgrade has removed a file that is loaded later, the error asks for a restart', () => {
+  write('exports.answer = () => require("./part.cjs")')
+  assert.throws(() => answerOf(load()), /part\.cjs is missing.*restart/)
+})
+
 test('the next three processes add the functions that they have run, and later ones write nothing', () => {
   const names = ['a', 'b', 'c', 'd', 'e']
   write(names.map((name) => `exports.${name} = () => [${'Date.now(),'.repeat(99)}]`).join('\n'))
