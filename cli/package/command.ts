@@ -3,6 +3,7 @@
  * The installed `samsa`. Loading code takes most of a command's time, so all code comes through a cache.
  * The commands that are only clients have a smaller bundle than those that contain a node.
  */
+import { realpathSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDailyCommand } from '../daily/command-names.ts'
 import { loadCached } from './code-cache.ts'
@@ -16,7 +17,9 @@ const [called = '', ...args] = process.argv.slice(process.argv[2] === '--' ? 3 :
 const nameOf = (word = '') => /^[a-z_][a-z_-]*/.exec(word)?.[0] ?? 'help'
 
 function load(file: string, use: string): unknown {
-  const { exports, isCached, keep } = loadCached(join(__dirname, file), use)
+  // With --preserve-symlinks-main, this file has the name of its link in node_modules/.bin.
+  const entry = join(realpathSync(__filename), '..', file)
+  const { exports, isCached, keep } = loadCached(entry, use)
   // Only a command that did real work fills its cache.
   if (args.some((word) => /^--?(h|help|version)$/.test(word))) return exports
   process.once('exit', (code) => void (code === 0 && keep()))

@@ -59,6 +59,12 @@ test('the installed command starts a cluster, and Ctrl-C ends it', async () => {
   assert.is(cluster.lines.at(-1), '{"event":"stopped"}')
 })
 
+test('the installed command finds its files although Node preserves links', async () => {
+  const links = ['--preserve-symlinks', '--preserve-symlinks-main']
+  const lines = await project.node(...links, 'node_modules/.bin/samsa', '--version')
+  assert.match(lines.join(), /^\d+\.\d+\.\d+$/)
+})
+
 test('the installed command writes the playground', async () => {
   await project.npx('samsa', 'playground', 'site/index.html')
   const html = readFileSync(join(project.folder, 'site/index.html'), 'utf8')
