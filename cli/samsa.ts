@@ -1,6 +1,7 @@
 /** The `samsa` command. Each subcommand imports its modules when it runs, so `--help` is fast. */
-import { createRequire } from 'node:module'
+
 import { Command, Option } from 'commander'
+import manifest from '../package.json' with { type: 'json' }
 import { printable } from '../runtime/system/printable.ts'
 import { collect, count, refuseIgnoredOptions, repeatable } from './common/options.ts'
 import { addDailyCommands } from './daily/commands.ts'
@@ -38,11 +39,8 @@ const fromEnv = () =>
     'run the node that KAFKA_* variables describe, as the images of Kafka do, and format its folder if it is empty',
   )
 
-/** The package refers to itself by name, which works from the sources and from the built files. */
-const { version } = createRequire(import.meta.url)('samsa/package.json') as { version: string }
-
 const program = new Command('samsa')
-  .version(version)
+  .version(manifest.version)
   .description('Apache Kafka without ZooKeeper, JVM or Docker.')
   .helpCommand(false)
   .configureOutput({

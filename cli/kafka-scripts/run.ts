@@ -1,7 +1,8 @@
 /** `samsa script NAME`: runs the front of one of Kafka's command-line tools. */
-import { createRequire } from 'node:module'
+
 import { constants } from 'node:os'
 import { PassThrough, pipeline } from 'node:stream'
+import manifest from '../../package.json' with { type: 'json' }
 import { printable } from '../../runtime/system/printable.ts'
 import { prefixed, UserError } from '../../runtime/system/user-error.ts'
 import { explained } from '../daily/with-client.ts'
@@ -39,8 +40,7 @@ const overview = [
 ]
 
 function versionLine(): string {
-  const { version } = createRequire(import.meta.url)('samsa/package.json') as { version: string }
-  return `${KAFKA_VERSION} (Samsa ${version})`
+  return `${KAFKA_VERSION} (Samsa ${manifest.version})`
 }
 
 /** @throws UserError */

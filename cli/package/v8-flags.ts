@@ -13,6 +13,6 @@ const GROWING_HEAP = '--heap-growing-percent=200'
 /** Call it before the code cache is read, because V8 refuses code that was kept under other flags. */
 export function tuneForNodes(): void {
   // That also holds for the code of Node's own modules, so those of a start come first. `listen` needs `cluster`.
-  for (const name of ['cluster', 'crypto', 'http', 'os']) require(`node:${name}`)
+  for (const name of ['cluster', 'crypto', 'http', 'os', 'perf_hooks']) require(`node:${name}`)
   setFlagsFromString(GROWING_HEAP)
 }
