@@ -1,7 +1,8 @@
 /** The Schema Registry of `samsa node`. It is loaded only if `schema.registry.listeners` is set. */
 import { present } from '../actors/common/invariant.ts'
 import type { Logger } from '../actors/ports/logger.ts'
-import { type BrokerPorts, dialOf } from '../http/access/brokers.ts'
+import type { BrokerPorts } from '../http/access/brokers.ts'
+import { dialOf } from '../http/access/clients.ts'
 import { openRegistry, type RunningRegistry } from '../registry/open.ts'
 import { openClient } from '../runtime/client/client.ts'
 import { registryAddressesOf, registryChannelOf } from '../runtime/config/registry.ts'

@@ -2,12 +2,12 @@
 
 import { authenticates, mechanismsOf } from '../http/access/brokers.ts'
 import type { LoginPorts } from '../http/access/logins.ts'
-import { httpTlsOf } from '../http/server.ts'
+import { type Exchange, httpTlsOf } from '../http/server.ts'
 import { hostNamesOf } from '../runtime/config/console.ts'
 import type { NodeParts } from '../runtime/observe/common/parts.ts'
 import { systemRandom } from '../runtime/system/random.ts'
 import type { TlsSettings } from '../transport/tcp/tls.ts'
-import { type RoutePorts, routesOf } from './routes.ts'
+import type { RoutePorts, routesOf } from './routes.ts'
 import { type HttpPorts, listenHttp } from './server/http.ts'
 
 type ConsolePorts = RoutePorts &
@@ -39,10 +39,19 @@ export async function openConsole(ports: ConsolePorts): Promise<RunningConsole> 
     password: () => password,
     local: () => observer.local().map(({ observed }) => observed),
   }
-  const routes = routesOf(ports, logins)
+  let routes: ReturnType<typeof routesOf> | undefined
+  let isClosed = false
+  async function serve(exchange: Exchange): Promise<void> {
+    if (routes === undefined) {
+      const { routesOf } = await import('./routes.ts')
+      if (isClosed) return
+      routes ??= routesOf(ports, logins)
+    }
+    await routes.serve(exchange)
+  }
   const allowedHosts = hostNamesOf('console.allowed.hosts', config.list('console.allowed.hosts'))
   const tls = (): TlsSettings => ({ ...httpTlsOf(node().config, 'CONSOLE'), clientAuth: 'none' })
-  const listening = await listenHttp({ ...ports, allowedHosts, tls, serve: routes.serve })
+  const listening = await listenHttp({ ...ports, allowedHosts, tls, serve })
   const hasNoLogin = password === undefined && mechanismsOf(node()).length === 0
   const needsLogin = listening.isExposed || authenticates(node())
   const makesPassword = isEmbedded && hasNoLogin && (needsLogin || authorizer !== undefined)
@@ -52,8 +61,9 @@ export async function openConsole(ports: ConsolePorts): Promise<RunningConsole> 
     password: makesPassword ? password : undefined,
     isLocked: hasNoLogin && needsLogin && !makesPassword,
     close() {
+      isClosed = true
       void listening.close()
-      routes.close()
+      routes?.close()
     },
   }
 }

@@ -15,7 +15,7 @@ import { renewalOf } from '../runtime/system/renewal.ts'
 import { UserError } from '../runtime/system/user-error.ts'
 import { errorMessage } from '../transport/error-message.ts'
 import { hostToBind, isPortOfIpv6 } from '../transport/tcp/ip.ts'
-import { contextOf, type TlsSettings, trustWithoutRoots } from '../transport/tcp/tls.ts'
+import type { TlsSettings } from '../transport/tcp/tls.ts'
 import { type Share, sharedBudget } from './budget.ts'
 import { isLoopback } from './hosts.ts'
 
@@ -104,6 +104,7 @@ export function httpTlsOf(config: LayeredConfig, listener: string) {
 async function secureServer({ name, tls, warn }: ServerOptions): Promise<Server> {
   const read = (): TlsSettings => tls?.() ?? { clientAuth: 'none' }
   const first = read()
+  const { contextOf, trustWithoutRoots } = await import('../transport/tcp/tls.ts')
   const server = (await import('node:https')).createServer({ rejectUnauthorized: false })
   function renew(settings: TlsSettings): void {
     server.setSecureContext(contextOf(settings))

@@ -1,16 +1,11 @@
 /** Checks the header `Authorization` of a login. The brokers check the users of the cluster. */
+
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { Credentials } from '../../runtime/client/sasl.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { HttpError } from '../errors.ts'
-import {
-  type BrokerPorts,
-  BY_TOKEN,
-  clientOf,
-  type Identity,
-  mechanismsOf,
-  subjectClaimOf,
-} from './brokers.ts'
+import { type BrokerPorts, BY_TOKEN, mechanismsOf, subjectClaimOf } from './brokers.ts'
+import { clientOf, type Identity } from './clients.ts'
 import type { LoginKind } from './model.ts'
 
 export type Login = Identity & {
