@@ -16,7 +16,7 @@ const resultsOf = (runs: Results['runs'], failures: Results['failures'] = []): R
   commit: 'abcd1234',
   day: '2000-01-01',
   machine: 'a processor, 2 cores',
-  versions: { 'Apache Kafka': '4.4.0' },
+  versions: { Node: '24.0.0', 'Apache Kafka': '4.4.0' },
   sizes: {
     scale: 1,
     bulkRecords: 3_000,

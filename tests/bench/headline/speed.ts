@@ -96,7 +96,7 @@ const speedOf = (results: Results): string => `## Speed
 
 ${GENERATED}
 
-These figures are for \`samsa start\`, with three nodes in one process. They come from one run of the [benchmark](docs/benchmark/README.md) (${results.machine}).
+These figures are for \`samsa start\`, with three nodes in one process. They come from one run of the [benchmark](docs/benchmark/README.md) (${results.machine}, Node ${results.versions['Node']}).
 Beside Apache Kafka ${results.versions['Apache Kafka']}:
 
 ${besideKafka(results).join('\n')}
