@@ -1,12 +1,12 @@
 /** Runs a schedule of scripted trials, and writes the pages from results. */
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { root } from '../../real/support/processes.ts'
 import { HANG_MS, NEVER_MS } from '../../support/hang.ts'
 import { inFolder } from '../compare.ts'
-import { GENERATED, pageOf } from './page.ts'
+import { pageOf } from './page.ts'
 import { pagesOf, publish, RESULTS_FILE, readResults } from './publish.ts'
 import type { Results } from './results.ts'
 import { runSchedule, type Schedule, type Trial } from './schedule.ts'
@@ -89,7 +89,6 @@ test('a run replaces all files of older runs, and its results can be read again'
 test('the README and the benchmark’s page follow from the stored results', () => {
   const read = (path: string) => readFileSync(join(root, path), 'utf8')
   const file = join(root, RESULTS_FILE)
-  if (!existsSync(file)) return assert.not.match(read('README.md'), GENERATED)
   for (const [path, text] of Object.entries(pagesOf(readResults(file))))
     assert.ok(read(path) === text, `${path} is outdated: npm run bench -- --pages`)
 })
