@@ -63,11 +63,26 @@ function createNames(found: string[], isWindows: boolean) {
 export function withFolderNames(disk: Disk, directory: string): Disk {
   const top = joinPath(directory, '')
   const names = createNames(disk.readdir(directory), disk.isWindows)
+  /** A removal still uses its path after the folder was renamed, so the old name stays taken until its end. */
+  const removals = new Set<{ name: string }>()
+  const vacated = new Set<string>()
+
+  function vacate(name: string) {
+    vacated.add(name)
+    for (const removal of removals) if (removal.name === name) return
+    vacated.delete(name)
+    names.remove(name)
+  }
+
+  /** The entry of the log directory that a path leads through. */
+  function entryOf(path: string): string {
+    const end = path.indexOf('/', top.length)
+    return path.slice(top.length, end < 0 ? undefined : end)
+  }
 
   function onDisk(path: string): string {
     if (!path.startsWith(top)) return path
-    const end = path.indexOf('/', top.length)
-    const name = path.slice(top.length, end < 0 ? undefined : end)
+    const name = entryOf(path)
     return top + names.onDisk(name) + path.slice(top.length + name.length)
   }
 
@@ -85,12 +100,14 @@ export function withFolderNames(disk: Disk, directory: string): Disk {
     const name = nameIn(target)
     syncIfRenamed(name)
     create(target)
-    if (name !== undefined) names.add(name)
+    if (name === undefined) return
+    vacated.delete(name)
+    names.add(name)
   }
 
   function removed(path: string) {
     const name = nameIn(path)
-    if (name !== undefined) names.remove(name)
+    if (name !== undefined) vacate(name)
     syncIfRenamed(name)
   }
 
@@ -114,7 +131,14 @@ export function withFolderNames(disk: Disk, directory: string): Disk {
     datasyncDirectory: (path) => disk.datasyncDirectory(onDisk(path)),
     async removeTree(path) {
       const target = onDisk(path)
-      await disk.removeTree(target)
+      const removal = { name: entryOf(target) }
+      removals.add(removal)
+      try {
+        await disk.removeTree(target)
+      } finally {
+        removals.delete(removal)
+        if (vacated.has(removal.name)) vacate(removal.name)
+      }
       const name = nameIn(target)
       if (name !== undefined) names.remove(name)
     },

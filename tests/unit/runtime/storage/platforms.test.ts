@@ -44,6 +44,21 @@ for (const [topic, name] of [
   })
 }
 
+test('no other topic gets the name of a folder while a file of it is being removed', async () => {
+  const volume = simulated()
+  let finish = () => {}
+  const removeTree = () => new Promise<void>((resolve) => (finish = resolve))
+  const disk = withFolderNames({ ...volume, removeTree }, '/data')
+  const removing = disk.removeTree('/data/orders-0/file')
+  disk.rename('/data/orders-0', '/data/orders-0.id-delete')
+  disk.mkdir('/data/Orders-0')
+  finish()
+  await removing
+  disk.mkdir('/data/ORDERS-0')
+  const folders = volume.readdir('/data').filter((name) => /-0(\+\d)?$/.test(name))
+  assert.equal(folders.sort(), ['ORDERS-0', 'Orders-0+2'])
+})
+
 test('a name that Samsa never gives is left alone, also where names ignore case', async () => {
   await using bench = temporaryStorage({ disk: { ...nodeDisk, isWindows: true } })
   const names = ['notes-1+0', 'notes-1+02', 'notes-1+1']
