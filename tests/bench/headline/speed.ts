@@ -3,6 +3,9 @@ import { GENERATED } from './page.ts'
 import { type Contender, MOCKS, medianOf, pairsOf, type Results, type Source } from './results.ts'
 import { count, leadOf, mockRows, rounded } from './rows.ts'
 
+/** A ratio of one reads as "1.0 times". */
+const TWO_DIGITS = { minimumSignificantDigits: 2, maximumSignificantDigits: 2 }
+
 const sentence = (parts: TemplateStringsArray, ...figures: (string | undefined)[]): string =>
   figures.includes(undefined) ? '' : String.raw(parts, ...figures)
 
@@ -23,7 +26,7 @@ const wordsOf = (results: Results) => ({
   },
   times: (source: Source, theirs: Contender) => (ours: Contender) => {
     const pairs = pairsOf(results, source, ours, theirs)
-    return pairs && rounded(pairs.ratio, 2)
+    return pairs?.ratio.toLocaleString('en', TWO_DIGITS)
   },
 })
 
