@@ -15,7 +15,7 @@ import { deferred } from '../testkit/common/deferred.ts'
 import { pairsOf } from './common/pairs.ts'
 import { type InspectArguments, inspected } from './inspect/option.ts'
 import { untilLeaderAnswers, warnWithoutLeader, watchLostLog } from './no-leader.ts'
-import { untilStopped } from './until-stopped.ts'
+import { isStopAsked, untilStopped } from './until-stopped.ts'
 
 export type NodeOptions = InspectArguments & {
   override?: string[]
@@ -92,6 +92,8 @@ export async function runNode(
       const { serveHealth } = await import('./container/health-server.ts')
       serveHealth(() => started)
     }
+    // Scripts wait for the next line, and would use a node that is stopping.
+    if (isStopAsked()) return
     const where = running.listeners.map(({ name, host, port }) => `${name}://${host}:${port}`)
     if (registryUrls) where.push(`schema.registry.url=${registryUrls.join()}`)
     if (urls.length > 0) where.push(`console=${urls.join()}`)
