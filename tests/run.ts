@@ -13,20 +13,23 @@ import { bundleInBatches, bundleSamsa } from './support/bundles.ts'
 import { SUITE_HANG_MS } from './support/hang.ts'
 import { INSTALL_SCRIPT, missingPeers, node24 } from './support/peers.ts'
 import { PORT_RANGES } from './support/ports.ts'
+import { RUNS } from './support/run.ts'
 
 const { options, words, refuse } = parseOptions()
 const strict = process.env['CI'] === 'true'
-const isShort = options.short ?? !(options.all || options.node24 || words.length > 0)
+const chosenRun =
+  RUNS.find((name) => options[name]) ?? (options.node24 || words.length > 0 ? 'all' : 'short')
+const isShort = chosenRun === 'short'
 
 const jobs = plan(suiteFiles(), {
   words,
-  run: isShort ? 'short' : 'all',
+  run: chosenRun,
   hasNode24: !isShort && existsSync(node24),
   repeatsOnNode24: options.all ?? options.node24 ?? strict,
 })
 for (const word of words) {
   if (jobs.some(({ name }) => name.includes(word))) continue
-  refuse(`no suite${isShort ? ' of the short run' : ''} has "${word}" in its path`)
+  refuse(`no suite${chosenRun === 'all' ? '' : ` of the ${chosenRun} run`} has "${word}" in its path`)
 }
 
 const bundled = new Set(
@@ -58,7 +61,7 @@ async function launchOf(job: Job): Promise<{ command: string[]; env: NodeJS.Proc
   samsa ??= bundleSamsa()
   return {
     command: [isOnNode24 ? node24 : process.execPath, ...v8FlagsOf(file, isOnNode24), ...args],
-    env: { ...env, SAMSA_BUNDLE: await samsa, SAMSA_TEST_RUN: isShort ? 'short' : 'all' },
+    env: { ...env, SAMSA_BUNDLE: await samsa, SAMSA_TEST_RUN: chosenRun },
   }
 }
 
@@ -109,7 +112,7 @@ async function runAll(): Promise<void> {
   const suites = jobs.length - checks.length
   const parts = suites === 0 ? checks : [...checks, suites === 1 ? '1 suite' : `${suites} suites`]
   report.note(`Running ${parts.join(', ')}.`)
-  const missing = options.all ? missingPeers() : []
+  const missing = options.all || options.ci ? missingPeers() : []
   if (missing.length > 0) {
     report.note(`Tests that need these are skipped: ${missing.join(', ')}.`)
     report.note(`${INSTALL_SCRIPT} installs them.`)

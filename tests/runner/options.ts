@@ -1,9 +1,12 @@
 /** The command line of `npm test`. */
+import { availableParallelism } from 'node:os'
 import { Command, InvalidArgumentError, Option } from 'commander'
+import { PORT_RANGES } from '../support/ports.ts'
 import { fromRoot } from './plan.ts'
 
 export type Options = {
   all?: true
+  ci?: true
   short?: true
   node24?: true
   sources?: true
@@ -13,6 +16,9 @@ export type Options = {
   jobs: number
   timeout?: number
 }
+
+/** Up to four suites run for each core, and each needs a range of ports. */
+const CORES = Math.min(availableParallelism(), PORT_RANGES / 4)
 
 const USAGE_EXIT_CODE = 2
 /** Node's timers end at once if they are much longer. */
@@ -44,9 +50,11 @@ export function parseOptions() {
     .description(DESCRIPTION)
     .argument('[words...]', 'run only the suites whose path contains one of these')
     .option('--all', 'the whole run, as npm run test:all')
+    .addOption(new Option('--ci', 'all but repetitions, as .ci/run').conflicts(['all', 'node24']))
     .addOption(
       new Option('--short', 'stay within the short run, also with words').conflicts([
         'all',
+        'ci',
         'node24',
       ]),
     )
@@ -55,7 +63,7 @@ export function parseOptions() {
     .option('--list', 'show the chosen suites and what they need, and run nothing')
     .addOption(new Option('--table', 'show wall and CPU time of each suite').conflicts('json'))
     .option('--json', 'print one JSON line for each suite, and one with the sums')
-    .option('--jobs <count>', 'how many cores to keep busy', wholeNumber, 2)
+    .option('--jobs <count>', 'how many cores to keep busy', wholeNumber, CORES)
     .option('--timeout <seconds>', 'end a suite that takes longer', wholeNumber)
     .addHelpText('after', EXAMPLES)
     .showHelpAfterError('npm test -- --help lists the options.')

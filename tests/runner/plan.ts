@@ -2,6 +2,7 @@
 import { readdirSync } from 'node:fs'
 import { join, relative, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { RUNS } from '../support/run.ts'
 import { type Traits, traitsOf } from './suites.ts'
 
 export const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -73,6 +74,6 @@ export function plan(files: string[], choice: Choice): Job[] {
     .flatMap((file) => jobsOf(file, choice))
     .sort((a, b) => isAlone(b) - isAlone(a) || b.seconds - a.seconds)
   return [...checks, ...suites]
-    .filter((job) => run === 'all' || job.run === 'short')
+    .filter((job) => RUNS.indexOf(job.run) <= RUNS.indexOf(run))
     .filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)))
 }

@@ -4,6 +4,7 @@
  * A new suite needs no entry: it gets those of its folders. Give it one if it takes five seconds
  * or more. `npm test -- --table WORD` shows its time, and how much of that it computes.
  */
+import type { Run } from '../support/run.ts'
 
 /**
  * - `core`: it computes most of the time.
@@ -14,8 +15,8 @@
 export type Need = 'core' | 'waits' | 'alone' | 'spare'
 
 export type Traits = {
-  /** `short` is `npm test`, and the default below five seconds. `npm run test:all` runs both kinds. */
-  run: 'short' | 'all'
+  /** The shortest run that has the suite: `short` below five seconds, else `ci`. `all` is only for repetitions. */
+  run: Run
   needs: Need
   /** The usual duration. The longest suites start first, so that none is left over at the end. */
   seconds: number
@@ -30,7 +31,7 @@ export type Traits = {
   usesNpm?: true
 }
 
-const WHOLE_RUN_FROM_SECONDS = 5
+const LONG_SECONDS = 5
 
 const usual: Omit<Traits, 'run'> = { needs: 'core', seconds: 1, node24: 'no', isBundled: true }
 
@@ -62,7 +63,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/actors/connection/': { node24: 'again' },
   'tests/unit/actors/quorum/': { node24: 'again' },
   'tests/unit/cli/': { node24: 'again' },
-  'tests/unit/console/groups/': { run: 'all', seconds: 3 },
+  'tests/unit/console/groups/': { run: 'ci', seconds: 3 },
   'tests/unit/console/groups/findings.test.ts': { run: 'short' },
   'tests/unit/playground/runs.test.ts': { needs: 'spare', seconds: 14 },
   'tests/unit/playground/tour.test.ts': { needs: 'spare', seconds: 5 },
@@ -81,7 +82,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/runtime/advice/configuration.test.ts': { needs: 'waits', seconds: 5 },
   'tests/unit/runtime/advice/embedded.test.ts': { needs: 'waits', seconds: 20 },
   'tests/unit/runtime/advice/processes.test.ts': { seconds: 15 },
-  'tests/unit/cli/admin.test.ts': { run: 'all', node24: 'no' },
+  'tests/unit/cli/admin.test.ts': { run: 'ci', node24: 'no' },
   'tests/unit/cli/completion.test.ts': { seconds: 5, node24: 'no' },
   'tests/unit/cli/container/zookeeper-brokers.test.ts': {
     needs: 'waits',
@@ -102,9 +103,9 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/cli/schemas.test.ts': { seconds: 5, node24: 'no' },
   'tests/unit/cli/setup.test.ts': { seconds: 5 },
   'tests/unit/cli/start.test.ts': { seconds: 15 },
-  'tests/unit/runtime/client/client-file.test.ts': { run: 'all' },
+  'tests/unit/runtime/client/client-file.test.ts': { run: 'ci' },
   'tests/unit/runtime/client/group.test.ts': { needs: 'waits', seconds: 10 },
-  'tests/unit/testkit/cluster/advertised.test.ts': { run: 'all' },
+  'tests/unit/testkit/cluster/advertised.test.ts': { run: 'ci' },
   'tests/unit/testkit/cluster/controllers.test.ts': { needs: 'waits', seconds: 10, node24: 'no' },
   'tests/unit/testkit/cluster/elr.test.ts': { seconds: 10 },
   'tests/unit/testkit/cluster/failures.test.ts': { needs: 'waits', seconds: 15 },
@@ -127,23 +128,23 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/runtime/storage/cleaner-model.test.ts': { seconds: 10 },
   'tests/unit/runtime/storage/dump.test.ts': { seconds: 5 },
   'tests/unit/runtime/storage/folder-lock.test.ts': { needs: 'waits', seconds: 5 },
-  'tests/unit/runtime/storage/format/kafka-reads.test.ts': { run: 'all' },
+  'tests/unit/runtime/storage/format/kafka-reads.test.ts': { run: 'ci' },
   'tests/unit/runtime/storage/log-model.test.ts': { seconds: 5 },
   'tests/unit/runtime/storage/power-cuts.test.ts': { seconds: 5 },
   'tests/unit/runtime/storage/recovery.test.ts': { seconds: 10 },
   'tests/unit/runtime/storage/stale-reads.test.ts': { seconds: 5 },
   'tests/unit/runtime/storage/transactions.test.ts': { seconds: 6 },
-  'tests/unit/transport/links/lent-answers.test.ts': { run: 'all' },
+  'tests/unit/transport/links/lent-answers.test.ts': { run: 'ci' },
   'tests/unit/transport/links/link.test.ts': { needs: 'waits', seconds: 10 },
   'tests/unit/transport/links/nats-access.test.ts': { needs: 'waits', seconds: 15 },
-  'tests/unit/transport/links/nats-creds.test.ts': { run: 'all' },
-  'tests/unit/transport/links/nats-private.test.ts': { run: 'all' },
+  'tests/unit/transport/links/nats-creds.test.ts': { run: 'ci' },
+  'tests/unit/transport/links/nats-private.test.ts': { run: 'ci' },
   'tests/unit/transport/links/nats-public.test.ts': { needs: 'waits', seconds: 10 },
   'tests/unit/transport/links/nats-routes.test.ts': { needs: 'waits', seconds: 20 },
-  'tests/unit/transport/links/nats-senders.test.ts': { run: 'all' },
+  'tests/unit/transport/links/nats-senders.test.ts': { run: 'ci' },
   'tests/unit/transport/links/nats-silence.test.ts': { needs: 'waits', seconds: 10 },
   'tests/unit/transport/links/nats-tls.test.ts': { seconds: 5 },
-  'tests/unit/transport/protocol/specs.test.ts': { run: 'all' },
+  'tests/unit/transport/protocol/specs.test.ts': { run: 'ci' },
 
   'tests/real/': { seconds: 20 },
   'tests/real/bench-rows.test.ts': { needs: 'alone', seconds: 90 },
@@ -195,5 +196,5 @@ export function traitsOf(file: string): Traits {
   const matching = Object.entries(traitsByPath).filter(([start]) => file.startsWith(start))
   matching.sort(([a], [b]) => a.length - b.length)
   const traits = Object.assign({}, usual, ...matching.map(([, each]) => each))
-  return { run: traits.seconds < WHOLE_RUN_FROM_SECONDS ? 'short' : 'all', ...traits }
+  return { run: traits.seconds < LONG_SECONDS ? 'short' : 'ci', ...traits }
 }

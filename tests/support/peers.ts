@@ -5,7 +5,7 @@
  * failure. `tests/support/peers/install.sh` installs all of them.
  *
  * The short run uses none of them, so that it is the same on every machine. There, a suite prints
- * `LATER <reason>` instead, and `npm run test:all` runs those tests.
+ * `LATER <reason>` instead, and the longer runs have those tests.
  */
 
 import { spawnSync } from 'node:child_process'
@@ -13,6 +13,7 @@ import { accessSync, constants, existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { isShortRun } from './run.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
@@ -138,8 +139,6 @@ const found = {
 export type Peer = keyof typeof found
 
 export const INSTALL_SCRIPT = 'tests/support/peers/install.sh'
-
-export const isShortRun = process.env['SAMSA_TEST_RUN'] === 'short'
 
 export const missingPeers = (): string[] =>
   Object.entries(found).flatMap(([peer, isFound]) => (isFound() ? [] : [peer]))

@@ -1,0 +1,11 @@
+/** The three test runs. Each contains the one before: `npm test`, `.ci/run` and `npm run test:all`. */
+export const RUNS = ['short', 'ci', 'all'] as const
+export type Run = (typeof RUNS)[number]
+
+/** A suite that is started without the runner runs all its tests. */
+const current = process.env['SAMSA_TEST_RUN'] ?? 'all'
+
+export const isShortRun = current === 'short'
+
+/** Whether tests are repeated on further runtimes, clients and seeds. Only `npm run test:all` does that. */
+export const repeats = current === 'all'
