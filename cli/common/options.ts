@@ -89,7 +89,9 @@ export function refuseIgnoredOptions(program: Command): void {
 
   function watch(command: Command): void {
     for (const option of command.options) {
-      command.on(`option:${option.name()}`, (text?: string) => note({ command, option, text }))
+      command.on(`option:${option.name()}`, (text?: string | null) =>
+        note({ command, option, text: text ?? undefined }),
+      )
     }
     for (const each of command.commands) watch(each)
   }

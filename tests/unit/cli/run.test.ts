@@ -67,6 +67,13 @@ test('with --schema-registry, the command finds it, and the control port can bre
   assert.equal(program.lines, ['true 503 200'])
 })
 
+test('--control without a port takes a free one', async () => {
+  const script = `fetch(process.env.SAMSA_CONTROL + '/cluster').then(({ statusText }) => console.log(statusText))`
+  const program = samsa('--brokers', '1', '--control', '--', process.execPath, '-e', script)
+  assert.is(await program.exited, 0, program.errors.join('\n'))
+  assert.equal(program.lines, ['OK'])
+})
+
 test('a signal is forwarded to the command, and a killed command gives the exit code that shells use', async () => {
   const trap = `trap 'echo told; exit 3' TERM; echo waits; while :; do sleep 0.1; done`
   const program = samsa('--brokers', '1', '--', 'sh', '-c', trap)
