@@ -3,8 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../../../cli/package/index.ts'
 import { votersOf } from '../../../support/voters.ts'
-import { kafkaOf, withAdmin } from './support/clients.ts'
-import { releasedFolder } from './support/released.ts'
+import { partitionCountOf, recordsOf, releasedFolder, writeNew } from './support/released.ts'
 
 const test = suite('a data folder of dcd8b4bc')
 const dataDir = releasedFolder('dcd8b4bc')
@@ -13,22 +12,14 @@ type Schema = { subject: string; version: number; id: number; schemaType?: strin
 
 test('a topic with mostly unused partitions keeps its records, and takes new ones', async () => {
   await using cluster = await startCluster({ dataDir, schemaRegistry: true })
-  const { bootstrapServers } = cluster
-  const { topics } = await withAdmin(bootstrapServers, (admin) =>
-    admin.fetchTopicMetadata({ topics: ['wide'] }),
-  )
-  assert.is(topics[0]!.partitions.length, 1_500)
-  const producer = kafkaOf(bootstrapServers).producer()
-  await producer.connect()
-  const messages = [1, 700].map((partition) => ({ partition, value: 'new' }))
-  await producer.send({ topic: 'wide', messages }).finally(() => producer.disconnect())
-  const records = await cluster.records('wide')
-  assert.equal(records.map((each) => `${each.partition}@${each.offset} ${each.text()}`).sort(), [
+  assert.is(await partitionCountOf(cluster, 'wide'), 1_500)
+  await writeNew(cluster, 'wide', [1, 700])
+  assert.equal(await recordsOf(cluster, 'wide'), [
     '0@0 p0',
-    '1499@0 p1499',
     '1@0 new',
     '700@0 p700',
     '700@1 new',
+    '1499@0 p1499',
   ])
   assert.equal(await votersOf(cluster), [1, 2, 3], 'the fourth voter stays removed')
 })
