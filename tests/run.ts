@@ -1,18 +1,16 @@
 /** `npm test` and `npm run test:all`. `npm test -- --help` tells how to use them. */
 
-import { randomInt } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { constants } from 'node:os'
-import { runChild } from './runner/child.ts'
+import { launcherOf } from './runner/launch.ts'
 import { parseOptions } from './runner/options.ts'
-import { checkOutcomeOf, outcomeOf } from './runner/outcome.ts'
-import { type Job, plan, root, suiteFiles } from './runner/plan.ts'
+import { checkOutcomeOf } from './runner/outcome.ts'
+import { type Job, plan, suiteFiles } from './runner/plan.ts'
+import { inOrder, pooled, poolOf } from './runner/pools.ts'
 import { runQueue } from './runner/queue.ts'
 import { jsonReport, type Result, tableOf, textReport } from './runner/report.ts'
-import { bundleInBatches, bundleSamsa } from './support/bundles.ts'
 import { SUITE_HANG_MS } from './support/hang.ts'
 import { INSTALL_SCRIPT, missingPeers, node24 } from './support/peers.ts'
-import { PORT_RANGES } from './support/ports.ts'
 import { RUNS } from './support/run.ts'
 
 const { options, words, refuse } = parseOptions()
@@ -29,69 +27,9 @@ const jobs = plan(suiteFiles(), {
 })
 for (const word of words) {
   if (jobs.some(({ name }) => name.includes(word))) continue
-  refuse(`no suite${chosenRun === 'all' ? '' : ` of the ${chosenRun} run`} has "${word}" in its path`)
-}
-
-const bundled = new Set(
-  jobs.flatMap((job) =>
-    job.kind === 'suite' && job.isBundled && !options.sources ? job.file : [],
-  ),
-)
-const bundleOf = bundleInBatches([...bundled])
-let samsa: Promise<string> | undefined
-
-/** Most suites end within seconds, before V8's optimizing compiler has earned what it costs. */
-function v8FlagsOf(file: string, isOnNode24: boolean): string[] {
-  const flags = ['--max-inlined-bytecode-size=60', '--max-inlined-bytecode-size-cumulative=120']
-  if (file.startsWith('tests/simulation/')) {
-    return [...flags, '--always-sparkplug', '--no-flush-bytecode']
-  }
-  flags.push('--single-threaded-gc', '--min-semi-space-size=16')
-  const isOnNode20 = !isOnNode24 && process.version.startsWith('v20.')
-  return isOnNode20 ? [...flags, '--interrupt-budget=600000'] : flags
-}
-
-async function launchOf(job: Job): Promise<{ command: string[]; env: NodeJS.ProcessEnv }> {
-  const env: NodeJS.ProcessEnv = { ...process.env, NO_COLOR: '1', FORCE_COLOR: '0' }
-  if (job.kind === 'check') return { command: job.command, env }
-  const { file, isOnNode24 } = job
-  // With this variable, each Node process reads all certificates first, which doubles its start.
-  if (!job.usesNpm) delete env['NODE_EXTRA_CA_CERTS']
-  const args = bundled.has(file) ? [await bundleOf(file)] : ['--import', 'tsx/esm', file]
-  samsa ??= bundleSamsa()
-  return {
-    command: [isOnNode24 ? node24 : process.execPath, ...v8FlagsOf(file, isOnNode24), ...args],
-    env: { ...env, SAMSA_BUNDLE: await samsa, SAMSA_TEST_RUN: chosenRun },
-  }
-}
-
-/** The first is random, so that two runs on one machine seldom meet. */
-const firstRange = randomInt(PORT_RANGES)
-const freeRanges = Array.from({ length: PORT_RANGES }, (_, at) => (firstRange + at) % PORT_RANGES)
-
-/** Reads the note of `runner/named-tests.ts`. Only a bundle writes one. */
-async function whereIs(job: Job): Promise<string | undefined> {
-  if (job.kind === 'check' || !bundled.has(job.file)) return undefined
-  const note = `${await bundleOf(job.file)}.running`
-  return existsSync(note) ? readFileSync(note, 'utf8') : 'before its tests'
-}
-
-async function run(job: Job): Promise<Result> {
-  const { command, env } = await launchOf(job)
-  const range = freeRanges.shift()
-  const exit = await runChild({
-    command,
-    env: { ...env, SAMSA_PORT_RANGE: range?.toString() },
-    cwd: root,
-    timeoutMs: options.timeout === undefined ? SUITE_HANG_MS : options.timeout * 1_000,
-    // Other programs could starve such a suite, and the short run must pass on a busy machine.
-    hasLowPriority: job.needs === 'spare' && !isShort,
-  })
-  if (range !== undefined) freeRanges.push(range)
-  const where = exit.timedOut ? await whereIs(job) : undefined
-  const outcome =
-    job.kind === 'check' ? checkOutcomeOf(exit) : outcomeOf({ ...exit, strict, where })
-  return { ...exit, ...outcome, job }
+  refuse(
+    `no suite${chosenRun === 'all' ? '' : ` of the ${chosenRun} run`} has "${word}" in its path`,
+  )
 }
 
 function list(): void {
@@ -119,12 +57,18 @@ async function runAll(): Promise<void> {
   }
   const results: Result[] = []
   try {
-    await runQueue(jobs, options.jobs, async (job) => {
-      report.started(job)
-      const result = await run(job)
+    const pools = inOrder(options.isolate || options.sources ? jobs.map(poolOf) : pooled(jobs))
+    const launch = launcherOf(pools, {
+      run: chosenRun,
+      strict,
+      bundles: !options.sources,
+      timeoutMs: options.timeout === undefined ? SUITE_HANG_MS : options.timeout * 1_000,
+    })
+    const ended = (result: Result) => {
       results.push(result)
       report.ended(result)
-    })
+    }
+    await runQueue(pools, options.jobs, (pool) => launch(pool, { ...report, ended }))
   } catch (why) {
     // A file cannot be bundled, or no process can be started. Scripts still get their last line.
     const job: Job = { ...jobs[0]!, name: 'the start of the suites' }

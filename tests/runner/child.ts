@@ -1,4 +1,4 @@
-/** Runs one job as a process, measures it, and ends everything that it started. */
+/** Runs one process, measures it, and ends everything that it started. */
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { isWindows } from '../support/platform.ts'
@@ -7,8 +7,11 @@ export type Launch = {
   command: string[]
   cwd: string
   env: NodeJS.ProcessEnv
+  /** The limit of each suite. */
   timeoutMs: number
   hasLowPriority: boolean
+  /** Is called after each suite of the process. The last call follows its end. */
+  ended(exit: Exit): void
 }
 
 export type Exit = {
@@ -20,9 +23,12 @@ export type Exit = {
   cpuSeconds: number
 }
 
+/** `in-turn.ts` prints this between two suites, with the exit code and the CPU time so far. */
+const NEXT = /\nNEXT SUITE (\d+) (\S+)\n/
+
 const NICE = '15'
 /** Node does not report the CPU time of a child, but the shell's `times` does. */
-const MEASURED = '"$@" 3>&-; code=$?; times >&3; exit $code'
+const MEASURED = '"$@" 2>&1 3>&-; code=$?; times >&3; exit $code'
 
 const running = new Set<number>()
 process.on('exit', () => {
@@ -42,35 +48,46 @@ function launch({ command, cwd, env, hasLowPriority }: Launch) {
   })
 }
 
-export function runChild(job: Launch): Promise<Exit> {
-  const startedAt = performance.now()
+export function runChild(job: Launch): Promise<void> {
+  let startedAt = performance.now()
   const child = launch(job)
   const { pid } = child
   if (pid === undefined) return new Promise((_, reject) => child.on('error', reject))
   running.add(pid)
   if (job.hasLowPriority) lowerSession(pid)
-  let output = ''
+  let unread = ''
   let times = ''
   let timedOut = false
-  for (const stream of [child.stdout, child.stderr]) {
-    stream?.setEncoding('utf8').on('data', (text) => {
-      output += text
-    })
-  }
-  child.stdio[3]?.on('data', (chunk) => {
-    times += chunk
-  })
+  let cpuBefore = 0
   const timer = setTimeout(() => {
     timedOut = true
     killTree(pid)
   }, job.timeoutMs)
+  function endJob(output: string, code: number | null, cpu: number): void {
+    const seconds = (performance.now() - startedAt) / 1_000
+    job.ended({ output, code, timedOut, seconds, cpuSeconds: Math.max(0, cpu - cpuBefore) })
+    startedAt = performance.now()
+    cpuBefore = cpu
+  }
+  function read(text: string): void {
+    unread += text
+    for (let line = NEXT.exec(unread); line; line = NEXT.exec(unread)) {
+      endJob(unread.slice(0, line.index), Number(line[1]), Number(line[2]))
+      unread = unread.slice(line.index + line[0].length)
+      timer.refresh()
+    }
+  }
+  for (const stream of [child.stdout, child.stderr]) stream?.setEncoding('utf8').on('data', read)
+  child.stdio[3]?.on('data', (chunk) => {
+    times += chunk
+  })
   return new Promise((resolve) => {
     child.on('close', (code) => {
       clearTimeout(timer)
       if (!isWindows) killGroup(pid)
       running.delete(pid)
-      const seconds = (performance.now() - startedAt) / 1_000
-      resolve({ output, code, timedOut, seconds, cpuSeconds: sumOfTimes(times) })
+      endJob(unread, code, sumOfTimes(times))
+      resolve()
     })
   })
 }

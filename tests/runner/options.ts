@@ -9,6 +9,7 @@ export type Options = {
   ci?: true
   short?: true
   node24?: true
+  isolate?: true
   sources?: true
   list?: true
   table?: true
@@ -24,19 +25,20 @@ const USAGE_EXIT_CODE = 2
 /** Node's timers end at once if they are much longer. */
 const NUMBER_MAX = 1_000_000
 
-const DESCRIPTION = `Runs types, lint and the suites (tests/**/*.test.ts), each in a process of its own.
+const DESCRIPTION = `Runs types, lint and the suites (tests/**/*.test.ts). Short suites of a folder share a process.
 The last line is "N passed, N failed".`
 
 const EXAMPLES = `
 Examples:
   $ npm test                      the short run, which needs only Node
-  $ npm run test:all              also other clients, Kafka, NATS, mutants, Node 24
-  $ npm test -- quorum config/    suites of either run with one of these in their path
+  $ npm test -- --ci              also other clients, Kafka, NATS, scenarios, mutants
+  $ npm run test:all              also repetitions on further runtimes and clients
+  $ npm test -- quorum config/    suites of any run with one of these in their path
   $ npm test -- types lint        only these two checks
   $ npm test -- charts/           walks every chart, and shows what that covered
 
-tests/support/peers/install.sh installs the programs that test:all needs. A suite
-skips the tests whose program is missing. With CI=true, that is a failure.
+tests/support/peers/install.sh installs the programs that the longer runs need.
+A suite skips the tests whose program is missing. With CI=true, that is a failure.
 tests/runner/suites.ts says in which run a suite is.`
 
 function wholeNumber(text: string): number {
@@ -59,6 +61,7 @@ export function parseOptions() {
       ]),
     )
     .option('--node24', 'repeat on Node 24 what can depend on the version; --all does that')
+    .option('--isolate', 'give each suite a process of its own')
     .option('--sources', 'do not bundle: slower, but stack traces name the source files')
     .option('--list', 'show the chosen suites and what they need, and run nothing')
     .addOption(new Option('--table', 'show wall and CPU time of each suite').conflicts('json'))

@@ -47,7 +47,7 @@ test('a skipped suite is counted, and is a failure in strict mode', () => {
 test('a suite that leaves its tests to the whole run has not failed, also in strict mode', () => {
   const output = 'LATER needs kcat\n'
   const strictly = outcomeOf({ output, code: 0, timedOut: false, strict: true })
-  assert.equal(strictly, { passed: 0, failed: 0, skipped: 0, why: 'left to test:all' })
+  assert.equal(strictly, { passed: 0, failed: 0, skipped: 0, why: 'left to the longer runs' })
   assert.is(ended(output, 1).failed, 1)
 })
 

@@ -41,7 +41,7 @@ export function outcomeOf({ output, code, timedOut, strict, where }: Ended): Out
   if (timedOut) return broken(where ? `${HUNG} ${where}` : HUNG)
   if (code !== 0 && outcome.failed === 0) return broken(`ended with code ${code}`)
   if (total === 0 && outcome.skipped === 0) {
-    return /^LATER /m.test(text) ? { ...outcome, why: 'left to test:all' } : broken(NO_TESTS)
+    return /^LATER /m.test(text) ? { ...outcome, why: 'left to the longer runs' } : broken(NO_TESTS)
   }
   if (strict && skipped > 0) {
     return {

@@ -21,6 +21,13 @@ test('a new suite is in the short run, unless its folder is left to the whole ru
   assert.equal(namesOf(files, { words: ['new'] }).sort(), files)
 })
 
+test('CI has every suite but further seeds, and repeats none', () => {
+  const files = suiteFiles()
+  const inCi = namesOf(files, { run: 'ci', repeatsOnNode24: true })
+  assert.not.match(inCi.join(), '(node 24)')
+  for (const file of files) assert.ok(inCi.includes(file) || /simulation.*seeds/.test(file), file)
+})
+
 test('a suite that meets sockets is repeated on Node 24, where that is installed', () => {
   const file = 'tests/unit/transport/new.test.ts'
   const choice = { words: ['new'], repeatsOnNode24: true }
@@ -50,7 +57,7 @@ function queueOf(needsByName: Record<string, Need>, secondsOf = (_name: string) 
   const jobs = Object.entries(needsByName).map(([name, needs]) => ({
     name,
     needs,
-    file: name[0],
+    files: [name.charAt(0)],
     seconds: secondsOf(name),
   }))
   const done = runQueue(jobs, 2, ({ name }) => new Promise((end) => running.set(name, end)))

@@ -1,4 +1,4 @@
-/** Chooses the jobs of a run, and their order. */
+/** Chooses the jobs of a run. */
 import { readdirSync } from 'node:fs'
 import { join, relative, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -9,7 +9,10 @@ export const root = fileURLToPath(new URL('../..', import.meta.url))
 
 export type Job = Pick<Traits, 'run' | 'needs' | 'seconds'> & { name: string } & (
     | { kind: 'check'; command: string[] }
-    | ({ kind: 'suite'; file: string; isOnNode24: boolean } & Pick<Traits, 'isBundled' | 'usesNpm'>)
+    | ({ kind: 'suite'; file: string; isOnNode24: boolean } & Pick<
+        Traits,
+        'isBundled' | 'isPooled' | 'usesNpm'
+      >)
   )
 
 export type Choice = {
@@ -23,6 +26,9 @@ export type Choice = {
 /** The programs in `node_modules/.bin` would need a shell on Windows. */
 const TSC = 'typescript/bin/tsc'
 const BIOME = '@biomejs/biome/bin/biome'
+
+/** Each further checker resolves the shared types again. A later run checks only what a change affects. */
+const QUICK_TYPES = ['--checkers', '1', '--incremental', '--tsBuildInfoFile', '.cache/types.json']
 
 const check = (name: string, program: string, ...args: string[]): Job => ({
   kind: 'check',
@@ -58,21 +64,14 @@ function jobsOf(file: string, { hasNode24, repeatsOnNode24 }: Choice): Job[] {
   return [job, { ...job, name: `${file} (node 24)`, run: 'all', isOnNode24: true }]
 }
 
-/**
- * Types and lint come first, because they find mistakes soonest. Then come the suites that
- * need the machine alone, while the simulation still has work for the time in which they wait.
- */
 export function plan(files: string[], choice: Choice): Job[] {
   const { words, run } = choice
   const checks = [
-    check('types', TSC, '-p', '.'),
+    check('types', TSC, '-p', '.', ...QUICK_TYPES),
     check('types of the page', TSC, '-p', 'console/page'),
     check('lint', BIOME, 'check', '.'),
   ]
-  const isAlone = (job: Job) => Number(job.needs === 'alone')
-  const suites = files
-    .flatMap((file) => jobsOf(file, choice))
-    .sort((a, b) => isAlone(b) - isAlone(a) || b.seconds - a.seconds)
+  const suites = files.flatMap((file) => jobsOf(file, choice))
   return [...checks, ...suites]
     .filter((job) => RUNS.indexOf(job.run) <= RUNS.indexOf(run))
     .filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)))

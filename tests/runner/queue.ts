@@ -1,7 +1,7 @@
 /** One queue for all jobs. A job starts as soon as the machine has room for what it needs. */
 import type { Need } from './suites.ts'
 
-type Queued = { needs: Need; file?: string; seconds: number }
+type Queued = { needs: Need; files: string[]; seconds: number }
 
 /** Shorter suites spend about half of their time waiting for processes, timers and the disk. */
 const SHORT_SECONDS = 15
@@ -20,7 +20,7 @@ function nextOf<Job extends Queued>(waiting: Job[], running: Job[], places: numb
       : running.filter((each) => each.needs === job.needs && !isShort(each)).length < places
   let isReserved = count('alone') > 0
   for (const job of waiting) {
-    if (job.file !== undefined && running.some(({ file }) => file === job.file)) continue
+    if (running.some(({ files }) => files.some((file) => job.files.includes(file)))) continue
     if (job.needs === 'alone') {
       if (!isReserved && count('core') + count('waits') === 0) return job
       isReserved = true

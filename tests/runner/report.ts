@@ -6,7 +6,8 @@ import type { Exit } from './child.ts'
 import type { Outcome } from './outcome.ts'
 import type { Job } from './plan.ts'
 
-export type Result = Outcome & Pick<Exit, 'output' | 'seconds' | 'cpuSeconds'> & { job: Job }
+export type Result = Outcome &
+  Pick<Exit, 'output' | 'seconds' | 'cpuSeconds'> & { job: Job; isPooled?: boolean }
 
 export type Report = {
   note(text: string): void
@@ -38,7 +39,7 @@ export function textReport(total: number, options: { table: boolean; lastNote?: 
   return {
     note: (text) => console.log(text),
     started: ({ name }) => running.add(name),
-    ended({ job, passed, failed, skipped, why, seconds, output }) {
+    ended({ job, passed, failed, skipped, why, seconds, output, isPooled }) {
       running.delete(job.name)
       done++
       silence.refresh()
@@ -46,7 +47,10 @@ export function textReport(total: number, options: { table: boolean; lastNote?: 
       const skips = skipped > 0 ? pc.yellow(`, ${skipped} skipped`) : ''
       const counts = `${passed} passed${skips}  ${seconds.toFixed(1)} s`
       console.log(`${progress()} ${verdict}  ${job.name}  ${counts}${why ? ` (${why})` : ''}`)
-      if (failed > 0) console.log(output.replace(/^/gm, '      '))
+      const advice = isPooled
+        ? `It shared a process. To run it alone: npm test -- ${job.name.split(' ')[0]}`
+        : ''
+      if (failed > 0) console.log(`${output}${advice}`.replace(/^/gm, '      '))
       else
         for (const [line] of output.matchAll(/^(?:SKIP|ELSEWHERE|TOLD) .+$/gm))
           console.log(`      ${line}`)

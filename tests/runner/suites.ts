@@ -27,16 +27,26 @@ export type Traits = {
   node24: 'no' | 'again' | 'instead'
   /** False for suites that import all files of a folder while they run. */
   isBundled: boolean
+  /** It may share a process with others of its folder. `pools.ts` knows the usual reasons against that. */
+  isPooled: boolean
   /** It installs packages, and may need the certificates of `NODE_EXTRA_CA_CERTS` for that. */
   usesNpm?: true
 }
 
 const LONG_SECONDS = 5
 
-const usual: Omit<Traits, 'run'> = { needs: 'core', seconds: 1, node24: 'no', isBundled: true }
+const usual: Omit<Traits, 'run'> = {
+  needs: 'core',
+  seconds: 1,
+  node24: 'no',
+  isBundled: true,
+  isPooled: true,
+}
 
 /** By the beginning of a suite's path. A longer beginning overrides a shorter one. */
 export const traitsByPath: Record<string, Partial<Traits>> = {
+  // A walk patches XState and its chart, before the product makes copies of that.
+  'tests/charts/': { isPooled: false },
   'tests/charts/every-chart.test.ts': { isBundled: false },
   'tests/charts/page.test.ts': { isBundled: false },
   'tests/charts/drawings.test.ts': { isBundled: false },
@@ -44,6 +54,8 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/charts/silence.test.ts': { isBundled: false },
 
   'tests/simulation/': { needs: 'spare', node24: 'instead' },
+  'tests/simulation/suites/': { isPooled: false },
+  'tests/simulation/mutants/': { isPooled: false },
   'tests/simulation/checkers/cost.test.ts': { seconds: 10 },
   'tests/simulation/faults/': { seconds: 20 },
   'tests/simulation/mutants/fit.test.ts': { needs: 'core' },
@@ -117,6 +129,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/testkit/cluster/process.test.ts': { seconds: 5 },
   'tests/unit/testkit/cluster/released-321e4ba.test.ts': { seconds: 5 },
   'tests/unit/testkit/cluster/released-64f73fd.test.ts': { seconds: 10 },
+  'tests/unit/testkit/cluster/released-bf294933.test.ts': { seconds: 5 },
   'tests/unit/testkit/cluster/released-dcd8b4bc.test.ts': { seconds: 5 },
   'tests/unit/testkit/cluster/resume.test.ts': { seconds: 6 },
   'tests/unit/testkit/control/control-budgets.test.ts': { seconds: 5 },
@@ -146,9 +159,9 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/transport/links/nats-tls.test.ts': { seconds: 5 },
   'tests/unit/transport/protocol/specs.test.ts': { run: 'ci' },
 
-  'tests/real/': { seconds: 20 },
-  'tests/real/bench-rows.test.ts': { needs: 'alone', seconds: 90 },
-  'tests/real/bench.test.ts': { needs: 'alone', seconds: 50 },
+  'tests/real/': { seconds: 20, isPooled: false },
+  'tests/real/bench-rows.test.ts': { seconds: 90 },
+  'tests/real/bench.test.ts': { seconds: 50 },
   'tests/real/zookeeper-conformance.test.ts': { seconds: 5 },
   'tests/real/budgets.test.ts': { seconds: 80 },
   'tests/real/console/playground.test.ts': { seconds: 40 },

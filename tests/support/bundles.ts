@@ -2,11 +2,12 @@
  * Bundles programs of the project for tests. A loader that compiles file by file takes seconds of
  * CPU time in each process, and a whole test run starts about a thousand of them.
  */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join, relative } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { build, type Plugin, transform } from 'esbuild'
 import { isBuildCurrent } from '../../build/sources.js'
+import { withSlashes } from './platform.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
@@ -92,6 +93,13 @@ async function bundleAll(files: string[], options: { splitting?: boolean } = {})
 
 /** Bundles one file, for a child process to run or import. @returns the path of the bundle */
 export const bundle = async (file: string): Promise<string> => (await bundleAll([file]))(file)
+
+/** Writes a generated program beside the bundles. @returns its path from the root of the repository */
+export function writeEntry(name: string, code: string): string {
+  bundles ??= createFolder()
+  writeFileSync(join(bundles, name), code)
+  return withSlashes(relative(root, join(bundles, name)))
+}
 
 /** Each batch parses the product again, but one batch of all suites needs much more memory. */
 const BATCH_SIZE = 40

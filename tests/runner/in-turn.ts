@@ -1,0 +1,34 @@
+/** The main program of a pool. It runs suites one after the other, and prints a line between them. */
+import { once } from 'node:events'
+import { existsSync, readFileSync } from 'node:fs'
+import { isInTest, resetUvu } from './named-tests.ts'
+
+const STAT = '/proc/self/stat'
+const TICKS_PER_SECOND = 100
+
+/** Only Linux reports the time of ended children. Elsewhere it counts for the last suite. */
+function cpuSeconds(): number {
+  const { user, system } = process.cpuUsage()
+  const fields = existsSync(STAT) ? readFileSync(STAT, 'latin1').split(') ').at(-1)!.split(' ') : []
+  const ofChildren = Number(fields[13] ?? 0) + Number(fields[14] ?? 0)
+  return (user + system) / 1e6 + ofChildren / TICKS_PER_SECOND
+}
+
+/** The argument of the process says how many suites an earlier process has already run. */
+export async function runInTurn(suites: (() => Promise<unknown>)[]): Promise<void> {
+  const done = Number(process.argv.pop())
+  for (const load of suites.slice(done)) {
+    resetUvu()
+    // A failed import is not caught, so it ends the process.
+    void load()
+    if (load === suites.at(-1)) return
+    // A suite ends where its own process would end. So a timer or socket that it leaks still shows.
+    await once(process, 'beforeExit')
+    // A test waits for something that cannot happen any more. uvu reports that at the exit.
+    if (isInTest()) return
+    // `child.ts` reads this line.
+    console.log(`\nNEXT SUITE ${process.exitCode ?? 0} ${cpuSeconds()}`)
+    process.exitCode = undefined
+    await new Promise(setImmediate)
+  }
+}
