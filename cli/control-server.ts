@@ -10,6 +10,5 @@ export async function startControlServer(
 ): Promise<ControlServer | undefined> {
   if (control === undefined) return undefined
   const { serveControl } = await import('../testkit/control/server.ts')
-  const at = control === true ? '0' : control
-  return serveControl(cluster, at, hostNamesOf('--allow-host', allowHost))
+  return serveControl(cluster, control, hostNamesOf('--allow-host', allowHost))
 }

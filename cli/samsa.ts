@@ -104,9 +104,11 @@ const clusterCommand = (command: Command, port: number): Command =>
       '--schema-registry [port]',
       `serve a Schema Registry with Confluent's API on this port, or on host:port; 0: a free port${port === 0 ? ', as without a value' : '; without a value: 8081, but a free port with --port'}`,
     )
-    .option(
-      '--control [port]',
-      'let tests in any language inject faults over HTTP on this port; 0 or no value: a free port',
+    .addOption(
+      new Option(
+        '--control [port]',
+        'let tests in any language inject faults over HTTP on this port; 0: a free port',
+      ).preset('0'),
     )
     .option(
       '--allow-host <name>',

@@ -72,7 +72,6 @@ test('the ready line names the console, and a port that is taken does not stop t
     '--console',
     `${port}`,
     '--control',
-    '0',
     '--allow-host',
     'kafka',
     '--schema-registry',
