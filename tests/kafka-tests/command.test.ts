@@ -37,6 +37,7 @@ test('a run of one method keeps the results and logs of the others', () => {
     why: '',
     folder: nodesOf(name),
     ms: 0,
+    commit: 'abcd1234',
     wasCrowded: true,
     wasRepeated: false,
   })

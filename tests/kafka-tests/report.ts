@@ -18,6 +18,12 @@ export function gistOf(method: string, trace: string): string[] {
   return [...message, place, cause].flatMap((line) => (line ? [line.slice(0, LINE_MAX)] : []))
 }
 
+export function passedOnlyAlone(judged: Judged[]): string[] {
+  const repeated = new Set(judged.filter((run) => run.wasRepeated).map(({ method }) => method))
+  for (const { method, verdict } of judged) if (verdict === 'failed') repeated.delete(method)
+  return [...repeated]
+}
+
 export function printReport(judged: Judged[]): void {
   const failed = judged.filter(({ verdict }) => verdict === 'failed')
   for (const { method, run, cluster, why, folder } of failed) {
@@ -25,9 +31,8 @@ export function printReport(judged: Judged[]): void {
     for (const line of gistOf(method, why)) console.log(`  ${line}`)
     if (folder !== '') console.log(`  logs: ${folder}/node-*/log.txt`)
   }
-  const repeated = new Set(judged.filter((run) => run.wasRepeated).map(({ method }) => method))
-  for (const { method } of failed) repeated.delete(method)
-  for (const method of repeated) console.log(`passed only alone: ${shortName(method)}`)
+  for (const method of passedOnlyAlone(judged))
+    console.log(`passed only alone: ${shortName(method)}`)
 
   const table = new Table({ head: ['module', ...VERDICTS], style: { head: [], border: [] } })
   for (const name of [...new Set(judged.map(({ module }) => module)), 'all']) {
@@ -39,7 +44,9 @@ export function printReport(judged: Judged[]): void {
   }
   console.log(`\n${table}\nA test counts once for each of its clusters.`)
   if (judged.some(({ verdict }) => verdict === 'not applicable'))
-    console.log(`A test is not applicable if Kafka has disabled it, or if ${PAGE} lists it.`)
+    console.log(
+      `A test is not applicable if Kafka has disabled it, or if it fails for its reason in ${PAGE}.`,
+    )
   if (failed.length > 0)
     console.log(
       'Add --again to repeat only the failed methods, or --resume --json for whole traces.',

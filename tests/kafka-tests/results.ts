@@ -13,6 +13,7 @@ import { join } from 'node:path'
 import type { Run } from './suite.ts'
 
 export type Result = Run & {
+  commit: string
   /** Other JVMs ran at the same time. */
   wasCrowded: boolean
   wasRepeated: boolean

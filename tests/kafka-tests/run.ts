@@ -7,12 +7,16 @@ import { Command } from 'commander'
 import { signals } from '../../cli/common/signals.ts'
 import { lockFile } from '../../runtime/system/disk/node-lock.ts'
 import { root } from '../real/support/processes.ts'
+import { describeCommit, WITH_CHANGES } from '../support/commit.ts'
 import { firstPortOf, PORT_RANGES, range } from '../support/ports.ts'
+import { samsaFile } from '../support/samsa.ts'
 import { isNamed, type Method, meantBy } from './names.ts'
-import { printReport } from './report.ts'
+import { type Judged, printReport } from './report.ts'
 import { openResults, type Results } from './results.ts'
+import { publish, SCORE_FILE, scoreOf } from './score.ts'
 import {
   cache,
+  changedMs,
   compileAdapter,
   kafkaCommand,
   listMethods,
@@ -22,7 +26,7 @@ import {
   type Share,
   samsaCommand,
 } from './suite.ts'
-import { judge, PAGE, readReasons, shortName, staleEntries } from './verdicts.ts'
+import { isListed, judge, PAGE, readReasons, shortName, staleEntries } from './verdicts.ts'
 
 const JOBS_MAX = 8
 /** A JVM needs seconds to start, and a long share would be left over at the end. */
@@ -43,6 +47,7 @@ const program = new Command('npm run kafka-tests --')
   )
   .argument('[words...]', 'only these modules, and the tests whose Class#method contains a word')
   .option('--list', 'print the names of the methods, and run nothing')
+  .option('--not-applicable', 'only the tests that the manual lists as not applicable')
   .option('--resume', 'keep the earlier results, and run only the missing methods')
   .option('--again', 'like --resume, but also repeat the methods that have failed')
   .option('--kafka', 'start real Kafka nodes, to see whether a failure is the fault of Samsa')
@@ -58,6 +63,7 @@ const program = new Command('npm run kafka-tests --')
   .parse()
 const options = program.opts<{
   list?: true
+  notApplicable?: true
   resume?: true
   again?: true
   kafka?: true
@@ -70,8 +76,10 @@ function refuse(why: string): never {
 }
 
 // npm keeps an option that stands before `--`. Without its --resume, a run would delete the results.
-for (const name of program.options.map((option) => option.name())) {
-  if (process.env[`npm_config_${name}`] === 'true' && program.getOptionValueSource(name) !== 'cli')
+for (const option of program.options) {
+  const name = option.name()
+  const isTaken = process.env[`npm_config_${name.replaceAll('-', '_')}`] === 'true'
+  if (isTaken && program.getOptionValueSource(option.attributeName()) !== 'cli')
     refuse(`npm has taken --${name} for itself. Write: npm run kafka-tests -- --${name}`)
 }
 if (!Number.isInteger(options.jobs) || options.jobs < 1 || options.jobs > JOBS_MAX) {
@@ -79,6 +87,9 @@ if (!Number.isInteger(options.jobs) || options.jobs < 1 || options.jobs > JOBS_M
 }
 
 const folder = join(cache, options.kafka ? 'kafka' : 'samsa')
+const [commit, builtMs] = [describeCommit(), changedMs(samsaFile)]
+/** The nodes may run `dist/`, which a build replaces during the run. */
+const testedCommit = () => (changedMs(samsaFile) === builtMs ? commit : commit + WITH_CHANGES)
 const listed = readReasons()
 /** Kafka has the plug-ins that Samsa lacks, so its outcomes are shown as they are. */
 const reasons = options.kafka ? new Map() : listed
@@ -125,7 +136,9 @@ function choose(all: Method[], words: string[]): Method[] {
     const advice = meant ? `Did you mean ${meant}?` : '--list prints the names.'
     refuse(`no test with a cluster has ${unknown} in its name. ${advice}`)
   }
-  return all.filter((each) => words.length === 0 || words.some((word) => isNamed(word, each)))
+  return all
+    .filter(({ method }) => !options.notApplicable || isListed(listed, method))
+    .filter((each) => words.length === 0 || words.some((word) => isNamed(word, each)))
 }
 
 function sharesOf(methods: Method[], jobs: number): Share[] {
@@ -147,13 +160,13 @@ async function playAll(methods: Method[], results: Results, wasRepeated: boolean
   const jobs = Math.min(jobsMax, queue.length)
   const verb = wasRepeated ? 'Repeating' : 'Running'
   console.error(
-    `${verb} ${counted(methods)} on ${options.kafka ? 'Kafka' : 'Samsa'}, ${jobs} at a time.`,
+    `${verb} ${counted(methods)} on ${options.kafka ? 'Kafka' : `Samsa ${commit}`}, ${jobs} at a time.`,
   )
   let done = 0
   function onMethod(method: string, runs: Run[]) {
     results.set(
       method,
-      runs.map((run) => ({ ...run, wasCrowded: jobs > 1, wasRepeated })),
+      runs.map((run) => ({ ...run, commit: testedCommit(), wasCrowded: jobs > 1, wasRepeated })),
     )
     const hasPassed = runs.some((run) => judge(reasons, run).verdict === 'passed')
     const verdict = runs.some(hasFailed) ? 'FAILED' : hasPassed ? 'ok' : 'n/a'
@@ -199,24 +212,41 @@ async function runAll(chosen: Method[]): Promise<Results> {
   return results
 }
 
-// A reader such as `head` may leave early.
-process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code !== 'EPIPE') throw error
-})
-
-const chosen = choose(prepare(), program.args)
-if (options.list) {
-  for (const { method } of chosen) console.log(shortName(method))
-} else {
-  const results = await runAll(chosen)
-  const judged = chosen.flatMap(({ module, method }) =>
+const judgeAll = (methods: Method[], results: Results): Judged[] =>
+  methods.flatMap(({ module, method }) =>
     (results.of(method) ?? []).map((run) => ({
       module: module.name,
       ...run,
       ...judge(reasons, run),
     })),
   )
+
+/** Earlier commands count, so a whole run can go module by module. */
+function storeScore(all: Method[], results: Results): void {
+  const names = all.map(({ method }) => method)
+  const score = scoreOf(commit, names, judgeAll(all, results))
+  if (score) publish(root, score)
+  console.error(
+    score
+      ? `Wrote the score to ${SCORE_FILE}, ${PAGE} and README.md.`
+      : 'The score is stored once all tests have run at one commit without changes.',
+  )
+}
+
+// A reader such as `head` may leave early.
+process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+  if (error.code !== 'EPIPE') throw error
+})
+
+const all = prepare()
+const chosen = choose(all, program.args)
+if (options.list) {
+  for (const { method } of chosen) console.log(shortName(method))
+} else {
+  const results = await runAll(chosen)
+  const judged = judgeAll(chosen, results)
   if (judged.some(({ verdict }) => verdict === 'failed')) process.exitCode = 1
   if (options.json) for (const run of judged) console.log(JSON.stringify(run))
   else printReport(judged)
+  if (!options.kafka) storeScore(all, results)
 }

@@ -63,7 +63,7 @@ const adapterOf = (version: string) => join(cache, `adapter-${version}`)
 const classPath = (version: string) =>
   [adapterOf(version), join(kafkaTestLibs, version, '*')].join(delimiter)
 
-const changedMs = (file: string) => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0
+export const changedMs = (file: string) => statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0
 
 export function compileAdapter(version: string): void {
   const folder = join(root, 'tests/kafka-tests/java')

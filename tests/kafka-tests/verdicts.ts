@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../real/support/processes.ts'
+import { fitsReason } from './failures.ts'
 import type { Run } from './suite.ts'
 
 export type Verdict = 'passed' | 'failed' | 'not applicable'
@@ -33,18 +34,25 @@ export function staleEntries(reasons: Reasons, methods: string[]): string[] {
   return [...reasons.keys()].filter((entry) => !known.has(entry.replace(/\[.*/, '')))
 }
 
+/** A nested class repeats the tests of its outer class with other settings. */
+function namesOf(method: string): [method: string, ofClass: string] {
+  const name = shortName(method).replace(/\$\w+#/, '#')
+  return [name, name.replace(/#.*/, '')]
+}
+
+export const isListed = (reasons: Reasons, method: string): boolean =>
+  [...reasons.keys()].some((entry) => namesOf(method).includes(entry.replace(/\[.*/, '')))
+
 export function judge(
   reasons: Reasons,
   { method, run, outcome, why }: Run,
 ): { verdict: Verdict; why: string } {
   if (outcome === 'disabled') return { verdict: 'not applicable', why: 'Kafka has disabled it' }
-  // A nested class repeats the tests of its outer class with other settings.
-  const name = shortName(method).replace(/\$\w+#/, '#')
-  const reason = [`${name}[${run}]`, name, name.replace(/#.*/, '')]
-    .map((entry) => reasons.get(entry))
-    .find(Boolean)
+  const [name, ofClass] = namesOf(method)
+  const reason = reasons.get(`${name}[${run}]`) ?? reasons.get(name) ?? reasons.get(ofClass)
   if (reason === undefined) return { verdict: outcome, why }
-  return outcome === 'passed'
-    ? { verdict: 'failed', why: `it passes; remove it from ${PAGE}` }
-    : { verdict: 'not applicable', why: reason }
+  if (outcome === 'passed') return { verdict: 'failed', why: `it passes; remove it from ${PAGE}` }
+  return fitsReason(reason, why)
+    ? { verdict: 'not applicable', why: reason }
+    : { verdict: 'failed', why: `it is listed under "${reason}", but fails otherwise:\n${why}` }
 }

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { availableParallelism, cpus, totalmem, type } from 'node:os'
 import { join } from 'node:path'
 import { root, runSync } from '../../real/support/processes.ts'
+import { describeCommit } from '../../support/commit.ts'
 import { kafkaVersion } from '../../support/peers.ts'
 import { natsServer, natsServerTuning } from '../go-programs.ts'
 import { librdkafkaMock } from './programs.ts'
@@ -15,8 +16,6 @@ function outputOf(program: string, ...args: string[]): string {
   return (stdout || stderr).trim()
 }
 
-export const hasChanges = (): boolean => outputOf('git', 'status', '--porcelain') !== ''
-
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 const versionIn = (text: string): string => /\d+\.\d[\w.-]*/.exec(text)?.[0] ?? 'unknown'
 
@@ -26,7 +25,7 @@ function goModule(path: string): string {
 }
 
 export const describeSetUp = (sizes: Sizes): SetUp => ({
-  commit: outputOf('git', 'rev-parse', '--short=8', 'HEAD') + (hasChanges() ? ' with changes' : ''),
+  commit: describeCommit(),
   day: new Date().toISOString().slice(0, 10),
   machine: [
     cpus()[0]?.model ?? 'an unknown processor',
