@@ -2,13 +2,14 @@
  * Starts the Procfiles as a user does, in a separate folder and on free ports: each kind of cluster
  * formats itself, serves a client, and ends with Ctrl-C.
  */
-import { rmSync } from 'node:fs'
+import { readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
 import { logLevel } from 'kafkajs'
 import * as assert from 'uvu/assert'
 import { eventually } from '../support/hang.ts'
 import { Kafka } from '../support/patient/kafkajs.ts'
 import { skipUnless } from '../support/peers.ts'
-import type { Program } from './support/processes.ts'
+import { type Program, root, start } from './support/processes.ts'
 import { copyShape, foremen, killed, type ProcfileCopy } from './support/procfiles.ts'
 import { realSuite } from './support/real-suite.ts'
 
@@ -57,6 +58,24 @@ async function roundTrip({ bootstrap, replicas }: ProcfileCopy) {
   await consumer.disconnect()
 }
 
+/** Follows the README: its subscriber sees the subjects that it shows, once the leader is killed. */
+async function watchElection(cluster: Program, { nats }: ProcfileCopy) {
+  const readme = readFileSync(join(root, 'README.md'), 'utf8')
+  const [, command = ''] = /^\$ node (examples\/.*) &$/m.exec(readme) ?? []
+  const subjects = readme.match(/^samsa\..*/gm)
+  assert.ok(command && subjects, 'the README shows an election')
+  const subscriber = start(process.execPath, command.split(' '), { env: { NATS_URL: nats } })
+  try {
+    await subscriber.line(/subscribed/)
+    const elected = cluster.lines.findLast((line) => line.includes('"to":"leader"'))
+    await killed(cluster, Number(elected?.match(/"node":(\d)/)?.[1]))
+    for (const subject of subjects)
+      await subscriber.line(new RegExp(`^${subject.replace(/[^.]+\.node\.\d/, '[^.]+.node.\\d')}$`))
+  } finally {
+    await subscriber.stop()
+  }
+}
+
 const shapes: [shape: string, procfile: string, by: keyof typeof foremen][] = [
   ['three-combined', 'Procfile', 'foreman'],
   ['three-combined', 'Procfile', 'npx nf'],
@@ -69,14 +88,15 @@ const shapes: [shape: string, procfile: string, by: keyof typeof foremen][] = [
 for (const [shape, procfile, by] of shapes) {
   if (!skipUnless('nats-server', ...(by === 'foreman' ? (['foreman'] as const) : []))) continue
   test(`${by} start: a cluster of the kind ${shape} serves, survives a kill and stops cleanly`, async () => {
-    // foreman-kills.test.ts runs three nodes from the sources.
+    // A node takes seconds to start from the sources, so only the smallest cluster does that.
     const copy = await copyShape(shape, procfile, shape === 'single' ? 'sources' : 'build')
     folder = copy.folder
     const program = foremen[by](folder)
     foreman = program
     await Promise.all(copy.nodes.map((id) => program.line(new RegExp(`ready {2}node=${id}\\b`))))
     await roundTrip(copy)
-    await killed(program, copy.nodes[0]!)
+    if (procfile === 'Procfile' && by === 'foreman') await watchElection(program, copy)
+    else await killed(program, copy.nodes[0]!)
     program.child.kill('SIGINT')
     await program.exited
     const stopped = program.lines.filter((line) => line.includes('stopping node'))

@@ -55,9 +55,7 @@ test('a ratio pairs the runs of each round, and leaves out a round with a failed
 test('the page says where a mock is ahead, and what it cannot do', () => {
   const page = pageOf(results)
   const ahead = [
-    '- kfake is ahead of Samsa in 2 of 5 figures:',
-    '  - rate of 3,000 writes, by a factor of 2',
-    '  - CPU time for 3,000 writes, by a factor of 3',
+    '- kfake is ahead of Samsa in 2 of 5 figures: *rate of 3,000 writes*, *CPU time for 3,000 writes*.',
     '- librdkafka’s mock is ahead of Samsa in none of 3 figures.',
   ]
   assert.match(page, ahead.join('\n'))
@@ -66,15 +64,26 @@ test('the page says where a mock is ahead, and what it cannot do', () => {
   assert.not.match(page, /undefined|NaN/)
 })
 
-test('the page names a failed run, and the README leaves out its sentence', () => {
+test('the page names a failed run, and the README leaves out its row', () => {
   assert.match(pageOf(results), '40 clients | failed | 150 MB |')
   assert.match(pageOf(results), '- Kafka in `memory`: `it took more than 9 s`')
   const readme = withSpeed('# A\n\n## Speed\n\nOld figures.\n\n## Next\n', results)
   assert.match(
     readme,
-    /^# A\n\n## Speed\n.*pause for 2 s\. On Kafka, they pause for 8 s\..*\n\n## Next\n$/s,
+    /^# A\n\n## Speed\n.*is killed \| 2 s \| 8 s \| {2}\| Samsa \|.*\n\n## Next\n$/s,
   )
   assert.not.match(readme, /Old figures|40 clients|undefined/)
+})
+
+test('both pages say that a mock is ahead, but not where it is level', () => {
+  const behind = resultsOf({
+    'mock-start': { samsa: each('start', 1_260), kfake: each('start', 10) },
+    'mock-test': { samsa: [{ first: 105, later: 90 }], kfake: [{ first: 100, later: 30 }] },
+  })
+  assert.match(pageOf(behind), 'in 2 of 3 figures. The exceptions are: *first KafkaJS test*.')
+  const readme = withSpeed('## Speed\n## Next\n', behind)
+  assert.match(readme, '| 1,260 ms |  | 10 ms | kfake |')
+  assert.match(readme, '| 105 ms |  | 100 ms | neither |')
 })
 
 test('a run replaces all files of older runs, and its results can be read again', () =>

@@ -14,10 +14,14 @@ import {
 export const GENERATED =
   '<!-- `npm run bench -- --pages` writes this from results.json. Edit tests/bench/headline/. -->'
 
-const table = (head: readonly string[], lines: readonly (readonly string[])[]): string =>
+export const table = (head: readonly string[], lines: readonly (readonly string[])[]): string =>
   [head, head.map(() => '---'), ...lines].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
 
-function figure(results: Results, { source, unit, absent }: Row, contender: Contender): string {
+export function figure(
+  results: Results,
+  { source, unit, absent }: Row,
+  contender: Contender,
+): string {
   const value = medianOf(results, source, contender)
   if (value !== undefined) return `${rounded(value, 3)} ${unit}`
   const runs = results.runs[source[0]]?.[contender]
@@ -63,18 +67,19 @@ const kafkaTable = (results: Results): string =>
     ]),
   )
 
-/** Names each figure in which the other one is ahead of a form of Samsa. */
+/** Counts the figures in which the other one is ahead of a form of Samsa. Names them, or the rest if that is shorter. */
 function leads(results: Results, rows: readonly Row[], form: Contender, other: Contender): string {
   const [ours, theirs] = [CONTENDERS[form], CONTENDERS[other]]
   const compared = rows.filter(({ source, ours = form }) => pairsOf(results, source, ours, other))
   if (compared.length === 0) return `- ${theirs} and ${ours} were not compared.`
-  const ahead = compared.flatMap((row) => {
-    const lead = leadOf(results, row, row.ours ?? form, other)
-    return lead === undefined ? [] : `  - ${row.title}, by a factor of ${rounded(lead, 2)}`
-  })
-  const among = `of ${compared.length} figures`
-  if (ahead.length === 0) return `- ${theirs} is ahead of ${ours} in none ${among}.`
-  return [`- ${theirs} is ahead of ${ours} in ${ahead.length} ${among}:`, ...ahead].join('\n')
+  const ahead = compared.filter((row) => leadOf(results, row, row.ours ?? form, other))
+  const rest = compared.filter((row) => !ahead.includes(row))
+  const share = `- ${theirs} is ahead of ${ours} in ${ahead.length || 'none'} of ${compared.length} figures`
+  if (ahead.length === 0 || rest.length === 0) return `${share}.`
+  const titles = (some: Row[]) => some.map(({ title }) => `*${title}*`).join(', ')
+  return ahead.length > rest.length
+    ? `${share}. The exceptions are: ${titles(rest)}.`
+    : `${share}: ${titles(ahead)}.`
 }
 
 function mostPartitions(results: Results): string {

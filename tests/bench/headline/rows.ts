@@ -10,7 +10,10 @@ export type Row = {
   ours?: Contender
   /** Says why a contender has no figure. */
   absent?: Partial<Record<Contender, string>>
+  isInReadme?: true
 }
+
+const inReadme = { isInReadme: true } as const
 
 export const count = (value: number): string => value.toLocaleString('en')
 
@@ -33,8 +36,8 @@ export function mockRows({ bulkRecords, singleRecords }: Sizes): Row[] {
   const noAdmin = { absent: { librdkafka: 'no CreateTopics' } }
   const dropped = { absent: { librdkafka: 'drops the records' } }
   return [
-    row('start', ['mock-start', 'start'], 'ms'),
-    row('first KafkaJS test', ['mock-test', 'first'], 'ms', noAdmin),
+    row('start, until it is ready', ['mock-start', 'start'], 'ms', inReadme),
+    row('first KafkaJS test', ['mock-test', 'first'], 'ms', { ...noAdmin, ...inReadme }),
     row('later KafkaJS test', ['mock-test', 'later'], 'ms', noAdmin),
     row('later KafkaJS test, once its topic exists', ['mock-test', 'withTopic'], 'ms'),
     row('memory after the tests', ['mock-test', 'memory'], 'MB'),
@@ -43,7 +46,7 @@ export function mockRows({ bulkRecords, singleRecords }: Sizes): Row[] {
     row(`CPU time for ${writes} to one replica`, ['mock-bulk', 'writeCpu'], 's', one),
     row('rate of reads', ['mock-bulk', 'reads'], 'thousand/s', dropped),
     row('peak memory of these writes and reads', ['mock-bulk', 'peak'], 'MB', dropped),
-    row(`CPU time for ${singles}`, ['mock-single', 'cpu'], 's'),
+    row(`CPU time for ${singles}`, ['mock-single', 'cpu'], 's', inReadme),
     row(`CPU time for ${singles} to one replica`, ['mock-single', 'cpu'], 's', one),
     row('median latency of a single record', ['mock-single', 'p50'], 'ms'),
   ]
@@ -56,16 +59,16 @@ export const startRows: Row[] = [
 ]
 
 export const kafkaRows = ({ loadSeconds, partitions }: Sizes): Row[] => [
-  row('start, until the first write', ['start', 'time'], 's'),
-  row('rate of writes from franz-go', ['writes', 'throughput'], 'thousand/s'),
+  row('start, until the first write', ['start', 'time'], 's', inReadme),
+  row('rate of writes from franz-go', ['writes', 'throughput'], 'thousand/s', inReadme),
   row('CPU time for each of these writes', ['writes', 'cpu'], 'µs'),
   row('rate of writes from Java’s producer', ['java-writes', 'throughput'], 'thousand/s'),
   row('rate of reads', ['reads', 'throughput'], 'thousand/s'),
   row('CPU time for each of these reads', ['reads', 'cpu'], 'µs'),
   row('CPU time for a single record', ['single', 'cpu'], 'µs'),
   row('median latency of a single record', ['single', 'p50'], 'ms'),
-  row('pause in writes after a leader is killed', ['failover', 'gap'], 's'),
-  row(`memory after ${loadSeconds} s with 40 clients`, ['memory', 'memory'], 'MB'),
+  row('pause in writes after a leader is killed', ['failover', 'gap'], 's', inReadme),
+  row(`memory after ${loadSeconds} s with 40 clients`, ['memory', 'memory'], 'MB', inReadme),
   row(`creation of ${count(partitions)} partitions`, ['partitions', 'create'], 's'),
   row(`memory with ${count(partitions)} partitions`, ['partitions', 'memory'], 'MB'),
 ]

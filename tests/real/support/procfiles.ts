@@ -12,6 +12,7 @@ import { type Program, root, start } from './processes.ts'
 export type ProcfileCopy = {
   folder: string
   bootstrap: string
+  nats: string
   nodes: number[]
   replicas: number
 }
@@ -56,6 +57,7 @@ export async function copyShape(
     bootstrap: brokers
       .map((node) => /PLAINTEXT:\/\/([^,]+)/.exec(node.get('listeners')!)![1])
       .join(','),
+    nats: moved('127.0.0.1:4222'),
     nodes: nodes.map((node) => Number(node.get('node.id'))),
     replicas: Math.min(3, brokers.length),
   }
