@@ -1,7 +1,7 @@
 /**
  * Measures the coordinator of a group with 1,000 members on 10,000 partitions: the cost of a heartbeat
  * while nothing changes, and the longest time for which a heartbeat or a timer holds the event loop.
- * The log is in memory, and commits at once. With Node 24: `node tests/bench/groups.ts [kind]`.
+ * The log is in memory, and commits at once. Run it with `npx tsx tests/bench/groups.ts [kind]`.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type CrowdMember, crowd, type Kind } from '../unit/actors/coordinators/group/crowd.ts'
