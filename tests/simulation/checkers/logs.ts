@@ -161,6 +161,8 @@ export function createLogs(
   const renamed = new Set<string>()
   /** The future logs that were renamed since the last refresh, and the logs that they replace. */
   const arrived = new Map<LogView, LogView | undefined>()
+  /** The sizes of their segments at that moment. Batches may follow in the same step. */
+  const arrivedSizes = new Map<string, number>()
   let isDirty = false
 
   const follows = (view: LogView, { last }: Entry, { base }: Entry) =>
@@ -269,9 +271,17 @@ export function createLogs(
 
   function arrive(nodeId: number, folder: string): void {
     for (const name of disks.get(nodeId)!.names(folder).filter(isLog)) {
-      soil(nodeId, `${folder}/${name}`, 0)
-      arrived.set(viewAt(nodeId, `${folder}/${name}`), undefined)
+      const path = `${folder}/${name}`
+      soil(nodeId, path, 0)
+      arrived.set(viewAt(nodeId, path), undefined)
+      arrivedSizes.set(keyOf(nodeId, path), disks.get(nodeId)!.file(path)!.data.length)
     }
+  }
+
+  function asArrived(view: LogView): LogView {
+    const wasThere = ({ file, position }: Entry) =>
+      position < (arrivedSizes.get(keyOf(view.nodeId, file)) ?? 0)
+    return { ...view, entries: view.entries.filter(wasThere) }
   }
 
   function depart(old: LogView | undefined): void {
@@ -364,8 +374,9 @@ export function createLogs(
         paths.clear()
         for (const [path, from] of all) reread(nodeId, path, from)
       }
-      for (const [now, old] of arrived) if (old !== undefined) events.swapped?.(old, now)
+      for (const [now, old] of arrived) if (old !== undefined) events.swapped?.(old, asArrived(now))
       arrived.clear()
+      arrivedSizes.clear()
       fresh.clear()
       spoiled.clear()
       renamed.clear()
