@@ -64,8 +64,44 @@ async function skipFirstBatch({ id, topic, client, producer }: Open): Promise<vo
   must(error !== errorCodes.NONE, 'T10', 'no batch is stored ahead of the first', () => ({ id }))
 }
 
-const stories = { guessEpoch, deleteOpenOffset, skipFirstBatch }
+/**
+ * The coordinator confirms the transaction to a leader, but its answer arrives only after the marker of the
+ * abort. In the classic protocol, no new epoch protects the partition from the batch that has waited.
+ *
+ * @returns whether the marker came first
+ */
+async function abortDuringVerification(
+  open: Open,
+  { cluster, faults, checker }: World,
+): Promise<boolean> {
+  const { id, topic, client, writer, coordinator, producer } = open
+  const ask = transactionRequests(client, id, 'classic')
+  const node = cluster.nodes.find(({ address }) => address === coordinator)?.id
+  // A coordinator verifies the batches of its own partitions without a message.
+  const { topics } = await client.metadata([topic])
+  const remote = topics[0]?.partitions.find(({ leaderId }) => leaderId >= 0 && leaderId !== node)
+  if (node === undefined || remote === undefined) return false
+  const { leaderId, partitionIndex: partition } = remote
+  const added = await ask.addPartitions(coordinator, producer, topic, [partition])
+  if (added !== errorCodes.NONE) return false
 
+  faults.perform({ do: 'delay', node, what: 'AddPartitionsToTxn answer', forMs: 500 })
+  const batch = { topic, partition, baseSequence: 0, values: [`${id}-0`] }
+  const [{ error }] = await Promise.all([
+    transactionRequests(writer, id, 'classic').produce(client.addressOf(leaderId), producer, batch),
+    client.sleep(50).then(() => ask.end(coordinator, producer, false)),
+  ])
+  const entries = checker.logs.view(leaderId, `${topic}-${partition}`)?.entries ?? []
+  const [, ...later] = entries.filter(({ producerId }) => producerId === producer.producerId)
+  const offset = later.find(({ marker }) => marker === undefined)?.base
+  const details = () => ({ id, topic, partition, offset })
+  must(offset === undefined, 'T1', 'no record of a transaction follows its marker', details)
+  return error === errorCodes.INVALID_TXN_STATE
+}
+
+const stories = { guessEpoch, deleteOpenOffset, skipFirstBatch, abortDuringVerification }
+
+/** @returns true if a story says that it has reached its aim */
 export async function playSingle({ id, story }: SingleTransaction, topic: string, world: World) {
   const [client, writer] = [world.client(id), world.client(`writer of ${id}`)]
   try {
@@ -75,19 +111,32 @@ export async function playSingle({ id, story }: SingleTransaction, topic: string
       timeoutMs,
       unnamed,
     )
-    if (given.errorCode !== errorCodes.NONE) return
+    if (given.errorCode !== errorCodes.NONE) return false
     const producer = { producerId: given.producerId, producerEpoch: given.producerEpoch }
     const error = await transactionRequests(writer, id, 'classic').addGroup(
       coordinator,
       producer,
       id,
     )
-    if (error !== errorCodes.NONE) return
-    await stories[story]({ id, topic, client, writer, coordinator, producer })
+    if (error !== errorCodes.NONE) return false
+    const open = { id, topic, client, writer, coordinator, producer }
+    return (await stories[story](open, world)) === true
   } catch (why) {
     if (!(why instanceof NoAnswerError)) throw why
+    return false
   } finally {
     client.closeIdle()
     writer.closeIdle()
+  }
+}
+
+const TRIES_AFTER_FAULTS = 6
+
+/** Amid faults, most producers fail before their story begins. So new ones try again, each second. */
+export async function repeatSingle(single: SingleTransaction, topic: string, world: World) {
+  for (let tries = 0, left = TRIES_AFTER_FAULTS; left > 0; tries++) {
+    if (world.faults.isHealed()) left--
+    if (await playSingle({ ...single, id: `${single.id}/${tries}` }, topic, world)) return
+    await new Promise<void>((resolve) => world.scheduler.after(1_000, resolve))
   }
 }

@@ -17,7 +17,7 @@ import { createConsumer } from './consumer.ts'
 import { createDeniedTransactor, type DeniedTransactor } from './denied-transactor.ts'
 import { groupRequests } from './group-requests.ts'
 import { produceAged, takeProducerIds } from './raw-produce.ts'
-import { playSingle } from './single-transactions.ts'
+import { playSingle, repeatSingle } from './single-transactions.ts'
 import { startTransactionMember, type TransactionMember } from './transaction-member.ts'
 import { commitAsOldProducer, produceTooEarly } from './transaction-mistakes.ts'
 import {
@@ -88,6 +88,7 @@ export function createTransactions(
   const { transactions } = checker
   let partitions: readonly PartitionOf[] = []
   let isStopped = false
+  let repeating = 0
   let sends = 0
   let suspect: DeniedTransactor | undefined
   let aged: Client | undefined
@@ -287,8 +288,12 @@ export function createTransactions(
         old ??= client('old producer')
         return void commitAsOldProducer(old, operation.partition, topic).catch(fail)
       }
-      if (operation.do === 'transactOnce')
-        return void playSingle(operation, topic, world).catch(fail)
+      if (operation.do === 'transactOnce') {
+        if (operation.story !== 'abortDuringVerification')
+          return void playSingle(operation, topic, world).catch(fail)
+        repeating++
+        return void repeatSingle(operation, topic, world).then(() => repeating--, fail)
+      }
       const transactor = transactors.find(({ name }) => name === operation.producer)
       if (transactor === undefined) return
       writeAged(transactor)
@@ -318,6 +323,7 @@ export function createTransactions(
       return { missing: () => [...missing] }
     },
     areOver: () =>
+      repeating === 0 &&
       transactors.every(({ processes }) => processes.every(({ isBusy }) => !isBusy)) &&
       suspect?.isOver() !== false &&
       transactions.open().length === 0 &&

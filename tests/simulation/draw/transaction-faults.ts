@@ -77,6 +77,13 @@ export function drawDelays({ shape, faultyMs, random }: Draw): Timed<Action>[] {
   })
 }
 
+/** Each of these transactions has a new producer, because the tellers are mostly busy with retries. */
+export function drawLateVerifications({ faultyMs, random }: Draw): Timed<Action>[] {
+  const story = 'abortDuringVerification'
+  const moments = upTo(2).map(() => round(random.between(0, faultyMs)))
+  return moments.map((at) => ({ at, do: 'transactOnce', id: `late/${at}`, story }))
+}
+
 /** A coordinator restarts and takes its partition back. It has no producer ids then, and the controller's are late. */
 export function drawRestarts({ faultyMs, random }: Draw): Timed<Action>[] {
   return [...times({ faultyMs, meanMs: 15_000, random })].flatMap((at): Timed<Action>[] => {

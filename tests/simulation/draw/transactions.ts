@@ -19,6 +19,7 @@ import {
   drawDenials,
   drawFailedAppends,
   drawFailedWrites,
+  drawLateVerifications,
   drawLostSnapshots,
   drawMoves,
   drawOutages,
@@ -101,6 +102,7 @@ export function drawTransactions(draw: Draw): Drawn {
   const topic = { name: LEDGER, partitions: replicas.length, configs, replicas }
   const calmMs = drawCalm(transactors, { ...draw, random: random.fork('calm') })
   const isUnverified = level === 2 && !isMixGiven && random.fork('unverified').chance(0.15)
+  if (!isMixGiven && !isUnverified) actions.push(...drawLateVerifications(draw))
   const played = isUnverified ? withoutVerification(transactors, actions, draw) : actions
   return { topic, transactors, actions: played, without: isThin ? losingData : [], calmMs }
 }

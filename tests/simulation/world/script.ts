@@ -192,7 +192,7 @@ export type TransactionOperation =
 export type SingleTransaction = {
   do: 'transactOnce'
   id: string
-  story: 'guessEpoch' | 'deleteOpenOffset' | 'skipFirstBatch'
+  story: 'guessEpoch' | 'deleteOpenOffset' | 'skipFirstBatch' | 'abortDuringVerification'
 }
 /** The producer `suspect` begins a transaction, and this much later an ACL denies it one resource. */
 export type Denial = {
