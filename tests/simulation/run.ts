@@ -88,20 +88,21 @@ async function playHere(playing: (onTrace?: Listen) => Promise<Result>): Promise
 
 /**
  * The bundle of a thread is faster than the sources, but records no stack traces. So an error that is
- * not a violation is played again here.
+ * not a violation is played again here, unless a mutant is planted, which only a bundle can have.
  */
 async function playOne(script: Script): Promise<void> {
-  if (options.trace === undefined) {
-    const thread = createThread(await buildProgram([], counter))
-    const outcome = await thread.run('script', script).finally(thread.end)
-    if (outcome.failure === undefined || outcome.failure.rule !== undefined)
+  const { trace, mutant } = options
+  if (trace === undefined) {
+    const thread = createThread(await buildProgram(mutant && [mutant], counter))
+    const outcome = await thread.run('script', script, mutant).finally(thread.end)
+    if (mutant || outcome.failure === undefined || outcome.failure.rule !== undefined)
       return void take(outcome)
   }
   await playHere((on) => play(script, on))
 }
 
 async function playMany(): Promise<void> {
-  const pool = createPool(options.jobs, counter)
+  const pool = createPool(options.jobs, counter, options.mutant)
   process.once('SIGINT', pool.end)
   const everyMs = isTTY ? 200 : 10_000
   const live = setInterval(() => {

@@ -10,6 +10,8 @@ import type { DrawOptions, FaultRates } from '../draw/draw.ts'
 import { faultNames } from '../draw/faults.ts'
 import { type WorkloadName, workloadNames } from '../draw/workload.ts'
 import { coverageTable } from '../faults/coverage.ts'
+import { mutants } from '../mutants/catalogue.ts'
+import type { Mutant } from '../mutants/mutant.ts'
 import { scenarioNames } from '../scenarios.ts'
 import { messageFaults } from '../world/paths.ts'
 import { type Platform, platforms } from '../world/platforms.ts'
@@ -26,6 +28,7 @@ export type Options = {
   shrink: number | undefined
   out: string | undefined
   keepGoing: boolean
+  mutant: Mutant | undefined
   /** Count the branches of the files whose paths begin with one of these. */
   branches: string[] | undefined
   /** The given options that change the history of a seed, as they were written. */
@@ -153,6 +156,15 @@ function sourcePaths(text: string): string[] {
   })
 }
 
+function mutantNamed(words: string): Mutant {
+  const found =
+    mutants.find(({ name }) => name === words) ?? mutants.find(({ name }) => name.includes(words))
+  if (found !== undefined) return found
+  throw new InvalidArgumentError(
+    'No mutant in tests/simulation/mutants has these words in its name.',
+  )
+}
+
 function rates(text: string): FaultRates {
   const given: Record<string, number> = {}
   const names: readonly string[] = [...faultNames, ...messageFaults]
@@ -269,6 +281,11 @@ export function parseOptions(argv: readonly string[]): Options {
         .argParser(sourcePaths)
         .conflicts(['trace', 'scenario', 'script', 'shrink']),
     )
+    .addOption(
+      new Option('--mutant <words>', 'plant the first known bug whose name has these words')
+        .argParser(mutantNamed)
+        .conflicts(['trace', 'scenario', 'script', 'shrink', 'branches']),
+    )
     .allowExcessArguments(false)
     .showHelpAfterError('(npm run simulate -- --help tells what there is)')
     .addHelpText('after', help)
@@ -297,6 +314,7 @@ export function parseOptions(argv: readonly string[]): Options {
     out?: string
     keepGoing: boolean
     branches?: string[]
+    mutant?: Mutant
   }>()
   const chosen = (['seed', 'seeds', 'script', 'scenario', 'shrink'] as const).filter(
     (name) => options[name] !== undefined,
@@ -331,6 +349,7 @@ export function parseOptions(argv: readonly string[]): Options {
   if (options.tcp) given.push('--tcp')
   if (options.direct) given.push('--direct')
   if (options.migration) given.push('--migration')
+  if (options.mutant) given.push(`--mutant "${options.mutant.name}"`)
   return {
     seeds: options.seed === undefined ? options.seeds : { first: options.seed, last: options.seed },
     minutes: options.minutes,
@@ -356,6 +375,7 @@ export function parseOptions(argv: readonly string[]): Options {
     out: options.out,
     keepGoing: options.keepGoing,
     branches: options.branches,
+    mutant: options.mutant,
     given,
   }
 }

@@ -1,4 +1,5 @@
 /** Plays several histories at the same time, each in a thread. */
+import type { Mutant } from '../mutants/mutant.ts'
 import type { Script } from '../world/script.ts'
 import type { BranchCounter } from './branches.ts'
 import type { Outcome } from './outcome.ts'
@@ -11,7 +12,7 @@ export type Pool = {
   end(): void
 }
 
-export function createPool(size: number, counter?: BranchCounter): Pool {
+export function createPool(size: number, counter?: BranchCounter, mutant?: Mutant): Pool {
   let threads: Thread[] = []
   let finish: () => void = () => {}
   let isOver = false
@@ -27,11 +28,11 @@ export function createPool(size: number, counter?: BranchCounter): Pool {
     async run(scripts, each) {
       async function feed(thread: Thread): Promise<void> {
         for (let next = scripts.next(); next.done !== true; next = scripts.next()) {
-          const outcome = await thread.run('script', next.value)
+          const outcome = await thread.run('script', next.value, mutant)
           if (isOver || !each(outcome)) return end()
         }
       }
-      const program = await buildProgram([], counter)
+      const program = await buildProgram(mutant && [mutant], counter)
       if (isOver) return
       threads = Array.from({ length: size }, () => createThread(program))
       const ended = new Promise<void>((resolve) => {
