@@ -14,5 +14,8 @@ export function must(
   words: string,
   details?: () => object,
 ): asserts holds {
-  if (!holds) throw new Violation(rule, words, details?.())
+  if (!holds && isChecked(rule)) throw new Violation(rule, words, details?.())
 }
+
+/** A mutant replaces this function to show that one rule finds a bug without the others. */
+const isChecked = (_rule: string): boolean => true

@@ -23,13 +23,14 @@ import { quotaMutants } from './quotas.ts'
 import { replicaMutants } from './replicas.ts'
 import { schemaMutants } from './schemas.ts'
 import { shareMutants } from './share-groups.ts'
+import { singleRuleMutants } from './single-rules.ts'
 import { streamsMutants } from './streams.ts'
 import { tcpMutants } from './tcp.ts'
 import { transactionMutants } from './transactions.ts'
 import { unusedMutants } from './unused.ts'
 import { voterMutants } from './voters.ts'
 
-export const mutants: readonly Mutant[] = [
+const bugs: readonly Mutant[] = [
   ...quorumMutants,
   ...voterMutants,
   ...replicaMutants,
@@ -58,3 +59,5 @@ export const mutants: readonly Mutant[] = [
   ...schemaMutants,
   ...migrationMutants,
 ]
+
+export const mutants: readonly Mutant[] = [...bugs, ...singleRuleMutants(bugs)]

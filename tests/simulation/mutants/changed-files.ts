@@ -28,13 +28,13 @@ const withChangedFiles = {
 export const changedFileMutants: Mutant[] = [
   {
     name: 'a start does not compare its logs with those of its clean stop',
-    rules: ['scenario', 'P2'],
+    rules: ['S21', 'P2'],
     patches: comparesNothing,
     run: { scenario: 'folders-removed-after-a-clean-stop' },
   },
   {
     name: 'an empty replica stands for an unclean election',
-    rules: ['P10', 'scenario'],
+    rules: ['P10'],
     patches: instead(
       'actors/replica/recovery/copying-replicas.ts',
       'uncleanCandidates',
@@ -44,13 +44,13 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'the last replica copies no missing records',
-    rules: ['P2', 'scenario'],
+    rules: ['P2'],
     patches: instead(offering, 'continues', '() => false'),
     run: lastReplica,
   },
   {
     name: 'the last replica takes a broker for stopped after two lost answers',
-    rules: ['P2', 'P10', 'scenario'],
+    rules: ['P2', 'P10'],
     patches: instead(copying, 'seemsToRun', '() => false'),
     run: { scenario: 'copying-over-a-bad-link' },
   },
@@ -66,7 +66,7 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'a second start forgets that logs are missing',
-    rules: ['P2', 'P10', 'scenario'],
+    rules: ['P2', 'P10'],
     patches: instead(
       'runtime/storage/files/clean-marker.ts',
       'takeCleanMarker',
@@ -92,7 +92,7 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'the last replica keeps records that a later leader has replaced',
-    rules: ['P2', 'P10', 'scenario'],
+    rules: ['P27', 'P2', 'P10'],
     patches: instead(offering, 'replaces', '() => false'),
     run: { scenario: 'old-copy-ends-in-truncated-records' },
   },
@@ -108,19 +108,19 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'a log with a hole makes way for any other log',
-    rules: ['P2', 'P3', 'P10', 'scenario'],
+    rules: ['S22', 'P2', 'P3', 'P10'],
     patches: instead(copying, 'withCommitted', 'async (_, __, ___, offers) => offers'),
     run: { scenario: 'hole-meets-a-later-uncommitted-epoch' },
   },
   {
     name: 'a log that is copied in part passes for whole',
-    rules: ['P10', 'scenario'],
+    rules: ['P10'],
     patches: instead('runtime/storage/store/holes.ts', 'expectEnd', 'async () => {}'),
     run: { scenario: 'hole-is-copied-in-part' },
   },
   {
     name: 'the last leader keeps a hole, although another replica is stopped',
-    rules: ['scenario', 'P2'],
+    rules: ['P2'],
     patches: instead(
       copying,
       'createPeers',
@@ -130,7 +130,7 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'a missing segment passes for the work of a power cut for a whole minute',
-    rules: ['scenario', 'P3'],
+    rules: ['P3'],
     patches: instead(
       'runtime/storage/store/close-logs.ts',
       'checkpointRolledSegments',
@@ -158,7 +158,7 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'a leader takes the gap before its first batch for part of the epoch before',
-    rules: ['P4', 'scenario'],
+    rules: ['P4'],
     patches: instead(
       'actors/replica/reading/read.ts',
       'cannotCompare',
@@ -168,7 +168,7 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'a log forgets the epoch of its last deleted record',
-    rules: ['P10', 'scenario'],
+    rules: ['P10'],
     patches: instead(
       'runtime/storage/log/leader-epochs.ts',
       'truncateEpochsFromStart',
@@ -194,13 +194,13 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'a broker resumes with other high watermarks',
-    rules: ['scenario', 'P5'],
+    rules: ['S21', 'P5'],
     patches: trustsHighWatermarks,
     run: { scenario: 'leader-resumes-without-its-high-watermarks' },
   },
   {
     name: 'a source trusts where its epochs begin after a compaction',
-    rules: ['scenario', 'P10'],
+    rules: ['P10'],
     patches: instead(
       offering,
       'continues',
@@ -210,7 +210,7 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'the last replica gives way to uncommitted records of a later epoch',
-    rules: ['P2', 'P3', 'scenario'],
+    rules: ['P27', 'P2', 'P3'],
     patches: instead(
       offering,
       'replaces',
@@ -244,13 +244,13 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'a start misses no segment in the middle of a log',
-    rules: ['P1', 'P10', 'P15', 'scenario'],
+    rules: ['S22', 'P1', 'P10', 'P15'],
     patches: instead('runtime/storage/store/holes.ts', 'hasHole', 'async () => false'),
     run: { scenario: 'segment-in-the-middle-deleted' },
   },
   {
     name: 'a start takes a removed oldest segment for the work of retention',
-    rules: ['P6', 'scenario'],
+    rules: ['P6'],
     patches: instead('runtime/storage/store/lost-starts.ts', 'formerStartOf', '() => undefined'),
     run: { scenario: 'oldest-segment-is-copied-back' },
   },

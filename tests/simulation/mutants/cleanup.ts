@@ -30,7 +30,7 @@ const blindToLaterMarkers = instead(
 export const cleanupMutants: Mutant[] = [
   {
     name: 'DeleteRecords counts on a log start that retention has not stored',
-    rules: ['scenario', 'P23'],
+    rules: ['P23'],
     patches: instead('runtime/storage/store/log.ts', 'storedStartOf', '(form) => form.startOffset'),
     run: { scenario: 'deletion-meets-retention' },
   },
@@ -88,25 +88,25 @@ export const cleanupMutants: Mutant[] = [
   },
   {
     name: "an old copy of a log keeps the cleaner's offset",
-    rules: ['L8', 'scenario'],
+    rules: ['L8'],
     patches: instead('runtime/storage/store/load-logs.ts', 'distrustCleanerOffset', '() => {}'),
     run: { scenario: 'old-copy-was-not-compacted' },
   },
   {
     name: "an old copy that lacks no record keeps the cleaner's offset after a crash",
-    rules: ['L8', 'scenario'],
+    rules: ['L8'],
     patches: instead('runtime/storage/store/load-logs.ts', 'missesCleaning', '() => false'),
     run: { scenario: 'old-copy-reaches-the-recovery-point' },
   },
   {
     name: 'the cleaner of a follower trusts its checkpointed high watermark',
-    rules: ['S9', 'scenario'],
+    rules: ['S9'],
     patches: instead('actors/replica/upkeep/cleaning.ts', 'awaitsLeader', '() => false'),
     run: { scenario: 'old-copy-is-cleaned-too-early' },
   },
   {
     name: 'the cleaner tries only the dirtiest log, which it cannot clean',
-    rules: ['L8', 'scenario'],
+    rules: ['L8'],
     patches: [
       ...blindToLaterMarkers,
       ...instead(
@@ -119,13 +119,13 @@ export const cleanupMutants: Mutant[] = [
   },
   {
     name: 'the log start of deleted records is only in memory',
-    rules: ['P23', 'scenario'],
+    rules: ['P23'],
     patches: instead('runtime/storage/store/log.ts', 'storeStartOffset', '() => {}'),
     run: { scenario: 'deleted-records-stay-gone' },
   },
   {
     name: 'the first cleaning removes tombstones',
-    rules: ['S15', 'scenario'],
+    rules: ['S15'],
     patches: instead(
       'runtime/storage/cleaner/cleaner.ts',
       'deleteHorizonFrom',

@@ -7,7 +7,7 @@ const resuming = { scenario: 'whole-cluster-resumes' }
 export const controllerMutants: Mutant[] = [
   {
     name: 'a resumed broker has no session before its first heartbeat',
-    rules: ['scenario', 'N6', 'N7'],
+    rules: ['N6', 'N7'],
     patches: instead(
       'actors/controller/registrations.ts',
       'track',
@@ -17,7 +17,7 @@ export const controllerMutants: Mutant[] = [
   },
   {
     name: 'a broker resumes its leaderships after a crash',
-    rules: ['P1', 'P2', 'scenario'],
+    rules: ['S21', 'P1', 'P2'],
     patches: instead('actors/controller/brokers.ts', 'hasStoppedCleanly', '() => true'),
     run: resuming,
   },

@@ -6,7 +6,7 @@ const oftenIndexed = { ...settled, config: { 'log.index.interval.bytes': '200' }
 export const diskMutants: Mutant[] = [
   {
     name: 'a broker does not report its failed directory',
-    rules: ['S8', 'scenario'],
+    rules: ['S8'],
     patches: instead('actors/broker/directory-reports.ts', 'failedDirectories', '() => []'),
     run: { scenario: 'one-directory-of-three-fails' },
   },
@@ -18,7 +18,7 @@ export const diskMutants: Mutant[] = [
   },
   {
     name: 'a node does not start if one directory cannot be read',
-    rules: ['S8', 'scenario', 'error'],
+    rules: ['S8'],
     patches: instead(
       'runtime/storage/format/check-formatted.ts',
       'readUnlessFailed',
@@ -28,7 +28,7 @@ export const diskMutants: Mutant[] = [
   },
   {
     name: 'an old copy replaces the last in-sync replica when its directory is offline',
-    rules: ['P2', 'scenario'],
+    rules: ['P2'],
     patches: instead(
       'actors/replica/directories/placement.ts',
       'waitsForDirectory',
@@ -70,7 +70,7 @@ export const diskMutants: Mutant[] = [
   },
   {
     name: 'a closed log is opened with batches from before a truncation',
-    rules: ['S1', 'error'],
+    rules: ['S1'],
     patches: instead(
       'runtime/storage/segment/read-batches.ts',
       'areSound',
@@ -109,19 +109,19 @@ export const diskMutants: Mutant[] = [
   },
   {
     name: 'a metadata snapshot is loaded without a check',
-    rules: ['R16', 'M1', 'M2', 'scenario', 'error'],
+    rules: ['R16', 'M1', 'M2'],
     patches: instead('runtime/storage/quorum/snapshots.ts', 'isSnapshotSound', '() => true'),
     run: { scenario: 'damaged-metadata-snapshot' },
   },
   {
     name: 'messages of formats 0 and 1 count as damage',
-    rules: ['scenario'],
+    rules: ['S17'],
     patches: instead('transport/records/batch.ts', 'checkBatch', 'checkBytes'),
     run: { scenario: 'log-of-old-formats' },
   },
   {
     name: 'a wrapper begins at the offset in its header',
-    rules: ['scenario', 'P15', 'L2'],
+    rules: ['P15', 'L2'],
     patches: instead('transport/records/batch.ts', 'baseOffset', 'storedOffset'),
     run: { scenario: 'log-of-old-formats' },
   },
@@ -140,5 +140,15 @@ export const diskMutants: Mutant[] = [
       '(blob, bytes, at) => (at > 0 && at + bytes.length <= blob.size) || original(blob, bytes, at)',
     ),
     run: { scenario: 'replicas-share-their-bytes' },
+  },
+  {
+    name: 'a failed sync is repeated, and counts if it succeeds then',
+    rules: ['S6'],
+    patches: instead(
+      'runtime/system/disk/guarded-disk.ts',
+      'guardedLater',
+      '(act) => original((...all) => act(...all).catch(() => act(...all)))',
+    ),
+    run: { scenario: 'one-write-error' },
   },
 ]

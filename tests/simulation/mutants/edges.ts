@@ -4,7 +4,7 @@ import { instead, type Mutant, restless, settled } from './mutant.ts'
 export const edgeMutants: Mutant[] = [
   {
     name: 'a malformed request is ignored',
-    rules: ['W2', 'scenario'],
+    rules: ['W2'],
     patches: instead(
       'actors/connection/queue.ts',
       'close',
@@ -16,19 +16,19 @@ export const edgeMutants: Mutant[] = [
   },
   {
     name: 'a request may have any number of entries',
-    rules: ['scenario'],
+    rules: ['W9'],
     patches: instead('actors/requests/budget.ts', 'checkEntries', '() => {}'),
     run: { scenario: 'costly-requests' },
   },
   {
     name: 'a costly request is done in one piece',
-    rules: ['scenario'],
+    rules: ['W9'],
     patches: instead('actors/requests/budget.ts', 'isSliceOver', '() => false'),
     run: { scenario: 'costly-requests' },
   },
   {
     name: 'an unexpected error ends the connection',
-    rules: ['X4', 'scenario'],
+    rules: ['X4'],
     patches: instead(
       'actors/requests/handler.ts',
       'asRefusal',
@@ -41,7 +41,7 @@ export const edgeMutants: Mutant[] = [
   },
   {
     name: 'an error inside a chart is ignored',
-    rules: ['X4', 'scenario'],
+    rules: ['X4'],
     patches: instead(
       'actors/coordinators/group/classic/host.ts',
       'hostGroups',
@@ -83,13 +83,13 @@ export const edgeMutants: Mutant[] = [
   },
   {
     name: 'an unexpected answer is not counted',
-    rules: ['N2', 'scenario'],
+    rules: ['N2'],
     patches: instead('transport/links/nats/lane.ts', 'isExpected', '() => true'),
     run: { scenario: 'answers-come-twice' },
   },
   {
     name: 'a large message is not split',
-    rules: ['N4', 'scenario'],
+    rules: ['N4'],
     patches: instead(
       'transport/links/nats/sending.ts',
       'bytesOfPart',
@@ -99,7 +99,7 @@ export const edgeMutants: Mutant[] = [
   },
   {
     name: 'the cleaner reads above the high watermark',
-    rules: ['S9', 'P6', 'scenario', 'P4', 'P15'],
+    rules: ['S9', 'P6', 'P4', 'P15'],
     patches: instead(
       'runtime/storage/cleaner/cleanable.ts',
       'cleanRange',
@@ -110,13 +110,13 @@ export const edgeMutants: Mutant[] = [
   },
   {
     name: 'a restarted leader keeps the state of producers after a truncation',
-    rules: ['I4', 'I1', 'I2', 'scenario'],
+    rules: ['I4', 'I1', 'I2'],
     patches: instead('runtime/storage/log/truncate.ts', 'restoreProducers', '() => {}'),
     run: { scenario: 'sequence-after-truncation' },
   },
   {
     name: 'a fetch answer has no size limit',
-    rules: ['N5', 'L2', 'scenario'],
+    rules: ['N5'],
     patches: instead(
       'actors/replica/reading/read-partition.ts',
       'readPartition',
@@ -131,7 +131,7 @@ export const edgeMutants: Mutant[] = [
   },
   {
     name: 'a buffer is reused while its bytes are sent',
-    rules: ['S12', 'S1', 'error'],
+    rules: ['S12', 'S1'],
     patches: instead(
       'actors/connection/queue.ts',
       'send',
@@ -144,7 +144,7 @@ export const edgeMutants: Mutant[] = [
   },
   {
     name: 'every fiftieth request leaves a repeating timer',
-    rules: ['L7', 'scenario'],
+    rules: ['L7'],
     patches: instead(
       'transport/links/open-requests.ts',
       'take',
@@ -178,7 +178,7 @@ export const edgeMutants: Mutant[] = [
   },
   {
     name: 'a second process is registered while the first one lives',
-    rules: ['N6', 'scenario'],
+    rules: ['N6'],
     patches: instead('actors/controller/brokers.ts', 'isTaken', '() => false'),
     run: { scenario: 'second-process-of-one-id' },
   },
@@ -211,13 +211,13 @@ export const edgeMutants: Mutant[] = [
   },
   {
     name: 'a broker counts as dead if one NATS server does not know it',
-    rules: ['scenario'],
+    rules: ['N7'],
     patches: instead('transport/links/nats/route-watch.ts', 'isElsewhere', 'async () => false'),
     run: { scenario: 'route-split' },
   },
   {
     name: 'a broker counts as dead if it is silent at another NATS server',
-    rules: ['N7', 'scenario'],
+    rules: ['N7'],
     patches: instead(
       'transport/links/nats/probe-connections.ts',
       'verdictOf',
@@ -227,7 +227,7 @@ export const edgeMutants: Mutant[] = [
   },
   {
     name: 'a node stays connected to an isolated NATS server',
-    rules: ['scenario'],
+    rules: ['N7'],
     patches: instead('transport/links/nats/route-watch.ts', 'moveTo', '() => {}'),
     run: { scenario: 'route-split' },
   },
@@ -239,7 +239,7 @@ export const edgeMutants: Mutant[] = [
   },
   {
     name: 'a node starts with the folder of another node',
-    rules: ['S11', 'scenario'],
+    rules: ['S11'],
     patches: instead('runtime/storage/files/meta-properties.ts', 'checkOwner', '() => {}'),
     run: { scenario: 'folder-of-another-node' },
   },

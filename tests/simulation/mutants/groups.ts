@@ -17,7 +17,7 @@ export const groupMutants: Mutant[] = [
   },
   {
     name: 'an offset commit is acknowledged before it is replicated',
-    rules: ['G5', 'scenario'],
+    rules: ['G5'],
     patches: instead(
       'actors/coordinators/base/log.ts',
       'awaitCommit',
@@ -31,7 +31,7 @@ export const groupMutants: Mutant[] = [
   },
   {
     name: 'an offset commit of another generation is accepted',
-    rules: ['G3', 'scenario'],
+    rules: ['G3'],
     patches: instead(
       'actors/coordinators/group/classic/offset-rules.ts',
       'checkCommit',
@@ -44,13 +44,13 @@ export const groupMutants: Mutant[] = [
   },
   {
     name: 'a coordinator answers while it loads',
-    rules: ['scenario', 'G4'],
+    rules: ['G4'],
     patches: instead('actors/coordinators/base/topic.ts', 'refuseWhileLoading', '() => {}'),
     run: { scenario: 'offsets-while-loading' },
   },
   {
     name: 'a deleted group leaves no tombstone',
-    rules: ['scenario'],
+    rules: ['G6'],
     patches: instead(
       'actors/coordinators/group/remove-offsets.ts',
       'tombstones',
@@ -85,7 +85,7 @@ export const groupMutants: Mutant[] = [
   },
   {
     name: 'offsets expire while the group has members',
-    rules: ['G6', 'scenario'],
+    rules: ['G6'],
     patches: instead(
       'actors/coordinators/group/remove-offsets.ts',
       'ageOf',
@@ -98,7 +98,7 @@ export const groupMutants: Mutant[] = [
   },
   {
     name: 'offsets expire as soon as a group is empty',
-    rules: ['G6', 'scenario'],
+    rules: ['G6'],
     patches: instead(
       'actors/coordinators/group/remove-offsets.ts',
       'ageOf',
@@ -111,13 +111,13 @@ export const groupMutants: Mutant[] = [
   },
   {
     name: 'a committed offset belongs to the name of a topic, not to its id',
-    rules: ['G8', 'scenario'],
+    rules: ['G8'],
     patches: instead('actors/coordinators/group/common/offsets.ts', 'isOfTopic', '() => true'),
     run: { scenario: 'offsets-of-a-deleted-topic' },
   },
   {
     name: 'a rebalance waits forever for a member that never sends SyncGroup',
-    rules: ['G7', 'scenario', 'L5'],
+    rules: ['G7', 'L5'],
     patches: instead('machines/group.ts', 'isSomebodyUnsynced', '() => false'),
     run: { scenario: 'member-never-syncs' },
   },

@@ -13,7 +13,7 @@ export const logMoveMutants: Mutant[] = [
   },
   {
     name: 'a move deletes the set-aside files of its log',
-    rules: ['scenario'],
+    rules: ['S19'],
     patches: instead('runtime/storage/log/set-aside.ts', 'rescueSetAside', '() => {}'),
     run: { scenario: 'move-keeps-set-aside-files' },
   },
@@ -45,7 +45,7 @@ export const logMoveMutants: Mutant[] = [
   },
   {
     name: 'a future log from before a compaction is continued',
-    rules: ['S19', 'scenario'],
+    rules: ['S19'],
     patches: instead(
       'runtime/storage/store/future-log.ts',
       'compare',
@@ -61,13 +61,13 @@ export const logMoveMutants: Mutant[] = [
   },
   {
     name: 'a future log takes over from a log in an offline directory',
-    rules: ['P2', 'P1', 'scenario'],
+    rules: ['P2', 'P1'],
     patches: instead('runtime/storage/store/settle-futures.ts', 'mayBeBehind', '() => false'),
     run: { scenario: 'copy-is-behind-an-offline-log' },
   },
   {
     name: 'a moving replica begins empty if its old directory fails during the start',
-    rules: ['P2', 'P10', 'R11', 'scenario'],
+    rules: ['P2', 'P10', 'R11'],
     patches: instead(
       'actors/replica/directories/placement.ts',
       'directoryOf',

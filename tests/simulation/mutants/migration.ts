@@ -126,4 +126,10 @@ export const migrationMutants: Mutant[] = [
     patches: instead('actors/migration/readiness.ts', 'tryCopy', 'async () => new Set()'),
     run: { scenario: 'migration-unreadable-znode' },
   },
+  {
+    name: 'the migration is never finalized',
+    rules: ['Z6'],
+    patches: instead('actors/controller/zk-migration.ts', 'finalizeIfAgreed', '() => {}'),
+    run: { scenario: 'migration-is-finalized' },
+  },
 ]

@@ -6,10 +6,13 @@
 import type { FaultMix } from '../draw/draw.ts'
 import type { SimulationOptions } from '../simulate.ts'
 
+/** An id of invariants.md, or `scenario` for an expectation that only the mutant's scenario has. */
+export type Rule = `${string}${number}` | 'scenario'
+
 export type Mutant = {
   name: string
   /** The rules that may catch it. The first one is the rule that the mutant breaks on purpose. */
-  rules: readonly [string, ...string[]]
+  rules: readonly [Rule, ...Rule[]]
   patches: readonly Change[]
   /**
    * How to provoke the bug: with seeds, each played once or twice, with a named scenario, or with a

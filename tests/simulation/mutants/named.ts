@@ -50,7 +50,7 @@ export const namedMutants: Mutant[] = [
   },
   {
     name: 'the log of a deleted topic is used for the new topic with its name',
-    rules: ['P17', 'P4', 'scenario'],
+    rules: ['P17', 'P4'],
     patches: keepsLogOfSameName,
     run: { scenario: 'topic-recreated-while-offline' },
   },
@@ -68,7 +68,7 @@ export const namedMutants: Mutant[] = [
   },
   {
     name: 'a start trusts the summary of a log that was written since',
-    rules: ['scenario'],
+    rules: ['S18'],
     patches: instead('runtime/storage/log/summary.ts', 'fitsFiles', '() => true'),
     run: { scenario: 'idle-log-is-closed' },
   },
@@ -133,13 +133,13 @@ export const namedMutants: Mutant[] = [
   },
   {
     name: 'a new leader returns the latest offset too early',
-    rules: ['P5', 'scenario'],
+    rules: ['P5'],
     patches: instead('actors/apis/02-list-offsets.ts', 'checkAvailable', '() => {}'),
     run: { scenario: 'latest-offset-goes-back' },
   },
   {
     name: 'the last member of an ISR leads after it lost its disk',
-    rules: ['P2', 'P1', 'scenario'],
+    rules: ['P2', 'P1'],
     patches: instead(
       'actors/replica/directories/placement.ts',
       'waitsForDirectory',
@@ -149,7 +149,7 @@ export const namedMutants: Mutant[] = [
   },
   {
     name: 'a damaged voter grants its vote',
-    rules: ['R7', 'R10', 'scenario'],
+    rules: ['R7', 'R10'],
     patches: instead(
       'actors/apis/52-vote.ts',
       'hasAllRecords',
@@ -165,7 +165,7 @@ export const namedMutants: Mutant[] = [
   },
   {
     name: 'a voter with a new disk counts as the same voter',
-    rules: ['R12', 'R7', 'scenario'],
+    rules: ['R12', 'R7'],
     patches: [
       ...instead('machines/quorum/votes.ts', 'isSame', '(a, b) => a.id === b.id'),
       ...instead('machines/quorum/votes.ts', 'keyOf', '({ id }) => String(id)'),
@@ -174,7 +174,7 @@ export const namedMutants: Mutant[] = [
   },
   {
     name: 'bootstrap records are written at each activation',
-    rules: ['M9', 'scenario'],
+    rules: ['M9'],
     patches: instead(
       'actors/controller/bootstrap.ts',
       'activationRecords',

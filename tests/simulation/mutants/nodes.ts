@@ -95,7 +95,7 @@ export const nodeMutants: Mutant[] = [
   },
   {
     name: 'a node keeps running after a record that it cannot apply',
-    rules: ['M3', 'scenario'],
+    rules: ['M3'],
     patches: instead(
       'actors/metadata/loader.ts',
       'failForGood',
@@ -107,19 +107,20 @@ export const nodeMutants: Mutant[] = [
   },
   {
     name: 'a node skips a record that it cannot apply',
-    rules: ['M3', 'M1', 'M2', 'scenario'],
+    rules: ['M3', 'M1', 'M2'],
     patches: instead('actors/metadata/loader.ts', 'failForGood', '() => {}'),
     run: { scenario: 'snapshot-after-apply-error' },
   },
   {
     name: 'a sync counts for records that replaced truncated ones',
-    rules: ['S14', 'X2', 'S4', 'scenario'],
+    rules: ['S14', 'S4'],
     patches: [
       ...instead(
         'runtime/storage/log/flush.ts',
         'durableEnd',
         '(log, endAtBegin) => Math.min(endAtBegin, log.endOffset)',
       ),
+      // The result of the sync counts although its token is outdated (X2).
       ...instead('actors/quorum/metadata-log.ts', 'wasTruncatedSince', '() => false'),
       // Without this patch, the follower would wait for the sync of its truncation, too.
       ...instead('runtime/storage/log/sync-truncation.ts', 'beginTruncation', '() => {}'),
@@ -144,8 +145,7 @@ export const nodeMutants: Mutant[] = [
   },
   {
     name: 'an existing topic is created again',
-    // A broker may fail first, because its log is created again while it uses it.
-    rules: ['M9', 'error'],
+    rules: ['M9'],
     patches: [
       // Without this patch, copies of one request would be processed only once.
       ...instead(
@@ -156,7 +156,7 @@ export const nodeMutants: Mutant[] = [
       ...instead('actors/controller/topics.ts', 'checkNewName', '() => {}'),
       ...instead('actors/metadata/apply.ts', 'checkIsNew', '() => {}'),
     ],
-    run: { ...quiet, mix: { ...calm, repeatRate: 0.6 }, workload: ['admin'] },
+    run: { scenario: 'late-copy-of-a-topic-creation' },
   },
   {
     name: 'a new controller starts no sessions for brokers',
@@ -172,13 +172,13 @@ export const nodeMutants: Mutant[] = [
   },
   {
     name: 'a dead incarnation fences its successor',
-    rules: ['N7', 'scenario'],
+    rules: ['N7'],
     patches: instead('actors/controller/registrations.ts', 'isRegistered', '() => true'),
     run: { scenario: 'verdict-outlives-its-incarnation' },
   },
   {
     name: 'a probe counts although its own link has just reconnected',
-    rules: ['N7', 'scenario'],
+    rules: ['N7'],
     patches: instead('actors/probe/probe.ts', 'invalidateProbes', '() => {}'),
     run: { scenario: 'peer-reconnects-late' },
   },

@@ -145,7 +145,7 @@ export const outcomeMutants: Mutant[] = [
   },
   {
     name: 'damage below the recovery point is truncated like an interrupted write',
-    rules: ['S2', 'scenario', 'R7', 'R10'],
+    rules: ['S2'],
     patches: instead('runtime/storage/store/load-log.ts', 'damageOf', '() => undefined'),
     run: { scenario: 'minority-bit-flips' },
   },

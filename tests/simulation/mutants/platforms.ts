@@ -14,7 +14,7 @@ export const platformMutants: Mutant[] = [
   },
   {
     name: 'a start does not know the folders that have another name',
-    rules: ['S23', 'error', 'scenario'],
+    rules: ['S23'],
     patches: instead(names, 'kafkaNameOf', '(name) => name'),
     run: onMac,
   },
@@ -32,7 +32,7 @@ export const platformMutants: Mutant[] = [
   },
   {
     name: 'a call that meets a virus scanner is not repeated',
-    rules: ['error', 'scenario'],
+    rules: ['S24'],
     patches: instead('runtime/system/disk/patient-disk.ts', 'isHeld', '() => false'),
     run: onWindows,
   },

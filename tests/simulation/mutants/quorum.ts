@@ -28,7 +28,7 @@ export const quorumMutants: Mutant[] = [
   },
   {
     name: 'a voter votes twice in one epoch',
-    rules: ['R2', 'scenario'],
+    rules: ['R2'],
     patches: instead(
       'machines/quorum/rules.ts',
       'mayVote',
@@ -156,7 +156,7 @@ export const quorumMutants: Mutant[] = [
   },
   {
     name: 'a quorum follower appends records after a diverging log',
-    rules: ['R5', 'R11', 'R10', 'P15', 'R9', 'L1'],
+    rules: ['R11', 'R5', 'R10', 'P15', 'R9', 'L1'],
     patches: instead(
       'actors/quorum/positions.ts',
       'isOnLog',
@@ -182,7 +182,7 @@ export const quorumMutants: Mutant[] = [
   },
   {
     name: 'a leader truncates its own log',
-    rules: ['R6', 'R5'],
+    rules: ['R5', 'R6'],
     patches: instead(
       'actors/quorum/leadership.ts',
       'append',
@@ -217,5 +217,38 @@ export const quorumMutants: Mutant[] = [
     rules: ['R18', 'R13'],
     patches: instead('machines/quorum/rules.ts', 'isVoter', '() => true'),
     run: { ...elections, brokers: 3, controllers: 3 },
+  },
+  {
+    name: 'no number of votes is a majority',
+    rules: ['L1'],
+    patches: instead('machines/quorum/votes.ts', 'majorityOf', '() => Infinity'),
+    run: { scenario: 'batch-too-large' },
+  },
+  {
+    name: 'a new epoch is stored with the leader of the epoch before',
+    rules: ['R4'],
+    patches: [
+      ...instead(
+        'actors/quorum/persisted-state.ts',
+        'persist',
+        '(state) => original(state.leaderId < 0 && persisted ? { ...state, leaderId: persisted.leaderId } : state)',
+      ),
+      ...instead('actors/quorum/persisted-state.ts', 'checkConsistent', '() => {}'),
+    ],
+    run: { scenario: 'leader-cut-from-voters' },
+  },
+  {
+    name: 'a leader takes back a batch that is not committed at once',
+    rules: ['R6'],
+    patches: instead(
+      'actors/quorum/leadership.ts',
+      'append',
+      `(batch) => {
+          const before = { epoch, endOffset: log.endOffset() }
+          if (committed !== undefined) clock.setTimeout(() => log.truncateToDivergence(before, committed), 0)
+          return original(batch)
+        }`,
+    ),
+    run: slowDisks,
   },
 ]

@@ -60,4 +60,10 @@ export const quotaMutants: Mutant[] = [
     ),
     run: { scenario: 'throttled-reassignment' },
   },
+  {
+    name: 'a refused topic gets half of its throttle time',
+    rules: ['Q3'],
+    patches: instead('actors/quota/rate.ts', 'asThrottleMs', '(ms) => original(ms / 2)'),
+    run: { scenario: 'topics-above-the-quota' },
+  },
 ]

@@ -33,7 +33,7 @@ export const replicaMutants: Mutant[] = [
   },
   {
     name: 'the high watermark ignores a replica that was proposed for the ISR',
-    rules: ['P8', 'P1', 'P10', 'scenario'],
+    rules: ['P8', 'P1', 'P10'],
     patches: [
       ...instead('machines/replica.ts', 'maximalIsr', '({ isr }) => isr'),
       ...instead('actors/replica/leader/advance.ts', 'isAboutToJoin', '() => false'),
@@ -52,13 +52,13 @@ export const replicaMutants: Mutant[] = [
   },
   {
     name: 'the high watermark rises although the ISR is below min.insync.replicas',
-    rules: ['P8', 'P16', 'scenario'],
+    rules: ['P8', 'P16'],
     patches: instead('actors/replica/state/partition.ts', 'hasMinIsr', '() => true'),
     run: { scenario: 'alone-in-the-isr' },
   },
   {
     name: 'the high watermark ignores a replica that has caught up',
-    rules: ['P8', 'scenario'],
+    rules: ['P8'],
     patches: instead('actors/replica/leader/advance.ts', 'isAboutToJoin', '() => false'),
     run: { scenario: 'two-join-at-once' },
   },
@@ -226,7 +226,7 @@ export const replicaMutants: Mutant[] = [
   },
   {
     name: 'only four batches of a producer are remembered',
-    rules: ['I1', 'I4', 'scenario'],
+    rules: ['I1', 'I4'],
     patches: instead(
       'runtime/storage/producers/state.ts',
       'remember',
@@ -249,7 +249,7 @@ export const replicaMutants: Mutant[] = [
   },
   {
     name: 'a batch after a gap in the sequences is stored',
-    rules: ['I2', 'scenario'],
+    rules: ['I2'],
     patches: instead(
       'runtime/storage/producers/state.ts',
       'isNextSequence',
@@ -265,7 +265,7 @@ export const replicaMutants: Mutant[] = [
   },
   {
     name: 'a batch above message.max.bytes is stored',
-    rules: ['M10', 'scenario'],
+    rules: ['M10'],
     patches: instead('runtime/storage/validation/validation.ts', 'checkSize', '() => {}'),
     run: { scenario: 'batch-too-large' },
   },

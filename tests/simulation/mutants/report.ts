@@ -8,7 +8,7 @@ import { buildProgram, createThread } from '../runner/thread.ts'
 import { mutants } from './catalogue.ts'
 import type { Mutant } from './mutant.ts'
 import { recordedSeeds, recordSeed } from './recorded-seeds.ts'
-import { runMutant, seedsFor, USUAL_SEEDS, type Verdict } from './run-mutant.ts'
+import { createControl, runMutant, seedsFor, USUAL_SEEDS, type Verdict } from './run-mutant.ts'
 
 type Options = { baseline: boolean; record: boolean; jobs: number; seeds: number; from?: number }
 
@@ -38,7 +38,7 @@ if (options.record && options.baseline) command.error('error: give one of --reco
 const wanted = mutants.filter(
   ({ name }) => words.length === 0 || words.some((some) => name.includes(some)),
 )
-const program = await buildProgram(wanted)
+const programs = { planted: await buildProgram(wanted), unchanged: await buildProgram() }
 const recorded = options.from === undefined ? recordedSeeds() : {}
 const range = { from: options.from ?? USUAL_SEEDS.from, count: options.seeds }
 const queue = [...wanted]
@@ -51,12 +51,18 @@ function resultOf({ isCaught, rule }: Verdict): string {
 }
 
 async function work(): Promise<void> {
-  const thread = createThread(program)
+  const [thread, unchanged] = [createThread(programs.planted), createThread(programs.unchanged)]
+  const control = createControl(() => unchanged)
+  async function judge(mutant: Mutant): Promise<Verdict> {
+    const seeds = seedsFor(recorded[mutant.name], range)
+    const verdict = await runMutant(thread, mutant, seeds, !options.baseline)
+    if (verdict.isCaught && !options.baseline) await control(mutant, verdict)
+    return verdict
+  }
   for (let mutant = queue.shift(); mutant !== undefined; mutant = queue.shift()) {
     const { name, rules } = mutant
     const startedAt = performance.now()
-    const seeds = seedsFor(recorded[name], range)
-    const verdict = await runMutant(thread, mutant, seeds, !options.baseline).catch(
+    const verdict = await judge(mutant).catch(
       (why): Verdict => ({ isCaught: false, rule: 'error', message: String(why), histories: 0 }),
     )
     const { isCaught, rule = '-', message = '', seed, histories } = verdict
@@ -68,6 +74,7 @@ async function work(): Promise<void> {
     console.error(`${resultOf(verdict)}: ${name}: ${details}`)
   }
   thread.end()
+  unchanged.end()
 }
 await Promise.all(Array.from({ length: options.jobs }, work))
 

@@ -1,4 +1,4 @@
-/** Plays the histories of a mutant until one of its rules catches it. */
+/** Plays the histories of a mutant until one of its rules catches it, and checks that the bug was the cause. */
 import { drawScript } from '../draw/draw.ts'
 import type { Outcome } from '../runner/outcome.ts'
 import type { Thread } from '../runner/thread.ts'
@@ -10,7 +10,9 @@ export type Verdict = {
   rule?: string
   message?: string
   /** The seed that broke the rule, if the mutant is played with seeds. */
-  seed?: number
+  seed?: number | undefined
+  /** The time of the violation since the start of the faults. */
+  atMs?: number
   histories: number
 }
 
@@ -41,11 +43,42 @@ const scriptOf = (run: MutantRun, seed: number) =>
     seed,
   })
 
-function violationOf({ failure }: Outcome): string | undefined {
+/** The faults of a control run go on for this long after the violation. To reuse a run, half is enough. */
+const CONTROL_MARGIN_MS = 2_000
+
+type Broken = { message: string; atMs: number }
+
+function brokenIn({ failure }: Outcome): Broken | undefined {
   if (/^(Type|Reference)Error/.test(failure?.stack ?? '')) {
     throw new Error(`the replacement does not fit: ${failure?.stack}`)
   }
-  return failure?.message
+  return failure
+}
+
+type History = {
+  run: Mutant['run']
+  seed: number | undefined
+  /** The faults of a seed end at this time, if they would last longer. */
+  healsAtMs?: number
+}
+
+async function play(
+  thread: Thread,
+  { run, seed = 0, healsAtMs = Infinity }: History,
+  planted?: Mutant,
+): Promise<Broken | undefined> {
+  if ('scenario' in run) return brokenIn(await thread.run('scenario', run.scenario, planted))
+  if ('costs' in run) {
+    const message = await thread.run('costs', undefined, planted)
+    return message === undefined ? undefined : { message, atMs: Infinity }
+  }
+  const script = scriptOf('twice' in run ? run.twice : run, seed)
+  script.faultyMs = Math.min(script.faultyMs, healsAtMs)
+  const outcome = await thread.run('script', script, planted)
+  if (outcome.failure !== undefined || !('twice' in run)) return brokenIn(outcome)
+  const { hash } = await thread.run('script', script, planted)
+  if (hash === outcome.hash) return undefined
+  return { message: `X5: a seed has one history: ${outcome.hash}, ${hash}`, atMs: Infinity }
 }
 
 /**
@@ -59,32 +92,42 @@ export async function runMutant(
   isPlanted = true,
 ): Promise<Verdict> {
   const { run, rules } = mutant
-  const planted = isPlanted ? mutant : undefined
+  const tried = 'scenario' in run || 'costs' in run ? [undefined] : seeds
+  let other: Verdict | undefined
+  for (const [index, seed] of tried.entries()) {
+    const broken = await play(thread, { run, seed }, isPlanted ? mutant : undefined)
+    if (broken === undefined) continue
+    const { message, atMs } = broken
+    const rule = ruleOf(message)
+    const isCaught = rules.some((named) => named === rule)
+    const verdict = { isCaught, rule, message, atMs, seed, histories: index + 1 }
+    if (isCaught) return verdict
+    other ??= verdict
+  }
+  return { isCaught: false, ...other, histories: tried.length }
+}
 
-  function verdictOf(message: string | undefined): Omit<Verdict, 'histories'> {
-    if (message === undefined) return { isCaught: false }
-    return { isCaught: rules.includes(ruleOf(message)), rule: ruleOf(message), message }
-  }
+/** @throws if the history that caught the mutant also fails on the unchanged code */
+export type Control = (mutant: Mutant, verdict: Verdict) => Promise<void>
 
-  if ('costs' in run) {
-    return { ...verdictOf(await thread.run('costs', undefined, planted)), histories: 1 }
-  }
-  if ('scenario' in run) {
-    const outcome = await thread.run('scenario', run.scenario, planted)
-    return { ...verdictOf(violationOf(outcome)), histories: 1 }
-  }
-  let other: Omit<Verdict, 'histories'> | undefined
-  for (const [index, seed] of seeds.entries()) {
-    const script = scriptOf('twice' in run ? run.twice : run, seed)
-    const outcome = await thread.run('script', script, planted)
-    let message = violationOf(outcome)
-    if (message === undefined && 'twice' in run) {
-      const { hash } = await thread.run('script', script, planted)
-      if (hash !== outcome.hash) message = `X5: a seed has one history: ${outcome.hash}, ${hash}`
+/**
+ * Faults after a violation cannot have caused it. So a control run ends the faults soon after that time, and
+ * the cluster must then recover as in every history. Mutants with the same history share a control run.
+ *
+ * @param thread plays only the unchanged code, which V8 then has to optimize only once
+ */
+export function createControl(thread: () => Thread): Control {
+  const passedUntilMs = new Map<string, number>()
+  return async ({ run }, { seed, atMs = Infinity }) => {
+    const key = JSON.stringify([run, seed])
+    const drawnMs = 'faultyMs' in run ? scriptOf(run, seed ?? 0).faultyMs : 0
+    if (atMs + CONTROL_MARGIN_MS / 2 <= (passedUntilMs.get(key) ?? 0)) return
+    const healsAtMs = atMs + CONTROL_MARGIN_MS < drawnMs ? atMs + CONTROL_MARGIN_MS : Infinity
+    const broken = await play(thread(), { run, seed, healsAtMs })
+    if (broken !== undefined) {
+      const history = JSON.stringify({ run, seed, healsAtMs })
+      throw new Error(`the history also fails without the bug: ${broken.message}\n${history}`)
     }
-    const verdict = { ...verdictOf(message), seed }
-    if (verdict.isCaught) return { ...verdict, histories: index + 1 }
-    if (message !== undefined) other ??= verdict
+    passedUntilMs.set(key, healsAtMs)
   }
-  return { isCaught: false, ...other, histories: seeds.length }
 }

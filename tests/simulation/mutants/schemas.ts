@@ -1,5 +1,5 @@
 /** Mutants of the Schema Registry. */
-import { instead, type Mutant } from './mutant.ts'
+import { calm, instead, type Mutant, settled } from './mutant.ts'
 
 const log = 'registry/log'
 
@@ -51,5 +51,11 @@ export const schemaMutants: Mutant[] = [
     rules: ['E4'],
     patches: instead(`${log}/requests.ts`, 'hasRecords', 'async () => true'),
     run: { scenario: 'schemas-lost-in-a-power-cut' },
+  },
+  {
+    name: 'a new version takes the number of the one before it',
+    rules: ['E2'],
+    patches: instead('registry/decisions/register.ts', 'nextVersionOf', '() => 1'),
+    run: { ...settled, faultyMs: 4_000, mix: calm, workload: ['schemas'] },
   },
 ]

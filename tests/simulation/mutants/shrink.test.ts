@@ -2,7 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { drawScript } from '../draw/draw.ts'
-import { threadOfSuite } from '../suites/part.ts'
+import { threadOfSuite } from '../suites/thread.ts'
 import { parseScript, type Script } from '../world/script.ts'
 import { mutants } from './catalogue.ts'
 import type { MutantRun } from './mutant.ts'
@@ -29,7 +29,10 @@ test('for a leader that resumes its epoch, a seed shrinks to a single kill', asy
   // Plain producers only, so that a change of the other clients leaves these seeds alone.
   const run = { ...mutant.run, faultyMs: 4_000, workload: [] }
   const { script: before, failure } = await firstFailure(run)
-  assert.ok(mutant.rules.includes(failure.rule ?? 'none'), failure.rule)
+  assert.ok(
+    mutant.rules.some((rule) => rule === failure.rule),
+    failure.rule,
+  )
 
   const { script: after, outcome } = (await thread().run('shrink', before, mutant))!
   assert.is(outcome.failure?.rule, failure.rule, 'it breaks the same rule')

@@ -14,7 +14,7 @@ export const tcpMutants: Mutant[] = [
   },
   {
     name: 'a forwarded change is sent again over TCP',
-    rules: ['scenario'],
+    rules: ['M9'],
     patches: instead('actors/broker/controller-channel.ts', 'isSentOnce', '() => false'),
     run: { scenario: 'late-deletion-over-tcp' },
   },
@@ -27,5 +27,21 @@ export const tcpMutants: Mutant[] = [
       '() => true',
     ),
     run: { scenario: 'late-marker-over-tcp' },
+  },
+  {
+    name: 'all APIs share one queue for connections',
+    rules: ['N8'],
+    patches: instead('transport/links/tcp/pool.ts', 'queueOf', "() => original('all')"),
+    run: { scenario: 'slow-requests-over-tcp' },
+  },
+  {
+    name: 'the TCP link sends a failed request again',
+    rules: ['N9'],
+    patches: instead(
+      'transport/links/tcp/tcp.ts',
+      'send',
+      '(...all) => original(...all).catch(() => original(...all))',
+    ),
+    run: { scenario: 'slow-requests-over-tcp' },
   },
 ]

@@ -9,7 +9,7 @@ const verification = 'runtime/storage/producers/verification.ts'
 /** A mutant that seeds must find, and that its scenario must find, too. */
 const inBoth = (mutant: Omit<Mutant, 'run'>, scenario: string, run = tellers): Mutant[] => [
   { ...mutant, run },
-  { ...mutant, name: `${mutant.name} (scenario)`, rules: ['scenario'], run: { scenario } },
+  { ...mutant, name: `${mutant.name} (scenario)`, run: { scenario } },
 ]
 
 export const transactionMutants: Mutant[] = [
@@ -55,16 +55,20 @@ export const transactionMutants: Mutant[] = [
     ),
     run: { ...tellers, isLedgerThin: true },
   },
-  {
-    name: 'a verification outlasts the marker of its transaction',
-    rules: ['scenario'],
-    patches: instead(
-      verification,
-      'endVerifications',
-      '(log, b, at) => isControl(b, at) || original(log, b, at)',
-    ),
-    run: { scenario: 'produce-races-with-abort' },
-  },
+  ...inBoth(
+    {
+      name: 'a verification outlasts the marker of its transaction',
+      rules: ['T1', 'T2', 'T6'],
+      patches: instead(
+        verification,
+        'endVerifications',
+        '(log, b, at) => isControl(b, at) || original(log, b, at)',
+      ),
+    },
+    'produce-races-with-abort',
+    // Ordinary seeds, as `npm run simulate -- --faulty 20` draws them.
+    { faultyMs: 20_000, without: [] },
+  ),
   {
     name: 'only the first offset of a partition counts in a transaction',
     rules: ['T8'],
@@ -77,7 +81,7 @@ export const transactionMutants: Mutant[] = [
   },
   {
     name: 'a repeated marker ends the offsets that follow it',
-    rules: ['scenario'],
+    rules: ['T8'],
     patches: instead(
       'actors/coordinators/group/transactional-offsets.ts',
       'endTransaction',
@@ -87,7 +91,7 @@ export const transactionMutants: Mutant[] = [
   },
   {
     name: 'a partition accepts the marker of an old coordinator',
-    rules: ['T5', 'scenario'],
+    rules: ['T5'],
     patches: instead('runtime/storage/producers/state.ts', 'checkMarker', '() => {}'),
     run: { scenario: 'marker-of-an-old-coordinator' },
   },
@@ -119,13 +123,13 @@ export const transactionMutants: Mutant[] = [
   },
   {
     name: 'the index of aborted transactions is not rebuilt after a crash',
-    rules: ['T2', 'scenario'],
+    rules: ['T2'],
     patches: instead('runtime/storage/log/transactions.ts', 'rebuildAborted', '() => {}'),
     run: { scenario: 'aborted-index-lost' },
   },
   {
     name: 'a late EndTxn ends the next transaction',
-    rules: ['T4', 'scenario'],
+    rules: ['T4'],
     patches: instead(
       'machines/transaction-rules.ts',
       'senderOfEnd',
@@ -175,7 +179,7 @@ export const transactionMutants: Mutant[] = [
   },
   {
     name: 'a leader does not ask the coordinator before the first batch of a transaction',
-    rules: ['T6', 'scenario'],
+    rules: ['T6'],
     patches: instead(
       'actors/coordinators/transaction/first-batch.ts',
       'permissions',

@@ -55,7 +55,7 @@ export const unusedMutants: Mutant[] = [
   },
   {
     name: 'a replica counts as unused while its log waits for a row',
-    rules: ['P24', 'scenario'],
+    rules: ['P24'],
     patches: instead('actors/replica/directories/placement.ts', 'hasNoLog', '() => true'),
     run: { scenario: 'asked-before-its-row' },
   },

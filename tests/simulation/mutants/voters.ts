@@ -48,7 +48,7 @@ export const voterMutants: readonly Mutant[] = [
   },
   {
     name: 'a voter whose removal is not committed does not campaign',
-    rules: ['scenario'],
+    rules: ['R22'],
     patches: instead('machines/quorum/rules.ts', 'isStillNeeded', '() => false'),
     run: { scenario: 'removed-leader-is-needed' },
   },

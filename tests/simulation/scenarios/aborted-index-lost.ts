@@ -24,6 +24,8 @@ export const scenario: Scenario = {
     const { read, stop } = startLateConsumer(harness)
     await harness.until('O11', 'the plain record is read', 30_000, () => read.includes('e'))
     stop()
-    harness.require(read.join() === 'b,e', 'only committed and plain records are read', { read })
+    harness.require(read.join() === 'b,e', 'T2: only committed and plain records are read', {
+      read,
+    })
   },
 }

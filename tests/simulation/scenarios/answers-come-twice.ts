@@ -23,10 +23,14 @@ export const scenario: Scenario = {
     const due = repeated
     await harness.pass(1_000)
     const dropped = unasked() - before
-    harness.require(due > 500 && dropped >= due, 'each repeated answer is dropped and counted', {
-      due,
-      dropped,
-    })
+    harness.require(
+      due > 500 && dropped >= due,
+      'N2: each repeated answer is dropped and counted',
+      {
+        due,
+        dropped,
+      },
+    )
     harness.require(sending.acked() > 180, 'records are acknowledged', { acked: sending.acked() })
     const changed = checker.partitions.isrChanges() - changes
     harness.require(changed <= 1, 'the ISR does not change', { changed })

@@ -43,7 +43,9 @@ export const scenario: Scenario = {
     const options = { timeoutMs: 1_000, lane: 'bulk' } as const
     const asked = link.call(ListUnusedReplicas, 0, broker.id, request, options)
     const { topics } = await harness.within(1_000, 'the broker answers', asked)
-    harness.require(topics[0]?.partitions.length === 0, 'the replica is not unused', { topics })
+    harness.require(topics[0]?.partitions.length === 0, 'P24: the replica is not unused', {
+      topics,
+    })
     for (const id of [2, 3]) harness.start(cluster.node(id))
   },
 }

@@ -76,7 +76,7 @@ export const scenario: Scenario = {
     await harness.pass(60_000)
     const rested = await timersAtRest(harness)
     harness.trace.note('rested', { lived, rested })
-    harness.require(rested <= lived + 12, 'an idle cluster adds no timers', { lived, rested })
+    harness.require(rested <= lived + 12, 'L7: an idle cluster adds no timers', { lived, rested })
     checkFiles(harness)
     const connections = sumOf(harness, ({ id }) => sockets.connections(id))
     harness.require(connections <= sockets.held(), 'each connection has a client', {

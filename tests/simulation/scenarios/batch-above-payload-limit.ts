@@ -22,7 +22,7 @@ export const scenario: Scenario = {
     const hasAll = (batches: number) =>
       [1, 2, 3].every((id) => checker.logs.view(id, 'first-0')?.entries.length === batches)
     const one = harness.send([`one-${'x'.repeat(bytes)}`])
-    const first = await harness.within(10_000, 'the record is answered', one)
+    const first = await harness.within(10_000, 'N4: the record is answered', one)
     harness.require(first.acked, 'the record is acknowledged', first)
     await harness.until('N4', 'all replicas have the batch', 5_000, () => hasAll(1))
     harness.require(parts >= 2 * Math.floor(bytes / maxPayload), 'the batch was sent in parts', {

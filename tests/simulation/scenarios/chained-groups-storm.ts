@@ -95,9 +95,13 @@ export const scenario: Scenario = {
       'the coordinator returns the offsets',
       ask.remove(at, deleted),
     )
-    harness.require(again === errorCodes.GROUP_ID_NOT_FOUND, 'the deleted group does not exist', {
-      again,
-    })
+    harness.require(
+      again === errorCodes.GROUP_ID_NOT_FOUND,
+      'G6: the deleted group does not exist',
+      {
+        again,
+      },
+    )
     for (const { member } of members.values()) member.die()
   },
 }

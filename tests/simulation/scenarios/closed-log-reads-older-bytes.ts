@@ -1,5 +1,5 @@
 import { produceTo } from '../clients/raw-produce.ts'
-import { replicaScript, type Scenario } from '../world/harness.ts'
+import { mustKeepRunning, replicaScript, type Scenario } from '../world/harness.ts'
 import { restarts } from '../world/restart-setup.ts'
 
 export const scenario: Scenario = {
@@ -30,6 +30,7 @@ export const scenario: Scenario = {
     await until('the former leader is in sync', () => harness.partition().isr.includes(former.id))
     await until('its log is closed', () => !log().isOpen())
 
+    mustKeepRunning(harness, former, 'S1: a bad read is noticed and repeated')
     let reads = 0
     former.disk.faults.alter = (bytes, read, position) => {
       if (read === path && ++reads % 2 === 0) older.subarray(position).copy(bytes)

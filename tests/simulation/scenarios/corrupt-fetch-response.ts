@@ -59,10 +59,10 @@ export const scenario: Scenario = {
         alter(other)
         return false
       })
-      await harness.within(9_000, 'the request is answered', append())
+      await harness.within(9_000, 'P20: the batch is replicated despite its altered copy', append())
       const isHeld = () => altered !== undefined && isAt(altered)
       await harness.waitFor(3_000, 'the follower has the original batch', isHeld)
-      harness.require(again > 1, 'the altered batch was dropped', { log, words, again })
+      harness.require(again > 1, 'P20: the altered batch was dropped', { log, words, again })
       harness.intercept(() => false)
     }
     for (const [index, words] of Object.keys(alterations).entries()) {

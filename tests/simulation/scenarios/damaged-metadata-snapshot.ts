@@ -53,7 +53,7 @@ export const scenario: Scenario = {
       harness.start(node)
       await harness.until('R16', 'the node refuses to start', 5_000, () => why !== undefined)
       const isNamed = paths.some((path) => String(why).includes(path))
-      harness.require(isNamed, 'the error names the damaged file', { why: String(why), paths })
+      harness.require(isNamed, 'R16: the error names the damaged file', { why: String(why), paths })
       for (const [at, path] of paths.entries()) node.disk.overwrite(path, 0, before[at]!)
       harness.start(node)
       const isWhole = () => node.parts?.loader.image().topicByName('kept-19') !== undefined

@@ -31,7 +31,7 @@ export const scenario: Scenario = {
     )
     harness.require(
       stored.every((text) => text?.includes('first 0 2\n')),
-      'each replica has stored its log start',
+      'P23: each replica has stored its log start',
       { stored },
     )
     start(1, 2, 3)

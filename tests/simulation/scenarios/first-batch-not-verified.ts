@@ -27,7 +27,7 @@ export const scenario: Scenario = {
     const first = await sendBoth()
     const { NONE, NOT_ENOUGH_REPLICAS, OUT_OF_ORDER_SEQUENCE_NUMBER } = errorCodes
     const expected = [NOT_ENOUGH_REPLICAS, OUT_OF_ORDER_SEQUENCE_NUMBER].join()
-    harness.require(first === expected, 'the second batch is refused, too', { first })
+    harness.require(first === expected, 'T10: the second batch is refused, too', { first })
     const again = await sendBoth()
     harness.require(again === [NONE, NONE].join(), 'both retries are stored', { again })
     const ended = await harness.within(9_000, 'the transaction ends', transactor.end(true))

@@ -28,7 +28,10 @@ export const scenario: Scenario = {
       }
       start(1, 2, 3, 4)
       await until('the broker is back', () => harness.isUnfenced(leader))
-      harness.require(harness.partition().leader !== leader.id, 'the empty replica does not lead')
+      harness.require(
+        harness.partition().leader !== leader.id,
+        'S21: the empty replica does not lead',
+      )
       await untilWhole()
     }
   },

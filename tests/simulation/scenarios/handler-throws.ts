@@ -56,7 +56,7 @@ export const scenario: Scenario = {
     )
     harness.require(
       one === errorCodes.UNKNOWN_SERVER_ERROR,
-      'the failed request gets UNKNOWN_SERVER_ERROR',
+      'X4: the failed request gets UNKNOWN_SERVER_ERROR',
       { one },
     )
     harness.require(other === errorCodes.NONE, 'the next request of the connection succeeds', {

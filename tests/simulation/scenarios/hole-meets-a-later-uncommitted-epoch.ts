@@ -29,7 +29,7 @@ export const scenario: Scenario = {
     await until('the others run', () => [2, 3].map(cluster.node).every(harness.isUnfenced))
     start(last.id)
     await until('the last replica runs', () => harness.isUnfenced(last))
-    harness.require(harness.entries(last).at(-1)?.epoch === 0, 'the committed record stays')
+    harness.require(harness.entries(last).at(-1)?.epoch === 0, 'S22: the committed record stays')
     await untilWhole()
   },
 }

@@ -41,7 +41,7 @@ export const scenario: Scenario = {
 
     await write('after')
     await crash()
-    harness.require(log()?.endOffset() === 2, 'the start finds the new record')
+    harness.require(log()?.endOffset() === 2, 'S18: the start finds the new record')
     const place = { address: owner.address, topic: 'first' }
     const asked = fetchFrom(harness.client('reader'), place, 0)
     const { records } = await harness.within(5_000, 'a fetch is answered', asked)

@@ -33,7 +33,7 @@ export const scenario: Scenario = {
     if (wasDeleted) await create()
     firstCopy!()
     await harness.pass(1_000)
-    harness.require(exists() === wasDeleted, 'the request deletes one topic', { errorCode })
+    harness.require(exists() === wasDeleted, 'M9: the request deletes one topic', { errorCode })
     harness.require(
       errorCode === errorCodes.REQUEST_TIMED_OUT,
       'the client learns that the outcome is unknown',

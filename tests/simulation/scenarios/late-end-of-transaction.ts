@@ -32,7 +32,7 @@ export const scenario: Scenario = {
         'the late EndTxn is answered',
         ask.end(at, former, isCommit),
       )
-      harness.require(late.error !== errorCodes.NONE, 'the late EndTxn is refused', late)
+      harness.require(late.error !== errorCodes.NONE, 'T4: the late EndTxn is refused', late)
       await harness.pass(1_000)
       harness.require(markers().length === known, 'the second transaction stays open', { known })
       const error = await harness.within(

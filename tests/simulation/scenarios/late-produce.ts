@@ -26,7 +26,10 @@ export const scenario: Scenario = {
       const batch = { topic, partition: 0, baseSequence: 1, values: [`${protocol}, late`] }
       const produced = transactor.ask.produce(leader().address, former, batch)
       const { error } = await harness.within(10_000, 'the late batch is answered', produced)
-      harness.require(error !== errorCodes.NONE, 'the late batch is refused', { protocol, error })
+      harness.require(error !== errorCodes.NONE, 'T6: the late batch is refused', {
+        protocol,
+        error,
+      })
       const row = harness.row(leader())
       harness.require(
         lastStableOffset(row) === row.log?.endOffset(),

@@ -18,7 +18,7 @@ export const scenario: Scenario = {
     await until('broker 2 runs', () => harness.isUnfenced(between))
     start(1)
     await until('broker 1 runs', () => harness.isUnfenced(last))
-    harness.require(harness.entries(last)[4]?.epoch === 0, 'the committed record stays')
+    harness.require(harness.entries(last)[4]?.epoch === 0, 'P27: the committed record stays')
     start(3)
     await untilWhole()
   },

@@ -48,7 +48,7 @@ export const scenario: Scenario = {
       const { errorCode, offset } = await ask(cluster.node(successor!).address)
       if (errorCode === errorCodes.OFFSET_NOT_AVAILABLE) refused++
       else
-        harness.require(offset >= before.offset, 'the latest offset never goes back', {
+        harness.require(offset >= before.offset, 'P5: the latest offset never goes back', {
           errorCode,
           offset,
         })

@@ -17,6 +17,6 @@ export const scenario: Scenario = {
     leader.disk.writeFile(`${leader.directory}/${HIGH_WATERMARKS}`, Buffer.alloc(0))
     start(4, 1, 2)
     await until('broker 1 serves', () => leader.parts?.broker?.state() === 'running')
-    harness.require(harness.partition().leaderEpoch > leaderEpoch, 'a new leader epoch begins')
+    harness.require(harness.partition().leaderEpoch > leaderEpoch, 'S21: a new leader epoch begins')
   },
 }

@@ -29,6 +29,6 @@ export const scenario: Scenario = {
 
     await replica.repair()
     await replica.settled(target)
-    harness.require(values().length === 0, 'the key stays deleted', values())
+    harness.require(values().length === 0, 'S19: the key stays deleted', values())
   },
 }

@@ -47,7 +47,7 @@ export const scenario: Scenario = {
     await harness.until('L2', 'the broker is back', 30_000, () => harness.isUnfenced(first))
     const holdsAll = (node: SimNode) =>
       node.disk.file(segmentOf(node))?.data.subarray(0, bytes.length).equals(bytes) === true
-    harness.require(holdsAll(first), 'the recovery keeps the old messages')
+    harness.require(holdsAll(first), 'S17: the recovery keeps the old messages')
     await harness.within(10_000, 'a new record is written', harness.send(['new']))
 
     harness.act({ do: 'reassign', topic: 'first', partition: 0, replicas: [1, 2, 3] })

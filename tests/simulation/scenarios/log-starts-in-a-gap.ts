@@ -13,7 +13,7 @@ export const scenario: Scenario = {
     start(1)
     await until('broker 1 is in sync', () => harness.partition(topic).isr.includes(1))
     const values = valuesOn(harness.node(1), 'never committed')
-    harness.require(values.length === 0, 'the uncommitted records are gone', { values })
+    harness.require(values.length === 0, 'P4: the uncommitted records are gone', { values })
     start(2)
   },
 }

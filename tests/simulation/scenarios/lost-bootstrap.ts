@@ -70,7 +70,7 @@ export const scenario: Scenario = {
       const levels = types.filter((type) => type.startsWith('level of'))
       harness.require(
         begins.length === 1 && levels.join() === finalized,
-        'the bootstrap records are in the log once',
+        'M9: the bootstrap records are in the log once',
         { id, types },
       )
     }

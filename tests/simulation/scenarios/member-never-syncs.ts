@@ -62,7 +62,7 @@ async function oneIsSilent(harness: Harness, silent: 'follower' | 'leader'): Pro
   }
   await harness.pass(4_000)
   error = await beat(identity(groupId, quiet))
-  harness.require(error === errorCodes.UNKNOWN_MEMBER_ID, 'the silent member is removed', {
+  harness.require(error === errorCodes.UNKNOWN_MEMBER_ID, 'G7: the silent member is removed', {
     silent,
     error,
   })

@@ -57,8 +57,9 @@ export const scenario: Scenario = {
     for (const node of damaged) cluster.start(node)
     const isSuspect = ({ running, parts }: SimNode) =>
       running !== undefined && parts!.quorum.rpc.replica.log.isSuspect()
-    await harness.pass(15_000)
-    harness.require(damaged.every(isSuspect), 'both voters notice their damaged log', {})
+    await harness.pass(200)
+    harness.require(damaged.every(isSuspect), 'S2: both voters notice their damaged log', {})
+    await harness.pass(14_800)
     harness.require(
       harness.ledEpoch() < 0,
       'no voter leads while the one with all records is down',

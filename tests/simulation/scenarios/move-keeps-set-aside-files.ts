@@ -24,6 +24,6 @@ export const scenario: Scenario = {
     harness.require(hasFile(), 'the file exists')
     await replica.move(2)
     await harness.pass(3_000)
-    harness.require(hasFile(), 'the file outlasts the move')
+    harness.require(hasFile(), 'S19: the file outlasts the move')
   },
 }

@@ -64,7 +64,10 @@ export const scenario: Scenario = {
     await alive(retentionMs - sweepMs, member)
     for (const group of [living, left]) {
       const offset = await offsetOf(group)
-      harness.require(offset === 7, 'offsets are kept for the retention time', { group, offset })
+      harness.require(offset === 7, 'G6: offsets are kept for the retention time', {
+        group,
+        offset,
+      })
     }
     await alive(3 * sweepMs, member)
     harness.require((await offsetOf(left)) === -1, 'the offset of the empty group has expired')

@@ -45,6 +45,10 @@ export const scenario: Scenario = {
         ask.offsets(back, groupId, topic, [0]),
       )
     }
-    harness.require(answer.offsets.get(0) === -1, 'the new topic has no committed offset', answer)
+    harness.require(
+      answer.offsets.get(0) === -1,
+      'G8: the new topic has no committed offset',
+      answer,
+    )
   },
 }

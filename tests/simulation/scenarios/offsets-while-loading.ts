@@ -62,7 +62,11 @@ export const scenario: Scenario = {
           answers.set(answer.error, (answers.get(answer.error) ?? 0) + 1)
           const offset = answer.offsets.get(partition)
           const isRight = answer.error !== errorCodes.NONE || offset === offsetOf(group, partition)
-          harness.require(isRight, 'the committed offset is returned', { group, partition, offset })
+          harness.require(isRight, 'G4: the committed offset is returned', {
+            group,
+            partition,
+            offset,
+          })
         } catch (why) {
           if (!(why instanceof NoAnswerError)) throw why
         }

@@ -38,7 +38,7 @@ export const scenario: Scenario = {
       await until('the others run', () => [2, 3].map(cluster.node).every(harness.isUnfenced))
       start(1)
       await untilWhole()
-      harness.require(`${epochs()}` === `${before}`, 'the log is as before', { now: epochs() })
+      harness.require(`${epochs()}` === `${before}`, 'P27: the log is as before', { now: epochs() })
     }
 
     await restore(() => stop(1))

@@ -35,6 +35,6 @@ export const scenario: Scenario = {
     harness.intercept(() => false)
     await until('broker 1 is in sync again', () => state().isr.includes(1))
     const values = valuesOn(node, 'k')
-    harness.require(values.join() === 'committed', 'the committed value stays', { values })
+    harness.require(values.join() === 'committed', 'S9: the committed value stays', { values })
   },
 }

@@ -39,6 +39,6 @@ export const scenario: Scenario = {
     start(2)
     await roll(14_000)
     const values = valuesOn(node, 'k')
-    harness.require(values.length === 0, 'the key is gone', { values })
+    harness.require(values.length === 0, 'L8: the key is gone', { values })
   },
 }

@@ -1,5 +1,5 @@
 import type { SimNode } from '../world/cluster.ts'
-import { type Harness, quietScript, type Scenario } from '../world/harness.ts'
+import { type Harness, mustKeepRunning, quietScript, type Scenario } from '../world/harness.ts'
 
 const partitions = 6
 const all = Array.from({ length: partitions }, (_, partition) => partition)
@@ -131,6 +131,7 @@ export const scenario: Scenario = {
       share: 0,
       forMs: 20_000,
     })
+    mustKeepRunning(harness, node, 'S8: the broker runs on its other directories')
     harness.start(node)
     await harness.until('S8', 'the broker is unfenced', 20_000, () => harness.isUnfenced(node))
     await isWithout(harness, node, second!)

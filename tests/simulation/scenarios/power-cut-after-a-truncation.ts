@@ -51,6 +51,6 @@ export const scenario: Scenario = {
     await harness.waitFor(20_000, 'it is in the ISR again', isInSync)
     const logs = [1, 2, 3].map((id) => harness.entries(cluster.node(id)).map(({ crc }) => crc))
     const areEqual = logs.every((log) => log.length === 3 && log.join() === logs[0]!.join())
-    harness.require(areEqual, 'all logs are equal', { logs })
+    harness.require(areEqual, 'S20: all logs are equal', { logs })
   },
 }

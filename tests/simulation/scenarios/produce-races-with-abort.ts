@@ -49,7 +49,7 @@ export const scenario: Scenario = {
 
       const errors = (await harness.within(9_000, 'it is answered', late)).map(({ error }) => error)
       const areRefused = errors.every((error) => error === refusals[protocol])
-      harness.require(areRefused && endWithMarkers(), 'both batches are refused', {
+      harness.require(areRefused && endWithMarkers(), 'T1: both batches are refused', {
         protocol,
         errors,
       })

@@ -19,6 +19,6 @@ export const scenario: Scenario = {
     cluster.start(leader)
     const other = cluster.node(9 - leader.id).parts!.quorum
     const leadsAlone = () => other.rpc.leadership() !== undefined && other.voters().length === 1
-    await harness.waitFor(20_000, 'the other voter leads alone', leadsAlone)
+    await harness.waitFor(20_000, 'R22: the other voter leads alone', leadsAlone)
   },
 }

@@ -58,7 +58,7 @@ export const scenario: Scenario = {
     await harness.pass(500)
 
     const offset = (await answered(groups.offsets(address, id, 'first', [0]))).offsets.get(0)
-    harness.require(offset === 1, 'the offset of the aborted transaction does not count', {
+    harness.require(offset === 1, 'T8: the offset of the aborted transaction does not count', {
       offset,
     })
   },

@@ -7,6 +7,10 @@ export const scenario: Scenario = {
   script: quietScript(63, { nats: { maxPayload: 1024 * 1024 } }),
   async play(harness) {
     const sending = harness.keepSending(50)
+    const fenced = harness.fencings()
+    harness.scheduler.onStep(() =>
+      harness.require(fenced.length === 0, 'N7: no broker is fenced', { fenced }),
+    )
     for (let times = 0; times < 4; times++) {
       await harness.pass(10_000)
       // Each node reconnects to a random server, so that the broken route separates other nodes
@@ -24,8 +28,5 @@ export const scenario: Scenario = {
       await harness.pass(20_000)
     }
     sending.stop()
-    harness.require(harness.fencings().length === 0, 'no broker is fenced', {
-      fenced: harness.fencings(),
-    })
   },
 }

@@ -25,7 +25,7 @@ export const scenario: Scenario = {
     for (let turn = 0; turn < 5; turn++) {
       const error = await registerAgain(harness, first)
       const isRefused = error === 'DUPLICATE_BROKER_REGISTRATION'
-      harness.require(isRefused, 'the second process is refused while the first one lives', {
+      harness.require(isRefused, 'N6: the second process is refused while the first one lives', {
         turn,
         error,
       })

@@ -29,7 +29,9 @@ export const scenario: Scenario = {
     async function isRestored(node: SimNode) {
       const areInSync = () => harness.isUnfenced(node) && harness.partition().isr.length === 3
       await harness.until('S22', 'all replicas are in sync', 20_000, areInSync)
-      harness.require(harness.entries(node).length === 4, 'the log is whole', { node: node.id })
+      harness.require(harness.entries(node).length === 4, 'S22: the log is whole', {
+        node: node.id,
+      })
     }
 
     // The clean stop raises the recovery point, so that the start after the crash trusts the segments.

@@ -30,7 +30,6 @@ export const scenario: Scenario = {
 
     let freeAt = 0
     let inFlight = 0
-    let most = 0
     let bulk = 0
     const open = new Map<number, number>()
     const opened = (to: number, by: number) => {
@@ -42,7 +41,6 @@ export const scenario: Scenario = {
     function slowly({ bytes: { length }, deliver }: Message): true {
       inFlight += length
       bulk += length
-      most = Math.max(most, inFlight)
       freeAt = Math.max(freeAt, scheduler.now()) + length / bytesPerMs
       scheduler.after(freeAt - scheduler.now(), () => {
         inFlight -= length
@@ -58,6 +56,9 @@ export const scenario: Scenario = {
       opened(from, -1)
       return slowly(message)
     })
+    scheduler.onStep(() =>
+      harness.require(inFlight <= inFlightMax, 'N5: the bytes in flight are bounded', { inFlight }),
+    )
     cluster.start(node)
     await harness.until('L1', 'the follower is unfenced', 10_000, () => harness.isUnfenced(node))
     const since = scheduler.now()
@@ -70,7 +71,6 @@ export const scenario: Scenario = {
       state().isr.includes(follower),
     )
     harness.require(bulk > batches * bytes, 'the follower fetched all records', { bulk })
-    harness.require(most <= inFlightMax, 'the bytes in flight are bounded', { most })
     const pauses = heartbeats.slice(1).map((at, index) => at - heartbeats[index]!)
     const longest = Math.max(...pauses)
     harness.require(longest <= 5_000, 'heartbeats do not wait behind fetches', { longest })

@@ -33,7 +33,7 @@ export const scenario: Scenario = {
     victim.isStricken = true
     const removed = deleteTopic(harness.client('remover'), cluster.node(1).address, 'wanted')
     const hasEnded = () => victim.end === undefined && victim.lives === life
-    await harness.waitFor(3_000, 'the voter ends', hasEnded)
+    await harness.waitFor(3_000, 'M3: the voter ends', hasEnded)
     harness.require(snapshots() === before, 'the voter writes no snapshot', {
       before,
       now: snapshots(),

@@ -25,6 +25,13 @@ export const scenario: Scenario = {
     let rewritten: { end: number; durable: number } | undefined
     harness.scheduler.onStep(() => {
       const last = harness.entries(former, '__cluster_metadata-0').at(-1)
+      if (last?.epoch === epoch) {
+        const claimed = harness
+          .entries(former, '__cluster_metadata-0')
+          .findLast((entry) => entry.last < log.durableEndOffset())
+        const isTrue = claimed === undefined || harness.checker.logs.isDurable(former.id, claimed)
+        harness.require(isTrue, 'S14: the old sync does not count for new records', { claimed })
+      }
       if (rewritten !== undefined || last?.epoch !== epoch) return
       rewritten = { end: log.endOffset(), durable: log.durableEndOffset() }
     })
@@ -38,7 +45,7 @@ export const scenario: Scenario = {
     }
     const isWritten = () => rewritten !== undefined
     await harness.waitFor(60_000, 'the tail of the former leader is overwritten', isWritten)
-    harness.require(rewritten!.durable <= before, 'the new records do not count as durable', {
+    harness.require(rewritten!.durable <= before, 'S14: the new records do not count as durable', {
       before,
       rewritten,
     })

@@ -21,7 +21,11 @@ export const scenario: Scenario = {
     await put(key, 'value')
     await put(key, null)
     await roll(3_000)
-    harness.require(haveOnly([null]), 'the value is removed, but the tombstone is kept', stored())
+    harness.require(
+      haveOnly([null]),
+      'S15: the value is removed, but the tombstone is kept',
+      stored(),
+    )
     await roll(retentionMs - 5_000)
     harness.require(haveOnly([null]), 'the tombstone is kept for delete.retention.ms', stored())
     await roll(12_000)

@@ -1,5 +1,5 @@
 import { make, remove, write } from '../clients/topic-operations.ts'
-import { replicaScript, type Scenario } from '../world/harness.ts'
+import { mustKeepRunning, replicaScript, type Scenario } from '../world/harness.ts'
 import { restarts } from '../world/restart-setup.ts'
 
 const script = replicaScript(522, [1], { 'min.insync.replicas': '1' })
@@ -12,6 +12,7 @@ export const scenario: Scenario = {
   async play(harness) {
     const node = harness.node(1)
     const { stop, until } = restarts(harness)
+    mustKeepRunning(harness, node, 'S23: the broker finds the folder of each partition')
 
     async function restart(end: () => unknown, folders: string, ends: Record<string, number>) {
       await end()

@@ -59,6 +59,6 @@ export const scenario: Scenario = {
     }
     await harness.pass(3_000)
     const dirty = uncompacted(cluster, checker.logs)
-    harness.require(dirty.length === 0, 'both topics are compacted', { dirty })
+    harness.require(dirty.length === 0, 'L8: both topics are compacted', { dirty })
   },
 }

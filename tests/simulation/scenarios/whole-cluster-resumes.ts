@@ -59,7 +59,10 @@ export const scenario: Scenario = {
     const crashing = harness.node('leader of first-0')
     await stopAll(harness, crashing)
     await startAll(harness)
-    harness.require(harness.partition().leader !== crashing.id, 'the crashed broker does not lead')
+    harness.require(
+      harness.partition().leader !== crashing.id,
+      'S21: the crashed broker does not lead',
+    )
     await write(harness, 'crashed')
 
     const emptied = harness.node('leader of first-0')

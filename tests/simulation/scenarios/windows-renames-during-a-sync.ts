@@ -1,5 +1,5 @@
 import { make, remove, write } from '../clients/topic-operations.ts'
-import type { Scenario } from '../world/harness.ts'
+import { mustKeepRunning, type Scenario } from '../world/harness.ts'
 import { mover, movingScript } from '../world/log-move-setup.ts'
 
 const topic = 'con.events'
@@ -12,6 +12,10 @@ export const scenario: Scenario = {
     'begins with that of a device moves, is deleted and is created again, each time during slow ' +
     'syncs and beside a virus scanner. No log directory may fail.',
   script: { ...script, shape: { ...script.shape, platform: 'windows' } },
+  prepare(world) {
+    for (const node of world.cluster.nodes)
+      mustKeepRunning(world, node, 'S24: no log directory fails')
+  },
   async play(harness) {
     const { node, place, move } = mover(harness, topic)
     node.disk.faults.syncMs = 50

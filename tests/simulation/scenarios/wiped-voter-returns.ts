@@ -26,15 +26,15 @@ export const scenario: Scenario = {
     harness.require(!knows(behind!), 'the third voter does not have the topic', {})
     harness.intercept(() => false)
     cluster.start(wiped!)
-    let led = -1
     harness.scheduler.onStep(() => {
-      led = Math.max(led, harness.ledEpoch())
+      const led = harness.ledEpoch()
+      const isDown = leader.end === undefined
+      harness.require(!isDown || led === -1, 'R12: the quorum has no leader', { led, epoch })
       const state = wiped!.running && wiped!.parts?.quorum.role().state
       const isVoter = state === 'candidate' || state === 'prospective' || state === 'leader'
       if (isVoter) harness.fail(new Error(`scenario: a wiped voter does not campaign: ${state}`))
     })
     await harness.pass(30_000)
-    harness.require(led === -1, 'the quorum has no leader', { led, epoch })
     cluster.start(leader)
     const isBack = () => cluster.nodes.every(knows)
     await harness.waitFor(20_000, 'all nodes have the committed topic', isBack)

@@ -33,7 +33,7 @@ export const scenario: Scenario = {
       'the zombie answers a commit',
       ask.commit(before, self, topic, new Map([[0, 500]])),
     )
-    harness.require(late !== errorCodes.NONE, 'the zombie accepts no commit', { late })
+    harness.require(late !== errorCodes.NONE, 'G5: the zombie accepts no commit', { late })
     const other = groupRequests(harness.client('newcomer'))
     const { errorCode, memberId, generationId } = await harness.within(
       26_000,

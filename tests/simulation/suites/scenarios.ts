@@ -4,39 +4,22 @@
  */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import type { Thread } from '../runner/thread.ts'
 import { scenarioNames, scriptOfScenario } from '../scenarios.ts'
-import { share, threadOfSuite } from './part.ts'
 
-/** Each takes two seconds or more, so they have a suite of their own. */
-export const longScenarios = [
-  'all-brokers-power-loss',
-  'answers-come-twice',
-  'back-to-baseline',
-  'controller-dies-between-fence-batches',
-  'kill-storm-keeps-topics',
-  'logins-across-failover',
-  'migration-copy-breaks-off',
-  'migration-is-finalized',
-  'minority-bit-flips',
-  'nats-servers-in-turn',
-  'offsets-while-loading',
-  'one-directory-of-three-fails',
-  'one-write-error',
-  'peer-reconnects-late',
-  'permission-given-back',
-  'quorum-log-retention',
-  'reconnect-flushes-stale',
-  'route-split',
-  'small-file-missing-or-empty',
-  'two-hundred-consumers',
+/** `npm test` plays only these. They are short, and each is about another part of a node. */
+export const firstScenarios = [
+  'vote-then-crash',
+  'pending-isr-member-leads',
+  'retry-after-leader-kill',
+  'produce-races-with-abort',
+  'commit-of-a-stranger',
+  'power-cut-after-a-truncation',
+  'late-deletion-over-tcp',
 ]
-const shortScenarios = scenarioNames().filter((name) => !longScenarios.includes(name))
-/** `npm test` plays only these. */
-export const firstScenarios = share(shortScenarios, { part: 1, of: 16 })
-export const otherScenarios = shortScenarios.filter((name) => !firstScenarios.includes(name))
+export const otherScenarios = scenarioNames().filter((name) => !firstScenarios.includes(name))
 
-export function testScenarios(names: readonly string[]): void {
-  const thread = threadOfSuite()
+export function testScenarios(thread: () => Thread, names: readonly string[]): void {
   for (const name of names) {
     test(name, async () => {
       const script = scriptOfScenario(name)
@@ -47,5 +30,4 @@ export function testScenarios(names: readonly string[]): void {
       assert.ok(failure === undefined, `${failure?.message}\n${replay}`)
     })
   }
-  test.run()
 }

@@ -5,24 +5,32 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { drawScript } from '../draw/draw.ts'
-import { threadOfSuite } from './part.ts'
+import type { Thread } from '../runner/thread.ts'
 
 const FAULTY_SECONDS = 20
-const seeds = Array.from({ length: 100 }, (_, index) => index + 1)
+export const allSeeds = Array.from({ length: 100 }, (_, index) => index + 1)
 
 /** `npm test` plays only these. */
-export const firstSeeds = seeds.slice(0, 2)
-export const otherSeeds = seeds.slice(firstSeeds.length)
+export const firstSeeds = [22]
+/** `.ci/run` adds these. Together they have every kind of fault and workload that all seeds have. */
+export const ciSeeds = [16, 21, 61, 69, 79, 91]
+/** `npm run test:all` adds these. */
+export const moreSeeds = allSeeds.filter((seed) => ![...firstSeeds, ...ciSeeds].includes(seed))
 
-export function testSeeds(chosen: readonly number[], migration = false): void {
-  const thread = threadOfSuite()
+export const scriptOfSeed = (seed: number, migration = false) =>
+  drawScript({ seed, faultyMs: FAULTY_SECONDS * 1_000, migration })
+
+export function testSeeds(
+  thread: () => Thread,
+  chosen: readonly number[],
+  { migration = false } = {},
+): void {
   for (const seed of chosen) {
-    test(`seed ${seed} breaks no rule`, async () => {
-      const script = drawScript({ seed, faultyMs: FAULTY_SECONDS * 1_000, migration })
+    test(`${migration ? 'migration' : 'seed'} ${seed} breaks no rule`, async () => {
+      const script = scriptOfSeed(seed, migration)
       const { failure } = await thread().run('script', script)
       const replay = `npm run simulate -- --seed ${seed} --faulty ${FAULTY_SECONDS}${migration ? ' --migration' : ''}`
       assert.ok(failure === undefined, `${failure?.message}\n${replay}`)
     })
   }
-  test.run()
 }

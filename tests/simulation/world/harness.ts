@@ -7,7 +7,7 @@ import type { Partition } from '../../../actors/replica/state/partition.ts'
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { CreateTopics } from '../../../transport/schemas/19-create-topics.ts'
 import type { Entry } from '../checkers/logs.ts'
-import { must } from '../checkers/violation.ts'
+import { must, Violation } from '../checkers/violation.ts'
 import type { Outcome } from '../clients/producer.ts'
 import type { Clients } from '../clients/workload.ts'
 import { resolve } from '../faults/faults.ts'
@@ -175,13 +175,25 @@ function watchFencings({ cluster, scheduler, trace }: World): readonly Fencing[]
   return fencings
 }
 
+/** An expectation may begin with the rule that it checks, as in `G4: the offset is returned`. */
+function withRule(expectation: string): [rule: string, words: string] {
+  const [, rule = 'scenario', words = expectation] = /^([A-Z]\d+): (.*)/.exec(expectation) ?? []
+  return [rule, words]
+}
+
+/** From now on, the node breaks this expectation if it ends by itself or refuses to start. */
+export function mustKeepRunning({ fail }: World, node: SimNode, expectation: string): void {
+  node.mayRefuse = (why) =>
+    fail(new Violation(...withRule(expectation), { node: node.id, why: String(why) }))
+}
+
 function createHarness(world: World, clients: Clients, fencings: readonly Fencing[]): Harness {
   const { cluster, scheduler, client, fail } = world
   const admin = client('stage admin')
   let values = 0
 
   const require: Harness['require'] = (holds, words, details = {}) =>
-    must(holds, 'scenario', words, () => details)
+    must(holds, ...withRule(words), () => details)
   const send: Harness['send'] = (sent, partition = 0, topic = 'first') =>
     clients.send('producer', topic, partition, sent)
 
@@ -220,13 +232,13 @@ function createHarness(world: World, clients: Clients, fencings: readonly Fencin
         acked: () => acked,
       }
     },
-    waitFor: (ms, words, holds, details) => world.until('scenario', words, ms, holds, details),
+    waitFor: (ms, words, holds, details) => world.until(...withRule(words), ms, holds, details),
     async within<T>(ms: number, words: string, promise: Promise<T>): Promise<T> {
       let found: { value: T } | undefined
       promise.then((value: T) => {
         found = { value }
       }, fail)
-      await world.until('scenario', words, ms, () => found !== undefined)
+      await world.until(...withRule(words), ms, () => found !== undefined)
       return found!.value
     },
     cutPower(node, unsynced) {

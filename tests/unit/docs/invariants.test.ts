@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { PRODUCT } from '../../../build/sources.js'
+import { mutants } from '../../simulation/mutants/catalogue.ts'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
@@ -34,7 +35,7 @@ const sources = [...PRODUCT, 'tests'].flatMap((room) =>
 test('every rule that the code names is explained', () => {
   assert.ok(rules.size > 80)
   // The letters of the rules; a word such as `V8` or `X509`, or an escape in a URL, names no rule.
-  const named = /(?<!%)\b[AQRPITOGMSNXWLE]\d{1,2}\b(?!-)/g
+  const named = /(?<!%)\b[AQRPITOGMSNXWLEZ]\d{1,2}\b(?!-)/g
   for (const file of sources) {
     const unknown = (read(file).match(named) ?? []).filter((id) => !rules.has(id))
     assert.equal(
@@ -65,6 +66,16 @@ test('every rule is named where the page says that the product keeps it', () => 
 
 test('every rule is named where the page says that it is checked', () => {
   for (const [id, { checkedIn }] of rules) assertNamed(id, checkedIn)
+})
+
+// The suite of the mutants checks that each of these rules really catches one.
+test('a mutant breaks each rule on purpose, or the page says what proves the rule instead', () => {
+  const excepted = read('docs/internals/invariants.md').match(/(?<=^- \*\*)[A-Z]\d+/gm)
+  const broken = new Set<string>(mutants.map((mutant) => mutant.rules[0]))
+  assert.equal(
+    [...rules.keys()].filter((id) => !broken.has(id)),
+    excepted ?? [],
+  )
 })
 
 test.run()

@@ -1,6 +1,6 @@
 /**
  * Invalid bytes: for any input, a decoder returns a message or throws a Kafka error, and never
- * reserves more memory than the received bytes justify (W1, W2, W6).
+ * reserves more memory than the received bytes justify (W1, W2).
  */
 import fc from 'fast-check'
 import { test } from 'uvu'

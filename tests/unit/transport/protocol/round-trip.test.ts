@@ -1,6 +1,6 @@
 /**
  * Every declared message in every version: the compiled codec writes the same bytes as the
- * interpreter, and decodes its own output to the original message.
+ * interpreter, and decodes its own output to the original message (W6).
  */
 import fc from 'fast-check'
 import { test } from 'uvu'

@@ -1,16 +1,7 @@
-/**
- * The scenarios, the seeds and the mutants are each divided among several suites, so that the cores
- * can share them. Each suite plays its part in one thread.
- */
+/** A suite plays its histories in one thread. There are few suites, since V8 optimizes the code anew for each. */
 import { test } from 'uvu'
 import type { Mutant } from '../mutants/mutant.ts'
 import { buildProgram, createThread, type Thread } from '../runner/thread.ts'
-
-/** For example `{ part: 1, of: 3 }`. */
-export type Part = { part: number; of: number }
-
-export const share = <Item>(items: readonly Item[], { part, of }: Part): Item[] =>
-  items.filter((_, index) => index % of === part - 1)
 
 /** The thread exists while the tests of the suite run. */
 export function threadOfSuite(mutants: readonly Mutant[] = []): () => Thread {

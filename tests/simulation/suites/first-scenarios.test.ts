@@ -1,3 +1,0 @@
-import { firstScenarios, testScenarios } from './scenarios.ts'
-
-testScenarios(firstScenarios)

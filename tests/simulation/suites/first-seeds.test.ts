@@ -1,3 +1,0 @@
-import { firstSeeds, testSeeds } from './seeds.ts'
-
-testSeeds(firstSeeds)

@@ -1,3 +1,0 @@
-import { longScenarios, testScenarios } from './scenarios.ts'
-
-testScenarios(longScenarios)

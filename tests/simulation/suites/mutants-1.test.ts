@@ -1,3 +1,0 @@
-import { testMutants } from './mutants.ts'
-
-testMutants({ part: 1, of: 2 })

@@ -1,3 +1,0 @@
-import { otherScenarios, testScenarios } from './scenarios.ts'
-
-testScenarios(otherScenarios)

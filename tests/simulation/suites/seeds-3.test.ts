@@ -1,4 +1,0 @@
-import { share } from './part.ts'
-import { otherSeeds, testSeeds } from './seeds.ts'
-
-testSeeds(share(otherSeeds, { part: 3, of: 3 }))
