@@ -1,6 +1,6 @@
 /**
- * The progress of a lesson that the console plays on an embedded cluster. However the lesson ends, it
- * restores the cluster first.
+ * The progress of a lesson in the console or in the playground. However the lesson ends, it
+ * restores a live cluster first.
  *
  * In:  the user's buttons, and the outcomes of the work that the chart has asked for.
  * Out: work to do. Each piece of work answers with exactly one event.

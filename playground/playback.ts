@@ -12,8 +12,8 @@ const STEP_MS_MAX = 60_000
 
 export type Stop = 'stopReached' | 'limitReached'
 
-/** A run may follow a script or a lesson. */
-export type Plan = { script?: Script; lesson?: number }
+/** A run may follow a script, or a lesson from one of its steps on. */
+export type Plan = { script?: Script; lesson?: number; step?: number }
 
 type State = {
   guide: Guide | undefined
@@ -35,7 +35,7 @@ type Passing = {
   step?: { showsRoutine: boolean } | undefined
 }
 
-export type Playback = ReturnType<typeof createPlayback>
+export type Playback = Awaited<ReturnType<typeof createPlayback>>
 
 function verdictOn(run: Run, checksum: number): Frame['notice'] {
   return run.network.checksum() === checksum
@@ -52,9 +52,28 @@ function verdictOn(run: Run, checksum: number): Frame['notice'] {
 /** @returns whether the lesson lets the time pass */
 function followGuide(state: State): boolean {
   const speed = state.guide?.speed()
-  // The visitor may let the time go on from here, so it must not keep the speed of a preparation.
+  // The visitor may let the time go on from here, so it must not keep the speed of a skipped replay.
   state.speed = speed ?? (Number.isFinite(state.speed) ? state.speed : 1)
   return speed !== undefined
+}
+
+/** Lets a lesson that waits for the cluster look at it. @returns whether it has reached a step */
+async function look(state: State): Promise<boolean> {
+  const speed = state.guide?.speed()
+  if (speed === undefined) return false
+  await state.guide?.look()
+  // The visitor's own speed holds until the lesson asks for another one.
+  return state.guide?.speed() !== speed && !followGuide(state)
+}
+
+/** Plays a new lesson up to this step, as fast as it can. */
+async function skipTo(step: number, run: Run, guide: Guide): Promise<void> {
+  await guide.begun
+  for (let at = 0; ; at++) {
+    while (guide.speed() !== undefined) await run.advance(RUN_MS_MAX).then(guide.look)
+    if (at === step || !guide.isReadyAt(at)) return
+    await guide.proceed()
+  }
 }
 
 /** Performs the actions of the script that are due. @returns whether the replay has ended now */
@@ -83,7 +102,7 @@ async function pass(run: Run, state: State, passing: Passing): Promise<Stop | un
     await run.advance(Math.min(Math.floor(targetMs), RUN_MS_MAX, ...limits))
     state.shownMs = run.nowMs()
     const hasEnded = await replay(run, state)
-    const isToRead = (await state.guide?.look()) && !followGuide(state)
+    const isToRead = await look(state)
     const hasStepped =
       step && (endsStep(run.network.justArrived()) || run.nowMs() >= state.stepEndMs)
     if (run.nowMs() >= RUN_MS_MAX) return 'limitReached'
@@ -94,9 +113,11 @@ async function pass(run: Run, state: State, passing: Passing): Promise<Stop | un
   return undefined
 }
 
-export function createPlayback(run: Run, { script, lesson }: Plan) {
+export async function createPlayback(run: Run, { script, lesson, step = 0 }: Plan) {
+  const guide = lesson === undefined ? undefined : guideThrough(lesson, run)
+  if (guide !== undefined) await skipTo(step, run, guide)
   const state: State = {
-    guide: lesson === undefined ? undefined : guideThrough(lesson, run),
+    guide,
     due: [...(script?.actions ?? [])],
     end: script?.end,
     speed: 1,
@@ -109,7 +130,7 @@ export function createPlayback(run: Run, { script, lesson }: Plan) {
     run,
     state,
     pass: (passing: Passing) => pass(run, state, passing),
-    /** Begins the plan, or the lesson's next step. @returns whether the time should pass */
+    /** Begins the script, or the lesson's next step. @returns whether the time should pass */
     async proceed(): Promise<boolean> {
       if (state.guide === undefined) return !(await replay(run, state))
       await state.guide.proceed()

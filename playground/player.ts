@@ -1,6 +1,7 @@
 /** Takes the commands of the page one at a time, does what the chart `player` decides, and sends the page frames. */
 
 import type { Clock } from '../actors/ports/clock.ts'
+import { halt } from '../testkit/lessons/engine.ts'
 import { errorMessage } from '../transport/error-message.ts'
 import type { Timer } from '../transport/timers.ts'
 import { hostPlayer } from './host.ts'
@@ -47,7 +48,7 @@ const firstActions: Action[] = [
 
 /** @throws LinkError */
 function planOf(opening: Opening): Plan & { seed: number } {
-  if (opening.kind === 'lesson') return { seed: TOUR_SEED, lesson: opening.lesson }
+  if (opening.kind === 'lesson') return { ...opening, seed: TOUR_SEED }
   const script =
     opening.kind === 'link'
       ? scriptIn(opening.link)
@@ -75,6 +76,8 @@ function frameOf(host: Host): Frame {
 }
 
 async function show(host: Host, withView = true): Promise<void> {
+  // On the way back, the page keeps its picture until the earlier step is there.
+  if (stateOf(host) === 'starting' && 'step' in host.opening) return
   const view = withView ? await host.playback?.run.view() : undefined
   if (view !== undefined) host.viewedAt = host.clock.monotonic()
   host.show({ ...frameOf(host), ...(view && { view }) })
@@ -100,11 +103,11 @@ async function start(host: Host): Promise<void> {
   if (stateOf(host) !== 'starting') return
   await show(host)
   const plan = planOf(host.opening)
-  const playback = createPlayback(await startRun(plan.seed, host.nextTurn), plan)
+  const playback = await createPlayback(await startRun(plan.seed, host.nextTurn), plan)
   if (stateOf(host) !== 'starting') return
   host.playback = playback
   host.actor.send({ type: 'started' })
-  if (await playback.proceed()) host.actor.send({ type: 'play' })
+  if (plan.script && (await playback.proceed())) host.actor.send({ type: 'play' })
   await show(host)
 }
 
@@ -112,6 +115,14 @@ async function start(host: Host): Promise<void> {
 function open(host: Host, opening: Opening): void {
   Object.assign(host, { opening, playback: undefined, failure: undefined })
   host.actor.send({ type: 'open' })
+}
+
+/** A cluster cannot run backwards, so a new one plays the same lesson up to the earlier step. */
+function goBack(host: Host): void {
+  const shown = host.playback?.state.guide?.view()
+  if (shown === undefined) return
+  const step = shown.state === 'working' ? shown.step : shown.step - 1
+  if (step >= 0) open(host, { kind: 'lesson', lesson: shown.lesson, step })
 }
 
 async function obey(host: Host, command: Command): Promise<void> {
@@ -123,9 +134,9 @@ async function obey(host: Host, command: Command): Promise<void> {
   else if (stateOf(host) === 'over') return
   else if (command.type === 'act') await playback.act(command.action)
   else if (command.type === 'speed') playback.state.speed = command.speed
+  else if (command.type === 'back') goBack(host)
   else if (command.type === 'continue') {
-    const { step, button } = playback.state.guide?.view() ?? {}
-    if (step !== command.step || button === undefined) return
+    if (!playback.state.guide?.isReadyAt(command.step)) return
     actor.send({ type: (await playback.proceed()) ? 'play' : 'pause' })
   } else if (command.type === 'skip') {
     if (playback.state.end === undefined) return
@@ -161,10 +172,6 @@ async function tick(host: Host, timer: Timer): Promise<void> {
 
 export function createPlayer(ports: PlayerPorts, opening: Opening) {
   const { clock } = ports
-  // Only a bug can end the chart, and no node is to blame for it.
-  const halt = (why: unknown): never => {
-    throw why
-  }
   const actor = hostPlayer(
     { clock, halt },
     {

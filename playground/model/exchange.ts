@@ -5,19 +5,33 @@ import type { Chart, Message, View } from './view.ts'
 /** Milliseconds of the cluster in one real millisecond. */
 export const SPEEDS = [0.02, 0.1, 1, 5] as const
 
+/** A lesson shows only this chart and these logs, and labels the nodes with these roles. */
+export type Scene = {
+  title: string
+  roles: 'quorum' | 'partition' | 'group'
+  log?: 'metadata' | 'topics'
+  chart?: Chart
+}
+
 export const LESSONS = [
-  'The metadata is a log',
-  'An election',
-  'A standby controller takes over',
-  'A fenced broker',
-  'A shrinking ISR',
-  'A zombie leader',
-  'What acks=1 loses',
-  'A rebalance',
-] as const
+  { title: 'The metadata is a log', roles: 'quorum', log: 'metadata' },
+  { title: 'An election', roles: 'quorum', log: 'metadata', chart: 'quorum' },
+  {
+    title: 'A standby controller takes over',
+    roles: 'quorum',
+    log: 'metadata',
+    chart: 'controller',
+  },
+  { title: 'A fenced broker', roles: 'partition', log: 'metadata', chart: 'brokerRegistration' },
+  { title: 'A shrinking ISR', roles: 'partition', log: 'topics', chart: 'replica' },
+  { title: 'A zombie leader', roles: 'partition', log: 'topics', chart: 'replica' },
+  { title: 'What acks=1 loses', roles: 'partition', log: 'topics' },
+  { title: 'A rebalance', roles: 'group', chart: 'group' },
+] as const satisfies Scene[]
 
 export type Opening =
-  | { kind: 'lesson'; lesson: number }
+  /** With `step`, the visitor goes back to that step. */
+  | { kind: 'lesson'; lesson: number; step?: number }
   | { kind: 'free'; seed: number }
   | { kind: 'link'; link: string }
 
@@ -27,22 +41,36 @@ export type Command =
   | { type: 'play' | 'pause' | 'step' | 'rewind' | 'skip' }
   /** The button of the lesson's step with this number. */
   | { type: 'continue'; step: number }
+  /** Undoes the last `continue`. */
+  | { type: 'back' }
   | { type: 'speed'; speed: number }
   /** Whether a step also stops at heartbeats and empty fetches. */
   | { type: 'routine'; isShown: boolean }
   | { type: 'act'; action: Action }
 
-/** During a step, the page shows this chart and these logs first. */
-export type Focus = { chart: Chart; log: 'metadata' | 'topics' }
+/** The parts of the page that show several nodes, or several clients. */
+export type Part = 'nodes' | 'charts' | 'logs' | 'clients'
+
+/** A step speaks of the nodes or clients with these ids in each part. The page dims the rest. */
+export type Highlight = { [Each in Part]?: readonly number[] } & {
+  /** In the logs, only the records from this offset on. */
+  from?: number
+  /** The latest message of this API. */
+  message?: string
+  /** The labels of nodes leave out these words, which the tour has not explained yet. */
+  hides?: ('role' | 'epoch')[]
+}
 
 export type LessonView = {
   lesson: number
+  /** It counts from 0. */
   step: number
+  /** The step stays on the page while the cluster works towards the next one. */
+  state: 'ready' | 'working' | 'over'
   text: string
-  /** Absent while the cluster works, and at the end. */
+  lit: Highlight
   button?: string
-  isOver: boolean
-  focus: Focus
+  next?: string
 }
 
 export type Frame = {

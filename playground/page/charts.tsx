@@ -1,12 +1,13 @@
 /** One chart at three places side by side, each with its present state. */
-import { useEffect, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import { Badge, Button, Empty } from '../../console/page/components/parts.tsx'
 import { drawings } from '../../console/page/pages/charts/drawings.ts'
 import { ChartOverview } from '../../console/page/pages/charts/overview.tsx'
 import { byName, entityName, stateLabel, toneOf } from '../../console/page/pages/charts/states.ts'
 import { NODES } from '../model/actions.ts'
 import { CHARTS, type Chart, type ChartView } from '../model/view.ts'
-import { lesson, view } from './connection.ts'
+import { view } from './connection.ts'
+import { isGuided, lightOf, scene } from './highlight.ts'
 
 const words: Record<Chart, [title: string, whenNone: string]> = {
   quorum: ['Quorum', ''],
@@ -21,7 +22,8 @@ const words: Record<Chart, [title: string, whenNone: string]> = {
   transaction: ['Transactions', 'Add a producer with transactions below.'],
 }
 
-type Panel = { owner: string; running: ChartView | undefined }
+/** `about` is the node whose state the chart has. */
+type Panel = { about: number; owner: string; running: ChartView | undefined }
 
 function panelsOf(chart: Chart, all: ChartView[], partition: string | undefined): Panel[] {
   const isOfEachNode = words[chart][1] === '' || (chart === 'replica' && partition !== undefined)
@@ -30,6 +32,7 @@ function panelsOf(chart: Chart, all: ChartView[], partition: string | undefined)
       ({ entity }) => chart !== 'replica' || entityName(entity) === partition,
     )
     return NODES.map((id) => ({
+      about: id,
       owner: `Node ${id}`,
       running: shown.find(({ node }) => node === id),
     }))
@@ -37,17 +40,18 @@ function panelsOf(chart: Chart, all: ChartView[], partition: string | undefined)
   const kind = chart === 'brokerRegistration' ? 'Broker ' : ''
   return all
     .map((running) => ({
+      about: kind ? Number(entityName(running.entity)) : running.node,
       owner: `${kind}${entityName(running.entity)}, at node ${running.node}`,
       running,
     }))
     .sort((a, b) => byName.compare(a.owner, b.owner))
 }
 
-function ChartPanel({ chart, owner, running }: Panel & { chart: Chart }) {
+function ChartPanel({ chart, about, owner, running }: Panel & { chart: Chart }) {
   const drawing = drawings.find(({ id }) => id === chart)
   const { state = '', changes = [] } = running ?? {}
   return (
-    <div class={`play-chart ${state ? '' : 'ended'}`}>
+    <div class={`play-chart ${state ? '' : 'ended'} ${lightOf('charts', about)}`}>
       <div class="one-row">
         <h3>{owner}</h3>
         <Badge tone={state ? toneOf(state) : 'bad'}>
@@ -60,10 +64,9 @@ function ChartPanel({ chart, owner, running }: Panel & { chart: Chart }) {
 }
 
 export function LiveCharts() {
-  const focused = lesson.value?.focus.chart
-  const [chart, setChart] = useState<Chart>(focused ?? 'quorum')
+  const [chosen, setChart] = useState<Chart>(scene.value?.chart ?? 'quorum')
+  const chart = (isGuided.value && scene.value?.chart) || chosen
   const [picked, setPicked] = useState('')
-  useEffect(() => focused && setChart(focused), [focused])
   const all = view.value?.charts.filter((each) => each.chart === chart) ?? []
   const partitions =
     view.value?.logs.slice(1).map(({ topic, partition }) => `${topic}-${partition}`) ?? []
@@ -72,8 +75,8 @@ export function LiveCharts() {
   return (
     <section class="card play-charts">
       <header class="row">
-        <h2>Statecharts</h2>
-        {CHARTS.map((name) => (
+        <h2>Statecharts{isGuided.value && `: ${words[chart][0]}`}</h2>
+        {(isGuided.value ? [] : CHARTS).map((name) => (
           <Button key={name} isSmall aria-pressed={name === chart} onClick={() => setChart(name)}>
             {words[name][0]}
           </Button>

@@ -13,6 +13,7 @@ import {
 } from '../model/actions.ts'
 import type { ClientView, ConsumerView, ProducerView } from '../model/view.ts'
 import { act, view } from './connection.ts'
+import { isGuided, lightOf } from './highlight.ts'
 
 type ChoiceProps<T> = {
   label?: string
@@ -51,7 +52,7 @@ function Producer({
 }) {
   const tune = (change: Partial<ProducerView>) =>
     act({ do: 'tune', client, rate: change.rate ?? rate, mode: change.mode ?? mode })
-  return (
+  const controls = (
     <>
       <Choice
         label={`Rate of ${name}`}
@@ -75,6 +76,11 @@ function Producer({
       >
         send one
       </Button>
+    </>
+  )
+  return (
+    <>
+      {isGuided.value ? <Badge>{modeText(mode)}</Badge> : controls}
       <span>
         {counts.acknowledged} {mode === '0' ? 'sent' : 'acknowledged'}, {counts.waiting} waiting
         {counts.failed > 0 && `, ${counts.failed} failed`}
@@ -113,18 +119,20 @@ function ClientRow({ client }: { client: ClientView }) {
     </Button>
   )
   return (
-    <li class="row">
+    <li class={`row ${lightOf('clients', id)}`}>
       <span class="play-client">
         <b>{name}</b> <span class="muted">{topic}</span>
       </span>
       {client.kind === 'producer' ? <Producer client={client} /> : <Consumer client={client} />}
       {isSlow && <Badge tone="pending">slow</Badge>}
       {(isCrashed || trouble) && <Badge tone="bad">{isCrashed ? 'crashed' : trouble}</Badge>}
-      <span class="one-row play-client-buttons">
-        {button(isSlow ? 'fast' : 'slow', slowness[client.kind])}
-        {button(isCrashed ? 'restart' : 'crash')}
-        {button('close', client.kind === 'consumer' ? 'It leaves its group first' : undefined)}
-      </span>
+      {!isGuided.value && (
+        <span class="one-row play-client-buttons">
+          {button(isSlow ? 'fast' : 'slow', slowness[client.kind])}
+          {button(isCrashed ? 'restart' : 'crash')}
+          {button('close', client.kind === 'consumer' ? 'It leaves its group first' : undefined)}
+        </span>
+      )}
     </li>
   )
 }
@@ -189,7 +197,7 @@ export const Clients = () => (
           <ClientRow key={client.id} client={client} />
         ))}
       </ul>
-      <Adding />
+      {!isGuided.value && <Adding />}
     </Card>
   </div>
 )

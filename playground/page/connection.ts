@@ -14,6 +14,8 @@ export const frame = signal<Frame | undefined>(undefined)
 export const view = signal<View | undefined>(undefined)
 /** Rises with each run. */
 export const runNumber = signal(0)
+/** The Worker plays the lesson again up to an earlier step, which takes a moment. */
+export const isGoingBack = signal(false)
 /** The Worker could not start, or has thrown an error that nobody caught. */
 export const breakdown = signal<string | undefined>(undefined)
 
@@ -49,12 +51,14 @@ export function ask<Answer>(name: string, input: unknown): Promise<Answer> {
 }
 
 function receive(latest: Frame): void {
-  if (latest.state === 'starting' && view.peek() !== undefined) {
+  const hasGoneBack = latest.nowMs < Math.floor(frame.peek()?.nowMs ?? 0)
+  if ((latest.state === 'starting' || hasGoneBack) && view.peek() !== undefined) {
     view.value = undefined
     statuses.value = []
     runNumber.value++
   }
   frame.value = latest
+  if (!isMoving.peek()) isGoingBack.value = false
   if (latest.view === undefined) return
   if (view.peek() === undefined) source.value = { isLive: true, call: ask } satisfies Source
   view.value = latest.view

@@ -1,7 +1,8 @@
 /** The sentence of the lesson's present step, and the choice of a lesson. */
+import { useLayoutEffect } from 'preact/hooks'
 import { Button } from '../../console/page/components/parts.tsx'
 import { LESSONS, type LessonView } from '../model/exchange.ts'
-import { isMoving, lesson, replayEndMs, send, state } from './connection.ts'
+import { isGoingBack, isMoving, lesson, replayEndMs, send, state } from './connection.ts'
 import { open, openFreePlay, openQuery } from './opening.ts'
 
 const FREE = 'free'
@@ -17,7 +18,7 @@ export const LessonChoice = () => (
     <option value="" hidden>
       Choose a lesson
     </option>
-    {LESSONS.map((title, index) => (
+    {LESSONS.map(({ title }, index) => (
       <option key={title} value={index + 1}>
         {index + 1}. {title}
       </option>
@@ -27,19 +28,61 @@ export const LessonChoice = () => (
 )
 
 /** The label and the effect of the one button that leads through the tour. */
-function nextOf({ lesson: index, step, button, isOver }: LessonView): [string, (() => void)?] {
-  if (button !== undefined) return [button, () => send({ type: 'continue', step })]
-  if (!isOver) return isMoving.value ? ['Watch…'] : ['Go on', () => send({ type: 'play' })]
-  const title = LESSONS[index + 1]
-  return title
-    ? [`Next: ${title}`, () => open({ lesson: index + 2 })]
+function nextOf({ lesson: index, step, button, state }: LessonView): [string, (() => void)?] {
+  if (isGoingBack.value) return ['Going back…']
+  if (state === 'ready') return [button ?? 'Go on', () => send({ type: 'continue', step })]
+  if (state === 'working')
+    return isMoving.value ? ['Watch…'] : ['Go on', () => send({ type: 'play' })]
+  return LESSONS[index + 1]
+    ? ['Next lesson', () => open({ lesson: index + 2 })]
     : ['Play freely', openFreePlay]
 }
 
+function goBack(): void {
+  isGoingBack.value = true
+  send({ type: 'back' })
+}
+
+function backOf({ lesson: index, step, state }: LessonView): (() => void) | undefined {
+  if (step > 0 || state === 'working') return goBack
+  return index > 0 ? () => open({ lesson: index }) : undefined
+}
+
+function onKey(event: KeyboardEvent): void {
+  const { key, target, repeat, altKey, ctrlKey, metaKey, shiftKey } = event
+  const isTaken =
+    target instanceof Element && target.closest('.play select, .play-time select, dialog')
+  if (!lesson.value || isTaken || repeat || altKey || ctrlKey || metaKey || shiftKey) return
+  if (key !== 'ArrowLeft' && key !== 'ArrowRight') return
+  // The choice of a lesson keeps the focus, and would take these keys to choose another one.
+  event.preventDefault()
+  if (key === 'ArrowLeft') backOf(lesson.value)?.()
+  else nextOf(lesson.value)[1]?.()
+}
+
+/** A disabled button would lose the focus, and the keyboard would have to find it again. */
+function StepButtons({ current }: { current: LessonView }) {
+  const [[label, next], back] = [nextOf(current), backOf(current)]
+  return (
+    <span class="one-row">
+      <Button title="Left arrow key" aria-disabled={!back} onClick={back}>
+        <span aria-hidden="true">←</span> Back
+      </Button>
+      <Button title="Right arrow key" kind="primary" aria-disabled={!next} onClick={next}>
+        {label} {next && <span aria-hidden="true">→</span>}
+      </Button>
+    </span>
+  )
+}
+
+const withTerms = (text: string) =>
+  text.split('*').map((part, at) => (at % 2 === 1 ? <dfn key={part}>{part}</dfn> : part))
+
 function wordsOf(current: LessonView | undefined): [title: string, text: string] {
   if (current !== undefined) {
-    const { lesson: index, text } = current
-    return [`Lesson ${index + 1} of ${LESSONS.length}: ${LESSONS[index]}`, text]
+    const { lesson: index, step, text } = current
+    const place = current.state === 'over' ? 'Result' : `Step ${step + 1}`
+    return [`Lesson ${index + 1} of ${LESSONS.length}: ${LESSONS[index]?.title} · ${place}`, text]
   }
   if (state.value === 'starting') return ['Starting', '']
   if (state.value === 'over') return ['No cluster runs', '']
@@ -59,34 +102,35 @@ function wordsOf(current: LessonView | undefined): [title: string, text: string]
       ]
 }
 
-export function Guide() {
+/** @param hasKeys false on the console's pages, which use the arrow keys themselves */
+export function Guide({ hasKeys }: { hasKeys: boolean }) {
+  useLayoutEffect(() => {
+    if (hasKeys) addEventListener('keydown', onKey)
+    return () => removeEventListener('keydown', onKey)
+  }, [hasKeys])
   const current = lesson.value
-  const [label, onClick] = current ? nextOf(current) : []
   const [title, text] = wordsOf(current)
   // An action of the visitor's own ends a lesson, and so does a replay.
   const hasLeftLesson =
     !current && state.value !== 'starting' && openQuery.value.lesson !== undefined
   return (
-    <section class={`card play-guide ${current?.isOver ? 'over' : ''}`} aria-label="Guide">
-      <div>
-        <span class="caption">
-          {title}
-          {current?.isOver && ' · Result'}
-        </span>
-        <p aria-live="polite">{text}</p>
+    <section class={`card play-guide ${current?.state ?? ''}`} aria-label="Guide">
+      <div aria-live="polite">
+        <span class="caption">{title}</span>
+        <p>{withTerms(text)}</p>
+        {current?.next && (
+          <p class="play-next">
+            <b>{current.state === 'working' ? 'Now' : 'Next'}</b> {withTerms(current.next)}
+          </p>
+        )}
       </div>
-      {current?.isOver && (
+      {current?.state === 'over' && (
         <Button onClick={() => open({ lesson: current.lesson + 1 })}>Again</Button>
       )}
       {hasLeftLesson && (
         <Button onClick={() => open(openQuery.value)}>Begin the lesson again</Button>
       )}
-      {label && (
-        // A disabled button would lose the focus, and the keyboard would have to find it again.
-        <Button key="next" kind="primary" aria-disabled={onClick === undefined} onClick={onClick}>
-          {label}
-        </Button>
-      )}
+      {current && <StepButtons current={current} />}
     </section>
   )
 }

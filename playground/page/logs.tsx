@@ -4,7 +4,8 @@ import { useWidth } from '../../console/page/common/use-width.ts'
 import { Badge, Card } from '../../console/page/components/parts.tsx'
 import { toneOf } from '../../console/page/pages/charts/states.ts'
 import { type Cell, type LogView, METADATA_LOG, type ReplicaView } from '../model/view.ts'
-import { lesson, view } from './connection.ts'
+import { view } from './connection.ts'
+import { isGuided, lightOf, lit, scene } from './highlight.ts'
 import './logs.css'
 
 /** The names of metadata records are long. */
@@ -16,7 +17,7 @@ const HEAD_PX = { wide: 256, narrow: 136 }
 const epochTones = ['follower', 'accent', 'pending', 'leader']
 
 const CellView = ({ cell, isCommitted }: { cell: Cell; isCommitted: boolean }) => (
-  <td>
+  <td class={cell.offset < (lit.value?.from ?? 0) ? 'dimmed' : ''}>
     <span
       class={`play-cell tone-${epochTones[cell.epoch % epochTones.length]} ${isCommitted ? '' : 'open'}`}
       title={`${cell.title}; epoch ${cell.epoch}; ${isCommitted ? 'below' : 'above'} the high watermark`}
@@ -28,13 +29,15 @@ const CellView = ({ cell, isCommitted }: { cell: Cell; isCommitted: boolean }) =
 
 function ReplicaRow({ replica, offsets }: { replica: ReplicaView; offsets: number[] }) {
   const { node, role, epoch, isInSync, cells, highWatermark, endOffset } = replica
+  const { hides = [] } = lit.value ?? {}
+  const label = role === 'dead' || hides.includes('epoch') ? role : `${role}, epoch ${epoch}`
   const isBehind = endOffset <= (offsets[0] ?? 0) && endOffset > 0
   return (
-    <tr>
+    <tr class={lightOf('logs', node)}>
       <th scope="row">
         <span class="one-row">
           Node {node}
-          <Badge tone={toneOf(role)}>{role === 'dead' ? role : `${role}, epoch ${epoch}`}</Badge>
+          {!hides.includes('role') && <Badge tone={toneOf(role)}>{label}</Badge>}
           {!isInSync && <Badge tone="bad">not in ISR</Badge>}
         </span>
       </th>
@@ -92,13 +95,18 @@ function Log({ log: { topic, partition, replicas } }: { log: LogView }) {
 
 export function Logs() {
   const [metadata, ...partitions] = view.value?.logs ?? []
-  const logs =
-    lesson.value?.focus.log === 'metadata' ? [metadata, ...partitions] : [...partitions, metadata]
+  const [first, second] =
+    scene.value?.log === 'metadata' ? [[metadata], partitions] : [partitions, [metadata]]
+  const logs = isGuided.value ? first : [...first, ...second]
   const example = view.value?.clients.length ? ' 1.7 is record 7 of producer-1.' : ''
   return (
     <Card
       title="Logs"
-      hint={`Each epoch has a colour, and records above a node’s high watermark are pale.${example}`}
+      hint={
+        lit.value?.hides
+          ? 'Each box is a record, and the number above it is its offset.'
+          : `Each epoch has a colour. A record is dashed until the node knows that it is committed.${example}`
+      }
       isFlush
     >
       {logs.map((log) => log && <Log key={`${log.topic} ${log.partition}`} log={log} />)}

@@ -3,6 +3,7 @@ import { signal } from '@preact/signals'
 import { Card, Empty } from '../../console/page/components/parts.tsx'
 import type { Message } from '../model/view.ts'
 import { send, view } from './connection.ts'
+import { isGuided, lightIf, lit } from './highlight.ts'
 import { apiText } from './picture.tsx'
 import { timeText } from './time.tsx'
 
@@ -15,8 +16,8 @@ function toggle(): void {
   send({ type: 'routine', isShown: showsRoutine.value })
 }
 
-const Line = ({ message }: { message: Message }) => (
-  <li class={message.isLost ? 'lost' : ''}>
+const Line = ({ message, isMeant }: { message: Message; isMeant: boolean }) => (
+  <li class={`${message.isLost ? 'lost' : ''} ${lightIf(isMeant)}`}>
     <span class="mono muted">{timeText(message.arrivesAtMs)}</span>
     <span>
       {message.from} → {message.to} <b>{apiText(message)}</b>
@@ -31,6 +32,7 @@ export function Messages() {
   const messages = (view.value?.messages ?? []).filter(
     ({ isRoutine }) => showsRoutine.value || !isRoutine,
   )
+  const meant = messages.findLast(({ api }) => api === lit.value?.message)
   const routine = (
     <label class="one-row caption" title="“Next message” then stops at these, too">
       <input type="checkbox" checked={showsRoutine.value} onChange={toggle} />
@@ -39,7 +41,7 @@ export function Messages() {
   )
   return (
     <div class="play-messages">
-      <Card title="Messages" actions={routine} isFlush>
+      <Card title="Messages" actions={!isGuided.value && routine} isFlush>
         {messages.length === 0 && <Empty>Nothing has arrived yet.</Empty>}
         {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it */}
         <ol tabIndex={0} aria-label="Messages, the newest first">
@@ -47,7 +49,7 @@ export function Messages() {
             .slice(-SHOWN_MAX)
             .reverse()
             .map((message) => (
-              <Line key={message.id} message={message} />
+              <Line key={message.id} message={message} isMeant={message === meant} />
             ))}
         </ol>
       </Card>

@@ -2,13 +2,15 @@
 import type { Tone } from '../../console/page/components/parts.tsx'
 import { type ClusterNodeStatus, newestMetadata } from '../../runtime/observe/model/status.ts'
 import { NODES } from '../model/actions.ts'
-import { ADMIN, type ClientView, type Message, type Peer } from '../model/view.ts'
+import { labelOf } from '../model/roles.ts'
+import { ADMIN, type ClientView, type Message, type Peer, type View } from '../model/view.ts'
 import { frame, view } from './connection.ts'
+import { lightIf, lightOf, lit, scene } from './highlight.ts'
 import { labelPlacer, type Point } from './labels.ts'
 import './picture.css'
 
 const [WIDTH, HEIGHT] = [380, 330]
-const NODE = { width: 116, height: 58 }
+const NODE = { width: 128, height: 58 }
 const CLIENT = { width: 86, height: 22 }
 const DOT = { width: 12, height: 12 }
 const CLIENTS_IN_ROW = 4
@@ -17,8 +19,8 @@ const LANE_PX = 9
 
 const nodePlaces: Point[] = [
   { x: WIDTH / 2, y: 36 },
-  { x: 62, y: 200 },
-  { x: WIDTH - 62, y: 200 },
+  { x: 65, y: 200 },
+  { x: WIDTH - 65, y: 200 },
 ]
 
 export const LINKS = [
@@ -45,35 +47,26 @@ const boxAt = ({ x, y }: Point, { width, height }: typeof NODE) => ({
   rx: 8,
 })
 
-const roleTones: Record<string, Tone> = { leader: 'leader', follower: 'follower' }
-
-function NodeBox({
-  node: { id, condition, status },
-  isFenced,
-}: {
-  node: ClusterNodeStatus
-  isFenced: boolean
-}) {
+function NodeBox({ node, shown }: { node: ClusterNodeStatus; shown: View }) {
+  const { id, condition, status } = node
   const { x, y } = placeOf(id)
-  const { state = '', epoch } = status?.quorum ?? {}
-  const tone = condition === 'running' ? (roleTones[state] ?? 'pending') : 'bad'
-  // A bare “follower” would contradict a lesson in which this node leads a partition.
-  const role =
-    { running: state in roleTones ? `quorum ${state}` : state, stopped: 'dead' }[
-      condition as string
-    ] ?? condition
+  const roles = scene.value?.roles ?? 'quorum'
+  const { role, detail, tone } = labelOf(node, shown, roles)
+  const isFenced = newestMetadata(shown.status)?.brokers.find((each) => each.id === id)?.isFenced
+  const isController = roles === 'partition' && status?.controller?.isActive
   return (
-    <g class={`play-node tone-${tone} ${condition}`}>
+    <g class={`play-node tone-${tone} ${condition} ${lightOf('nodes', id)}`}>
       <rect {...boxAt({ x, y }, NODE)} />
       <text x={x} y={y - 11} class="name">
         Node {id}
         {isFenced && <tspan class="fenced"> fenced</tspan>}
+        {isController && <tspan class="controller"> controller</tspan>}
       </text>
       <text x={x} y={y + 5} class="role">
-        {role}
+        {!lit.value?.hides?.includes('role') && role}
       </text>
       <text x={x} y={y + 20}>
-        {epoch !== undefined && `in epoch ${epoch}`}
+        {!lit.value?.hides?.includes('epoch') && detail}
       </text>
     </g>
   )
@@ -82,8 +75,8 @@ function NodeBox({
 const toneOfClient = ({ isCrashed, trouble, isSlow }: ClientView): Tone =>
   isCrashed || trouble ? 'bad' : isSlow ? 'pending' : 'accent'
 
-const ClientBox = ({ name, tone }: { name: string; tone: Tone }) => (
-  <g class={`play-node tone-${tone}`}>
+const ClientBox = ({ id = 0, name, tone }: { id?: number; name: string; tone: Tone }) => (
+  <g class={`play-node tone-${tone} ${lightOf('clients', id)}`}>
     <rect {...boxAt(placeOf(name), CLIENT)} />
     <text x={placeOf(name).x} y={placeOf(name).y + 4}>
       {name}
@@ -130,7 +123,7 @@ function Flights({ clients }: { clients: string[] }) {
     ...flights.filter(({ message }) => !message.isRoutine).map(({ head }) => boxAt(head, DOT)),
   ])
   return (
-    <g>
+    <g class={lightIf(lit.value?.nodes !== undefined)}>
       {flights.map(({ message: { id, api, isRoutine, isAnswer }, tail, head, nearby }) => {
         const label = api === 'Fetch.metadata' ? 'Fetch' : api
         const middle = isRoutine ? undefined : place(label, nearby)
@@ -166,32 +159,33 @@ function Link({ pair: [one, other] }: { pair: readonly [number, number] }) {
 }
 
 export function Picture() {
-  const { status, clients = [] } = view.value ?? {}
-  const brokers = (status && newestMetadata(status)?.brokers) ?? []
-  const roles = status?.nodes.map(
-    ({ id, condition, status }) =>
-      `node ${id} is ${condition === 'running' ? status?.quorum.state : condition}`,
-  )
+  const shown = view.value
+  if (shown === undefined) return null
+  const { status, clients } = shown
+  const roles = status.nodes.map((node) => {
+    const { role, detail } = labelOf(node, shown, scene.value?.roles ?? 'quorum')
+    return `node ${node.id} is ${role} ${detail}`
+  })
   return (
     <svg
       class="play-picture"
       viewBox={`0 0 ${WIDTH} ${HEIGHT}`}
       role="img"
-      aria-label={roles?.join(', ')}
+      aria-label={roles.join('; ')}
     >
       {LINKS.map((pair) => (
         <Link key={pair} pair={pair} />
       ))}
-      {status?.nodes.map((node) => (
-        <NodeBox
-          key={node.id}
-          node={node}
-          isFenced={brokers.some(({ id, isFenced }) => id === node.id && isFenced)}
-        />
+      {/* The links must not shine through a dimmed node. */}
+      {NODES.map((id) => (
+        <rect key={-id} class="play-backdrop" {...boxAt(placeOf(id), NODE)} />
+      ))}
+      {status.nodes.map((node) => (
+        <NodeBox key={node.id} node={node} shown={shown} />
       ))}
       <ClientBox name={ADMIN} tone="neutral" />
       {clients.map((client) => (
-        <ClientBox key={client.id} name={client.name} tone={toneOfClient(client)} />
+        <ClientBox key={client.id} id={client.id} name={client.name} tone={toneOfClient(client)} />
       ))}
       <Flights clients={[ADMIN, ...clients.map(({ name }) => name)]} />
     </svg>

@@ -1,6 +1,6 @@
 /** The frame of the playground: its pages, the lesson, and the controls of the time. */
 import type { FunctionComponent } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
+import { useEffect } from 'preact/hooks'
 import { href, route } from '../../console/page/common/route.ts'
 import { Guarded } from '../../console/page/components/guarded.tsx'
 import { Empty, Notice } from '../../console/page/components/parts.tsx'
@@ -10,8 +10,9 @@ import { RequestsPage } from '../../console/page/pages/requests/requests.tsx'
 import { TimelinePage } from '../../console/page/pages/timeline/timeline.tsx'
 import { LiveCharts } from './charts.tsx'
 import { Clients } from './clients.tsx'
-import { breakdown, lesson, notice, runNumber, state, view } from './connection.ts'
+import { breakdown, notice, runNumber, state, view } from './connection.ts'
 import { Guide, LessonChoice } from './guide.tsx'
+import { isGuided, lit, scene } from './highlight.ts'
 import { Logs } from './logs.tsx'
 import { Messages } from './messages.tsx'
 import { NodeControls } from './nodes.tsx'
@@ -27,26 +28,40 @@ function PlayPage() {
   useEffect(() => {
     document.title = 'Samsa playground'
   }, [])
-  // Only the list of clients shows which consumer reads which partition.
-  // It stays there when a click in it ends the lesson.
-  const [isAboutGroups, setAboutGroups] = useState(false)
-  if (!isAboutGroups && lesson.value?.focus.chart === 'group') setAboutGroups(true)
+  // On a small screen, the subject of a step may be out of sight.
+  useEffect(() => {
+    const card = document.querySelector('.play .card:has(.meant):not(.play-messages *)')
+    card?.scrollIntoView({ block: 'nearest' })
+  }, [lit.value])
+  const isFree = !isGuided.value
+  const { chart, log } = scene.value ?? {}
   return (
     <div class="play">
       <h1 class="only-read">A Kafka cluster in this page</h1>
       <div class="play-column">
         <section class="card play-cluster" aria-label="Nodes and clients">
           <Picture />
-          <NodeControls />
+          {isFree ? (
+            <NodeControls />
+          ) : (
+            <p class="caption">● request, ○ answer; grey ones are routine, such as heartbeats</p>
+          )}
         </section>
-        <Messages />
+        {(isFree || chart) && <Messages />}
       </div>
-      <div class="play-column">
-        <LiveCharts />
-        {isAboutGroups && <Clients />}
-        <Logs />
-        {!isAboutGroups && <Clients />}
-      </div>
+      {isFree ? (
+        <div class="play-column">
+          <LiveCharts />
+          <Logs />
+          <Clients />
+        </div>
+      ) : (
+        <div class="play-column">
+          {log && <Logs />}
+          {log !== 'metadata' && <Clients />}
+          {chart && <LiveCharts />}
+        </div>
+      )}
     </div>
   )
 }
@@ -110,7 +125,7 @@ export function Shell() {
       </header>
       <main class="play-main">
         <div class="play-bar">
-          <Guide />
+          <Guide hasKeys={current === 'play'} />
           <TimeControls />
           <Notices />
         </div>

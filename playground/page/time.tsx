@@ -2,7 +2,8 @@
 import { computed } from '@preact/signals'
 import { Button } from '../../console/page/components/parts.tsx'
 import { SPEEDS } from '../model/exchange.ts'
-import { frame, replayEndMs, send, speed, state } from './connection.ts'
+import { frame, lesson, replayEndMs, send, speed, state } from './connection.ts'
+import { isGuided, showsAll } from './highlight.ts'
 
 export const timeText = (ms: number): string => `${(Math.floor(ms) / 1_000).toFixed(3)} s`
 
@@ -11,14 +12,14 @@ const nowText = computed(() => timeText(frame.value?.nowMs ?? 0))
 const speedText = (factor: number): string =>
   factor < 1 ? `1/${Math.round(1 / factor)}` : `${factor}×`
 
-export function TimeControls() {
+function AllControls() {
   const isPlaying = state.value === 'playing'
-  const isOff = state.value === 'starting' || state.value === 'over'
+  const isOff = state.value === 'over'
   const present = speed.value ?? 1
   const speeds = [...new Set([...SPEEDS, present])].filter(Number.isFinite).sort((a, b) => a - b)
   const endMs = replayEndMs.value
   return (
-    <section class="card play-time" aria-label="Time">
+    <>
       <div class="one-row">
         <Button disabled={isOff} onClick={() => send({ type: isPlaying ? 'pause' : 'play' })}>
           {isPlaying ? 'Pause' : 'Play'}
@@ -50,14 +51,38 @@ export function TimeControls() {
             To the end
           </Button>
         )}
-        <Button
-          isSmall
-          disabled={state.value === 'starting'}
-          onClick={() => send({ type: 'rewind' })}
-        >
+        <Button isSmall onClick={() => send({ type: 'rewind' })}>
           Replay
         </Button>
       </div>
-    </section>
+    </>
   )
 }
+
+/** It has no Play, which would let the cluster run past the lesson's next step. */
+const LessonClock = () => (
+  <div class="one-row">
+    <span class="mono" role="timer">
+      {nowText}
+    </span>
+    <Button isSmall disabled={state.value !== 'playing'} onClick={() => send({ type: 'pause' })}>
+      Pause
+    </Button>
+  </div>
+)
+
+function toggle(): void {
+  showsAll.value = !showsAll.value
+}
+
+export const TimeControls = () => (
+  <section class="card play-time" aria-label="Time">
+    {isGuided.value || state.value === 'starting' ? <LessonClock /> : <AllControls />}
+    {lesson.value && (
+      <label class="one-row caption">
+        <input type="checkbox" checked={showsAll.value} onChange={toggle} />
+        Show everything
+      </label>
+    )}
+  </section>
+)

@@ -1,6 +1,7 @@
 /** The producers and consumers of a run, and what a visitor can do to them. */
 import { type Client, openClient } from '../../runtime/client/client.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
+import type { Nodes } from '../../testkit/lessons/nodes.ts'
 import type { Dial } from '../../transport/tcp/dial.ts'
 import { type Action, NODES } from '../model/actions.ts'
 import type { ClientView, ConsumerView } from '../model/view.ts'
@@ -8,7 +9,6 @@ import { FIRST_PORT } from '../world/sockets.ts'
 import type { World } from '../world/world.ts'
 import { consume } from './consumer.ts'
 import { createLedger, type Ledger } from './ledger.ts'
-import type { Nodes } from './nodes.ts'
 import { enqueue, type ProducerState, produce } from './producer.ts'
 
 export type ClientAction = Extract<Action, { client: number }>

@@ -1,6 +1,7 @@
 /** Counts the records that a producer was told are stored, but which the partition's leader lacks. */
+
+import type { Nodes } from '../../testkit/lessons/nodes.ts'
 import { cellsOf } from './logs.ts'
-import type { Nodes } from './nodes.ts'
 import type { Stored } from './producer.ts'
 
 export type Ledger = ReturnType<typeof createLedger>

@@ -3,6 +3,7 @@ import type { Log } from '../../actors/ports/partition-log.ts'
 import { isAbort } from '../../runtime/client/visible-records.ts'
 import { decodeEntry, entriesOf } from '../../runtime/observe/common/metadata-log.ts'
 import type { Observed } from '../../runtime/observe/common/observed.ts'
+import type { Nodes } from '../../testkit/lessons/nodes.ts'
 import {
   batches,
   isControl,
@@ -12,7 +13,6 @@ import {
 import { records } from '../../transport/records/records.ts'
 import { NODES, TOPICS } from '../model/actions.ts'
 import { type Cell, type LogView, METADATA_LOG, type ReplicaView } from '../model/view.ts'
-import type { Nodes } from './nodes.ts'
 
 const CELLS = 16
 const READ_BYTES = 64 * 1024

@@ -6,6 +6,7 @@ import { silentLogger } from '../../runtime/system/logging.ts'
 import { type ConsoleParts, observeCluster } from '../../testkit/cluster/observe.ts'
 import { startClusterIn } from '../../testkit/cluster/start.ts'
 import type { Cluster } from '../../testkit/cluster/type.ts'
+import { nodesOf } from '../../testkit/lessons/nodes.ts'
 import { errorMessage } from '../../transport/error-message.ts'
 import { type Action, NODES, type Script } from '../model/actions.ts'
 import { ADMIN, type View } from '../model/view.ts'
@@ -14,7 +15,6 @@ import { createWorld, type World } from '../world/world.ts'
 import { createCharts } from './charts.ts'
 import { clientNamed, createClients } from './clients.ts'
 import { createLogs } from './logs.ts'
-import { nodesOf } from './nodes.ts'
 import { failureText } from './process.ts'
 
 const MEGABYTE = 1024 * 1024
@@ -149,6 +149,7 @@ export async function startRun(seed: number, nextTurn: () => Promise<void>) {
     observer,
     network,
     clients: clients.views,
+    clock,
     nowMs: clock.monotonic,
     advance: time.advance,
     async perform(action: Action): Promise<void> {

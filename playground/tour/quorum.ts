@@ -1,164 +1,156 @@
 /** The lessons on the metadata quorum and the controller. */
 import { duration } from '../../runtime/observe/model/words.ts'
 import { NODES } from '../model/actions.ts'
-import {
-  act,
-  activeController,
-  cast,
-  createTopic,
-  type Lesson,
-  nodeThatIs,
-  pass,
-  SLOWLY,
-  say,
-  show,
-  TOPIC,
-  watch,
-} from './cues.ts'
+import type { Run } from '../run/run.ts'
+import { cast, createTopic, type Lesson, SLOWLY, settle, TOPIC } from './stage.ts'
 
-export const metadataLog: Lesson = function* (run) {
+const nodeThatIs = ({ nodes }: Run, state: string) =>
+  NODES.find((id) => nodes.role(id)?.state === state)
+const endAt = ({ nodes }: Run, id: number) => nodes.node(id)?.quorum.endOffset() ?? 0
+
+export const metadataLog: Lesson = async function* (run, watch) {
   const { node } = run.nodes
   const { controller, second } = cast(run)
-  const end = () => node(controller)?.quorum.endOffset() ?? 0
-  yield show('quorum', 'metadata')
-  yield* pass(run, 3_000)
-  yield say(
-    'These three Kafka nodes run in your browser with Samsa’s code, and each is both a controller and a broker.',
-  )
-  yield say(
-    `The metadata log holds the cluster’s brokers, topics and configurations, and only its leader, node ${controller}, writes new records.`,
-    'Create a topic',
-  )
-  const before = end()
-  yield act({ do: 'topic', topic: TOPIC, partitions: 1, leader: second })
-  yield watch('The request travels to the active controller.', SLOWLY, () => end() > before)
-  const appended = end()
-  yield say(
-    `Node ${controller} has appended the topic as ${appended - before} records, which are pale because no other node has them yet.`,
-  )
-  yield watch('The followers fetch the records.', SLOWLY, () => {
-    return (node(controller)?.quorum.highWatermark() ?? 0) >= appended
-  })
-  yield say(
-    'Two of three nodes have the records, so they are committed and survive the loss of any one node.',
-  )
-  yield watch('The next fetches tell the followers that the records are committed.', SLOWLY, () =>
-    NODES.every((id) => node(id)?.loader.image().topicByName(TOPIC)),
-  )
-  return `Each node has replayed the same records in the same order, so all three agree on ${TOPIC}, and a node that was away only has to fetch what it missed, or a snapshot.`
+  await settle(run, watch)
+  const from = endAt(run, controller)
+  yield {
+    text: 'These three Kafka nodes run in your browser, and each has a copy of the *metadata log*: a numbered list of all changes to brokers, topics and configurations.',
+    lit: { logs: NODES, hides: ['role', 'epoch'] },
+  }
+  yield {
+    text: 'The nodes that keep this log are the *quorum*: they elect one leader, and every decision needs a majority, here two of three.',
+    lit: { nodes: NODES, hides: ['epoch'] },
+  }
+  yield {
+    text: `Each election begins a new *epoch*, a numbered term with at most one leader, and node ${controller} leads this one.`,
+    lit: { nodes: [controller], logs: [controller] },
+    button: 'Create a topic',
+    actions: [{ do: 'topic', topic: TOPIC, partitions: 1, leader: second }],
+    next: 'A request for a topic travels to that leader, the *active controller*, because only it writes to the log.',
+  }
+  await watch(SLOWLY, () => endAt(run, controller) > from)
+  const end = endAt(run, controller)
+  yield {
+    text: `Node ${controller} has appended the topic “${TOPIC}” as ${end - from} records, which are dashed because no other node has them yet.`,
+    lit: { logs: [controller], from },
+    next: 'The other nodes, its *followers*, fetch the records.',
+  }
+  await watch(SLOWLY, () => node(controller)?.quorum.highWatermark() === end)
+  yield {
+    text: `Node ${controller} now knows that a majority has the records, so they are *committed*: they survive the loss of any one node.`,
+    lit: { logs: NODES, from },
+    next: 'The answers to their next fetches tell the followers of the commit.',
+  }
+  await watch(SLOWLY, () => NODES.every((id) => node(id)?.loader.image().topicByName(TOPIC)))
+  return {
+    text: `Each node has applied the same records in the same order, so all three know the new topic, and a node that was away only has to fetch what it missed.`,
+    lit: { logs: NODES },
+  }
 }
 
-export const election: Lesson = function* (run) {
-  const { node, role } = run.nodes
-  const { controller: first } = cast(run)
-  const epochOf = (id = 0) => role(id)?.context.epoch
-  yield show('quorum', 'metadata')
-  yield* pass(run, 3_000)
-  yield say(
-    `Node ${first} leads the quorum in epoch ${epochOf(first)}, and the others fetch from it.`,
-    `Kill node ${first}`,
-  )
-  yield act({ do: 'kill', node: first })
-  yield watch(
-    'The fetches of the followers fail, and Samsa’s own probes find the leader dead; Kafka would wait 2 s (controller.quorum.fetch.timeout.ms).',
-    SLOWLY,
-    () => nodeThatIs(run, 'prospective'),
-  )
-  yield say(
-    `Node ${nodeThatIs(run, 'prospective')} has given up on its leader, and asks for pre-votes to learn whether it could win.`,
-  )
-  yield watch(
-    'A voter grants a pre-vote only if it has lost the leader, too, and its own log is not ahead.',
-    SLOWLY,
-    () => nodeThatIs(run, 'candidate'),
-  )
-  const candidate = nodeThatIs(run, 'candidate')
-  yield say(
-    `A majority would vote for node ${candidate}, so it raises the epoch to ${epochOf(candidate)} and asks for real votes.`,
-  )
-  yield watch(
-    'Each voter has one vote in an epoch, and refuses a candidate whose log is behind its own.',
-    SLOWLY,
-    () => nodeThatIs(run, 'leader'),
-  )
-  const leader = nodeThatIs(run, 'leader') ?? 0
-  yield say(
-    `Node ${leader} has two of three votes, so it leads, and it begins its epoch with a LeaderChange record.`,
-  )
-  yield watch('The new leader announces itself with BeginQuorumEpoch.', SLOWLY, () =>
-    activeController(run),
-  )
-  yield say('The follower has that record, so the quorum works again.', `Start node ${first} again`)
-  yield act({ do: 'start', node: first })
-  yield watch(
-    `Node ${first} learns of the new epoch, and fetches what it has missed.`,
-    0.25,
-    () => {
-      const [own, leaders] = [node(first)?.quorum, node(leader)?.quorum]
-      return role(first)?.state === 'follower' && own?.highWatermark() === leaders?.endOffset()
-    },
-  )
-  return `Node ${first} now follows node ${leader} in epoch ${epochOf(leader)}, and all three logs are the same again.`
+export const election: Lesson = async function* (run, watch) {
+  const { node, role, controller } = run.nodes
+  const { controller: first, second, third } = cast(run)
+  const epochOf = (id: number) => role(id)?.context.epoch
+  await settle(run, watch)
+  const from = endAt(run, first)
+  yield {
+    text: `The three voters, the *quorum*, have elected node ${first} for *epoch* ${epochOf(first)}, its term as leader, and each statechart marks the state of one voter.`,
+    lit: { nodes: NODES, charts: NODES },
+    button: `Kill node ${first}`,
+    actions: [{ do: 'kill', node: first }],
+    next: 'The followers notice by Samsa’s own probes that the leader is dead; Kafka would wait 2 s (controller.quorum.fetch.timeout.ms).',
+  }
+  const asking = await watch(SLOWLY, () => nodeThatIs(run, 'prospective'))
+  yield {
+    text: `Node ${asking} has given up on its leader, and asks for *pre-votes*: a trial that tells whether it could win.`,
+    lit: { nodes: [asking], charts: [asking] },
+    next: 'A voter grants a pre-vote only if it has lost the leader, too, and its own log is not ahead.',
+  }
+  const candidate = await watch(SLOWLY, () => nodeThatIs(run, 'candidate'))
+  yield {
+    text: `A majority would vote for node ${candidate}, so it raises the epoch to ${epochOf(candidate)} and asks for real votes.`,
+    lit: { nodes: [candidate], charts: [candidate], message: 'Vote' },
+    next: 'Each voter has one vote in an epoch, and refuses a candidate whose log is behind its own.',
+  }
+  const leader = await watch(SLOWLY, () => nodeThatIs(run, 'leader'))
+  yield {
+    text: `Node ${leader} has two of three votes, its own included, so it leads, and it begins its epoch with a LeaderChange record.`,
+    lit: { nodes: [leader], charts: [leader], logs: [leader], from },
+    next: 'The new leader announces itself with BeginQuorumEpoch, and the other voter fetches from it.',
+  }
+  await watch(SLOWLY, controller)
+  yield {
+    text: 'Two of three nodes have the LeaderChange record, so it is committed, and the quorum works again.',
+    lit: { nodes: [second, third], logs: [second, third], from },
+    button: `Start node ${first} again`,
+    actions: [{ do: 'start', node: first }],
+    next: `Node ${first} learns of the new epoch, and fetches what it has missed.`,
+  }
+  await watch(0.25, () => role(first)?.state === 'follower')
+  await watch(0.25, () => node(first)?.quorum.highWatermark() === endAt(run, leader))
+  return {
+    text: `Node ${first} now follows node ${leader} in epoch ${epochOf(leader)}, and all three logs are the same again.`,
+    lit: { nodes: [first, leader], charts: [first], logs: NODES },
+  }
 }
 
-export const standby: Lesson = function* (run) {
-  const { node } = run.nodes
+export const standby: Lesson = async function* (run, watch) {
   const { controller: first, second } = cast(run)
-  yield show('controller', 'metadata')
-  yield* createTopic(run, second, 3)
-  yield say(
-    `Only node ${first} decides, but the two standby controllers replay every record and hold the same metadata in memory.`,
-    `Kill node ${first}`,
-  )
-  yield act({ do: 'kill', node: first })
-  yield watch('The quorum elects a new leader.', SLOWLY, () => nodeThatIs(run, 'leader'))
-  const [next = 0, electedAtMs] = [nodeThatIs(run, 'leader'), run.nowMs()]
-  yield say(
-    `Node ${next} has won, and it has nothing to load, whereas a controller with ZooKeeper had to read all partitions first.`,
-  )
-  yield watch('It only waits until the first record of its epoch is committed.', SLOWLY, () =>
-    activeController(run),
-  )
-  const tookMs = run.nowMs() - electedAtMs
-  yield say(
-    `Node ${next} is the active controller ${duration(tookMs)} after its election, although the playground delays each message.`,
-  )
-  yield watch(
-    `It moves the partitions of node ${first} once Samsa’s own probes find that node dead; Kafka would wait 9 s for its heartbeats.`,
-    SLOWLY,
-    () => {
-      return node(next)?.loader.image().brokers().get(first)?.fenced
-    },
-  )
-  return `With the last records of the log, node ${next} has fenced broker ${first} and left no partition with it as the leader.`
+  await createTopic(run, watch, second, 3)
+  yield {
+    text: `Only the active controller, node ${first}, decides, but the two *standby controllers* apply every record and hold the same metadata in memory.`,
+    lit: { charts: NODES },
+    button: `Kill node ${first}`,
+    actions: [{ do: 'kill', node: first }],
+    next: 'The two other nodes elect a new leader.',
+  }
+  const leader = await watch(SLOWLY, () => nodeThatIs(run, 'leader'))
+  const [electedAtMs, from] = [run.nowMs(), endAt(run, leader)]
+  yield {
+    text: `Node ${leader} has won, and it has nothing to load, whereas a controller with ZooKeeper had to read all partitions first.`,
+    lit: { nodes: [leader], charts: [leader], logs: [leader], from: from - 1 },
+    next: 'It only waits until its first record, LeaderChange, is committed.',
+  }
+  await watch(SLOWLY, run.nodes.controller)
+  yield {
+    text: `Node ${leader} is the active controller ${duration(run.nowMs() - electedAtMs)} after its election, although the playground delays each message.`,
+    lit: { nodes: [leader], charts: [leader] },
+    next: `Each node is also a *broker*, which stores partitions, so the controller now replaces broker ${first}; Kafka would first wait 9 s.`,
+  }
+  await watch(SLOWLY, () => run.nodes.isFenced(first))
+  return {
+    text: `With these records, node ${leader} has handed the partitions to the two living brokers, and has *fenced* broker ${first}: taken it out of service.`,
+    lit: { nodes: [first], logs: [leader], from },
+  }
 }
 
-export const fencing: Lesson = function* (run) {
-  const { image, partitionState } = run.nodes
+export const fencing: Lesson = async function* (run, watch) {
   const { controller, third: broker } = cast(run)
-  const isFenced = () => image()?.brokers().get(broker)?.fenced
-  const leader = () => partitionState(TOPIC, 0)?.leader
-  yield show('brokerRegistration', 'metadata')
-  yield* createTopic(run, broker)
-  yield say(
-    `Broker ${broker} leads ${TOPIC}-0, and it sends the controller a heartbeat every 2 s.`,
-    `Freeze node ${broker}`,
-  )
-  yield act({ do: 'freeze', node: broker })
-  yield watch(
-    `A frozen node looks like a slow one, so node ${controller} waits 9 s for a heartbeat (broker.session.timeout.ms).`,
-    1,
-    isFenced,
-  )
-  yield say(
-    `The controller has fenced broker ${broker}: clients no longer learn of it, and broker ${leader()} leads ${TOPIC}-0.`,
-    `Thaw node ${broker}`,
-  )
-  yield act({ do: 'thaw', node: broker })
-  yield watch(
-    `Broker ${broker} catches up with the metadata log, and sends heartbeats again.`,
-    0.25,
-    () => !isFenced(),
-  )
-  return `Broker ${broker} is unfenced by another record in the log, and ${TOPIC}-0 stays with broker ${leader()} until a preferred election, which Kafka runs every 5 minutes and the playground never.`
+  await createTopic(run, watch, broker)
+  yield {
+    text: `The nodes now show their roles in ${TOPIC}-0, a *partition*: one log of a topic, with a leader of its own, whose terms are numbered by the *leader epoch*.`,
+    lit: { nodes: NODES },
+  }
+  yield {
+    text: `The broker on node ${broker} leads ${TOPIC}-0, and every 2 s it sends the controller a *heartbeat* to show that it is alive.`,
+    lit: { nodes: [broker, controller], charts: [broker] },
+    button: `Freeze node ${broker}`,
+    actions: [{ do: 'freeze', node: broker }],
+    next: 'A frozen node looks like a slow one, so the controller waits 9 s for a heartbeat (broker.session.timeout.ms).',
+  }
+  const leader = await watch(1, () => run.nodes.successorOf(broker, TOPIC))
+  const from = endAt(run, controller)
+  yield {
+    text: `The controller has *fenced* broker ${broker}: clients no longer learn of it, and broker ${leader} leads ${TOPIC}-0.`,
+    lit: { nodes: [broker, leader], charts: [broker] },
+    button: `Thaw node ${broker}`,
+    actions: [{ do: 'thaw', node: broker }],
+    next: `Broker ${broker} catches up with the metadata log, and sends heartbeats again.`,
+  }
+  await watch(0.25, () => !run.nodes.isFenced(broker))
+  return {
+    text: `Another record has unfenced broker ${broker}, but ${TOPIC}-0 stays with broker ${leader} until a *preferred election* moves it back, which Kafka runs every 5 minutes and the playground never.`,
+    lit: { nodes: [broker, leader], charts: [broker], logs: [controller], from },
+  }
 }

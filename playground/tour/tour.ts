@@ -1,70 +1,61 @@
-/** Takes a visitor through one lesson. */
-import type { Focus, LessonView } from '../model/exchange.ts'
+/** Plays a lesson in the time of a run. The two take turns, so that a lesson always plays the same. */
+import { deferred } from '../../testkit/common/deferred.ts'
+import { playLesson, waiter } from '../../testkit/lessons/engine.ts'
+import type { Action } from '../model/actions.ts'
+import type { LessonView } from '../model/exchange.ts'
 import type { Run } from '../run/run.ts'
-import type { Cue, Lesson } from './cues.ts'
 import { election, fencing, metadataLog, standby } from './quorum.ts'
 import { rebalance } from './rebalance.ts'
 import { acks, shrinkingIsr, zombie } from './replicas.ts'
 
 /** In the order of `LESSONS`. */
-const lessons: Lesson[] = [
-  metadataLog,
-  election,
-  standby,
-  fencing,
-  shrinkingIsr,
-  zombie,
-  acks,
-  rebalance,
-]
+const lessons = [metadataLog, election, standby, fencing, shrinkingIsr, zombie, acks, rebalance]
 
 export const TOUR_SEED = 1
-/** No step takes half of this. */
-const PATIENCE_MS = 120_000
-const MISSED = 'The cluster has run past this step, so please begin the lesson again.'
 
 export type Guide = ReturnType<typeof guideThrough>
 
 export function guideThrough(lesson: number, run: Run) {
-  const cues = (lessons[lesson] ?? metadataLog)(run)
-  let focus: Focus = { chart: 'quorum', log: 'metadata' }
-  let view: LessonView = { lesson, step: 0, text: '', isOver: false, focus }
-  let waiting: (Extract<Cue, { speed: number }> & { deadlineMs: number }) | undefined
+  let [lessonRests, timeHasPassed] = [deferred(), deferred()]
+  let speed = 1
+  const until = waiter(run.clock, () => {
+    timeHasPassed = deferred()
+    lessonRests.resolve()
+    return timeHasPassed.promise
+  })
+  const script = (lessons[lesson] ?? metadataLog)(run, (wanted, look) => {
+    speed = wanted
+    return until('a moment that the cluster has run past', look)
+  })
+  const { actor, isReadyAt, progress } = playLesson(script, {
+    clock: run.clock,
+    onRest: () => lessonRests.resolve(),
+    async perform(actions: Action[]) {
+      for (const action of actions) await run.perform(action)
+    },
+  })
 
-  function tell(text: string, rest: Partial<LessonView> = {}): void {
-    view = { lesson, step: view.step + 1, text, isOver: false, focus, ...rest }
-  }
-
-  /** Goes on to the next sentence or wait. */
-  async function proceed(): Promise<void> {
-    waiting = undefined
-    for (;;) {
-      const { done, value: cue } = cues.next()
-      if (done) return tell(cue, { isOver: true })
-      if ('say' in cue) return tell(cue.say, { button: cue.button })
-      if ('act' in cue) await run.perform(cue.act)
-      else if ('focus' in cue) focus = cue.focus
-      else if (!cue.until()) {
-        waiting = { ...cue, deadlineMs: run.nowMs() + PATIENCE_MS }
-        return tell(cue.text ?? 'The lesson sets up its cluster.')
-      }
-    }
+  /** Resolves when the lesson waits again, for the cluster or for the visitor. */
+  async function giveTurn(wake: () => void): Promise<void> {
+    lessonRests = deferred()
+    wake()
+    await lessonRests.promise
   }
 
   return {
-    proceed,
-    view: () => view,
+    isReadyAt,
+    begun: lessonRests.promise,
+    proceed: () => giveTurn(() => actor.send({ type: 'continue' })),
+    /** While the lesson works, call it whenever the time has passed. */
+    look: () => giveTurn(timeHasPassed.resolve),
     /** How fast the time should pass; undefined while the visitor reads. */
-    speed: () => waiting?.speed,
-    /** Call it whenever the time has passed. @returns whether the lesson has moved on */
-    async look(): Promise<boolean> {
-      if (waiting === undefined) return false
-      if (waiting.until()) await proceed()
-      else if (run.nowMs() > waiting.deadlineMs) {
-        waiting = undefined
-        tell(MISSED, { isOver: true })
-      } else return false
-      return true
+    speed: () => (progress().state === 'working' ? speed : undefined),
+    view(): LessonView {
+      const { state, steps, problem } = progress()
+      const failure = { text: `The lesson has ended early: ${problem}.`, lit: {} }
+      const shown = (!problem && steps.at(-1)) || failure
+      const step = steps.length - (problem ? 0 : 1)
+      return { ...shown, lesson, step, state: state === 'restoring' ? 'over' : state }
     },
   }
 }

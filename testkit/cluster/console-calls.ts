@@ -3,7 +3,6 @@ import type { CallTable } from '../../console/common/call.ts'
 import { type Control, IN_FORCE_MAX } from '../../console/model/controls.ts'
 import { lessonNames } from '../../console/model/faults.ts'
 import { oneOf, options, whole } from '../../runtime/config/shape.ts'
-import type { NodeParts } from '../../runtime/observe/common/parts.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { apiNames } from '../common/api-name.ts'
@@ -18,7 +17,6 @@ type Ports = {
   kit: Kit
   inForce: OperationsInForce
   cluster: Cluster
-  nodes(): NodeParts[]
 }
 
 const needs = ['Cluster:Alter', 'Cluster:ClusterAction'] as const
@@ -29,10 +27,9 @@ const nothing = () => options({})
 /** A call that answers with nothing when its work is done. */
 const done = async (work: unknown) => Promise.resolve(work).then(() => ({}))
 
-export function consoleCalls({ kit, inForce, cluster, nodes }: Ports): CallTable {
+export function consoleCalls({ kit, inForce, cluster }: Ports): CallTable {
   const lessons = createLessons({
     kit,
-    nodes,
     codeOf,
     endings: inForce.endings,
     perform: (control) => perform(cluster, control),

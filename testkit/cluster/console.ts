@@ -36,8 +36,7 @@ export function prepareConsole(
       registry: () => kit.registry,
       async moreCalls() {
         const { consoleCalls } = await import('./console-calls.ts')
-        const nodes = () => observer.local().map(({ observed }) => observed)
-        return consoleCalls({ kit, cluster, inForce, nodes })
+        return consoleCalls({ kit, cluster, inForce })
       },
       endpointAt: metricsEndpoints({ observer, embedded }),
       hostAdvice: (name) => `add ${name} to console.allowed.hosts (--allow-host ${name})`,

@@ -1,15 +1,16 @@
 /** Walks the lesson chart at its host. The test ends each piece of work, and controls the clock. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { LessonStep } from '../../console/model/faults.ts'
 import { lesson } from '../../machines/lesson.ts'
-import { hostLesson } from '../../testkit/lessons/host.ts'
+import { playLesson, type Step } from '../../testkit/lessons/engine.ts'
 import { fakeClock } from '../support/clock.ts'
 import { listenToGuards } from './chart.ts'
 import { coverageOf } from './coverage.ts'
 import { type Adapter, walk } from './walk.ts'
 
-const next = { button: 'Go on', waiting: 'the next step', code: [] }
+type Reached = IteratorResult<Step<never>, Step<never>>
+
+const value = { text: 'A step.' }
 const failed = { type: 'failed', problem: 'a node is missing' } as const
 const reached = [false, true].map((isLast) => ({ type: 'reached', isLast }) as const)
 const abandon = { type: 'abandon' } as const
@@ -25,19 +26,21 @@ async function open() {
   const clock = fakeClock(10_000)
   const lines: string[] = []
   let halted: unknown
-  let work: { resolve(step: LessonStep): void; reject(why: Error): void } | undefined
+  let work: { resolve(step: Reached): void; reject(why: Error): void } | undefined
   const begin = (line: string) =>
-    new Promise<LessonStep>((resolve, reject) => {
+    new Promise<Reached>((resolve, reject) => {
       lines.push(line)
       work = { resolve, reject }
     })
   const halt = (why: unknown): void => {
     halted = why
   }
-  const { actor } = hostLesson(
-    { clock, halt },
+  const { actor } = playLesson(
+    { next: () => begin('takeStep') },
     {
-      takeStep: () => begin('takeStep'),
+      clock,
+      halt,
+      perform: async () => void lines.push('perform'),
       interrupt: () => void lines.push('interrupt'),
       restore: async () => void (await begin('restore')),
     },
@@ -64,7 +67,7 @@ const adapter: Adapter<Awaited<ReturnType<typeof open>>> = {
   cause({ actor, work }, event: Offered[keyof Offered][number]) {
     if (event.type === 'continue' || event.type === 'abandon') actor.send(event)
     else if (event.type === 'failed') work().reject(new Error(event.problem))
-    else work().resolve({ text: 'done', ...('isLast' in event && !event.isLast && { next }) })
+    else work().resolve({ value, done: 'isLast' in event && event.isLast })
   },
   effect: (_, { type }) => (type === 'unexpected' ? {} : { now: [type] }),
 }
@@ -79,7 +82,7 @@ test('a lesson takes every planned path of its chart', async () => {
 
 test('a lesson restores the cluster if the user walks away', async () => {
   const { clock, work, take } = await open()
-  work().resolve({ text: 'A step.', next })
+  work().resolve({ value })
   await clock.advance(0)
   await clock.advance(5 * 60_000)
   assert.equal(take(), ['takeStep', 'interrupt', 'restore'])

@@ -94,7 +94,7 @@ test('the lesson on elections is played to its end', async () => {
     /^Kill node/,
     /^Start nodes/,
   ])
-  assert.match(text, /Node \d became the leader of epoch \d+ after [\d.]+ s/)
+  assert.match(text, /Node \d became the leader of epoch \d+ after [\d.]+ m?s/)
 })
 
 test('the lesson on the ISR is played to its end', async () => {

@@ -62,15 +62,39 @@ test('the file has at most 1.2 MB with gzip, and replaces no file of another kin
   await rejects(writePlayground(folder), /ends in \.html/)
 })
 
-test('it opens with the tour, and an election runs through the charts', async () => {
+test('the tour opens with the log and few controls, and the arrow keys lead through it', async () => {
   await page.goto(address)
-  await page.getByText('These three Kafka nodes run in your browser').waitFor()
+  const [main, first] = [page.getByRole('main'), page.getByText('These three Kafka nodes run')]
+  const opacityOfLog = () =>
+    page
+      .evaluate('getComputedStyle(document.querySelector(".play-log tbody tr")).opacity')
+      .then(Number)
+  await first.waitFor()
+  assert.is(await main.locator('button, input, select').count(), 4)
+  assert.not.match(await main.innerText(), /quorum|epoch|statechart/i)
+  assert.is(await opacityOfLog(), 1)
+  await page.keyboard.press('ArrowRight')
+  await page.locator('dfn', { hasText: 'quorum' }).waitFor()
+  assert.ok((await opacityOfLog()) < 1, 'a step about the nodes dims the log')
+  await page.keyboard.press('ArrowLeft')
+  await first.waitFor()
+})
+
+test('an election runs through the charts, and Back takes it back', async () => {
   await page.getByLabel('Lesson').selectOption('2')
   await button(/^Kill node \d$/).click()
   await page.getByText('asks for pre-votes').waitFor()
   await page.getByRole('img', { name: /is in the state prospective/ }).waitFor()
   await page.locator('.play-flight', { hasText: 'Vote' }).first().waitFor()
+  // Dimmed parts have little contrast on purpose, unless the visitor's system asks for more.
+  await page.emulateMedia({ contrast: 'more' })
   await assertAccessible(page)
+  await button('Back').click()
+  await page.getByRole('img', { name: /node 1 is quorum leader/ }).waitFor()
+  assert.is(await button('Back').and(page.locator(':focus')).count(), 1)
+  await button('Kill node 1').click()
+  await page.getByText('asks for pre-votes').waitFor()
+  await page.getByLabel('Show everything').check()
   await button('Next message').click()
   await page.getByRole('listitem').filter({ hasText: 'Vote: pre-vote' }).first().waitFor()
   await button('cut 2–3').click()
@@ -127,6 +151,7 @@ test('the time stands still in a hidden tab, and goes on afterwards', async () =
 
 test('a reload on another tab opens the same run', async () => {
   await page.goto(`${address}#/play?lesson=4`)
+  await button('Go on').click()
   await button(/^Freeze node \d$/).waitFor()
   await page.getByRole('link', { name: 'Timeline', exact: true }).click()
   await page.reload()

@@ -44,13 +44,32 @@ test('a computer that has slept for an hour fences nobody', async () => {
 })
 
 test('a double click takes one step of a lesson, and an action of the visitor ends the lesson', async () => {
-  const { command, watch, last } = await opened({ kind: 'lesson', lesson: 0 })
-  while (last().state !== 'paused') await watch(1)
+  const { command, last } = await opened({ kind: 'lesson', lesson: 0 })
   const { step } = last().lesson!
   await Promise.all([command({ type: 'continue', step }), command({ type: 'continue', step })])
   assert.is(last().lesson!.step, step + 1)
   await command({ type: 'act', action: { do: 'kill', node: 2 } })
   assert.is(last().lesson, undefined)
+})
+
+test('Back returns to the cluster of the step before, also while the lesson works', async () => {
+  const { command, read, idle, watch, last } = await opened({ kind: 'lesson', lesson: 1 })
+  const moment = () =>
+    read(({ script }) => [script(), last().state, last().lesson, last().view!.logs])
+  async function goOn(step: number): Promise<void> {
+    await command({ type: 'continue', step })
+    while (last().state !== 'paused') await watch(1)
+  }
+  await goOn(0)
+  const atPreVote = await moment()
+  await goOn(1)
+  await command({ type: 'back' }).then(idle)
+  assert.equal(await moment(), atPreVote)
+
+  await command({ type: 'continue', step: 1 })
+  await watch(3)
+  await command({ type: 'back' }).then(idle)
+  assert.equal(await moment(), atPreVote)
 })
 
 test('a damaged link is explained, and the next opening works', async () => {

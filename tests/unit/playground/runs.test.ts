@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { NODES } from '../../../playground/model/actions.ts'
 import { scriptIn, textOf } from '../../../playground/model/link.ts'
 import type { Run } from '../../../playground/run/run.ts'
-import { cast, producer } from '../../../playground/tour/cues.ts'
+import { cast, producer } from '../../../playground/tour/stage.ts'
 import { endRuns, pass, playbackOf, playToStop, visitAtRandom } from './support.ts'
 
 async function replayed(link: string) {

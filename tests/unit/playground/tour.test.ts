@@ -1,7 +1,8 @@
 /** Each lesson of the tour reaches its result, and the cluster shows what the result says. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { LESSONS } from '../../../playground/model/exchange.ts'
+import { LESSONS, type LessonView, type Scene } from '../../../playground/model/exchange.ts'
+import { labelOf } from '../../../playground/model/roles.ts'
 import type { View } from '../../../playground/model/view.ts'
 import { TOUR_SEED } from '../../../playground/tour/tour.ts'
 import { endRuns, playbackOf, playToStop } from './support.ts'
@@ -18,7 +19,7 @@ const tails = ({ logs }: View, log: number, length: number) =>
 const thrice = (text: string) => [text, text, text]
 const roles = ({ logs }: View, log: number) => logs[log]!.replicas.map(({ role }) => role).sort()
 
-const results: Record<(typeof LESSONS)[number], (view: View, text: string) => void> = {
+const results: Record<(typeof LESSONS)[number]['title'], (view: View, text: string) => void> = {
   'The metadata is a log': (view) => assert.equal(tails(view, 0, 2), thrice('Topic Partition')),
   'An election'(view) {
     assert.equal(roles(view, 0), ['follower', 'follower', 'leader'])
@@ -46,21 +47,77 @@ const results: Record<(typeof LESSONS)[number], (view: View, text: string) => vo
   },
 }
 
-for (const [lesson, title] of LESSONS.entries()) {
-  test(`the lesson "${title}" ends with its result in sight`, async () => {
+function assertHighlightsItsScene({ text, lit }: LessonView, { chart, log }: Scene, view: View) {
+  assert.ok(lit.nodes ?? lit.charts ?? lit.logs ?? lit.clients, `"${text}" highlights nothing`)
+  if (lit.charts) assert.ok(chart, text)
+  if (lit.logs) assert.ok(log, text)
+  if (lit.message)
+    assert.ok(
+      view.messages.some(({ api }) => api === lit.message),
+      text,
+    )
+}
+
+/** A link can open any lesson, so each one explains these terms by itself. */
+function assertExplainsFirst(sentences: string[]): void {
+  for (const term of ['quorum', 'epoch', 'ISR', 'high watermark']) {
+    const first = sentences.find((each) => each.includes(term))
+    if (first)
+      assert.ok(
+        first
+          .match(/\*.+?\*/g)
+          ?.join()
+          .includes(term),
+        `${term} in "${first}"`,
+      )
+  }
+}
+
+for (const [lesson, scene] of LESSONS.entries()) {
+  test(`the lesson "${scene.title}" waits at each sentence, and ends with its result in sight`, async () => {
     const playback = await playbackOf(TOUR_SEED, { lesson })
     const shown = () => playback.state.guide!.view()
-    while (!shown().isOver) {
-      const watchedMs = (await playback.proceed()) ? await playToStop(playback) : 0
-      // This is the time of the page, which does not depend on the machine.
-      assert.ok(watchedMs <= 15_000, `nobody watches ${watchedMs} ms for "${shown().text}"`)
-      assert.not.match(shown().text, /undefined|NaN|node 0|run past|\. [A-Z]/)
+    const sentences: string[] = []
+    for (;;) {
+      const read = shown()
+      sentences.push(read.text, read.next ?? '')
+      assertHighlightsItsScene(read, scene, await playback.run.view())
+      if (read.state === 'over') break
+      if (await playback.proceed()) {
+        assert.equal(shown(), { ...read, state: 'working' })
+        // This is the time of the page, which does not depend on the machine.
+        const watchedMs = await playToStop(playback)
+        assert.ok(watchedMs <= 15_000, `nobody watches ${watchedMs} ms for "${read.next}"`)
+      }
+      assert.is(shown().step, read.step + 1)
     }
+    for (const each of sentences)
+      assert.not.match(each, /undefined|NaN|node 0|ended early|\. [A-Z]/)
+    assertExplainsFirst(sentences)
     const view = await playback.run.view()
     assert.is(view.problem, undefined)
-    results[title](view, shown().text)
+    results[scene.title](view, shown().text)
   })
 }
+
+test('the lesson on the zombie labels the nodes with their roles in the partition', async () => {
+  const view = await (await playbackOf(TOUR_SEED, { lesson: 5, step: 1 })).run.view()
+  const [leader, , zombie] = view.status.nodes.map((node) => labelOf(node, view, LESSONS[5].roles))
+  assert.equal(leader, { role: 'orders-0 leader', detail: 'in leader epoch 1', tone: 'leader' })
+  assert.equal(zombie, { role: 'zombie leader', detail: 'in leader epoch 0', tone: 'bad' })
+})
+
+test('a lesson says so if the visitor has let the cluster run past its next step', async () => {
+  const playback = await playbackOf(TOUR_SEED, { lesson: 1, step: 1 })
+  await playback.pass({ realMs: 1_000, hasTime: () => true })
+  assert.match(playback.state.guide!.view().text, 'pre-votes')
+  await playback.proceed()
+  // The minute for which the lesson waits costs nothing without nodes.
+  await endRuns()
+  playback.state.speed = Number.POSITIVE_INFINITY
+  await playToStop(playback)
+  assert.match(playback.state.guide!.view().text, /ended early.*run past/)
+})
 
 test.after.each(endRuns)
 
