@@ -40,7 +40,7 @@ const RECORDS_DRAWN_MAX = 8
 function Replicas({ topic, replicas }: LessonProgress) {
   return (
     <TableCard
-      title={`${topic}-0`}
+      title={`Roles in ${topic}-0`}
       hint="Each broker's own view. Filled records are committed."
       label="Replicas"
       rows={replicas.toSorted((a, b) => a.node - b.node)}
@@ -212,10 +212,10 @@ export function Lessons({ cluster }: { cluster: ClusterStatus }) {
         )}
       </div>
       <div class="stack faults-aside">
-        <Card title="Roles and links" isFlush>
+        {shown && shown.replicas.length > 1 && <Replicas {...shown} />}
+        <Card title="Roles in the metadata quorum" isFlush>
           <Picture cluster={cluster} />
         </Card>
-        {shown && shown.replicas.length > 1 && <Replicas {...shown} />}
       </div>
     </div>
   )
