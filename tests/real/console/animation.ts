@@ -4,15 +4,16 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import UPNG from 'upng-js'
 import { writePlayground } from '../../../cli/playground.ts'
+import type { Command } from '../../../playground/model/exchange.ts'
 import { temporaryFolder } from '../../../runtime/system/temporary-folder.ts'
 import { openBrowser } from '../../support/browser.ts'
 
 const TARGET = new URL('../../../docs/guide/console/election.png', import.meta.url)
-const clip = { x: 0, y: 50, width: 1_340, height: 545 }
+const clip = { x: 0, y: 50, width: 1_340, height: 715 }
 /** The film shows a millisecond of the cluster for so long. */
 const SLOW_MOTION = 12
 const FRAME_MS = 60
-const READING_MS = 1_800
+const READING_MS = 4_000
 const COLOURS = 128
 
 const folder = temporaryFolder(() => {})
@@ -21,33 +22,39 @@ await writePlayground(file)
 const browser = await openBrowser()
 const viewport = { width: clip.width, height: 900 }
 const page = await browser.open(`${pathToFileURL(file).href}#/play?lesson=2`, { viewport })
-await page.locator('.play-buttons').waitFor()
-// Nobody can press the buttons in a film, and the list of messages would be cut off.
-for (const controls of ['.play-time', '.play-buttons', '.play-messages'])
-  await page.locator(controls).evaluate((element) => element.style.setProperty('display', 'none'))
+// Nobody can press the buttons in a film.
+await page.locator('.play-time').evaluate((element) => element.style.setProperty('display', 'none'))
+await page
+  .locator('.play-messages ol')
+  .evaluate((list) => list.style.setProperty('height', '168px'))
 const next = page.locator('.play-guide .primary[aria-disabled=false]')
 const nowMs = async () =>
   Number.parseFloat((await page.locator('[role=timer]').textContent()) ?? '') * 1_000
-const sentence = async () => (await page.locator('.play-guide p').textContent()) ?? ''
+const sentence = async () => (await page.locator('.play-guide p').first().textContent()) ?? ''
 
 const frames: { png: Buffer; ms: number }[] = []
 const film = async (ms: number) => void frames.push({ png: await page.screenshot({ clip }), ms })
 
-await next.waitFor()
-while (!(await sentence()).includes('works again')) {
+/** The time passes only between two pictures, so that a slow computer skips none. */
+const inWorker = (code: string) => page.workers()[0]!.evaluate(code)
+const command = (data: Command) => `self.onmessage(${JSON.stringify({ data })})`
+const speed = (speed: number) => command({ type: 'speed', speed })
+const passOneFrame = `${speed(1 / SLOW_MOTION)}
+  new Promise((resolve) => setTimeout(resolve, ${FRAME_MS})).then(() => ${speed(0)})`
+
+for (let step = 0; !(await sentence()).includes('works again'); step++) {
   await film(READING_MS)
-  const before = await sentence()
-  await next.dispatchEvent('click')
-  await page.locator('[aria-label=Speed]').selectOption('0.02', { force: true })
   let filmedMs = await nowMs()
-  while ((await sentence()) === before || (await next.count()) === 0) {
-    const passedMs = ((await nowMs()) - filmedMs) * SLOW_MOTION
-    if (passedMs < FRAME_MS) continue
-    filmedMs += passedMs / SLOW_MOTION
-    await film(passedMs)
+  await inWorker(`${command({ type: 'continue', step })}; ${speed(0)}`)
+  await next.waitFor({ state: 'detached' })
+  while ((await next.count()) === 0) {
+    await inWorker(passOneFrame)
+    const passedMs = (await nowMs()) - filmedMs
+    filmedMs += passedMs
+    if (passedMs > 0) await film(passedMs * SLOW_MOTION)
   }
 }
-await film(2 * READING_MS)
+await film(READING_MS)
 await browser.close()
 folder.remove()
 
