@@ -67,6 +67,8 @@ export function launcherOf(pools: Pool[], { run, strict, bundles, timeoutMs }: S
   )
   const entries = new Map(bundled.map((pool, index) => [pool, entryOf(pool, index)]))
   const bundleOf = bundleInBatches([...new Set(entries.values())])
+  // Other programs can starve a suite with a low priority, so only a run that measures uses that.
+  const hasMeasuring = pools.some(({ needs }) => needs === 'alone')
 
   return async (pool: Pool, report: Pick<Report, 'started' | 'ended'>): Promise<void> => {
     const { jobs } = pool
@@ -91,8 +93,7 @@ export function launcherOf(pools: Pool[], { run, strict, bundles, timeoutMs }: S
         env: { ...env, SAMSA_PORT_RANGE: range?.toString() },
         cwd: root,
         timeoutMs,
-        // Other programs could starve such a suite, and the short run must pass on a busy machine.
-        hasLowPriority: pool.needs === 'spare' && run !== 'short',
+        hasLowPriority: pool.needs === 'spare' && hasMeasuring,
         ended,
       })
     }
