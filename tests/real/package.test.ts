@@ -9,6 +9,7 @@ import * as assert from 'uvu/assert'
 import { isBuildCurrent } from '../../build/sources.js'
 import { startCluster } from '../../cli/package/index.ts'
 import { clientFolder, node24, peersFolder, skipUnless } from '../support/peers.ts'
+import { repeats } from '../support/run.ts'
 import { addImageTests } from './package/image.ts'
 import { cloneInto, createProject } from './package/project.ts'
 import {
@@ -32,19 +33,21 @@ const project = createProject(join(scratch, 'project'))
 const installed = join(project.folder, 'node_modules/samsa')
 test.after(() => rmSync(scratch, { recursive: true, force: true }))
 
-const checkers = ['typescript@5', '@types/node@20', 'publint', '@arethetypeswrong/cli']
-const frameworks = ['jest', 'ts-jest', '@types/jest', 'vitest', 'mocha', 'sinon', 'kafkajs']
-const nest = ['common', 'core', 'microservices', 'testing'].map((name) => `@nestjs/${name}`)
-const tools = [...checkers, ...frameworks, ...nest, 'reflect-metadata', 'rxjs']
-
-test('npm installs the package from a git repository, and builds it there', async () => {
-  await cloneInto(clone)
-  await project.npm('install', `git+file://${clone}`, ...tools)
+function assertOnlyThePackage(folder: string): void {
   const names = ['README.md', 'LICENSE', 'dist/licenses.txt']
-  for (const file of names) assert.ok(existsSync(join(installed, file)), file)
+  for (const file of names) assert.ok(existsSync(join(folder, file)), file)
   for (const file of ['tests', 'runtime', 'examples']) {
-    assert.not.ok(existsSync(join(installed, file)), file)
+    assert.not.ok(existsSync(join(folder, file)), file)
   }
+}
+
+test('npm builds and packs a fresh clone, and installs that file', async () => {
+  await cloneInto(clone)
+  const file = (await project.npm('pack', clone)).at(-1)
+  assert.ok(isBuildCurrent(clone), '`npm start` would use this build')
+  await run('cp', ['-RP', `${clientFolder('frameworks')}/.`, project.folder])
+  await project.npm('install', '--prefer-offline', `./${file}`)
+  assertOnlyThePackage(installed)
 })
 
 test('the installed command starts a cluster, and Ctrl-C ends it', async () => {
@@ -198,15 +201,23 @@ const program = `
 
 test('TypeScript finds the types with each way to resolve modules', async () => {
   for (const file of ['program.ts', 'program.mts']) project.write(file, program)
-  const strict = ['--noEmit', '--strict', '--types', 'node', '--target', 'es2022']
+  const strict = [
+    '--noEmit',
+    '--strict',
+    '--skipDefaultLibCheck',
+    '--types',
+    'node',
+    '--target',
+    'es2022',
+  ]
   const older = join(project.folder, 'node_modules/typescript/bin/tsc')
   const newer = join(root, 'node_modules/typescript/bin/tsc')
   const node10 = ['--module', 'commonjs', '--moduleResolution', 'node10']
   const bundler = ['--module', 'esnext', '--moduleResolution', 'bundler']
   await project.node(older, ...strict, ...node10, 'program.ts')
-  for (const tsc of [older, newer]) {
-    await project.node(tsc, ...strict, ...bundler, 'program.ts')
-    await project.node(tsc, ...strict, '--module', 'node16', 'program.ts', 'program.mts')
+  for (const tsc of [[newer, '--checkers', '1'], ...(repeats ? [[older]] : [])]) {
+    await project.node(...tsc, ...strict, ...bundler, 'program.ts')
+    await project.node(...tsc, ...strict, '--module', 'node16', 'program.ts', 'program.mts')
   }
 })
 
@@ -430,17 +441,32 @@ test('the manual shows no example that was not run here', () => {
   assert.equal([...recipes.keys()].sort(), [...shown].sort())
 })
 
-test('npm installs the package from the folder of a fresh clone', async () => {
-  const other = createProject(join(scratch, 'other'))
-  await other.npm('install', clone)
-  assert.ok(isBuildCurrent(clone), '`npm start` would use this build')
+/** @returns the folder of the installed package */
+async function installAndTry(name: string, source: string): Promise<string> {
+  const other = createProject(join(scratch, name))
+  await other.npm('install', source)
   const command = join(other.folder, 'node_modules/.bin/samsa')
   assert.match((await run(command, ['--version'])).join(), /^\d+\.\d+\.\d+$/)
   other.write('try.cjs', `const { startCluster } = require('samsa')${startsOne}`)
   assert.is((await other.node('try.cjs')).length, 1)
-})
+  return join(other.folder, 'node_modules/samsa')
+}
 
-// The test above has run `npm ci` in the clone, as the first step of the image does.
+// These repeat the build of the first test, with the same script `prepare`.
+if (repeats) {
+  test('npm installs the package from a git repository, and builds it there', async () => {
+    assertOnlyThePackage(await installAndTry('from-git', `git+file://${clone}`))
+  })
+
+  test('npm installs the package from the folder of a fresh clone', async () => {
+    const fresh = join(scratch, 'fresh')
+    await cloneInto(fresh)
+    await installAndTry('from-folder', fresh)
+    assert.ok(isBuildCurrent(fresh), '`npm start` would use this build')
+  })
+}
+
+// The first test has run `npm ci` in the clone, as the first step of the image does.
 addImageTests(test, clone)
 
-if (skipUnless('git', 'node24', 'confluent-node', 'platformatic-kafka')) test.run()
+if (skipUnless('git', 'frameworks', 'node24', 'confluent-node', 'platformatic-kafka')) test.run()

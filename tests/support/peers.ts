@@ -65,6 +65,7 @@ type Installed =
   | 'avro'
   | 'confluent_node'
   | 'connect'
+  | 'frameworks'
   | 'go'
   | 'java_2'
   | 'java_4'
@@ -125,6 +126,7 @@ const found = {
   'avro-java': () => existsSync(clientFolder('avro')),
   'kafka-connect': () => existsSync(clientFolder('connect')),
   'confluent-node': () => existsSync(clientFolder('confluent_node')),
+  frameworks: () => existsSync(clientFolder('frameworks')),
   librdkafka: () => existsSync(clientFolder('librdkafka')),
   'python-clients': () => existsSync(clientFolder('python')),
   'kafka-python': () => existsSync(clientFolder('kafka_python')),

@@ -1,6 +1,6 @@
 /**
- * A user's project in a separate folder: Samsa from a git repository, and the newest test
- * frameworks, compilers and clients from the registry.
+ * A user's project in a separate folder: it installs Samsa, and runs test frameworks,
+ * compilers and clients.
  */
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'

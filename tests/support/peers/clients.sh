@@ -51,6 +51,14 @@ install_schemas_node() {
     @kafkajs/confluent-schema-registry@4 @confluentinc/schemaregistry@1
 }
 
+# tests/real/package.test.ts installs Samsa into a copy of this project.
+install_frameworks() {
+  echo '{ "name": "project", "version": "1.0.0", "private": true }' > "$1/package.json"
+  npm install --prefix "$1" --no-audit --no-fund --loglevel=error \
+    typescript@5 @types/node@20 publint @arethetypeswrong/cli jest ts-jest @types/jest vitest mocha sinon kafkajs \
+    @nestjs/{common,core,microservices,testing} reflect-metadata rxjs
+}
+
 # A virtual environment holds absolute paths, so the packages go to a plain folder.
 install_packages() {
   python3 -m venv "$1/venv"
@@ -133,7 +141,7 @@ if ! cat "$schema_programs"/go/* | cmp -s - "$clients/schemas_go/built-from"; th
 # Its makefiles work with one job only, so the others are installed meanwhile.
 install_client confluent_node &
 for name in python kafka_python pytest java_2 java_4 junit connect go; do install_client "$name"; done
-for name in avro schemas_node schemas_python schemas_go; do install_client "$name"; done
+for name in avro frameworks schemas_node schemas_python schemas_go; do install_client "$name"; done
 wait $!
 
 # TLS and SCRAM need OpenSSL. The librdkafka of the Python client contains one that it keeps to itself, so the
