@@ -2,7 +2,7 @@
 import * as assert from 'uvu/assert'
 import { skipUnless } from '../support/peers.ts'
 import { withCluster } from '../unit/testkit/support.ts'
-import { manyTools } from './support/many-tools.ts'
+import { kafkaTool } from './support/kafka-tools.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('kafka-acls')
@@ -11,9 +11,8 @@ const options = { brokers: 1, acls: [{ allow: 'Alter', cluster: true }] } as con
 if (skipUnless('java', 'kafka-jars')) {
   test('adds, removes and lists the rights of a producer', () =>
     withCluster(options, async ({ bootstrapServers }) => {
-      const run = manyTools()
       const tool = (args: string) =>
-        run('AclCommand', '--bootstrap-server', bootstrapServers, ...args.split(' '))
+        kafkaTool('AclCommand', '--bootstrap-server', bootstrapServers, ...args.split(' '))
       await tool('--add --allow-principal User:shop --producer --topic orders')
       await tool('--remove --force --allow-principal User:shop --operation Create --topic orders')
       const listed = (await tool('--list --topic orders')).join('\n')

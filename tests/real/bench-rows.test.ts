@@ -86,7 +86,7 @@ if (skipUnless('java', 'kafka-jars', 'go', 'nats-server')) {
 
   test('the row over NATS yields its figures for both sides', async () => {
     const raft = ['throughput', 'p75', 'p99', 'p999', 'cores']
-    assert.equal(await compared(['raft']), { raft })
+    assert.equal(await compared(['raft'], [], quickJvms()), { raft })
   })
 
   if (isAll) {

@@ -6,8 +6,7 @@ import * as assert from 'uvu/assert'
 import { skipUnless } from '../support/peers.ts'
 import { samsaArgs } from '../support/samsa.ts'
 import { withCluster } from '../unit/testkit/support.ts'
-import { javaArgs } from './support/kafka-tools.ts'
-import { manyTools } from './support/many-tools.ts'
+import { javaArgs, kafkaTool } from './support/kafka-tools.ts'
 import { run, start } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
@@ -23,8 +22,8 @@ if (skipUnless('java', 'kafka-jars')) {
       { brokers: 1, dataDir, config: { 'offsets.topic.num.partitions': 1 } },
       async (cluster) => {
         const server = ['--bootstrap-server', cluster.bootstrapServers]
-        const jvm = manyTools()
-        const tool = (name: string, args: string) => textOf(jvm(name, ...server, args))
+        const tool = (name: string, args: string) =>
+          textOf(kafkaTool(name, ...server, ...args.split(' ')))
         const samsa = (...args: string[]) =>
           textOf(run(process.execPath, [...samsaArgs, ...args, ...server]))
         await cluster.createTopic('orders', { partitions: 2 })
@@ -54,7 +53,9 @@ if (skipUnless('java', 'kafka-jars')) {
         await cluster.until.group('billing', 'Empty')
 
         const file = join(dataDir, 'node-1/__consumer_offsets-0/00000000000000000000.log')
-        const dump = await textOf(jvm('DumpLogSegments', '--offsets-decoder', '--files', file))
+        const dump = await textOf(
+          kafkaTool('DumpLogSegments', '--offsets-decoder', '--files', file),
+        )
         for (const field of [
           '"subscribedTopicNames":["orders"]',
           '"metadataHash":',

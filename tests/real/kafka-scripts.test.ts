@@ -4,11 +4,28 @@ import { type Cluster, startCluster } from '../../cli/package/index.ts'
 import { eventually, HANG_MS, until } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { script, startScript } from '../unit/cli/support/scripts.ts'
-import { capturedTools } from './support/captured-tools.ts'
+import { captured } from './support/captured-tools.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('the fronts of Kafka’s scripts')
-let tools: ReturnType<typeof capturedTools>
+
+const classes: Record<string, string> = {
+  'kafka-topics': 'TopicCommand',
+  'kafka-configs': 'ConfigCommand',
+  'kafka-console-producer': 'ConsoleProducer',
+  'kafka-console-consumer': 'consumer.ConsoleConsumer',
+  'kafka-consumer-groups': 'consumer.group.ConsumerGroupCommand',
+  'kafka-get-offsets': 'GetOffsetShell',
+  'kafka-broker-api-versions': 'BrokerApiVersionsCommand',
+  'kafka-cluster': 'ClusterTool',
+  'kafka-metadata-quorum': 'MetadataQuorumCommand',
+}
+
+async function ofKafka([name = '', ...args]: string[], input = '') {
+  const { code, output } = await captured(`org.apache.kafka.tools.${classes[name]}`, args, input)
+  return { code, output }
+}
+
 let cluster: Cluster
 
 type How = {
@@ -44,7 +61,7 @@ async function same(line: string, { input = '', view = String, on = cluster }: H
     const at = words[0] === 'kafka-cluster' ? 2 : 1
     return words.toSpliced(at, 0, '--bootstrap-server', on.bootstrapServers)
   }
-  const theirs = await tools.run(wordsOf('their'), input)
+  const theirs = await ofKafka(wordsOf('their'), input)
   const ours = await script(wordsOf('samsa'), { input })
   const shown = ({ code, output }: typeof theirs, side: string) =>
     `${line}\nexit ${code}\n${view(line.includes('@') ? output.replaceAll(side, '@') : output)}`
@@ -67,11 +84,9 @@ async function each(tool: string, lines: string[], how?: How): Promise<void> {
 
 if (skipUnless('java', 'kafka-jars')) {
   test.before(async () => {
-    tools = capturedTools()
     cluster = await startCluster({ brokers: 1 })
   })
   test.after(async () => {
-    await tools.stop()
     await cluster.close()
   })
 
@@ -305,7 +320,7 @@ if (skipUnless('java', 'kafka-jars')) {
     await cluster.produce('news', [{ value: 'a' }, { value: 'b' }])
     const read = `kafka-console-consumer --bootstrap-server ${cluster.bootstrapServers} --topic news`
     const joining = '--group modern --command-property group.protocol=consumer'
-    await tools.run(`${read} ${joining} --from-beginning --max-messages 1`.split(' '))
+    await ofKafka(`${read} ${joining} --from-beginning --max-messages 1`.split(' '))
     const groups = `kafka-consumer-groups --timeout ${HANG_MS}`
     await comesTo(`${groups} --list --type consumer --state`, /modern +Consumer +Empty/)
     await each(`${groups} --group modern`, [

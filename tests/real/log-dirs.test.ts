@@ -8,8 +8,7 @@ import { until } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { inSync } from './support/cluster-state.ts'
 import { combined, startProcesses } from './support/clusters.ts'
-import { javaArgs, kcatRead, kcatWrite } from './support/kafka-tools.ts'
-import { manyTools } from './support/many-tools.ts'
+import { javaArgs, kafkaTool, kcatRead, kcatWrite } from './support/kafka-tools.ts'
 import { start } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 import { withClient } from './support/share-worker.ts'
@@ -27,9 +26,8 @@ if (skipUnless('nats-server', 'kcat', 'java', 'kafka-jars')) {
     const cluster = await startProcesses(combined(1), { ...config, 'log.dirs': dirs.join() })
     const { bootstrap } = cluster
     const node = cluster.node(1)
-    const tools = manyTools()
     const tool = async (type: string, ...args: string[]) =>
-      (await tools(type, '--bootstrap-server', bootstrap, ...args)).join('\n')
+      (await kafkaTool(type, '--bootstrap-server', bootstrap, ...args)).join('\n')
     const has = (dir: string, name: RegExp) => readdirSync(dir).some((each) => name.test(each))
     const hasLog = (dir: string) => has(dir, /^orders-0$/)
     const hasFuture = (dir: string) => has(dir, /^orders-0\.[0-9a-f]{32}-future$/)

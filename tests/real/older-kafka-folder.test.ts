@@ -17,6 +17,7 @@ import {
   setPartitionCount,
 } from '../../runtime/client/topics.ts'
 import { eventually, HANG_MS } from '../support/hang.ts'
+import { archiveArgs } from '../support/jvm.ts'
 import { olderKafkaLibs, QUICK_JVM, skipUnless } from '../support/peers.ts'
 import { inSync } from './support/cluster-state.ts'
 import { combined, startProcesses } from './support/clusters.ts'
@@ -34,7 +35,13 @@ const single = {
   'offsets.topic.num.partitions': '1',
   'metadata.log.max.snapshot.interval.ms': '0',
 }
-const java = ['-Xmx384m', ...QUICK_JVM, '-cp', `${olderKafkaLibs}/*`]
+const java = [
+  '-Xmx384m',
+  ...QUICK_JVM,
+  ...archiveArgs(`${olderKafkaLibs}/classes.jsa`),
+  '-cp',
+  `${olderKafkaLibs}/*`,
+]
 const orders: Resource = { type: 'topic', name: 'orders' }
 const allBrokers: Resource = { type: 'broker', name: '' }
 

@@ -10,7 +10,8 @@ import * as assert from 'uvu/assert'
 import { parseAvro } from '../../runtime/schemas/avro/avro-schema.ts'
 import { InvalidSchema, type Schema } from '../../runtime/schemas/common/schema.ts'
 import { avroGenerator } from '../support/avro-generator.ts'
-import { clientFolder, QUICK_JVM, skipUnless } from '../support/peers.ts'
+import { jvmArgs } from '../support/jvm.ts'
+import { clientFolder, skipUnless } from '../support/peers.ts'
 
 type Pair = { seed: number; references: string[]; schemas: string[] }
 type Verdict = {
@@ -41,9 +42,8 @@ function pairOf(seed: number): Pair {
 }
 
 function askJava(pairs: Pair[]): Verdict[][] {
-  const options = [...QUICK_JVM, '-cp', `${clientFolder('avro')}/*`]
   const input = pairs.map((pair) => `${JSON.stringify(pair)}\n`).join('')
-  const output = execFileSync('java', [...options, PROGRAM], {
+  const output = execFileSync('java', jvmArgs(clientFolder('avro'), PROGRAM), {
     input,
     maxBuffer: 2 ** 29,
     stdio: 'pipe',

@@ -10,7 +10,7 @@ import { Fetch } from '../../transport/schemas/01-fetch.ts'
 import { CreateTopics } from '../../transport/schemas/19-create-topics.ts'
 import { eventually, HANG_MS } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
-import { manyTools } from './support/many-tools.ts'
+import { kafkaTool } from './support/kafka-tools.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('replication throttles')
@@ -53,7 +53,6 @@ if (skipUnless('java', 'kafka-jars')) {
     const file = join(folder, 'plan.json')
     const partitions = [{ topic: 'orders', partition: 0, replicas: [2] }]
     writeFileSync(file, JSON.stringify({ version: 1, partitions }))
-    const tools = manyTools()
     const common = [
       '--bootstrap-server',
       cluster.bootstrapServers,
@@ -61,7 +60,9 @@ if (skipUnless('java', 'kafka-jars')) {
       file,
     ]
     const tool = async (words: string) =>
-      (await tools('reassign.ReassignPartitionsCommand', ...common, ...words.split(' '))).join('\n')
+      (await kafkaTool('reassign.ReassignPartitionsCommand', ...common, ...words.split(' '))).join(
+        '\n',
+      )
     const hasThrottles = (count: number) =>
       eventually(`${count} throttles are set`, throttleCount, (now) => now === count)
 

@@ -153,9 +153,7 @@ if (skipUnless('java', 'kafka-jars', 'nats-server', 'kcat')) {
       ['--bootstrap-server', cluster.bootstrap],
       ['--bootstrap-controller', cluster.controllers],
     ]) {
-      const id = await java(`${tools}.ClusterTool`, ['cluster-id', ...where]).catch(() =>
-        java('org.apache.kafka.tools.ClusterTool', ['cluster-id', ...where]),
-      )
+      const id = await java(`${tools}.ClusterTool`, ['cluster-id', ...where])
       says(id, /Cluster ID: AAAAAAAAQACAAAAAAAAAAQ/)
       const endpoints = await java(`${tools}.ClusterTool`, ['list-endpoints', ...where])
       for (const id of [1, 2, 3]) says(endpoints, new RegExp(`^${id}\\s+127\\.0\\.0\\.1`))

@@ -8,7 +8,8 @@
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { eventually, sleep } from '../support/hang.ts'
-import { clientFolder, QUICK_JVM, skipUnless } from '../support/peers.ts'
+import { jvmArgs } from '../support/jvm.ts'
+import { clientFolder, skipUnless } from '../support/peers.ts'
 import { inSync } from './support/cluster-state.ts'
 import { combined, type ProcessCluster, startProcesses } from './support/clusters.ts'
 import { topics } from './support/kafka-tools.ts'
@@ -26,12 +27,11 @@ let cluster: ProcessCluster
 
 function client(script: string, args: string[]): Program {
   const path = join(root, 'tests/real/clients', script)
-  const program = [path, cluster.bootstrap, topic, String(partitions), ...args]
+  const words = [cluster.bootstrap, topic, String(partitions), ...args]
   if (script.endsWith('.java')) {
-    const java = ['-Xmx256m', ...QUICK_JVM]
-    return start('java', [...java, '-cp', `${clientFolder('java_4')}/*`, ...program])
+    return start('java', ['-Xmx256m', ...jvmArgs(clientFolder('java_4'), path), ...words])
   }
-  return start('python3', program, {
+  return start('python3', [path, ...words], {
     env: { PYTHONPATH: join(clientFolder('python'), 'packages') },
   })
 }

@@ -11,7 +11,7 @@ import { skipUnless } from '../support/peers.ts'
 import { freePorts } from '../support/ports.ts'
 import { samsaArgs } from '../support/samsa.ts'
 import { combined, type ProcessCluster, startProcesses } from './support/clusters.ts'
-import { manyTools } from './support/many-tools.ts'
+import { kafkaTool } from './support/kafka-tools.ts'
 import { run, start } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
@@ -43,10 +43,9 @@ async function joiningController(cluster: ProcessCluster, id: number) {
 }
 
 function toolsFor(cluster: ProcessCluster) {
-  const tool = manyTools()
   const atBroker = ['--bootstrap-server', `127.0.0.1:${cluster.node(1).port}`]
   const quorum = async (...args: string[]) =>
-    (await tool('MetadataQuorumCommand', ...args)).join('\n')
+    (await kafkaTool('MetadataQuorumCommand', ...args)).join('\n')
   async function voters(): Promise<Replica[]> {
     const status = await quorum(...atBroker, 'describe', '--status')
     return JSON.parse(/^CurrentVoters:\s*(.*)$/m.exec(status)![1]!)
@@ -56,12 +55,13 @@ function toolsFor(cluster: ProcessCluster) {
     quorum,
     voters,
     features: async (...args: string[]) =>
-      (await tool('FeatureCommand', ...atBroker, ...args)).join('\n'),
+      (await kafkaTool('FeatureCommand', ...atBroker, ...args)).join('\n'),
     async remove(at: string[], id: number, ...more: string[]): Promise<void> {
       const { directoryId } = (await voters()).find((voter) => voter.id === id)!
       const voter = ['--controller-id', `${id}`, '--controller-directory-id', directoryId]
       // The leader refuses while the change of an auto-join is not committed.
-      const ask = () => quorum(...at, 'remove-controller', ...voter, ...more)
+      // If the leader removes itself, the tool may fail afterwards, because it asks that node to unregister.
+      const ask = () => quorum(...at, 'remove-controller', ...voter, ...more).catch(String)
       await eventually('the voter is removed', ask, (said) => /^Removed/m.test(said))
     },
   }
@@ -105,7 +105,8 @@ async function replaceAllVoters(link: string): Promise<void> {
     const atController = ['--bootstrap-controller', two.address]
     if (link === 'tcp') {
       await withWrongAddress(two.file, async (copy) => {
-        await quorum(...atBroker, '--command-config', copy, 'add-controller')
+        const adding = quorum(...atBroker, '--command-config', copy, 'add-controller')
+        assert.match(await adding.catch(String), 'ended with 1')
         assert.is((await voters()).length, 1)
       })
     }

@@ -9,3 +9,7 @@ export const isShortRun = current === 'short'
 
 /** Whether tests are repeated on further runtimes, clients and seeds. Only `npm run test:all` does that. */
 export const repeats = current === 'all'
+
+/** The first rows of a matrix of clients, or all of them if the run repeats. */
+export const rowsOf = <Row>(matrix: Record<string, Row>, first = 1): [string, Row][] =>
+  Object.entries(matrix).slice(0, repeats ? undefined : first)

@@ -13,16 +13,21 @@ import org.apache.kafka.common.utils.internals.Exit;
 
 /**
  * Runs Kafka's tools in one JVM as if each had a process of its own. A line of the input has a class,
- * its standard input and its arguments, each in Base64. The answer is "ended N CODE OUTPUT".
+ * its standard input and its arguments, each in Base64. The answer is "ended CODE OUTPUT ERRORS".
  */
 public class CapturedTools {
   static final ByteArrayOutputStream output = new ByteArrayOutputStream();
+  static final ByteArrayOutputStream errors = new ByteArrayOutputStream();
   static final List<Runnable> hooks = new ArrayList<>();
   static String result;
 
   /** Tools catch the error that replaces an exit, so only the first exit counts. */
   static void end(int code) {
-    if (result == null) result = code + " " + Base64.getEncoder().encodeToString(output.toByteArray());
+    if (result == null) result = code + " " + encoded(output) + " " + encoded(errors);
+  }
+
+  static String encoded(ByteArrayOutputStream bytes) {
+    return Base64.getEncoder().encodeToString(bytes.toByteArray());
   }
 
   public static void main(String[] args) throws Exception {
@@ -32,12 +37,13 @@ public class CapturedTools {
     System.setOut(System.err);
     org.slf4j.LoggerFactory.getLogger("tools").error("started");
     System.setOut(new PrintStream(output, true, UTF_8));
+    System.setErr(new PrintStream(errors, true, UTF_8));
     Exit.setShutdownHookAdder((name, hook) -> hooks.add(hook));
     Exit.setExitProcedure((code, message) -> {
       end(code);
       throw new Error("exit");
     });
-    for (int count = 1; requests.hasNextLine(); count++) {
+    while (requests.hasNextLine()) {
       String[] words = Arrays.stream(requests.nextLine().split(" ", -1))
           .map(word -> new String(Base64.getDecoder().decode(word), UTF_8))
           .toArray(String[]::new);
@@ -47,12 +53,14 @@ public class CapturedTools {
         Class.forName(words[0]).getMethod("main", String[].class).invoke(null, arguments);
         end(0);
       } catch (InvocationTargetException thrown) {
+        thrown.getCause().printStackTrace();
         end(1);
       }
       hooks.forEach(Runnable::run);
-      answers.println("ended " + count + " " + result);
+      answers.println("ended " + result);
       hooks.clear();
       output.reset();
+      errors.reset();
       result = null;
     }
   }

@@ -1,7 +1,8 @@
 /** Runs the Kafka Streams application that counts words, and follows its results. */
 
 import { eventually } from '../../support/hang.ts'
-import { clientFolder, QUICK_JVM } from '../../support/peers.ts'
+import { jvmArgs } from '../../support/jvm.ts'
+import { clientFolder } from '../../support/peers.ts'
 import { start } from '../support/processes.ts'
 import type { Topics } from './in-process.ts'
 import { program } from './suite.ts'
@@ -15,10 +16,8 @@ export function startCounting(
   stateFolder: string,
   ...settings: [Guarantee, ...string[]]
 ) {
-  const java = ['-Xmx256m', ...QUICK_JVM]
-  const libs = `${clientFolder('java_4')}/*`
-  const args = [program('java/CountWords.java'), bootstrap, input, output, stateFolder, ...settings]
-  return start('java', [...java, '-cp', libs, ...args])
+  const java = ['-Xmx256m', ...jvmArgs(clientFolder('java_4'), program('java/CountWords.java'))]
+  return start('java', [...java, bootstrap, input, output, stateFolder, ...settings])
 }
 
 /** Reads the counts, in the order in which they were written. */

@@ -6,14 +6,9 @@ import { fileURLToPath } from 'node:url'
 import * as assert from 'uvu/assert'
 import type { Cluster } from '../../../cli/package/index.ts'
 import { startCluster } from '../../../cli/package/index.ts'
-import {
-  clientFolder,
-  node24,
-  type Peer,
-  peersFolder,
-  QUICK_JVM,
-  skipOneUnless,
-} from '../../support/peers.ts'
+import { jvmArgs } from '../../support/jvm.ts'
+import { clientFolder, node24, type Peer, peersFolder, skipOneUnless } from '../../support/peers.ts'
+import { rowsOf } from '../../support/run.ts'
 import { root } from '../support/processes.ts'
 import { realSuite } from '../support/real-suite.ts'
 import { type Client, startClient } from './client.ts'
@@ -53,10 +48,7 @@ export const franz: Candidate = {
 
 export const javaClient = (release: 'java_2' | 'java_4'): Candidate => ({
   peers: ['javac', 'java-clients'],
-  command: [
-    ...['java', '-Xmx256m', ...QUICK_JVM],
-    ...['-cp', `${clientFolder(release)}/*`, program('java/Matrix.java')],
-  ],
+  command: ['java', '-Xmx256m', ...jvmArgs(clientFolder(release), program('java/Matrix.java'))],
 })
 
 /**
@@ -72,7 +64,10 @@ function documented(client: string): string[] {
     .map((release) => release.trim().replace(/x$/, ''))
 }
 
-/** @param candidates clients by their short name, which is also the prefix of their topics */
+/**
+ * @param candidates clients by their short name, which is also the prefix of their topics. All but the
+ * first play only in `npm run test:all`.
+ */
 export function playStory(language: string, candidates: Record<string, Candidate>) {
   const test = realSuite(`client matrix, ${language}`)
   let cluster: Cluster
@@ -81,7 +76,7 @@ export function playStory(language: string, candidates: Record<string, Candidate
   })
   test.after(() => cluster.close())
 
-  for (const [prefix, { peers, command, env }] of Object.entries(candidates)) {
+  for (const [prefix, { peers, command, env }] of rowsOf(candidates)) {
     if (!skipOneUnless(prefix, peers)) continue
     let client: Client | undefined
     const connected = () => {

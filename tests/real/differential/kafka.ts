@@ -5,7 +5,8 @@ import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { until } from '../../support/hang.ts'
-import { kafkaLibs, QUICK_JVM } from '../../support/peers.ts'
+import { jvmArgs } from '../../support/jvm.ts'
+import { kafkaLibs } from '../../support/peers.ts'
 import { freePorts } from '../../support/ports.ts'
 import { java } from '../support/kafka-tools.ts'
 import { last, start } from '../support/processes.ts'
@@ -39,9 +40,7 @@ export async function startKafka(config: Record<string, string>, more: readonly 
     file,
   ])
   const heap = process.env.KAFKA_HEAP?.split(' ') ?? ['-Xmx384m']
-  const program = last(
-    start('java', [...[...heap, ...QUICK_JVM], ...['-cp', `${kafkaLibs}/*`, 'kafka.Kafka', file]]),
-  )
+  const program = last(start('java', [...heap, ...jvmArgs(kafkaLibs, 'kafka.Kafka'), file]))
   const stop = async () => {
     program.child.kill('SIGKILL')
     await program.exited

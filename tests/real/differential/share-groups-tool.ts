@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs'
 import { Produce } from '../../../transport/schemas/00-produce.ts'
 import { DescribeLogDirs } from '../../../transport/schemas/35-describe-log-dirs.ts'
-import { manyTools } from '../support/many-tools.ts'
+import { kafkaTool } from '../support/kafka-tools.ts'
 import { batchOf } from './batches.ts'
 import type { Peer } from './peer.ts'
 import { shareGroup } from './share-groups.ts'
@@ -16,10 +16,9 @@ const decoders = {
 /** @returns the lines that each command prints about the group */
 export async function shareGroupsTool(peer: Peer, port: number): Promise<string[][]> {
   const printed: string[][] = []
-  const java = manyTools()
   async function tool(type: string, ...args: string[]) {
     const bootstrap = ['--bootstrap-server', `127.0.0.1:${port}`]
-    const lines = await java(type, ...bootstrap, ...args)
+    const lines = await kafkaTool(type, ...bootstrap, ...args)
     const own = lines.filter((line) => line.includes(name))
     if (own.length === 0) throw new Error(`${peer.name}, ${args.join(' ')}:\n${lines.join('\n')}`)
     printed.push(own.map((line) => line.replace(`:${port}`, '').replaceAll(/ +/g, ' ')))
@@ -47,7 +46,7 @@ export async function shareGroupsTool(peer: Peer, port: number): Promise<string[
   for (const [topic, decoder] of Object.entries(decoders)) {
     const folders = readdirSync(logDir).filter((folder) => folder.startsWith(topic))
     const files = folders.map((folder) => `${logDir}/${folder}/${'0'.repeat(20)}.log`)
-    printed.push(formsOf(await java('DumpLogSegments', decoder, '--files', files.join())))
+    printed.push(formsOf(await kafkaTool('DumpLogSegments', decoder, '--files', files.join())))
   }
   return printed
 }

@@ -1,7 +1,7 @@
 /** Runs `kafka-streams-groups` and `kafka-groups` on a group with two members. */
 import { StreamsGroupTopologyDescriptionUpdate } from '../../../transport/schemas/93-streams-group-topology-description-update.ts'
 import { description } from '../../unit/actors/coordinators/group/streams/requests.ts'
-import { manyTools } from '../support/many-tools.ts'
+import { kafkaTool } from '../support/kafka-tools.ts'
 import type { Peer } from './peer.ts'
 import { application } from './streams.ts'
 
@@ -9,7 +9,6 @@ const groupId = 'streams-tool'
 
 /** @returns what each command prints, without the port, the widths of columns and the order of rows */
 export async function streamsTool(peer: Peer, port: number): Promise<string[][]> {
-  const java = manyTools()
   const { start, member, commit } = await application(peer, 1, groupId)
   const members = [await start(), member('b')]
   const beat = async () => {
@@ -18,7 +17,7 @@ export async function streamsTool(peer: Peer, port: number): Promise<string[][]>
   const run = async (type: string, args: string[]) => {
     await beat()
     const bootstrap = ['--bootstrap-server', `127.0.0.1:${port}`]
-    const lines = await java(type, ...bootstrap, ...args)
+    const lines = await kafkaTool(type, ...bootstrap, ...args)
     return lines.map((line) => line.replace(String(port), 'port').replace(/\s+/g, ' ')).sort()
   }
   const tool = (...args: string[]) =>

@@ -9,6 +9,7 @@ import type { Client } from '../../../runtime/client/client.ts'
 import { alterConfigs } from '../../../runtime/client/configs.ts'
 import { createTopics } from '../../../runtime/client/topics.ts'
 import { CreateAcls } from '../../../transport/schemas/30-create-acls.ts'
+import { jvmArgs } from '../../support/jvm.ts'
 import { clientFolder } from '../../support/peers.ts'
 import { root, start } from '../support/processes.ts'
 import { SMALL_JVM } from './nodes.ts'
@@ -64,8 +65,8 @@ export function startLoad(nodes: Target) {
     ...security?.ofLoad,
   })
   const program = start('java', [
-    ...[...SMALL_JVM, '-cp', join(clientFolder('java_4'), '*')],
-    ...[join(root, 'tests/real/mixed/Load.java'), file, join(folder, 'streams'), ...types],
+    ...[...SMALL_JVM, ...jvmArgs(clientFolder('java_4'), join(root, 'tests/real/mixed/Load.java'))],
+    ...[file, join(folder, 'streams'), ...types],
   ])
   program.child.stderr?.on('data', (text) => appendFileSync(join(folder, 'load.log'), text))
   const parsed = (line: string) => JSON.parse(line.slice(line.indexOf(' ')))

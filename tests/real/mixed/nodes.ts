@@ -3,6 +3,7 @@
 import { appendFileSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
+import { archiveArgs } from '../../support/jvm.ts'
 import { kafkaLibs, olderKafkaLibs, QUICK_JVM } from '../../support/peers.ts'
 import { freePorts } from '../../support/ports.ts'
 import { samsaArgs } from '../../support/samsa.ts'
@@ -33,13 +34,17 @@ export const SMALL_JVM = ['-Xmx320m', '-Xss512k', ...QUICK_JVM]
 
 export function kafkaArgs(release: Release, ...args: string[]): string[] {
   const logger = join(olderKafkaLibs, 'slf4j-simple-1.7.36.jar')
-  const libs = join(release === '3.9' ? olderKafkaLibs : kafkaLibs, '*')
+  const [classPath, archive] =
+    release === '3.9'
+      ? [join(olderKafkaLibs, '*'), join(olderKafkaLibs, 'classes.jsa')]
+      : [logger + delimiter + join(kafkaLibs, '*'), join(kafkaLibs, 'with-logger.jsa')]
   return [
     ...SMALL_JVM,
+    ...archiveArgs(archive),
     `-Dorg.slf4j.simpleLogger.defaultLogLevel=${process.env['KAFKA_LOG_LEVEL'] ?? 'warn'}`,
     '-Dorg.slf4j.simpleLogger.showDateTime=true',
     '-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS',
-    ...['-cp', logger + delimiter + libs, ...args],
+    ...['-cp', classPath, ...args],
   ]
 }
 

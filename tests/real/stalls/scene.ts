@@ -9,9 +9,10 @@ import { groupLag } from '../../../runtime/client/lag.ts'
 import { examining } from '../../../runtime/diagnosis/ask.ts'
 import type { Cause, Level, Verdict } from '../../../runtime/observe/model/diagnosis.ts'
 import { eventually, NEVER_MS, SUITE_HANG_MS, sleep } from '../../support/hang.ts'
+import { jvmArgs } from '../../support/jvm.ts'
 import { openClient } from '../../support/patient/client.ts'
 import { Kafka } from '../../support/patient/kafkajs.ts'
-import { clientFolder, node24, peersFolder, QUICK_JVM } from '../../support/peers.ts'
+import { clientFolder, node24, peersFolder } from '../../support/peers.ts'
 import { last, type Program, root, start } from '../support/processes.ts'
 
 export type ClientKind = 'kafkajs' | 'confluent' | 'platformatic' | 'java' | 'share' | 'streams'
@@ -80,9 +81,9 @@ function startPrograms(bootstrap: string, folder: string): Record<ClientKind, Pr
       // Each consumer of librdkafka needs a thread while it connects.
       env: { NODE_PATH: join(packages, 'node_modules'), UV_THREADPOOL_SIZE: '16' },
     })
-  const jvm = ['-Xmx384m', ...QUICK_JVM, '-cp', `${clientFolder('java_4')}/*`]
+  const jvm = ['-Xmx384m', ...jvmArgs(clientFolder('java_4'), here('Consumers.java'))]
   // Java's newer consumers spin while they wait for an answer, and would starve the brokers that owe it.
-  const java = start('nice', ['-n', '3', 'java', ...jvm, here('Consumers.java'), bootstrap, folder])
+  const java = start('nice', ['-n', '3', 'java', ...jvm, bootstrap, folder])
   return {
     kafkajs: inNode(process.execPath, 'kafkajs'),
     confluent: inNode(process.execPath, 'confluent', clientFolder('confluent_node')),

@@ -1,33 +1,31 @@
-/** Runs Kafka's scripts one after the other in one JVM, and tells the output and exit code of each. */
+/** Runs Kafka's tools in a JVM that stays for the next one, because its start takes longer than a tool. */
+import { Socket } from 'node:net'
 import { join } from 'node:path'
-import { javaArgs } from './kafka-tools.ts'
-import { last, root, start } from './processes.ts'
+import { jvmArgs } from '../../support/jvm.ts'
+import { kafkaLibs } from '../../support/peers.ts'
+import { last, type Program, root, start } from './processes.ts'
 
-const classes: Record<string, string> = {
-  'kafka-topics': 'TopicCommand',
-  'kafka-configs': 'ConfigCommand',
-  'kafka-console-producer': 'ConsoleProducer',
-  'kafka-console-consumer': 'consumer.ConsoleConsumer',
-  'kafka-consumer-groups': 'consumer.group.ConsumerGroupCommand',
-  'kafka-get-offsets': 'GetOffsetShell',
-  'kafka-broker-api-versions': 'BrokerApiVersionsCommand',
-  'kafka-cluster': 'ClusterTool',
-  'kafka-metadata-quorum': 'MetadataQuorumCommand',
+/** Tools that run at the same time get a JVM each. */
+const idle: Program[] = []
+
+function startJvm(): Program {
+  const source = join(root, 'tests/real/clients/CapturedTools.java')
+  const jvm = last(start('java', ['-Xmx384m', ...jvmArgs(kafkaLibs, source)]))
+  // It ends with this process, and must not keep it alive.
+  jvm.child.unref()
+  for (const pipe of jvm.child.stdio) if (pipe instanceof Socket) pipe.unref()
+  return jvm
 }
 
-export function capturedTools() {
-  const source = join(root, 'tests/real/clients/CapturedTools.java')
-  const jvm = last(start('java', javaArgs(source, [])))
-  let count = 0
-  return {
-    async run([name = '', ...args]: string[], input = '') {
-      const words = [`org.apache.kafka.tools.${classes[name]}`, input, ...args]
-      jvm.child.stdin?.write(
-        `${words.map((word) => Buffer.from(word).toString('base64')).join(' ')}\n`,
-      )
-      const [, , code, output = ''] = (await jvm.line(new RegExp(`^ended ${++count} `))).split(' ')
-      return { code: Number(code), output: Buffer.from(output, 'base64').toString() }
-    },
-    stop: jvm.stop,
-  }
+const decoded = (base64 = '') => Buffer.from(base64, 'base64').toString()
+
+/** @param type the full name of the tool's class */
+export async function captured(type: string, args: string[], input = '') {
+  const jvm = idle.pop() ?? startJvm()
+  const words = [type, input, ...args].map((word) => Buffer.from(word).toString('base64'))
+  jvm.lines.length = 0
+  jvm.child.stdin?.write(`${words.join(' ')}\n`)
+  const [, code, output, errors] = (await jvm.line(/^ended /)).split(' ')
+  idle.push(jvm)
+  return { code: Number(code), output: decoded(output), errors: decoded(errors) }
 }

@@ -1,33 +1,44 @@
 /** Independent clients and tools: kcat, Kafka's Java tools, and librdkafka from Python. */
 
-import { randomUUID } from 'node:crypto'
-import { existsSync, readFileSync, renameSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { HANG_MS } from '../../support/hang.ts'
-import { kafkaLibs, QUICK_JVM } from '../../support/peers.ts'
+import { archiveArgs, jvmArgs } from '../../support/jvm.ts'
+import { kafkaLibs } from '../../support/peers.ts'
+import { captured } from './captured-tools.ts'
 import { type Program, root, run, start } from './processes.ts'
-
-/** The classes of Kafka's admin client, parsed and verified. Java ignores an archive that does not fit. */
-const classArchive = join(kafkaLibs, 'tools.jsa')
-
-const archiveArgs = () =>
-  existsSync(classArchive) ? [`-XX:SharedArchiveFile=${classArchive}`] : []
 
 /** For a program that starts JVMs which live for seconds. They start with a third less CPU time. */
 export const quickJvms = (): NodeJS.ProcessEnv => ({
-  JAVA_TOOL_OPTIONS: ['-XX:TieredStopAtLevel=1', '-Xlog:disable', ...archiveArgs()]
+  JAVA_TOOL_OPTIONS: [
+    '-XX:TieredStopAtLevel=1',
+    '-Xlog:disable',
+    ...archiveArgs(join(kafkaLibs, 'classes.jsa')),
+  ]
     .map((option) => `"${option}"`)
     .join(' '),
 })
 
 export const javaArgs = (type: string, args: string[]) => [
-  ...archiveArgs(),
-  ...['-Xmx384m', ...QUICK_JVM, '-cp', `${kafkaLibs}/*`, type],
+  '-Xmx384m',
+  ...jvmArgs(kafkaLibs, type),
   ...args,
 ]
 
-export const java = (type: string, args: string[], options: Parameters<typeof run>[2] = {}) =>
-  run('java', javaArgs(type, args), options)
+/** Producers and consumers keep a JVM each, because they print their results in shutdown hooks. */
+const SHARES_A_JVM = /(Command|ClusterTool|GetOffsetShell|DumpLogSegments)$/
+
+/** Runs a class to its end. Fails with its output unless it exits with 0. */
+export async function java(type: string, args: string[], options: { input?: string } = {}) {
+  if (!SHARES_A_JVM.test(type)) return run('java', javaArgs(type, args), options)
+  const { code, output, errors } = await captured(type, args, options.input)
+  if (code !== 0)
+    throw new Error(`ended with ${code}: ${type} ${args.join(' ')}\n${output}${errors}`)
+  return output === '' ? [] : output.replace(/\n$/, '').split('\n')
+}
+
+export const kafkaTool = (type: string, ...args: string[]) =>
+  java(`org.apache.kafka.tools.${type}`, args)
 
 /** The arguments of the `kafka-features` command in the docs, after `--bootstrap-server`. */
 export function featuresCommand(): string[] {
@@ -38,21 +49,8 @@ export function featuresCommand(): string[] {
   return found[1].split(' ')
 }
 
-/** Runs `kafka-topics`. Its first run on a machine writes the class archive for all tools. */
-export async function topics(bootstrap: string, ...args: string[]): Promise<string[]> {
-  const command = javaArgs('org.apache.kafka.tools.TopicCommand', [
-    '--bootstrap-server',
-    bootstrap,
-    ...args,
-  ])
-  if (existsSync(classArchive)) return run('java', command)
-  const draft = `${classArchive}.${randomUUID()}`
-  try {
-    return await run('java', [`-XX:ArchiveClassesAtExit=${draft}`, ...command])
-  } finally {
-    if (existsSync(draft)) renameSync(draft, classArchive)
-  }
-}
+export const topics = (bootstrap: string, ...args: string[]) =>
+  kafkaTool('TopicCommand', '--bootstrap-server', bootstrap, ...args)
 
 /**
  * kcat with the settings of a careful user: idempotent, acks=all. Each line gets a random

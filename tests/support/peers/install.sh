@@ -54,5 +54,6 @@ if ! ls "$peers"/node_modules/{node/bin/node,@platformatic/kafka,puppeteer-core}
   npm install --prefix "$peers" --no-audit --no-fund --loglevel=error node@24 @platformatic/kafka@2 puppeteer-core@24
 fi
 "$root/tests/support/peers/clients.sh"
+"$root/tests/support/peers/class-archives.sh"
 wait "$runtimes"
 echo "all peers are here"

@@ -1,0 +1,39 @@
+/** The arguments of JVMs that live for seconds, and would spend most of that time on their start. */
+import { execFileSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import { basename, delimiter, join } from 'node:path'
+import { peersFolder, QUICK_JVM } from './peers.ts'
+
+/** `peers/class-archives.sh` writes these files. */
+export const archiveArgs = (file: string): string[] =>
+  existsSync(file) ? [`-XX:SharedArchiveFile=${file}`] : []
+
+/** `java Program.java` would compile it at each start. @returns the folder with its classes */
+function compiled(source: string, classPath: string): string | undefined {
+  const hash = createHash('sha256').update(readFileSync(source)).update(classPath).digest('hex')
+  const folder = join(peersFolder, 'classes', hash)
+  if (existsSync(folder)) return folder
+  mkdirSync(join(folder, '..'), { recursive: true })
+  const draft = mkdtempSync(`${folder}-`)
+  const flags = [...QUICK_JVM.map((flag) => `-J${flag}`), '-proc:none', '-encoding', 'UTF-8']
+  try {
+    execFileSync('javac', [...flags, '-cp', classPath, '-d', draft, source], { stdio: 'pipe' })
+    renameSync(draft, folder)
+  } catch {
+    // Another suite was faster, or it does not compile here. Then `java` gets the source, and says why.
+    rmSync(draft, { recursive: true })
+  }
+  return existsSync(folder) ? folder : undefined
+}
+
+/**
+ * @param libs a folder of jars
+ * @param main a class, or a `.java` file
+ */
+export function jvmArgs(libs: string, main: string): string[] {
+  const jars = join(libs, '*')
+  const classes = main.endsWith('.java') && compiled(main, jars)
+  const program = classes ? [jars + delimiter + classes, basename(main, '.java')] : [jars, main]
+  return [...QUICK_JVM, ...archiveArgs(join(libs, 'classes.jsa')), '-cp', ...program]
+}
