@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert'
 import { type Cluster, startCluster } from '../../cli/package/index.ts'
 import { eventually, sleep } from '../support/hang.ts'
 import { clientFolder, skipOneUnless } from '../support/peers.ts'
+import { rowsOf } from '../support/run.ts'
 import { kafkaOf } from '../unit/testkit/cluster/support/clients.ts'
 import { startClient } from './clients/client.ts'
 import {
@@ -85,7 +86,7 @@ test.before(async () => {
 })
 test.after(() => cluster.close())
 
-for (const [name, { peers, command, env }] of Object.entries(candidates)) {
+for (const [name, { peers, command, env }] of rowsOf(candidates, 2)) {
   if (!skipOneUnless(name, peers)) continue
   test(`${name} reads the last value of each key after three changes of the leader`, async () => {
     const client = await startClient(command, cluster.bootstrapServers, env)

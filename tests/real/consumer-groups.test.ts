@@ -5,6 +5,7 @@ import { openClient } from '../../runtime/client/client.ts'
 import { describeGroup } from '../../runtime/client/group-members.ts'
 import { eventually } from '../support/hang.ts'
 import { skipOneUnless } from '../support/peers.ts'
+import { rowsOf } from '../support/run.ts'
 import { withCluster } from '../unit/testkit/support.ts'
 import { type Client, startClient } from './clients/client.ts'
 import { confluentPython, franz, javaClient, platformatic } from './clients/suite.ts'
@@ -67,7 +68,7 @@ const candidates = {
   platformatic,
 }
 
-for (const [name, { peers, command, env }] of Object.entries(candidates)) {
+for (const [name, { peers, command, env }] of rowsOf(candidates, 2)) {
   if (!skipOneUnless(name, peers)) continue
   test(`${name}: members move to the new protocol, survive their coordinator, and move back`, () =>
     withCluster({ brokers: 3 }, async (cluster) => {

@@ -10,6 +10,7 @@ import * as assert from 'uvu/assert'
 import { eventually, sleep, until } from '../support/hang.ts'
 import { Kafka } from '../support/patient/kafkajs.ts'
 import { skipUnless } from '../support/peers.ts'
+import { repeats } from '../support/run.ts'
 import { inSync } from './support/cluster-state.ts'
 import { kcatRead } from './support/kafka-tools.ts'
 import { last, type Program } from './support/processes.ts'
@@ -85,7 +86,7 @@ const transfers = (process.env['TRANSFERS'] ?? 'kcat/kafkajs').split(',').map((n
 
 if (skipUnless('foreman', 'nats-server', 'kcat')) {
   test.before(async () => {
-    copy = await copyShape('three-combined', 'Procfile')
+    copy = await copyShape('three-combined', 'Procfile', repeats ? 'sources' : 'build')
     foreman = last(foremen.foreman(copy.folder))
     for (const id of copy.nodes) await foreman.line(new RegExp(`ready {2}node=${id}\\b`))
   })

@@ -9,6 +9,7 @@ import * as assert from 'uvu/assert'
 import { eventually } from '../support/hang.ts'
 import { Kafka } from '../support/patient/kafkajs.ts'
 import { skipUnless } from '../support/peers.ts'
+import { repeats } from '../support/run.ts'
 import { type Program, root, start } from './support/processes.ts'
 import { copyShape, foremen, killed, type ProcfileCopy } from './support/procfiles.ts'
 import { realSuite } from './support/real-suite.ts'
@@ -78,12 +79,12 @@ async function watchElection(cluster: Program, { nats }: ProcfileCopy) {
 
 const shapes: [shape: string, procfile: string, by: keyof typeof foremen][] = [
   ['three-combined', 'Procfile', 'foreman'],
-  ['three-combined', 'Procfile', 'npx nf'],
   ['three-combined-one-broker', 'examples/three-combined-one-broker/Procfile', 'npx nf'],
   ['three-over-tcp', 'examples/three-over-tcp/Procfile', 'npx nf'],
   ['dedicated', 'examples/dedicated/Procfile', 'foreman'],
   ['single', 'examples/single/Procfile', 'npx nf'],
 ]
+if (repeats) shapes.push(['three-combined', 'Procfile', 'npx nf'])
 
 for (const [shape, procfile, by] of shapes) {
   if (!skipUnless('nats-server', ...(by === 'foreman' ? (['foreman'] as const) : []))) continue

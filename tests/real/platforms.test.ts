@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { temporaryFolder } from '../support/folders.ts'
 import { runtimes, skipUnless, winePrefix } from '../support/peers.ts'
 import { applies } from '../support/platform.ts'
+import { repeats } from '../support/run.ts'
 import { argumentsOf, install, pack, play } from './platforms/play.ts'
 import { root } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
@@ -15,26 +16,27 @@ const packed = await pack()
 const project = await install(packed)
 
 for (const name of ['node-20', 'node-newest'] as const) {
-  if (skipUnless(name)) {
+  if ((repeats || name === 'node-newest') && skipUnless(name)) {
     test(`the journey passes on ${name}`, async () => {
       await play(project, runtimes[name], argumentsOf.node)
     })
   }
 }
 
-if (skipUnless('bun')) {
+if (repeats && skipUnless('bun')) {
   test('the journey passes under bun test', async () => {
     const env = { BUN_RUNTIME_TRANSPILER_CACHE_PATH: temporaryFolder() }
     await play(project, runtimes.bun, argumentsOf.bun, env)
   })
 }
 
-if (skipUnless('deno')) {
+if (repeats && skipUnless('deno')) {
   test('the journey passes under deno test', async () => {
     await play(project, runtimes.deno, argumentsOf.deno, { DENO_DIR: temporaryFolder() })
   })
 }
 
+// This is no repetition, because no other test runs the code for Windows on Windows' Node.
 if (applies(process.arch === 'x64', "wine runs Windows' Node on x86-64") && skipUnless('wine')) {
   test("the journey passes on Windows' Node under wine", async () => {
     const ofWindows = await install(packed, '--os=win32', '--cpu=x64')

@@ -6,6 +6,7 @@
 import { startCluster } from '../../cli/package/index.ts'
 import type { KafkaVersion } from '../../testkit/releases/table.ts'
 import { skipOneUnless } from '../support/peers.ts'
+import { rowsOf } from '../support/run.ts'
 import { startClient } from './clients/client.ts'
 import { story } from './clients/story.ts'
 import { confluentKafkajs, kafkajs } from './clients/suite.ts'
@@ -16,7 +17,7 @@ const releases: KafkaVersion[] = ['2.8', '3.9', '4.0']
 const clients = { kafkajs, 'confluent-kafkajs': confluentKafkajs }
 const scenarios = story.filter(({ name }) => !name.includes('every broker restarts'))
 
-for (const [prefix, { peers, command, env }] of Object.entries(clients)) {
+for (const [prefix, { peers, command, env }] of rowsOf(clients)) {
   if (!skipOneUnless(prefix, peers)) continue
   for (const kafkaVersion of releases) {
     test(`${prefix} works with ${kafkaVersion}`, async () => {

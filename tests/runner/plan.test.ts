@@ -21,11 +21,12 @@ test('a new suite is in the short run, unless its folder is left to the whole ru
   assert.equal(namesOf(files, { words: ['new'] }).sort(), files)
 })
 
-test('CI has every suite but further seeds, and repeats none', () => {
+test('CI has every suite but the known repetitions', () => {
   const files = suiteFiles()
   const inCi = namesOf(files, { run: 'ci', repeatsOnNode24: true })
   assert.not.match(inCi.join(), '(node 24)')
-  for (const file of files) assert.ok(inCi.includes(file) || /simulation.*seeds/.test(file), file)
+  for (const file of files)
+    assert.ok(inCi.includes(file) || /simulation.*seeds|bench-rows|mixed-older/.test(file), file)
 })
 
 test('a suite that meets sockets is repeated on Node 24, where that is installed', () => {

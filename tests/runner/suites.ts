@@ -158,7 +158,8 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/transport/protocol/specs.test.ts': { run: 'ci' },
 
   'tests/real/': { seconds: 20, isPooled: false },
-  'tests/real/bench-rows.test.ts': { seconds: 90 },
+  // It repeats bench.test.ts with further workloads.
+  'tests/real/bench-rows.test.ts': { run: 'all', seconds: 90 },
   'tests/real/bench.test.ts': { seconds: 50 },
   'tests/real/zookeeper-conformance.test.ts': { seconds: 5 },
   'tests/real/budgets.test.ts': { seconds: 80 },
@@ -183,7 +184,8 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/kill.test.ts': { needs: 'alone', seconds: 45 },
   'tests/real/logins.test.ts': { seconds: 40 },
   'tests/real/over-tcp.test.ts': { needs: 'waits', seconds: 20 },
-  'tests/real/mixed-older.test.ts': { seconds: 70 },
+  // It repeats mixed.test.ts with Kafka 3.9, which zookeeper.test.ts also replaces under load.
+  'tests/real/mixed-older.test.ts': { run: 'all', seconds: 70 },
   'tests/real/zookeeper-records.test.ts': { seconds: 15 },
   // Its load runs all the time, so it costs much more if other suites slow it down.
   'tests/real/mixed.test.ts': { needs: 'alone', seconds: 130 },

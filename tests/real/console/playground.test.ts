@@ -18,6 +18,7 @@ import { temporaryFolder } from '../../support/folders.ts'
 import { HANG_MS, until } from '../../support/hang.ts'
 import { peersFolder, skipUnless } from '../../support/peers.ts'
 import { rejects } from '../../support/rejects.ts'
+import { repeats } from '../../support/run.ts'
 import { endRuns, visitAtRandom } from '../../unit/playground/support.ts'
 
 const SAME = 'every message was the same'
@@ -170,39 +171,41 @@ test('markup in a link stays text, and the page has fetched nothing', async () =
   assert.equal(fetched, [])
 })
 
-test('Firefox replays the run of Chromium from a web server, and plays a lesson', async () => {
-  const server = createServer((_, response) =>
-    response.writeHead(200, { 'content-type': 'text/html' }).end(readFileSync(file)),
-  )
-  await once(server.listen(0, '127.0.0.1').unref(), 'listening')
-  // Playwright drives only its own build of Firefox. The browser's services must not look for a network.
-  const { launch } = createRequire(join(peersFolder, 'package.json'))('puppeteer-core')
-  const firefox = await launch({
-    browser: 'firefox',
-    executablePath: pathOf('firefox-esr'),
-    extraPrefsFirefox: { 'network.dns.disabled': true },
-    defaultViewport: wide,
-    timeout: HANG_MS,
-  })
-  try {
-    const other = await firefox.newPage()
-    const find = (text: string, within = 'main') =>
-      other.locator(`${within} ::-p-text(${text})`).setTimeout(HANG_MS)
-    await other.goto(`http://127.0.0.1:${(server.address() as AddressInfo).port}/${shared}`)
-    await find('To the end').click()
-    assert.match(
-      await find('The replay has ended')
-        .map((notice: { textContent: string }) => notice.textContent)
-        .wait(),
-      SAME,
+if (repeats && skipUnless('firefox')) {
+  test('Firefox replays the run of Chromium from a web server, and plays a lesson', async () => {
+    const server = createServer((_, response) =>
+      response.writeHead(200, { 'content-type': 'text/html' }).end(readFileSync(file)),
     )
-    await other.goto(`${address}#/play?lesson=3`)
-    await find('Kill node', '.play-guide').click()
-    await find('it has nothing to load').wait()
-  } finally {
-    await firefox.close()
-    server.close()
-  }
-})
+    await once(server.listen(0, '127.0.0.1').unref(), 'listening')
+    // Playwright drives only its own build of Firefox. The browser's services must not look for a network.
+    const { launch } = createRequire(join(peersFolder, 'package.json'))('puppeteer-core')
+    const firefox = await launch({
+      browser: 'firefox',
+      executablePath: pathOf('firefox-esr'),
+      extraPrefsFirefox: { 'network.dns.disabled': true },
+      defaultViewport: wide,
+      timeout: HANG_MS,
+    })
+    try {
+      const other = await firefox.newPage()
+      const find = (text: string, within = 'main') =>
+        other.locator(`${within} ::-p-text(${text})`).setTimeout(HANG_MS)
+      await other.goto(`http://127.0.0.1:${(server.address() as AddressInfo).port}/${shared}`)
+      await find('To the end').click()
+      assert.match(
+        await find('The replay has ended')
+          .map((notice: { textContent: string }) => notice.textContent)
+          .wait(),
+        SAME,
+      )
+      await other.goto(`${address}#/play?lesson=3`)
+      await find('Kill node', '.play-guide').click()
+      await find('it has nothing to load').wait()
+    } finally {
+      await firefox.close()
+      server.close()
+    }
+  })
+}
 
-if (skipUnless('chromium', 'firefox')) test.run()
+if (skipUnless('chromium')) test.run()
