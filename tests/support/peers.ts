@@ -12,10 +12,10 @@ import { spawnSync } from 'node:child_process'
 import { accessSync, constants, existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { delimiter, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { isShortRun } from './run.ts'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
+/** Peers take minutes to install, so all clones of a user share them. */
+const cache = process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache')
 
 /**
  * The Kafka release that we compare with. `tests/support/peers/kafka.sh` and its pom contain the same
@@ -24,9 +24,7 @@ const root = fileURLToPath(new URL('../..', import.meta.url))
 export const kafkaVersion = '4.4.0'
 
 /** Kafka's own jars, as downloaded by `tests/support/peers/kafka.sh`. */
-export const kafkaLibs =
-  process.env['KAFKA_LIBS'] ??
-  join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), `kafka-${kafkaVersion}`)
+export const kafkaLibs = process.env['KAFKA_LIBS'] ?? join(cache, `kafka-${kafkaVersion}`)
 
 export const mirrorMakerLibs = join(kafkaLibs, 'mirror')
 /** The broker of Kafka 3.9. */
@@ -48,7 +46,7 @@ export const QUICK_JVM = [
  * Node 24 and @platformatic/kafka. They are outside `node_modules`, where they would hide our own
  * packages.
  */
-export const peersFolder = join(root, '.cache/peers')
+export const peersFolder = join(cache, 'samsa-tests/peers')
 export const node24 = join(peersFolder, 'node_modules/node/bin/node')
 
 /** Where `tests/support/peers/runtimes.sh` installs them. */
@@ -80,7 +78,7 @@ type Installed =
 
 /** Where `tests/support/peers/clients.sh` installs the clients of the client matrix. */
 export const clientFolder = (name: Installed): string =>
-  join(process.env['KAFKA_CLIENTS'] ?? join(root, '.cache/clients'), name)
+  join(process.env['KAFKA_CLIENTS'] ?? join(cache, 'samsa-tests/clients'), name)
 
 function inPath(program: string): boolean {
   return (process.env['PATH'] ?? '').split(delimiter).some((folder) => {

@@ -6,7 +6,7 @@ set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 libs=$("$here/kafka.sh")
-clients=${KAFKA_CLIENTS:-$(cd "$here/../../.." && pwd)/.cache/clients}
+clients=${KAFKA_CLIENTS:-${XDG_CACHE_HOME:-$HOME/.cache}/samsa-tests/clients}
 scratch=$(mktemp -d)
 trap 'jobs -p | xargs -r kill -9; rm -rf "$scratch"' EXIT
 quick=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx512m)

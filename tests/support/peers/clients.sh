@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The clients that tests/real/client-matrix-* and schema-* try: each in the newest release of its major
-# version, below .cache/clients. install.sh calls this, after it has installed the Debian packages.
+# version, below ~/.cache/samsa-tests/clients. install.sh calls this, after it has installed the Debian packages.
 #
 #   clients.sh            installs what is missing; takes a second when all is here
 #   clients.sh --renew    removes the clients first, to get their newest releases
@@ -11,7 +11,7 @@ set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
 programs="$root/tests/real/clients/matrix"
 schema_programs="$root/tests/real/clients/schemas"
-clients="${KAFKA_CLIENTS:-$root/.cache/clients}"
+clients="${KAFKA_CLIENTS:-${XDG_CACHE_HOME:-$HOME/.cache}/samsa-tests/clients}"
 mkdir -p "$clients"
 clients=$(cd "$clients" && pwd)
 if [ "${1:-}" = --renew ]; then rm -rf "${clients:?}"/*; fi

@@ -47,7 +47,7 @@ runtimes=$!
 "$root/tests/support/peers/kafka.sh" >/dev/null
 
 # Not among the project's dependencies: a package named node would shadow the node of every script.
-peers="$root/.cache/peers"
+peers="${XDG_CACHE_HOME:-$HOME/.cache}/samsa-tests/peers"
 if ! ls "$peers"/node_modules/{node/bin/node,@platformatic/kafka,puppeteer-core} >/dev/null 2>&1; then
   mkdir -p "$peers"
   [ -e "$peers/package.json" ] || echo '{ "private": true }' > "$peers/package.json"

@@ -1,10 +1,9 @@
 #!/usr/bin/env bash
-# The runtimes that tests/real/platforms.test.ts plays its journey on, each in a folder below .cache/peers.
+# The runtimes that tests/real/platforms.test.ts plays its journey on, each in a folder below ~/.cache/samsa-tests/peers.
 # install.sh calls this, after it has installed the Debian packages. Remove a folder to get a newer release.
 set -euo pipefail
 
-root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
-peers="$root/.cache/peers"
+peers="${XDG_CACHE_HOME:-$HOME/.cache}/samsa-tests/peers"
 export DO_NOT_TRACK=1 DENO_NO_UPDATE_CHECK=1
 
 # Every runtime is installed aside and moved when it is complete, so a folder that exists is whole.
