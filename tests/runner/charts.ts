@@ -53,7 +53,7 @@ export function chartsTable(lines: string[]): string {
   const reasons = new Map<string, string[]>()
   for (const [kind, chart, what, why] of rows) {
     if (kind === 'CHART') continue
-    const verb = kind === 'EXCEPT' ? 'not walked' : 'told inside'
+    const verb = kind === 'EXCEPT' ? 'not walked' : 'sent directly to the chart'
     const reason = `${chart}, ${verb}, since ${why}`
     reasons.set(reason, [...(reasons.get(reason) ?? []), what!])
   }

@@ -81,7 +81,7 @@ export function launcherOf(pools: Pool[], { run, strict, bundles, timeoutMs }: S
       const where = exit.timedOut && bundle ? whereIs(bundle) : undefined
       const outcome =
         job.kind === 'check' ? checkOutcomeOf(exit) : outcomeOf({ ...exit, strict, where })
-      report.ended({ ...exit, ...outcome, job, isPooled: jobs.length > 1 })
+      report.ended({ ...exit, ...outcome, job })
       if (done < jobs.length) report.started(jobs[done]!)
     }
     const range = freeRanges.shift()

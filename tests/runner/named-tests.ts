@@ -4,13 +4,25 @@
  */
 import { writeFileSync } from 'node:fs'
 import * as uvu from 'uvu'
+import { HANG_MS } from '../support/hang.ts'
 
 const file = `${process.argv[1]}.running`
 let place = ''
+let leak: NodeJS.Timeout | undefined
 
 function note(now: string): void {
+  clearTimeout(leak)
   place = now
   writeFileSync(file, now)
+}
+
+function afterTests(): void {
+  note('after its tests')
+  leak = setTimeout(() => {
+    const open = process.getActiveResourcesInfo().join(', ')
+    console.log(`The tests are over, but the suite does not end. Still open: ${open}`)
+    process.exit(1)
+  }, HANG_MS).unref()
 }
 
 export const isInTest = (): boolean => place.startsWith('in ')
@@ -20,7 +32,7 @@ function named<State>(test: uvu.Test<State>): uvu.Test<State> {
   const addHooks = () => {
     test.before(() => note('before its tests'))
     test.before.each(({ __test__ }) => note(`in the test "${__test__}"`))
-    test.after(() => note('after its tests'))
+    test.after(afterTests)
   }
   addHooks()
   test.run = () => {

@@ -39,6 +39,8 @@ Examples:
 
 tests/support/peers/install.sh installs the programs that the longer runs need.
 A suite skips the tests whose program is missing. With CI=true, that is a failure.
+A wait fails after ten minutes, and so does a suite that leaves a timer or socket
+open. SAMSA_HANG_SECONDS=20 shortens that.
 tests/runner/suites.ts says in which run a suite is.`
 
 function wholeNumber(text: string): number {
@@ -67,7 +69,7 @@ export function parseOptions() {
     .addOption(new Option('--table', 'show wall and CPU time of each suite').conflicts('json'))
     .option('--json', 'print one JSON line for each suite, and one with the sums')
     .option('--jobs <count>', 'how many cores to keep busy', wholeNumber, CORES)
-    .option('--timeout <seconds>', 'end a suite that takes longer', wholeNumber)
+    .option('--timeout <seconds>', 'end a suite that takes longer (default: an hour)', wholeNumber)
     .addHelpText('after', EXAMPLES)
     .showHelpAfterError('npm test -- --help lists the options.')
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : USAGE_EXIT_CODE))

@@ -70,7 +70,7 @@ test('the results for all charts are one table, with one line for each reason', 
   assert.ok(table.indexOf('│ a ') < table.indexOf('│ b '), 'sorted by name')
   assert.match(table, /│ b +│ 1\/1 +│ 2\/3 /)
   assert.match(table, 'b, not walked, since it never goes: b.on go, b.off go')
-  assert.match(table, 'a, told inside, since nobody knows it: *')
+  assert.match(table, 'a, sent directly to the chart, since nobody knows it: *')
 })
 
 test.run()

@@ -6,8 +6,7 @@ import type { Exit } from './child.ts'
 import type { Outcome } from './outcome.ts'
 import type { Job } from './plan.ts'
 
-export type Result = Outcome &
-  Pick<Exit, 'output' | 'seconds' | 'cpuSeconds'> & { job: Job; isPooled?: boolean }
+export type Result = Outcome & Pick<Exit, 'output' | 'seconds' | 'cpuSeconds'> & { job: Job }
 
 export type Report = {
   note(text: string): void
@@ -39,17 +38,18 @@ export function textReport(total: number, options: { table: boolean; lastNote?: 
   return {
     note: (text) => console.log(text),
     started: ({ name }) => running.add(name),
-    ended({ job, passed, failed, skipped, why, seconds, output, isPooled }) {
+    ended({ job, passed, failed, skipped, why, seconds, output }) {
       running.delete(job.name)
       done++
       silence.refresh()
       const verdict = failed > 0 ? pc.red('FAIL') : pc.green('  ok')
       const skips = skipped > 0 ? pc.yellow(`, ${skipped} skipped`) : ''
-      const counts = `${passed} passed${skips}  ${seconds.toFixed(1)} s`
+      const counts = `${passed} passed${failed > 0 ? `, ${failed} failed` : ''}${skips}  ${seconds.toFixed(1)} s`
       console.log(`${progress()} ${verdict}  ${job.name}  ${counts}${why ? ` (${why})` : ''}`)
-      const advice = isPooled
-        ? `It shared a process. To run it alone: npm test -- ${job.name.split(' ')[0]}`
-        : ''
+      const advice =
+        job.kind === 'suite'
+          ? `To run it alone, with source lines in stack traces: npm test -- --sources ${job.file}`
+          : ''
       if (failed > 0) console.log(`${output}${advice}`.replace(/^/gm, '      '))
       else
         for (const [line] of output.matchAll(/^(?:SKIP|ELSEWHERE|TOLD) .+$/gm))
