@@ -1,7 +1,7 @@
 /** The main program of a pool. It runs suites one after the other, and prints a line between them. */
 import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
-import { isInTest, resetUvu } from './named-tests.ts'
+import { isUnfinished, resetUvu } from './named-tests.ts'
 
 const STAT = '/proc/self/stat'
 const TICKS_PER_SECOND = 100
@@ -24,8 +24,8 @@ export async function runInTurn(suites: (() => Promise<unknown>)[]): Promise<voi
     if (load === suites.at(-1)) return
     // A suite ends where its own process would end. So a timer or socket that it leaks still shows.
     await once(process, 'beforeExit')
-    // A test waits for something that cannot happen any more. uvu reports that at the exit.
-    if (isInTest()) return
+    // A test or hook waits for something that cannot happen any more. uvu reports that at the exit.
+    if (isUnfinished()) return
     // `child.ts` reads this line.
     console.log(`\nNEXT SUITE ${process.exitCode ?? 0} ${cpuSeconds()}`)
     process.exitCode = undefined

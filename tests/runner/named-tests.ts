@@ -7,12 +7,11 @@ import * as uvu from 'uvu'
 import { HANG_MS } from '../support/hang.ts'
 
 const file = `${process.argv[1]}.running`
-let place = ''
+let hasTests = false
 let leak: NodeJS.Timeout | undefined
 
 function note(now: string): void {
   clearTimeout(leak)
-  place = now
   writeFileSync(file, now)
 }
 
@@ -25,7 +24,8 @@ function afterTests(): void {
   }, HANG_MS).unref()
 }
 
-export const isInTest = (): boolean => place.startsWith('in ')
+/** uvu sets the exit code after its summary. */
+export const isUnfinished = (): boolean => hasTests && process.exitCode === undefined
 
 function named<State>(test: uvu.Test<State>): uvu.Test<State> {
   const { run } = test
@@ -36,6 +36,7 @@ function named<State>(test: uvu.Test<State>): uvu.Test<State> {
   }
   addHooks()
   test.run = () => {
+    hasTests = true
     run()
     addHooks() // uvu has forgotten them
   }
@@ -51,5 +52,6 @@ declare const UVU_QUEUE: unknown[]
 export function resetUvu(): void {
   UVU_QUEUE.splice(0, UVU_QUEUE.length, [null])
   test = suite()
+  hasTests = false
   note('before its tests')
 }

@@ -31,6 +31,11 @@ const suites: Record<string, [code: string, passed: number, failed: number]> = {
   'throws-later': [`test('a', () => void setTimeout(() => missing(), 20)); test.run()`, 1, 1],
   exits: [`test('exits', () => process.exit(0)); test.run()`, 0, 1],
   'never-settles': [`test('waits', () => new Promise(() => {})); test.run()`, 0, 1],
+  'hangs-in-a-hook': [
+    `console.log('LATER needs kcat'); test.after(() => new Promise(() => {})); ${passes}`,
+    0,
+    1,
+  ],
   'comes-last': [passes, 1, 0],
 }
 
