@@ -1,8 +1,9 @@
 /** Child processes of tests: they are started, read line by line, and always ended. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
+import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { HANG_MS, hangError, sleep, within } from '../../support/hang.ts'
+import { HANG_MS, hangError, within } from '../../support/hang.ts'
 
 export const root = fileURLToPath(new URL('../../../', import.meta.url))
 
@@ -37,7 +38,7 @@ export async function endScenario(): Promise<void> {
   const ended = left.map((child) => new Promise((resolve) => child.once('close', resolve)))
   for (const child of left) child.kill('SIGKILL')
   // Their children may hold the output open for ever. The runner ends those with the suite.
-  await Promise.race([Promise.all(ended), sleep(10_000)])
+  await Promise.race([Promise.all(ended), delay(10_000, undefined, { ref: false })])
 }
 
 export function start(command: string, args: string[], options: Options = {}): Program {

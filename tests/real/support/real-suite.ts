@@ -9,7 +9,7 @@ import { endScenario } from './processes.ts'
 /** Leaves enough time to print failures. */
 const holdMs = 5_000
 
-/** Use only one suite per file, because its end also ends the process. */
+/** Use only one suite per file, because its end may also end the process. */
 export function realSuite(name: string) {
   const test = suite(name)
   const run = test.run
@@ -19,7 +19,9 @@ export function realSuite(name: string) {
     test.after(async () => {
       await endScenario()
       // Clients in this process that a failed test left open would keep it alive, too.
-      setTimeout(() => process.exit(), holdMs).unref()
+      const exit = setTimeout(() => process.exit(), holdMs).unref()
+      // The next suite may use the same process.
+      process.once('beforeExit', () => clearTimeout(exit))
     })
     run()
   }
