@@ -1,4 +1,4 @@
-# The short tests and a user's journey on real machines. `.ci/run` has all other tests, on Linux.
+# The short tests and a user's journey on real machines. nightly.yml has all other tests, on Linux.
 name: Platforms
 
 on:

@@ -41,9 +41,10 @@ function assertOnlyThePackage(folder: string): void {
   }
 }
 
-test('npm builds and packs a fresh clone, and installs that file', async () => {
+test('npm installs the package from the folder of a fresh clone, and from its packed file', async () => {
   await cloneInto(clone)
-  const file = (await project.npm('pack', clone)).at(-1)
+  await installAndTry('from-folder', clone)
+  const file = (await project.npm('pack', clone, '--ignore-scripts')).at(-1)
   assert.ok(isBuildCurrent(clone), '`npm start` would use this build')
   await run('cp', ['-RP', `${clientFolder('frameworks')}/.`, project.folder])
   await project.npm('install', '--prefer-offline', `./${file}`)
@@ -452,17 +453,10 @@ async function installAndTry(name: string, source: string): Promise<string> {
   return join(other.folder, 'node_modules/samsa')
 }
 
-// These repeat the build of the first test, with the same script `prepare`.
+// This repeats the build of the first test, with the same script `prepare`.
 if (repeats) {
   test('npm installs the package from a git repository, and builds it there', async () => {
     assertOnlyThePackage(await installAndTry('from-git', `git+file://${clone}`))
-  })
-
-  test('npm installs the package from the folder of a fresh clone', async () => {
-    const fresh = join(scratch, 'fresh')
-    await cloneInto(fresh)
-    await installAndTry('from-folder', fresh)
-    assert.ok(isBuildCurrent(fresh), '`npm start` would use this build')
   })
 }
 

@@ -184,8 +184,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/kill.test.ts': { needs: 'alone', seconds: 45 },
   'tests/real/logins.test.ts': { seconds: 40 },
   'tests/real/over-tcp.test.ts': { needs: 'waits', seconds: 20 },
-  // It repeats mixed.test.ts with Kafka 3.9, which zookeeper.test.ts also replaces under load.
-  'tests/real/mixed-older.test.ts': { run: 'all', seconds: 70 },
+  'tests/real/mixed-older.test.ts': { seconds: 70 },
   'tests/real/zookeeper-records.test.ts': { seconds: 15 },
   // Its load runs all the time, so it costs much more if other suites slow it down.
   'tests/real/mixed.test.ts': { needs: 'alone', seconds: 130 },
