@@ -25,8 +25,8 @@ export type ClusterArguments = InspectArguments & {
   json?: boolean
   logLevel: LogLevel
   config?: string[]
-  /** Where to serve the test kit over HTTP: a port, or host:port. */
-  control?: string
+  /** Where to serve the test kit over HTTP: a port, or host:port. True if the flag has no value. */
+  control?: string | true
   /** Where to serve the console: a port, or host:port. False after `--no-console`. */
   console?: string | false
   /** Where to serve the Schema Registry: a port, or host:port. True if the flag has no value. */

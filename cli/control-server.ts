@@ -10,5 +10,6 @@ export async function startControlServer(
 ): Promise<ControlServer | undefined> {
   if (control === undefined) return undefined
   const { serveControl } = await import('../testkit/control/server.ts')
-  return serveControl(cluster, control, hostNamesOf('--allow-host', allowHost))
+  const at = control === true ? '0' : control
+  return serveControl(cluster, at, hostNamesOf('--allow-host', allowHost))
 }

@@ -104,11 +104,9 @@ const clusterCommand = (command: Command, port: number): Command =>
       '--schema-registry [port]',
       `serve a Schema Registry with Confluent's API on this port, or on host:port; 0: a free port${port === 0 ? ', as without a value' : '; without a value: 8081, but a free port with --port'}`,
     )
-    .addOption(
-      new Option(
-        '--control [port]',
-        'let tests in any language inject faults over HTTP on this port; 0: a free port',
-      ).preset('0'),
+    .option(
+      '--control [port]',
+      'let tests in any language inject faults over HTTP on this port; 0: a free port, as without a value',
     )
     .option(
       '--allow-host <name>',

@@ -41,7 +41,7 @@ const CONSOLE_PORT = 9404
 
 /** A cluster with ports of its own may run beside others, so its console takes a free port. */
 function consoleAt({ console: at, port, control }: ClusterArguments): string | false {
-  const isControlPort = control?.split(':').at(-1) === String(CONSOLE_PORT)
+  const isControlPort = String(control).split(':').at(-1) === String(CONSOLE_PORT)
   return at ?? String(port !== undefined || isControlPort ? 0 : CONSOLE_PORT)
 }
 

@@ -53,6 +53,13 @@ function checkValue({ command, option, text }: Given): void {
   if (command.options.some(({ long }) => long === text) && process.argv.includes(text)) {
     fail(command, `${option.long} needs a value; if that is ${text}, write ${option.long}=${text}`)
   }
+  // An option with an optional value takes the next word. In `run`, all such values are addresses.
+  if (command.name() === 'run' && option.optional && !/(^|:)\d+\/?$/.test(text.trim())) {
+    fail(
+      command,
+      `${option.long} ${text}: give a port or host:port, or put -- before the command: samsa run ${option.long} -- ${text} ...`,
+    )
+  }
 }
 
 function checkArguments(command: Command): void {

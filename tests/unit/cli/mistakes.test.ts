@@ -47,6 +47,10 @@ const mistakes: [command: string, words: string][] = [
   ['configs broker --all', 'needs the id of a broker'],
   [`run --data ${folder} --ephemeral -- true`, 'cannot be used with'],
   ['run --racks a --config broker.rack=b -- true', 'exclude each other'],
+  ['run --control npm test', 'put -- before the command: samsa run --control -- npm'],
+  ['run --control true', 'put -- before the command'],
+  ['run --schema-registry python3 test.py', 'samsa run --schema-registry -- python3'],
+  ['run --schema-registry ftp://localhost:1 -- true', 'is not an address'],
   ['format -c none -I 1@a:1:b -N', 'exclude each other'],
 ]
 for (const [command, words] of mistakes) {

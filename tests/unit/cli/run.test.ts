@@ -74,6 +74,13 @@ test('--control without a port takes a free one', async () => {
   assert.equal(program.lines, ['OK'])
 })
 
+test('the help says in words what --control does without a port', async () => {
+  const program = samsa('--help')
+  assert.is(await program.exited, 0)
+  const help = program.lines.join(' ').replace(/\s+/g, ' ')
+  assert.match(help, /--control \[port] [^-]* as without a value --allow-host/)
+})
+
 test('a signal is forwarded to the command, and a killed command gives the exit code that shells use', async () => {
   const trap = `trap 'echo told; exit 3' TERM; echo waits; while :; do sleep 0.1; done`
   const program = samsa('--brokers', '1', '--', 'sh', '-c', trap)
