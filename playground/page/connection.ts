@@ -51,7 +51,8 @@ export function ask<Answer>(name: string, input: unknown): Promise<Answer> {
 }
 
 function receive(latest: Frame): void {
-  const hasGoneBack = latest.nowMs < Math.floor(frame.peek()?.nowMs ?? 0)
+  const isOtherLesson = latest.lesson && latest.lesson.lesson !== lesson.peek()?.lesson
+  const hasGoneBack = isOtherLesson || latest.nowMs < Math.floor(frame.peek()?.nowMs ?? 0)
   if ((latest.state === 'starting' || hasGoneBack) && view.peek() !== undefined) {
     view.value = undefined
     statuses.value = []

@@ -3,7 +3,7 @@ import { useLayoutEffect } from 'preact/hooks'
 import { Button } from '../../console/page/components/parts.tsx'
 import { LESSONS, type LessonView } from '../model/exchange.ts'
 import { isGoingBack, isMoving, lesson, replayEndMs, send, state } from './connection.ts'
-import { open, openFreePlay, openQuery } from './opening.ts'
+import { open, openFreePlay, openLastStep, openQuery } from './opening.ts'
 
 const FREE = 'free'
 
@@ -45,30 +45,42 @@ function goBack(): void {
 
 function backOf({ lesson: index, step, state }: LessonView): (() => void) | undefined {
   if (step > 0 || state === 'working') return goBack
-  return index > 0 ? () => open({ lesson: index }) : undefined
+  return index > 0 && !isGoingBack.value ? () => openLastStep(index - 1) : undefined
 }
 
 function onKey(event: KeyboardEvent): void {
   const { key, target, repeat, altKey, ctrlKey, metaKey, shiftKey } = event
   const isTaken =
     target instanceof Element && target.closest('.play select, .play-time select, dialog')
-  if (!lesson.value || isTaken || repeat || altKey || ctrlKey || metaKey || shiftKey) return
+  if (!lesson.value || isTaken || altKey || ctrlKey || metaKey || shiftKey) return
   if (key !== 'ArrowLeft' && key !== 'ArrowRight') return
   // The choice of a lesson keeps the focus, and would take these keys to choose another one.
   event.preventDefault()
+  if (repeat) return
   if (key === 'ArrowLeft') backOf(lesson.value)?.()
   else nextOf(lesson.value)[1]?.()
 }
+
+/** A double click or a held Enter key counts once, or the visitor would miss a sentence. */
+const pressedOnce = (effect: (() => void) | undefined) => ({
+  'aria-disabled': !effect,
+  onClick({ detail }: MouseEvent) {
+    if (detail <= 1) effect?.()
+  },
+  onKeyDown(event: KeyboardEvent) {
+    if (event.repeat && event.key === 'Enter') event.preventDefault()
+  },
+})
 
 /** A disabled button would lose the focus, and the keyboard would have to find it again. */
 function StepButtons({ current }: { current: LessonView }) {
   const [[label, next], back] = [nextOf(current), backOf(current)]
   return (
     <span class="one-row">
-      <Button title="Left arrow key" aria-disabled={!back} onClick={back}>
+      <Button title="Left arrow key" {...pressedOnce(back)}>
         <span aria-hidden="true">←</span> Back
       </Button>
-      <Button title="Right arrow key" kind="primary" aria-disabled={!next} onClick={next}>
+      <Button title="Right arrow key" kind="primary" {...pressedOnce(next)}>
         {label} {next && <span aria-hidden="true">→</span>}
       </Button>
     </span>

@@ -3,7 +3,7 @@ import { computed, signal } from '@preact/signals'
 import { href, route } from '../../console/page/common/route.ts'
 import { SEED_MAX } from '../model/actions.ts'
 import { LESSONS, type Opening } from '../model/exchange.ts'
-import { send } from './connection.ts'
+import { isGoingBack, send } from './connection.ts'
 
 function openingIn(query: URLSearchParams): Opening | undefined {
   const [link, seed, lesson] = ['run', 'seed', 'lesson'].map((name) => query.get(name) ?? undefined)
@@ -36,8 +36,7 @@ function withStorage<T>(use: (storage: Storage) => T): T | undefined {
   }
 }
 
-function openIfNew(query: URLSearchParams): void {
-  const opening = openingIn(query)
+function openIfNew(query: URLSearchParams, opening = openingIn(query)): void {
   const address = href(['play'], Object.fromEntries(query))
   // The way back from another tab must not begin the run again.
   if (opening === undefined || address === openAddress.peek()) return
@@ -64,6 +63,15 @@ export function open(query: Record<string, string | number>): void {
   openAddress.value = ''
   if (location.hash === address) dispatchEvent(new Event('hashchange'))
   else location.hash = address
+}
+
+/** @param lesson counts from 0 */
+export function openLastStep(lesson: number): void {
+  isGoingBack.value = true
+  openAddress.value = ''
+  const query = new URLSearchParams({ lesson: String(lesson + 1) })
+  openIfNew(query, { kind: 'lesson', lesson, step: Number.POSITIVE_INFINITY })
+  location.hash = openAddress.peek()
 }
 
 export const openFreePlay = (): void => open({ seed: Math.floor(Math.random() * 1_000_000) })

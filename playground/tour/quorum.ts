@@ -15,7 +15,7 @@ export const metadataLog: Lesson = async function* (run, watch) {
   const from = endAt(run, controller)
   yield {
     text: 'These three Kafka nodes run in your browser, and each has a copy of the *metadata log*: a numbered list of all changes to brokers, topics and configurations.',
-    lit: { logs: NODES, hides: ['role', 'epoch'] },
+    lit: { nodes: NODES, logs: NODES, hides: ['role', 'epoch'] },
   }
   yield {
     text: 'The nodes that keep this log are the *quorum*: they elect one leader, and every decision needs a majority, here two of three.',
@@ -31,7 +31,7 @@ export const metadataLog: Lesson = async function* (run, watch) {
   await watch(SLOWLY, () => endAt(run, controller) > from)
   const end = endAt(run, controller)
   yield {
-    text: `Node ${controller} has appended the topic “${TOPIC}” as ${end - from} records, which are dashed because no other node has them yet.`,
+    text: `Node ${controller} has appended the topic “${TOPIC}” as ${end - from} records, which stay dashed until it knows that a majority has them.`,
     lit: { logs: [controller], from },
     next: 'The other nodes, its *followers*, fetch the records.',
   }
@@ -39,7 +39,7 @@ export const metadataLog: Lesson = async function* (run, watch) {
   yield {
     text: `Node ${controller} now knows that a majority has the records, so they are *committed*: they survive the loss of any one node.`,
     lit: { logs: NODES, from },
-    next: 'The answers to their next fetches tell the followers of the commit.',
+    next: 'A follower’s copies stay dashed until the answer to a fetch tells it of the commit.',
   }
   await watch(SLOWLY, () => NODES.every((id) => node(id)?.loader.image().topicByName(TOPIC)))
   return {
@@ -63,14 +63,14 @@ export const election: Lesson = async function* (run, watch) {
   }
   const asking = await watch(SLOWLY, () => nodeThatIs(run, 'prospective'))
   yield {
-    text: `Node ${asking} has given up on its leader, and asks for *pre-votes*: a trial that tells whether it could win.`,
+    text: `Node ${asking} has given up on its leader and is *prospective*, not yet a candidate: it asks for *pre-votes*, a trial that tells whether it could win.`,
     lit: { nodes: [asking], charts: [asking] },
     next: 'A voter grants a pre-vote only if it has lost the leader, too, and its own log is not ahead.',
   }
   const candidate = await watch(SLOWLY, () => nodeThatIs(run, 'candidate'))
   yield {
-    text: `A majority would vote for node ${candidate}, so it raises the epoch to ${epochOf(candidate)} and asks for real votes.`,
-    lit: { nodes: [candidate], charts: [candidate], message: 'Vote' },
+    text: `A majority would vote for node ${candidate}, so it becomes a *candidate*: it raises the epoch to ${epochOf(candidate)} and asks for real votes.`,
+    lit: { nodes: [candidate], charts: [candidate], message: 'Pre-vote' },
     next: 'Each voter has one vote in an epoch, and refuses a candidate whose log is behind its own.',
   }
   const leader = await watch(SLOWLY, () => nodeThatIs(run, 'leader'))

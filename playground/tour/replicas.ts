@@ -67,6 +67,7 @@ export const zombie: Lesson = async function* (run, watch) {
   }
   const leader = await watch(2, () => run.nodes.successorOf(old, TOPIC))
   const epoch = at(leader)?.context.leaderEpoch
+  await watch(1, () => isr().every((id) => at(id)?.context.leaderEpoch === epoch))
   yield {
     text: `Node ${leader} leads in leader epoch ${epoch}, but node ${old} cannot hear that and still believes that it leads: it is a *zombie*.`,
     lit: { nodes: [old, leader], charts: [old, leader] },
@@ -80,7 +81,7 @@ export const zombie: Lesson = async function* (run, watch) {
   }
   await watch(0.25, () => producer(run, 1).acknowledged + producer(run, 2).acknowledged === 3)
   yield {
-    text: 'The logs now differ at offset 1, and only the leader epochs, shown as colours, tell which record is right.',
+    text: `The logs now differ at offset 1, and record 2.1 wins, because node ${leader} leads in the newer leader epoch; the colours show the epochs.`,
     lit: { logs: [old, leader], from: 1 },
     button: `Reconnect node ${old}`,
     actions: [{ do: 'reconnect', node: old }],

@@ -40,8 +40,7 @@ const ofNodes = [
     request: ({ topics }) =>
       each(
         partitionsOf(topics),
-        ({ preVote, replicaEpoch, lastOffset }) =>
-          `${preVote ? 'pre-vote' : 'vote'} in epoch ${replicaEpoch}, log end ${lastOffset}`,
+        ({ replicaEpoch, lastOffset }) => `in epoch ${replicaEpoch}, log end ${lastOffset}`,
       ),
     answer: ({ topics }) =>
       each(partitionsOf(topics), ({ voteGranted }) => (voteGranted ? 'granted' : 'rejected')),

@@ -6,6 +6,7 @@ import { headOf } from '../../transport/links/rpc.ts'
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 import { decoder } from '../../transport/protocol/codec.ts'
 import { Fetch } from '../../transport/schemas/01-fetch.ts'
+import { Vote } from '../../transport/schemas/52-vote.ts'
 import { apisByName } from '../../transport/schemas/all.ts'
 import { type Caption, captionOfAnswer, captionOfRequest } from './captions.ts'
 import type { Network } from './network.ts'
@@ -23,6 +24,15 @@ function captionOf({ api: name, request, answer }: Carried): Caption {
   return captionOfAnswer(api, version, answered as Response<Api>)
 }
 
+/** A pre-vote is a Vote request with a flag, which its answer does not repeat. */
+function nameOf({ api, request }: Carried): string {
+  if (api !== Vote.name) return api
+  const asked = joined(request)
+  const { version, bytes } = headOf(asked)
+  const { topics } = decoder(Vote.request, version)(asked, bytes) as Request<typeof Vote>
+  return topics[0]?.partitions[0]?.preVote ? 'Pre-vote' : api
+}
+
 /** @param reaches whether a message of one node gets to another now */
 export function carryOver(network: Network, reaches: (from: number, to: number) => boolean): Carry {
   /** A fetch after one with news tells the leader how far the follower has come, so it is no routine. */
@@ -35,7 +45,7 @@ export function carryOver(network: Network, reaches: (from: number, to: number) 
     if (answer === undefined) caption.isRoutine &&= !hadNews.delete(`${from} ${to} ${api}`)
     else if (!caption.isRoutine) hadNews.add(`${to} ${from} ${api}`)
     network.send(
-      { from, to, api, isAnswer: answer !== undefined, ...caption },
+      { from, to, api: nameOf(message), isAnswer: answer !== undefined, ...caption },
       answer ?? request,
       () => {
         const isReached = reaches(from, to)

@@ -74,6 +74,7 @@ test('the tour opens with the log and few controls, and the arrow keys lead thro
   assert.is(await main.locator('button, input, select').count(), 4)
   assert.not.match(await main.innerText(), /quorum|epoch|statechart/i)
   assert.is(await opacityOfLog(), 1)
+  assert.is(await main.locator('.play-node.meant').count(), 3, 'the three nodes are highlighted')
   await page.keyboard.press('ArrowRight')
   await page.locator('dfn', { hasText: 'quorum' }).waitFor()
   assert.ok((await opacityOfLog()) < 1, 'a step about the nodes dims the log')
@@ -81,12 +82,53 @@ test('the tour opens with the log and few controls, and the arrow keys lead thro
   await first.waitFor()
 })
 
+test('a double click or a held key goes on by one step only', async () => {
+  const step = (number: number) => page.getByText(`is a log · Step ${number}`).waitFor()
+  const goOn = button('Go on')
+  const pressTwice = (key: string) =>
+    [
+      () => page.keyboard.down(key),
+      () => page.keyboard.down(key).then(() => page.keyboard.up(key)),
+    ] as const
+  for (const [focused, first, second] of [
+    [goOn, () => goOn.click(), () => goOn.dispatchEvent('click', { detail: 2 })],
+    [goOn, ...pressTwice('Enter')],
+    [page.getByLabel('Lesson'), ...pressTwice('ArrowRight')],
+  ] as const) {
+    await focused.focus()
+    await first()
+    await step(2)
+    await second()
+    // The Worker takes its commands in order, so Back finds step 1 only if it is still at step 2.
+    await button('Back').click()
+    await step(1)
+  }
+})
+
+test('Back at the first step of a lesson opens the last step of the one before', async () => {
+  await page.getByLabel('Lesson').selectOption('2')
+  await button(/^Kill node \d$/).waitFor()
+  await button('Back').click()
+  await page.getByText('is a log · Result').waitFor()
+  assert.is(new URL(page.url()).hash, '#/play?lesson=1')
+  await button('Back').click()
+  await page.getByText('is a log · Step 5').waitFor()
+})
+
+test('a highlighted log has no colour where it has no record', async () => {
+  const colours = await page.evaluate(`{
+    const cell = document.querySelector('.play-log .meant td:empty');
+    [cell, cell.parentElement].map((each) => getComputedStyle(each).backgroundColor)
+  }`)
+  assert.equal(colours, ['rgba(0, 0, 0, 0)', 'rgba(0, 0, 0, 0)'])
+})
+
 test('an election runs through the charts, and Back takes it back', async () => {
   await page.getByLabel('Lesson').selectOption('2')
   await button(/^Kill node \d$/).click()
   await page.getByText('asks for pre-votes').waitFor()
   await page.getByRole('img', { name: /is in the state prospective/ }).waitFor()
-  await page.locator('.play-flight', { hasText: 'Vote' }).first().waitFor()
+  await page.locator('.play-flight', { hasText: 'Pre-vote' }).first().waitFor()
   // Dimmed parts have little contrast on purpose, unless the visitor's system asks for more.
   await page.emulateMedia({ contrast: 'more' })
   await assertAccessible(page)
@@ -97,7 +139,7 @@ test('an election runs through the charts, and Back takes it back', async () => 
   await page.getByText('asks for pre-votes').waitFor()
   await page.getByLabel('Show everything').check()
   await button('Next message').click()
-  await page.getByRole('listitem').filter({ hasText: 'Vote: pre-vote' }).first().waitFor()
+  await page.getByRole('listitem').filter({ hasText: 'Pre-vote: in epoch' }).first().waitFor()
   await button('cut 2–3').click()
   await page.getByText('The time stands still').waitFor()
   await button('Begin the lesson again').click()

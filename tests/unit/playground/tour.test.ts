@@ -102,9 +102,19 @@ for (const [lesson, scene] of LESSONS.entries()) {
 
 test('the lesson on the zombie labels the nodes with their roles in the partition', async () => {
   const view = await (await playbackOf(TOUR_SEED, { lesson: 5, step: 1 })).run.view()
-  const [leader, , zombie] = view.status.nodes.map((node) => labelOf(node, view, LESSONS[5].roles))
+  const [leader, follower, zombie] = view.status.nodes.map((node) =>
+    labelOf(node, view, LESSONS[5].roles),
+  )
   assert.equal(leader, { role: 'orders-0 leader', detail: 'in leader epoch 1', tone: 'leader' })
+  assert.is(follower?.detail, 'in leader epoch 1')
   assert.equal(zombie, { role: 'zombie leader', detail: 'in leader epoch 0', tone: 'bad' })
+})
+
+test('the election tells pre-votes and their answers from votes', async () => {
+  const { run } = await playbackOf(TOUR_SEED, { lesson: 1, step: 3 })
+  const votes = run.network.arrived().filter(({ api, isLost }) => /vote/i.test(api) && !isLost)
+  const labels = votes.map(({ api, isAnswer }) => (isAnswer ? `${api} answer` : api))
+  assert.equal([...new Set(labels)], ['Pre-vote', 'Pre-vote answer', 'Vote', 'Vote answer'])
 })
 
 test('a lesson says so if the visitor has let the cluster run past its next step', async () => {
