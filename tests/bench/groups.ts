@@ -11,7 +11,6 @@ const MEMBERS = 1_000
 const PARTITIONS = 10_000
 const QUIET_ROUNDS = 30
 const RUNS = 3
-const limits = { heartbeatUs: 50, stallMs: 20 }
 
 type Shape = { kind: Kind; assignor: string; topics: number; subscriptions: number; racks: number }
 const usual: Shape = {
@@ -84,16 +83,29 @@ async function measure({ kind, assignor, topics, subscriptions, racks }: Shape) 
   return { heartbeatUs, stallMs, ownMs: Math.max(1, ...stalls.map(withoutCollections)) }
 }
 
-const rows = []
-for (const shape of shapes.filter(({ kind }) => kind === (process.argv[2] ?? kind))) {
+const columns = [
+  'group type',
+  'assignor',
+  'topics',
+  'subscriptions',
+  'racks',
+  'heartbeat (µs)',
+  'longest slice (ms)',
+  'without GC (ms)',
+]
+const printRow = (cells: (string | number)[]) =>
+  console.log(columns.map((name, at) => String(cells[at]).padStart(name.length)).join('  '))
+
+const chosen = shapes.filter(({ kind }) => kind === (process.argv[2] ?? kind))
+console.log(`Each row appears after its ${RUNS} runs, and shows the longest slice of each run.`)
+printRow(columns)
+for (const shape of chosen) {
   const runs = []
   for (let run = 0; run < RUNS; run++) runs.push(await measure(shape))
-  rows.push({
-    ...shape,
-    heartbeatUs: +median(runs.map((run) => run.heartbeatUs)).toFixed(1),
-    stallMsOfEachRun: runs.map((run) => run.stallMs.toFixed(1)).join(' '),
-    withoutGc: runs.map((run) => run.ownMs.toFixed(1)).join(' '),
-  })
+  printRow([
+    ...Object.values(shape),
+    median(runs.map((run) => run.heartbeatUs)).toFixed(1),
+    runs.map((run) => run.stallMs.toFixed(1)).join(' '),
+    runs.map((run) => run.ownMs.toFixed(1)).join(' '),
+  ])
 }
-console.table(rows)
-console.log(`limits: ${limits.heartbeatUs} µs for a heartbeat, ${limits.stallMs} ms for a stall`)
