@@ -3,7 +3,7 @@ import type { Need } from './suites.ts'
 
 type Queued = { needs: Need; files: string[]; seconds: number }
 
-/** Shorter suites spend about half of their time waiting for processes, timers and the disk. */
+/** Shorter suites spend about half of their time waiting for processes, timers and the disk, also in a pool. */
 const SHORT_SECONDS = 15
 
 /**
@@ -13,7 +13,8 @@ const SHORT_SECONDS = 15
  */
 function nextOf<Job extends Queued>(waiting: Job[], running: Job[], places: number) {
   const count = (need: Need) => running.filter(({ needs }) => needs === need).length
-  const isShort = ({ needs, seconds }: Job) => needs === 'core' && seconds < SHORT_SECONDS
+  const isShort = ({ needs, seconds, files }: Job) =>
+    needs === 'core' && seconds < SHORT_SECONDS * Math.max(1, files.length)
   const hasPlace = (job: Job) =>
     isShort(job)
       ? count('core') < places || running.length < 2 * places
