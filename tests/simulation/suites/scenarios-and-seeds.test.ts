@@ -5,10 +5,18 @@ import { otherScenarios, testScenarios } from './scenarios.ts'
 import { allSeeds, ciSeeds, firstSeeds, scriptOfSeed, testSeeds } from './seeds.ts'
 import { threadOfSuite } from './thread.ts'
 
+/** The kinds of actions and their variants, also of the actions within a race. */
+const kindsOf = (action: object): string[] =>
+  Object.entries(action).flatMap(([key, value]) => {
+    if (typeof value === 'object' && value !== null) return kindsOf(value)
+    return 'do' in action && /^(do|story|how|of)$/.test(key) ? `${action.do} ${value}` : []
+  })
+
 function partsOf(seed: number): string[] {
   const { actions, workload, network, shape } = scriptOfSeed(seed)
   return [
-    ...new Set(actions.map((action) => action.do)),
+    ...new Set(kindsOf(actions)),
+    ...Object.keys(shape.config ?? {}),
     ...Object.entries(network).flatMap(([fault, rate]) => (rate > 0 ? fault : [])),
     ...Object.keys(workload),
     ...workload.topics.map(({ name }) => `topic ${name}`),
