@@ -56,7 +56,7 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'the last replica asks for more bytes than its link carries in time',
-    rules: ['P2', 'P10', 'scenario'],
+    rules: ['P2', 'P10', 'scenario: broker 1 leads'],
     patches: instead(
       copying,
       'afterTimeout',
@@ -98,7 +98,7 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'the last replica asks only once, although it drops an outdated end',
-    rules: ['P2', 'P3', 'P10', 'scenario'],
+    rules: ['P2', 'P3', 'P10', 'scenario: all replicas are in the ISR'],
     patches: instead(
       copying,
       'complete',
@@ -140,19 +140,19 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'a hole is forgotten with the marker of the clean stop',
-    rules: ['scenario', 'P2'],
+    rules: ['scenario: the log is whole', 'P2'],
     patches: instead('runtime/storage/log/summary.ts', 'withHoleMark', '(text) => text'),
     run: { scenario: 'hole-in-a-compacted-log-loses-its-marker' },
   },
   {
     name: 'a follower stays suspect in the ISR',
-    rules: ['scenario'],
+    rules: ['scenario: all replicas are in the ISR'],
     patches: instead('actors/replica/hosting/loading.ts', 'endSuspicion', '() => {}'),
     run: { scenario: 'suspect-replica-rejoins-and-crashes' },
   },
   {
     name: 'a follower keeps records that its leader cannot compare',
-    rules: ['scenario'],
+    rules: ['scenario: its uncommitted batch is forgotten'],
     patches: instead('actors/replica/reading/read.ts', 'cannotCompare', '() => false'),
     run: { scenario: 'diverged-log-meets-a-leader-that-began-anew' },
   },
@@ -220,7 +220,7 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'a replica of an unreadable directory begins anew in another one',
-    rules: ['P2', 'scenario'],
+    rules: ['P2', 'scenario: no empty replica is elected'],
     patches: onlyTheLastWaits,
     run: { scenario: 'directory-unreadable-without-a-leader' },
   },

@@ -4,7 +4,7 @@ import { instead, type Mutant, restless, settled } from './mutant.ts'
 export const clientMutants: Mutant[] = [
   {
     name: 'later requests overtake one that a fault delays',
-    rules: ['scenario', 'W3', 'I2'],
+    rules: ['scenario: the batches are stored in the order in which they were sent', 'W3', 'I2'],
     patches: instead('actors/connection/queue.ts', 'isBlocked', '() => false'),
     run: { scenario: 'held-request-keeps-its-place' },
   },

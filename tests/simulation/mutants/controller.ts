@@ -23,7 +23,7 @@ export const controllerMutants: Mutant[] = [
   },
   {
     name: 'a start of the whole cluster fences the brokers before they can resume',
-    rules: ['scenario'],
+    rules: ['scenario: no partition has changed'],
     patches: instead('actors/controller/broker-processes.ts', 'isExpectedBack', '() => false'),
     run: resuming,
   },
@@ -72,7 +72,7 @@ export const controllerMutants: Mutant[] = [
   },
   {
     name: 'a job ends with its first slice',
-    rules: ['P9', 'M6', 'scenario'],
+    rules: ['P9', 'M6', 'scenario: the second batch is on the active controller only'],
     patches: instead(
       'actors/controller/jobs.ts',
       'takeSlice',

@@ -16,7 +16,7 @@ export const directFetchMutants: Mutant[] = [
   },
   {
     name: 'a called follower reports records before their sync',
-    rules: ['scenario'],
+    rules: ['scenario: an acknowledged record is on the disk'],
     patches: instead(follower, 'appendsAtOnce', '() => true'),
     run: { scenario: 'called-follower-syncs-first' },
   },

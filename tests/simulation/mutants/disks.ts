@@ -12,7 +12,7 @@ export const diskMutants: Mutant[] = [
   },
   {
     name: 'the high watermark waits for a replica whose directory failed',
-    rules: ['S8', 'scenario'],
+    rules: ['S8', 'scenario: the broker did not restart'],
     patches: instead('actors/replica/state/isr.ts', 'isStored', '() => true'),
     run: { scenario: 'one-directory-of-three-fails' },
   },
@@ -54,7 +54,7 @@ export const diskMutants: Mutant[] = [
   },
   {
     name: 'a follower does not wait for the sync of its truncation',
-    rules: ['scenario'],
+    rules: ['scenario: the truncation does not block the node'],
     patches: instead(
       'actors/replica/follower/followed.ts',
       'joinAfter',
@@ -64,7 +64,7 @@ export const diskMutants: Mutant[] = [
   },
   {
     name: 'bytes from a disk are not checked',
-    rules: ['S1', 'scenario'],
+    rules: ['S1', 'scenario: the fetch succeeds'],
     patches: instead('runtime/storage/segment/read-batches.ts', 'areSound', '() => true'),
     run: { scenario: 'reads-of-older-bytes' },
   },

@@ -61,13 +61,13 @@ export const edgeMutants: Mutant[] = [
   },
   {
     name: 'the directory entry of a new segment is not synced',
-    rules: ['S5', 'scenario'],
+    rules: ['S5', 'scenario: the directory entry of each segment is durable'],
     patches: instead('runtime/storage/log/flush.ts', 'syncNames', 'async () => {}'),
     run: { scenario: 'segment-directory-entry-lost' },
   },
   {
     name: 'a voter without its quorum-state can vote again',
-    rules: ['R2', 'R3', 'scenario'],
+    rules: ['R2', 'R3', 'scenario: a voter without its quorum-state refuses to start'],
     patches: instead(
       'runtime/storage/quorum/store.ts',
       'readState',
@@ -184,7 +184,7 @@ export const edgeMutants: Mutant[] = [
   },
   {
     name: 'a new controller takes a broker for ended until its first heartbeat',
-    rules: ['N7', 'scenario'],
+    rules: ['N7', 'scenario: the successor stays unfenced'],
     patches: instead(
       'actors/controller/broker-processes.ts',
       'trackProcesses',
@@ -194,7 +194,7 @@ export const edgeMutants: Mutant[] = [
   },
   {
     name: 'a request of an earlier incarnation is accepted',
-    rules: ['N6', 'scenario'],
+    rules: ['N6', 'scenario: a heartbeat with an old broker epoch is refused'],
     patches: instead(
       'actors/controller/cluster.ts',
       'checkBrokerEpoch',

@@ -83,13 +83,13 @@ export const logMoveMutants: Mutant[] = [
   },
   {
     name: 'a copy of a directory report is applied again',
-    rules: ['S19', 'scenario'],
+    rules: ['S19', 'scenario: the copy changes nothing'],
     patches: instead('actors/broker/controller-channel.ts', 'isDecidedOnce', '() => false'),
     run: { scenario: 'late-copy-of-a-directory-report' },
   },
   {
     name: 'a future log has no high watermark',
-    rules: ['scenario'],
+    rules: ['scenario: the checkpoint has moved, too'],
     patches: instead('runtime/storage/store/future-log.ts', 'takeHighWatermark', '() => {}'),
     run: { scenario: 'moved-log-keeps-its-high-watermark' },
   },

@@ -112,7 +112,7 @@ export const migrationMutants: Mutant[] = [
   },
   {
     name: 'the role is kept after a copy that was aborted',
-    rules: ['scenario'],
+    rules: ['scenario: an old broker gets the role back'],
     patches: instead(
       STEPS,
       'writerOf',
@@ -122,7 +122,7 @@ export const migrationMutants: Mutant[] = [
   },
   {
     name: 'the role is claimed without a trial of the copy',
-    rules: ['scenario'],
+    rules: ['scenario: the old controller stays in charge'],
     patches: instead('actors/migration/readiness.ts', 'tryCopy', 'async () => new Set()'),
     run: { scenario: 'migration-unreadable-znode' },
   },

@@ -6,8 +6,8 @@
 import type { FaultMix } from '../draw/draw.ts'
 import type { SimulationOptions } from '../simulate.ts'
 
-/** An id of invariants.md, or `scenario` for an expectation that only the mutant's scenario has. */
-export type Rule = `${string}${number}` | 'scenario'
+/** An id of invariants.md, or the words of one expectation in the mutant's scenario. */
+export type Rule = `${string}${number}` | `scenario: ${string}`
 
 export type Mutant = {
   name: string

@@ -74,31 +74,31 @@ export const namedMutants: Mutant[] = [
   },
   {
     name: 'retention skips closed logs',
-    rules: ['scenario'],
+    rules: ['scenario: the records expire'],
     patches: instead('runtime/storage/log/summary.ts', 'isRetentionDue', '() => false'),
     run: { scenario: 'idle-log-is-closed' },
   },
   {
     name: 'a broker that finds no controller tries forever',
-    rules: ['scenario'],
+    rules: ['scenario: the broker ends'],
     patches: instead('machines/broker-lifecycle.ts', 'hasBrokerEpoch', '() => true'),
     run: { scenario: 'no-controller-to-register-with' },
   },
   {
     name: 'replicas are placed on brokers whose log directories are cordoned',
-    rules: ['scenario'],
+    rules: ['scenario: new replicas go to other brokers'],
     patches: instead('actors/controller/cordoned.ts', 'takesReplicas', '() => true'),
     run: { scenario: 'cordoned-directories' },
   },
   {
     name: 'a copy of an ISR change is applied again',
-    rules: ['P1', 'scenario'],
+    rules: ['P1', 'scenario: the joiner is not in the ISR'],
     patches: instead('actors/broker/controller-channel.ts', 'isDecidedOnce', '() => false'),
     run: { scenario: 'late-copy-of-an-isr-change' },
   },
   {
     name: 'a late copy of a full fetch replaces newer progress',
-    rules: ['L2', 'scenario'],
+    rules: ['L2', 'scenario: the follower stays in the ISR'],
     patches: instead(
       'actors/replica/reading/fetch-session.ts',
       'hasReportedElsewhere',
@@ -108,7 +108,7 @@ export const namedMutants: Mutant[] = [
   },
   {
     name: 'a follower raises its high watermark before it truncates',
-    rules: ['P7', 'scenario'],
+    rules: ['P7', 'scenario: readable too early'],
     patches: instead(
       'actors/replica/follower/follower.ts',
       'take',
@@ -159,7 +159,7 @@ export const namedMutants: Mutant[] = [
   },
   {
     name: 'a voter with an old copy of its disk counts for records that it lost',
-    rules: ['R9', 'scenario'],
+    rules: ['R9', 'scenario: the leader reports the voter'],
     patches: instead('actors/quorum/progress.ts', 'isIntact', '() => true'),
     run: { scenario: 'old-copy-of-a-voter' },
   },

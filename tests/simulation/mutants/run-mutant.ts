@@ -28,9 +28,9 @@ export function seedsFor(recorded: number | undefined, { from, count } = USUAL_S
   return recorded === undefined ? range : [...new Set([recorded, ...range])]
 }
 
-/** The rule id at the start of an error message, or `error` if there is none. */
+/** The rule id or the expectation at the start of an error message, or `error` if there is none. */
 const ruleOf = (message: string): string =>
-  /^(?:invariant broken: )?([A-Z]\d+|scenario):/.exec(message)?.[1] ?? 'error'
+  /^(?:invariant broken: )?([A-Z]\d+(?=:)|scenario: .*?(?= [{[]|$))/.exec(message)?.[1] ?? 'error'
 
 /**
  * The rules of transactions notice many other bugs, too, and sometimes first. So only mutants that name

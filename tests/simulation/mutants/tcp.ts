@@ -20,7 +20,7 @@ export const tcpMutants: Mutant[] = [
   },
   {
     name: 'a marker without an epoch of its own is sent again over TCP after two seconds',
-    rules: ['scenario'],
+    rules: ['scenario: each has one marker'],
     patches: instead(
       'actors/coordinators/transaction/markers.ts',
       'isLateCopyHarmless',

@@ -189,7 +189,7 @@ export const transactionMutants: Mutant[] = [
   },
   {
     name: 'the next transaction begins before the marker of the last one',
-    rules: ['T1', 'scenario'],
+    rules: ['T1', 'scenario: the transaction ends'],
     patches: instead(
       verification,
       'isOpen',

@@ -32,7 +32,7 @@ export const voterMutants: readonly Mutant[] = [
   },
   {
     name: 'a truncated kraft.version stays in force',
-    rules: ['scenario'],
+    rules: ['scenario: all nodes have level 0'],
     patches: instead(
       'actors/quorum/voter-sets.ts',
       'truncateTo',
