@@ -92,6 +92,7 @@ async function playHere(playing: (onTrace?: Listen) => Promise<Result>): Promise
  */
 async function playOne(script: Script): Promise<void> {
   const { trace, mutant } = options
+  if (isTTY) console.error(`playing seed ${script.seed} …`)
   if (trace === undefined) {
     const thread = createThread(await buildProgram(mutant && [mutant], counter))
     const outcome = await thread.run('script', script, mutant).finally(thread.end)
