@@ -60,9 +60,9 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/simulation/faults/': { seconds: 20 },
   'tests/simulation/mutants/fit.test.ts': { needs: 'core' },
   'tests/simulation/mutants/shrink.test.ts': { seconds: 5 },
+  'tests/simulation/simulation.test.ts': { seconds: 20 },
   // Whole seeds must also play on the oldest supported Node.
-  'tests/simulation/simulation.test.ts': { seconds: 20, node24: 'no' },
-  'tests/simulation/suites/first-histories.test.ts': { run: 'short', seconds: 10 },
+  'tests/simulation/suites/first-histories.test.ts': { run: 'short', seconds: 10, node24: 'no' },
   'tests/simulation/suites/more-seeds-': { run: 'all', seconds: 200 },
   'tests/simulation/suites/mutants.test.ts': { seconds: 330 },
   'tests/simulation/suites/scenarios-and-seeds.test.ts': { seconds: 240 },
