@@ -47,6 +47,8 @@ const usual: Omit<Traits, 'run'> = {
 export const traitsByPath: Record<string, Partial<Traits>> = {
   // A walk patches XState and its chart, before the product makes copies of that.
   'tests/charts/': { isPooled: false },
+  'tests/charts/broken-quorum.test.ts': { seconds: 7 },
+  'tests/charts/quorum.test.ts': { run: 'short', seconds: 12 },
   'tests/charts/every-chart.test.ts': { isBundled: false },
   'tests/charts/page.test.ts': { isBundled: false },
   'tests/charts/drawings.test.ts': { isBundled: false },
@@ -83,11 +85,15 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/runtime/storage/': { node24: 'again' },
   'tests/unit/transport/': { node24: 'again' },
 
+  'tests/unit/actors/broker/long-metadata.test.ts': { seconds: 10 },
+  'tests/unit/actors/connection/frames.test.ts': { seconds: 4 },
+  'tests/unit/actors/coordinators/group/offsets.test.ts': { seconds: 3 },
   'tests/unit/actors/coordinators/group/large-groups.test.ts': { seconds: 5 },
   'tests/unit/actors/quorum/random.test.ts': { seconds: 5 },
   'tests/unit/actors/quorum/real-disk.test.ts': { needs: 'waits', seconds: 5 },
   'tests/unit/actors/security/stores.test.ts': { seconds: 10 },
   'tests/unit/actors/share-partition/new-leader.test.ts': { needs: 'waits', seconds: 5 },
+  'tests/unit/console/access.test.ts': { run: 'short', needs: 'waits', seconds: 20 },
   'tests/unit/console/administration.test.ts': { seconds: 5 },
   'tests/unit/runtime/advice/configuration.test.ts': { needs: 'waits', seconds: 5 },
   'tests/unit/runtime/advice/embedded.test.ts': { needs: 'waits', seconds: 20 },
