@@ -4,7 +4,7 @@ import { type Cluster, startCluster } from '../../cli/package/index.ts'
 import { openClient } from '../../runtime/client/client.ts'
 import { clientFolder, skipUnless } from '../support/peers.ts'
 import { setQuotas } from '../unit/actors/quota/support.ts'
-import { java } from './support/kafka-tools.ts'
+import { kafkaTool } from './support/kafka-tools.ts'
 import { root, run } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
@@ -13,12 +13,12 @@ let cluster: Cluster
 
 const tool = async (type: string, words: string) => {
   const args = ['--bootstrap-server', cluster.bootstrapServers, ...words.split(' ')]
-  return (await java(`org.apache.kafka.tools.${type}`, args)).join('\n')
+  return (await kafkaTool(type, ...args)).join('\n')
 }
 
 if (skipUnless('java', 'kafka-jars', 'python-clients')) {
   test.before(async () => {
-    const topics = { java: { partitions: 1 }, python: { partitions: 1 } }
+    const topics = { kafkaTool: { partitions: 1 }, python: { partitions: 1 } }
     cluster = await startCluster({ brokers: 1, topics, config: { 'quota.window.num': 2 } })
     const admin = openClient({ bootstrapServers: cluster.brokers })
     await setQuotas(

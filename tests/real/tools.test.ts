@@ -8,7 +8,7 @@ import * as assert from 'uvu/assert'
 import { eventually } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { combined, type ProcessCluster, startProcesses } from './support/clusters.ts'
-import { java, kcatWrite, topics } from './support/kafka-tools.ts'
+import { java, kafkaTool, kcatWrite, topics } from './support/kafka-tools.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('Kafka’s tools')
@@ -16,11 +16,10 @@ let cluster: ProcessCluster
 
 const tools = 'org.apache.kafka.tools'
 const tool = (type: string, ...args: string[]) =>
-  java(`${tools}.${type}`, ['--bootstrap-server', cluster.bootstrap, ...args])
+  kafkaTool(type, '--bootstrap-server', cluster.bootstrap, ...args)
 const atControllers = (type: string, ...args: string[]) =>
-  java(`${tools}.${type}`, ['--bootstrap-controller', cluster.controllers, ...args])
-const configs = (...args: string[]) =>
-  java('org.apache.kafka.tools.ConfigCommand', ['--bootstrap-server', cluster.bootstrap, ...args])
+  kafkaTool(type, '--bootstrap-controller', cluster.controllers, ...args)
+const configs = (...args: string[]) => tool('ConfigCommand', ...args)
 const groups = (...args: string[]) => tool('consumer.group.ConsumerGroupCommand', ...args)
 
 function says(lines: string[], pattern: RegExp): void {
