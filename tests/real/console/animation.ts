@@ -22,7 +22,7 @@ await writePlayground(file)
 const browser = await openBrowser()
 const viewport = { width: clip.width, height: 900 }
 const page = await browser.open(`${pathToFileURL(file).href}#/play?lesson=2`, { viewport })
-// Nobody can press the buttons in a film.
+// Hide the buttons, because they do nothing in the animation.
 await page.locator('.play-time').evaluate((element) => element.style.setProperty('display', 'none'))
 await page
   .locator('.play-messages ol')
