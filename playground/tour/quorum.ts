@@ -2,7 +2,7 @@
 import { duration } from '../../runtime/observe/model/words.ts'
 import { NODES } from '../model/actions.ts'
 import type { Run } from '../run/run.ts'
-import { cast, createTopic, type Lesson, SLOWLY, settle, TOPIC } from './stage.ts'
+import { awaitSuccessor, cast, createTopic, type Lesson, SLOWLY, settle, TOPIC } from './stage.ts'
 
 const nodeThatIs = ({ nodes }: Run, state: string) =>
   NODES.find((id) => nodes.role(id)?.state === state)
@@ -139,7 +139,7 @@ export const fencing: Lesson = async function* (run, watch) {
     actions: [{ do: 'freeze', node: broker }],
     next: 'A frozen node looks like a slow one, so the controller waits 9 s for a heartbeat (broker.session.timeout.ms).',
   }
-  const leader = await watch(1, () => run.nodes.successorOf(broker, TOPIC))
+  const leader = await awaitSuccessor(run, watch, 1, broker)
   const from = endAt(run, controller)
   yield {
     text: `The controller has *fenced* broker ${broker}: clients no longer learn of it, and broker ${leader} leads ${TOPIC}-0.`,

@@ -3,7 +3,16 @@ import { listed } from '../../console/model/words.ts'
 import { keyOf } from '../../runtime/observe/model/states.ts'
 import { NODES } from '../model/actions.ts'
 import type { Run } from '../run/run.ts'
-import { AT_ONCE, cast, createTopic, type Lesson, producer, SLOWLY, TOPIC } from './stage.ts'
+import {
+  AT_ONCE,
+  awaitSuccessor,
+  cast,
+  createTopic,
+  type Lesson,
+  producer,
+  SLOWLY,
+  TOPIC,
+} from './stage.ts'
 
 /** The lesson's only partition. */
 function partitionIn({ nodes }: Run) {
@@ -65,9 +74,8 @@ export const zombie: Lesson = async function* (run, watch) {
     actions: [{ do: 'isolate', node: old }],
     next: `Clients still reach node ${old}, but the controller misses its heartbeats for 9 s.`,
   }
-  const leader = await watch(2, () => run.nodes.successorOf(old, TOPIC))
+  const leader = await awaitSuccessor(run, watch, 2, old)
   const epoch = at(leader)?.context.leaderEpoch
-  await watch(1, () => isr().every((id) => at(id)?.context.leaderEpoch === epoch))
   yield {
     text: `Node ${leader} leads in leader epoch ${epoch}, but node ${old} cannot hear that and still believes that it leads: it is a *zombie*.`,
     lit: { nodes: [old, leader], charts: [old, leader] },

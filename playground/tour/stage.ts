@@ -37,6 +37,14 @@ export async function createTopic(run: Run, watch: Watch, leader: number, partit
   await settle(run, watch)
 }
 
+/** Also waits until the ISR knows the partition's new leader, or a follower would show the old leader epoch. */
+export async function awaitSuccessor({ nodes }: Run, watch: Watch, speed: number, former: number) {
+  const epochAt = (id: number) => nodes.replica(id, TOPIC, 0)?.context.leaderEpoch
+  const leader = await watch(speed, () => nodes.successorOf(former, TOPIC))
+  await watch(1, () => nodes.isr(TOPIC).every((id) => epochAt(id) === epochAt(leader)))
+  return leader
+}
+
 export const producer = (run: Run, id: number) =>
   present(
     run.clients().flatMap((each) => (each.id === id && each.kind === 'producer' ? each : []))[0],

@@ -110,6 +110,12 @@ test('the lesson on the zombie labels the nodes with their roles in the partitio
   assert.equal(zombie, { role: 'zombie leader', detail: 'in leader epoch 0', tone: 'bad' })
 })
 
+test('the lesson on fencing shows the new leader epoch on each node that runs', async () => {
+  const view = await (await playbackOf(TOUR_SEED, { lesson: 3, step: 2 })).run.view()
+  const details = view.status.nodes.map((node) => labelOf(node, view, LESSONS[3].roles).detail)
+  assert.equal(details, ['in leader epoch 1', 'in leader epoch 1', ''])
+})
+
 test('the election tells pre-votes and their answers from votes', async () => {
   const { run } = await playbackOf(TOUR_SEED, { lesson: 1, step: 3 })
   const votes = run.network.arrived().filter(({ api, isLost }) => /vote/i.test(api) && !isLost)
