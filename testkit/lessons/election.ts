@@ -38,7 +38,7 @@ async function* play(stage: Stage): ReturnType<Lesson['play']> {
   await stage.until('the leader to resign', () => parts.quorum.role().state !== 'leader')
   const dead = [first.id, ...victims].sort((a, b) => a - b)
   yield {
-    text: `Node ${leader} has resigned from epoch ${epoch}, because no majority fetched from it for ${duration(fetchTimeoutMs * 1.5)}. It asks for pre-votes again and again, but cannot get ${majority}, so the epoch does not rise. Without an active controller, no topic can be created and no partition can get a new leader.`,
+    text: `Node ${leader} has resigned from epoch ${epoch}, because no majority fetched from it for ${duration(fetchTimeoutMs * 1.5)}. It asks for pre-votes again and again, but cannot get ${majority}, so the epoch does not rise (Kafka raises it once after a resignation). Without an active controller, no topic can be created and no partition can get a new leader.`,
     button: `Start ${peersText(dead)}`,
     actions: all('start', dead),
     next: 'Waiting for an election, and for the nodes to catch up.',
