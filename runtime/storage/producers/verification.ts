@@ -98,6 +98,8 @@ export function checkLowestSequence(log: Verified, b: Buffer, at: number) {
 /**
  * A batch or a marker is stored, also by a follower. From transaction.version 2 on, a marker has the
  * epoch in which the next transaction begins, and the first batch of that one may be waiting already.
+ * Kafka's UnifiedLog.updateProducers has this rule, too. It keeps one verification for each producer, so it
+ * also ends that of a later epoch, which stays here.
  *
  * @param mayBeginEpoch false for a marker of an older version, which only the leader can tell
  */
