@@ -231,6 +231,8 @@ function storeScore(all: Method[], results: Results): void {
       ? `Wrote the score to ${SCORE_FILE}, ${PAGE} and README.md.`
       : 'The score is stored once all tests have run at one commit without changes.',
   )
+  if (score?.failed)
+    console.error('Restore these files before --again, because a run with changes stores no score.')
 }
 
 // A reader such as `head` may leave early.

@@ -39,7 +39,9 @@ const SENTENCE = /At commit `\w+`, .*/
 
 /** The pages with this score in place of their present one. */
 export function pagesOf({ commit, passed, failed, notApplicable, note }: Score) {
-  const sentence = `At commit \`${commit}\`, ${passed.toLocaleString('en')} tests pass, ${failed || 'none'} fail, and ${notApplicable} do not apply.`
+  const fail = failed === 1 ? 'fails' : 'fail'
+  const doNot = notApplicable === 1 ? 'does not' : 'do not'
+  const sentence = `At commit \`${commit}\`, ${passed.toLocaleString('en')} tests pass, ${failed || 'none'} ${fail}, and ${notApplicable} ${doNot} apply.`
   const lines = { 'README.md': sentence, [PAGE]: note ? `${sentence} ${note}` : sentence }
   return Object.entries(lines).map(([path, line]) => {
     const page = readFileSync(join(root, path), 'utf8')

@@ -40,7 +40,7 @@ test('a whole run replaces the score, also if tests have failed', () => {
   publish(folder, score)
   assert.equal(JSON.parse(read(SCORE_FILE, folder)), score)
   for (const path of ['README.md', PAGE])
-    assert.match(read(path, folder), '`abcd1234`, 2 tests pass, 1 fail, and 1 do not apply.\n')
+    assert.match(read(path, folder), '`abcd1234`, 2 tests pass, 1 fails, and 1 does not apply.\n')
 })
 
 test('an unfinished run has no score, nor has one of two commits or of changed code', () => {
