@@ -12,7 +12,7 @@ import { CreateAcls } from '../../../transport/schemas/30-create-acls.ts'
 import { jvmArgs } from '../../support/jvm.ts'
 import { clientFolder } from '../../support/peers.ts'
 import { root, start } from '../support/processes.ts'
-import { SMALL_JVM } from './nodes.ts'
+import { SMALL_MEMORY } from './nodes.ts'
 import { type Release, type Security, VOTERS, writeProperties } from './properties.ts'
 
 export type Load = ReturnType<typeof startLoad>
@@ -65,7 +65,8 @@ export function startLoad(nodes: Target) {
     ...security?.ofLoad,
   })
   const program = start('java', [
-    ...[...SMALL_JVM, ...jvmArgs(clientFolder('java_4'), join(root, 'tests/real/mixed/Load.java'))],
+    ...SMALL_MEMORY,
+    ...jvmArgs(clientFolder('java_4'), join(root, 'tests/real/mixed/Load.java')),
     ...[file, join(folder, 'streams'), ...types],
   ])
   program.child.stderr?.on('data', (text) => appendFileSync(join(folder, 'load.log'), text))

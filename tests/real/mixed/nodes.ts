@@ -30,7 +30,8 @@ const OVER_TCP: Properties = { 'inter.node.link': 'tcp' }
 export const GUEST = 4
 export const directoryOf = (id: number): string => `AAAAAAAAQACAAAAAAAAB${id}A`
 
-export const SMALL_JVM = ['-Xmx320m', '-Xss512k', ...QUICK_JVM]
+export const SMALL_MEMORY = ['-Xmx320m', '-Xss512k']
+export const SMALL_JVM = [...SMALL_MEMORY, ...QUICK_JVM]
 
 export function kafkaArgs(release: Release, ...args: string[]): string[] {
   const logger = join(olderKafkaLibs, 'slf4j-simple-1.7.36.jar')
