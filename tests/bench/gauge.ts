@@ -1,20 +1,14 @@
 /** CPU and memory of processes, from Linux's /proc. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-
-/** USER_HZ, the unit of times in /proc. It is 100 on every Linux that runs Node. */
-const ticksPerSecond = 100
+import { procStat } from '../support/proc-stat.ts'
 
 /**
  * The user and system time of all these processes so far, in seconds. Processes that have ended do
  * not count.
  */
 export const cpuSeconds = (pids: readonly number[]): number =>
-  sum(pids, (pid) => {
-    // The second field is a name in parentheses, which may contain spaces.
-    const fields = read(`/proc/${pid}/stat`).split(') ')[1]?.split(' ') ?? []
-    return (Number(fields[11] ?? 0) + Number(fields[12] ?? 0)) / ticksPerSecond
-  })
+  sum(pids, (pid) => procStat(pid)?.cpuMs ?? 0) / 1_000
 
 /** How many cores these processes use, on average over the next seconds. */
 export async function coresBusy(pids: readonly number[], seconds: number): Promise<number> {

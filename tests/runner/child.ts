@@ -1,7 +1,8 @@
 /** Runs one process, measures it, and ends everything that it started. */
 import { spawn, spawnSync } from 'node:child_process'
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, writeFileSync } from 'node:fs'
 import { isWindows } from '../support/platform.ts'
+import { procStat } from '../support/proc-stat.ts'
 
 export type Launch = {
   command: string[]
@@ -152,12 +153,7 @@ function listedByPs(): Listed[] {
 function listedInProc(): Listed[] {
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name))
   return pids.flatMap((pid) => {
-    try {
-      const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
-      const [, parent, group] = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-      return [{ pid: Number(pid), parent: Number(parent), group: Number(group) }]
-    } catch {
-      return [] // it has ended meanwhile
-    }
+    const stat = procStat(pid)
+    return stat ? [{ pid: Number(pid), ...stat }] : []
   })
 }

@@ -1,17 +1,12 @@
 /** The main program of a pool. It runs suites one after the other, and prints a line between them. */
 import { once } from 'node:events'
-import { existsSync, readFileSync } from 'node:fs'
+import { procStat } from '../support/proc-stat.ts'
 import { isUnfinished, resetUvu } from './named-tests.ts'
-
-const STAT = '/proc/self/stat'
-const TICKS_PER_SECOND = 100
 
 /** Only Linux reports the time of ended children. Elsewhere it counts for the last suite. */
 function cpuSeconds(): number {
   const { user, system } = process.cpuUsage()
-  const fields = existsSync(STAT) ? readFileSync(STAT, 'latin1').split(') ').at(-1)!.split(' ') : []
-  const ofChildren = Number(fields[13] ?? 0) + Number(fields[14] ?? 0)
-  return (user + system) / 1e6 + ofChildren / TICKS_PER_SECOND
+  return (user + system) / 1e6 + (procStat('self')?.endedChildrenCpuMs ?? 0) / 1_000
 }
 
 /** The argument of the process says how many suites an earlier process has already run. */
