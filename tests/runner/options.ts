@@ -18,7 +18,7 @@ export type Options = {
   timeout?: number
 }
 
-/** Up to four suites run for each core, and each needs a range of ports. */
+/** About four suites run for each core, and each needs a range of ports. */
 const CORES = Math.min(availableParallelism(), PORT_RANGES / 4)
 
 const USAGE_EXIT_CODE = 2
@@ -43,9 +43,18 @@ A wait fails after ten minutes, and so does a suite that leaves a timer or socke
 open. SAMSA_HANG_SECONDS=20 shortens that.
 tests/runner/suites.ts says in which run a suite is.`
 
+const isWhole = (text: string) => /^[1-9]\d*$/.test(text)
+
 function wholeNumber(text: string): number {
-  if (/^[1-9]\d*$/.test(text) && Number(text) <= NUMBER_MAX) return Number(text)
+  if (isWhole(text) && Number(text) <= NUMBER_MAX) return Number(text)
   throw new InvalidArgumentError(`Give a whole number from 1 to ${NUMBER_MAX}.`)
+}
+
+function jobCount(text: string): number {
+  if (Number(text) <= PORT_RANGES && isWhole(text)) return Number(text)
+  throw new InvalidArgumentError(
+    `Give a whole number from 1 to ${PORT_RANGES}: each running suite needs one of ${PORT_RANGES} ranges of ports.`,
+  )
 }
 
 /** Prints the help or an error and ends the process, if the arguments ask for that. */
@@ -68,7 +77,7 @@ export function parseOptions() {
     .option('--list', 'show the chosen suites and what they need, and run nothing')
     .addOption(new Option('--table', 'show wall and CPU time of each suite').conflicts('json'))
     .option('--json', 'print one JSON line for each suite, and one with the sums')
-    .option('--jobs <count>', 'how many cores to keep busy', wholeNumber, CORES)
+    .option('--jobs <count>', 'how many cores to keep busy', jobCount, CORES)
     .option('--timeout <seconds>', 'end a suite that takes longer (default: an hour)', wholeNumber)
     .addHelpText('after', EXAMPLES)
     .showHelpAfterError('npm test -- --help lists the options.')

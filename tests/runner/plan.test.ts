@@ -2,6 +2,7 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { PORT_RANGES } from '../support/ports.ts'
 import { type Choice, fromRoot, plan, root, suiteFiles } from './plan.ts'
 import { runQueue } from './queue.ts'
 import { type Need, traitsByPath } from './suites.ts'
@@ -103,6 +104,19 @@ test('short suites do not keep a long one waiting until the end', async () => {
   await queue.end('B', 'C', 'a', 'b')
   await queue.end('c')
   await queue.done
+})
+
+test('on many cores, no more suites run than there are ranges of ports', async () => {
+  const jobs = (['core', 'waits', 'spare'] as const).flatMap((needs) =>
+    Array.from({ length: 20 }, () => ({ needs, files: [], seconds: 1 })),
+  )
+  let [started, ended, most] = [0, 0, 0]
+  await runQueue(jobs, 8, async () => {
+    most = Math.max(most, ++started - ended)
+    await turn()
+    ended++
+  })
+  assert.equal({ most, ended }, { most: PORT_RANGES, ended: jobs.length })
 })
 
 test('a suite does not run beside its own repetition', async () => {

@@ -1,4 +1,5 @@
 /** One queue for all jobs. A job starts as soon as the machine has room for what it needs. */
+import { PORT_RANGES } from '../support/ports.ts'
 import type { Need } from './suites.ts'
 
 type Queued = { needs: Need; files: string[]; seconds: number }
@@ -12,6 +13,8 @@ const SHORT_SECONDS = 15
  * or it would wait until the end. A suite never runs beside its repetition on another Node version.
  */
 function nextOf<Job extends Queued>(waiting: Job[], running: Job[], places: number) {
+  // Each running job has a range of ports to itself.
+  if (running.length >= PORT_RANGES) return undefined
   const count = (need: Need) => running.filter(({ needs }) => needs === need).length
   const isShort = ({ needs, seconds, files }: Job) =>
     needs === 'core' && seconds < SHORT_SECONDS * Math.max(1, files.length)
