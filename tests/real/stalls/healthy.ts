@@ -122,7 +122,7 @@ export const healthy: Healthy[] = [
       const config = { 'share.acquire.mode': 'record_limit', 'max.poll.records': 1 }
       await reading(0, 'share', { handlerMs: 12_000, config })(stage)
       await stage.untilCommitted()
-      for (let job = 0; job < 10; job++) await stage.cluster.produce(stage.name, [{ value: 'a' }])
+      for (let job = 0; job < 10; job++) await stage.produce(stage.name, [{ value: 'a' }])
     },
     shows: 'working',
   },

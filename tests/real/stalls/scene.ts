@@ -6,6 +6,8 @@ import { logLevel, Partitioners } from 'kafkajs'
 import { type Cluster, startCluster } from '../../../cli/package/index.ts'
 import { commitOffsets } from '../../../runtime/client/committed.ts'
 import { groupLag } from '../../../runtime/client/lag.ts'
+import { produce } from '../../../runtime/client/produce.ts'
+import { createTopic } from '../../../runtime/client/topics.ts'
 import { examining } from '../../../runtime/diagnosis/ask.ts'
 import type { Cause, Level, Verdict } from '../../../runtime/observe/model/diagnosis.ts'
 import { eventually, NEVER_MS, SUITE_HANG_MS, sleep } from '../../support/hang.ts'
@@ -164,6 +166,8 @@ export async function openScene() {
       cluster,
       admin,
       repeat,
+      /** The cluster's own methods give a request 10 s, which a very busy machine may exceed. */
+      produce: produce.bind(null, admin),
       diagnosis,
       /** A share group has offsets once it has fetched. */
       untilCommitted: () =>
@@ -180,11 +184,11 @@ export async function openScene() {
         ),
       /** Creates the topic. @param values those of each partition, or their number */
       async fill(values: number | string[], partitions = 1, topic = name) {
-        await cluster.createTopic(topic, { partitions })
+        await createTopic(admin, { topic, partitions })
         const texts = Array.isArray(values) ? values : Array.from({ length: values }, () => 'a')
         const records = texts.map((value) => ({ key: 'k', value }))
         for (let partition = 0; partition < partitions && records.length > 0; partition++)
-          await cluster.produce(topic, records, { partition })
+          await produce(admin, topic, records, { partition })
       },
       /** @returns a function that stops a consumer of Node */
       async consume(client: ClientKind, consumer: Consumer = {}) {
@@ -217,7 +221,7 @@ export async function openScene() {
   }
 
   let flown = 0
-  repeat(2_000, () => cluster.produce(FLOW, [{ key: 'k', value: 'a' }], { partition: flown++ % 2 }))
+  repeat(2_000, () => produce(admin, FLOW, [{ key: 'k', value: 'a' }], { partition: flown++ % 2 }))
   return {
     cluster,
     admin,

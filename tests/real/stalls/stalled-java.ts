@@ -1,5 +1,7 @@
 /** The ways in which Java's consumers, share consumers and Kafka Streams come to stand still. */
+
 import { check } from '../../../runtime/client/failures.ts'
+import { deleteRecords } from '../../../testkit/topics/topics.ts'
 import { IncrementalAlterConfigs } from '../../../transport/schemas/44-incremental-alter-configs.ts'
 import { FLOW, type Stage, type Stall } from './scene.ts'
 import { FOR_EVER_MS, newProtocol, reading, startsAtEnd } from './steps.ts'
@@ -43,7 +45,7 @@ const ofJava: Stall[] = [
     async play(stage) {
       await reading(1, 'java', { paused: 1 }, 2)(stage)
       await stage.untilCommitted()
-      await stage.cluster.produce(stage.name, [{ value: 'a' }], { partition: 1 })
+      await stage.produce(stage.name, [{ value: 'a' }], { partition: 1 })
     },
     cause: 'notFetching',
     level: 'stops',
@@ -74,7 +76,7 @@ const ofJava: Stall[] = [
     async play(stage) {
       await stage.fill(5)
       await stage.commit(1)
-      await stage.cluster.deleteRecords(stage.name, 0, 3)
+      await deleteRecords(stage.admin, stage.name, 0, 3)
       await stage.consume('java', { config: { 'auto.offset.reset': 'none' } })
     },
     cause: 'outOfRange',
@@ -134,7 +136,7 @@ const sharing = (lockMs: number) => async (stage: Stage) => {
   await configureGroup(stage, { 'share.record.lock.duration.ms': lockMs })
   await stage.consume('share', { handlerMs: FOR_EVER_MS })
   await stage.untilCommitted()
-  await stage.cluster.produce(stage.name, [{ value: 'a' }])
+  await stage.produce(stage.name, [{ value: 'a' }])
 }
 
 const ofShareGroups: Stall[] = [

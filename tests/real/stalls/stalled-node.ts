@@ -63,7 +63,7 @@ const ofKafkaJs: Stall[] = [
     level: 'note',
     says: /“no-producer” has never had a record\./,
     advises: /Compare the name/,
-    mend: ({ cluster, name }) => cluster.produce(name, [{ value: 'a' }]),
+    mend: ({ produce, name }) => produce(name, [{ value: 'a' }]),
   },
   {
     name: 'starts-at-latest',
@@ -130,8 +130,8 @@ const ofKafkaJs: Stall[] = [
         stage.consume('kafkajs'),
         stage.consume('kafkajs', { topics: ['shipments'] }),
       ])
-      await stage.cluster.produce(stage.name, [{ value: 'a' }])
-      stage.repeat(2_000, () => stage.cluster.produce('shipments', [{ value: 'a' }]))
+      await stage.produce(stage.name, [{ value: 'a' }])
+      stage.repeat(2_000, () => stage.produce('shipments', [{ value: 'a' }]))
     },
     cause: 'subscriptions',
     level: 'stops',
@@ -157,7 +157,7 @@ const ofKafkaJs: Stall[] = [
       await reading(3, 'kafkajs')(stage)
       await stage.untilCommitted()
       await stage.stopAll()
-      await stage.cluster.produce(stage.name, [{ value: 'a' }])
+      await stage.produce(stage.name, [{ value: 'a' }])
     },
     cause: 'noMembers',
     level: 'stops',
@@ -212,7 +212,7 @@ const ofConfluent: Stall[] = [
       await stage.admin.request(AlterClientQuotas, { entries: [{ entity, ops }] })
       await stage.fill(0)
       for (let batch = 0; batch < 10; batch++)
-        await stage.cluster.produce(stage.name, [{ value: 'x'.repeat(500_000) }])
+        await stage.produce(stage.name, [{ value: 'x'.repeat(500_000) }])
       await stage.consume('confluent')
     },
     cause: 'quota',
