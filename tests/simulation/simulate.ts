@@ -4,6 +4,7 @@
  * (liveness).
  */
 
+import { playBulkWork } from './bulk/story.ts'
 import { uncompacted } from './checkers/cleanup.ts'
 import { misplaced } from './checkers/log-moves.ts'
 import { areMoved } from './checkers/reassignment.ts'
@@ -70,8 +71,8 @@ const bounds = {
   filesMs: 300_000,
 }
 
-export const simulate = (options: SimulationOptions): Promise<Result> =>
-  play(drawScript(options), options.onTrace)
+export const simulate = ({ onTrace, ...options }: SimulationOptions): Promise<Result> =>
+  play(drawScript(options), onTrace)
 
 /** Plays a script, whether it was drawn or written. */
 export async function play(script: Script, onTrace?: (event: TraceEvent) => void): Promise<Result> {
@@ -93,7 +94,9 @@ export async function play(script: Script, onTrace?: (event: TraceEvent) => void
       const clients = await prepare(world, script)
       const schemas = script.workload.registersSchemas ? await startSchemaUsers(world) : undefined
       begunAt = world.scheduler.now()
-      await playFaults(world, clients, script)
+      const faults = () => playFaults(world, clients, script)
+      if (script.bulk === undefined) await faults()
+      else await playBulkWork(world, clients, script.bulk, script.faultyMs > 0 ? faults : undefined)
       await comeRight(world, clients)
       await schemas?.comeRight()
       await comeToRest(world, clients)

@@ -19,6 +19,7 @@ import {
   type Timed,
   type TopicSpec,
 } from '../world/script.ts'
+import { drawBulkWork } from './bulk-work.ts'
 import { drawChangedFiles } from './changed-files.ts'
 import {
   drawFaults,
@@ -81,11 +82,18 @@ export type DrawOptions = ShapeOptions &
     isLedgerThin?: boolean
     /** The history is a migration from ZooKeeper. Only the seed and `faultyMs` shape it. */
     migration?: boolean
+    /** The history is bulk work. Only the seed and `tcp` shape it. */
+    bulk?: boolean
   }
+
+/** Every tenth seed is bulk work, unless an option asks for a certain cluster, workload or fault. */
+const isBulkWork = ({ seed, faultyMs: _, bulk, ...others }: DrawOptions): boolean =>
+  bulk ?? (seed % 10 === 3 && Object.values(others).every((given) => given === false))
 
 export function drawScript(options: DrawOptions): Script {
   const { seed, faultyMs, sendEveryMs } = options
   if (options.migration) return drawMigration(seed, faultyMs)
+  if (isBulkWork(options)) return drawBulkWork(seed, options)
   const random = seededRandom(seed).fork('script')
   const mix = options.mix ?? withRates(drawMix(random.fork('mix')), options.rates ?? {})
   const shape = drawShape(options, random.fork('shape'))

@@ -6,7 +6,7 @@ import type { FaultName } from '../draw/faults.ts'
 import type { TrapFault } from '../migration/plan.ts'
 import type { MessageFault } from '../world/paths.ts'
 
-export type CoveredName = FaultName | MessageFault | TrapFault
+export type CoveredName = FaultName | MessageFault | TrapFault | 'bulkWork'
 
 type Entry = { id: string; what: string; names: readonly CoveredName[]; note?: string }
 
@@ -30,7 +30,12 @@ export const coverage: readonly Entry[] = [
     what: 'nodes are isolated, in one or both directions',
     names: ['isolate', 'oneWay', 'halves', 'flapping', 'bridge'],
   },
-  { id: 'FN6', what: 'a node has a slow link', names: ['slowLink'] },
+  {
+    id: 'FN6',
+    what: 'a node has a slow link',
+    names: ['slowLink', 'bulkWork'],
+    note: 'bulkWork is played by --bulk',
+  },
   { id: 'FN7', what: 'two nodes do not reach each other', names: ['pair'] },
   {
     id: 'FN8',

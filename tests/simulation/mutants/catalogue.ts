@@ -1,6 +1,7 @@
 /** All mutants. The tests fail if one is not caught. */
 
 import { aclMutants } from './acls.ts'
+import { bulkWorkMutants } from './bulk-work.ts'
 import { changedFileMutants } from './changed-files.ts'
 import { cleanupMutants } from './cleanup.ts'
 import { clientMutants } from './clients.ts'
@@ -58,6 +59,7 @@ const bugs: readonly Mutant[] = [
   ...changedFileMutants,
   ...schemaMutants,
   ...migrationMutants,
+  ...bulkWorkMutants,
 ]
 
 export const mutants: readonly Mutant[] = [...bugs, ...singleRuleMutants(bugs)]

@@ -93,6 +93,18 @@ ${scenarioNames()
 The exit code is 0, or 1 after a violation. The output then has the broken rule (docs/internals/invariants.md
 explains it), the seed, the state of the nodes, the events before it, and how to replay it.`
 
+/** Migrations and bulk work draw these themselves. */
+const shaping = [
+  'nodes',
+  'controllers',
+  'nats',
+  'direct',
+  'platform',
+  'faults',
+  'workload',
+  'sendEvery',
+]
+
 const seedMax = 2 ** 32 - 1
 
 export function whole(least: number, most: number) {
@@ -231,16 +243,13 @@ export function parseOptions(argv: readonly string[]): Options {
       new Option(
         '--migration',
         'play migrations from ZooKeeper, with faults of their own',
-      ).conflicts([
-        'nodes',
-        'controllers',
-        'nats',
-        'direct',
-        'platform',
-        'faults',
-        'workload',
-        'sendEvery',
-      ]),
+      ).conflicts(shaping),
+    )
+    .addOption(
+      new Option(
+        '--bulk',
+        'play only bulk work over thin lines (default: every tenth seed)',
+      ).conflicts([...shaping, 'migration']),
     )
     .option(
       '--faulty <s>',
@@ -302,6 +311,7 @@ export function parseOptions(argv: readonly string[]): Options {
     direct?: boolean
     platform?: Platform
     migration?: boolean
+    bulk?: boolean
     faulty: number
     faults?: FaultRates
     workload?: WorkloadName[]
@@ -349,6 +359,7 @@ export function parseOptions(argv: readonly string[]): Options {
   if (options.tcp) given.push('--tcp')
   if (options.direct) given.push('--direct')
   if (options.migration) given.push('--migration')
+  if (options.bulk) given.push('--bulk')
   if (options.mutant) given.push(`--mutant "${options.mutant.name}"`)
   return {
     seeds: options.seed === undefined ? options.seeds : { first: options.seed, last: options.seed },
@@ -361,6 +372,7 @@ export function parseOptions(argv: readonly string[]): Options {
       ...(options.tcp && { tcp: true }),
       ...(options.direct && { direct: true }),
       ...(options.platform && { platform: options.platform }),
+      ...(options.bulk && { bulk: true }),
       ...(options.migration && { migration: true }),
       ...(options.faults === undefined ? {} : { rates: options.faults }),
       ...(options.workload === undefined ? {} : { workload: options.workload }),

@@ -87,6 +87,7 @@ function withoutTraps(script: Script, plan: MigrationPlan): Script[] {
 /** Each result lacks one trap, producer, topic, broker or controller, and the actions that need it. */
 function withoutParts(script: Script): Script[] {
   if (script.migration) return withoutTraps(script, script.migration)
+  if (script.bulk) return []
   const { shape, workload, actions } = script
   const { topics, producers, groups, transactors = [] } = workload
   const { shareGroup, ...unshared } = workload

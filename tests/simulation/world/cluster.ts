@@ -28,6 +28,8 @@ import type { Dial } from '../../../transport/tcp/dial.ts'
 import { dialNobody } from '../../../transport/tcp/failed-socket.ts'
 import { createSecondProcesses, type DuplicateProcess } from '../faults/second-process.ts'
 import { createDisk } from './disk.ts'
+import { createLine, type LineShape } from './line.ts'
+import type { NatsShape } from './nats-hops.ts'
 import { createNatsNetwork } from './nats-network.ts'
 import { createNetwork, type SimNetwork } from './network.ts'
 import type { Formatted, SimLogDirectory, SimNode } from './node.ts'
@@ -106,7 +108,9 @@ export type ClusterShape = {
   /** `name=level`, for features that do not have the newest level. */
   features?: string[]
   /** Use the production link over a simulated NATS server. If absent, use simulated links. */
-  nats?: { maxPayload: number }
+  nats?: NatsShape
+  /** The nodes are at two sites. Only the production links use the line between them. */
+  line?: LineShape
   /**
    * `tcp`: use the production link over simulated TCP connections instead. `direct`: with simulated links,
    * leaders call their followers, as in one process.
@@ -153,12 +157,13 @@ const pathOf = (index: number) => (index === 0 ? first : `${first}-${index + 1}`
 export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimCluster {
   const { scheduler, random, trace } = ports
   const chance = random.fork('network')
-  const tcp = shape.link === 'tcp' ? createTcpNetwork(scheduler, chance, trace) : undefined
+  const line = shape.line && createLine(shape.line, scheduler)
+  const tcp = shape.link === 'tcp' ? createTcpNetwork(scheduler, chance, trace, line) : undefined
   const network =
     tcp ??
     (shape.nats === undefined
       ? createNetwork(scheduler, chance, trace, shape.link === 'direct')
-      : createNatsNetwork(shape.nats.maxPayload, scheduler, chance, trace))
+      : createNatsNetwork(shape.nats, scheduler, chance, trace, line))
   const sockets = createSockets(scheduler, random.fork('sockets'), trace.detail)
   const ids = random.fork('ids')
   const clusterId = ids.uuid()

@@ -15,8 +15,9 @@ import { type MigrationScenario, migrate, springAll } from '../migration/story.t
 import { comeRight, comeToRest, isOperation, prepare, type Result, settle } from '../simulate.ts'
 import type { SimNode } from './cluster.ts'
 import { survivors } from './disk-tree.ts'
+import { type Fencing, watchFencings } from './fencings.ts'
 import type { Message } from './network.ts'
-import { quietNetwork } from './paths.ts'
+import { quietScript } from './quiet-script.ts'
 import type { Action, Script, Target } from './script.ts'
 import type { TraceEvent } from './trace.ts'
 import { createWorld, type World } from './world.ts'
@@ -71,57 +72,7 @@ export type Harness = World & {
   createTopic(name: string, partitions: number, replicas?: number[][]): Promise<boolean>
 }
 
-type Shaped = {
-  brokers?: number
-  controllers?: number
-  config?: Record<string, string>
-  nats?: { maxPayload: number }
-  link?: 'tcp' | 'direct'
-  features?: string[]
-  partitions?: number
-  /** The replicas of the topic `first`, which then has one partition. */
-  replicas?: number[]
-}
-
-/** The metadata log has tiny segments, which are soon deleted up to a snapshot. */
-export const cutMetadata = {
-  'internal.metadata.log.segment.bytes': '600',
-  'metadata.log.max.record.bytes.between.snapshots': '1500',
-  'metadata.max.retention.bytes': '4000',
-}
-
-/** A script without faults. It has one topic, `first`, and one producer, `producer`. */
-export function quietScript(seed: number, shaped: Shaped = {}): Script {
-  const { brokers = 3, controllers = 0, config = {}, nats, partitions = 1, replicas } = shaped
-  return {
-    seed,
-    shape: {
-      brokers,
-      controllers,
-      config: {
-        'offsets.topic.num.partitions': '1',
-        'transaction.state.log.num.partitions': '1',
-        'transaction.abort.timed.out.transaction.cleanup.interval.ms': '1000',
-        'min.insync.replicas': '2',
-        'default.replication.factor': '3',
-        ...config,
-      },
-      ...(nats && { nats }),
-      ...(shaped.link && { link: shaped.link }),
-      ...(shaped.features && { features: shaped.features }),
-    },
-    workload: {
-      topics: [
-        { name: 'first', partitions, configs: {}, ...(replicas && { replicas: [replicas] }) },
-      ],
-      producers: [{ name: 'producer', acks: -1, inFlightMax: 5 }],
-      groups: [],
-    },
-    network: { ...quietNetwork },
-    faultyMs: 0,
-    actions: [],
-  }
-}
+export { cutMetadata, quietScript } from './quiet-script.ts'
 
 /** A quiet script with a separate controller. The topic `first` has one partition on these replicas. */
 export function replicaScript(
@@ -151,28 +102,6 @@ export function playOnHarness(
     await comeRight(world, clients)
     await comeToRest(world, clients)
   })
-}
-
-type Fencing = { id: number; ms: number }
-
-function watchFencings({ cluster, scheduler, trace }: World): readonly Fencing[] {
-  const fencings: Fencing[] = []
-  const unfenced = new Map<number, string>()
-  let seen = -1
-  scheduler.onStep(() => {
-    const image = cluster.newestImage()
-    if (image === undefined || image.offset === seen) return
-    seen = image.offset
-    for (const { id, fenced, incarnationId } of image.brokers().values()) {
-      if (!fenced) unfenced.set(id, incarnationId)
-      else if (unfenced.get(id) === incarnationId) {
-        unfenced.delete(id)
-        trace.note('fenced', { node: id })
-        fencings.push({ id, ms: scheduler.now() })
-      }
-    }
-  })
-  return fencings
 }
 
 /** An expectation may begin with the rule that it checks, as in `G4: the offset is returned`. */

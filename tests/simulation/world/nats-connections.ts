@@ -4,6 +4,7 @@
  * A client notices late that its server is gone. It sends the messages that were published in the
  * meantime after the reconnect, however old they are by then.
  */
+
 import type { Endpoint, Lane } from '../../../transport/links/link.ts'
 import type {
   Connection,
@@ -13,6 +14,7 @@ import type {
 } from '../../../transport/links/nats/connection.ts'
 import type { Prefix } from '../../../transport/links/nats/prefix.ts'
 import { giveBack } from '../../../transport/message-memory.ts'
+import { maxPayloadAt, type NatsShape, serverBeside } from './nats-hops.ts'
 import { indexSubjects } from './nats-subjects.ts'
 import type { LinkOptions, SimNetwork } from './network.ts'
 import { delayOf } from './paths.ts'
@@ -53,7 +55,7 @@ export type Peer = Connected & {
 }
 
 type Ports = {
-  maxPayload: number
+  shape: NatsShape
   scheduler: Scheduler
   random: SeededRandom
   network(): SimNetwork
@@ -62,7 +64,7 @@ type Ports = {
 }
 
 export function createConnections(ports: Ports) {
-  const { maxPayload, scheduler, random, network, publicationOf, send } = ports
+  const { shape, scheduler, random, network, publicationOf, send } = ports
   const peers = new Set<Peer>()
   const subjects = indexSubjects<Subscription, Peer>(peers)
   const between = createServers({
@@ -105,6 +107,8 @@ export function createConnections(ports: Ports) {
     if (peer.isClosed || peer.isConnected || between.areDown()) return
     if (peer.only !== undefined && !between.runs(peer.only)) return
     between.enter(peer)
+    const beside = serverBeside(shape, network().line, peer.nodeId)
+    if (beside !== undefined && between.runs(beside)) peer.server = peer.only ?? beside
     // Both connections of a node use the same server.
     const other = homesOf(peer).find((each) => each !== peer && each.isConnected)
     if (peer.only === undefined && other !== undefined) peer.server = other.server
@@ -193,6 +197,7 @@ export function createConnections(ports: Ports) {
         if (!peer.isUp) return false
         const payload = Buffer.concat(chunks)
         if (isLent) for (const chunk of chunks) giveBack(chunk)
+        const maxPayload = maxPayloadAt(shape, peer.server)
         if (payload.length > maxPayload) {
           state.onTrouble(`${subject}: ${payload.length} bytes, more than ${maxPayload}`)
           return false
@@ -202,7 +207,7 @@ export function createConnections(ports: Ports) {
         else peer.unsent.push(publication)
         return true
       },
-      maxPayload: () => maxPayload,
+      maxPayload: () => maxPayloadAt(shape, peer.server),
       isUp: () => peer.isUp,
       async close() {
         peer.isClosed = true

@@ -5,6 +5,7 @@
  *
  * A handler may only get messages that are for its incarnation and not too old (N2, N3).
  */
+
 import type { Bus } from '../../../transport/links/bus.ts'
 import { type Endpoint, nothingDropped } from '../../../transport/links/link.ts'
 import type { NatsMessage } from '../../../transport/links/nats/connection.ts'
@@ -18,7 +19,9 @@ import {
 import { crc32c } from '../../../transport/records/crc32c.ts'
 import { trackUnreachable } from '../checkers/unreachable.ts'
 import { must } from '../checkers/violation.ts'
+import type { Line } from './line.ts'
 import { createConnections, type Peer, type Publication } from './nats-connections.ts'
+import { createHops, type NatsShape, withinOneSite } from './nats-hops.ts'
 import { matches, requestNameOf } from './nats-subjects.ts'
 import type { LinkOptions, SimNetwork } from './network.ts'
 import { createPaths, delayOf, networkDefaults, queueMsMax, strikes } from './paths.ts'
@@ -37,12 +40,15 @@ const lateMs = 200
 const whileMs = 60_000
 /** A message that took no longer than this shows how far two clocks are apart. */
 const promptMs = 100
+/** The protocol of NATS adds about this to the subjects and the payload of a message. */
+const FRAME_BYTES = 16
 
 export function createNatsNetwork(
-  maxPayload: number,
+  shape: NatsShape,
   scheduler: Scheduler,
   random: SeededRandom,
   trace: Trace,
+  line?: Line,
 ): SimNetwork {
   const links = new Map<number, Bus>()
   /** Incarnations of sender and receiver → how long their fastest recent request took. */
@@ -54,14 +60,20 @@ export function createNatsNetwork(
   const prompt = new Map<string, number>()
   const paths = createPaths(scheduler.now)
   const gone = trackUnreachable(scheduler.now)
-  const { peers, subjects, between, ask, connectionOf, serversFor } = createConnections({
-    maxPayload,
-    scheduler,
-    random,
-    network: () => network,
-    publicationOf,
-    send,
-  })
+  const { peers, subjects, between, ask, disconnect, connectionOf, serversFor } = createConnections(
+    {
+      shape,
+      scheduler,
+      random,
+      network: () => network,
+      publicationOf,
+      send,
+    },
+  )
+  const expel = (peer: Peer) => disconnect(peer, 0)
+  const hops = line
+    ? createHops(shape, { scheduler, line, routeLosses: between.routeLosses, expel })
+    : withinOneSite
   /** Reply subject → name of the request. */
   const asked = new Map<string, string>()
   let carried = 0
@@ -90,7 +102,12 @@ export function createNatsNetwork(
   const receiversOf = ({ from, subject }: Publication) =>
     subjects
       .matching(subject)
-      .filter(({ peer, subscription }) => subscription.isGranted && between.hears(peer, from))
+      .filter(
+        ({ peer, subscription }) =>
+          subscription.isGranted &&
+          between.hears(peer, from) &&
+          hops.areJoined(from.server, peer.server),
+      )
 
   function send(publication: Publication): void {
     const { from, subject, payload, what } = publication
@@ -101,17 +118,28 @@ export function createNatsNetwork(
     const fields = { id: ++carried, from: from.nodeId, to, api: what, bytes: payload.length }
     const lost = (why: string) => trace.detail?.('message', { event: 'lost', ...fields, why })
     trace.detail?.('message', { event: 'sent', ...fields })
+    const size = {
+      payload: payload.length,
+      header: FRAME_BYTES + subject.length + publication.reply.length,
+    }
     const arrive = () => {
       scheduler.claim()
+      hops.toServer(from, size, forward)
+    }
+    const forward = () => {
       if (between.areDown()) return lost('server')
       if (network.isCut(from.nodeId, to)) return lost('cut')
       const heard = receiversOf(publication)
       trace.mix('nats', from.nodeId, to, what, crc32c(payload, 0, payload.length))
-      trace.detail?.('message', { event: 'arrived', ...fields })
+      const arrived = () => trace.detail?.('message', { event: 'arrived', ...fields })
+      if (heard.length === 0) arrived()
       for (const { peer, subscription } of heard) {
         const { losses } = peer
-        peer.machine.whenAwake(() => {
-          if (peer.losses === losses) hand(subscription.deliver, peer, publication)
+        hops.fromServer(from.server, peer, size, () => {
+          if (peer === heard[0]?.peer) arrived()
+          peer.machine.whenAwake(() => {
+            if (peer.losses === losses) hand(subscription.deliver, peer, publication)
+          })
         })
       }
       if (what === 'probe' && !from.isDuplicate) {
@@ -119,7 +147,8 @@ export function createNatsNetwork(
         if (heard.length > 0) gone.heard(from.nodeId, incarnationId!)
         else if (from.only === undefined) gone.refused(from.nodeId, incarnationId!)
       }
-      if (heard.length === 0 && publication.reply !== '') noResponders(publication)
+      if (heard.length === 0 && publication.reply !== '')
+        hops.fromServer(from.server, from, { ...size, payload: 0 }, () => noResponders(publication))
     }
     const once = () => {
       const queueMs = network.queueMs(from.nodeId, to, from.lane, payload.length)
@@ -275,6 +304,7 @@ export function createNatsNetwork(
   const network: SimNetwork = {
     ...paths,
     gone,
+    line,
     ...networkDefaults(random),
     ...between.faults,
     revoke(nodeId) {

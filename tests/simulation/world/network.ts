@@ -5,6 +5,7 @@
  *
  * The content of a message must not change between sending and arrival (S12).
  */
+
 import type { Bus } from '../../../transport/links/bus.ts'
 import { createLastContacts } from '../../../transport/links/last-contacts.ts'
 import {
@@ -20,6 +21,7 @@ import {
 import { type OpenRequests, openRequests } from '../../../transport/links/open-requests.ts'
 import { joined, type Sent, seal } from '../checkers/sent-content.ts'
 import { trackUnreachable, type Unreachable } from '../checkers/unreachable.ts'
+import type { Line } from './line.ts'
 import {
   createPaths,
   delayOf,
@@ -37,6 +39,7 @@ import type { Trace } from './trace.ts'
 
 export type SimNetwork = Paths & {
   readonly gone: Unreachable
+  readonly line?: Line | undefined
   faults: NetworkFaults
   /** The number of messages that were lost, repeated or stalled at random. */
   readonly struck: Record<MessageFault, number>

@@ -5,6 +5,7 @@
  * durations of messages, syncs and timeouts, from the script's seed.
  */
 
+import type { BulkPlan } from '../bulk/plan.ts'
 import type { TransactionProtocol } from '../clients/transaction-requests.ts'
 import type { ChangeFiles } from '../faults/change-files.ts'
 import type { ClientFaultName } from '../faults/client-faults.ts'
@@ -320,6 +321,8 @@ export type Script = {
   actions: Timed<Action>[]
   /** Makes the history a migration from ZooKeeper. It has no workload, and its actions are faults. */
   migration?: MigrationPlan
+  /** Makes the history one of bulk work. Its shape has a line. */
+  bulk?: BulkPlan
 }
 
 /** @throws Error with one line that names the missing field */

@@ -46,9 +46,11 @@ export function createServers<C extends Connected>(ports: Ports<C>) {
   const { scheduler, random, network, clients, disconnect, enterLater } = ports
   const running = new Set(Array.from({ length: servers }, (_, index) => index))
   let isSplit = false
+  let routeLosses = 0
 
   return {
     areDown: () => running.size === 0,
+    routeLosses: () => routeLosses,
     runs: (server: number) => running.has(server),
     enter(client: C): void {
       client.isConnected = true
@@ -66,6 +68,7 @@ export function createServers<C extends Connected>(ports: Ports<C>) {
       !network().isRevoked(client.nodeId),
     faults: {
       serverDown() {
+        routeLosses++
         running.clear()
         for (const client of clients()) disconnect(client, noticeMsMax)
       },
@@ -74,6 +77,7 @@ export function createServers<C extends Connected>(ports: Ports<C>) {
         for (const client of clients()) enterLater(client)
       },
       loseServer(index) {
+        routeLosses++
         running.delete(index)
         for (const client of clients())
           if (client.server === index) disconnect(client, noticeClosedMsMax)
@@ -83,6 +87,7 @@ export function createServers<C extends Connected>(ports: Ports<C>) {
         for (const client of clients()) if (!client.isConnected) enterLater(client)
       },
       split(now) {
+        routeLosses++
         isSplit = now
       },
       expel(nodeId) {

@@ -6,6 +6,7 @@
  * packet is a delay or a broken connection. No message has a deadline, so bytes that are under way
  * arrive even after their sender has given up. The faults of NATS servers break connections instead.
  */
+
 import { MetadataFetch } from '../../../actors/quorum/fetch-wire.ts'
 import * as tcpCode from '../../../runtime/node/tcp/link.ts'
 import { type Endpoint, nothingDropped } from '../../../transport/links/link.ts'
@@ -21,6 +22,7 @@ import type { ClientSocket, ClientSocketEvents, Dial } from '../../../transport/
 import type { ListenerOptions } from '../../../transport/tcp/listener.ts'
 import type { Accept, Listener, Socket, SocketEvents } from '../../../transport/tcp/socket.ts'
 import { trackUnreachable } from '../checkers/unreachable.ts'
+import type { Flow, Line } from './line.ts'
 import type { SimNetwork } from './network.ts'
 import { createPaths, delayOf, networkDefaults, strikes } from './paths.ts'
 import type { SeededRandom } from './random.ts'
@@ -91,8 +93,15 @@ type Connection = {
 /** A request as the checkers read it: the version, then the body. */
 type Asked = { api: string; bytes: Buffer; answerAt: number }
 
+/** This many further bytes of a message have arrived, but not its end. */
+type Partly = (bytes: number) => void
+
 const NODE_USER = 'node'
 const LENGTH_BYTES = 4
+/** About the headers of IP, TCP and Kafka together. */
+const HEADER_BYTES = 70
+/** Over a line, a long answer arrives in pieces that take this long. */
+const PIECE_MS = 100
 const RETRANSMIT_MS = 200
 /** The share of lost packets that break their connection. */
 const BREAKING = 0.1
@@ -144,6 +153,7 @@ export function createTcpNetwork(
   scheduler: Scheduler,
   random: SeededRandom,
   trace: Trace,
+  line?: Line,
 ): TcpNetwork {
   const listening = new Map<string, Bound>()
   const connections = new Set<Connection>()
@@ -152,8 +162,21 @@ export function createTcpNetwork(
 
   /** One direction of a connection. `drop` forgets the bytes that have not left the sender yet. */
   function stream(from: number, to: number, breakOff: () => void) {
-    type Packet = { isDue: boolean; hasLeft: boolean; arrive(): void }
+    type Packet = {
+      isDue: boolean
+      hasLeft: boolean
+      arrive(): void
+      arrivePartly: Partly | undefined
+    }
     let queue: Packet[] = []
+    const takesLine = line !== undefined && line.isFar(from) !== line.isFar(to)
+    let flow = openFlow()
+
+    function openFlow(): Flow | undefined {
+      if (!takesLine) return undefined
+      const opened: Flow = line.flow(line.isFar(from), { isOpen: () => flow === opened })
+      return opened
+    }
 
     function handOn(): void {
       while (queue[0]?.isDue) queue.shift()!.arrive()
@@ -169,20 +192,37 @@ export function createTcpNetwork(
         return
       }
       const queueMs = Math.min(network.queueMs(from, to, lane, bytes), 20_000)
-      scheduler.after(queueMs + (from === to ? 0.05 : delayOf(network, random)), () => {
-        packet.isDue = true
-        handOn()
-      })
+      const travel = () => {
+        packet.hasLeft = true
+        scheduler.after(queueMs + (from === to ? 0.05 : delayOf(network, random)), () => {
+          packet.isDue = true
+          handOn()
+        })
+      }
+      if (!line || !flow) return void travel()
+      packet.hasLeft = false
+      const piece = Math.ceil((line.bytesPerS * PIECE_MS) / 1_000)
+      let left = bytes
+      for (; left > piece; left -= piece) {
+        flow.write(piece, () => queue[0] === packet && packet.arrivePartly?.(piece))
+      }
+      flow.write(HEADER_BYTES + left, travel)
     }
 
     return {
       /** @param what absent for packets without a message, which open or close the connection */
-      send(arrive: () => void, what?: string, bytes: Buffer = Buffer.alloc(0)): void {
+      send(
+        arrive: () => void,
+        what?: string,
+        bytes: Buffer = Buffer.alloc(0),
+        arrivePartly?: Partly,
+      ): void {
         const fields = { id: ++carried, from, to, api: what, bytes: bytes.length }
         const tell = (event: string) => what && trace.detail?.('message', { event, ...fields })
         const packet = {
           isDue: false,
           hasLeft: true,
+          arrivePartly,
           arrive() {
             tell('arrived')
             arrive()
@@ -203,6 +243,7 @@ export function createTcpNetwork(
       drop(): void {
         const first = queue.findIndex(({ hasLeft }) => !hasLeft)
         if (first >= 0) queue = queue.slice(0, first)
+        flow = openFlow()
       },
     }
   }
@@ -268,11 +309,17 @@ export function createTcpNetwork(
         done?.()
         server?.drained()
       }, 0)
+      let unread = whole
+      const read = (bytes: number) => {
+        if (!isClosed) events.bytes(unread.subarray(0, bytes))
+        unread = unread.subarray(bytes)
+      }
+      const arrivePartly: Partly = (bytes) => host.machine.whenAwake(() => read(bytes))
       const arrive = () => {
         trace.mix('answer', to, host.id, request.api, body.length)
-        if (!isClosed) events.bytes(whole)
+        read(unread.length)
       }
-      back.send(() => host.machine.whenAwake(arrive), `${request.api} answer`, body)
+      back.send(() => host.machine.whenAwake(arrive), `${request.api} answer`, body, arrivePartly)
     }
 
     function socketAt(bound: Bound): Socket {
@@ -331,7 +378,11 @@ export function createTcpNetwork(
       setBusy() {},
       destroy(how) {
         if (how === 'reset') there.drop()
-        there.send(closeServer)
+        there.send(() => {
+          // A closed socket answers further bytes with a reset, which frees the line.
+          if (line) back.drop()
+          closeServer()
+        })
         host.machine.setTimeout(closeClient, 0)
       },
     }
@@ -366,6 +417,7 @@ export function createTcpNetwork(
   const network: TcpNetwork = {
     ...createPaths(scheduler.now),
     ...networkDefaults(random),
+    line,
     gone: trackUnreachable(scheduler.now),
     link() {
       throw new Error('over TCP, a node creates its own link')

@@ -1,7 +1,7 @@
 /**
  * Sends messages in parts. Only a limited number of bytes may be on their way to one peer. The peer
  * sends credit for bytes that have arrived, and then more parts follow. So no NATS server treats
- * the peer as a slow consumer.
+ * the peer as a slow consumer (N12, N13, N14).
  *
  * After the deadline, the remaining parts are not sent. For an answer, each credit starts the
  * deadline anew, because the receiver waits as long as parts arrive. Bytes on their way to a
