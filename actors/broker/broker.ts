@@ -88,6 +88,8 @@ export type Broker = {
   start(): Promise<void>
   /** Kafka's BrokerState. */
   state(): string
+  /** False once the controller may have fenced this broker without its knowledge. */
+  hasSession(): boolean
   /**
    * Hands over the leaderships, then closes the logs cleanly, at the deadline in any case.
    *
@@ -128,6 +130,7 @@ export function hostBroker(ports: BrokerPorts): Broker {
       return lifecycle.unfenced
     },
     state: lifecycle.state,
+    hasSession: lifecycle.hasSession,
     async shutdown(deadlineMs, drainClients) {
       const handsOver = deadlineMs > 0 && config.bool('controlled.shutdown.enable')
       if (handsOver) await lifecycle.shutdown(deadlineMs)

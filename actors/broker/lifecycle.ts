@@ -35,6 +35,8 @@ export type Lifecycle = {
   readonly unfenced: Promise<void>
   brokerEpoch(): number
   state(): string
+  /** The last answer to a heartbeat said that the broker is unfenced, and is younger than a session. */
+  hasSession(): boolean
   readyToUnfence(): void
   /** There is something that the controller should know at once. */
   heartbeatNow(): void
@@ -59,6 +61,7 @@ export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
   let lastRefusal: ErrorName | undefined
   /** Why the last registration failed. */
   let lastFailure = 'no active controller answered'
+  let unfencedAt = Number.NEGATIVE_INFINITY
   let resolveUnfenced: () => void
   const unfenced = new Promise<void>((resolve) => {
     resolveUnfenced = resolve
@@ -170,6 +173,7 @@ export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
       const error = errorName(errorCode)
       if (error === 'NONE') {
         reports.confirmed(report)
+        unfencedAt = isFenced ? Number.NEGATIVE_INFINITY : ports.clock.monotonic()
         return sendEvent({ type: 'BrokerHeartbeat', token, isCaughtUp, isFenced, shouldShutDown })
       }
       log.info({ nodeId, brokerEpoch, error }, 'the controller refused a heartbeat of this broker')
@@ -191,6 +195,7 @@ export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
       const { status, value } = actor.getSnapshot()
       return status === 'stopped' ? 'shuttingDown' : outerState(value)
     },
+    hasSession: () => ports.clock.monotonic() - unfencedAt < sessionMsOf(ports),
     readyToUnfence: () => sendEvent({ type: 'readyToUnfence' }),
     heartbeatNow: () => sendEvent({ type: 'newsForController' }),
     directoryFailed(directory) {
@@ -206,6 +211,10 @@ export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
     abandon: () => void actor.stop(),
   }
 }
+
+/** A longer session may be set only at the controllers, while the broker has the longer interval. */
+const sessionMsOf = ({ config }: LifecyclePorts): number =>
+  Math.max(config.int('broker.session.timeout.ms'), 2 * config.int('broker.heartbeat.interval.ms'))
 
 function explainRefusal(nodeId: number, error: ErrorName): string {
   if (error === 'DUPLICATE_BROKER_REGISTRATION') {

@@ -34,8 +34,14 @@ export function whyNotReady({ node, broker, quorum, loader }: NodeParts): string
   return isFenced ? `Broker ${nodeId} is fenced.` : undefined
 }
 
+/** A broker that is cut off never learns from the metadata that it is fenced. */
+const whyCutOff = ({ node, broker }: NodeParts): string | undefined =>
+  broker === undefined || broker.hasSession()
+    ? undefined
+    : `Broker ${node.nodeId} has no session with the active controller.`
+
 function serveReady(response: ServerResponse, { nodes, ids }: Target): void {
-  const reasons = nodes.flatMap((node) => whyNotReady(node) ?? [])
+  const reasons = nodes.flatMap((node) => whyNotReady(node) ?? whyCutOff(node) ?? [])
   if (ids !== undefined && !nodes.some(({ broker }) => broker)) reasons.push('No broker runs.')
   if (reasons.length > 0) sendLine(response, 503, reasons.join('\n'))
   else sendLine(response, 200, 'ready')

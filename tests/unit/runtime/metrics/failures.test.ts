@@ -70,6 +70,16 @@ test('a node that is cut off leaves its series to its successors', async () => {
   })
 })
 
+test('a broker that is cut off is not ready, until it is back', async () => {
+  await untilStatus('/nodes/3/ready', 200)
+  cluster.partition([[3], [1, 2]])
+  await untilStatus('/nodes/3/ready', 503)
+  assert.is(await statusOf('/nodes/3/health'), 200)
+  await untilStatus('/nodes/1/ready', 200)
+  cluster.heal()
+  await untilStatus('/nodes/3/ready', 200)
+})
+
 test('a stopped or frozen node answers 503, and the cluster shows what is missing', async () => {
   await untilStatus('/nodes/3/ready', 200)
   cluster.node(3).freeze()
