@@ -51,8 +51,10 @@ export async function openBase(options: BaseOptions) {
   })
   const self: Endpoint = { nodeId: node.nodeId, incarnationId: random.uuid() }
   let known: KnownCluster | undefined
+  const transitions = createTransitions({ node: node.nodeId, clock, log, inspect: options.inspect })
   const link = await linkOf({
     ...options,
+    transitions,
     self,
     clock,
     random,
@@ -64,7 +66,6 @@ export async function openBase(options: BaseOptions) {
   })
   const messages = tapMessages(link, clock, log)
   lifecycle.onEnd(() => void link.close())
-  const transitions = createTransitions({ node: node.nodeId, clock, log, inspect: options.inspect })
   return {
     node,
     loggers,

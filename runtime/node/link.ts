@@ -1,6 +1,7 @@
 /** Creates a node's link to the others: as `inter.node.link` says, or as the caller provides it. */
 
 import { InvariantError } from '../../actors/common/invariant.ts'
+import type { Transitions } from '../../actors/hosting/transitions.ts'
 import type { Bus } from '../../transport/links/bus.ts'
 import type { Endpoint, Link } from '../../transport/links/link.ts'
 import { linkOver } from '../../transport/links/rpc.ts'
@@ -13,6 +14,7 @@ export type LinkTo = (
   onHandlerError: (api: string, error: unknown) => void,
   /** An older process answers for the same node id. */
   onOlderProcess: () => void,
+  charts: Pick<LinkPorts, 'halt' | 'transitions'>,
 ) => Bus
 
 export type LinkPorts = Omit<TcpPorts, 'onHandlerError'> & {
@@ -20,6 +22,7 @@ export type LinkPorts = Omit<TcpPorts, 'onHandlerError'> & {
   /** For a simulation, which cannot wait for an import. */
   tcpCode?: typeof import('./tcp/link.ts') | undefined
   halt(why: unknown): void
+  transitions?: Transitions | undefined
 }
 
 /** The link from one node to the others. It loads only the code of the ways that it uses. */
@@ -39,7 +42,7 @@ export async function linkOf(ports: LinkPorts): Promise<Link> {
     )
   }
   const busOf = () =>
-    link?.(self, onHandlerError, onOlderProcess) ??
+    link?.(self, onHandlerError, onOlderProcess, { halt, transitions: ports.transitions }) ??
     import('./nats-bus.ts').then(({ natsBus }) => natsBus(ports, onHandlerError, onOlderProcess))
   if (!node.links.tcp) {
     return {

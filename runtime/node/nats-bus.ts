@@ -1,8 +1,10 @@
 /** Connects a node to NATS, as its `nats.*` properties say. */
+
+import type { ChartPorts } from '../../actors/hosting/host-chart.ts'
+import { linkToNats } from '../../actors/nats/link.ts'
 import type { Bus } from '../../transport/links/bus.ts'
 import { AddressError } from '../../transport/links/nats/address.ts'
 import { RefusalError } from '../../transport/links/nats/connection.ts'
-import { natsLink } from '../../transport/links/nats/nats.ts'
 import type { NatsOptions } from '../../transport/links/nats/servers.ts'
 import { readText, trimmedLines } from '../config/file-text.ts'
 import { readPem } from '../config/pem.ts'
@@ -11,20 +13,31 @@ import { UserError } from '../system/user-error.ts'
 import type { TcpPorts } from './tcp/link.ts'
 
 export function natsBus(
-  { node, clusterId, self, clock, log }: Omit<TcpPorts, 'onHandlerError'>,
+  {
+    node,
+    clusterId,
+    self,
+    clock,
+    log,
+    halt,
+    transitions,
+  }: Omit<TcpPorts, 'onHandlerError'> & ChartPorts,
   onHandlerError: (api: string, error: unknown) => void,
   onOlderProcess: () => void,
 ): Bus {
   const made = orUserError(AddressError, 'nats.servers: ', () =>
-    natsLink({
+    linkToNats({
       clusterId,
       self,
       clock,
+      halt,
+      transitions,
       nats: natsOptionsOf(node.nats),
       onHandlerError,
       onOlderProcess,
       sessionMs: node.config.int('broker.session.timeout.ms'),
       onTrouble: (what) => log.warn({}, what),
+      onEvent: (level, what) => log[level]({}, what),
     }),
   )
   return {

@@ -141,8 +141,13 @@ test('a stopped broker fires the alerts, and they end when it is back', async ()
 })
 
 test('Prometheus has data for each name of the manual, and for no other', async () => {
-  // Only embedded clusters have the first, and only nodes that use TCP the second.
-  const ofOthers = ['samsa_node_up', 'samsa_link_peer']
+  // Only embedded clusters have the first, only nodes that use TCP the second, and only those on NATS the rest.
+  const ofOthers = [
+    'samsa_node_up',
+    'samsa_link_peer',
+    'samsa_link_nats_state',
+    'samsa_link_nats_losses_total',
+  ]
   const ofMigration = /_(zk|migratingzk)/
   const ofTargets = documentedNames().filter(
     (name) => !ofOthers.includes(name) && !ofMigration.test(name),

@@ -8,13 +8,14 @@
  * are dropped and counted. If two live processes have the same node id, both are heard. Epochs
  * decide which of them counts, so a handler learns the sender's incarnation.
  */
-import type { Dropped, Inboxes, Probes, ReachesAtOnce } from './link.ts'
+import type { Dropped, Inboxes, NatsStatus, Probes, ReachesAtOnce } from './link.ts'
 
 export type Bus = Inboxes &
   Probes & {
     readonly clusterId: string
     readonly dropped: Readonly<Dropped>
     reachesAtOnce?: ReachesAtOnce
+    natsStatus?: () => NatsStatus
     /** Resolves when the bus can send requests and serves its inboxes. */
     connect(): Promise<void>
     /** Stops serving. Open requests fail with 'closed'. */

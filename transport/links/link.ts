@@ -74,6 +74,9 @@ export type Dropped = {
   malformed: number
 }
 
+/** The state in the chart `nats-connection.ts`, and how often the node has lost its connection. */
+export type NatsStatus = { state: string; losses: number }
+
 /** Tells whether the process of another node has ended, long before Kafka's timeouts do. */
 export type Probes = {
   readonly self: Endpoint
@@ -184,6 +187,7 @@ export type Link = {
   /** Which way requests to this node take, and when it last answered, in monotonic ms. Absent on a bus. */
   contactWith?(nodeId: number): { way: 'nats' | 'tcp'; answeredAt: number | undefined }
   reachesAtOnce?: ReachesAtOnce | undefined
+  natsStatus?: (() => NatsStatus) | undefined
   /** Sets the one function that sees every `call`. */
   watchCalls(watch: WatchCall): void
   isUp(): boolean

@@ -36,6 +36,7 @@ export function linkOver(bus: Bus): Link {
     bus,
     inboxes: bus,
     reachesAtOnce: bus.reachesAtOnce,
+    natsStatus: bus.natsStatus,
     connect: () => bus.connect(),
     call: (api, version, to, asked, options) => call(bus, api, version, to, asked, options, watch),
     serve: (api, versions, handle, isLent) => serveApi(bus, api, versions, handle, isLent),

@@ -35,6 +35,16 @@ export const linkFamilies = [
   ofNode('samsa_link_up', '1 while this node is connected to its link.', ({ link }) =>
     Number(link.isUp()),
   ),
+  ofNode(
+    'samsa_link_nats_state',
+    '1 for the state of the connection to NATS.',
+    function* ({ link }) {
+      if (link.natsStatus) yield [labels({ state: link.natsStatus().state }), 1]
+    },
+  ),
+  ofNode('samsa_link_nats_losses_total', 'Lost connections to NATS.', function* ({ link }) {
+    if (link.natsStatus) yield [labels({}), link.natsStatus().losses]
+  }),
   ofNode('samsa_link_peer', '1 for the link over which a peer is reached.', function* (node) {
     const { link, loader } = node
     const { brokers, controllers } = loader.image()

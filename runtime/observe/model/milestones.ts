@@ -34,6 +34,8 @@ export function isMilestone(chart: string, step: Step): boolean {
       return changesOuterState(step) || STEPS_OF_ELECTIONS.has(type)
     case 'controller':
       return changesOuterState(step)
+    case 'natsConnection':
+      return changesOuterState(step) || type === 'accepted'
     case 'migration':
       return migrationStepOf(step.from) !== migrationStepOf(step.to) || type === 'failed'
     case 'brokerLifecycle':

@@ -2,12 +2,12 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { linkToNats } from '../../../actors/nats/link.ts'
 import type { Sparse } from '../../../runtime/client/message.ts'
 import { createPool, isRetriableError } from '../../../runtime/client/pool.ts'
 import { features } from '../../../runtime/node/features.ts'
 import { systemClock as clock } from '../../../runtime/system/clock.ts'
 import { systemRandom as random } from '../../../runtime/system/random.ts'
-import { natsLink } from '../../../transport/links/nats/nats.ts'
 import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
 import { errorName, KafkaError } from '../../../transport/protocol/errors.ts'
 import { BrokerRegistration } from '../../../transport/schemas/62-broker-registration.ts'
@@ -114,7 +114,7 @@ export type ScriptedBroker = Awaited<ReturnType<typeof startBroker>>
 export async function startBroker(controllers: Controllers, brokerId: number) {
   const incarnationId = random.uuid()
   // The link only answers the probes of the controllers, which would otherwise fence the broker.
-  const link = natsLink({
+  const link = linkToNats({
     clusterId,
     clock,
     self: { nodeId: brokerId, incarnationId },

@@ -1,6 +1,13 @@
 /** Mutants of the code between a node and its disk, its clients and its links. */
 import { instead, type Mutant, restless, settled } from './mutant.ts'
 
+/** A peer of 0.4, or one that knows only one server, looks like this. */
+const withoutProbeConnections = instead(
+  'transport/links/nats/nats.ts',
+  'hasProbeConnection',
+  'async () => false',
+)
+
 export const edgeMutants: Mutant[] = [
   {
     name: 'a malformed request is ignored',
@@ -212,18 +219,78 @@ export const edgeMutants: Mutant[] = [
   {
     name: 'a broker counts as dead if one NATS server does not know it',
     rules: ['N7'],
-    patches: instead('transport/links/nats/route-watch.ts', 'isElsewhere', 'async () => false'),
+    patches: [
+      ...withoutProbeConnections,
+      ...instead('transport/links/nats/route-watch.ts', 'isElsewhere', 'async () => false'),
+    ],
     run: { scenario: 'route-split' },
   },
   {
     name: 'a broker counts as dead if it is silent at another NATS server',
     rules: ['N7'],
-    patches: instead(
-      'transport/links/nats/probe-connections.ts',
-      'verdictOf',
-      "() => 'noResponders'",
-    ),
+    patches: [
+      ...withoutProbeConnections,
+      ...instead('transport/links/nats/probe-connections.ts', 'verdictOf', "() => 'noResponders'"),
+    ],
     run: { scenario: 'silent-behind-a-broken-route' },
+  },
+  {
+    name: 'a broker counts as dead while it slowly connects to another NATS server',
+    rules: ['N7'],
+    patches: withoutProbeConnections,
+    run: { scenario: 'nats-rolling-restart' },
+  },
+  {
+    name: 'a node never returns to its own NATS server',
+    rules: ['N11'],
+    patches: instead(
+      'transport/links/nats/route-watch.ts',
+      'isReachedFromHome',
+      'async () => false',
+    ),
+    run: { scenario: 'nats-rolling-restart' },
+  },
+  {
+    name: 'a node returns to a NATS server without routes',
+    rules: ['N11'],
+    patches: instead(
+      'transport/links/nats/route-watch.ts',
+      'isReachedFromHome',
+      'async () => true',
+    ),
+    run: { scenario: 'nats-rolling-restart' },
+  },
+  {
+    name: 'a node handles a request at both NATS servers of a move',
+    rules: ['N11'],
+    patches: instead('actors/nats/copies.ts', 'isCopy', '() => false'),
+    run: { scenario: 'nats-rolling-restart' },
+  },
+  {
+    name: 'a node leaves its NATS server before the others know of the new one',
+    rules: ['N11'],
+    patches: instead(
+      'actors/nats/lane-sockets.ts',
+      'closeLater',
+      '(lane, old) => void close(lane, old)',
+    ),
+    run: { scenario: 'nats-rolling-restart' },
+  },
+  {
+    name: 'a slow handshake with NATS never gets more time',
+    rules: ['N10'],
+    patches: instead('machines/nats-connection.ts', 'longer', '(ms) => ms'),
+    run: { scenario: 'nats-slow-dial' },
+  },
+  {
+    name: 'the late result of a lookup is thrown away',
+    rules: ['N10'],
+    patches: instead(
+      'transport/links/nats/lookups.ts',
+      'nameOf',
+      '(host) => names.set(host, { waiting: new Set() }).get(host)',
+    ),
+    run: { scenario: 'nats-slow-dial' },
   },
   {
     name: 'a node stays connected to an isolated NATS server',

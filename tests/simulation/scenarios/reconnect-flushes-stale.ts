@@ -21,7 +21,7 @@ export const scenario: Scenario = {
         network.serverDown()
         // The sender reconnects later than the others, since messages to nodes that are not
         // connected yet would be lost.
-        network.reconnectMs = (id) => reconnectMs(id) + (id === from ? 100 : 0)
+        network.reconnectMs = (id) => reconnectMs(id) + (id === from ? 300 : 0)
         return false
       })
       harness.act({ do: 'kill', node: former.id, forMs: awayMs + 8_000 })

@@ -13,10 +13,9 @@ export const scenario: Scenario = {
     )
     for (let times = 0; times < 4; times++) {
       await harness.pass(10_000)
-      // Each node reconnects to a random server, so that the broken route separates other nodes
-      // each time.
-      for (const node of harness.cluster.nodes) harness.act({ do: 'slowConsumer', node: node.id })
-      await harness.pass(10_000)
+      // One node changes its server, so that the broken route separates other nodes each time.
+      harness.act({ do: 'slowConsumer', node: 1 + (times % 3) })
+      await harness.pass(1_500)
       harness.act({ do: 'routeSplit', forMs: 40_000 })
       await harness.pass(15_000)
       const before = sending.acked()

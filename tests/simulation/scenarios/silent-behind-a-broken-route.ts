@@ -11,7 +11,7 @@ export const scenario: Scenario = {
     network.reconnectMs = () => 30
     network.loseServer(1)
     await harness.pass(1_000)
-    // The broker reconnects to a random server, so only some rounds put it behind the route.
+    // The broker reconnects to the next server, which puts it behind the route.
     for (let round = 0; round < 6; round++) {
       network.restoreServer(1)
       network.expel(1)

@@ -351,8 +351,15 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
       tcpCode: overTcp?.code,
       migrationCode,
       node: configOf(node, node.isController && shape.autoJoin),
-      link(self, onHandlerError, onOlderProcess) {
-        const link = network.link({ clusterId, self, machine, onHandlerError, onOlderProcess })
+      link(self, onHandlerError, onOlderProcess, charts) {
+        const link = network.link({
+          clusterId,
+          self,
+          machine,
+          onHandlerError,
+          onOlderProcess,
+          charts,
+        })
         life.onEnd(() => void link.close())
         return link
       },

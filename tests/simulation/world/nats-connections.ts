@@ -1,19 +1,19 @@
 /**
- * The life of a connection to a simulated NATS server.
+ * The life of a connection to a simulated NATS server: the lookup, the handshake and the end. The
+ * node's own chart decides where and when it connects.
  *
  * A client notices late that its server is gone. It sends the messages that were published in the
  * meantime after the reconnect, however old they are by then.
  */
-
-import type { Endpoint, Lane } from '../../../transport/links/link.ts'
-import type {
-  Connection,
-  ConnectionState,
-  Subscribed,
-  Wire,
-} from '../../../transport/links/nats/connection.ts'
+import type { Lane } from '../../../transport/links/link.ts'
+import { parseAddresses } from '../../../transport/links/nats/address.ts'
+import type { Subscribed } from '../../../transport/links/nats/connection.ts'
+import { DialError } from '../../../transport/links/nats/dial-errors.ts'
+import type { Dialer, NatsSocket, SocketOptions } from '../../../transport/links/nats/dialer.ts'
+import { createLookups } from '../../../transport/links/nats/lookups.ts'
 import type { Prefix } from '../../../transport/links/nats/prefix.ts'
 import { giveBack } from '../../../transport/message-memory.ts'
+import { sleep } from '../../../transport/timers.ts'
 import { maxPayloadAt, type NatsShape, serverBeside } from './nats-hops.ts'
 import { indexSubjects } from './nats-subjects.ts'
 import type { LinkOptions, SimNetwork } from './network.ts'
@@ -33,26 +33,35 @@ export type Publication = {
 }
 
 /** The server uses a subscription only if it is granted. */
-type Subscription = Subscribed & { isGranted: boolean }
+type Subscription = Subscribed & { isGranted: boolean; onRefused(why: string): void }
 
 export type Peer = Connected & {
   incarnationId: string
   /** The connection belongs to a second process with the same node id. */
   isDuplicate: boolean
   machine: Machine
-  state: ConnectionState
+  state: SocketOptions
+  client: Client
   /** The subscriptions that the client library knows. */
   subscriptions: Subscription[]
   /** Whether the client considers itself connected. */
   isUp: boolean
   isClosed: boolean
   lane: Lane
-  /** Messages that were published after the server went away and before the client noticed. */
-  unsent: Publication[]
   /** When the last message that it published arrives. */
   lastAt: number
-  opened: (() => void) | undefined
 }
+
+/** The state of one process that outlasts its sockets. The maps go by the names of its connections. */
+type Client = LinkOptions & {
+  /** Messages that were published after the server went away and before the client noticed. */
+  unsent: Map<string, Publication[]>
+  publishing: Map<string, Peer>
+  wasRefused: boolean
+}
+
+/** While messages are lost or stall, this share of lookups and handshakes fails or is slow. */
+const troubleRate = 0.05
 
 type Ports = {
   shape: NatsShape
@@ -73,7 +82,10 @@ export function createConnections(ports: Ports) {
     network,
     clients: () => peers,
     disconnect,
-    enterLater,
+    // The node dials again by itself.
+    enterLater() {},
+    announceStop: (peer: Peer) =>
+      peer.machine.setTimeout(() => peer.isClosed || peer.state.onLameDuck(), 0),
   })
 
   const delay = () => delayOf(network(), random)
@@ -92,109 +104,80 @@ export function createConnections(ports: Ports) {
         if (peer.losses !== losses || peer.isClosed) return
         peer.subscriptions = peer.subscriptions.filter((each) => !subscriptions.includes(each))
         subjects.changed()
-        for (const each of subscriptions) peer.state.onRefused(each, 'permissions violation')
+        for (const each of subscriptions) each.onRefused('permissions violation')
       })
     })
   }
 
-  function setUp(peer: Peer, up: boolean): void {
-    if (peer.isUp === up) return
-    peer.isUp = up
-    peer.state.onChange(up)
-  }
-
-  function enter(peer: Peer): void {
-    if (peer.isClosed || peer.isConnected || between.areDown()) return
-    if (peer.only !== undefined && !between.runs(peer.only)) return
-    between.enter(peer)
-    const beside = serverBeside(shape, network().line, peer.nodeId)
-    if (beside !== undefined && between.runs(beside)) peer.server = peer.only ?? beside
-    // Both connections of a node use the same server.
-    const other = homesOf(peer).find((each) => each !== peer && each.isConnected)
-    if (peer.only === undefined && other !== undefined) peer.server = other.server
-    ask(peer, [...peer.subscriptions])
-    setUp(peer, false)
-    for (const publication of peer.unsent.splice(0)) send(publication)
-    peer.machine.setTimeout(() => {
-      if (peer.isClosed || !peer.isConnected) return
-      setUp(peer, true)
-      peer.opened?.()
-    }, 0)
-  }
-
-  const homesOf = ({ incarnationId }: Endpoint): Peer[] =>
-    [...peers].filter((peer) => peer.incarnationId === incarnationId && peer.only === undefined)
-
-  /** The servers between which a node may choose. */
-  function serversFor(options: LinkOptions): NonNullable<Wire['servers']> {
-    return {
-      names: Array.from({ length: servers }, (_, index) => `server ${index}`),
-      current: () => homesOf(options.self)[0]?.server ?? 0,
-      goTo(server) {
-        for (const peer of homesOf(options.self)) {
-          if (!peer.isUp || !peer.isConnected || !between.runs(server)) continue
-          peer.losses++
-          peer.server = server
-          setUp(peer, false)
-          setUp(peer, true)
-        }
-      },
-      connectTo: (server) => (state) => connectionOf(options, state, server),
-    }
-  }
-
-  function enterLater(peer: Peer): void {
-    scheduler.after(network().reconnectMs(peer.nodeId), () => enter(peer))
-  }
+  const fails = () => network().faults.lossRate > 0 && random.chance(troubleRate)
+  const stallMs = () =>
+    network().faults.stallRate > 0 && random.chance(troubleRate) ? random.between(0, 5_000) : 0
 
   function disconnect(peer: Peer, noticeMsMax: number): void {
+    if (!peer.isConnected) return
     const noticeMs = noticeMsMax === 0 ? 0 : random.between(0, noticeMsMax)
     peer.isConnected = false
     peer.losses++
-    if (!peer.isDuplicate && peer.only === undefined) network().gone.forget(peer.nodeId)
+    const isInUse = peer.client.publishing.get(peer.state.name) === peer
+    if (isInUse && !peer.isDuplicate && peer.only === undefined) network().gone.forget(peer.nodeId)
     peer.machine.setTimeout(() => {
-      if (peer.isConnected) return
-      setUp(peer, false)
-      enterLater(peer)
+      if (!peer.isClosed) peer.state.onLost({ kind: 'closed', why: 'the server has closed it' })
     }, noticeMs)
   }
 
-  function connectionOf(
-    { self, machine, isDuplicate = false }: LinkOptions,
-    state: ConnectionState,
-    only?: number,
-  ): Connection {
+  function shakeHands(peer: Peer): void {
+    const { machine, state, client, server } = peer
+    const isReached = between.accepts(server)
+    const tookMs = isReached ? network().reconnectMs(peer.nodeId) + stallMs() : 1
+    function failure(): DialError | undefined {
+      if (!isReached || !between.accepts(server)) return new DialError('no server', 'unreached')
+      if (tookMs > state.timeoutMs) return new DialError('timeout', 'slow')
+      if (client.wasRefused || !fails()) return undefined
+      client.wasRefused = true
+      return new DialError('the login has failed', 'refused')
+    }
+    function end(): void {
+      if (peer.isClosed) return
+      const why = failure()
+      if (why !== undefined) return void state.onFailed(why)
+      peers.add(peer)
+      between.enter(peer, server)
+      peer.isUp = true
+      state.onOpen()
+      for (const old of client.unsent.get(state.name)?.splice(0) ?? []) send({ ...old, from: peer })
+    }
+    machine.setTimeout(end, Math.min(tookMs, state.timeoutMs))
+  }
+
+  function dial(client: Client, state: SocketOptions, server: number): NatsSocket {
+    const { self, machine, isDuplicate = false } = client
     const peer: Peer = {
       ...self,
       isDuplicate,
       machine,
       state,
-      lane: state.name.endsWith(' bulk') ? 'bulk' : 'control',
+      client,
+      lane: state.isBulk ? 'bulk' : 'control',
       ...notConnected,
-      only,
+      server,
+      only: / (bulk|control)$/.test(state.name) ? undefined : server,
       subscriptions: [],
       isUp: false,
       isClosed: false,
-      unsent: [],
       lastAt: 0,
-      opened: undefined,
     }
+    const unsent = client.unsent.get(state.name) ?? []
+    client.unsent.set(state.name, unsent)
+    shakeHands(peer)
     return {
-      subscribe(subject, deliver) {
-        const subscription = { subject, deliver, isGranted: false }
+      subscribe(subscribed, onRefused) {
+        const subscription = { ...subscribed, onRefused, isGranted: false }
         peer.subscriptions.push(subscription)
         subjects.changed()
         if (peer.isConnected) ask(peer, [subscription])
       },
-      connect: () =>
-        new Promise<void>((resolve) => {
-          peers.add(peer)
-          subjects.changed()
-          peer.opened = resolve
-          scheduler.after(delay(), () => enter(peer))
-        }),
       publish(subject, chunks, reply = '', isLent = false) {
-        if (!peer.isUp) return false
+        client.publishing.set(state.name, peer)
         const payload = Buffer.concat(chunks)
         if (isLent) for (const chunk of chunks) giveBack(chunk)
         const maxPayload = maxPayloadAt(shape, peer.server)
@@ -204,19 +187,36 @@ export function createConnections(ports: Ports) {
         }
         const publication = publicationOf(peer, subject, payload, reply)
         if (peer.isConnected) send(publication)
-        else peer.unsent.push(publication)
+        else unsent.push(publication)
         return true
       },
-      maxPayload: () => maxPayloadAt(shape, peer.server),
-      isUp: () => peer.isUp,
+      flush: () => sleep(machine, 1).then(() => peer.isConnected && !peer.isClosed),
+      maxPayload: () => maxPayloadAt(shape, server),
+      reported: () => [],
       async close() {
         peer.isClosed = true
-        peers.delete(peer)
-        subjects.changed()
-        setUp(peer, false)
+        peer.isUp = false
+        if (peers.delete(peer)) subjects.changed()
       },
     }
   }
 
-  return { peers, subjects, between, ask, disconnect, connectionOf, serversFor }
+  function dialerOf(options: LinkOptions): Dialer {
+    const { self, machine } = options
+    const client = { ...options, unsent: new Map(), publishing: new Map(), wasRefused: false }
+    const own = serverBeside(shape, network().line, self.nodeId) ?? self.nodeId % servers
+    const hosts = Array.from({ length: servers }, (_, index) => `server-${index}`)
+    const lookups = createLookups(machine, async (host) => {
+      await sleep(machine, network().lookupMs + stallMs())
+      if (fails()) throw new Error('the name server has failed')
+      return hosts.indexOf(host)
+    })
+    return {
+      servers: parseAddresses(hosts.map((_, at) => hosts[(own + at) % servers]!)),
+      lookUp: ({ host }) => lookups.lookUp(host),
+      dial: ({ host }, state) => dial(client, state, lookups.found(host)!),
+    }
+  }
+
+  return { peers, subjects, between, ask, disconnect, dialerOf }
 }

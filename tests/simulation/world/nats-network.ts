@@ -6,10 +6,10 @@
  * A handler may only get messages that are for its incarnation and not too old (N2, N3).
  */
 
+import { linkToNats } from '../../../actors/nats/link.ts'
 import type { Bus } from '../../../transport/links/bus.ts'
 import { type Endpoint, nothingDropped } from '../../../transport/links/link.ts'
 import type { NatsMessage } from '../../../transport/links/nats/connection.ts'
-import { natsLink } from '../../../transport/links/nats/nats.ts'
 import {
   kinds,
   PREFIX_BYTES,
@@ -60,16 +60,14 @@ export function createNatsNetwork(
   const prompt = new Map<string, number>()
   const paths = createPaths(scheduler.now)
   const gone = trackUnreachable(scheduler.now)
-  const { peers, subjects, between, ask, disconnect, connectionOf, serversFor } = createConnections(
-    {
-      shape,
-      scheduler,
-      random,
-      network: () => network,
-      publicationOf,
-      send,
-    },
-  )
+  const { peers, subjects, between, ask, disconnect, dialerOf } = createConnections({
+    shape,
+    scheduler,
+    random,
+    network: () => network,
+    publicationOf,
+    send,
+  })
   const expel = (peer: Peer) => disconnect(peer, 0)
   const hops = line
     ? createHops(shape, { scheduler, line, routeLosses: between.routeLosses, expel })
@@ -185,7 +183,8 @@ export function createNatsNetwork(
     peer: Peer,
     publication: Publication,
   ): void {
-    if (peer.isClosed) return
+    // A node does not read the messages that ask whether it listens.
+    if (peer.isClosed || publication.what === 'listening') return
     const { subject, payload: data, reply } = publication
     const pair = `${publication.prefix.from.incarnationId} ${peer.incarnationId}`
     const took = tookFor(peer, publication)
@@ -270,14 +269,12 @@ export function createNatsNetwork(
 
   function link(options: LinkOptions): Bus {
     const { clusterId, self, machine, onHandlerError, onOlderProcess, isDuplicate } = options
-    const made = natsLink({
+    const made = linkToNats({
+      ...options.charts,
       clusterId,
       self,
       clock: machine,
-      nats: {
-        connect: (state) => connectionOf(options, state),
-        servers: serversFor(options),
-      },
+      nats: dialerOf(options),
       onHandlerError,
       onOlderProcess,
     })

@@ -40,6 +40,7 @@ export function indexSubjects<S extends { subject: string }, P extends Subscribe
 /** The name of a request in the trace, such as `Fetch.metadata` or `probe`. */
 export function requestNameOf(subject: string): string {
   const name = BEHIND_NODE.exec(subject)?.[1] ?? ''
+  if (name.startsWith('listening.')) return 'listening'
   return name.startsWith('alive.') ? 'probe' : name
 }
 

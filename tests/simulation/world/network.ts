@@ -6,6 +6,7 @@
  * The content of a message must not change between sending and arrival (S12).
  */
 
+import type { ChartPorts } from '../../../actors/hosting/host-chart.ts'
 import type { Bus } from '../../../transport/links/bus.ts'
 import { createLastContacts } from '../../../transport/links/last-contacts.ts'
 import {
@@ -49,6 +50,8 @@ export type SimNetwork = Paths & {
   /** All servers stop: links are down, and messages in flight are lost. */
   serverDown(): void
   serverUp(): void
+  /** One of the servers announces that it will stop, and accepts no more connections. */
+  lameDuck(index: number): void
   /** One of the servers stops. Its nodes reconnect to another one. */
   loseServer(index: number): void
   restoreServer(index: number): void
@@ -67,6 +70,8 @@ export type SimNetwork = Paths & {
   intercept: ((message: Message) => boolean) | undefined
   /** How long a node takes to reconnect after a server came back, ms. */
   reconnectMs: (nodeId: number) => number
+  /** How long the lookup of a server's name takes, ms. */
+  lookupMs: number
   /** The longest time after a reconnect until the server knows the subscriptions, ms. */
   gapMsMax: number
   /** Called for each answer when it leaves, with its request. */
@@ -107,6 +112,7 @@ export type LinkOptions = {
   onHandlerError: (api: string, error: unknown) => void
   /** An older process also answers for this node id. */
   onOlderProcess: () => void
+  charts?: Omit<ChartPorts, 'clock'>
   /**
    * The link belongs to a second process with the same node id. Its messages must have no effect,
    * so the checkers do not get them.

@@ -66,6 +66,7 @@ export const networkDefaults = (
   | 'onDelivery'
   | 'intercept'
   | 'reconnectMs'
+  | 'lookupMs'
   | 'gapMsMax'
   | 'onAnswer'
   | 'onChangedInFlight'
@@ -76,6 +77,7 @@ export const networkDefaults = (
   onDelivery: () => {},
   intercept: undefined,
   reconnectMs: () => random.between(1, 100),
+  lookupMs: 1,
   gapMsMax: 0,
   onAnswer: () => {},
   onChangedInFlight: () => {},

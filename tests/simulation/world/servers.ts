@@ -33,6 +33,7 @@ type Ports<C extends Connected> = {
   /** @param noticeMsMax the longest time until its client notices */
   disconnect(client: C, noticeMsMax: number): void
   enterLater(client: C): void
+  announceStop?(client: C): void
 }
 
 /**
@@ -45,16 +46,17 @@ const noticeClosedMsMax = 20
 export function createServers<C extends Connected>(ports: Ports<C>) {
   const { scheduler, random, network, clients, disconnect, enterLater } = ports
   const running = new Set(Array.from({ length: servers }, (_, index) => index))
+  const lameDucks = new Set<number>()
   let isSplit = false
   let routeLosses = 0
 
   return {
     areDown: () => running.size === 0,
     routeLosses: () => routeLosses,
-    runs: (server: number) => running.has(server),
-    enter(client: C): void {
+    accepts: (server: number) => running.has(server) && !lameDucks.has(server),
+    enter(client: C, server = random.pick([...running])): void {
       client.isConnected = true
-      client.server = client.only ?? random.pick([...running])
+      client.server = server
       client.deafUntil = scheduler.now() + random.between(0, network().gapMsMax)
     },
     /**
@@ -76,8 +78,13 @@ export function createServers<C extends Connected>(ports: Ports<C>) {
         for (let index = 0; index < servers; index++) running.add(index)
         for (const client of clients()) enterLater(client)
       },
+      lameDuck(index) {
+        lameDucks.add(index)
+        for (const client of clients()) if (client.server === index) ports.announceStop?.(client)
+      },
       loseServer(index) {
         routeLosses++
+        lameDucks.delete(index)
         running.delete(index)
         for (const client of clients())
           if (client.server === index) disconnect(client, noticeClosedMsMax)

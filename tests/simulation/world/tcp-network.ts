@@ -425,6 +425,7 @@ export function createTcpNetwork(
     dropped: nothingDropped,
     serverDown: () => breakWhere(() => true),
     serverUp() {},
+    lameDuck() {},
     loseServer: breakSome,
     restoreServer() {},
     split: breakSome,

@@ -4,14 +4,16 @@
  * certificate. Then a configuration has to change.
  */
 
+/** The server refuses the node, or was reached but the handshake took too long, or was not reached. */
+type Kind = 'refused' | 'slow' | 'unreached'
+
 /** A dial has failed. The message is the reason. */
 export class DialError extends Error {
-  /** The server was reached, but refuses the node. */
-  readonly isRefusal: boolean
-  constructor(message: string, isRefusal: boolean) {
+  readonly kind: Kind
+  constructor(message: string, kind: Kind) {
     super(message)
     this.name = 'DialError'
-    this.isRefusal = isRefusal
+    this.kind = kind
   }
 }
 
@@ -21,8 +23,14 @@ type Known = {
   hasCertificate: boolean
   /** The server accepted the connection, but has sent nothing. */
   isSilent: boolean
+  /** The server's machine has not accepted the connection. */
+  isUnanswered: boolean
+  tookMs: number
 }
-type Failure = { reason: string; isRefusal: boolean }
+type Failure = { reason: string; kind: Kind }
+
+/** After this time, a server may have ended the handshake for its own timeout, which looks like an error of TLS. */
+const SLOW_MS = 1_000
 
 /** Error codes of nats.js for which waiting does not help. */
 const refusals = new Set(['AUTHORIZATION_VIOLATION', 'BAD_AUTHENTICATION', 'TLS'])
@@ -44,12 +52,14 @@ const ofTls = /^(ERR_TLS_|ERR_SSL_|ERR_OSSL_)/
 const unreached =
   /^(CONNECTION_REFUSED|TIMEOUT|ECONNREFUSED|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|ENOTFOUND|EAI_AGAIN)$/
 
+/** nats.js puts the server's text in quotes. */
+export const textOfError = ({ message }: Error): string => message.replace(/^'(.*)'$/, '$1')
+
 export function reasonOf(error: unknown, known: Known): Failure {
-  if (!(error instanceof Error)) return { reason: String(error), isRefusal: false }
+  if (!(error instanceof Error)) return { reason: String(error), kind: 'unreached' }
   const code = 'code' in error ? String(error.code) : ''
-  // nats.js puts the server's text in quotes.
-  const said = error.message.replace(/^'(.*)'$/, '$1')
-  const refused = (reason: string): Failure => ({ reason, isRefusal: true })
+  const said = textOfError(error)
+  const refused = (reason: string): Failure => ({ reason, kind: 'refused' })
 
   if (code === WITHOUT_TLS) return refused('it offers no TLS')
   if (code === BAD_CREDS)
@@ -61,13 +71,21 @@ export function reasonOf(error: unknown, known: Known): Failure {
   if (ofTheirCertificate.test(code)) return refused(`its certificate is not valid: ${said}`)
   if (code === 'TIMEOUT' && known.isSilent) {
     const hint = 'set nats.tls.handshake.first=true if it has handshake_first'
-    return { reason: `it accepts connections, but sends nothing; ${hint}`, isRefusal: false }
+    return { reason: `it accepts connections, but sends nothing; ${hint}`, kind: 'slow' }
   }
+  if (isTimeout(code, known))
+    return { reason: `the handshake took too long: ${said}`, kind: 'slow' }
   if (known.demandsCertificate && !unreached.test(code)) {
     return known.hasCertificate
       ? refused(`it does not accept the certificate in nats.tls.cert.file (${said})`)
       : refused('it demands a client certificate; set nats.tls.cert.file and nats.tls.key.file')
   }
   if (ofTls.test(code)) return refused(said)
-  return { reason: said, isRefusal: false }
+  return { reason: said, kind: 'unreached' }
+}
+
+function isTimeout(code: string, known: Known): boolean {
+  if (known.isUnanswered || (known.demandsCertificate && !known.hasCertificate)) return false
+  if (code === 'TIMEOUT' || code === 'AUTHENTICATION_TIMEOUT') return true
+  return known.tookMs >= SLOW_MS && !code.includes('_ALERT_')
 }

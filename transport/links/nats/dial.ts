@@ -1,14 +1,16 @@
 /**
  * One connection to one NATS server. It ends with its socket, and the caller decides which server
- * is next. Only this file and `private.ts` import `nats`.
+ * is next.
  *
  * If a dial is given up, its socket is destroyed. nats.js would keep it. If the server was only
  * slow and answers later, that socket would become a second connection.
  */
 
-import { isIP } from 'node:net'
+import type { LookupAddress } from 'node:dns'
+import { isIP, type LookupFunction } from 'node:net'
 import type { ConnectionOptions, NatsConnection, TlsOptions } from 'nats'
 import { errorMessage } from '../../error-message.ts'
+import type { LinkClock } from '../../timers.ts'
 import type { Address, Credentials } from './address.ts'
 import { DialError, reasonOf } from './dial-errors.ts'
 import { loadNats, type Transport } from './private.ts'
@@ -26,6 +28,11 @@ export type TlsFiles = {
 export type DialOptions = {
   /** Shown in the server's monitoring. */
   name: string
+  clock: LinkClock
+  timeoutMs: number
+  isBulk?: boolean
+  /** The addresses of the host, if it is a name. */
+  found?: LookupAddress[] | undefined
   credentials: Credentials
   /** Returns the text of a `.creds` file. */
   creds?: (() => string) | undefined
@@ -42,7 +49,9 @@ export type Dial = {
 }
 
 const PING_INTERVAL_MS = 1_000
-const DIAL_TIMEOUT_MS = 2_000
+const PINGS_MAX = 2
+/** A ping waits behind the records that the node sends. The control lane notices a dead server. */
+const BULK_PINGS_MAX = 20
 
 const GIVEN_UP = 'this connection attempt was given up'
 
@@ -61,9 +70,11 @@ export function dial(address: Address, options: DialOptions): Dial {
       const creds = textOf('nats.creds.file', options.creds)
       settings.authenticator = nats.credsAuthenticator(new TextEncoder().encode(creds))
     }
+    const startedAt = options.clock.monotonic()
     try {
       const live = await nats.connect(settings, (made) => {
         transport = made
+        made.connectOptions = connectOptionsOf(options)
         if (isGivenUp) endDial(made)
       })
       if (isGivenUp) {
@@ -75,13 +86,15 @@ export function dial(address: Address, options: DialOptions): Dial {
       writeDirectly(live)
       return live
     } catch (error) {
-      const { reason, isRefusal } = reasonOf(error, {
+      const { reason, kind } = reasonOf(error, {
         demandsCertificate: transport?.serverInfo?.tls_verify === true,
         hasCertificate: options.tls?.certFile !== undefined,
         isSilent: transport?.socket !== undefined && transport.serverInfo === undefined,
+        isUnanswered: transport?.unanswered !== undefined,
+        tookMs: options.clock.monotonic() - startedAt,
       })
       giveUp()
-      throw new DialError(reason, isRefusal)
+      throw new DialError(reason, kind)
     }
   }
   return { connected: connect(), giveUp }
@@ -91,7 +104,7 @@ function textOf(setting: string, read: () => string): string {
   try {
     return read()
   } catch (error) {
-    throw new DialError(`${setting}: ${errorMessage(error)}`, true)
+    throw new DialError(`${setting}: ${errorMessage(error)}`, 'refused')
   }
 }
 
@@ -106,7 +119,19 @@ function withPemTexts({ readPem, ...tls }: NonNullable<DialOptions['tls']>): Tls
   }
 }
 
+/** Node tries all addresses that were found, and does not look the name up again. */
+function connectOptionsOf({ found = [], timeoutMs }: DialOptions) {
+  const [first] = found
+  if (first === undefined) return {}
+  const lookup: LookupFunction = (_, { all }, done) =>
+    void Promise.resolve().then(() =>
+      all ? done(null, found) : done(null, first.address, first.family),
+    )
+  return { lookup, autoSelectFamilyAttemptTimeout: Math.ceil(timeoutMs / 4) }
+}
+
 function endDial(transport: Transport): void {
+  transport.unanswered?.destroy()
   transport.socket?.destroy()
   // The transport may have no socket yet.
   transport.peekInfo = () => {
@@ -115,10 +140,8 @@ function endDial(transport: Transport): void {
   }
 }
 
-function settingsFor(
-  { host, port }: Address,
-  { name, credentials, tls, tlsName = host }: DialOptions,
-): ConnectionOptions {
+function settingsFor({ host, port }: Address, options: DialOptions): ConnectionOptions {
+  const { name, credentials, tls, tlsName = host } = options
   return {
     servers: isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`,
     name,
@@ -127,14 +150,15 @@ function settingsFor(
     // name.
     resolve: false,
     pingInterval: PING_INTERVAL_MS,
-    maxPingOut: 2,
-    timeout: DIAL_TIMEOUT_MS,
+    maxPingOut: options.isBulk ? BULK_PINGS_MAX : PINGS_MAX,
+    timeout: options.timeoutMs,
     ...credentials,
     // nats.js passes these options to Node's TLS. It compares a certificate with the name of the
     // server, or with its address if it has no name.
     ...(tls && {
       tls: {
         ...withPemTexts(tls),
+        ...(tls.handshakeFirst && connectOptionsOf(options)),
         ...(isIP(tlsName) ? { host: tlsName } : { servername: tlsName }),
       },
     }),

@@ -19,21 +19,19 @@ import {
   type ProbeVerdict,
 } from '../link.ts'
 import { askSelf } from '../to-self.ts'
-import { type Connect, natsConnection, RECONNECT_MS, type Wire } from './connection.ts'
+import { type Connect, RECONNECT_MS, type Wire } from './connection.ts'
 import { type AgeAnswer, watchDuplicateId } from './duplicate-id.ts'
 import { type LaneOptions, natsLane } from './lane.ts'
 import { probeConnections } from './probe-connections.ts'
 import { watchRoutes } from './route-watch.ts'
-import { withSenders } from './senders.ts'
-import { type NatsOptions, natsServers } from './servers.ts'
 import { staleness } from './staleness.ts'
-import { alive, inbox, probeConnectionName, sameNodeId } from './subjects.ts'
+import { alive, inbox, listening, probeConnectionName, sameNodeId } from './subjects.ts'
 
 export type NatsLinkOptions = {
   clusterId: string
   self: Endpoint
   clock: LinkClock
-  nats: NatsOptions | Wire
+  nats: Wire
   /** Called if a handler fails. The sender of the request gets 'refused'. */
   onHandlerError?: (api: string, error: unknown) => void
   /** Called if an older process has the same node id. This process must end. */
@@ -45,33 +43,16 @@ export type NatsLinkOptions = {
 }
 
 const CLOCK_TIMEOUT_MS = 1_000
-const PROBE_REDIAL_MS = 1_000
 const laneNames: Lane[] = ['control', 'bulk']
 const nothing = () => {}
-
-function wireTo(nats: NatsOptions, options: NatsLinkOptions): Wire {
-  const { clusterId, self, clock, onTrouble = nothing } = options
-  const senders = { clusterId, senderId: nats.isSenderInSubject ? self.nodeId : undefined }
-  const servers = natsServers(nats, { clock, log: onTrouble })
-  return {
-    connect: withSenders((state) => natsConnection(servers, state), senders),
-    servers: {
-      ...servers.choice,
-      connectTo(index) {
-        const only = { ...nats, servers: nats.servers.slice(index, index + 1) }
-        const connect: Connect = (state) =>
-          natsConnection(natsServers(only, { clock, log() {}, redialMs: PROBE_REDIAL_MS }), state)
-        return withSenders(connect, senders)
-      },
-    },
-  }
-}
 
 /** With one server, there is no other one at which a peer could be found. */
 const onlyServer = (connect: Connect) => ({
   names: [],
   current: () => -1,
   goTo() {},
+  goHome() {},
+  isStopping: () => false,
   connectTo: () => connect,
 })
 
@@ -144,6 +125,26 @@ function createLanes(options: NatsLinkOptions, connect: Connect, onMessageFrom: 
   }
 }
 
+/**
+ * Whether the peer still has a probe connection. A process that ends loses all its connections, but
+ * one whose server stops keeps those to the other servers, however slowly it reconnects (N7).
+ */
+function hasProbeConnection(lanes: Lanes, peer: Endpoint, timeoutMs: number): Promise<boolean> {
+  const subject = listening(lanes.shared.clusterId, peer.nodeId, peer.incarnationId)
+  return lanes.control.ask(subject, peer, [], timeoutMs, { mayLackInbox: true }).then(
+    () => true,
+    (why) => !(why instanceof LinkError && why.failure === 'noResponders'),
+  )
+}
+
+const withListening =
+  (connect: Connect, { clusterId, self }: NatsLinkOptions): Connect =>
+  (state) => {
+    const connection = connect(state)
+    connection.subscribe(listening(clusterId, self.nodeId, self.incarnationId), () => {})
+    return connection
+  }
+
 /** Knows when each peer was last heard, and looks for a missing one at the other servers. */
 function watchPeers(options: NatsLinkOptions, wire: Wire, lanes: Lanes) {
   const { self, clock, onTrouble = nothing } = options
@@ -155,7 +156,7 @@ function watchPeers(options: NatsLinkOptions, wire: Wire, lanes: Lanes) {
       natsLane({
         ...lanes.shared,
         lane: probeConnectionName(server),
-        connect: servers.connectTo(server),
+        connect: withListening(servers.connectTo(server), options),
         onMessageFrom: (from) => contacts.note(from, clock.monotonic()),
         onTrouble: nothing,
         onChange: nothing,
@@ -170,6 +171,7 @@ function watchPeers(options: NatsLinkOptions, wire: Wire, lanes: Lanes) {
     servers,
     isUp: lanes.isUp,
     connectProbesTo: probes.connectProbesTo,
+    canProbeAt: probes.isUp,
     log: onTrouble,
     probe: (peer, timeoutMs, server) =>
       server === undefined ? lanes.probe(peer, timeoutMs) : probes.ask(server, peer, timeoutMs),
@@ -188,7 +190,10 @@ function watchPeers(options: NatsLinkOptions, wire: Wire, lanes: Lanes) {
       const askedAt = clock.monotonic()
       const verdict = await lanes.probe(to, timeoutMs)
       if (verdict !== 'noResponders' || wire.servers === undefined) return verdict
-      if (await routes.isElsewhere(to, timeoutMs)) return 'silent'
+      // The server may have closed the connections of the peer before those of this node.
+      if (servers.isStopping()) return 'silent'
+      const signs = [routes.isElsewhere(to, timeoutMs), hasProbeConnection(lanes, to, timeoutMs)]
+      if ((await Promise.all(signs)).includes(true)) return 'silent'
       return (contacts.at(to) ?? 0) > askedAt ? 'alive' : verdict
     },
   }
@@ -212,8 +217,7 @@ function watchOwnId(options: NatsLinkOptions, { control }: Lanes) {
 
 /** @throws AddressError */
 export function natsLink(options: NatsLinkOptions): Bus {
-  const { clusterId, self, clock, nats, onHandlerError: handlerFailed = nothing } = options
-  const wire = 'connect' in nats ? nats : wireTo(nats, options)
+  const { clusterId, self, clock, nats: wire, onHandlerError: handlerFailed = nothing } = options
   const lanes: Lanes = createLanes(options, wire.connect, (from, isProbeConnection) =>
     peers.heard(from, isProbeConnection),
   )

@@ -5,7 +5,7 @@
  * An override in a user's project can install another version. So this file checks that the parts
  * exist, and the link uses the slower public interface where they do not.
  */
-import type { Socket } from 'node:net'
+import { connect as connectTcp, type Socket, type TcpNetConnectOpts } from 'node:net'
 import type { ConnectionOptions, credsAuthenticator, NatsConnection } from 'nats'
 
 export type Protocol = {
@@ -13,6 +13,10 @@ export type Protocol = {
   parser: Parser
   /** PINGs without a PONG. After two, the connection counts as dead. */
   heartbeats: { pendings: unknown[]; _reset(): void }
+  /** One entry for each PONG that the server owes. */
+  pongs: unknown[]
+  /** Sends a PONG. */
+  processPing(): void
   transport?: Transport
 }
 
@@ -26,6 +30,10 @@ export type ServerInfo = { tls_verify?: boolean }
 export type Transport = {
   isClosed: boolean
   socket?: Socket
+  /** Samsa's options for the socket. */
+  connectOptions?: Partial<TcpNetConnectOpts>
+  /** The socket, until the server's machine has accepted it. */
+  unanswered?: Socket | undefined
   /** Waits for the server's first message. */
   peekInfo(): Promise<ServerInfo>
   /** The first message, which helps to explain why a dial failed. */
@@ -40,6 +48,8 @@ const protocolShape: Shape = {
   connected: 'boolean',
   parser: { state: 'number', parse: 'function' },
   heartbeats: { pendings: 'object', _reset: 'function' },
+  pongs: 'object',
+  processPing: 'function',
   transport: { isClosed: 'boolean', setupHandlers: 'function' },
 }
 
@@ -90,6 +100,19 @@ async function loadPrivate(): Promise<Library> {
   if (used.some((part) => typeof part !== 'function')) throw new Error('nats.js has changed')
   class ReportingTransport extends NodeTransport {
     serverInfo?: ServerInfo
+    connectOptions?: Partial<TcpNetConnectOpts>
+    unanswered?: Socket | undefined
+    override dial({ hostname: host, port }: { hostname: string; port: number }) {
+      const socket = connectTcp({ ...this.connectOptions, host, port }).setNoDelay(true)
+      this.unanswered = socket
+      return new Promise<Socket>((resolve, reject) => {
+        socket.on('error', reject).on('close', () => reject(new Error('the socket was closed')))
+        socket.on('connect', () => {
+          this.unanswered = undefined
+          resolve(socket.removeAllListeners())
+        })
+      })
+    }
     override connect(...[to, options]: Parameters<InstanceType<typeof NodeTransport>['connect']>) {
       ;(options as OwnOptions).samsaOnTransport?.(this)
       return super.connect(to, options)

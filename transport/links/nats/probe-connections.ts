@@ -81,5 +81,6 @@ export function probeConnections({ clock, open, isUp, onRefused }: Ports) {
       for (const server of servers) if (!probes.has(server)) connect(server)
     },
     ask,
+    isUp: (server: number): boolean => probes.get(server)?.lane.isUp() === true,
   }
 }

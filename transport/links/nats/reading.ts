@@ -5,7 +5,7 @@
  *
  * Any byte shows that the connection is alive. nats.js counts only PONGs, which come after
  * everything else that the server has to send. On a slow line, this can take longer than nats.js
- * waits.
+ * waits. The PINGs of the server wait in the same queue, so the node then answers them in advance.
  *
  * Messages without headers go straight to their subscriber. The parser of nats.js gets the rest.
  *
@@ -94,16 +94,16 @@ export function readDirectly(connection: NatsConnection): void {
 }
 
 /** From now on, the parser gets complete messages only. */
-function passWholeMessages(
-  { parser, heartbeats }: Protocol,
-  subscribers: Subscribers,
-): MessageReader {
+function passWholeMessages(protocol: Protocol, subscribers: Subscribers): MessageReader {
+  const { parser, heartbeats } = protocol
   const parse = parser.parse.bind(parser)
   const { room, filled, push } = messageReader((message, lineBytes) => {
     if (!deliver(subscribers, message, lineBytes)) parse(message)
   })
   const noteAlive = () => {
-    if (heartbeats.pendings.length > 0) heartbeats._reset()
+    if (heartbeats.pendings.length === 0) return
+    heartbeats._reset()
+    if (protocol.pongs.length > 1) protocol.processPing()
   }
   parser.parse = (bytes) => {
     noteAlive()

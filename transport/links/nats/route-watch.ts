@@ -8,6 +8,8 @@
  * answers there is alive. If the node would reach more peers at another server, it moves there. If
  * both groups have the same size, the one with the lowest node id stays, so that the two do not
  * swap places.
+ *
+ * A node returns to its own server once that one reaches all peers that the present one does (N11).
  */
 import { type LinkClock, sleep, type Timer } from '../../timers.ts'
 import type { Endpoint, ProbeVerdict } from '../link.ts'
@@ -18,6 +20,8 @@ export type ServerChoice = {
   /** -1 if the current server is not in the list. */
   current(): number
   goTo(server: number): void
+  /** Returns to the node's own server, the first in the list. */
+  goHome(): void
 }
 
 type Ports = {
@@ -27,6 +31,7 @@ type Ports = {
   isUp(): boolean
   /** Keeps connections to these servers, and to no others, so that peers can be probed there. */
   connectProbesTo(servers: readonly number[]): void
+  canProbeAt(server: number): boolean
   /** Probes a peer through the node's own server, or through another one. Never rejects. */
   probe(peer: Endpoint, timeoutMs: number, server?: number): Promise<ProbeVerdict>
   /** Writes a sentence to the log. */
@@ -66,6 +71,10 @@ const FORGOTTEN_MS = 600_000
  */
 const CONFIRM_MS = 200
 const PEERS_MAX = 4_096
+const HOME = 0
+/** The own server must pass two checks in a row, with this pause between them. */
+const HOME_CHECK_MS = 2_000
+const STAY_AWAY_MS_MAX = 600_000
 
 export function watchRoutes(ports: Ports) {
   const { self, clock, servers, isUp, probe, log } = ports
@@ -74,6 +83,7 @@ export function watchRoutes(ports: Ports) {
   let isSearching = false
   let failedSearches = 0
   let nextSearchAt = 0
+  const home = watchHome({ ...ports, isUp: () => timer !== undefined && isUp() })
 
   async function reachableOf(known: readonly Endpoint[], server?: number): Promise<Endpoint[]> {
     const verdicts = await Promise.all(known.map((peer) => probe(peer, PROBE_TIMEOUT_MS, server)))
@@ -86,8 +96,10 @@ export function watchRoutes(ports: Ports) {
     timer = clock.setTimeout(tick, TICK_MS)
     ports.connectProbesTo(others())
     const now = clock.monotonic()
-    if (isSearching || !isUp() || now < nextSearchAt) return
+    if (isSearching || !isUp()) return
     const known = [...peers.values()].filter(({ heardAt }) => now - heardAt < FORGOTTEN_MS)
+    if (servers.current() !== HOME) void home.check(known.map(({ endpoint }) => endpoint))
+    if (now < nextSearchAt) return
     if (known.every(({ askedAt = now }) => now - askedAt < UNANSWERED_MS)) {
       failedSearches = 0
       return
@@ -131,6 +143,7 @@ export function watchRoutes(ports: Ports) {
     const here = servers.names[servers.current()] ?? 'this NATS server'
     const there = servers.names[server]
     log(`${here} does not reach node ${missing.join(', ')}, but ${there} does; moving to it`)
+    home.stayAway()
     servers.goTo(server)
   }
 
@@ -165,6 +178,41 @@ export function watchRoutes(ports: Ports) {
       if (timer !== undefined) clock.clearTimeout(timer)
       timer = undefined
       ports.connectProbesTo([])
+    },
+  }
+}
+
+function watchHome({ clock, servers, isUp, canProbeAt, probe }: Ports) {
+  let nextCheckAt = 0
+  let hasPassed = false
+  let awayMs = SETTLE_MS
+  let awayUntil = 0
+
+  async function isReachedFromHome(peer: Endpoint): Promise<boolean> {
+    const [here, there] = await Promise.all([
+      probe(peer, PROBE_TIMEOUT_MS),
+      probe(peer, PROBE_TIMEOUT_MS, HOME),
+    ])
+    return there === 'alive' || (there === here && here !== 'unknown')
+  }
+
+  return {
+    async check(known: readonly Endpoint[]): Promise<void> {
+      if (clock.monotonic() < Math.max(nextCheckAt, awayUntil)) return
+      nextCheckAt = clock.monotonic() + HOME_CHECK_MS
+      const reachesAll =
+        canProbeAt(HOME) && (await Promise.all(known.map(isReachedFromHome))).every(Boolean)
+      const passes = reachesAll && isUp() && clock.monotonic() >= awayUntil
+      if (passes && hasPassed) servers.goHome()
+      hasPassed = passes && !hasPassed
+    },
+    /** A route may break again and again, so each move for a broken one doubles the time until the return. */
+    stayAway(): void {
+      const now = clock.monotonic()
+      if (now - awayUntil > STAY_AWAY_MS_MAX) awayMs = SETTLE_MS
+      awayUntil = now + awayMs
+      awayMs = Math.min(2 * awayMs, STAY_AWAY_MS_MAX)
+      hasPassed = false
     },
   }
 }

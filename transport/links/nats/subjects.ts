@@ -30,6 +30,10 @@ export const inbox = (clusterId: string, nodeId: number, api: string, lane: Lane
 export const alive = (clusterId: string, nodeId: number, incarnationId: string): string =>
   `${nodeRoot(clusterId, nodeId)}.alive.${token(incarnationId)}`
 
+/** The probe connections of an incarnation listen here. They never answer: it is enough that NATS knows them. */
+export const listening = (clusterId: string, nodeId: number, incarnationId: string): string =>
+  `${nodeRoot(clusterId, nodeId)}.listening.${token(incarnationId)}`
+
 /** The subject on which all processes with the same node id are asked for their age. */
 export const sameNodeId = (clusterId: string, nodeId: number): string =>
   `${nodeRoot(clusterId, nodeId)}.namesakes`

@@ -88,6 +88,7 @@ export function natsAndTcpLink(ports: Ports): Link {
     ...tcp,
     dropped: bus.dropped,
     inboxes: bus,
+    natsStatus: bus.natsStatus,
     connect() {
       const connected = bus.connect().catch((why: unknown) => {
         if (!isClosed) ports.onRefused(why)

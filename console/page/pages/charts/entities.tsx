@@ -26,6 +26,7 @@ const advice: Record<string, string> = {
   voterChange: 'The leader of the metadata quorum runs it.',
   logMove: 'Move a replica to another log directory, with kafka-reassign-partitions.',
   probe: 'The nodes probe each other if there are several.',
+  natsConnection: 'Nodes in separate processes run it, unless they use only TCP.',
   schemaWriter:
     'Start the cluster with --schema-registry, or a node with schema.registry.listeners.',
   migration: 'The controllers run it during a migration from ZooKeeper.',

@@ -2,7 +2,7 @@
 export const chartGroups: Record<string, string[]> = {
   Controllers: ['quorum', 'voter-change', 'controller', 'migration'],
   Groups: ['group', 'consumer-group', 'consumer-member', 'streams-group'],
-  Brokers: ['broker-lifecycle', 'broker-registration', 'probe', 'connection'],
+  Brokers: ['broker-lifecycle', 'broker-registration', 'probe', 'nats-connection', 'connection'],
   'Share groups': ['share-group', 'share-partition', 'share-record'],
   Partitions: ['replica', 'election', 'log-move'],
   'Internal topics': ['coordinator-partition', 'transaction', 'schema-writer'],

@@ -2,9 +2,9 @@
 
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { linkToNats } from '../../../../actors/nats/link.ts'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import type { Bus } from '../../../../transport/links/bus.ts'
-import { natsLink } from '../../../../transport/links/nats/nats.ts'
 import { giveBack, roomFor } from '../../../../transport/message-memory.ts'
 import { HANG_MS, within } from '../../../support/hang.ts'
 import { hasNatsServer, type NatsServer, natsServer } from './nats-server.ts'
@@ -28,7 +28,7 @@ if (hasNatsServer()) {
 
   test('each answer arrives unchanged, although many answers share few buffers', async () => {
     links = [1, 2].map((nodeId) =>
-      natsLink({
+      linkToNats({
         clusterId: 'AAAAAAAAQACAAAAAAAAAAQ',
         self: { nodeId, incarnationId: Buffer.alloc(16, nodeId).toString('base64url') },
         clock: systemClock,

@@ -2,10 +2,10 @@
 import { randomBytes } from 'node:crypto'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { linkToNats } from '../../../../actors/nats/link.ts'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import { LinkError } from '../../../../transport/links/link.ts'
 import { RefusalError } from '../../../../transport/links/nats/connection.ts'
-import { natsLink } from '../../../../transport/links/nats/nats.ts'
 import type { NatsOptions } from '../../../../transport/links/nats/servers.ts'
 import { HANG_MS, sleep, until } from '../../../support/hang.ts'
 import { freePorts } from '../../../support/ports.ts'
@@ -22,7 +22,7 @@ const users = `authorization {
 
 function node(nodeId: number, nats: NatsOptions, troubles: string[] = []) {
   const incarnationId = randomBytes(16).toString('base64url')
-  const link = natsLink({
+  const link = linkToNats({
     clusterId,
     self: { nodeId, incarnationId },
     clock: systemClock,

@@ -1,27 +1,35 @@
 /** How often a node reports that it cannot reach a NATS server. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type NodeConnection, natsServers } from '../../../../transport/links/nats/servers.ts'
+import { createReports } from '../../../../actors/nats/reports.ts'
+import { parseAddresses } from '../../../../transport/links/nats/address.ts'
+import { DialError } from '../../../../transport/links/nats/dial-errors.ts'
 import { fakeClock } from '../../../support/clock.ts'
 
 const test = suite('reports about NATS servers')
 
-test('a fault is reported at once, then once a minute, for all connections together', async () => {
+test('a fault is reported at once, then once a minute', async () => {
   const clock = fakeClock()
   const lines: string[] = []
-  const servers = natsServers({ servers: ['a', 'b'] }, { clock, log: (what) => lines.push(what) })
+  const servers = parseAddresses(['a', 'b'])
+  const reports = createReports({ clock, servers, onTrouble: (what) => lines.push(what) })
+  const fail = (kind: DialError['kind']) =>
+    reports.failed(new Map([[servers[0]!, new DialError('no', kind)]]), false)
   for (let ms = 0; ms < 150_000; ms += 50) {
-    servers.logFailure('refused', 'refused by a')
-    servers.logFailure('unreached', 'nobody at b')
+    fail('refused')
+    fail('unreached')
     await clock.stall(50)
   }
-  assert.equal(lines, Array(3).fill(['refused by a', 'nobody at b']).flat())
+  const both = [
+    'NATS at nats://a:4222 refuses us: no; retrying',
+    'cannot reach a NATS server at nats://a:4222, nats://b:4222 (no); retrying',
+  ]
+  assert.equal(lines, Array(3).fill(both).flat())
 
-  const connection: NodeConnection = { at: undefined, leave() {}, moveTo: async () => {} }
-  servers.reached(connection, servers.configured[1]!, [])
-  servers.reached(connection, servers.configured[1]!, [])
+  reports.connected(servers[1]!, 'lost')
+  reports.connected(servers[1]!, 'lost')
   assert.equal(lines.slice(6), ['connected to NATS at nats://b:4222'])
-  servers.logFailure('refused', 'refused again')
+  fail('refused')
   assert.is(lines.length, 8)
 })
 

@@ -4,9 +4,9 @@
 import { randomBytes } from 'node:crypto'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { linkToNats } from '../../../../actors/nats/link.ts'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import { RefusalError } from '../../../../transport/links/nats/connection.ts'
-import { natsLink } from '../../../../transport/links/nats/nats.ts'
 import { HANG_MS, until, within } from '../../../support/hang.ts'
 import { createAccounts } from '../../../support/nats-accounts.ts'
 import { rejectionOf } from '../../../support/rejects.ts'
@@ -24,7 +24,7 @@ const credsOf = (nodeId: number) =>
 
 function node(nodeId: number, server: NatsServer, creds: () => string) {
   const troubles: string[] = []
-  const link = natsLink({
+  const link = linkToNats({
     clusterId,
     self: { nodeId, incarnationId: randomBytes(16).toString('base64url') },
     clock: systemClock,

@@ -2,13 +2,14 @@
 import type { NatsConnection } from 'nats'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { systemClock } from '../../../../runtime/system/clock.ts'
 import { dial } from '../../../../transport/links/nats/dial.ts'
 import { protocolOf } from '../../../../transport/links/nats/private.ts'
 import { type NatsMessage, subscribe } from '../../../../transport/links/nats/reading.ts'
 import { publish } from '../../../../transport/links/nats/writing.ts'
 import { crc32c } from '../../../../transport/records/crc32c.ts'
 import { changeSocketOption } from '../../../support/changed-internals.ts'
-import { until, within } from '../../../support/hang.ts'
+import { HANG_MS, until, within } from '../../../support/hang.ts'
 import { hasNatsServer, type NatsServer, natsServer } from './nats-server.ts'
 
 const test = suite('the private parts of nats.js')
@@ -18,7 +19,13 @@ let connection: NatsConnection
 async function connect() {
   const port = Number(new URL(server.url).port)
   const address = { host: '127.0.0.1', port, isSecure: false, credentials: {}, shown: server.url }
-  connection = await dial(address, { name: 'test', credentials: {}, tls: undefined }).connected
+  connection = await dial(address, {
+    name: 'test',
+    credentials: {},
+    tls: undefined,
+    clock: systemClock,
+    timeoutMs: HANG_MS,
+  }).connected
 }
 
 /** @returns how many bytes came through the socket's 'data' events */

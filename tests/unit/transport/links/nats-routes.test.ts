@@ -1,12 +1,12 @@
-/** The route between two NATS servers breaks while both serve nodes. */
+/** The route between two NATS servers breaks while both serve nodes, or one of the servers stops. */
 import { randomBytes } from 'node:crypto'
 import { connect, createServer, type Socket } from 'node:net'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { linkToNats } from '../../../../actors/nats/link.ts'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import { LinkError } from '../../../../transport/links/link.ts'
-import { natsLink } from '../../../../transport/links/nats/nats.ts'
-import { sleep, until } from '../../../support/hang.ts'
+import { HANG_MS, sleep, until } from '../../../support/hang.ts'
 import { freePorts } from '../../../support/ports.ts'
 import { hasNatsServer, type NatsServer, natsServer } from './nats-server.ts'
 
@@ -47,7 +47,7 @@ async function createRelay(to: number) {
 type Relay = Awaited<ReturnType<typeof createRelay>>
 let servers: NatsServer[]
 let relay: Relay
-let links: ReturnType<typeof natsLink>[]
+let links: ReturnType<typeof linkToNats>[]
 
 test.before.each(async () => {
   const [routes = 0, unused = 0] = await freePorts(2)
@@ -69,7 +69,7 @@ test.after.each(async () => {
 /** @param first the server that the node prefers */
 async function node(nodeId: number, first: number, troubles: string[]) {
   const urls = servers.map(({ url }) => url)
-  const link = natsLink({
+  const link = linkToNats({
     clusterId: 'AAAAAAAAQACAAAAAAAAAAQ',
     self: { nodeId, incarnationId: randomBytes(16).toString('base64url') },
     clock: systemClock,
@@ -82,7 +82,7 @@ async function node(nodeId: number, first: number, troubles: string[]) {
   return link
 }
 
-const hears = (from: ReturnType<typeof natsLink>, to: number) =>
+const hears = (from: ReturnType<typeof linkToNats>, to: number) =>
   from.request(to, 'Who', [], { timeoutMs: 500, lane: 'bulk' }).then(
     () => true,
     (why) => {
@@ -117,6 +117,29 @@ if (hasNatsServer()) {
       )
     })
   }
+
+  test('a node leaves a stopping server and returns, and each request is handled once', async () => {
+    const one = await node(1, 0, [])
+    const two = await node(2, 1, [])
+    let [asked, handled] = [0, 0]
+    two.serve('Count', () => [Buffer.from(String(++handled))])
+    const count = () => one.request(2, 'Count', [], { timeoutMs: HANG_MS, lane: 'bulk' })
+    two.serve('Ready', () => [])
+    const options = { timeoutMs: 500, lane: 'bulk' } as const
+    await until(() => one.request(2, 'Ready', [], options).then(Boolean, () => false))
+    const countUntil = (state: string) =>
+      until(async () => {
+        const isThere = two.natsStatus?.().state === state
+        for (let times = 0; times < 5; times++) assert.is(Number(await count()), ++asked)
+        return isThere
+      })
+    servers[1]!.lameDuck()
+    await countUntil('atAnother')
+    await servers[1]!.kill()
+    await servers[1]!.start()
+    await countUntil('atOwnServer')
+    assert.is(two.natsStatus?.().losses, 0)
+  })
 
   test('a node that dies makes no other node move', async () => {
     const troubles: string[] = []

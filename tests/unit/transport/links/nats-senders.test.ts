@@ -7,11 +7,11 @@ import { randomBytes } from 'node:crypto'
 import { connect } from 'nats'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { linkToNats } from '../../../../actors/nats/link.ts'
 import { completed } from '../../../../runtime/client/message.ts'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import type { Bus } from '../../../../transport/links/bus.ts'
 import type { Endpoint } from '../../../../transport/links/link.ts'
-import { natsLink } from '../../../../transport/links/nats/nats.ts'
 import { kinds, PREFIX_BYTES, prefixWriter } from '../../../../transport/links/nats/prefix.ts'
 import { call, serveApi } from '../../../../transport/links/rpc.ts'
 import type { Request } from '../../../../transport/protocol/api.ts'
@@ -50,7 +50,7 @@ const endpointOf = (nodeId: number) => ({
 })
 
 function linkOf(id: number): Bus {
-  const link = natsLink({
+  const link = linkToNats({
     clusterId,
     self: endpointOf(id),
     clock: systemClock,

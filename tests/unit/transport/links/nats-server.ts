@@ -18,6 +18,8 @@ export type NatsServer = {
   configure(more: string): void
   /** Reloads the configuration. Connections stay open. */
   reload(): void
+  /** The server announces that it will stop. */
+  lameDuck(): void
   /** Starts the server, resumes a paused one, and does nothing if it runs. */
   start(): Promise<void>
   /** Resolves when all threads are stopped. */
@@ -64,6 +66,7 @@ export async function natsServer(maxPayload = 1024 * 1024, more = ''): Promise<N
     kill,
     configure,
     reload: () => child?.kill('SIGHUP'),
+    lameDuck: () => child?.kill('SIGUSR2'),
     async pause() {
       child?.kill('SIGSTOP')
       await until(() => standsStill(child?.pid ?? 0))

@@ -5,9 +5,10 @@
 import { createServer, type Socket } from 'node:net'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { hostNatsConnection } from '../../../../actors/nats/connection.ts'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import { LinkError } from '../../../../transport/links/link.ts'
-import { natsConnection } from '../../../../transport/links/nats/connection.ts'
+import type { Connection } from '../../../../transport/links/nats/connection.ts'
 import { natsServers } from '../../../../transport/links/nats/servers.ts'
 import { sleep, until, within } from '../../../support/hang.ts'
 
@@ -77,22 +78,22 @@ async function scriptedServer() {
 }
 
 let server: Awaited<ReturnType<typeof scriptedServer>>
-let connection: ReturnType<typeof natsConnection>
+let connection: Connection
 let changes: boolean[]
 
 test.before.each(async () => {
   server = await scriptedServer()
   changes = []
-  connection = natsConnection(
-    natsServers({ servers: [server.url] }, { clock: systemClock, log() {} }),
-    {
-      clock: systemClock,
-      name: 'silence',
-      onChange: (up) => changes.push(up),
-      onRefused() {},
-      onTrouble: () => {},
-    },
-  )
+  const dialer = natsServers({ servers: [server.url] }, systemClock)
+  const halt = (why: unknown) => assert.unreachable(String(why))
+  const ports = { clock: systemClock, halt, dialer, servers: dialer.servers, redialMs: 45 }
+  connection = hostNatsConnection(ports).connect({
+    clock: systemClock,
+    name: 'silence',
+    onChange: (up) => changes.push(up),
+    onRefused() {},
+    onTrouble: () => {},
+  })
   connection.subscribe('note', () => {})
 })
 test.after.each(async () => {
@@ -137,15 +138,31 @@ test('if a server goes away while a node connects, the node tries again', async 
   assert.is(server.dialled.length, 2)
 })
 
+for (const error of ['Authentication Timeout', 'Authorization Violation']) {
+  test(`a starting node tries again after one ${error}`, async () => {
+    server.fallSilent()
+    const connected = connection.connect()
+    await until(() => server.dialled.length > 0)
+    const demanding = info.replace('{', '{"auth_required":true,')
+    server.dialled.pop()!.end(`${demanding}-ERR '${error}'\r\n`)
+    server.speakAgain()
+    await within('it connects', connected)
+    assert.equal(changes, [true])
+  })
+}
+
 test('a busy server that still sends messages is not considered dead', async () => {
   await connection.connect()
   server.beBusy()
+  let heard = ''
+  server.open()[0]!.on('data', (chunk) => (heard += chunk))
   const end = performance.now() + 5_000
   while (performance.now() < end) {
     server.tell('MSG note 1 7\r\nrecords\r\n')
     await sleep(100)
   }
   assert.equal(changes, [true])
+  assert.match(heard, 'PONG', 'the node answers the pings that may wait behind the messages')
 })
 
 test('a server that sends nothing any more is considered dead', async () => {

@@ -3,9 +3,9 @@
 import { randomBytes } from 'node:crypto'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { linkToNats } from '../../../../actors/nats/link.ts'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import type { Bus } from '../../../../transport/links/bus.ts'
-import { natsLink } from '../../../../transport/links/nats/nats.ts'
 import { NEVER_MS, sleep, until, within } from '../../../support/hang.ts'
 import {
   bulk,
@@ -33,7 +33,7 @@ export function natsSuite(maxPayload: number): () => void {
   const network: Network = {
     failures,
     link(nodeId, incarnationId = uuid()) {
-      const link = natsLink({
+      const link = linkToNats({
         clusterId,
         self: { nodeId, incarnationId },
         clock: systemClock,
@@ -157,7 +157,7 @@ export function natsSuite(maxPayload: number): () => void {
   test('of two processes with one node id, the younger one has to stop', async () => {
     const stopped: string[] = []
     const link = (name: string) => {
-      const made = natsLink({
+      const made = linkToNats({
         clusterId,
         self: { nodeId: 1, incarnationId: uuid() },
         clock: systemClock,

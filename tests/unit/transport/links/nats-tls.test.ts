@@ -5,10 +5,10 @@ import { type AddressInfo, connect } from 'node:net'
 import { createServer as createTlsServer } from 'node:tls'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { linkToNats } from '../../../../actors/nats/link.ts'
 import { readPem } from '../../../../runtime/config/pem.ts'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import { RefusalError } from '../../../../transport/links/nats/connection.ts'
-import { natsLink } from '../../../../transport/links/nats/nats.ts'
 import type { NatsOptions } from '../../../../transport/links/nats/servers.ts'
 import { type Authority, createAuthority } from '../../../support/certificates.ts'
 import { until, within } from '../../../support/hang.ts'
@@ -36,7 +36,7 @@ async function outcome(
   const server = await natsServer(undefined, config)
   const servers = [server.url.replace('nats://127.0.0.1', scheme)]
   const troubles: string[] = []
-  const link = natsLink({
+  const link = linkToNats({
     clusterId: 'AAAAAAAAQACAAAAAAAAAAQ',
     self: { nodeId: 1, incarnationId: randomBytes(16).toString('base64url') },
     clock: systemClock,
@@ -153,7 +153,7 @@ if (hasNatsServer() && skipUnless('openssl')) {
     const { port } = begin.address() as AddressInfo
     const troubles: string[] = []
     const node = (handshakeFirst: boolean) =>
-      natsLink({
+      linkToNats({
         clusterId: 'AAAAAAAAQACAAAAAAAAAAQ',
         self: { nodeId: 1, incarnationId: randomBytes(16).toString('base64url') },
         clock: systemClock,

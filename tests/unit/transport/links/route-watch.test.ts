@@ -44,6 +44,7 @@ async function play({ at, broken, dead = [], tied = [] }: World): Promise<string
       servers: {
         names: tied.includes(self) ? [names[at[self]!]!] : names,
         current: () => at[self]!,
+        goHome() {},
         goTo(server) {
           moves.push(`${self} to ${names[server]}`)
           at[self] = server
@@ -51,6 +52,7 @@ async function play({ at, broken, dead = [], tied = [] }: World): Promise<string
       },
       isUp: () => true,
       connectProbesTo() {},
+      canProbeAt: () => true,
       probe: async ({ nodeId }, _, server = at[self]!) =>
         reaches(server, nodeId) ? 'alive' : 'noResponders',
       log() {},

@@ -1,0 +1,58 @@
+/** The port through which a node reaches NATS servers. The simulation has its own implementation. */
+import type { Address } from './address.ts'
+import type { DialError } from './dial-errors.ts'
+import type { Subscribed } from './reading.ts'
+
+export type Server = Address & {
+  /** The name in the server's certificate, if it is not the host. */
+  tlsName?: string
+}
+
+export type Loss = {
+  /** The server has sent nothing for too long, has closed the socket without a reason, or has named one. */
+  kind: 'silent' | 'closed' | 'error'
+  why: string
+}
+
+/** No listener is called from within `dial`, or after `close`. */
+export type SocketOptions = {
+  /** Shown in the server's monitoring. */
+  name: string
+  /** The time for the handshake. */
+  timeoutMs: number
+  /** The socket carries records, so its pings may wait for long. */
+  isBulk: boolean
+  onOpen(): void
+  /** Called instead of `onOpen`. */
+  onFailed(why: DialError): void
+  onLost(loss: Loss): void
+  /** The server announces that it will stop. */
+  onLameDuck(): void
+  onTrouble(what: string): void
+}
+
+/** One connection to one server. Before `onOpen`, it can only be closed. */
+export type NatsSocket = {
+  subscribe(subscribed: Subscribed, onRefused: (why: string) => void): void
+  /** @returns false if nothing was sent */
+  publish(
+    subject: string,
+    payload: readonly Buffer[],
+    reply: string | undefined,
+    isLent: boolean,
+  ): boolean
+  /** Waits until the server has read everything so far. @returns false if the socket ends first */
+  flush(): Promise<boolean>
+  maxPayload(): number
+  /** The servers that this one has reported, and that are not in the configuration. */
+  reported(): Server[]
+  close(): Promise<void>
+}
+
+export type Dialer = {
+  /** The servers in the configuration. */
+  servers: readonly Server[]
+  /** Finds the addresses for the next `dial`. @throws DialError */
+  lookUp(server: Server): Promise<void>
+  dial(server: Server, options: SocketOptions): NatsSocket
+}

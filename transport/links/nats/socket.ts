@@ -1,0 +1,119 @@
+/**
+ * A connection of nats.js as a `NatsSocket`. The library has its own timers and sockets, so this file
+ * runs in real time, and never in the simulation.
+ */
+import type { NatsConnection, Status } from 'nats'
+import { errorMessage } from '../../error-message.ts'
+import type { Timers } from '../../timers.ts'
+import type { Dial } from './dial.ts'
+import { DialError, textOfError } from './dial-errors.ts'
+import type { Loss, NatsSocket, Server, SocketOptions } from './dialer.ts'
+import { destroySocket } from './private.ts'
+import { subscribe } from './reading.ts'
+import { publish } from './writing.ts'
+
+type Options = SocketOptions & { timers: Timers; serversAt(addresses: string[]): Server[] }
+
+/** How long a socket may take to send its last bytes. */
+const CLOSE_MS = 200
+
+export function natsSocket(dial: Dial, options: Options): NatsSocket {
+  const { timers, onTrouble } = options
+  let live: NatsConnection | undefined
+  /** nats.js forgets it when the connection ends. */
+  let info: NatsConnection['info']
+  let isOver = false
+
+  function lose(loss: Loss): void {
+    if (!isOver) options.onLost(loss)
+    isOver = true
+  }
+
+  async function watch(opened: NatsConnection): Promise<void> {
+    let loss: Loss = { kind: 'silent', why: 'the server does not answer pings' }
+    void opened.closed().then((error) => lose(lossOf(error)))
+    for await (const status of opened.status()) {
+      if (isOver) return
+      info = opened.info ?? info
+      if (status.type === 'ldm') options.onLameDuck()
+      else if (status.type === 'staleConnection') lose(loss)
+      else if (status.type === 'error') {
+        // nats.js reports a stale connection next.
+        if (isOfLogin(status)) loss = { kind: 'error', why: `the server reports ${status.data}` }
+        else if (isWorthLogging(status)) onTrouble(describe(status))
+      }
+    }
+  }
+
+  dial.connected.then(
+    (opened) => {
+      if (isOver) return void opened.close()
+      live = opened
+      info = opened.info
+      void watch(opened)
+      options.onOpen()
+    },
+    (why) => {
+      if (isOver) return
+      options.onFailed(why instanceof DialError ? why : new DialError(errorMessage(why), 'refused'))
+    },
+  )
+
+  return {
+    subscribe(subscribed, onRefused) {
+      if (live?.isClosed() === false) subscribe(live, subscribed, onRefused)
+    },
+    publish: (subject, payload, reply, isLent) =>
+      live !== undefined && tryToPublish(onTrouble, live, subject, payload, reply, isLent),
+    flush: async () => live !== undefined && flush(live),
+    maxPayload: () => info?.max_payload ?? 1024 * 1024,
+    reported: () => options.serversAt(info?.connect_urls ?? []),
+    async close() {
+      isOver = true
+      await (live === undefined ? dial.giveUp() : close(live, timers))
+    },
+  }
+}
+
+function tryToPublish(onTrouble: Options['onTrouble'], ...message: Parameters<typeof publish>) {
+  try {
+    publish(...message)
+    return true
+  } catch (error) {
+    onTrouble(`cannot send to ${message[1]}: ${errorMessage(error)}`)
+    return false
+  }
+}
+
+function flush(live: NatsConnection): Promise<boolean> {
+  const flushed = live.flush().then(
+    () => true,
+    () => false,
+  )
+  return Promise.race([flushed, live.closed().then(() => false)])
+}
+
+async function close(live: NatsConnection, timers: Timers): Promise<void> {
+  const timer = timers.setTimeout(() => destroySocket(live), CLOSE_MS)
+  await live.close()
+  timers.clearTimeout(timer)
+}
+
+function lossOf(error: unknown): Loss {
+  if (!(error instanceof Error)) return { kind: 'closed', why: 'the server has closed it' }
+  const said = textOfError(error)
+  if (error.name !== 'NatsError') return { kind: 'closed', why: said }
+  const hint = /stale/i.test(said) ? '; this node stood still, or is a slow consumer' : ''
+  return { kind: 'error', why: `the server reports ${said}${hint}` }
+}
+
+const isOfLogin = ({ data }: Status): boolean => /^(AUTH|ACCOUNT)/.test(String(data))
+
+/** Errors of subscriptions are reported by their callbacks. */
+const isWorthLogging = ({ permissionContext }: Status): boolean =>
+  permissionContext?.operation !== 'subscription'
+
+const describe = ({ data, permissionContext }: Status): string =>
+  permissionContext === undefined
+    ? `NATS reports ${String(data)}`
+    : `NATS does not permit ${permissionContext.operation} on ${permissionContext.subject}`
