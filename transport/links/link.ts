@@ -17,8 +17,8 @@ export type Lane = 'control' | 'bulk'
 
 export type RequestOptions = {
   /**
-   * After this many ms, the request fails with `LinkError` 'timeout'. Each part of a large answer
-   * starts the time anew.
+   * After this many ms, the request fails with `LinkError` 'timeout'. Each part of a large message
+   * starts the time anew. On the bulk lane of NATS, so does a handler that still works.
    */
   timeoutMs: number
   lane: Lane
@@ -26,6 +26,8 @@ export type RequestOptions = {
   incarnationId?: string
   /** A bus calls this with the incarnation that answers, before the promise resolves. */
   answeredBy?: (from: Endpoint) => void
+  /** Called when a part of a large answer has arrived, and more must follow. */
+  onPart?: () => void
   /** Nodes of older releases lack this inbox, so a missing answer is no sign that the peer has ended. */
   mayLackInbox?: boolean
 }

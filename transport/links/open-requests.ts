@@ -12,6 +12,7 @@ type Open = {
   timeoutMs: number
   timer: Timer
   answeredBy: ((from: Endpoint) => void) | undefined
+  onPart: (() => void) | undefined
   mayLackInbox: boolean
   resolve: (answer: Buffer[]) => void
   reject: (error: LinkError) => void
@@ -29,7 +30,7 @@ const PER_REQUEST_BYTES = 512
  */
 const RENEW_EVERY = 256
 
-export type AskOptions = Pick<RequestOptions, 'answeredBy' | 'mayLackInbox'>
+export type AskOptions = Pick<RequestOptions, 'answeredBy' | 'onPart' | 'mayLackInbox'>
 
 export type OpenRequests = ReturnType<typeof openRequests>
 
@@ -74,6 +75,15 @@ export function openRequests(
       timeoutMs,
     )
 
+  /** The request or its answer has made progress, so the next step gets the full timeout. */
+  function goesOn(id: number): void {
+    const request = open.get(id)
+    if (request === undefined) return
+    const { to, timeoutMs, timer } = request
+    clock.clearTimeout(timer)
+    request.timer = deadline(id, to, timeoutMs)
+  }
+
   return {
     /**
      * Opens a request, and calls `send` with its id, an unsigned 32-bit number. Rejects with
@@ -84,7 +94,7 @@ export function openRequests(
       bytes: number,
       timeoutMs: number,
       send: (id: number) => void,
-      { answeredBy, mayLackInbox = false }: AskOptions = {},
+      { answeredBy, onPart, mayLackInbox = false }: AskOptions = {},
     ): Promise<Buffer[]> {
       const already = inFlight.get(to) ?? 0
       if (already > 0 && already + bytes > inFlightBytesMax) {
@@ -106,6 +116,7 @@ export function openRequests(
           timeoutMs,
           timer,
           answeredBy,
+          onPart,
           mayLackInbox,
           resolve,
           reject,
@@ -114,13 +125,10 @@ export function openRequests(
         send(id)
       })
     },
-    /** A part of the answer has arrived, so the next part gets the full timeout. */
-    goesOn(id: number): void {
-      const request = open.get(id)
-      if (request === undefined) return
-      const { to, timeoutMs, timer } = request
-      clock.clearTimeout(timer)
-      request.timer = deadline(id, to, timeoutMs)
+    goesOn,
+    partArrived(id: number): void {
+      goesOn(id)
+      open.get(id)?.onPart?.()
     },
     /** The receiver of an open request. */
     peerOf: (id: number): number | undefined => open.get(id)?.to,

@@ -16,6 +16,7 @@ import { type Kind, kinds, PREFIX_BYTES, type Prefix, readPrefix } from './prefi
 import { joins } from './reassembly.ts'
 import { refusedSubscriptions } from './refused-subscriptions.ts'
 import { natsSending } from './sending.ts'
+import { slowHandlers } from './slow-handlers.ts'
 import type { Staleness } from './staleness.ts'
 import { alive, answers, type ConnectionName, isOfProbeConnection } from './subjects.ts'
 
@@ -33,6 +34,8 @@ export type LaneOptions = {
   onMessageFrom(from: Endpoint, isProbeConnection: boolean): void
   nobodyThere(nodeId: number): void
   staleness: Staleness
+  /** The `max_payload` at each other node. Releases before 0.5 do not tell theirs. */
+  maxPayloads: Map<number, number>
   /**
    * Called if a message looks too old. If the sender's clock has fallen behind, all its messages
    * do.
@@ -45,6 +48,7 @@ export type LaneOptions = {
 
 const MEBIBYTE = 1024 * 1024
 const IN_FLIGHT_BYTES_MAX = 64 * MEBIBYTE
+const NODES_MAX = 4_096
 const bounds = { messageBytesMax: 256 * MEBIBYTE, joiningBytesMax: 512 * MEBIBYTE }
 
 export type NatsLane = ReturnType<typeof natsLane>
@@ -52,7 +56,12 @@ export type NatsLane = ReturnType<typeof natsLane>
 type Sending = ReturnType<typeof natsSending>
 type Arrivals = ReturnType<typeof createArrivals>
 /** The parts of a lane that both requests and answers use. */
-type Parts = { connection: Connection; sending: Sending; arrivals: Arrivals }
+type Parts = {
+  connection: Connection
+  sending: Sending
+  arrivals: Arrivals
+  slow: ReturnType<typeof slowHandlers>
+}
 
 export function natsLane(options: LaneOptions) {
   const { clusterId, self, clock, lane, onTrouble } = options
@@ -73,9 +82,9 @@ export function natsLane(options: LaneOptions) {
       options.onChange(up)
     },
   })
-  const sending = natsSending({ self, clock, connection })
+  const sending = natsSending({ ...options, connection })
   const arrivals = createArrivals(options, sending)
-  const parts = { connection, sending, arrivals }
+  const parts = { connection, sending, arrivals, slow: slowHandlers(clock) }
   const { ask, failAll } = ownRequests(options, parts)
 
   function forgetAll(failure: 'timeout' | 'closed', why: string): void {
@@ -97,6 +106,7 @@ export function natsLane(options: LaneOptions) {
       refused.stop()
       forgetAll('closed', 'this link was closed')
       sending.stop()
+      parts.slow.stop()
       await connection.close()
     },
   }
@@ -104,15 +114,25 @@ export function natsLane(options: LaneOptions) {
 
 /** Reads the prefix of each message that arrives, and joins those that come in parts. */
 function createArrivals(options: LaneOptions, sending: Sending) {
-  const { clusterId, clock, lane, dropped } = options
+  const { clusterId, clock, lane, dropped, maxPayloads } = options
   const arriving = joins(clock, bounds)
 
   /** Any message is a sign of life, even if it is dropped afterwards. */
   function accept(data: Buffer, isProbeConnection = false): Prefix | undefined {
     const prefix = readPrefix(data)
     if (prefix === undefined) dropped.malformed++
-    else options.onMessageFrom(prefix.from, isProbeConnection)
+    else {
+      options.onMessageFrom(prefix.from, isProbeConnection)
+      const isWhole = prefix.kind !== kinds.credit && prefix.total === data.length - PREFIX_BYTES
+      if (isWhole && !isProbeConnection) noteMaxPayload(prefix)
+    }
     return prefix
+  }
+
+  function noteMaxPayload({ from: { nodeId }, transfer: maxPayload }: Prefix): void {
+    if (maxPayloads.size >= NODES_MAX) maxPayloads.clear()
+    if (maxPayload > PREFIX_BYTES) maxPayloads.set(nodeId, maxPayload)
+    else maxPayloads.delete(nodeId)
   }
 
   /** Returns the message once all of its parts have arrived. */
@@ -120,8 +140,7 @@ function createArrivals(options: LaneOptions, sending: Sending) {
     const { kind, from, total, offset, transfer, timeoutMs } = prefix
     if (offset === 0 && bytes.length === total) return bytes
     const key = `${senderKey(from)} ${kind} ${transfer}`
-    const renews = kind === kinds.answer
-    const added = arriving.add(key, { total, offset, bytes, timeoutMs, renews })
+    const added = arriving.add(key, { total, offset, bytes, timeoutMs })
     giveBack(bytes)
     if (added === undefined) {
       dropped.malformed++
@@ -174,15 +193,16 @@ function ownRequests(options: LaneOptions, { connection, sending, arrivals }: Pa
     const { kind, from, correlationId: id } = prefix
     noteRoundTrip(prefix)
     if (!isFor(self, prefix)) dropped.otherIncarnation++
-    else if (kind === kinds.credit) sending.credited(from.nodeId, id, prefix.total)
+    else if (kind === kinds.credit) sending.credited(prefix)
     else if (!isExpected(prefix)) dropped.unasked++
+    else if (kind === kinds.working) open.goesOn(id)
     else if (kind === kinds.refused) {
       open.fail(id, 'refused', `node ${from.nodeId} failed to handle the request`)
     } else if (kind === kinds.otherIncarnation) {
       open.fail(id, 'noResponders', `node ${from.nodeId} is another incarnation now`)
     } else if (kind === kinds.answer) {
       const whole = arrivals.join(prefix, data.subarray(PREFIX_BYTES))
-      if (whole === undefined) open.goesOn(id)
+      if (whole === undefined) open.partArrived(id)
       else open.answer(id, [whole], from)
     }
   }
@@ -198,11 +218,18 @@ function ownRequests(options: LaneOptions, { connection, sending, arrivals }: Pa
       return Promise.reject(new LinkError('disconnected', 'this node is not connected to NATS'))
     }
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0)
+    let transfer: number | undefined
     const leave = (correlationId: number): void => {
       const reply = `${answersHere}.${correlationId.toString(36)}`
-      sending.send({ kind: kinds.request, to, subject, reply, correlationId, timeoutMs }, chunks)
+      const [kind, onProgress] = [kinds.request, open.goesOn]
+      transfer = sending.send(
+        { kind, to, subject, reply, correlationId, timeoutMs, onProgress },
+        chunks,
+      )
     }
-    return open.ask(to.nodeId, bytes, timeoutMs, leave, more)
+    const answer = open.ask(to.nodeId, bytes, timeoutMs, leave, more)
+    if (transfer !== undefined) answer.catch(sending.giveUp.bind(null, transfer))
+    return answer
   }
 
   return { ask, failAll: open.failAll }
@@ -211,7 +238,7 @@ function ownRequests(options: LaneOptions, { connection, sending, arrivals }: Pa
 /** @returns the function that answers the requests of other nodes for one api */
 function inboxOf(
   options: LaneOptions,
-  { sending, arrivals }: Parts,
+  { sending, arrivals, slow }: Parts,
   { api, handler, isLent }: { api: string; handler: LinkHandler; isLent: boolean },
 ) {
   const { self, clock, dropped } = options
@@ -248,6 +275,9 @@ function inboxOf(
       const result = handler(message, from)
       if (result instanceof Promise) {
         result.then((chunks) => answer(kinds.answer, chunks), refuse)
+        // The timeouts of control messages tell whether a peer is healthy, so they stay as they are.
+        if (options.lane === 'bulk' && options.maxPayloads.has(nodeId))
+          slow.watch(result, { since: now, timeoutMs, tell: () => answer(kinds.working, []) })
       } else answer(kinds.answer, result)
     } catch (error) {
       refuse(error)

@@ -74,6 +74,7 @@ function createLanes(options: NatsLinkOptions, connect: Connect, onMessageFrom: 
     clock,
     dropped: nothingDropped(),
     staleness: staleness(),
+    maxPayloads: new Map<number, number>(),
     onStale: compareClocks,
     handlerFailed: onHandlerError,
   }

@@ -9,6 +9,9 @@
  *  8 uuid   sender incarnation 52 uint32 total bytes of the whole, or bytes credited
  * 24 uuid   receiver           56 uint32 offset of this part
  *           incarnation, 0:any 60 uint32 transfer, by which its sender is given credit
+ *
+ * A request or answer in one piece belongs to no transfer. There, the last field has the `max_payload` of
+ * the sender's server. Before 0.5 it was 0.
  */
 import type { Endpoint } from '../link.ts'
 
@@ -23,6 +26,8 @@ export const kinds = {
   otherIncarnation: 4,
   /** So many bytes of a transfer have arrived, and the sender may send more. */
   credit: 5,
+  /** The handler of the request still works. Releases before 0.5 do not know this kind. */
+  working: 6,
 } as const
 export type Kind = (typeof kinds)[keyof typeof kinds]
 
@@ -112,7 +117,7 @@ export const readSenderId = (message: Buffer): number | undefined =>
 export function readPrefix(message: Buffer): Prefix | undefined {
   if (message.length < PREFIX_BYTES || message[0] !== LAYOUT) return undefined
   const kind = message.readUInt8(1)
-  if (kind < kinds.request || kind > kinds.credit) return undefined
+  if (kind < kinds.request || kind > kinds.working) return undefined
   const isForAny = message.readUInt32BE(24) === 0 && message.readUInt32BE(28) === 0
   return {
     kind: kind as Kind,

@@ -1,20 +1,20 @@
 /**
  * Joins messages that arrive in parts. Memory is reserved if the declared size is within the
- * limits, and released when the message is complete or its deadline has passed.
+ * limits, and released when the message is complete or no part has come for its whole timeout.
  */
 import { roomFor } from '../../message-memory.ts'
 import type { Timer, Timers } from '../../timers.ts'
 
-type Join = { whole: Buffer; offsets: Set<number>; received: number; timer: Timer }
-
-type Part = {
-  total: number
-  offset: number
-  bytes: Buffer
-  timeoutMs: number
-  /** True for an answer: each part starts the deadline anew. */
-  renews: boolean
+type Join = {
+  whole: Buffer
+  /** All bytes below this offset have arrived. */
+  received: number
+  /** The ends of later parts, by their offsets. */
+  ends: Map<number, number>
+  timer: Timer
 }
+
+type Part = { total: number; offset: number; bytes: Buffer; timeoutMs: number }
 
 type Bounds = { messageBytesMax: number; joiningBytesMax: number }
 
@@ -33,7 +33,7 @@ export function joins(timers: Timers, { messageBytesMax, joiningBytesMax }: Boun
     reserved += total
     const join: Join = {
       whole: roomFor(total),
-      offsets: new Set(),
+      ends: new Map(),
       received: 0,
       timer: timers.setTimeout(() => end(key, join), timeoutMs),
     }
@@ -44,7 +44,7 @@ export function joins(timers: Timers, { messageBytesMax, joiningBytesMax }: Boun
   return {
     /**
      * @param key identifies the sender and the transfer
-     * @returns how many bytes have arrived, and the message once it is complete; undefined if the
+     * @returns how many bytes have arrived without a gap, and the message once it is complete; undefined if the
      * part exceeds a limit
      */
     add(key: string, part: Part): { received: number; whole: Buffer | undefined } | undefined {
@@ -52,18 +52,17 @@ export function joins(timers: Timers, { messageBytesMax, joiningBytesMax }: Boun
       if (bytes.length === 0 || offset + bytes.length > total) return undefined
       const join = open.get(key) ?? begin(key, part)
       if (join === undefined || join.whole.length !== total) return undefined
-      if (part.renews) {
-        timers.clearTimeout(join.timer)
-        join.timer = timers.setTimeout(() => end(key, join), part.timeoutMs)
-      }
-      if (!join.offsets.has(offset)) {
-        join.offsets.add(offset)
-        bytes.copy(join.whole, offset)
-        join.received += bytes.length
+      timers.clearTimeout(join.timer)
+      join.timer = timers.setTimeout(() => end(key, join), part.timeoutMs)
+      const { whole, ends } = join
+      if (offset >= join.received) ends.set(offset, offset + bytes.copy(whole, offset))
+      for (let next = ends.get(join.received); next !== undefined; next = ends.get(next)) {
+        ends.delete(join.received)
+        join.received = next
       }
       if (join.received < total) return { received: join.received, whole: undefined }
       end(key, join)
-      return { received: total, whole: join.whole }
+      return { received: total, whole }
     },
     clear(): void {
       for (const [key, join] of [...open]) end(key, join)

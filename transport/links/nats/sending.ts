@@ -1,5 +1,6 @@
 /**
- * Sends the messages of one lane: in one piece up to the server's `max_payload`, otherwise in parts (N4).
+ * Sends the messages of one lane: in one piece if the servers accept it and the link carries it quickly,
+ * otherwise in parts (N4).
  *
  * Requests fail with their connection. Answers are still expected, so those that were given while
  * the connection was down, or were being sent when it broke, are sent once it is up again.
@@ -8,6 +9,7 @@ import { giveBack } from '../../message-memory.ts'
 import type { LinkClock } from '../../timers.ts'
 import type { Endpoint } from '../link.ts'
 import type { Connection } from './connection.ts'
+import { SMALL_BYTES } from './path.ts'
 import { type Kind, kinds, PREFIX_BYTES, type Prefix, prefixWriter } from './prefix.ts'
 import { type Receiver, transfers } from './transfers.ts'
 import { COPIED_BYTES_MAX } from './writing.ts'
@@ -21,25 +23,98 @@ type Outbound = {
   timeoutMs: number
   /** The memory of the chunks is given back once they have been sent. */
   isLent?: boolean
+  /** A further part has arrived at the receiver. */
+  onProgress?: (correlationId: number) => void
 }
 
-type Ports = { self: Endpoint; clock: LinkClock; connection: Connection }
+type Ports = {
+  self: Endpoint
+  clock: LinkClock
+  connection: Connection
+  /** The `max_payload` at each other node, as its messages tell. */
+  maxPayloads: ReadonlyMap<number, number>
+}
 
-const MEBIBYTE = 1024 * 1024
-const WINDOW_BYTES = 4 * MEBIBYTE
-const PART_BYTES_MAX = MEBIBYTE
+const PART_BYTES_MAX = 1024 * 1024
 
-export function natsSending({ self, clock, connection }: Ports) {
+export function natsSending(ports: Ports) {
+  const { clock, connection, maxPayloads } = ports
+  const publisher = createPublisher(ports)
+  const leaving = transfers(clock)
+  const unsentAnswers: { until: number; message: Outbound; chunks: Buffer[] }[] = []
+
+  /** The most bytes that one message can carry after its prefix. */
+  const bytesOfPart = ({ nodeId }: Receiver): number =>
+    Math.min(PART_BYTES_MAX, connection.maxPayload(), maxPayloads.get(nodeId) ?? Infinity) -
+    PREFIX_BYTES
+
+  /** @returns the id of the transfer, if the message goes in parts */
+  function send(message: Outbound, chunks: Buffer[]): number | undefined {
+    const { to, timeoutMs } = message
+    const total = chunks.reduce((sum, { length }) => sum + length, 0)
+    if (total <= bytesOfPart(to) && (total <= SMALL_BYTES || leaving.takesWhole(to, total)))
+      return void publisher.whole(message, total, chunks, total)
+    const take = cutter(chunks)
+    return leaving.begin({
+      to,
+      total,
+      timeoutMs,
+      sendPart(transfer, offset, bytesMax) {
+        const bytes = Math.min(bytesMax, bytesOfPart(to), total - 1)
+        publisher.part(message, { total, offset, transfer }, take(bytes), bytes)
+        return bytes
+      },
+      onCredit(received) {
+        message.onProgress?.(message.correlationId)
+        if (received === total && message.isLent) for (const chunk of chunks) giveBack(chunk)
+      },
+      onInterrupt() {
+        const until = clock.monotonic() + timeoutMs
+        if (message.kind === kinds.answer) unsentAnswers.push({ until, message, chunks })
+      },
+    })
+  }
+
+  return {
+    send,
+    giveUp: leaving.giveUp,
+    /** Sends an answer now, or when the connection is up again, but not after `until`. */
+    answer(message: Outbound, chunks: Buffer[], until: number): void {
+      if (connection.isUp()) send(message, chunks)
+      else unsentAnswers.push({ until, message, chunks })
+    },
+    /** Tells the sender of a message in parts how many of its bytes have arrived. */
+    giveCredit: (message: Omit<Outbound, 'kind'>, received: number): void =>
+      publisher.whole({ ...message, kind: kinds.credit }, received, [], 0),
+    /** More bytes of a message in parts have arrived at the peer, so it gets more. */
+    credited: leaving.credit,
+    /** The connection is up, for the first time or again. */
+    resume(): void {
+      publisher.countConnection()
+      const now = clock.monotonic()
+      for (const { until, message, chunks } of unsentAnswers.splice(0))
+        if (now < until) send(message, chunks)
+    },
+    /** The connection is down. */
+    interrupt: leaving.interrupt,
+    stop(): void {
+      leaving.interrupt()
+      unsentAnswers.length = 0
+    },
+  }
+}
+
+/** Puts the prefix before the bytes of one NATS message. */
+function createPublisher({ self, clock, connection }: Ports) {
   const writePrefix = prefixWriter(self)
-  const leaving = transfers(clock, WINDOW_BYTES)
   let connections = 0
-  const unsentAnswers: { until: number; give(): void }[] = []
 
-  function sendPart(
-    { kind, to, subject, reply, correlationId, timeoutMs, isLent = false }: Outbound,
+  function publish(
+    { kind, to, subject, reply, correlationId, timeoutMs }: Outbound,
     place: Pick<Prefix, 'total' | 'offset' | 'transfer'>,
     chunks: Buffer[],
     bytes: number,
+    isLent = false,
   ): void {
     const isCopied = bytes <= COPIED_BYTES_MAX
     const payload = Buffer.allocUnsafe(PREFIX_BYTES + (isCopied ? bytes : 0))
@@ -64,58 +139,28 @@ export function natsSending({ self, clock, connection }: Ports) {
     } else connection.publish(subject, [payload, ...chunks], reply, isLent)
   }
 
-  /** The most bytes that one message can carry after its prefix. */
-  const bytesOfPart = (): number => Math.min(PART_BYTES_MAX, connection.maxPayload()) - PREFIX_BYTES
-
-  function send(message: Outbound, chunks: Buffer[]): void {
-    const total = chunks.reduce((sum, { length }) => sum + length, 0)
-    const partBytes = bytesOfPart()
-    if (total <= partBytes) {
-      sendPart(message, { total, offset: 0, transfer: 0 }, chunks, total)
-      return
-    }
-    const whole = Buffer.concat(chunks)
-    if (message.isLent) for (const chunk of chunks) giveBack(chunk)
-    const deadline = { ms: message.timeoutMs, renews: message.kind === kinds.answer }
-    leaving.begin(message.to, total, deadline, (transfer, offset) => {
-      const bytes = whole.subarray(offset, offset + partBytes)
-      sendPart(message, { total, offset, transfer }, [bytes], bytes.length)
-      return offset + bytes.length
-    })
-  }
-
   return {
-    send,
-    /** Sends an answer now, or when the connection is up again, but not after `until`. */
-    answer(message: Outbound, chunks: Buffer[], until: number): void {
-      if (connection.isUp()) send(message, chunks)
-      else unsentAnswers.push({ until, give: () => send(message, chunks) })
+    part: publish,
+    whole(message: Outbound, total: number, chunks: Buffer[], bytes: number): void {
+      const place = { total, offset: 0, transfer: connection.maxPayload() }
+      publish(message, place, chunks, bytes, message.isLent)
     },
-    /** Tells the sender of a message in parts how many of its bytes have arrived. */
-    giveCredit(message: Omit<Outbound, 'kind'>, received: number): void {
-      const place = { total: received, offset: 0, transfer: message.correlationId }
-      sendPart({ ...message, kind: kinds.credit }, place, [], 0)
-    },
-    /** This many bytes of a message in parts have arrived at the peer, so it gets more. */
-    credited: leaving.credit,
-    /** The connection is up, for the first time or again. */
-    resume(): void {
-      connections++
-      const now = clock.monotonic()
-      for (const { until, give } of unsentAnswers.splice(0)) if (now < until) give()
-    },
-    /** The connection is down. */
-    interrupt(): void {
-      const now = clock.monotonic()
-      for (const { to, total, deadline, sendPart: part } of leaving.clear()) {
-        if (!deadline.renews) continue
-        const give = () => leaving.begin(to, total, deadline, part)
-        unsentAnswers.push({ until: now + deadline.ms, give })
-      }
-    },
-    stop(): void {
-      leaving.clear()
-      unsentAnswers.length = 0
-    },
+    countConnection: () => void connections++,
+  }
+}
+
+/** @returns a function that takes the next bytes of the chunks, without a copy */
+function cutter(chunks: readonly Buffer[]) {
+  let [index, at] = [0, 0]
+  return (bytes: number): Buffer[] => {
+    const pieces: Buffer[] = []
+    for (let chunk = chunks[index]; chunk !== undefined && bytes > 0; chunk = chunks[index]) {
+      const piece = chunk.subarray(at, at + bytes)
+      pieces.push(piece)
+      bytes -= piece.length
+      at += piece.length
+      if (at === chunk.length) [index, at] = [index + 1, 0]
+    }
+    return pieces
   }
 }

@@ -1,108 +1,172 @@
 /**
- * Sends messages in parts. Only a limited number of bytes may be on their way to one peer. The peer
- * sends credit for bytes that have arrived, and then more parts follow. So no NATS server treats
- * the peer as a slow consumer (N12, N13, N14).
+ * Sends messages in parts. The peer sends credit for each part that arrives, and then more follow, as
+ * far as the window of `window.ts` allows (N12, N13, N14).
  *
- * After the deadline, the remaining parts are not sent. For an answer, each credit starts the
- * deadline anew, because the receiver waits as long as parts arrive. Bytes on their way to a
- * connection that has ended do not count for a new one.
+ * A transfer may take any time while it moves. It ends if it gets no credit for its whole timeout.
+ * Bytes on their way to a connection that has ended do not count for a new one.
  */
-import type { Timer, Timers } from '../../timers.ts'
-
-type Deadline = { ms: number; renews: boolean }
+import type { LinkClock, Timer } from '../../timers.ts'
+import { createPath, type Path, SMALL_BYTES } from './path.ts'
+import type { Prefix } from './prefix.ts'
 
 /** The receiver of a message. An answer goes to the connection that sent the request. */
 export type Receiver = { nodeId: number; incarnationId: string | null; connection?: number }
 
-type Transfer = {
-  id: number
+export type LargeMessage = {
   to: Receiver
-  peer: Peer
-  deadline: Deadline
   total: number
-  sent: number
-  credited: number
-  timer: Timer
-  /** @returns the end offset of the part that was sent */
-  sendPart: (transfer: number, offset: number) => number
+  timeoutMs: number
+  /** @returns the size of the part that was sent */
+  sendPart(transfer: number, offset: number, bytesMax: number): number
+  /** So many bytes have arrived by now. */
+  onCredit(received: number): void
+  /** Called if this node's connection breaks during the transfer. */
+  onInterrupt(): void
 }
 
-type Peer = { onTheWay: number; queue: Transfer[] }
+type SentPart = { end: number; bytes: number; onTheWay: number; at: number }
 
-export function transfers(timers: Timers, windowBytes: number) {
+type Transfer = {
+  id: number
+  message: LargeMessage
+  peer: Peer
+  sent: number
+  uncredited: SentPart[]
+  timer: Timer
+}
+
+type Peer = {
+  path: Path
+  onTheWay: number
+  /** The transfers that have parts left to send. */
+  queue: Transfer[]
+  /** When it sent its last credit, by its own clock. */
+  creditedAt: number | undefined
+}
+
+/** So many transfers to one peer take turns. With more, all of them would time out on a thin link. */
+const AT_ONCE_MAX = 4
+const PEERS_MAX = 4_096
+
+export function transfers(clock: LinkClock) {
   const open = new Map<number, Transfer>()
-  const peers = new Map<string, Peer>()
+  const peers = createPeers(clock)
   let lastId = 0
 
-  const end = (id: number): void => {
-    const transfer = open.get(id)
-    if (transfer === undefined) return
-    open.delete(id)
-    timers.clearTimeout(transfer.timer)
-    const { peer } = transfer
-    peer.onTheWay -= transfer.sent - transfer.credited
+  function end(transfer: Transfer): void {
+    if (!open.delete(transfer.id)) return
+    clock.clearTimeout(transfer.timer)
+    const { peer, uncredited } = transfer
+    for (const { bytes } of uncredited) peer.onTheWay -= bytes
     peer.queue = peer.queue.filter((queued) => queued !== transfer)
-    if (peer.queue.length === 0 && peer.onTheWay === 0) peers.delete(keyOf(transfer.to))
-    else sendMore(peer)
+    sendMore(peer, clock.monotonic())
   }
 
-  const sendMore = (peer: Peer): void => {
-    for (let transfer = peer.queue[0]; transfer !== undefined; transfer = peer.queue[0]) {
-      while (transfer.sent < transfer.total) {
-        if (peer.onTheWay >= windowBytes) return
-        const before = transfer.sent
-        transfer.sent = transfer.sendPart(transfer.id, before)
-        peer.onTheWay += transfer.sent - before
-      }
-      peer.queue.shift()
-    }
+  function giveUp(id: number): void {
+    const transfer = open.get(id)
+    if (transfer === undefined) return
+    const [oldest] = transfer.uncredited
+    if (oldest !== undefined) transfer.peer.path.missed(oldest.bytes)
+    end(transfer)
   }
 
   return {
-    begin(to: Receiver, total: number, deadline: Deadline, sendPart: Transfer['sendPart']): void {
+    giveUp,
+    takesWhole(to: Receiver, total: number): boolean {
+      const { path, queue } = peers.of(to)
+      return queue.length === 0 && path.takesWhole(total)
+    },
+    /** @returns the id of the transfer */
+    begin(message: LargeMessage): number {
       do lastId = (lastId + 1) >>> 0
       while (open.has(lastId))
       const id = lastId
-      const timer = timers.setTimeout(() => end(id), deadline.ms)
-      const peer = peers.get(keyOf(to)) ?? { onTheWay: 0, queue: [] }
-      peers.set(keyOf(to), peer)
-      const transfer = { id, to, peer, deadline, total, sent: 0, credited: 0, timer, sendPart }
+      const timer = clock.setTimeout(() => giveUp(id), message.timeoutMs)
+      const peer = peers.of(message.to)
+      const transfer = { id, message, peer, sent: 0, uncredited: [], timer }
       open.set(id, transfer)
+      peer.path.restartIfIdle()
       peer.queue.push(transfer)
-      sendMore(peer)
+      sendMore(peer, clock.monotonic())
+      return id
     },
-    /**
-     * @param received the total number of bytes that have arrived, so an old or repeated credit is
-     * harmless
-     */
-    credit(from: number, id: number, received: number): void {
+    /** A credit counts all bytes that have arrived, so an old or repeated one is harmless. */
+    credit(credit: Prefix): void {
+      const { from, correlationId: id, total: received } = credit
       const transfer = open.get(id)
-      if (transfer === undefined || transfer.to.nodeId !== from) return
-      const credited = Math.min(received, transfer.sent)
-      if (credited <= transfer.credited) return
-      const { peer } = transfer
-      peer.onTheWay -= credited - transfer.credited
-      transfer.credited = credited
-      if (credited === transfer.total) {
-        end(id)
-        return
-      }
-      if (transfer.deadline.renews) {
-        timers.clearTimeout(transfer.timer)
-        transfer.timer = timers.setTimeout(() => end(id), transfer.deadline.ms)
-      }
-      sendMore(peer)
+      if (transfer?.message.to.nodeId !== from.nodeId || received > transfer.sent) return
+      if (!takeCredit(transfer, credit, clock.monotonic())) return
+      const { message, peer } = transfer
+      clock.clearTimeout(transfer.timer)
+      transfer.timer = clock.setTimeout(() => giveUp(id), message.timeoutMs)
+      message.onCredit(received)
+      if (received === message.total) end(transfer)
+      else sendMore(peer, clock.monotonic())
     },
-    /** @returns the transfers that were not complete */
-    clear(): Transfer[] {
-      const cleared = [...open.values()]
-      for (const { timer } of cleared) timers.clearTimeout(timer)
+    interrupt(): void {
+      for (const { timer, message } of open.values()) {
+        clock.clearTimeout(timer)
+        message.onInterrupt()
+      }
       open.clear()
       peers.clear()
-      return cleared
     },
   }
 }
 
-const keyOf = ({ nodeId, incarnationId, connection }: Receiver): string =>
-  `${nodeId} ${incarnationId} ${connection}`
+function createPeers(clock: LinkClock) {
+  const peers = new Map<string, Peer>()
+  return {
+    clear: () => peers.clear(),
+    of({ nodeId, incarnationId, connection }: Receiver): Peer {
+      const key = `${nodeId} ${incarnationId} ${connection}`
+      const known = peers.get(key)
+      if (known !== undefined) return known
+      if (peers.size >= PEERS_MAX) peers.clear()
+      const path = createPath(() => clock.monotonic())
+      const peer = { path, onTheWay: 0, queue: [], creditedAt: undefined }
+      peers.set(key, peer)
+      return peer
+    },
+  }
+}
+
+/**
+ * The transfer with the fewest parts on their way. One without any may exceed the window, so that a
+ * transfer whose parts were lost does not block it.
+ */
+function nextToSend({ queue, onTheWay, path }: Peer): Transfer | undefined {
+  const [next] = queue
+    .slice(0, AT_ONCE_MAX)
+    .sort((a, b) => a.uncredited.length - b.uncredited.length)
+  const windows = next?.uncredited.length === 0 ? 2 : 1
+  return onTheWay + SMALL_BYTES <= windows * path.windowBytes() ? next : undefined
+}
+
+function sendMore(peer: Peer, now: number): void {
+  for (let next = nextToSend(peer); next !== undefined; next = nextToSend(peer)) {
+    const { total, sendPart } = next.message
+    const bytesMax = Math.min(peer.path.partBytes(total), total - next.sent)
+    const bytes = sendPart(next.id, next.sent, bytesMax)
+    next.sent += bytes
+    peer.onTheWay += bytes
+    next.uncredited.push({ end: next.sent, bytes, onTheWay: peer.onTheWay, at: now })
+    if (next.sent === total) peer.queue.splice(peer.queue.indexOf(next), 1)
+  }
+}
+
+/** @returns whether the credit covers a further part */
+function takeCredit({ peer, uncredited }: Transfer, credit: Prefix, now: number): boolean {
+  let last: SentPart | undefined
+  while (uncredited[0] !== undefined && uncredited[0].end <= credit.total) {
+    peer.onTheWay -= uncredited[0].bytes
+    last = uncredited.shift()
+  }
+  if (last === undefined) return false
+  const { creditedAt } = peer
+  const gapMs = creditedAt === undefined ? Infinity : (credit.sentAt - creditedAt) >>> 0
+  peer.creditedAt = credit.sentAt
+  const { bytes, onTheWay, at } = last
+  peer.path.arrived({ bytes, onTheWay, roundTripMs: now - at, gapMs })
+  return true
+}

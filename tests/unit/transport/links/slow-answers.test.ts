@@ -7,83 +7,12 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Bus } from '../../../../transport/links/bus.ts'
 import type { LinkError } from '../../../../transport/links/link.ts'
-import type { Connect, NatsMessage } from '../../../../transport/links/nats/connection.ts'
-import { natsLink } from '../../../../transport/links/nats/nats.ts'
-import { type FakeClock, fakeClock } from '../../../support/clock.ts'
+import { fakeClock } from '../../../support/clock.ts'
+import { linking, narrowServer } from './narrow-server.ts'
 
 const test = suite('answers over a slow connection')
 
 const mebibyte = 1024 * 1024
-const bytesPerMs = (2 * mebibyte) / 1000
-
-/**
- * A simulated server with limited bandwidth: everything that a connection sends is delivered in
- * order.
- */
-function narrowServer(clock: FakeClock) {
-  type Subscription = { name: string; subject: string; deliver: (message: NatsMessage) => void }
-  const subscriptions = new Set<Subscription>()
-  const connections = new Map<string, { brokeAt: number; change(up: boolean): void }>()
-  const server = {
-    isLost: (_: string, __: number) => false,
-    /**
-     * Breaks one connection and loses everything on its way to it. @returns a function that
-     * connects again
-     */
-    disconnect(name: string): () => void {
-      const connection = connections.get(name)!
-      connection.brokeAt = clock.monotonic()
-      connection.change(false)
-      return () => connection.change(true)
-    },
-  }
-  const connect: Connect = ({ name, onChange }) => {
-    let isUp = false
-    let freeAt = 0
-    const change = (up: boolean) => {
-      isUp = up
-      onChange(up)
-    }
-    return {
-      subscribe: (subject, deliver) => void subscriptions.add({ name, subject, deliver }),
-      async connect() {
-        connections.set(name, { brokeAt: -1, change })
-        change(true)
-      },
-      publish(subject, chunks, reply = '') {
-        if (!isUp) return false
-        const data = Buffer.concat(chunks)
-        if (server.isLost(subject, data.length)) return true
-        const sentAt = clock.monotonic()
-        freeAt = Math.max(freeAt, sentAt) + data.length / bytesPerMs
-        clock.setTimeout(() => {
-          for (const { name: to, subject: of, deliver } of [...subscriptions]) {
-            const isFor = of.endsWith('.*') ? subject.startsWith(of.slice(0, -1)) : of === subject
-            const isThere = (connections.get(to)?.brokeAt ?? -1) < sentAt
-            if (isFor && isThere) deliver({ subject, data, reply, noResponders: false })
-          }
-        }, freeAt - clock.monotonic())
-        return true
-      },
-      maxPayload: () => mebibyte,
-      isUp: () => isUp,
-      async close() {
-        isUp = false
-      },
-    }
-  }
-  return { server, connect }
-}
-
-const linking =
-  (clock: FakeClock, connect: Connect) =>
-  (nodeId: number, run = 1): Bus =>
-    natsLink({
-      clusterId: 'cluster',
-      self: { nodeId, incarnationId: Buffer.alloc(16, 16 * run + nodeId).toString('base64url') },
-      clock,
-      nats: { connect },
-    })
 
 async function asking(bytes: number, isLost?: (subject: string, length: number) => boolean) {
   const clock = fakeClock()
@@ -118,11 +47,11 @@ test('an answer may take longer than its deadline as long as parts of it arrive'
 })
 
 test('an answer with a lost part ends one deadline after the last part', async () => {
-  let parts = 0
-  const { outcome, tookMs } = await asking(
-    10 * mebibyte,
-    (_, length) => length > mebibyte / 2 && ++parts === 5,
-  )
+  let bytes = 0
+  const { outcome, tookMs } = await asking(10 * mebibyte, (_, length) => {
+    bytes += length
+    return bytes > 4 * mebibyte && bytes - length <= 4 * mebibyte
+  })
   assert.is(outcome, 'timeout')
   assert.ok(tookMs > 4_000 && tookMs < 9_000, `${tookMs} ms`)
 })

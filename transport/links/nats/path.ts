@@ -1,0 +1,68 @@
+/**
+ * What a sender has learned about the way to one peer: its window, and the sizes that pass.
+ *
+ * Only parts get credit. On a fast link most messages go in one piece, and save that work. Now and then
+ * one is split all the same, to measure the link again.
+ */
+import { createWindow, type Sample, WINDOW_BYTES_MIN } from './window.ts'
+
+/** A message up to this size never waits for the window. Smaller parts would be mostly headers. */
+export const SMALL_BYTES = WINDOW_BYTES_MIN
+const PARTS_PER_WINDOW = 8
+const MEASURE_EVERY_MS = 1_000
+const MEASURE_EVERY_WINDOWS = 16
+/** After this long without credit, the link may be another one, so the window starts small again. */
+const IDLE_MS = 10_000
+/** A part can also be lost for other reasons than its size, so larger ones are tried again. */
+const SIZE_LIMIT_MS = 600_000
+
+export type Path = ReturnType<typeof createPath>
+
+export function createPath(now: () => number) {
+  let window = createWindow()
+  let measuredAt = now()
+  let unmeasuredBytes = 0
+  let largestArrived = SMALL_BYTES
+  /** A server between the two may have a smaller `max_payload` than theirs. Only a loss shows that. */
+  let sizeLimit = { bytes: 0, until: Number.NEGATIVE_INFINITY }
+
+  const limited = (bytes: number): number =>
+    now() < sizeLimit.until ? Math.min(bytes, sizeLimit.bytes) : bytes
+  const fitsWindow = (total: number): boolean => total <= window.bytes() / 2
+
+  return {
+    windowBytes: () => window.bytes(),
+    /** Decides whether a message may leave in one piece, and counts it if so. */
+    takesWhole(total: number): boolean {
+      const isMeasured =
+        now() - measuredAt < MEASURE_EVERY_MS &&
+        unmeasuredBytes < MEASURE_EVERY_WINDOWS * window.bytes()
+      if (!isMeasured || !fitsWindow(total) || total - 1 > largestArrived) return false
+      unmeasuredBytes += total
+      return true
+    },
+    /** The size of the next part. A message that could go whole shows that its size passes. */
+    partBytes(total: number): number {
+      const share = Math.max(SMALL_BYTES, Math.floor(window.bytes() / PARTS_PER_WINDOW))
+      const bytes = fitsWindow(total) ? total - 1 : share
+      return limited(bytes)
+    },
+    restartIfIdle(): void {
+      if (now() - measuredAt > IDLE_MS) window = createWindow()
+    },
+    arrived(sample: Sample): void {
+      window.adapt(sample)
+      measuredAt = now()
+      unmeasuredBytes = 0
+      largestArrived = Math.max(largestArrived, sample.bytes)
+    },
+    /** A part got no credit in time. NATS may still hold it and those behind it, so little may follow. */
+    missed(partBytes: number): void {
+      window = createWindow(WINDOW_BYTES_MIN)
+      const half = Math.max(SMALL_BYTES, Math.floor(partBytes / 2))
+      if (partBytes > largestArrived)
+        sizeLimit = { bytes: limited(half), until: now() + SIZE_LIMIT_MS }
+      largestArrived = Math.min(largestArrived, half)
+    },
+  }
+}

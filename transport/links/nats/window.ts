@@ -1,0 +1,59 @@
+/**
+ * Decides how many bytes may be on their way to one peer.
+ *
+ * NATS takes all that a sender publishes, and queues it in front of the slowest link. Votes, heartbeats
+ * and pings wait in the same queue. So the window holds only as much as the peer receives in a short
+ * time, which its credits show. It starts small, and at most doubles in each round trip.
+ */
+
+/** What the credit for one part shows. */
+export type Sample = {
+  bytes: number
+  /** The bytes that were on their way when the part left, including its own. */
+  onTheWay: number
+  roundTripMs: number
+  /** The time between this part and the one before, by the receiver's clock. */
+  gapMs: number
+}
+
+export const WINDOW_BYTES_MIN = 4 * 1024
+const FIRST_BYTES = 8 * 1024
+/** Sixteen senders together stay within the default `max_pending` of a NATS server. */
+const WINDOW_BYTES_MAX = 4 * 1024 * 1024
+/** All senders that share a link aim at this round trip. A vote may take 500 ms by default. */
+const ROUND_TRIP_MS = 150
+/** If distance, other traffic or a busy peer make round trips longer, a sender may still add this much. */
+const OWN_QUEUE_MS = 40
+/** A link may let a short burst pass at any speed, so small messages prove no large window. */
+const GROWTH_MAX = 4
+/** So many parts in a row must be late before the window shrinks. A pause of the peer delays only one. */
+const SAMPLES = 3
+
+export type Window = ReturnType<typeof createWindow>
+
+export function createWindow(bytes = FIRST_BYTES) {
+  let shortestMs = Number.POSITIVE_INFINITY
+  const estimates: number[] = []
+
+  function estimate({ bytes: partBytes, onTheWay, roundTripMs, gapMs }: Sample): number {
+    const aimMs = Math.max(ROUND_TRIP_MS, shortestMs + OWN_QUEUE_MS)
+    // Add a millisecond, because clocks may count only whole ones.
+    const byRoundTrip = (onTheWay * aimMs) / (roundTripMs + 1)
+    const byGap = (partBytes * OWN_QUEUE_MS) / (gapMs + 1)
+    const withoutQueue = roundTripMs < shortestMs + OWN_QUEUE_MS / 4 ? 1.5 * onTheWay : 0
+    const proven = Math.min(Math.max(byRoundTrip, byGap, withoutQueue), GROWTH_MAX * onTheWay)
+    return roundTripMs <= aimMs ? Math.max(proven, bytes) : proven
+  }
+
+  const windowBytes = (): number => bytes
+
+  return {
+    bytes: windowBytes,
+    adapt(sample: Sample): void {
+      shortestMs = Math.min(shortestMs, sample.roundTripMs)
+      if (estimates.push(estimate(sample)) > SAMPLES) estimates.shift()
+      const next = Math.min(Math.max(...estimates), bytes + sample.bytes, WINDOW_BYTES_MAX)
+      bytes = Math.max(WINDOW_BYTES_MIN, Math.floor(next))
+    },
+  }
+}
