@@ -27,6 +27,7 @@ export type Wire = {
   readonly name: string
   /**
    * @param leaves sees the encoded request before it is sent
+   * @param onPart called when more of a large answer has arrived, but not all
    * @returns the answer; undefined if `timeoutMs` is 0, because the broker sends none
    * @throws KafkaError NETWORK_EXCEPTION, with the system's error as its cause, or REQUEST_TIMED_OUT.
    * Both end the connection.
@@ -37,6 +38,7 @@ export type Wire = {
     request: Request<A>,
     timeoutMs: number,
     leaves?: (encoded: Buffer[]) => void,
+    onPart?: () => void,
   ): Promise<Buffer | undefined>
   isOpen(): boolean
   /** How many requests were answered, and how many wait. */
@@ -45,7 +47,12 @@ export type Wire = {
   close(): void
 }
 
-type Open = { done(frame: Buffer): void; fail(why: Error): void; timer: Timer }
+type Open = {
+  done(frame: Buffer): void
+  fail(why: Error): void
+  timer: Timer
+  onPart: (() => void) | undefined
+}
 
 /** As much as a broker accepts in a request (`socket.request.max.bytes`). Fetch asks for less. */
 const ANSWER_BYTES_MAX = 100 * 1024 * 1024
@@ -130,6 +137,8 @@ export function openWire(address: Address, options: WireOptions): Wire {
     address,
     framesOf(reader, {
       take,
+      // Answers come in the order of their requests.
+      onPart: () => open.values().next().value?.onPart?.(),
       isOver: () => ended !== undefined,
       malformed: () => end(broken('this is no Kafka broker, or its listener expects TLS')),
       closed: (why) => end(broken(why === undefined ? closedBy(answered) : reasonOf(why), why)),
@@ -138,7 +147,7 @@ export function openWire(address: Address, options: WireOptions): Wire {
 
   return {
     name,
-    async ask(api, version, request, timeoutMs, leaves) {
+    async ask(api, version, request, timeoutMs, leaves, onPart) {
       if (ended !== undefined) throw ended
       const id = lastId
       lastId = (lastId + 1) & 0x7fff_ffff
@@ -150,7 +159,7 @@ export function openWire(address: Address, options: WireOptions): Wire {
         return undefined
       }
       return new Promise((done, fail) => {
-        open.set(id, { done, fail, timer: deadline(id, timeoutMs) })
+        open.set(id, { done, fail, onPart, timer: deadline(id, timeoutMs) })
         socket.setBusy(true)
         socket.write(chunks)
       })
@@ -173,6 +182,7 @@ function tryDial(dial: Dial, address: Address, events: ClientSocketEvents) {
 
 type Frames = {
   take(frame: Buffer): void
+  onPart(): void
   /** Bytes that still arrive are ignored. */
   isOver(): boolean
   malformed(): void
@@ -181,7 +191,7 @@ type Frames = {
 
 /** Cuts the bytes of a socket into frames. */
 function framesOf(reader: FrameReader, frames: Frames): ClientSocketEvents {
-  const { take, isOver, malformed, closed } = frames
+  const { take, onPart, isOver, malformed, closed } = frames
   function received(add: () => void): true {
     if (isOver()) return true
     try {
@@ -190,6 +200,7 @@ function framesOf(reader: FrameReader, frames: Frames): ClientSocketEvents {
     } catch {
       malformed()
     }
+    if ((reader.progress()?.arrived ?? 0) >= PROGRESS_BYTES) onPart()
     return true
   }
   return {

@@ -36,7 +36,7 @@ export type FetcherPorts = PortsOf<'log' | 'brokerEpoch' | 'halt'> &
     leaderId: number
     settings: FetcherSettings
     /** Sends a Fetch to the leader. @throws LinkError */
-    send(request: FetchRequest, timeoutMs: number): Promise<FetchResponse>
+    send(request: FetchRequest, timeoutMs: number, onPart: () => void): Promise<FetchResponse>
     /** No partition is followed any more. */
     idle(): void
   }
@@ -56,12 +56,17 @@ export function createFetcher(ports: FetcherPorts) {
   let failures = 0
   /** A fetch that was overtaken may still be answered. */
   let unanswered = 0
+  /** The latest fetch may wait at the leader, and nothing of its answer has arrived. */
+  let isWaiting = false
+  const mayOvertake = (): boolean => isWaiting && session.isOpen()
+  const onPart = () => {
+    isWaiting = false
+  }
 
   /** Starts a new round at the end of this turn, so that it carries all changes of the turn. */
   function schedule() {
     if (stopped || state === 'due' || state === 'backingOff') return
-    // The first answer of a session comes at once, so wait for it.
-    if (state === 'fetching' && !session.isOpen()) return
+    if (state === 'fetching' && !mayOvertake()) return
     state = 'due'
     Promise.resolve().then(fetch).catch(halt)
   }
@@ -91,9 +96,10 @@ export function createFetcher(ports: FetcherPorts) {
     const round = ++rounds
     state = 'fetching'
     const request = session.build(round)
+    isWaiting = request.maxWaitMs > 0
     unanswered++
     try {
-      const answer = await send(request, settings.timeoutMs)
+      const answer = await send(request, settings.timeoutMs, onPart)
       if (stopped) return
       if (round !== rounds) return session.takeOvertaken(round, request, answer)
       if (state === 'fetching') state = 'idle'

@@ -7,7 +7,7 @@ import { rethrowIfBroken } from '../../common/invariant.ts'
 import { isSynced, type Partition } from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
 import type { ReplicationThrottle } from '../state/throttles.ts'
-import { type FetchState, notNamed, type SessionPartitions } from './session.ts'
+import { type FetchState, mayLag, notNamed, type SessionPartitions } from './session.ts'
 
 export type FollowedPorts = PortsOf<'nodeId' | 'clock'> & {
   throttle: Pick<ReplicationThrottle, 'covers' | 'waitMs'>
@@ -164,7 +164,3 @@ function createThrottled({ nodeId, clock, throttle }: FollowedPorts, session: Se
     },
   }
 }
-
-/** The lag is unknown while the partition is not in the leader's session. */
-const mayLag = ({ partition, sentOffset }: FetchState): boolean =>
-  sentOffset < 0 || partition.fetchLag > 0

@@ -23,7 +23,7 @@ type Ports = ReplicaPorts & { throttle: ReplicationThrottle }
 type TakePorts = Ports & DivergencePorts
 
 const FETCH_VERSION = 18
-/** If a leader does not answer this long after the end of a long poll, the answer counts as lost. */
+/** If a leader is silent for this long after the end of a long poll, the answer counts as lost. */
 const LOST_ANSWER_MS = 2_500
 
 export type Following = ReturnType<typeof createFollowing>
@@ -42,8 +42,8 @@ export function createFollowing(ports: Ports) {
       ...ports,
       leaderId,
       settings,
-      send: (request, timeoutMs) =>
-        link.call(Fetch, FETCH_VERSION, leaderId, request, { timeoutMs, lane: 'bulk' }),
+      send: (request, timeoutMs, onPart) =>
+        link.call(Fetch, FETCH_VERSION, leaderId, request, { timeoutMs, lane: 'bulk', onPart }),
       find: table.find,
       take: (partition, data, error, isRetry) => take(shared, partition, data, error, isRetry),
       idle: () => {

@@ -46,6 +46,10 @@ export const notNamed = {
   sentIn: 0,
 }
 
+/** The lag is unknown while the partition is not in the leader's session. */
+export const mayLag = ({ partition, sentOffset }: FetchState): boolean =>
+  sentOffset < 0 || partition.fetchLag > 0
+
 type Ports = PortsOf<'nodeId' | 'brokerEpoch'> & {
   settings: { waitMsMax: number; minBytes: number; responseBytesMax: number }
 }
@@ -76,8 +80,19 @@ export function createSessionHandler(
     deliver(round, answer)
   }
 
+  /**
+   * Only a fetch that can be overtaken may wait at the leader. That needs a session. And if records are
+   * likely to come, an overtaking fetch would ask for the same ones again.
+   */
+  function mayWait(): boolean {
+    if (!session.isOpen) return hasNoSlot
+    for (const state of partitions.named(false)) if (mayLag(state)) return false
+    return true
+  }
+
   function build(round: number): FetchRequest {
     const { waitMsMax, minBytes, responseBytesMax } = settings
+    const maxWaitMs = mayWait() ? waitMsMax : 0
     const topics = partitions.toFetch(!session.isOpen, round)
     const forgottenTopicsData = partitions.toForget()
     const { id: sessionId, epoch: sessionEpoch } = session
@@ -86,8 +101,7 @@ export function createSessionHandler(
       clusterId: null,
       replicaId: -1,
       replicaState: { replicaId: nodeId, replicaEpoch: brokerEpoch() },
-      // The first answer starts the session. Until then, no fetch could interrupt one that waits.
-      maxWaitMs: !session.isOpen && !hasNoSlot ? 0 : waitMsMax,
+      maxWaitMs,
       minBytes,
       maxBytes: responseBytesMax,
       isolationLevel: 0,

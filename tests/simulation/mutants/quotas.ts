@@ -41,7 +41,7 @@ export const quotaMutants: Mutant[] = [
   {
     name: 'a follower ignores its replication throttle',
     rules: ['Q4'],
-    patches: instead('actors/replica/follower/followed.ts', 'mayLag', '() => false'),
+    patches: instead('actors/replica/follower/session.ts', 'mayLag', '() => false'),
     run: { scenario: 'throttled-reassignment' },
   },
   {

@@ -73,16 +73,18 @@ export function tcpLink(options: TcpLinkOptions): TcpLink {
     pool: Pool,
     connection: Connection,
     timeoutMs: number,
+    onPart: CallOptions['onPart'],
   ): Promise<Response<A>> {
     const { wire, offered } = connection
     const version = commonVersion(api, offered, highest)
     const agreed = (of: Api) => (of === api ? version : commonVersion(of, offered))
     const request = asked instanceof Function ? asked(agreed) : asked
     let ended: ReturnType<WatchCall>
+    const leaves = (encoded: Buffer[]) => {
+      ended = watch?.(api, to, request, encoded)
+    }
     try {
-      const frame = await wire.ask(api, version, request, timeoutMs, (encoded) => {
-        ended = watch?.(api, to, request, encoded)
-      })
+      const frame = await wire.ask(api, version, request, timeoutMs, leaves, onPart)
       const encoded = frame ?? Buffer.alloc(0)
       const answer = decodeResponse(api, version, encoded)
       pool.answered(connection)
@@ -104,7 +106,7 @@ export function tcpLink(options: TcpLinkOptions): TcpLink {
     if (refusal !== undefined) pool.warn(refusal)
   }
 
-  async function send<A extends Api>(call: Call<A>, { timeoutMs, address }: CallOptions) {
+  async function send<A extends Api>(call: Call<A>, { timeoutMs, address, onPart }: CallOptions) {
     const { api, to, asked } = call
     const deadline = clock.monotonic() + timeoutMs
     let pool: Pool
@@ -124,6 +126,7 @@ export function tcpLink(options: TcpLinkOptions): TcpLink {
         pool,
         connection,
         Math.max(1, Math.ceil(deadline - clock.monotonic())),
+        onPart,
       )
     } finally {
       pool.giveBack(api.name, connection)

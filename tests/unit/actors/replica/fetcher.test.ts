@@ -16,7 +16,7 @@ const test = suite('fetcher')
 type Request = Parameters<FetcherPorts['send']>[0]
 type Answer = Awaited<ReturnType<FetcherPorts['send']>>
 type PartitionAnswer = Answer['responses'][number]['partitions'][number]
-type Sent = { request: Request; answer(of: Answer): void; lose(): void }
+type Sent = { request: Request; answer(of: Answer): void; lose(): void; onPart(): void }
 
 const replicaOf = (name: string, isOpen = true): Partition => {
   const log = {
@@ -84,9 +84,9 @@ function fetcherOf(...replicas: Partition[]) {
     },
     throttle: { covers: () => false, waitMs: () => 0 },
     brokerEpoch: () => 9,
-    send: (request) =>
+    send: (request, _, onPart) =>
       new Promise((resolve, reject) => {
-        sent.push({ request, answer: resolve, lose: () => reject(new Error('no answer')) })
+        sent.push({ request, onPart, answer: resolve, lose: () => reject(new Error('no answer')) })
       }),
     find: ({ topicId }) => replicas.find((each) => each.topicId === topicId),
     take: (partition, data, _, isRetry) => {
@@ -127,18 +127,47 @@ test('the answer to an overtaken fetch counts, since the leader does not repeat 
 })
 
 test('bounds in an answer with known records count, since the leader does not repeat them', async () => {
-  const [orders, bills, notes] = [replicaOf('orders'), replicaOf('bills'), replicaOf('notes')]
-  const { fetcher, sent, settled, told } = await parked(orders, bills, notes)
+  const [orders, bills] = [replicaOf('orders'), replicaOf('bills')]
+  const { fetcher, sent, settled, told } = await parked(orders, bills)
   fetcher.add(bills)
   await settled()
-  fetcher.add(notes)
-  await settled()
-  assert.is(sent.length, 4, 'three fetches are on their way')
+  assert.is(sent.length, 3, 'two fetches are on their way')
   // The records of the first answer are appended. The second answer contains them, too.
   orders.log!.endOffset = () => 6
   sent[2]!.answer(answerOf({ orders: 6 }))
   await settled()
   assert.is(told.get('orders'), 6)
+})
+
+test('partitions that join one after the other wait for the answer to the first', async () => {
+  const [orders, bills, notes] = [replicaOf('orders'), replicaOf('bills'), replicaOf('notes')]
+  const { fetcher, sent, settled } = await parked(orders, bills, notes)
+  for (const replica of [bills, notes]) {
+    fetcher.add(replica)
+    await settled()
+  }
+  assert.equal([sent.length, sent[2]!.request.maxWaitMs], [3, 0])
+  sent[2]!.answer(answerOf({ bills: 5 }))
+  await settled()
+  assert.is(sent[3]!.request.topics[0]!.topicId, 'notes')
+})
+
+test('a fetch is not overtaken while its answer arrives, nor while a replica lags', async () => {
+  const [orders, bills, notes] = [replicaOf('orders'), replicaOf('bills'), replicaOf('notes')]
+  const { fetcher, sent, settled, verdict } = await parked(orders, bills, notes)
+  sent[1]!.onPart()
+  fetcher.add(bills)
+  await settled()
+  assert.is(sent.length, 2)
+  verdict.of = () => 'progressed'
+  orders.fetchLag = 95
+  for (const round of [1, 2]) {
+    sent[round]!.answer(answerOf({ orders: 100 }))
+    await settled()
+  }
+  fetcher.add(notes)
+  await settled()
+  assert.equal([sent.length, sent[3]!.request.maxWaitMs], [4, 0])
 })
 
 test('an overtaken fetch does not affect partitions that were named again since', async () => {
