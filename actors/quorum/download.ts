@@ -10,6 +10,7 @@ import { batches, batchSize, checkBatch } from '../../transport/records/batch.ts
 import { FetchSnapshot } from '../../transport/schemas/59-fetch-snapshot.ts'
 import { METADATA_TOPIC } from '../metadata/topic-names.ts'
 import type { SnapshotId, SnapshotWriter } from '../ports/quorum-store.ts'
+import { contactByParts } from './contact.ts'
 import { ask } from './elections.ts'
 import type { Replica } from './replica.ts'
 import { UNSYNCED_BYTES_AT_END, UNSYNCED_BYTES_MAX } from './snapshot-file.ts'
@@ -66,6 +67,7 @@ async function pull(
       leaderId,
       request(replica, { epoch, id, position }),
       replica.config.requestTimeoutMs,
+      { onPart: contactByParts(replica, epoch, isCurrent) },
     )
     if (!isCurrent()) return false
     const piece = answer?.topics[0]?.partitions[0]

@@ -7,6 +7,7 @@
  */
 import type { Endpoint } from '../../transport/links/link.ts'
 import { errorName, KafkaError } from '../../transport/protocol/errors.ts'
+import { contactByParts } from './contact.ts'
 import { createLeaderSearch, createSuccessorSearch, learnLeader } from './discovery.ts'
 import { downloadSnapshot } from './download.ts'
 import { ask } from './elections.ts'
@@ -103,6 +104,7 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
   const timeoutMs = maxWaitMs + attemptTimeoutMs
   let leader: Endpoint | undefined
   const answer = await ask(replica, MetadataFetch, FETCH_VERSION, leaderId, request, timeoutMs, {
+    onPart: contactByParts(replica, epoch, isCurrent),
     answeredBy: (from) => {
       leader = from
     },

@@ -69,7 +69,7 @@ export type QuorumEvent =
     }
   /** Every answer names an epoch and, if it is known, the leader. Otherwise leaderId is -1. */
   | { type: 'learned'; leaderId: number; epoch: number; fromId: number }
-  /** The leader gave a valid answer to a fetch. */
+  /** The leader gave a valid answer to a fetch, or a further part of a large one. */
   | { type: 'fetched'; epoch: number }
   /** The probe found that the leader's process has ended. */
   | { type: 'leaderGone'; leaderId: number; epoch: number }

@@ -1,0 +1,17 @@
+import type { Replica } from './replica.ts'
+
+/**
+ * On a thin link, one answer of the leader can take longer than the fetch timeout. A follower that gave up
+ * then would ask for the same bytes for ever. Only a leader sends large answers, so their parts count as contact.
+ *
+ * @returns the `onPart` of one request
+ */
+export function contactByParts(replica: Replica, epoch: number, isCurrent: () => boolean) {
+  const { clock, config } = replica
+  let notedAt = clock.monotonic()
+  return (): void => {
+    if (clock.monotonic() - notedAt < config.fetchTimeoutMs / 4 || !isCurrent()) return
+    notedAt = clock.monotonic()
+    replica.send({ type: 'fetched', epoch })
+  }
+}
