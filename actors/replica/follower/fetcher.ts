@@ -11,6 +11,7 @@ import { errorName } from '../../../transport/protocol/errors.ts'
 import { InvariantError } from '../../common/invariant.ts'
 import type { FetchSession, Partition } from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
+import { createAnswerSize } from './answer-size.ts'
 import { createDirectFetcher } from './direct-fetch.ts'
 import { createTakeAnswer, type TakeAnswerPorts } from './fetch-response.ts'
 import { createFollowed, type FollowedPorts, RETRY_MS } from './followed.ts'
@@ -49,6 +50,7 @@ export function createFetcher(ports: FetcherPorts) {
   const followed = createFollowed(ports, partitions)
   const answers = createTakeAnswer(ports, partitions, followed.retryLater)
   const session = createSessionHandler(ports, partitions, answers.take)
+  const answerSize = createAnswerSize(settings.responseBytesMax)
   /** Counts fetches. */
   let rounds = 0
   let state: 'idle' | 'due' | 'fetching' | 'backingOff' = 'idle'
@@ -95,12 +97,14 @@ export function createFetcher(ports: FetcherPorts) {
     if (syncing !== undefined) return syncing.then(fetch, halt)
     const round = ++rounds
     state = 'fetching'
-    const request = session.build(round)
+    const request = session.build(round, answerSize.max())
+    const sentAt = clock.monotonic()
     isWaiting = request.maxWaitMs > 0
     unanswered++
     try {
       const answer = await send(request, settings.timeoutMs, onPart)
       if (stopped) return
+      answerSize.adapt(answer, clock.monotonic() - sentAt, request.maxWaitMs)
       if (round !== rounds) return session.takeOvertaken(round, request, answer)
       if (state === 'fetching') state = 'idle'
       handle(round, request, answer)

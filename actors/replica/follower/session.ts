@@ -51,7 +51,7 @@ export const mayLag = ({ partition, sentOffset }: FetchState): boolean =>
   sentOffset < 0 || partition.fetchLag > 0
 
 type Ports = PortsOf<'nodeId' | 'brokerEpoch'> & {
-  settings: { waitMsMax: number; minBytes: number; responseBytesMax: number }
+  settings: { waitMsMax: number; minBytes: number }
 }
 
 /** Builds the requests, and passes the answers that count to `deliver`. */
@@ -90,8 +90,8 @@ export function createSessionHandler(
     return true
   }
 
-  function build(round: number): FetchRequest {
-    const { waitMsMax, minBytes, responseBytesMax } = settings
+  function build(round: number, maxBytes: number): FetchRequest {
+    const { waitMsMax, minBytes } = settings
     const maxWaitMs = mayWait() ? waitMsMax : 0
     const topics = partitions.toFetch(!session.isOpen, round)
     const forgottenTopicsData = partitions.toForget()
@@ -103,7 +103,7 @@ export function createSessionHandler(
       replicaState: { replicaId: nodeId, replicaEpoch: brokerEpoch() },
       maxWaitMs,
       minBytes,
-      maxBytes: responseBytesMax,
+      maxBytes,
       isolationLevel: 0,
       sessionId,
       sessionEpoch,

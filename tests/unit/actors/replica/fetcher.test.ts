@@ -170,6 +170,21 @@ test('a fetch is not overtaken while its answer arrives, nor while a replica lag
   assert.equal([sent.length, sent[3]!.request.maxWaitMs], [4, 0])
 })
 
+test('a fetch asks for as much as the link carries in a second, up to the configured limit', async () => {
+  const { clock, sent, settled } = await parked(replicaOf('orders'))
+  const responses = partOf('orders', { ...dataOf(5), records: Buffer.alloc(1_000_000) })
+  for (const [tookMs, maxBytes] of [
+    [2_000, 500_000],
+    [500, 2_000_000],
+    [5, 10_000_000],
+  ]) {
+    await clock.advance(tookMs!)
+    sent.at(-1)!.answer(answerOf({}, { responses }))
+    await settled()
+    assert.is(sent.at(-1)!.request.maxBytes, maxBytes)
+  }
+})
+
 test('an overtaken fetch does not affect partitions that were named again since', async () => {
   const [orders, bills] = [replicaOf('orders'), replicaOf('bills')]
   const { fetcher, sent, settled, told } = await parked(orders, bills)
