@@ -1,5 +1,5 @@
 /** `npm run bench`: Samsa and Apache Kafka side by side on this machine. `--help` tells more. */
-import { execFileSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command, InvalidArgumentError, Option } from 'commander'
@@ -10,7 +10,7 @@ import { hasChanges } from '../support/commit.ts'
 import { kafkaLibs, kafkaVersion } from '../support/peers.ts'
 import { type Comparison, compare, type WarmClusters, withClusters } from './compare.ts'
 import { sumOf, watched } from './fences.ts'
-import { buildKfake, buildLoad, buildNatsServer } from './go-programs.ts'
+import { buildKfake, buildLoad, buildNatsServer, natsServer } from './go-programs.ts'
 import { measureHeadline, trialNames } from './headline/headline.ts'
 import { buildLibrdkafkaMock, librdkafkaFolder } from './headline/programs.ts'
 import { publish, RESULTS_FILE, readResults } from './headline/publish.ts'
@@ -21,6 +21,7 @@ import { samsaEmbedded } from './systems/samsa-embedded.ts'
 import { samsaOverTcp, samsaProcesses } from './systems/samsa-processes.ts'
 import type { Form } from './systems/system.ts'
 import { fencesLine, terminalTable } from './table.ts'
+import { measureThinLinks, THIN_LINK } from './thin-link/catch-up.ts'
 import { workloads } from './workloads/catalogue.ts'
 import type { Heat, Workload } from './workloads/workload.ts'
 
@@ -42,6 +43,7 @@ type Options = {
   sizes?: number[]
   only?: 'samsa' | 'kafka'
   limit: number
+  mbit?: number
 }
 
 const positive = (text: string): number => {
@@ -78,7 +80,7 @@ const program = new Command('npm run bench --')
   .option('--tcp', 'also one process for each node over TCP, compared with the same runs of Kafka')
   .option(
     '--workload <name...>',
-    `these only, in this order: ${[...workloads, ...sizedWorkloads].map(({ name }) => name).join(', ')}`,
+    `these only, in this order: ${[...workloads, ...sizedWorkloads].map(({ name }) => name).join(', ')}, ${THIN_LINK}`,
   )
   .option('--heat <heat>', 'cold, warm or both (default: both; with --quick warm)')
   .option('--pairs <n>', 'alternating pairs of each workload', positive, 5)
@@ -95,10 +97,11 @@ const program = new Command('npm run bench --')
   .option('--session <ms>', 'broker.session.timeout.ms of both sides; for trying out', positive)
   .option('--json', 'one JSON object a comparison, with every single figure')
   .option('--sizes <partitions...>', 'the sizes of scale or scale-controllers', sizes)
+  .option('--mbit <rate>', 'thin-link: only this rate; default: 2, 20 and 100', positive)
   .addOption(new Option('--only <system>', 'scale: measure one system').choices(['samsa', 'kafka']))
   .option(
     '--limit <seconds>',
-    'scale: a size that takes longer is recorded as failed',
+    'scale and thin-link: a size that takes longer is given up',
     positive,
     300,
   )
@@ -235,6 +238,21 @@ if (options.headline) {
   await new Promise((resolve) => process.stdout.write('', resolve))
   process.exit(isComplete ? 0 : 1)
 }
+
+if (options.workload?.includes(THIN_LINK)) {
+  if (options.workload.length > 1) refuse(`${THIN_LINK} runs alone: omit the other workloads`)
+  refuseOthers('workload', ['mbit', 'scale', 'limit', 'json'])
+  await prepare({ kafka: false, nats: true })
+  const installed = ['nats-server', '/usr/sbin/nats-server'].find(
+    (name) => spawnSync(name, ['-v']).status === 0,
+  )
+  const { mbit, scale, limit, json } = options
+  const natsServers = installed ? [installed, natsServer] : [natsServer]
+  const rates = mbit ? [mbit] : [2, 20, 100]
+  await measureThinLinks({ natsServers, rates, scale, limit, isJson: json === true, told: say })
+  process.exit(0)
+}
+if (options.mbit) refuse(`--mbit belongs to --workload ${THIN_LINK}: omit it`)
 
 const forms = [
   ...(options.both || options.embedded ? [samsaEmbedded] : []),
