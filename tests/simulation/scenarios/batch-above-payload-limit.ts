@@ -1,3 +1,4 @@
+import { SMALL_BYTES } from '../../../transport/links/nats/path.ts'
 import { quietScript, type Scenario } from '../world/harness.ts'
 
 const maxPayload = 64 * 1024
@@ -15,7 +16,7 @@ export const scenario: Scenario = {
     let lose = 0
     harness.intercept(({ what, bytes: { length } }) => {
       largest.set(what, Math.max(largest.get(what) ?? 0, length))
-      if (what !== 'Fetch answer' || length < maxPayload / 2) return false
+      if (what !== 'Fetch answer' || length < SMALL_BYTES) return false
       parts++
       return lose > 0 && lose-- % 2 === 0
     })
