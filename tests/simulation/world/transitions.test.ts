@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert'
 import { drawScript } from '../draw/draw.ts'
 import { migrationScript } from '../migration/stage.ts'
 import { scenario as logMove } from '../scenarios/log-move-cancelled-late.ts'
+import { scenario as slowDial } from '../scenarios/nats-slow-dial.ts'
 import { play } from '../simulate.ts'
 import { playOnHarness } from './harness.ts'
 import type { TraceEvent } from './trace.ts'
@@ -30,6 +31,7 @@ test('every chart reports its changes of state, and names what it decides about'
   script.actions.push({ at: 3_999, do: 'kill', node: 'leader of first-0', forMs: 100 })
   await play(script, note)
   await playOnHarness(logMove, note)
+  await playOnHarness(slowDial, note)
   await play(migrationScript(7), note)
   assert.equal([...entities.keys()].sort(), chartIds().sort())
   assert.is(entities.get('replica'), 'topic partition')

@@ -1,12 +1,15 @@
 /** Authentication at NATS servers, and the effects of their permissions. */
 import { randomBytes } from 'node:crypto'
+import { connect } from 'node:net'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { linkToNats } from '../../../../actors/nats/link.ts'
+import { linkFamilies } from '../../../../runtime/metrics/families/link.ts'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import { LinkError } from '../../../../transport/links/link.ts'
 import { RefusalError } from '../../../../transport/links/nats/connection.ts'
 import type { NatsOptions } from '../../../../transport/links/nats/servers.ts'
+import { inbox } from '../../../../transport/links/nats/subjects.ts'
 import { HANG_MS, sleep, until } from '../../../support/hang.ts'
 import { freePorts } from '../../../support/ports.ts'
 import { hasNatsServer, natsServer } from './nats-server.ts'
@@ -20,7 +23,7 @@ const users = `authorization {
   ]
 }`
 
-function node(nodeId: number, nats: NatsOptions, troubles: string[] = []) {
+function node(nodeId: number, nats: NatsOptions, troubles: string[] = [], events: string[] = []) {
   const incarnationId = randomBytes(16).toString('base64url')
   const link = linkToNats({
     clusterId,
@@ -28,6 +31,7 @@ function node(nodeId: number, nats: NatsOptions, troubles: string[] = []) {
     clock: systemClock,
     nats,
     onTrouble: (what) => troubles.push(what),
+    onEvent: (_, what) => events.push(what),
   })
   link.serve('Who', () => [Buffer.from(`node ${nodeId}`)])
   return link
@@ -246,6 +250,43 @@ if (hasNatsServer()) {
     assert.match(troubles[0]!, 'refuses us: Authorization Violation; retrying')
     await one.close()
     await Promise.all(all.map((server) => server.stop()))
+  })
+
+  test('a node that is dropped as a slow consumer logs and counts this, and connects again', async () => {
+    const bytes = 65_536
+    const server = await natsServer(bytes, `max_pending: ${bytes}`)
+    const events: string[] = []
+    const link = node(1, { servers: [server.url] }, [], events)
+    await link.connect()
+    // With its first line, this message exceeds what may wait for a client.
+    const message = `PUB ${inbox(clusterId, 1, 'Who', 'bulk')} ${bytes}\r\n${'x'.repeat(bytes)}\r\n`
+    const sender = connect(Number(new URL(server.url).port), '127.0.0.1')
+    sender.write(`CONNECT {}\r\n${message}`)
+    await until(() => events.some((what) => what.includes('slow consumer')) && link.isUp())
+    assert.match(events[0]!, `lost the connection to NATS at ${server.url}`)
+    const samples = linkFamilies
+      .filter(({ name }) => name.startsWith('samsa_link_nats_'))
+      .flatMap(({ read }) => [...(read({ link } as never) as Iterable<unknown>)])
+    assert.equal(samples, [
+      ['state="atOwnServer"', 1],
+      ['', 1],
+    ])
+    sender.destroy()
+    await link.close()
+    await server.stop()
+  })
+
+  test('while the only server closes its connections one by one, no node counts as ended', async () => {
+    const server = await natsServer(undefined, 'lame_duck_grace_period: "100s"')
+    const [one, two] = [node(1, { servers: [server.url] }), node(2, { servers: [server.url] })]
+    await Promise.all([one.connect(), two.connect()])
+    await two.close()
+    await until(async () => (await one.probe(two.self, 1_000)) === 'noResponders')
+    server.lameDuck()
+    await until(async () => (await one.probe(two.self, HANG_MS)) === 'silent')
+    assert.ok(one.isUp())
+    await one.close()
+    await server.stop()
   })
 
   test('no password is sent to a server without TLS if its address demands TLS', async () => {
