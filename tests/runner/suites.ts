@@ -68,6 +68,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/simulation/suites/more-seeds-': { run: 'all', seconds: 200 },
   'tests/simulation/suites/mutants.test.ts': { seconds: 330 },
   'tests/simulation/suites/scenarios-and-seeds.test.ts': { seconds: 240 },
+  'tests/simulation/world/nats-socket.test.ts': { needs: 'waits', seconds: 5 },
   'tests/simulation/world/trace.test.ts': { seconds: 7 },
   'tests/simulation/world/transitions.test.ts': { seconds: 8 },
 
