@@ -40,7 +40,9 @@ export function createWindow(bytes = FIRST_BYTES) {
     // Add a millisecond, because clocks may count only whole ones.
     const byRoundTrip = (onTheWay * aimMs) / (roundTripMs + 1)
     const byGap = (partBytes * OWN_QUEUE_MS) / (gapMs + 1)
-    const withoutQueue = roundTripMs < shortestMs + OWN_QUEUE_MS / 4 ? 1.5 * onTheWay : 0
+    // The window must grow by a whole part, or no more bytes are on their way in the next round trip.
+    const larger = Math.max(1.5 * onTheWay, onTheWay + WINDOW_BYTES_MIN)
+    const withoutQueue = roundTripMs < shortestMs + OWN_QUEUE_MS / 4 ? larger : 0
     const proven = Math.min(Math.max(byRoundTrip, byGap, withoutQueue), GROWTH_MAX * onTheWay)
     return roundTripMs <= aimMs ? Math.max(proven, bytes) : proven
   }

@@ -105,6 +105,14 @@ for (const bytes of [900_000, 3_000_000]) {
   })
 }
 
+test('after a loss on a long line, the window grows again from a single part', async () => {
+  const { server, counts, fetch, play } = await follower({ mbit: 5, roundTripMs: 80 })
+  server.isLost = (_, bytes) => bytes > 4_000 && counts.timeouts < 2
+  await play(fetch(100_000))
+  const { bytes, capacity } = await play(fetch(3_000_000))
+  assert.ok(bytes > 0.8 * capacity, `${bytes} of ${capacity} bytes`)
+})
+
 test('a large request may take longer than its timeout while it moves', async () => {
   const { ask, play } = await follower({})
   const request = records.subarray(0, 1_500_000)
