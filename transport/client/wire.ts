@@ -57,7 +57,7 @@ type Open = {
 /** As much as a broker accepts in a request (`socket.request.max.bytes`). Fetch asks for less. */
 const ANSWER_BYTES_MAX = 100 * 1024 * 1024
 /** A large answer on a slow line gets its time anew while at least this much of it arrives. */
-const PROGRESS_BYTES = 64 * 1024
+const PROGRESS_BYTES = 4 * 1024
 
 const words: Record<string, string> = {
   ECONNREFUSED: 'connection refused',
