@@ -92,6 +92,10 @@ function refusal(replica: Replica, { maxWaitMs }: FetchRequest, asked: Asked) {
   return currentLeaderEpoch > epoch ? 'UNKNOWN_LEADER_EPOCH' : undefined
 }
 
+/** Such a caller drops the records, and even one batch may take long on a thin link (N13). */
+const asksOnlyWhoLeads = ({ replicaId, replicaState, maxBytes }: FetchRequest): boolean =>
+  maxBytes === 1 && Math.max(replicaId, replicaState.replicaId) < 0
+
 /** Reads from the current state, which may differ from that at the arrival of the request. */
 function read(rpc: QuorumRpc, request: FetchRequest, asked: Asked): Partial<FetchedPartition> {
   const { log, config } = rpc.replica
@@ -110,7 +114,7 @@ function read(rpc: QuorumRpc, request: FetchRequest, asked: Asked): Partial<Fetc
     const { epoch, endOffset } = position
     return { ...bounds, divergingEpoch: { epoch, endOffset } }
   }
-  if (asked.fetchOffset >= log.endOffset()) return bounds
+  if (asked.fetchOffset >= log.endOffset() || asksOnlyWhoLeads(request)) return bounds
   const maxBytes = Math.max(0, Math.min(request.maxBytes, config.fetchMaxBytes))
   return { ...bounds, records: log.read(asked.fetchOffset, maxBytes, log.endOffset()) }
 }

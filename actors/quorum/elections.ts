@@ -82,7 +82,7 @@ export async function askWhoLeads(replica: Replica, to: number) {
   const { requestTimeoutMs, electionTimeoutMs } = replica.config
   const { epoch } = replica.role().context
   const replicaState = { replicaId: -1, replicaEpoch: -1 }
-  const request = { ...fetchRequest(replica, { epoch, maxWaitMs: 0 }), replicaState }
+  const request = { ...fetchRequest(replica, { epoch, maxWaitMs: 0 }), replicaState, maxBytes: 1 }
   const timeoutMs = Math.min(requestTimeoutMs, electionTimeoutMs)
   const answer = await ask(replica, MetadataFetch, FETCH_VERSION, to, request, timeoutMs)
   return replica.running() ? answer?.responses[0]?.partitions[0] : undefined
