@@ -5,6 +5,11 @@
  * The servers have one connection between them, so votes wait behind records there. Newer servers
  * have a pool of routes, but use only one of them for an account.
  */
+import {
+  BULK_PINGS_MAX,
+  PING_INTERVAL_MS,
+  PINGS_MAX,
+} from '../../../transport/links/nats/dialer.ts'
 import type { Line } from './line.ts'
 import type { Peer } from './nats-connections.ts'
 import {
@@ -39,7 +44,6 @@ const limits = {
   pingIntervalMs: 1_000,
   pingMax: 2,
 }
-const clientEnd: End = { pingIntervalMs: 1_000, pingMax: 2, skipsPings: false }
 
 export const maxPayloadAt = ({ farServer, maxPayload }: NatsShape, server: number): number =>
   farServer && server === FAR_SERVER ? farServer.maxPayload : maxPayload
@@ -86,6 +90,8 @@ export function createHops(shape: NatsShape, { scheduler, line, routeLosses, exp
     const known = sockets.get(peer)
     if (known?.isOpen()) return known
     const { losses, server, nodeId, lane } = peer
+    const pingMax = lane === 'bulk' ? BULK_PINGS_MAX : PINGS_MAX
+    const clientEnd: End = { pingIntervalMs: PING_INTERVAL_MS, pingMax, skipsPings: false }
     const serverEnd = endTowards('client', configOf(server))
     const socket = openSocket({
       scheduler,

@@ -13,6 +13,7 @@ import { errorMessage } from '../../error-message.ts'
 import type { LinkClock } from '../../timers.ts'
 import type { Address, Credentials } from './address.ts'
 import { DialError, reasonOf } from './dial-errors.ts'
+import { BULK_PINGS_MAX, PING_INTERVAL_MS, PINGS_MAX } from './dialer.ts'
 import { loadNats, type Transport } from './private.ts'
 import { readDirectly } from './reading.ts'
 import { writeDirectly } from './writing.ts'
@@ -47,11 +48,6 @@ export type Dial = {
   connected: Promise<NatsConnection>
   giveUp(): void
 }
-
-const PING_INTERVAL_MS = 1_000
-const PINGS_MAX = 2
-/** A ping waits behind the records that the node sends. The control lane notices a dead server. */
-const BULK_PINGS_MAX = 20
 
 const GIVEN_UP = 'this connection attempt was given up'
 

@@ -3,6 +3,11 @@ import type { Address } from './address.ts'
 import type { DialError } from './dial-errors.ts'
 import type { Subscribed } from './reading.ts'
 
+export const PING_INTERVAL_MS = 1_000
+export const PINGS_MAX = 2
+/** A ping waits behind the records that the node sends. The control lane notices a dead server. */
+export const BULK_PINGS_MAX = 20
+
 export type Server = Address & {
   /** The name in the server's certificate, if it is not the host. */
   tlsName?: string
