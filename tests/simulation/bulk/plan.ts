@@ -14,7 +14,7 @@ export type BulkPlan = {
   /** The batches go to the partitions in turn. */
   batches: number
   batchBytes: number
-  /** The broker also follows this many partitions without records. */
+  /** The broker also follows this many partitions without records, and gets new ones meanwhile. */
   idlePartitions?: number
   /** The broker also lacks this much metadata. */
   metadata?: { bytes: number; as: 'log' | 'snapshot' }
@@ -29,11 +29,14 @@ export type BulkShape = Partial<Pick<ClusterShape, 'controllers' | 'nats' | 'lin
   line?: Partial<LineShape>
 }
 
+/** Only the backlog causes a snapshot. Further ones would replace it while the broker downloads it. */
+const oneSnapshot = { ...cutMetadata, 'metadata.log.max.record.bytes.between.snapshots': '100000' }
+
 /** Brokers 1 and 2 stay healthy, and have the topic `first` for themselves. */
 export function bulkScript(seed: number, { line, ...shaped }: BulkShape, bulk: BulkPlan): Script {
   const config = {
     ...(bulk.batchBytes > 1_000_000 && { 'message.max.bytes': String(2 * bulk.batchBytes) }),
-    ...(bulk.metadata?.as === 'snapshot' && cutMetadata),
+    ...(bulk.metadata?.as === 'snapshot' && oneSnapshot),
     // Dozens of partitions then join the fetches in as many slices as thousands do.
     ...(bulk.idlePartitions && { 'internal.slice.partitions': '5' }),
   }

@@ -1,4 +1,5 @@
 /** Plays bulk work. The faults of the script count from the return of the broker. */
+
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { AlterClientQuotas } from '../../../transport/schemas/49-alter-client-quotas.ts'
 import { METADATA } from '../checkers/quorum.ts'
@@ -14,6 +15,7 @@ const STEP_MS = 30_000
 const WRITE_EVERY_MS = 250
 /** After a fault, its timeouts and its elections are over in this time. */
 const AFTERMATH_MS = 12_000
+const LATE_TOPICS = { count: 6, everyMs: 700 }
 const CLIENT_ID_BYTES = 25_000
 
 export async function playBulkWork(
@@ -29,6 +31,7 @@ export async function playBulkWork(
   line.bytesPerS = bytesPerSOf(plan.megabits)
   faults.happened('bulkWork')
   cluster.start(cluster.node(RETURNING))
+  if (plan.idlePartitions) addTopics(world).catch(world.fail)
   if (playFaults) {
     await playFaults()
     faults.heal()
@@ -42,6 +45,16 @@ export async function playBulkWork(
   }
   rules.end()
   line.bytesPerS = FAST_BYTES_PER_S
+}
+
+/** These partitions join the fetches in the middle of transfers, as the later slices of a busy broker do. */
+async function addTopics({ client }: World): Promise<void> {
+  const admin = client('late admin')
+  const topic = { partitions: 1, replicationFactor: -1, configs: {}, replicas: [replicasLedBy(1)] }
+  for (let index = 0; index < LATE_TOPICS.count; index++) {
+    await admin.sleep(LATE_TOPICS.everyMs)
+    await createTopic(admin, { ...topic, name: `late-${index}` }, STEP_MS)
+  }
 }
 
 async function fallBehind(world: World, clients: Clients, plan: BulkPlan): Promise<void> {
@@ -88,11 +101,12 @@ async function fallBehind(world: World, clients: Clients, plan: BulkPlan): Promi
   for (let batch = 0; batch < plan.batches; batch++) {
     await write(BACKLOG, batch % leaders.length, `${batch}-`.padEnd(plan.batchBytes, 'x'))
   }
+  // The segment in which the broker's log ends must be full before the snapshot, or it stays.
+  if (metadata?.as === 'snapshot') await succeed('quotas are set', addMetadata(CLIENT_ID_BYTES))
   if (metadata) await succeed('quotas are set', addMetadata(metadata.bytes))
+  const logOf = (id: number) => world.checker.logs.view(id, METADATA)!
   const isCut = ({ id, isController }: typeof node) =>
-    !isController ||
-    id === node.id ||
-    world.checker.logs.view(id, METADATA)!.entries.every(({ size }) => size < CLIENT_ID_BYTES)
+    !isController || id === node.id || (logOf(id).entries[0]?.base ?? 0) > logOf(node.id).end
   if (metadata?.as === 'snapshot')
     await until('L3', 'a snapshot replaces the log', 4 * STEP_MS, () => cluster.nodes.every(isCut))
   // The healthy nodes must have it all before the line gets thin.

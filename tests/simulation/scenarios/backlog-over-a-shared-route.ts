@@ -5,7 +5,7 @@ import type { Scenario } from '../world/harness.ts'
 const plan: BulkPlan = {
   megabits: 5,
   leaves: 'stop',
-  leaders: [1, 1, 1, 1, 1, 1],
+  leaders: [1],
   batches: 12,
   batchBytes: 500_000,
   idlePartitions: 20,
