@@ -26,7 +26,7 @@ type At = (use: (typeof uses)[number], nodeId: number) => string
 
 const othersOf = (id: number) => nodeIds.filter((other) => other !== id)
 
-const nodeFile = (id: number, at: At, more: Record<string, string>): string =>
+const nodeFile = (id: number, at: At, more: object): string =>
   Object.entries({
     'process.roles': 'broker,controller',
     'node.id': id,
