@@ -15,6 +15,7 @@ import { refuse } from '../../../transport/protocol/errors.ts'
 import {
   batchSize,
   checkBatch,
+  compression,
   deleteHorizon,
   hasProducerId,
   isControl,
@@ -45,7 +46,7 @@ import {
   noteTransaction,
   type Transactions,
 } from './decided-transactions.ts'
-import { filterBatch, type RawRecord, rawRecords } from './filter-batch.ts'
+import { type BatchRule, filterBatch, type RawRecord, rawRecords } from './filter-batch.ts'
 import { createOffsetMap, type OffsetMap } from './offset-map.ts'
 import { createDraft, replaceSegments, type SegmentGroup } from './swap.ts'
 
@@ -53,6 +54,8 @@ import { createDraft, replaceSegments, type SegmentGroup } from './swap.ts'
 const SLICE_BYTES = 128 * 1024
 /** The cost of looking at one header, as a number of copied bytes. */
 const HEADER_COST = 512
+/** Each call of a codec has a cost, however small its batch is. */
+const callCost = (b: Buffer, at: number): number => (compression(b, at) === 'none' ? 0 : 2_048)
 /** Old messages grow when they become batches, and an index holds positions as int32. */
 const DRAFT_BYTES_MAX = 2 ** 31 - 2 ** 24
 
@@ -212,7 +215,7 @@ async function mapKeys(run: Run): Promise<OffsetMap> {
         if (key === null || offset < from || isFull) continue
         isFull = !map.put(key, offset)
       }
-      return plain.length
+      return plain.length + callCost(b, at)
     })
     if (!isFull) map.latestOffset = segmentAt(log, index + 1).baseOffset - 1
   }
@@ -270,10 +273,16 @@ async function cleanGroup(run: Run, map: OffsetMap, group: SegmentGroup): Promis
     }
     const copy = (b: Buffer, at: number) => {
       checkBatch(b, at)
-      const batch = filtered(run, map, b, at, draft.sizeBytes > growthBytesMax)
+      let cost = batchSize(b, at)
+      const batch = filtered(run, map, b, at, {
+        isTight: draft.sizeBytes > growthBytesMax,
+        onUnpacked(bytes) {
+          cost = Math.max(cost, bytes)
+        },
+      })
       isChanged ||= batch?.buffer !== b.buffer
       if (batch !== undefined) kept.push(batch.buffer === b.buffer ? Buffer.from(batch) : batch)
-      return batchSize(b, at)
+      return cost + callCost(b, at)
     }
     await eachBatch(run, segment, 'whole', copy, writeKept)
   }
@@ -309,7 +318,7 @@ function filtered(
   map: OffsetMap,
   b: Buffer,
   at: number,
-  isTight: boolean,
+  more: Pick<BatchRule, 'isTight' | 'onUnpacked'>,
 ): Buffer | undefined {
   const { nowMs, range, transactions } = run
   const isMarker = isMarkerWithoutData(transactions, b, at)
@@ -325,7 +334,7 @@ function filtered(
     beginsEpoch: beginsEpoch(run, b, at) && !run.log.config.dropsEpochHeaders,
     isMarkerWithoutData: isMarker,
     newHorizonMs: deleteHorizonFrom(run),
-    isTight,
+    ...more,
   })
 }
 

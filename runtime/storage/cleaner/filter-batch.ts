@@ -72,6 +72,8 @@ export type BatchRule = {
   newHorizonMs: number
   /** The segment has no room for a batch header around each plain message of format 0 or 1. */
   isTight: boolean
+  /** Gets the size of the decompressed records, on which the work depends. */
+  onUnpacked?: (bytes: number) => void
 }
 
 /** @throws KafkaError INVALID_RECORD. The records that were yielded before are valid. */
@@ -112,6 +114,7 @@ export function filterBatch(b: Buffer, at: number, rule: BatchRule): Buffer | un
   if (isLegacy(b, at)) return filterMessage(b, at, rule)
   if (isOtherControl(b, at)) return b.subarray(at, at + batchSize(b, at))
   const plain = unpack(b, at)
+  rule.onUnpacked?.(plain.length)
   const kept = select(b, at, plain, rule)
   if (kept.count === 0 && rule.keepsHeader) return headerOnly(b, at)
   if (kept.count === 0) return rule.beginsEpoch ? epochOnly(b, at) : undefined

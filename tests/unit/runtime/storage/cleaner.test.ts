@@ -14,6 +14,7 @@ import {
   nextOffset,
   producerId,
 } from '../../../../transport/records/batch.ts'
+import type { Compression } from '../../../../transport/records/compression.ts'
 import { records } from '../../../../transport/records/records.ts'
 import {
   compact,
@@ -379,6 +380,27 @@ test('with compact,delete, old segments are removed as well', async () => {
   log.applyRetention(2, bench.clock.now())
   assert.is(log.startOffset(), 2)
   assert.equal(show(log), [])
+})
+
+test('compressed records take at least as many slices as plain ones', async () => {
+  async function slicesWith(codec: Compression) {
+    await using bench = temporaryStorage()
+    const log = await compactedLog(bench, { segmentBytes: 10_000_000 })
+    for (let key = 0; key < 40; key++)
+      put(log, { [key]: 'a'.repeat(50_000) }, { compression: codec })
+    const { setTimeout } = bench.clock
+    let pauses = 0
+    bench.clock.setTimeout = (...args) => {
+      pauses++
+      return setTimeout(...args)
+    }
+    await compact(log, bench)
+    return pauses
+  }
+  const plain = await slicesWith('none')
+  assert.ok(plain > 20, `${plain} slices`)
+  for (const codec of ['gzip', 'snappy', 'lz4', 'zstd'] as const)
+    assert.ok((await slicesWith(codec)) >= plain, codec)
 })
 
 test.run()
