@@ -28,6 +28,7 @@ import { backgroundClock, block } from '../clock.ts'
 import { openFilesMax } from '../open-files-max.ts'
 import type { Disk, FileStat, OpenMode } from './disk.ts'
 import { withPathInErrors } from './error-path.ts'
+import { mayBeHeld } from './held-files.ts'
 import { lockFile } from './node-lock.ts'
 import { patientDisk } from './patient-disk.ts'
 import { syncVolume } from './volume-sync.ts'
@@ -87,6 +88,7 @@ const files: Disk = {
 
 export const nodeDisk = patientDisk(files, {
   block,
+  mayBeHeld,
   sleep: (ms) => sleep(backgroundClock, ms),
 })
 

@@ -8,12 +8,14 @@ export type Waits = {
   /** Stops the thread, since the caller of a synchronous call cannot do anything else meanwhile. */
   block(ms: number): void
   sleep(ms: number): Promise<void>
+  /** False if waiting cannot help at this path. */
+  mayBeHeld?(path: string): boolean
 }
 
 export const PATIENCE_MS = 10_000
 const PAUSE_MS_MAX = 250
 
-type SystemError = { code?: string; syscall?: string }
+type SystemError = { code?: string; syscall?: string; path?: string }
 
 /** Windows' folders that are shared with Linux give EACCES, and a mapped file gives UNKNOWN. */
 function isHeld(error: unknown, isWindows: boolean): boolean {
@@ -23,10 +25,12 @@ function isHeld(error: unknown, isWindows: boolean): boolean {
   return isWindows && (code === 'UNKNOWN' || (code === 'ENOTEMPTY' && syscall === 'rmdir'))
 }
 
-export function patientDisk(disk: Disk, { block, sleep }: Waits): Disk {
+export function patientDisk(disk: Disk, { block, sleep, mayBeHeld }: Waits): Disk {
   /** @throws the error, if the call is not repeated */
   function pauseAfter(error: unknown, waitedMs: number): number {
     if (waitedMs >= PATIENCE_MS || !isHeld(error, disk.isWindows)) throw error
+    const { path } = error as SystemError
+    if (path !== undefined && mayBeHeld?.(path) === false) throw error
     return Math.min(waitedMs + 1, PAUSE_MS_MAX)
   }
 

@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert'
 import { withFolderNames } from '../../../../runtime/storage/store/folder-names.ts'
 import { closingDisk } from '../../../../runtime/system/disk/closing-disk.ts'
 import { guardDisk } from '../../../../runtime/system/disk/guarded-disk.ts'
+import { mayBeHeld } from '../../../../runtime/system/disk/held-files.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
 import { PATIENCE_MS, patientDisk } from '../../../../runtime/system/disk/patient-disk.ts'
 import { createDisk, DiskError } from '../../../simulation/world/disk.ts'
@@ -220,6 +221,17 @@ test('other errors, and those of a sync, are not repeated', () => {
   assert.throws(() => missing.disk.unlink('/data/file'), /EACCES/)
   assert.throws(() => syncing.disk.syncDirectory('/data'), /EBUSY/)
   assert.equal([missing.waitedMs(), syncing.waitedMs()], [0, 0])
+})
+
+test('on Linux, a rename without the right fails at once', async () => {
+  if (process.platform !== 'linux') return
+  await using bench = temporaryStorage()
+  function rename(path: string) {
+    throw Object.assign(new DiskError('EACCES', path), { path, syscall: 'rename' })
+  }
+  const block = () => assert.unreachable('it waits')
+  const disk = patientDisk({ ...nodeDisk, rename }, { block, sleep: async () => {}, mayBeHeld })
+  assert.throws(() => disk.rename(join(bench.folder, 'a'), join(bench.folder, 'b')), /EACCES/)
 })
 
 test('a deleted snapshot that a virus scanner still has open is not taken for a new one', async () => {
