@@ -86,6 +86,8 @@ export type Broker = {
    * by then.
    */
   start(): Promise<void>
+  /** While a sync of the metadata log hangs, the broker lets its session end, unless it is the last one. */
+  onMetadataSyncs(areHanging: boolean): void
   /** Kafka's BrokerState. */
   state(): string
   /** False once the controller may have fenced this broker without its knowledge. */
@@ -129,6 +131,7 @@ export function hostBroker(ports: BrokerPorts): Broker {
       lifecycle.start()
       return lifecycle.unfenced
     },
+    onMetadataSyncs: (areHanging) => lifecycle.setStalled(areHanging && hasSuccessors()),
     state: lifecycle.state,
     hasSession: lifecycle.hasSession,
     async shutdown(deadlineMs, drainClients) {
@@ -171,6 +174,7 @@ function assemble(ports: BrokerPorts, status: Status) {
   const replicas = createReplicas({
     ...shared,
     log: ports.replicaLog ?? ports.log,
+    isSilent: lifecycle.isSilent,
     directoryFailed: (directory, why) => loseDirectory(ports, status, lifecycle, directory, why),
   })
   const shareState = createShareCoordinator({

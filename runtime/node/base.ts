@@ -6,6 +6,7 @@ import type { Endpoint } from '../../transport/links/link.ts'
 import type { NodeConfig } from '../config/types.ts'
 import { checkFormatted } from '../storage/format/check-formatted.ts'
 import { openDirectories } from '../storage/store/directories.ts'
+import { warnOfHangingSyncs } from './hanging-syncs.ts'
 import { killableClock, killableDisk } from './killable.ts'
 import { createNodeLifecycle } from './lifecycle.ts'
 import { type LinkPorts, type LinkTo, linkOf } from './link.ts'
@@ -38,7 +39,7 @@ export async function openBase(options: BaseOptions) {
     killableClock(shared, lifecycle, world.isEmbedded ? lifecycle.halt : undefined)
   const clock = own(world.clock)
   const dataClock = world.dataClock === undefined ? clock : own(world.dataClock)
-  const disk = killableDisk(world.disk, lifecycle)
+  const disk = warnOfHangingSyncs(killableDisk(world.disk, lifecycle), { clock, log })
   const directories = openDirectories({
     disk,
     logDirs: node.logDirs,

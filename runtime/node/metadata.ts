@@ -12,6 +12,7 @@ import { openQuorumStore } from '../storage/quorum/store.ts'
 import { advertisedHost } from '../system/own-name.ts'
 import type { NodeBase } from './base.ts'
 import { endIfUnsupported, explainNewerRecord } from './features.ts'
+import { watchMetadataSyncs } from './hanging-syncs.ts'
 import { warnOfOverriddenMinIsr } from './min-isr.ts'
 import { metadataLogConfig, quorumConfig } from './quorum-config.ts'
 import { findQuorum } from './quorum-finder.ts'
@@ -28,9 +29,10 @@ const probingOver = ({ reconnectMs }: Probes) => ({
 export async function openMetadata(base: NodeBase) {
   const { node, lifecycle, clock, halt } = base
   const { nodeId } = node
+  const syncs = watchMetadataSyncs(base.directories, base)
   const store = await lifecycle.unlessHalted(
     openQuorumStore({
-      directories: base.directories,
+      directories: syncs.directories,
       clock,
       logger: base.log,
       halt: base.halt,
@@ -77,7 +79,7 @@ export async function openMetadata(base: NodeBase) {
     }
   }
   const kraftVersion = () => quorum.rpc.replica.voterSets.kraftVersion()
-  return { store, prober, quorum, leader, loader, commits, config, kraftVersion }
+  return { store, syncs, prober, quorum, leader, loader, commits, config, kraftVersion }
 }
 
 async function joinQuorum(

@@ -98,7 +98,10 @@ const adapter: Adapter<BrokerWorld> = {
   machine: brokerLifecycle,
   input: { heartbeatIntervalMs, registrationTimeoutMs: 60_000 },
   open: world,
-  differs: ({ ready }: { ready: boolean }) => ready,
+  differs: ({ ready, isStalled = false }: { ready: boolean; isStalled?: boolean }) => [
+    ready,
+    isStalled,
+  ],
   events(snapshot) {
     const { sent } = contextOf(snapshot)
     const both = [true, false]
@@ -125,6 +128,7 @@ const adapter: Adapter<BrokerWorld> = {
       ...answers.filter(({ type, isLate }) => isOpen(snapshot, type, isLate)),
       { type: 'readyToUnfence' },
       { type: 'newsForController' },
+      ...both.map((isStalled) => ({ type: 'metadataStalled', isStalled })),
       { type: 'shutdown', deadlineMs },
     ] as EventObject[]
   },
@@ -139,6 +143,7 @@ const adapter: Adapter<BrokerWorld> = {
     const { lifecycle, asked } = on
     if (event.type === 'readyToUnfence') return lifecycle.readyToUnfence()
     if (event.type === 'newsForController') return lifecycle.heartbeatNow()
+    if (event.type === 'metadataStalled') return lifecycle.setStalled(event.isStalled)
     if (event.type === 'shutdown') return void lifecycle.shutdown(event.deadlineMs)
     const isBeat = event.type === 'BrokerHeartbeat' || event.type === 'heartbeatFailed'
     const api = isBeat ? 'BrokerHeartbeat' : 'BrokerRegistration'

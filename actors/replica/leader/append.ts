@@ -52,7 +52,7 @@ export type Appended = {
   error: ErrorName
 }
 
-type Ports = PortsOf<'clock' | 'log' | 'progress'> & { leading: Leading }
+type Ports = PortsOf<'clock' | 'log' | 'progress' | 'isSilent'> & { leading: Leading }
 
 export const refusedAppend = (error: ErrorName, message: string | null = null): AppendResult => ({
   error,
@@ -196,12 +196,17 @@ function refusalBy(partition: Partition, log: Log, { requiredAcks }: AppendOptio
   return refusedBy(log, new KafkaError('NOT_ENOUGH_REPLICAS', tooFew))
 }
 
+/** A write with acks=1 would be acknowledged, and truncated later (L9). */
+const hasGivenUpLead = ({ isSilent }: Ports, { origin }: AppendOptions): boolean =>
+  origin === 'client' && isSilent?.() === true
+
 function tryToWrite(ports: Ports, appending: Appending, options: AppendOptions): Written {
   const { clock, leading, progress } = ports
   const { partition, records, guard } = appending
   if (partition === undefined) return notWritten(refusedAppend('UNKNOWN_TOPIC_OR_PARTITION'))
   // The topic may have been deleted while the request waited.
-  if (partition.removed) return notWritten(refusedAppend('NOT_LEADER_OR_FOLLOWER'))
+  if (partition.removed || hasGivenUpLead(ports, options))
+    return notWritten(refusedAppend('NOT_LEADER_OR_FOLLOWER'))
   const { log, context } = partition
   if (log === undefined) return notWritten(refusedAppend('KAFKA_STORAGE_ERROR'))
   const refusal = refusalBy(partition, log, options)

@@ -18,6 +18,8 @@ export type BrokerPorts = NodePorts<
   link: Link
   store: LogStore
   brokerEpoch(): number
+  /** The broker has stopped its heartbeats, and cannot learn who leads now. */
+  isSilent?: () => boolean
   controller: ControllerChannel
   /** A log directory has failed. The next heartbeat reports it. */
   directoryFailed(directory: LogDirectory, why: StorageError): void

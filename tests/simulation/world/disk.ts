@@ -30,6 +30,8 @@ export type DiskCopy = { readonly path: string; readonly what: Entry }
 export type DiskFaults = {
   /** The mean duration of a sync, ms. */
   syncMs: number
+  /** No sync ends before this time of the machine's monotonic clock. */
+  hangsUntil?: number
   /**
    * Called before each call that touches the medium. It throws the error that the operating system
    * would return.
@@ -155,7 +157,11 @@ export function createDisk(machine: Machine, random: SeededRandom): SimDisk {
 
   const slowly = (): Promise<void> =>
     new Promise((done) => {
-      machine.setTimeout(done, 0.02 + Math.min(random.exponential(disk.faults.syncMs), syncMsMax))
+      const hangMs = Math.max(0, (disk.faults.hangsUntil ?? -Infinity) - machine.monotonic())
+      machine.setTimeout(
+        done,
+        hangMs + 0.02 + Math.min(random.exponential(disk.faults.syncMs), syncMsMax),
+      )
     })
 
   function create(path: string): SimFile {

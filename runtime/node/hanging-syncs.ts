@@ -1,0 +1,39 @@
+/**
+ * Warns of syncs that hang. A node cannot follow the metadata while a sync of that log hangs, so its
+ * broker must then let others lead (L9). Partitions work on without their syncs.
+ */
+import type { Clock } from '../../actors/ports/clock.ts'
+import type { Logger } from '../../actors/ports/logger.ts'
+import type { Directories } from '../storage/store/directories.ts'
+import type { Disk } from '../system/disk/disk.ts'
+import { watchSyncs } from '../system/disk/watched-syncs.ts'
+
+const METADATA_SYNC_MS_MAX = 10_000
+/** A healthy disk of 10 MB/s needs nearly this long for a whole segment. */
+const SYNC_MS_MAX = 120_000
+
+type Ports = { clock: Clock; log: Logger }
+
+export const warnOfHangingSyncs = (disk: Disk, { clock, log }: Ports): Disk =>
+  watchSyncs(disk, clock, SYNC_MS_MAX, (areHanging) => {
+    if (areHanging)
+      log.warn(
+        {},
+        `a sync has not ended for ${SYNC_MS_MAX / 1_000} s; check the disks of this node`,
+      )
+  })
+
+export function watchMetadataSyncs(all: Directories, { clock, log }: Ports) {
+  const listeners: ((areHanging: boolean) => void)[] = []
+  const fields = { directory: all.metadata.path }
+  const disk = watchSyncs(all.metadata.disk, clock, METADATA_SYNC_MS_MAX, (areHanging) => {
+    const warning = `a sync of the metadata log has not ended for ${METADATA_SYNC_MS_MAX / 1_000} s; check the disk`
+    if (areHanging) log.warn(fields, warning)
+    else log.info(fields, 'the sync of the metadata log has ended')
+    for (const listener of listeners) listener(areHanging)
+  })
+  return {
+    onChange: (listener: (areHanging: boolean) => void) => void listeners.push(listener),
+    directories: { ...all, metadata: { ...all.metadata, disk } },
+  }
+}
