@@ -32,12 +32,15 @@ type Transfer = {
   peer: Peer
   sent: number
   uncredited: SentPart[]
+  /** Its bytes on their way, if it has stalled. Otherwise 0. */
+  stalledBytes: number
   timer: Timer
 }
 
 type Peer = {
   path: Path
   onTheWay: number
+  stalledBytes: number
   /** The transfers that have parts left to send. */
   queue: Transfer[]
   /** When it sent its last credit, by its own clock. */
@@ -46,6 +49,8 @@ type Peer = {
 
 /** So many transfers to one peer take turns. With more, all of them would time out on a thin link. */
 const AT_ONCE_MAX = 4
+/** A transfer without credit for this long has stalled. Its parts may be lost, so others may pass it. */
+const STALL_MS = 1_000
 const PEERS_MAX = 4_096
 
 export function transfers(clock: LinkClock) {
@@ -56,6 +61,7 @@ export function transfers(clock: LinkClock) {
   function end(transfer: Transfer): void {
     if (!open.delete(transfer.id)) return
     clock.clearTimeout(transfer.timer)
+    setStalled(transfer, 0)
     const { peer, uncredited } = transfer
     for (const { bytes } of uncredited) peer.onTheWay -= bytes
     peer.queue = peer.queue.filter((queued) => queued !== transfer)
@@ -70,6 +76,17 @@ export function transfers(clock: LinkClock) {
     end(transfer)
   }
 
+  function awaitCredit(id: number, leftMs: number): Timer {
+    if (leftMs <= STALL_MS) return clock.setTimeout(() => giveUp(id), Math.max(0, leftMs))
+    const until = clock.monotonic() + leftMs
+    return clock.setTimeout(() => {
+      const transfer = open.get(id)
+      if (transfer === undefined) return
+      transfer.timer = awaitCredit(id, until - clock.monotonic())
+      letOthersPass(transfer, clock.monotonic())
+    }, STALL_MS)
+  }
+
   return {
     giveUp,
     takesWhole(to: Receiver, total: number): boolean {
@@ -81,9 +98,9 @@ export function transfers(clock: LinkClock) {
       do lastId = (lastId + 1) >>> 0
       while (open.has(lastId))
       const id = lastId
-      const timer = clock.setTimeout(() => giveUp(id), message.timeoutMs)
+      const timer = awaitCredit(id, message.timeoutMs)
       const peer = peers.of(message.to)
-      const transfer = { id, message, peer, sent: 0, uncredited: [], timer }
+      const transfer = { id, message, peer, sent: 0, uncredited: [], stalledBytes: 0, timer }
       open.set(id, transfer)
       peer.path.restartIfIdle()
       peer.queue.push(transfer)
@@ -98,7 +115,8 @@ export function transfers(clock: LinkClock) {
       if (!takeCredit(transfer, credit, clock.monotonic())) return
       const { message, peer } = transfer
       clock.clearTimeout(transfer.timer)
-      transfer.timer = clock.setTimeout(() => giveUp(id), message.timeoutMs)
+      setStalled(transfer, 0)
+      transfer.timer = awaitCredit(id, message.timeoutMs)
       message.onCredit(received)
       if (received === message.total) end(transfer)
       else sendMore(peer, clock.monotonic())
@@ -124,23 +142,37 @@ function createPeers(clock: LinkClock) {
       if (known !== undefined) return known
       if (peers.size >= PEERS_MAX) peers.clear()
       const path = createPath(() => clock.monotonic())
-      const peer = { path, onTheWay: 0, queue: [], creditedAt: undefined }
+      const peer = { path, onTheWay: 0, stalledBytes: 0, queue: [], creditedAt: undefined }
       peers.set(key, peer)
       return peer
     },
   }
 }
 
+function setStalled(transfer: Transfer, bytes: number): void {
+  transfer.peer.stalledBytes += bytes - transfer.stalledBytes
+  transfer.stalledBytes = bytes
+}
+
+function letOthersPass(transfer: Transfer, now: number): void {
+  const [oldest] = transfer.uncredited
+  // It may have spent most of the time in the queue.
+  if (oldest === undefined || now - oldest.at < STALL_MS / 2) return
+  setStalled(transfer, transfer.sent - oldest.end + oldest.bytes)
+  sendMore(transfer.peer, now)
+}
+
 /**
  * The transfer with the fewest parts on their way. One without any may exceed the window, so that a
  * transfer whose parts were lost does not block it.
  */
-function nextToSend({ queue, onTheWay, path }: Peer): Transfer | undefined {
-  const [next] = queue
+function nextToSend({ queue, onTheWay, stalledBytes, path }: Peer): Transfer | undefined {
+  const moving = stalledBytes === 0 ? queue : queue.filter((each) => each.stalledBytes === 0)
+  const [next] = moving
     .slice(0, AT_ONCE_MAX)
     .sort((a, b) => a.uncredited.length - b.uncredited.length)
-  const windows = next?.uncredited.length === 0 ? 2 : 1
-  return onTheWay + SMALL_BYTES <= windows * path.windowBytes() ? next : undefined
+  const extraBytes = next?.uncredited.length === 0 ? path.windowBytes() + stalledBytes : 0
+  return onTheWay + SMALL_BYTES <= path.windowBytes() + extraBytes ? next : undefined
 }
 
 function sendMore(peer: Peer, now: number): void {

@@ -8,7 +8,6 @@ import { linking, narrowServer } from './narrow-server.ts'
 const test = suite('flow control over NATS')
 
 const records = Buffer.alloc(10_000_000, 'some records, ')
-const options = { timeoutMs: 3_000, lane: 'bulk' } as const
 
 /** Node 0 follows the others. */
 async function follower({ mbit = 2, roundTripMs = 30, leaders = 1 }) {
@@ -23,8 +22,8 @@ async function follower({ mbit = 2, roundTripMs = 30, leaders = 1 }) {
     link.serve('Echo', (message) => [message])
     await link.connect()
   }
-  const ask = (api: string, message: number | Buffer, to = 1) =>
-    links[0]!.request(to, api, [Buffer.from(String(message))], options)
+  const ask = (api: string, message: number | Buffer, to = 1, timeoutMs = 3_000) =>
+    links[0]!.request(to, api, [Buffer.from(String(message))], { timeoutMs, lane: 'bulk' })
   const counts = { timeouts: 0 }
 
   async function fetch(bytes: number, from = 1): Promise<void> {
@@ -123,6 +122,29 @@ test('a second answer does not wait for the end of a long one', async () => {
   const { counts, fetch, play } = await follower({})
   await play(Promise.all([fetch(2_000_000), fetch(100_000)]))
   assert.is(counts.timeouts, 0)
+})
+
+for (const bytes of [6_000, 200_000]) {
+  test(`lost requests of ${bytes} bytes do not block the next one until they time out`, async () => {
+    const { server, ask, play } = await follower({ mbit: 100 })
+    const request = records.subarray(0, bytes)
+    server.isLost = () => true
+    for (let lost = 0; lost < 4; lost++) ask('Echo', request, 1, 30_000).catch(String)
+    server.isLost = () => false
+    await play(ask('Echo', request).then(([answer]) => assert.ok(answer!.equals(request))))
+  })
+}
+
+test('requests that stand still for seconds continue afterwards', async () => {
+  const { clock, server, ask, play } = await follower({ mbit: 100 })
+  const request = records.subarray(0, 200_000)
+  const pauseEnd = clock.monotonic() + 5_000
+  server.arrivesAt = (passedAt) => Math.max(passedAt, pauseEnd)
+  const asked = Promise.all(Array.from({ length: 20 }, () => ask('Echo', request, 1, 30_000)))
+  const { bytes } = await play(sleep(clock, 4_900))
+  assert.ok(bytes < 100_000, `${bytes} bytes wait in NATS`)
+  await play(asked)
+  for (const [answer] of await asked) assert.ok(answer!.equals(request))
 })
 
 test('a handler may be five times slower than the timeout, but may not hang', async () => {
