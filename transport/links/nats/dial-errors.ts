@@ -21,7 +21,7 @@ type Known = {
   /** The server demands a certificate from each client. */
   demandsCertificate: boolean
   hasCertificate: boolean
-  /** The server accepted the connection, but has sent nothing. */
+  /** The server accepted a connection without TLS, but has sent nothing. */
   isSilent: boolean
   /** The server's machine has not accepted the connection. */
   isUnanswered: boolean

@@ -85,7 +85,10 @@ export function dial(address: Address, options: DialOptions): Dial {
       const { reason, kind } = reasonOf(error, {
         demandsCertificate: transport?.serverInfo?.tls_verify === true,
         hasCertificate: options.tls?.certFile !== undefined,
-        isSilent: transport?.socket !== undefined && transport.serverInfo === undefined,
+        isSilent:
+          !options.tls?.handshakeFirst &&
+          transport?.socket !== undefined &&
+          transport.serverInfo === undefined,
         isUnanswered: transport?.unanswered !== undefined,
         tookMs: options.clock.monotonic() - startedAt,
       })
@@ -154,7 +157,6 @@ function settingsFor({ host, port }: Address, options: DialOptions): ConnectionO
     ...(tls && {
       tls: {
         ...withPemTexts(tls),
-        ...(tls.handshakeFirst && connectOptionsOf(options)),
         ...(isIP(tlsName) ? { host: tlsName } : { servername: tlsName }),
       },
     }),

@@ -113,6 +113,11 @@ async function loadPrivate(): Promise<Library> {
         })
       })
     }
+    /** nats.js would open a socket of its own, which nobody could close during the handshake. */
+    override async tlsFirst(to: { hostname: string; port: number }) {
+      this.socket = await this.dial(to)
+      return super.tlsFirst(to)
+    }
     override connect(...[to, options]: Parameters<InstanceType<typeof NodeTransport>['connect']>) {
       ;(options as OwnOptions).samsaOnTransport?.(this)
       return super.connect(to, options)

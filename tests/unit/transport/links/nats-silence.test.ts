@@ -8,7 +8,9 @@ import * as assert from 'uvu/assert'
 import { hostNatsConnection } from '../../../../actors/nats/connection.ts'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import { LinkError } from '../../../../transport/links/link.ts'
+import { parseAddresses } from '../../../../transport/links/nats/address.ts'
 import type { Connection } from '../../../../transport/links/nats/connection.ts'
+import { dial } from '../../../../transport/links/nats/dial.ts'
 import { natsServers } from '../../../../transport/links/nats/servers.ts'
 import { sleep, until, within } from '../../../support/hang.ts'
 
@@ -129,6 +131,18 @@ test('a connection that is closed while it connects stays closed', async () => {
   server.speakAgain()
   await until(() => server.open().length === 0)
   assert.equal(changes, [true, false])
+})
+
+test('an attempt that begins with TLS and times out leaves no socket open', async () => {
+  server.fallSilent()
+  const tls = { handshakeFirst: true }
+  const options = { name: 'silence', clock: systemClock, timeoutMs: 200, credentials: {}, tls }
+  // On a busy machine, an attempt can time out before it reaches the server.
+  while (server.dialled.length === 0) {
+    const why = await dial(parseAddresses([server.url])[0]!, options).connected.catch(String)
+    assert.match(String(why), 'TIMEOUT')
+  }
+  await until(() => server.open().length === 0)
 })
 
 test('if a server goes away while a node connects, the node tries again', async () => {
