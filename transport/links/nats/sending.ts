@@ -55,16 +55,20 @@ export function natsSending(ports: Ports) {
     if (total <= bytesOfPart(to) && (total <= SMALL_BYTES || leaving.takesWhole(to, total)))
       return void publisher.whole(message, total, chunks, total)
     const take = cutter(chunks)
+    /** The timeout of a request runs from here, also while its next part waits for the window (N3). */
+    let movedAt = clock.monotonic()
     return leaving.begin({
       to,
       total,
       timeoutMs,
       sendPart(transfer, offset, bytesMax) {
         const bytes = Math.min(bytesMax, bytesOfPart(to), total - 1)
-        publisher.part(message, { total, offset, transfer }, take(bytes), bytes)
+        const sentAt = message.kind === kinds.request ? movedAt : clock.monotonic()
+        publisher.part(message, { total, offset, transfer, sentAt }, take(bytes), bytes)
         return bytes
       },
       onCredit(received) {
+        movedAt = clock.monotonic()
         message.onProgress?.(message.correlationId)
         if (received === total && message.isLent) for (const chunk of chunks) giveBack(chunk)
       },
@@ -111,7 +115,7 @@ function createPublisher({ self, clock, connection }: Ports) {
 
   function publish(
     { kind, to, subject, reply, correlationId, timeoutMs }: Outbound,
-    place: Pick<Prefix, 'total' | 'offset' | 'transfer'>,
+    place: Pick<Prefix, 'total' | 'offset' | 'transfer' | 'sentAt'>,
     chunks: Buffer[],
     bytes: number,
     isLent = false,
@@ -123,7 +127,7 @@ function createPublisher({ self, clock, connection }: Ports) {
       connection: connections,
       incarnationId: to.incarnationId,
       correlationId,
-      sentAt: clock.monotonic(),
+      sentAt: place.sentAt,
       timeoutMs,
       total: place.total,
       offset: place.offset,
@@ -142,7 +146,12 @@ function createPublisher({ self, clock, connection }: Ports) {
   return {
     part: publish,
     whole(message: Outbound, total: number, chunks: Buffer[], bytes: number): void {
-      const place = { total, offset: 0, transfer: connection.maxPayload() }
+      const place = {
+        total,
+        offset: 0,
+        transfer: connection.maxPayload(),
+        sentAt: clock.monotonic(),
+      }
       publish(message, place, chunks, bytes, message.isLent)
     },
     countConnection: () => void connections++,

@@ -71,7 +71,7 @@ export function transfers(clock: LinkClock) {
   function giveUp(id: number): void {
     const transfer = open.get(id)
     if (transfer === undefined) return
-    const [oldest] = transfer.uncredited
+    const oldest = overduePart(transfer, clock.monotonic())
     if (oldest !== undefined) transfer.peer.path.missed(oldest.bytes)
     end(transfer)
   }
@@ -154,10 +154,13 @@ function setStalled(transfer: Transfer, bytes: number): void {
   transfer.stalledBytes = bytes
 }
 
+/** A transfer may have spent most of its time in the queue, or may have been refused at once. */
+const overduePart = ({ uncredited: [oldest] }: Transfer, now: number): SentPart | undefined =>
+  oldest !== undefined && now - oldest.at >= STALL_MS / 2 ? oldest : undefined
+
 function letOthersPass(transfer: Transfer, now: number): void {
-  const [oldest] = transfer.uncredited
-  // It may have spent most of the time in the queue.
-  if (oldest === undefined || now - oldest.at < STALL_MS / 2) return
+  const oldest = overduePart(transfer, now)
+  if (oldest === undefined) return
   setStalled(transfer, transfer.sent - oldest.end + oldest.bytes)
   sendMore(transfer.peer, now)
 }

@@ -16,15 +16,16 @@ async function follower({ mbit = 2, roundTripMs = 30, leaders = 1 }) {
   server.bytesPerMs = mbit * 125
   server.arrivesAt = (passedAt) => passedAt + roundTripMs / 2
   const links = Array.from({ length: leaders + 1 }, (_, id) => linking(clock, connect)(id))
+  const counts = { timeouts: 0, handled: 0 }
   for (const link of links) {
     link.serve('Fetch', (bytes) => [records.subarray(0, 9), records.subarray(9, Number(bytes))])
     link.serve('Slow', (ms) => sleep(clock, Number(ms)).then(() => []))
+    link.serve('Count', () => [Buffer.of(++counts.handled)])
     link.serve('Echo', (message) => [message])
     await link.connect()
   }
   const ask = (api: string, message: number | Buffer, to = 1, timeoutMs = 3_000) =>
     links[0]!.request(to, api, [Buffer.from(String(message))], { timeoutMs, lane: 'bulk' })
-  const counts = { timeouts: 0 }
 
   async function fetch(bytes: number, from = 1): Promise<void> {
     const answer = await ask('Fetch', bytes, from).catch(() => void counts.timeouts++)
@@ -116,6 +117,28 @@ test('a large request may take longer than its timeout while it moves', async ()
   const { ask, play } = await follower({})
   const request = records.subarray(0, 1_500_000)
   await play(ask('Echo', request).then(([answer]) => assert.ok(answer!.equals(request))))
+})
+
+test('the time that a request waits for the window counts towards its deadline', async () => {
+  const { clock, server, counts, ask, play } = await follower({ mbit: 100 })
+  const request = records.subarray(0, 200_000)
+  await play(ask('Echo', request))
+  server.isLost = () => true
+  for (let lost = 0; lost < 4; lost++) ask('Echo', records, 1, 400).catch(String)
+  ask('Count', request.subarray(0, 4_100), 1, 500).catch(String)
+  await play(sleep(clock, 399))
+  server.isLost = () => false
+  server.arrivesAt = (passedAt) => passedAt + 500
+  await play(sleep(clock, 5_000))
+  assert.is(counts.handled, 0)
+})
+
+test('a request that is given up at once does not make later parts small', async () => {
+  const { ask, play } = await follower({ mbit: 1_000 })
+  await play(ask('Echo', records.subarray(0, 30_000)))
+  await play(ask('Nobody', records.subarray(0, 8_000), 1, 10).catch(String))
+  const { messages } = await play(ask('Count', records))
+  assert.ok(messages < 300, `${messages} messages`)
 })
 
 test('a second answer does not wait for the end of a long one', async () => {
