@@ -52,6 +52,11 @@ export type Disk = {
   /** Makes the names in a directory durable after files were created, renamed or removed. */
   syncDirectory(path: string): void
 
+  /**
+   * Brings bytes into the page cache, so that `read` does not wait for them. It never fails, and the
+   * file may be closed meanwhile. If it is absent, all reads are made at once.
+   */
+  prefetch?: ((fd: number, position: number, length: number) => Promise<void>) | undefined
   datasync(fd: number): Promise<void>
   datasyncDirectory(path: string): Promise<void>
   /**

@@ -28,6 +28,7 @@ import type { Dial } from '../../../transport/tcp/dial.ts'
 import { dialNobody } from '../../../transport/tcp/failed-socket.ts'
 import { createSecondProcesses, type DuplicateProcess } from '../faults/second-process.ts'
 import { createDisk } from './disk.ts'
+import type { DiskSpeed } from './disk-medium.ts'
 import { createLine, type LineShape } from './line.ts'
 import type { NatsShape } from './nats-hops.ts'
 import { createNatsNetwork } from './nats-network.ts'
@@ -120,6 +121,7 @@ export type ClusterShape = {
   turnMs?: number
   /** The rules of the disks. If absent, those of Linux. */
   platform?: Platform
+  disk?: DiskSpeed
   /** The disk of temporary clusters repeats the calls of all nodes. That changes no history. */
   hasTemporaryDisk?: boolean
 }
@@ -181,7 +183,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
       isController: controllers === 0 || id > brokers,
       address: `node-${id}:9092`,
       machine,
-      disk: createDisk(machine, random.fork(`disk ${id}`)),
+      disk: createDisk(machine, random.fork(`disk ${id}`), shape.disk),
       directory: first,
       directoryId: directories[0]!.id,
       directories,

@@ -5,6 +5,7 @@
  */
 import type { Disk, FileStat, OpenMode } from '../../../runtime/system/disk/disk.ts'
 import { apply, type Change, writeTo } from './disk-content.ts'
+import { createMedium, type DiskSpeed } from './disk-medium.ts'
 import {
   applyName,
   changeName,
@@ -81,6 +82,8 @@ export type SimDisk = Disk & {
   /** Changes the cached content and the durable one. */
   flip(path: string, position: number, bit: number): void
   overwrite(path: string, position: number, bytes: Buffer): void
+  /** Drops a file from the page cache. This matters only if the disk has a speed. */
+  evict(path: string): void
   /** Makes all cached data durable. */
   syncAll(): void
   /** A copy of the current content of a folder, which can be put back later. */
@@ -110,7 +113,8 @@ export const calmAlter = (): void => {}
 const syncMsMax = 30_000
 
 /** @param machine provides the time and the timers with which syncs complete */
-export function createDisk(machine: Machine, random: SeededRandom): SimDisk {
+export function createDisk(machine: Machine, random: SeededRandom, speed?: DiskSpeed): SimDisk {
+  const medium = speed && createMedium(machine, speed)
   let root = newDirectory()
   const open = new Map<number, { file: SimFile; path: string }>()
   const locks = new Set<string>()
@@ -202,9 +206,22 @@ export function createDisk(machine: Machine, random: SeededRandom): SimDisk {
       disk.faults.check('read', path)
       const end = Math.min(position + length, file.data.size)
       if (end <= position) return 0
+      const waitMs = medium?.read(file, position, length) ?? 0
+      if (waitMs > 0) machine.block(waitMs)
       const count = file.data.bytes.copy(into, at, position, end)
       disk.faults.alter(into.subarray(at, at + count), path, position)
       return count
+    },
+    prefetch:
+      medium &&
+      ((fd, position, length) => {
+        // Cached bytes take some time, too, so that faults can strike meanwhile.
+        const ms = medium.read(fileOf(fd).file, position, length) + random.exponential(2)
+        return new Promise((done) => void machine.setTimeout(done, ms))
+      }),
+    evict(path) {
+      const found = find(path)
+      if (found?.kind === 'file') medium?.evict(found, found.data.size)
     },
     write(fd, bytes, position) {
       const { file, path } = fileOf(fd)

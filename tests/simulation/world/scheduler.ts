@@ -122,6 +122,8 @@ export function createScheduler(): Scheduler {
  */
 export type Machine = Clock & {
   pauseUntil(at: number): void
+  /** A synchronous call takes this long, so nothing else runs on the machine after this step. */
+  block(ms: number): void
   isPaused(): boolean
   pendingTimers(): number
   /** Runs now, or after the pause. */
@@ -190,6 +192,7 @@ export function createMachine(scheduler: Scheduler, tell?: TraceListener, node =
     pauseUntil(at) {
       pausedUntil = Math.max(pausedUntil, at)
     },
+    block: (ms) => machine.pauseUntil(scheduler.now() + ms),
     isPaused: () => scheduler.now() < pausedUntil,
     pendingTimers: () => pending,
     whenAwake(run) {
