@@ -240,6 +240,14 @@ export type Log = TopicPartition & {
    * @throws KafkaError OFFSET_OUT_OF_RANGE
    */
   read(from: number, maxBytes: number, upTo: number, minOneBatch: boolean, room?: Room): Buffer
+  /** Whether a read from this offset may have to wait for the disk. */
+  isCold(from: number): boolean
+  /**
+   * Waits for the disk in the background, so that `read` need not. Only `read` reports errors of the log.
+   *
+   * @returns about how many bytes it will return
+   */
+  prefetch(from: number, maxBytes: number): Promise<number>
 
   /** The newest leader epoch, or undefined if there is none. */
   latestEpoch(): number | undefined

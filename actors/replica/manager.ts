@@ -221,6 +221,8 @@ function fetchPorts(parts: Parts, findByName: FindByName) {
     clock,
     image,
     link,
+    halt: parts.halt,
+    isStopped: parts.isStopped,
     sessions: createFetchSessions(parts),
     find: (entry: FetchEntry) =>
       entry.session.usesTopicIds ? hosting.find(entry) : findByName(entry),

@@ -3,6 +3,7 @@
  * each outcome at the share coordinator (G14), and passes failed records on to the dead-letter topic.
  */
 import { shareRecord } from '../../machines/share-record.ts'
+import type { Log } from '../ports/partition-log.ts'
 import { type AcknowledgementBatch, acknowledge, release } from './acknowledge.ts'
 import { type AcquireRequest, beginAcquisition } from './acquire.ts'
 import {
@@ -19,7 +20,7 @@ import {
   stateBatchesOf,
 } from './in-flight.ts'
 import { coordinatorFailure, hasEnded, readable, supersede } from './partition.ts'
-import { type Budget, readAndAcquire } from './read.ts'
+import { type Budget, bytesToRead, readAndAcquire } from './read.ts'
 import type { Failure, SharePartition } from './types.ts'
 
 export type Delivery = { records: Buffer; acquiredRecords: (Offsets & { deliveryCount: number })[] }
@@ -32,6 +33,12 @@ export function deliver(
 ): Delivery | undefined {
   const range = readable(share)
   if (range === undefined) return undefined
+  if (share.prefetched !== range.from && range.log.isCold(range.from)) {
+    prefetch(share, range, bytesToRead(request.maxRecords, share.typical, budget)).catch(
+      share.ports.halt,
+    )
+    return undefined
+  }
   const { deliveryCountLimit, recordLocksMax, isolationLevel } = share.settings()
   const limits = { deliveryCountLimit, recordLocksMax, lockedUntilMs: lockEnd(share) }
   const acquisition = beginAcquisition(share.flight, request, limits)
@@ -50,6 +57,18 @@ export function deliver(
     }),
   )
   return { records, acquiredRecords }
+}
+
+async function prefetch(
+  share: SharePartition,
+  { log, from }: { log: Log; from: number },
+  bytes: number,
+) {
+  if (share.prefetched === 'running') return
+  share.prefetched = 'running'
+  await log.prefetch(from, bytes)
+  share.prefetched = from
+  share.wake()
 }
 
 /**

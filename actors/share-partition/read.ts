@@ -71,12 +71,16 @@ export function readAndAcquire(acquisition: Acquisition, source: Source, budget:
   return records
 }
 
+export function bytesToRead(records: number, typical: TypicalBatch, budget: Budget): number {
+  const wanted = Math.ceil(records / typical.offsets) * typical.bytes * MARGIN
+  return Math.max(0, Math.min(Math.ceil(wanted), budget.bytesLeft, READ_BYTES_MAX))
+}
+
 function readOnce(acquisition: Acquisition, source: Source, budget: Budget): Buffer {
   const { log, upTo, typical } = source
   const from = nextFetchOffset(acquisition.flight, acquisition.limits.recordLocksMax)
   if (from >= upTo) return empty
-  const wanted = Math.ceil(acquisition.recordsLeft / typical.offsets) * typical.bytes * MARGIN
-  const maxBytes = Math.max(0, Math.min(Math.ceil(wanted), budget.bytesLeft, READ_BYTES_MAX))
+  const maxBytes = bytesToRead(acquisition.recordsLeft, typical, budget)
   const bytes = log.read(from, maxBytes, upTo, true, budget.room)
   const fits = bytes.length > 0 && (budget.isEmpty || bytes.length <= budget.bytesLeft)
   const used = fits ? offerBatches(acquisition, source, { bytes, from }) : empty

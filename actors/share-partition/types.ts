@@ -37,6 +37,8 @@ export type SharePartition = {
   /** The sessions that fetch from here. The one that has waited longest for records comes first. */
   readonly entries: Set<SessionEntry>
   readonly typical: TypicalBatch
+  /** The offset of the records that were last brought into the page cache. */
+  prefetched?: number | 'running'
   /** Looks for work once the running code has finished. Call it after each change. */
   readonly wake: () => void
   leaderEpoch: number

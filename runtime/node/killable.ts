@@ -109,6 +109,7 @@ export function killableDisk(disk: Disk, killSwitch: KillSwitch): Disk {
       if (open.delete(fd)) disk.close(fd)
     },
     read: alive(disk.read),
+    prefetch: disk.prefetch && aliveLater(disk.prefetch),
     write: alive(disk.write),
     writev: alive(disk.writev),
     truncate: alive(disk.truncate),

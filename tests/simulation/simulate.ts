@@ -8,6 +8,7 @@ import { playBulkWork } from './bulk/story.ts'
 import { uncompacted } from './checkers/cleanup.ts'
 import { misplaced } from './checkers/log-moves.ts'
 import { areMoved } from './checkers/reassignment.ts'
+import { playColdReaders } from './clients/cold-readers.ts'
 import { startSchemaUsers } from './clients/schema-users.ts'
 import { type Clients, createClients } from './clients/workload.ts'
 import { type DrawOptions, drawScript } from './draw/draw.ts'
@@ -94,6 +95,7 @@ export async function play(script: Script, onTrace?: (event: TraceEvent) => void
       const clients = await prepare(world, script)
       const schemas = script.workload.registersSchemas ? await startSchemaUsers(world) : undefined
       begunAt = world.scheduler.now()
+      if (script.coldReaders) await playColdReaders(world, clients, script.coldReaders)
       const faults = () => playFaults(world, clients, script)
       if (script.bulk === undefined) await faults()
       else await playBulkWork(world, clients, script.bulk, script.faultyMs > 0 ? faults : undefined)

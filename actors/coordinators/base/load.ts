@@ -66,11 +66,16 @@ export function load<S extends Shard>(kind: Kind<S>, shard: S, ports: LoadPorts)
     replay(view, view.logEndOffset())
   }
 
-  function replay(view: PartitionView, end: number) {
+  function replay(view: PartitionView, end: number, isPrefetched = false) {
     // The log directory may have failed. Such a replica has no log, which looks like the end of
     // one.
     if (!view.isLeader()) {
       later(RETRY_MS, begin)
+      return
+    }
+    const prefetching = isPrefetched ? undefined : view.prefetch?.(next, SLICE_BYTES)
+    if (prefetching !== undefined) {
+      prefetching.then(() => guarded(() => replay(view, end, true)), ports.halt)
       return
     }
     const highWatermark = view.highWatermark()

@@ -18,6 +18,7 @@ import type { FetchEntry, FetchSession, ParkedFetch, Partition } from '../state/
 import { unwatch, watch } from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
 import type { ReplicationThrottle } from '../state/throttles.ts'
+import { isCold, prefetchAnswer } from './cold.ts'
 import { passDirectly } from './direct-fetch.ts'
 import type { FetchSessions, SessionRequest } from './fetch-session.ts'
 import { type Position, positionOf, readableBytes, refused } from './read.ts'
@@ -60,7 +61,7 @@ export type Fetched = { sessionId: number; partitions: FetchedPartition[] }
 /** The options that decide which replicas may answer. */
 type MayAnswer = Pick<FetchOptions, 'leaderOnly' | 'reader' | 'checkTopic'>
 
-type Ports = PortsOf<'clock' | 'image' | 'link'> & {
+type Ports = PortsOf<'clock' | 'image' | 'link' | 'halt' | 'isStopped'> & {
   sessions: FetchSessions
   find(entry: FetchEntry): Partition | undefined
   /**
@@ -88,9 +89,15 @@ export function serveFetch(ports: Ports, options: FetchOptions): Fetched | Promi
   if (options.checkTopic !== undefined) noteForbidden(session, options.checkTopic)
   const errors = noteProgress(ports, session, [...session.dirty])
   const respond = () => collect(ports, session, options, isFull, errors)
-  const cannotWait = options.maxWaitMs <= 0 || session.size === 0 || errors.size > 0
+  let cannotWait = options.maxWaitMs <= 0 || session.size === 0 || errors.size > 0
   const isEnough = countAvailable(ports, options)
-  if (cannotWait || isEnough(session.dirty)) return respond()
+  const awaitsDisk = (changed: Iterable<FetchEntry>): boolean => {
+    prefetchIfCold(ports, session, changed, options)
+    // Producers wait for a follower's other partitions. Its session gets the cold ones later.
+    const goesOn = session.replicaId >= 0 && session.id !== 0 && options.maxWaitMs > 0
+    return session.isPrefetching === true && !goesOn
+  }
+  if (!awaitsDisk(session.dirty) && (cannotWait || isEnough(session.dirty))) return respond()
   return new Promise((resolve, reject) => {
     let stopWatching: (() => void) | undefined
     const leave = () => {
@@ -108,7 +115,12 @@ export function serveFetch(ports: Ports, options: FetchOptions): Fetched | Promi
     }
     const parked: ParkedFetch = {
       look: (changed) => {
-        if (errors.size > 0 || isEnough(changed)) finish()
+        if (!awaitsDisk(changed) && (cannotWait || errors.size > 0 || isEnough(changed))) finish()
+      },
+      prefetched: () => {
+        const isDue = cannotWait || errors.size > 0 || isEnough(session.dirty)
+        if (isDue) finish()
+        else prefetchIfCold(ports, session, session.dirty, options)
       },
       passDirectly: (entry) => passDirectly(ports, entry, options, errors),
       giveUp: () => {
@@ -116,7 +128,13 @@ export function serveFetch(ports: Ports, options: FetchOptions): Fetched | Promi
         resolve({ sessionId: session.id, partitions: [] })
       },
     }
-    const timer = clock.setTimeout(finish, options.maxWaitMs)
+    const timer = clock.setTimeout(
+      () => {
+        cannotWait = true
+        parked.look(session.dirty)
+      },
+      Math.max(0, options.maxWaitMs),
+    )
     session.parked = parked
     stopWatching = options.departure?.whenOver(() => {
       parked.giveUp()
@@ -124,6 +142,29 @@ export function serveFetch(ports: Ports, options: FetchOptions): Fetched | Promi
       sessions.release(session, isFull)
     })
   })
+}
+
+function prefetchIfCold(
+  ports: Ports,
+  session: FetchSession,
+  changed: Iterable<FetchEntry>,
+  options: FetchOptions,
+): void {
+  if (session.isPrefetching) return
+  const logOf = (entry: FetchEntry) => {
+    // A session may be closed meanwhile, and its entries must not subscribe again.
+    if (entry.at?.removed !== false || ports.isStopped()) return undefined
+    const position = currentPosition(ports, entry, options)
+    if (position.kind !== 'readable' || position.upTo <= entry.fetchOffset) return undefined
+    return isHeldBack(ports.throttle, entry, position.partition) ? undefined : position.log
+  }
+  let isAnyCold = false
+  for (const entry of changed) {
+    // This finds the partition of a new entry.
+    if (entry.at?.removed !== false) currentPosition(ports, entry, options)
+    isAnyCold ||= isCold(entry) && session.dirty.has(entry) && logOf(entry) !== undefined
+  }
+  if (isAnyCold) prefetchAnswer(ports, session, options.maxBytes, logOf).catch(ports.halt)
 }
 
 /** Finds the partition of an entry, and subscribes the entry to its changes. */
@@ -170,7 +211,7 @@ function available(ports: Ports, entry: FetchEntry, options: FetchOptions): numb
   if (entry.session.replicaId >= 0 && hasUnsentBounds(entry, position.partition)) {
     return Number.POSITIVE_INFINITY
   }
-  return sendableBytes(ports.throttle, entry, position, options.minBytes)
+  return isCold(entry) ? 0 : sendableBytes(ports.throttle, entry, position, options.minBytes)
 }
 
 /**

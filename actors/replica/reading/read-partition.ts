@@ -10,6 +10,7 @@ import type { FetchEntry, Partition } from '../state/partition.ts'
 import { lastStableOffset } from '../state/readable.ts'
 import type { ReplicationThrottle } from '../state/throttles.ts'
 import { beginReadingAtFollowers } from '../state/wake-fetches.ts'
+import { isCold } from './cold.ts'
 import { type Divergence, empty, type Position, readRecords } from './read.ts'
 
 export type FetchedPartition = {
@@ -62,7 +63,7 @@ export function readPartition(
     fetched.preferredReadReplica = position.replicaId
   } else if (position.upTo > entry.fetchOffset) {
     fetched.hasMore = true
-    if (isHeldBack(reading.throttle, entry, partition)) return fetched
+    if (isHeldBack(reading.throttle, entry, partition) || isCold(entry)) return fetched
     const max = Math.min(entry.partitionMaxBytes, Math.max(0, reading.bytesLeft))
     if (max === 0 && !reading.isEmpty) return fetched
     const { log, upTo } = position

@@ -44,6 +44,8 @@ export type FetchEntry = FetchPartition & {
   /** The values in the last answer, which need not be repeated. */
   sentHighWatermark: number
   sentLogStartOffset: number
+  /** The records at this offset were brought into the page cache. */
+  prefetchedOffset?: number
 }
 
 /** A fetch that waits for data. */
@@ -56,6 +58,8 @@ export type ParkedFetch = {
    * @returns false if the fetch must be answered instead
    */
   passDirectly(entry: FetchEntry): boolean
+  /** Called when old records of the session have reached the page cache. */
+  prefetched(): void
   /** Called when the client no longer waits for the answer. */
   giveUp(): void
 }
@@ -70,6 +74,7 @@ export type FetchSession = {
   replicaEpoch: number
   reads: ReaderKind
   readonly usesTopicIds: boolean
+  isPrefetching?: boolean
   readonly entries: Map<string, Map<number, FetchEntry>>
   /** Entries whose partitions may have changed, the longest waiting first. */
   dirty: Set<FetchEntry>
@@ -256,6 +261,8 @@ export const viewOf = (partition: Partition): PartitionView => ({
   logEndOffset: () => partition.log?.endOffset() ?? -1,
   highWatermark: () => partition.highWatermark,
   lastStableOffset: () => lastStableOffset(partition),
+  prefetch: (from, maxBytes) =>
+    partition.log?.isCold(from) ? partition.log.prefetch(from, maxBytes) : undefined,
   readCommitted: (from, maxBytes) =>
     partition.log?.read(from, maxBytes, partition.highWatermark, true) ?? Buffer.alloc(0),
 })

@@ -44,6 +44,8 @@ export type PartitionView = TopicPartition & {
   lastStableOffset(): number
   /** Reads below the high watermark in any role. Coordinators use it to load their state. */
   readCommitted(from: number, maxBytes: number): Buffer
+  /** See `Log.prefetch`. Returns undefined if the records can be read at once. */
+  prefetch?(from: number, maxBytes: number): Promise<number> | undefined
 }
 
 export type ReplicaManager = {

@@ -30,6 +30,7 @@ import { sleep } from '../../../transport/timers.ts'
 import { entryCount } from '../files/entry-file.ts'
 import { dropDraft, isStopped } from '../log/cleaning.ts'
 import { flush, syncIndexes, syncLogFile } from '../log/flush.ts'
+import { prefetchBytes } from '../log/prefetch.ts'
 import { type Cleaning, type LogState, segmentAt } from '../log/state.ts'
 import { walkLog } from '../log/walk.ts'
 import { type Producers, updateProducers } from '../producers/state.ts'
@@ -52,6 +53,8 @@ import { createDraft, replaceSegments, type SegmentGroup } from './swap.ts'
 
 /** Takes about 3 ms with small records. */
 const SLICE_BYTES = 128 * 1024
+/** A walk reads ahead, so at least this much before it must be in the page cache (S26). */
+const PREFETCH_BYTES = 2 * 1024 * 1024
 /** The cost of looking at one header, as a number of copied bytes. */
 const HEADER_COST = 512
 /** Each call of a codec has a cost, however small its batch is. */
@@ -376,10 +379,18 @@ async function eachBatch(
   afterSlice: () => boolean = () => false,
 ) {
   let position = 0
+  let cachedTo = segment.log.disk.prefetch === undefined ? Number.POSITIVE_INFINITY : 0
   for (;;) {
+    if (position + PREFETCH_BYTES > cachedTo) {
+      const from = Math.max(position, cachedTo)
+      cachedTo = position + 2 * PREFETCH_BYTES
+      await prefetchBytes(run.log, segment, from, cachedTo, () => !isStopped(run.log, run.cleaning))
+      throwIfStopped(run)
+    }
     let spent = 0
     const beganMs = run.log.shared.clock.monotonic()
-    const end = walkLog(run.log, segment, position, want, (b, at) => {
+    const end = walkLog(run.log, segment, position, want, (b, at, where) => {
+      if (where + PREFETCH_BYTES > cachedTo) spent = SLICE_BYTES
       if (spent >= SLICE_BYTES) return false
       spent += visit(b, at)
       return true

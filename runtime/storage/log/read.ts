@@ -175,7 +175,7 @@ function soundPart(bytes: Buffer, start: number): Buffer {
   return bytes.subarray(0, end)
 }
 
-function begin(log: LogState, segment: Segment, from: number): number {
+export function begin(log: LogState, segment: Segment, from: number): number {
   const known = knownPosition(log, segment, from)
   if (known !== undefined) return known
   const relative = from - segment.baseOffset

@@ -26,6 +26,7 @@ export type Shared = {
   halt?: ((why: unknown) => void) | undefined
   files: OpenFiles
   syncs: SyncQueue
+  prefetches: SyncQueue
   tail: TailCache
   keepsFollowed: boolean
   deletions: Deletions

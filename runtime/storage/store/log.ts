@@ -7,6 +7,7 @@
  */
 
 import type { Log } from '../../../actors/ports/partition-log.ts'
+import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import { cleanable } from '../cleaner/cleanable.ts'
 import { clean } from '../cleaner/cleaner.ts'
@@ -21,6 +22,7 @@ import {
   latestEpoch,
   truncateEpochsFromEnd,
 } from '../log/leader-epochs.ts'
+import { prefetch } from '../log/prefetch.ts'
 import { syncProducerSnapshot } from '../log/producer-snapshot.ts'
 import { bytesBetween, maxTimestampOf, offsetForTimestamp } from '../log/queries.ts'
 import { read } from '../log/read.ts'
@@ -29,6 +31,7 @@ import { jitterOf, roll } from '../log/roll.ts'
 import { firstSegment, isSuspect, type LogState, segmentAt, segmentIndexAt } from '../log/state.ts'
 import { isRetentionDue, mayNeedCleaning } from '../log/summary.ts'
 import { syncTruncation } from '../log/sync-truncation.ts'
+import { findInTail } from '../log/tail-cache.ts'
 import { abortedTransactions, lastStableOffset } from '../log/transactions.ts'
 import { truncateFullyAndStartAt, truncateTo } from '../log/truncate.ts'
 import { expireProducers, type ProducerEntry } from '../producers/state.ts'
@@ -111,6 +114,21 @@ const methods: Methods & ThisType<Held & Log> = {
   read(from, maxBytes, upTo, minOneBatch, room = Buffer.allocUnsafeSlow) {
     if (from === usableForm(this).endOffset) return NO_RECORDS
     return read(use(this), { from, maxBytes, upTo, minOneBatch, room })
+  },
+  isCold(from) {
+    const { form } = this
+    if (from >= form.endOffset) return false
+    if ((isClosed(form) ? form.home : form).directory.disk.prefetch === undefined) return false
+    return isClosed(form) || findInTail(form.tail, from) < 0
+  },
+  async prefetch(from, maxBytes) {
+    try {
+      const log = use(this)
+      return await prefetch(log, from, maxBytes, () => this.form === log)
+    } catch (error) {
+      if (!(error instanceof KafkaError)) ignoreOffline(error)
+      return 0
+    }
   },
   latestEpoch() {
     return latestEpoch(this.form.epochs)

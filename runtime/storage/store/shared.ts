@@ -34,6 +34,8 @@ export const createShared = (options: SharedOptions): Shared => ({
   halt: options.halt,
   files: createOpenFiles(options.openFilesMax),
   syncs: createSyncQueue(options.syncsMax),
+  // The syncs of a node may take the other three threads of the pool.
+  prefetches: createSyncQueue(1),
   tail: createTailCache(options.tailBytesMax),
   keepsFollowed: options.keepsFollowed,
   deletions: createDeletions(options.clock),

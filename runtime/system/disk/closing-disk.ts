@@ -25,6 +25,7 @@ const isAboutData = (error: unknown): boolean =>
 
 export function closingDisk(disk: Disk): Disk {
   const handles = new Map<number, Handle>()
+  const { prefetch } = disk
   let lastId = 0
 
   const handleOf = (id: number) => present(handles.get(id), 'a handle is used while it is open')
@@ -51,6 +52,7 @@ export function closingDisk(disk: Disk): Disk {
       if (fd !== undefined) disk.close(fd)
     },
     read: (id, into, at, length, position) => disk.read(fdOf(id), into, at, length, position),
+    prefetch: prefetch && ((id, position, length) => prefetch(fdOf(id), position, length)),
     write: (id, bytes, position) => disk.write(fdOf(id), bytes, position),
     writev: (id, parts, position) => disk.writev(fdOf(id), parts, position),
     truncate: (id, sizeBytes) => disk.truncate(fdOf(id), sizeBytes),

@@ -73,6 +73,7 @@ export function guardDisk(
     open: guarded(disk.open),
     close: disk.close,
     read: guarded(disk.read),
+    prefetch: disk.prefetch && guardedLater(disk.prefetch),
     write: guarded(disk.write),
     writev: guarded(disk.writev),
     truncate: guarded(disk.truncate),

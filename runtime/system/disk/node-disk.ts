@@ -8,6 +8,7 @@ import {
   mkdirSync,
   openSync,
   promises,
+  read,
   readdirSync,
   readFileSync,
   readSync,
@@ -44,6 +45,8 @@ const files: Disk = {
   open: (path, mode) => openSync(path, flags[mode]),
   close: (fd) => closeSync(fd),
   read: readFully,
+  // Windows moves a file's position during a read, which could harm the next owner of the handle.
+  prefetch: isWindows ? undefined : prefetch,
   write: writeFully,
   writev(fd, parts, position) {
     const bytes = parts.reduce((sum, part) => sum + part.length, 0)
@@ -91,6 +94,14 @@ export const nodeDisk = patientDisk(files, {
   mayBeHeld,
   sleep: (ms) => sleep(backgroundClock, ms),
 })
+
+/** All prefetches share this memory, since nobody looks at their bytes. */
+let discarded = Buffer.alloc(0)
+
+function prefetch(fd: number, position: number, length: number): Promise<void> {
+  if (discarded.length < length) discarded = Buffer.allocUnsafeSlow(length)
+  return new Promise((resolve) => read(fd, discarded, 0, length, position, () => resolve()))
+}
 
 function stat(path: string): FileStat | undefined {
   // An exception costs several times as much as the call.

@@ -21,6 +21,7 @@ import {
 } from '../world/script.ts'
 import { drawBulkWork } from './bulk-work.ts'
 import { drawChangedFiles } from './changed-files.ts'
+import { withSlowDisks } from './disks.ts'
 import {
   drawFaults,
   drawWholeStops,
@@ -91,6 +92,13 @@ const isBulkWork = ({ seed, faultyMs: _, bulk, ...others }: DrawOptions): boolea
   bulk ?? (seed % 10 === 3 && Object.values(others).every((given) => given === false))
 
 export function drawScript(options: DrawOptions): Script {
+  const script = drawHistory(options)
+  const isAimed =
+    options.migration || script.bulk || options.mix || options.rates || options.workload
+  return isAimed ? script : withSlowDisks(script)
+}
+
+function drawHistory(options: DrawOptions): Script {
   const { seed, faultyMs, sendEveryMs } = options
   if (options.migration) return drawMigration(seed, faultyMs)
   if (isBulkWork(options)) return drawBulkWork(seed, options)

@@ -25,6 +25,7 @@ import { replicaMutants } from './replicas.ts'
 import { schemaMutants } from './schemas.ts'
 import { shareMutants } from './share-groups.ts'
 import { singleRuleMutants } from './single-rules.ts'
+import { slowDiskMutants } from './slow-disks.ts'
 import { streamsMutants } from './streams.ts'
 import { tcpMutants } from './tcp.ts'
 import { transactionMutants } from './transactions.ts'
@@ -52,6 +53,7 @@ const bugs: readonly Mutant[] = [
   ...quotaMutants,
   ...diskMutants,
   ...platformMutants,
+  ...slowDiskMutants,
   ...outcomeMutants,
   ...transactionMutants,
   ...unusedMutants,

@@ -13,7 +13,7 @@ export const allSeeds = Array.from({ length: 100 }, (_, index) => index + 1)
 /** `npm test` plays only these. */
 export const firstSeeds = [22]
 /** `.ci/run` adds these. Together they have every kind of fault and workload that all seeds have. */
-export const ciSeeds = [16, 20, 21, 23, 44, 61, 66, 69, 79, 91]
+export const ciSeeds = [16, 17, 20, 21, 23, 44, 61, 66, 69, 79, 91]
 /** `npm run test:all` adds these. */
 export const moreSeeds = allSeeds.filter((seed) => ![...firstSeeds, ...ciSeeds].includes(seed))
 

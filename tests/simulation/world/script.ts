@@ -321,6 +321,8 @@ export type Script = {
   actions: Timed<Action>[]
   /** Makes the history a migration from ZooKeeper. It has no workload, and its actions are faults. */
   migration?: MigrationPlan
+  /** So many consumers read old records from a slow disk, before any fault. */
+  coldReaders?: number
   /** Makes the history one of bulk work. Its shape has a line. */
   bulk?: BulkPlan
 }

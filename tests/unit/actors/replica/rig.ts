@@ -345,8 +345,13 @@ export async function startBrokers(
   }
 }
 
-/** The fake clock does not wait for real syncs, and no test here cuts the power. */
-const quickDisk: Disk = { ...nodeDisk, async datasync() {}, async datasyncDirectory() {} }
+/** The fake clock does not wait for real syncs and reads, and no test here cuts the power. */
+const quickDisk: Disk = {
+  ...nodeDisk,
+  async prefetch() {},
+  async datasync() {},
+  async datasyncDirectory() {},
+}
 
 const writing = new Set(['write', 'writev', 'writeFile', 'truncate', 'sync'])
 const failingDisk = (failing: { on: boolean }): Disk =>

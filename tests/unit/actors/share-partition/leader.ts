@@ -33,7 +33,8 @@ export type Leader = ReturnType<typeof leader>
 /** A log from which a test can remove any batch. */
 function looseLog() {
   const content = { start: 0, batches: [] as { first: number; end: number; bytes: Buffer }[] }
-  const log: Pick<Log, 'startOffset' | 'endOffset' | 'read'> = {
+  const log: Pick<Log, 'startOffset' | 'endOffset' | 'read' | 'isCold'> = {
+    isCold: () => false,
     startOffset: () => content.start,
     endOffset: () => content.batches.at(-1)?.end ?? 0,
     read(from, maxBytes) {

@@ -97,6 +97,8 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
     hasFolder: () => true,
     isUnused: () => false,
     isOpen: () => true,
+    isCold: () => false,
+    prefetch: async () => 0,
     startOffset: () => start,
     endOffset: end,
     recoveryPoint: () => durableEnd,

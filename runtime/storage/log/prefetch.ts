@@ -1,0 +1,62 @@
+/**
+ * Brings old records into the page cache on another thread, so that the read that follows does not
+ * stop the node (S26). The bytes are discarded. So whatever happens to the log meanwhile can make
+ * that read slow, but never wrong.
+ */
+import { batchSize, nextOffset } from '../../../transport/records/batch.ts'
+import type { Segment } from '../segment/segment.ts'
+import { begin } from './read.ts'
+import { type LogState, segmentIndexAt } from './state.ts'
+import { walkLog } from './walk.ts'
+
+/** Reads and walks look a little beyond the batches that they need. */
+const MARGIN_BYTES = 32 * 1024
+/** Readers take turns after so many bytes. Most clients ask for one MiB of a partition. */
+const TURN_BYTES = 1024 * 1024 + 2 * MARGIN_BYTES
+
+/** @param isCurrent false once the files of this state must be left alone */
+export async function prefetchBytes(
+  log: LogState,
+  segment: Segment,
+  from: number,
+  to: number,
+  isCurrent: () => boolean,
+) {
+  const { prefetches, files } = log.shared
+  const end = Math.min(to, segment.sizeBytes)
+  for (let at = from; at < end; at += TURN_BYTES) {
+    await prefetches.run(async () => {
+      if (!mayRead(log, segment, isCurrent)) return
+      await segment.log.disk.prefetch?.(files.fd(segment.log), at, Math.min(TURN_BYTES, end - at))
+    })
+  }
+}
+
+const mayRead = (log: LogState, segment: Segment, isCurrent: () => boolean): boolean =>
+  !log.isGone && isCurrent() && log.segments[segmentIndexAt(log, segment.baseOffset)] === segment
+
+/** @returns about how many bytes a read from this offset will return */
+export async function prefetch(
+  log: LogState,
+  from: number,
+  maxBytes: number,
+  isCurrent: () => boolean,
+): Promise<number> {
+  for (let index = segmentIndexAt(log, from); ; index++) {
+    const segment = log.segments[index]
+    if (segment === undefined) return 0
+    const start = begin(log, segment, from)
+    const guessedEnd = start + maxBytes + 2 * MARGIN_BYTES
+    await prefetchBytes(log, segment, start, guessedEnd, isCurrent)
+    if (!mayRead(log, segment, isCurrent)) return 0
+    // The index may point to an earlier batch, and the first batch may exceed the limit.
+    let bytes = 0
+    const position = walkLog(log, segment, begin(log, segment, from), 'headers', (b, at) => {
+      if (nextOffset(b, at) > from) bytes = Math.max(maxBytes, batchSize(b, at))
+      return bytes === 0
+    })
+    if (position >= segment.sizeBytes) continue
+    await prefetchBytes(log, segment, guessedEnd, position + bytes + MARGIN_BYTES, isCurrent)
+    return Math.max(0, Math.min(bytes, segment.sizeBytes - position))
+  }
+}

@@ -1,0 +1,64 @@
+/** Consumers read the topic `cold` from a slow disk, and nobody else may notice (S26). */
+import { endOf } from '../../../actors/replica/reading/read-partition.ts'
+import { Fetch } from '../../../transport/schemas/01-fetch.ts'
+import { must } from '../checkers/violation.ts'
+import type { SimNode } from '../world/node.ts'
+import { isHealthy, isReady, type World } from '../world/world.ts'
+import { checkWhole, fetchRequest } from './consumer.ts'
+import type { Clients } from './workload.ts'
+
+const BATCHES = 10
+const WRITE_MS_MAX = 500
+
+/** Fills the topic, and removes it from the memory and the page cache of broker 1. */
+async function coolDown(world: World, clients: Clients, partitions: number) {
+  const { cluster, until, pass, fail } = world
+  for (let index = 0; index < BATCHES * partitions; index++) {
+    const value = `cold-${index}-`.padEnd(6_000, 'x')
+    clients.send('producer', 'cold', index % partitions, [value]).catch(fail)
+  }
+  await until('L3', 'each operation ends', 60_000, () => clients.inFlight() === 0)
+  await until('O11', 'all acknowledged records are read', 60_000, clients.isRead)
+  const node = cluster.node(1)
+  cluster.kill(node)
+  cluster.start(node)
+  await until('L2', 'the broker is back', 60_000, () => isReady(cluster) && isHealthy(cluster))
+  await pass(3_000)
+  for (const path of node.disk.files()) if (/\/cold-.*\.log$/.test(path)) node.disk.evict(path)
+  return node
+}
+
+async function fetchCold({ client }: World, { address }: SimNode, partition: number) {
+  const request = fetchRequest({ topic: 'cold', partition, offset: 0 }, -1)
+  const answer = await client(`cold ${partition}`).request(address, Fetch, 12, request, 120_000)
+  return answer.responses[0]!.partitions[0]!
+}
+
+export async function playColdReaders(world: World, clients: Clients, readers: number) {
+  const { cluster, checker, until, pass, fail } = world
+  const node = await coolDown(world, clients, readers)
+  async function write(value: string, withinMs: number) {
+    let isAcked = false
+    clients.send('producer', 'first', 0, [value]).then(({ acked }) => {
+      isAcked = acked
+    }, fail)
+    await until('S26', 'cold reads delay no write to another topic', withinMs, () => isAcked)
+  }
+  // The producer has to find the leader first.
+  await write('before', 60_000)
+  const elections = checker.quorum.elections()
+  let served = 0
+  async function read(partition: number) {
+    const records = (await fetchCold(world, node, partition)).records ?? Buffer.alloc(0)
+    checkWhole({ topic: 'cold' }, 0, records)
+    must(endOf(records) === BATCHES, 'S26', 'a cold reader gets its records', () => ({ partition }))
+    served++
+  }
+  for (let partition = 0; partition < readers; partition++) read(partition).catch(fail)
+  for (let index = 0; served < readers; index++) {
+    await write(`beside-${index}`, WRITE_MS_MAX)
+    await pass(500)
+    const isCalm = checker.quorum.elections() === elections && isHealthy(cluster)
+    must(isCalm, 'S26', 'cold reads cause no election and no fencing', () => ({ index }))
+  }
+}
