@@ -119,6 +119,7 @@ function paperLog(say: (line: string) => void, whenCut: () => void): Log {
       epochs = epochs.filter(({ startOffset }) => startOffset < end)
     },
     isOpen: () => true,
+    isCold: () => false,
     isUnused: () => false,
     flushIfDue() {},
     expireProducers() {},
