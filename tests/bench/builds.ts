@@ -30,6 +30,12 @@ const pairsPerStart = 8
 const loads = [
   { title: 'records a second', command: 'produce', of: 'perSecond', flags: { n: 600_000, s: 100 } },
   {
+    title: 'records read a second',
+    command: 'consume',
+    of: 'perSecond',
+    flags: { n: 100_000, s: 1_000 },
+  },
+  {
     title: 'end-to-end median',
     command: 'echo',
     of: 'p50',
@@ -49,6 +55,7 @@ let topics = 0
 async function measure({ bootstrap, pids }: Cluster, { command, of, flags }: Load) {
   const t = `load-${topics++}`
   await load(bootstrap, 'create', { t, p: command === 'echo' ? 1 : 6 })
+  if (command === 'consume') await load(bootstrap, 'produce', { ...(flags as object), t })
   const before = cpuSeconds(pids())
   const answer = await load(bootstrap, command, { ...(flags as object), t })
   const cpu = cpuSeconds(pids()) - before

@@ -1,22 +1,18 @@
-/**
- * The latency of writes beside six consumers that read from disks of 10 MB/s, over NATS and TCP.
- *
- *     npx tsx tests/bench/cold-readers.ts [SECONDS] [FOLDER_OF_A_BUILD]
- */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+/** The workload `cold-readers`: the latency of writes beside six consumers that read from disks of 10 MB/s. */
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../real/support/processes.ts'
-import { buildLoad, buildNatsServer } from './go-programs.ts'
+import { inFolder } from './compare.ts'
 import { load } from './load.ts'
 import { processesOf } from './systems/samsa-processes.ts'
+import { plainTable, short } from './table.ts'
 
-const [seconds = '10', build = root] = process.argv.slice(2)
+export const COLD_READERS = 'cold-readers'
 const topics = [1, 2, 3, 4, 5, 6].map((reader) => `cold${reader}`)
-/** The three disks need the given time for all topics. */
-const records = 5_000 * Number(seconds)
 
-async function measure(bootstrap: string, slowDown: () => void) {
+async function measure(bootstrap: string, seconds: number, slowDown: () => void) {
+  // The three disks need the given time for all topics.
+  const records = 5_000 * seconds
   await load(bootstrap, 'first', { t: 'first' })
   for (const t of [...topics, 'live']) {
     await load(bootstrap, 'create', { t, p: 3 })
@@ -25,7 +21,7 @@ async function measure(bootstrap: string, slowDown: () => void) {
   const write = () =>
     load(bootstrap, 'produce', {
       t: 'live',
-      n: 200 * Number(seconds),
+      n: 200 * seconds,
       s: 100,
       rate: 200,
       linger: 0,
@@ -38,19 +34,23 @@ async function measure(bootstrap: string, slowDown: () => void) {
   return { p99AloneMs: alone['p99'], p50Ms: beside['p50'], p99Ms: beside['p99'], readSeconds }
 }
 
-await buildLoad()
-await buildNatsServer()
-process.env['NODE_OPTIONS'] = `--require "${join(root, 'tests/bench/slow-disk.cjs')}"`
-for (const form of ['processes', 'tcp'] as const) {
-  const folder = mkdtempSync(join(tmpdir(), 'samsa-bench-'))
-  const slow = join(folder, 'slow')
-  process.env['SLOW_DISK_SWITCH'] = slow
-  const cluster = await processesOf(build, form).create(folder)
-  try {
-    const figures = await measure(cluster.bootstrap, () => writeFileSync(slow, ''))
-    console.log(form === 'tcp' ? 'TCP' : 'NATS', figures)
-  } finally {
-    await cluster.close()
-    rmSync(folder, { recursive: true })
+type Plan = { scale: number; isJson: boolean; told(line: string): void }
+
+export async function measureColdReaders({ scale, isJson, told }: Plan, build = root) {
+  process.env['NODE_OPTIONS'] = `--require "${join(root, 'tests/bench/slow-disk.cjs')}"`
+  const rows: string[][] = []
+  for (const link of ['NATS', 'TCP']) {
+    told(`over ${link}`)
+    const measures = await inFolder(async (folder) => {
+      const slow = join(folder, 'slow')
+      process.env['SLOW_DISK_SWITCH'] = slow
+      const cluster = await processesOf(build, link === 'TCP' ? 'tcp' : 'processes').create(folder)
+      const slowDown = () => writeFileSync(slow, '')
+      return measure(cluster.bootstrap, Math.ceil(10 * scale), slowDown).finally(cluster.close)
+    })
+    if (isJson) console.log(JSON.stringify({ workload: COLD_READERS, link, measures }))
+    rows.push([link, ...Object.values(measures).map((value) => short(value!))])
   }
+  if (!isJson)
+    console.log(plainTable(['link', 'p99 alone, ms', 'p50, ms', 'p99, ms', 'reading, s'], rows))
 }

@@ -8,6 +8,7 @@ import { isBuildCurrent } from '../../build/sources.js'
 import { root } from '../real/support/processes.ts'
 import { hasChanges } from '../support/commit.ts'
 import { kafkaLibs, kafkaVersion } from '../support/peers.ts'
+import { COLD_READERS, measureColdReaders } from './cold-readers.ts'
 import { type Comparison, compare, type WarmClusters, withClusters } from './compare.ts'
 import { sumOf, watched } from './fences.ts'
 import { buildKfake, buildLoad, buildNatsServer, natsServer } from './go-programs.ts'
@@ -80,7 +81,7 @@ const program = new Command('npm run bench --')
   .option('--tcp', 'also one process for each node over TCP, compared with the same runs of Kafka')
   .option(
     '--workload <name...>',
-    `these only, in this order: ${[...workloads, ...sizedWorkloads].map(({ name }) => name).join(', ')}, ${THIN_LINK}`,
+    `these only, in this order: ${[...workloads, ...sizedWorkloads].map(({ name }) => name).join(', ')}, ${THIN_LINK}, ${COLD_READERS}`,
   )
   .option('--heat <heat>', 'cold, warm or both (default: both; with --quick warm)')
   .option('--pairs <n>', 'alternating pairs of each workload', positive, 5)
@@ -203,10 +204,14 @@ async function prepare(needs: { kafka: boolean; nats: boolean; mocks?: true }): 
 // End all started processes and delete the folders.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(130))
 
-function refuseOthers(option: keyof Options, allowed: (keyof Options)[]): void {
+function refuseOthers(
+  option: keyof Options,
+  allowed: (keyof Options)[],
+  what = `--${option}`,
+): void {
   const given = Object.keys(options).filter((name) => program.getOptionValueSource(name) === 'cli')
   const other = given.find((name) => ![option, ...allowed].some((each) => each === name))
-  if (other !== undefined) refuse(`--${other} does not apply to --${option}: omit it`)
+  if (other !== undefined) refuse(`--${other} does not apply to ${what}: omit it`)
 }
 
 if (options.pages !== undefined) {
@@ -239,10 +244,21 @@ if (options.headline) {
   process.exit(isComplete ? 0 : 1)
 }
 
-if (options.workload?.includes(THIN_LINK)) {
-  if (options.workload.length > 1) refuse(`${THIN_LINK} runs alone: omit the other workloads`)
-  refuseOthers('workload', ['mbit', 'scale', 'limit', 'json'])
+/** Prepares a workload that compares NATS with the TCP link. @returns whether it was chosen */
+async function preparesAlone(name: string, allowed: (keyof Options)[]): Promise<boolean> {
+  if (!options.workload?.includes(name)) return false
+  if (options.workload.length > 1) refuse(`${name} runs alone: omit the other workloads`)
+  refuseOthers('workload', ['scale', 'json', ...allowed], name)
   await prepare({ kafka: false, nats: true })
+  return true
+}
+
+if (await preparesAlone(COLD_READERS, [])) {
+  await measureColdReaders({ scale: options.scale, isJson: options.json === true, told: say })
+  process.exit(0)
+}
+
+if (await preparesAlone(THIN_LINK, ['mbit', 'limit'])) {
   const installed = ['nats-server', '/usr/sbin/nats-server'].find(
     (name) => spawnSync(name, ['-v']).status === 0,
   )
