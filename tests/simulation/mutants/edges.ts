@@ -97,11 +97,7 @@ export const edgeMutants: Mutant[] = [
   {
     name: 'a large message is not split',
     rules: ['N4'],
-    patches: instead(
-      'transport/links/nats/sending.ts',
-      'bytesOfPart',
-      '() => Number.POSITIVE_INFINITY',
-    ),
+    patches: instead('transport/links/nats/sending.ts', 'goesWhole', '() => true'),
     run: { scenario: 'batch-above-payload-limit' },
   },
   {

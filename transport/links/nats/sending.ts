@@ -48,12 +48,14 @@ export function natsSending(ports: Ports) {
     Math.min(PART_BYTES_MAX, connection.maxPayload(), maxPayloads.get(nodeId) ?? Infinity) -
     PREFIX_BYTES
 
+  const goesWhole = (to: Receiver, total: number): boolean =>
+    total <= bytesOfPart(to) && (total <= SMALL_BYTES || leaving.takesWhole(to, total))
+
   /** @returns the id of the transfer, if the message goes in parts */
   function send(message: Outbound, chunks: Buffer[]): number | undefined {
     const { to, timeoutMs } = message
     const total = chunks.reduce((sum, { length }) => sum + length, 0)
-    if (total <= bytesOfPart(to) && (total <= SMALL_BYTES || leaving.takesWhole(to, total)))
-      return void publisher.whole(message, total, chunks, total)
+    if (goesWhole(to, total)) return void publisher.whole(message, total, chunks, total)
     const take = cutter(chunks)
     /** The timeout of a request runs from here, also while its next part waits for the window (N3). */
     let movedAt = clock.monotonic()
