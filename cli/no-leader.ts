@@ -33,7 +33,7 @@ type Parts = {
 
 function checks({ links, staticVoters, bootstrapServers }: Parts['node']): string {
   if (!links.tcp) {
-    return 'that they use the same NATS servers and cluster id. If they are Apache Kafka or have inter.node.link=tcp, this node needs that line, too'
+    return 'that they use the same NATS servers and cluster id, and that the routes between those servers work. If they are Apache Kafka or have inter.node.link=tcp, this node needs that line, too'
   }
   const [key, addresses] =
     staticVoters.length > 0

@@ -12,13 +12,14 @@ import type { LinkClock } from '../../timers.ts'
 import { type Dropped, type Endpoint, LinkError, type LinkHandler, senderKey } from '../link.ts'
 import { type AskOptions, openRequests } from '../open-requests.ts'
 import type { Connect, Connection, NatsMessage } from './connection.ts'
+import type { AgeAnswer } from './duplicate-id.ts'
 import { type Kind, kinds, PREFIX_BYTES, type Prefix, readPrefix } from './prefix.ts'
 import { joins } from './reassembly.ts'
 import { refusedSubscriptions } from './refused-subscriptions.ts'
 import { natsSending } from './sending.ts'
 import { slowHandlers } from './slow-handlers.ts'
 import type { Staleness } from './staleness.ts'
-import { alive, answers, type ConnectionName, isOfProbeConnection } from './subjects.ts'
+import { alive, answers, type ConnectionName, isOfProbeConnection, sameNodeId } from './subjects.ts'
 
 export type LaneOptions = {
   clusterId: string
@@ -102,6 +103,17 @@ export function natsLane(options: LaneOptions) {
     ask,
     askIfAlive: (peer: Endpoint, timeoutMs: number) =>
       ask(alive(clusterId, peer.nodeId, peer.incarnationId), peer, [], timeoutMs),
+    /** Any other process with this node id answers. */
+    async askForAge(nodeId: number, timeoutMs: number): Promise<AgeAnswer> {
+      let from = self
+      const to = { nodeId, incarnationId: null }
+      const answer = await ask(sameNodeId(clusterId, nodeId), to, [], timeoutMs, {
+        answeredBy(other) {
+          from = other
+        },
+      })
+      return { from, answer: Buffer.concat(answer) }
+    },
     async close(): Promise<void> {
       refused.stop()
       forgetAll('closed', 'this link was closed')
@@ -242,8 +254,9 @@ function inboxOf(
   { api, handler, isLent }: { api: string; handler: LinkHandler; isLent: boolean },
 ) {
   const { self, clock, dropped } = options
+  const isForProbes = api === 'alive' || api === 'namesakes'
   return ({ data, reply }: NatsMessage): void => {
-    const prefix = arrivals.accept(data, api === 'alive' && isOfProbeConnection(reply))
+    const prefix = arrivals.accept(data, isForProbes && isOfProbeConnection(reply))
     if (prefix === undefined || prefix.kind !== kinds.request) return
     const { from, correlationId, timeoutMs } = prefix
     const { nodeId, incarnationId } = from

@@ -20,7 +20,7 @@ import {
 } from '../link.ts'
 import { askSelf } from '../to-self.ts'
 import { type Connect, RECONNECT_MS, type Wire } from './connection.ts'
-import { type AgeAnswer, watchDuplicateId } from './duplicate-id.ts'
+import { watchDuplicateId } from './duplicate-id.ts'
 import { type LaneOptions, natsLane } from './lane.ts'
 import { probeConnections } from './probe-connections.ts'
 import { watchRoutes } from './route-watch.ts'
@@ -173,6 +173,7 @@ function watchPeers(options: NatsLinkOptions, wire: Wire, lanes: Lanes) {
     isUp: lanes.isUp,
     connectProbesTo: probes.connectProbesTo,
     canProbeAt: probes.isUp,
+    find: probes.find,
     log: onTrouble,
     probe: (peer, timeoutMs, server) =>
       server === undefined ? lanes.probe(peer, timeoutMs) : probes.ask(server, peer, timeoutMs),
@@ -202,17 +203,8 @@ function watchPeers(options: NatsLinkOptions, wire: Wire, lanes: Lanes) {
 
 /** Asks the other processes with this node's id for their age. */
 function watchOwnId(options: NatsLinkOptions, { control }: Lanes) {
-  const { clusterId, self, clock, sessionMs, onOlderProcess = nothing } = options
-  async function ask(timeoutMs: number): Promise<AgeAnswer> {
-    let from = self
-    const to = { nodeId: self.nodeId, incarnationId: null }
-    const answer = await control.ask(sameNodeId(clusterId, self.nodeId), to, [], timeoutMs, {
-      answeredBy(other) {
-        from = other
-      },
-    })
-    return { from, answer: Buffer.concat(answer) }
-  }
+  const { self, clock, sessionMs, onOlderProcess = nothing } = options
+  const ask = (timeoutMs: number) => control.askForAge(self.nodeId, timeoutMs)
   return watchDuplicateId({ self, clock, ask, onOlderProcess, sessionMs })
 }
 

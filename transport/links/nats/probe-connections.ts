@@ -81,6 +81,13 @@ export function probeConnections({ clock, open, isUp, onRefused }: Ports) {
       for (const server of servers) if (!probes.has(server)) connect(server)
     },
     ask,
+    async find(nodeId: number, timeoutMs: number, server: number): Promise<Endpoint | undefined> {
+      const asked = probes.get(server)?.lane.askForAge(nodeId, timeoutMs)
+      return asked?.then(
+        ({ from }) => from,
+        () => undefined,
+      )
+    },
     isUp: (server: number): boolean => probes.get(server)?.lane.isUp() === true,
   }
 }

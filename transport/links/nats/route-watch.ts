@@ -9,6 +9,8 @@
  * both groups have the same size, the one with the lowest node id stays, so that the two do not
  * swap places.
  *
+ * A starting node knows no peers. If it hears none, it looks at the other servers for those it has asked.
+ *
  * A node returns to its own server once that one reaches all peers that the present one does (N11).
  */
 import { type LinkClock, sleep, type Timer } from '../../timers.ts'
@@ -34,6 +36,8 @@ type Ports = {
   canProbeAt(server: number): boolean
   /** Probes a peer through the node's own server, or through another one. Never rejects. */
   probe(peer: Endpoint, timeoutMs: number, server?: number): Promise<ProbeVerdict>
+  /** Asks through another server which process has this node id. Never rejects. */
+  find(nodeId: number, timeoutMs: number, server: number): Promise<Endpoint | undefined>
   /** Writes a sentence to the log. */
   log(what: string): void
 }
@@ -75,6 +79,12 @@ const HOME = 0
 /** The own server must pass two checks in a row, with this pause between them. */
 const HOME_CHECK_MS = 2_000
 const STAY_AWAY_MS_MAX = 600_000
+/** A server that has just started needs a moment for its routes. */
+const HOME_CHECKS_BEFORE_LOG = 3
+/** A starting node that hears no peer looks at the other servers at this interval. */
+const ALONE_MS = 5_000
+/** A node that knows no voters asks thousands of ids, the low ones first. */
+const WANTED_MAX = 256
 
 export function watchRoutes(ports: Ports) {
   const { self, clock, servers, isUp, probe, log } = ports
@@ -84,6 +94,7 @@ export function watchRoutes(ports: Ports) {
   let failedSearches = 0
   let nextSearchAt = 0
   const home = watchHome({ ...ports, isUp: () => timer !== undefined && isUp() })
+  const firstPeers = findFirstPeers(ports, peers)
 
   async function reachableOf(known: readonly Endpoint[], server?: number): Promise<Endpoint[]> {
     const verdicts = await Promise.all(known.map((peer) => probe(peer, PROBE_TIMEOUT_MS, server)))
@@ -97,8 +108,10 @@ export function watchRoutes(ports: Ports) {
     ports.connectProbesTo(others())
     const now = clock.monotonic()
     if (isSearching || !isUp()) return
+    firstPeers.lookAt(others())
     const known = [...peers.values()].filter(({ heardAt }) => now - heardAt < FORGOTTEN_MS)
     if (servers.current() !== HOME) void home.check(known.map(({ endpoint }) => endpoint))
+    else home.noteReturn()
     if (now < nextSearchAt) return
     if (known.every(({ askedAt = now }) => now - askedAt < UNANSWERED_MS)) {
       failedSearches = 0
@@ -158,6 +171,7 @@ export function watchRoutes(ports: Ports) {
 
   return {
     heard(from: Endpoint, at: number): void {
+      if (from.nodeId !== self.nodeId) firstPeers.stop()
       const peer = peers.get(from.nodeId)
       if (peer?.endpoint.incarnationId === from.incarnationId) {
         peer.heardAt = at
@@ -167,6 +181,7 @@ export function watchRoutes(ports: Ports) {
       }
     },
     asked(nodeId: number): void {
+      firstPeers.asked(nodeId)
       const peer = peers.get(nodeId)
       if (peer !== undefined) peer.askedAt ??= clock.monotonic()
     },
@@ -182,7 +197,39 @@ export function watchRoutes(ports: Ports) {
   }
 }
 
-function watchHome({ clock, servers, isUp, canProbeAt, probe }: Ports) {
+/** Adds the nodes that answer at other servers to `peers`. The usual search then decides who moves. */
+function findFirstPeers({ clock, find }: Ports, peers: Map<number, Peer>) {
+  const wanted = new Set<number>()
+  let isAlone = true
+  let askedAt = 0
+
+  async function lookFor(nodeId: number, server: number): Promise<void> {
+    const endpoint = await find(nodeId, PROBE_TIMEOUT_MS, server)
+    if (endpoint === undefined || !isAlone || peers.size >= PEERS_MAX) return
+    const now = clock.monotonic()
+    peers.set(nodeId, { endpoint, heardAt: now, askedAt: peers.get(nodeId)?.askedAt ?? now })
+  }
+
+  return {
+    asked(nodeId: number): void {
+      if (!isAlone || wanted.size >= WANTED_MAX) return
+      if (wanted.size === 0) askedAt = clock.monotonic()
+      wanted.add(nodeId)
+    },
+    lookAt(servers: readonly number[]): void {
+      if (!isAlone || clock.monotonic() - askedAt < ALONE_MS) return
+      for (const nodeId of wanted) for (const server of servers) void lookFor(nodeId, server)
+      askedAt = clock.monotonic()
+    },
+    stop(): void {
+      isAlone = false
+    },
+  }
+}
+
+function watchHome({ clock, servers, isUp, canProbeAt, probe, log }: Ports) {
+  let failedChecks = 0
+  let isLogged = false
   let nextCheckAt = 0
   let hasPassed = false
   let awayMs = SETTLE_MS
@@ -196,12 +243,27 @@ function watchHome({ clock, servers, isUp, canProbeAt, probe }: Ports) {
     return there === 'alive' || (there === here && here !== 'unknown')
   }
 
+  function noteMissing(missing: readonly Endpoint[]): void {
+    failedChecks = missing.length > 0 && isUp() ? failedChecks + 1 : 0
+    if (isLogged || failedChecks < HOME_CHECKS_BEFORE_LOG) return
+    isLogged = true
+    const ids = missing.map(({ nodeId }) => nodeId).sort((a, b) => a - b)
+    log(
+      `this node's own NATS server ${servers.names[HOME]} runs, but does not reach node ${ids.join(', ')}; check its routes`,
+    )
+  }
+
   return {
+    noteReturn(): void {
+      failedChecks = 0
+      isLogged = false
+    },
     async check(known: readonly Endpoint[]): Promise<void> {
       if (clock.monotonic() < Math.max(nextCheckAt, awayUntil)) return
       nextCheckAt = clock.monotonic() + HOME_CHECK_MS
-      const reachesAll =
-        canProbeAt(HOME) && (await Promise.all(known.map(isReachedFromHome))).every(Boolean)
+      const reached = canProbeAt(HOME) && (await Promise.all(known.map(isReachedFromHome)))
+      noteMissing(reached ? known.filter((_, at) => !reached[at]) : [])
+      const reachesAll = reached !== false && reached.every(Boolean)
       const passes = reachesAll && isUp() && clock.monotonic() >= awayUntil
       if (passes && hasPassed) servers.goHome()
       hasPassed = passes && !hasPassed

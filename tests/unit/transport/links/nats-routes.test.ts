@@ -118,6 +118,15 @@ if (hasNatsServer()) {
     })
   }
 
+  test('a node that starts at a server without routes moves to the others', async () => {
+    relay.become('closed')
+    const troubles: string[] = []
+    await node(1, 0, troubles)
+    const two = await node(2, 1, troubles)
+    await until(() => hears(two, 1))
+    assert.match(troubles.join('\n'), /^2: .* does not reach node 1, but .* does; moving to it$/)
+  })
+
   test('a node leaves a stopping server and returns, and each request is handled once', async () => {
     const one = await node(1, 0, [])
     const two = await node(2, 1, [])

@@ -17,6 +17,9 @@ type World = {
   dead?: number[]
   /** Nodes that know only their current server. */
   tied?: number[]
+  /** The nodes have not heard each other yet. */
+  isStart?: boolean
+  logged?: string[]
 }
 
 const everyRoute: [number, number][] = [
@@ -29,7 +32,8 @@ const everyRoute: [number, number][] = [
  * Simulates half a minute, in which every node sends a request to every other one each 100 ms.
  * @returns the moves in order
  */
-async function play({ at, broken, dead = [], tied = [] }: World): Promise<string[]> {
+async function play(world: World): Promise<string[]> {
+  const { at, broken, dead = [], tied = [], isStart, logged } = world
   const clock = fakeClock()
   const moves: string[] = []
   const names = ['a', 'b', 'c']
@@ -55,9 +59,10 @@ async function play({ at, broken, dead = [], tied = [] }: World): Promise<string
       canProbeAt: () => true,
       probe: async ({ nodeId }, _, server = at[self]!) =>
         reaches(server, nodeId) ? 'alive' : 'noResponders',
-      log() {},
+      find: async (nodeId, _, server) => (reaches(server, nodeId) ? endpoint(nodeId) : undefined),
+      log: (what) => logged?.push(what),
     })
-    for (const peer of at.keys()) watch.heard(endpoint(peer), clock.monotonic())
+    if (!isStart) for (const peer of at.keys()) watch.heard(endpoint(peer), clock.monotonic())
     watch.start()
     return watch
   })
@@ -100,6 +105,27 @@ test('if the group that should move cannot, the other group moves', async () => 
 test('no node moves because of a dead node, or of a broken route that no node needs', async () => {
   assert.equal(await play({ at: [0, 1, 1], broken: [], dead: [0] }), [])
   assert.equal(await play({ at: [0, 0, 2], broken: [[0, 1]] }), [])
+})
+
+test('a node that starts at a server without routes finds the others', async () => {
+  assert.equal(await play({ at: [0, 1, 1], broken: everyRoute, isStart: true }), ['0 to b'])
+})
+
+test('nodes that start together without routes meet at one server', async () => {
+  const moves = await play({ at: [0, 1, 2], broken: everyRoute, isStart: true })
+  assert.equal(moves, ['1 to a', '2 to a'])
+})
+
+test('a node that starts before the others stays', async () => {
+  assert.equal(await play({ at: [0, 1, 2], broken: [], dead: [1, 2], isStart: true }), [])
+})
+
+test('a node says once why it does not return to its own server', async () => {
+  const logged: string[] = []
+  await play({ at: [1, 1], broken: [[0, 1]], tied: [1], logged })
+  assert.equal(logged, [
+    "this node's own NATS server a runs, but does not reach node 1; check its routes",
+  ])
 })
 
 test('after any routes break, all nodes soon reach each other, with few moves', async () => {
