@@ -125,8 +125,7 @@ function listen(lane: Lane, held: Held, subscribed: Subscribed): void {
 function switchOver(lane: Lane, isCutOff: boolean): void {
   const { used: old, next } = lane
   if (next === undefined) return
-  // The parts of a message that is being sent may not fit the new server.
-  if (old && (isCutOff || next.socket.maxPayload() < old.socket.maxPayload())) stopUsing(lane)
+  if (old && isCutOff) stopUsing(lane)
   const wasUp = lane.used !== undefined
   lane.next = undefined
   lane.used = next
