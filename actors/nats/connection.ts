@@ -115,7 +115,8 @@ function createChart(host: Host, start: Start) {
         noteAccepted(host)
       },
       switchOver() {
-        const { cause } = host.round
+        const { cause, failures } = host.round
+        if (host.at === undefined) reports.started(tried(host), failures)
         host.at = tried(host)
         host.round = noRound()
         reports.connected(host.at, cause)

@@ -50,6 +50,15 @@ export function createReports(
       const what = refusal ?? `cannot reach a NATS server at ${where} (${first?.message})`
       onTrouble?.(`${what}; retrying`)
     },
+    started({ shown }: Server, failures: Failures): void {
+      const [own, why] = [...failures][0] ?? []
+      // The probe connection to that server logs a refusal.
+      if (own === undefined || why?.kind === 'refused') return
+      onEvent?.(
+        'warn',
+        `cannot reach this node's own NATS server ${own.shown} (${why?.message}); using ${shown}`,
+      )
+    },
     connected({ shown }: Server, cause: string): void {
       const what = `${moves[cause] ?? 'connected to NATS at'} ${shown}`
       const ended = ['unreached', 'refused'].filter((about) => loggedAt.delete(about))

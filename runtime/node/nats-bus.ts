@@ -45,10 +45,15 @@ export function natsBus(
     connect: () =>
       made.connect().catch((why: unknown) => {
         if (!(why instanceof RefusalError)) throw why
-        throw new UserError(`${why.message}; correct what nats.* says of this node`)
+        throw new UserError(`${why.message}; ${adviceFor(why)}`)
       }),
   }
 }
+
+const adviceFor = ({ message }: RefusalError): string =>
+  /Authorization Violation/i.test(message)
+    ? 'check nats.user and nats.password, or the login in nats.token, nats.creds.file or nats.servers'
+    : "check this node's nats.* settings"
 
 function natsOptionsOf(settings: NatsSettings): NatsOptions {
   const { servers, user, password, token, credsFile, tls } = settings

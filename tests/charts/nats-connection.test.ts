@@ -35,7 +35,7 @@ function scriptedDialer(lines: string[]) {
         subscribe() {},
         publish: () => true,
         flush: async () => socket.state === 'open',
-        maxPayload: () => 1024,
+        maxPayload: () => (host === 'own' ? 1024 : 512),
         reported: () => [],
         async close() {
           socket.state = 'closed'
@@ -50,6 +50,8 @@ async function open() {
   const clock = fakeClock()
   const lines: string[] = []
   const logged: string[] = []
+  const changes: boolean[] = []
+  const onChange = (isUp: boolean) => void changes.push(isUp)
   const { dialer, sockets, latest } = scriptedDialer(lines)
   let halted: unknown
   const host = hostNatsConnection({
@@ -63,13 +65,13 @@ async function open() {
     onEvent: (_, what) => logged.push(what),
   })
   const lanes = names.map((name) =>
-    host.connect({ clock, name, onChange() {}, onRefused() {}, onTrouble() {} }),
+    host.connect({ clock, name, onChange, onRefused() {}, onTrouble() {} }),
   )
   lanes[0]!.connect().catch(() => lines.push('the start fails'))
   const inUse = (lane: string) =>
     sockets.findLast(({ name, state }) => name === lane && state === 'open')
   return {
-    ...{ host, lanes, latest, logged, inUse },
+    ...{ host, lanes, latest, logged, changes, inUse },
     /** The lanes that are neither at the server that is being tried, nor on their way there. */
     lacking: () =>
       names
@@ -188,6 +190,23 @@ test('if the server is silent on one lane, the node leaves it with both', async 
   await world.settle()
   assert.equal(world.logged, ['lost the connection to NATS at nats://own:4222: silent'])
   assert.not.ok(world.lanes[0]!.isUp())
+})
+
+test('a node that starts at another server says why', async () => {
+  const world = await open()
+  await acceptAt(world, false)
+  assert.equal(world.logged, [
+    "cannot reach this node's own NATS server nats://own:4222 (unreached); using nats://second:4222",
+  ])
+})
+
+test('the lanes stay up during a move to a server with a smaller max_payload', async () => {
+  const world = await open()
+  await acceptAt(world, true)
+  world.inUse('control')?.onLameDuck()
+  await acceptAt(world, false)
+  assert.is(world.lanes[1]!.maxPayload(), 512)
+  assert.equal(world.changes, [true, true])
 })
 
 test.run()

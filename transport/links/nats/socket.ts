@@ -99,8 +99,12 @@ async function close(live: NatsConnection, timers: Timers): Promise<void> {
   timers.clearTimeout(timer)
 }
 
+/** Node's errors for a socket that the other side has closed. */
+const ofClosedSocket = /write after end|ended by the other party|EPIPE/
+
 function lossOf(error: unknown): Loss {
-  if (!(error instanceof Error)) return { kind: 'closed', why: 'the server has closed it' }
+  if (!(error instanceof Error) || ofClosedSocket.test(error.message))
+    return { kind: 'closed', why: 'the server has closed it' }
   const said = textOfError(error)
   if (error.name !== 'NatsError') return { kind: 'closed', why: said }
   const hint = /stale/i.test(said) ? '; this node stood still, or is a slow consumer' : ''

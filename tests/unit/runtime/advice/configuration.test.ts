@@ -102,7 +102,7 @@ if (hasNatsServer()) {
     const node = () => start(process.execPath, [...samsaArgs, ...args])
     const advices = [
       ['choose another port (0: any free one)', 'listeners=PLAINTEXT://127.0.0.1:0'],
-      ['correct what nats.* says', 'nats.password=right'],
+      ['check nats.user and nats.password', 'nats.password=right'],
     ] as const
     try {
       for (const [words, override] of advices) {

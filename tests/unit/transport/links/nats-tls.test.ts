@@ -171,6 +171,7 @@ if (hasNatsServer() && skipUnless('openssl')) {
     const unconfigured = node(false)
     const ended = unconfigured.connect().catch(() => {})
     await until(() => troubles.length > 0)
+    assert.match(troubles[0]!, "NATS's port for clients")
     assert.match(troubles[0]!, 'set nats.tls.handshake.first=true')
     await unconfigured.close()
     await ended
