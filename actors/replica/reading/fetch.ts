@@ -93,9 +93,10 @@ export function serveFetch(ports: Ports, options: FetchOptions): Fetched | Promi
   const isEnough = countAvailable(ports, options)
   const awaitsDisk = (changed: Iterable<FetchEntry>): boolean => {
     prefetchIfCold(ports, session, changed, options)
+    if (!session.isPrefetching) return false
+    if (session.replicaId < 0 || session.id === 0) return true
     // Producers wait for a follower's other partitions. Its session gets the cold ones later.
-    const goesOn = session.replicaId >= 0 && session.id !== 0 && options.maxWaitMs > 0
-    return session.isPrefetching === true && !goesOn
+    return options.maxWaitMs <= 0 && (isFull || !isEnough(changed))
   }
   if (!awaitsDisk(session.dirty) && (cannotWait || isEnough(session.dirty))) return respond()
   return new Promise((resolve, reject) => {

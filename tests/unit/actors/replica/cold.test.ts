@@ -1,0 +1,69 @@
+/** A broker works on while a read of old records waits for the disk (S26). */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { fetch } from '../../../../actors/apis/01-fetch.ts'
+import { errorName } from '../../../../transport/protocol/errors.ts'
+import { Fetch } from '../../../../transport/schemas/01-fetch.ts'
+import { holdReads } from '../../../support/cold-log.ts'
+import { partitionChange } from '../../../support/metadata-records.ts'
+import { fetchedPartition, fetchFrom, produceTo } from './clients.ts'
+import { deleteBefore, logAt, produced, soFar } from './orders.ts'
+import { batchOf, type Rig, startBrokers } from './rig.ts'
+
+const changes: Record<string, (rig: Rig, topicId: string) => unknown> = {
+  OFFSET_OUT_OF_RANGE: (rig) => deleteBefore(rig, 1, 1),
+  FENCED_LEADER_EPOCH: (rig, topicId) => rig.apply(partitionChange(topicId, 0, { leader: 2 })),
+  UNKNOWN_TOPIC_OR_PARTITION: (rig, topicId) => rig.apply({ type: 'RemoveTopicRecord', topicId }),
+}
+
+for (const [error, change] of Object.entries(changes)) {
+  test(`a fetch gets ${error} if its partition changes during the read`, async () => {
+    await using rig = await startBrokers([1, 2])
+    const topicId = rig.createTopic('orders')
+    await rig.clock.advance(50)
+    await produced(rig, 1, batchOf(['old']))
+    const release = holdReads(logAt(rig, 1))
+    const fetching = fetchFrom(rig, 1, 'orders', 0, { currentLeaderEpoch: 0 })
+    change(rig, topicId)
+    await rig.clock.advance(50)
+    release()
+    assert.is(errorName((await fetchedPartition(fetching)).errorCode), error)
+  })
+}
+
+test('a follower that lags in one partition gets new records of another at once', async () => {
+  await using rig = await startBrokers([1, 2])
+  rig.createTopic('orders')
+  rig.createTopic('news')
+  await rig.clock.advance(50)
+  await produced(rig, 1, batchOf(['old']))
+  rig.node(2).kill()
+  const ask = (sessionId: number, sessionEpoch: number, ...names: string[]) => {
+    const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000 }]
+    const topics = names.map((topic) => ({ topic, partitions }))
+    const limits = { maxWaitMs: 0, minBytes: 1, maxBytes: 1_000 }
+    return rig.ask(1, fetch, Fetch, 12, {
+      replicaId: 2,
+      sessionId,
+      sessionEpoch,
+      topics,
+      ...limits,
+    })
+  }
+  const withRecords = async (answer: ReturnType<typeof ask>) =>
+    (await soFar(answer))?.responses
+      .filter(({ partitions }) => partitions[0]!.records?.length)
+      .map(({ topic }) => topic)
+  const { sessionId } = (await ask(0, 0, 'orders', 'news'))!
+  const release = holdReads(logAt(rig, 1))
+  const fetching = ask(sessionId, 1)
+  await rig.clock.advance(50)
+  assert.is(await withRecords(fetching), undefined, 'an empty answer would make the follower spin')
+  await produceTo(rig, 1, 'news', batchOf(['new']), { acks: 1 })
+  assert.equal(await withRecords(fetching), ['news'])
+  release()
+  await rig.clock.advance(1)
+  assert.equal(await withRecords(ask(sessionId, 2)), ['orders', 'news'])
+})
+
+test.run()
