@@ -25,6 +25,9 @@ export type ShareFetchOptions = Omit<AcquireRequest, 'memberId'> & {
 export type Fetched = PartitionId & { failure: Failure | undefined; delivery: Delivery | undefined }
 type Delivered = ReadonlyMap<SessionEntry, Delivery>
 
+/** A fetch whose time is up waits this much longer for records that are being read from the disk. */
+const DISK_WAIT_MS = 500
+
 export function createShareFetch(ports: SharePorts, partitions: SharePartitions) {
   const { clock } = ports
 
@@ -42,8 +45,9 @@ export function createShareFetch(ports: SharePorts, partitions: SharePartitions)
     return true
   }
 
-  const wait = (session: ShareSession, options: ShareFetchOptions) =>
+  const wait = (session: ShareSession, asked: ShareFetchOptions) =>
     new Promise<Fetched[]>((resolve, reject) => {
+      let options = asked
       const atOnce = () => answerOf(session, acquire(session, options))
       const settle = (answer: () => Fetched[] | undefined): void => {
         try {
@@ -64,7 +68,12 @@ export function createShareFetch(ports: SharePorts, partitions: SharePartitions)
         else if (!connect(entry, options.client)) return atOnce()
         return undefined
       }
-      const timer = clock.setTimeout(() => settle(atOnce), options.maxWaitMs)
+      const awaitDisk = (): undefined => {
+        options = { ...asked, minBytes: 0 }
+        timer = clock.setTimeout(() => settle(atOnce), DISK_WAIT_MS)
+      }
+      const expire = () => settle(() => lastAttempt(session, options) ?? awaitDisk())
+      let timer = clock.setTimeout(expire, Math.max(0, options.maxWaitMs))
       session.waiting = {
         retry: (entry) => settle(() => retry(entry)),
         giveUp: () => settle(() => []),
@@ -79,7 +88,7 @@ export function createShareFetch(ports: SharePorts, partitions: SharePartitions)
     if (!isAnyUsable || options.maxRecords <= 0 || options.maxBytes <= 0) {
       return answerOf(session, new Map()).filter(({ failure }) => failure !== undefined)
     }
-    if (options.maxWaitMs <= 0) return answerOf(session, acquire(session, options))
+    if (options.maxWaitMs <= 0) return lastAttempt(session, options) ?? wait(session, options)
     return attempt(session, options) ?? wait(session, options)
   }
 }
@@ -112,6 +121,14 @@ function attempt(session: ShareSession, options: ShareFetchOptions): Fetched[] |
   if (!hasMinBytes(session, options.minBytes)) return undefined
   const delivered = acquire(session, options)
   return delivered.size > 0 ? answerOf(session, delivered) : undefined
+}
+
+/** @returns undefined if the only records are still being read from the disk */
+function lastAttempt(session: ShareSession, options: ShareFetchOptions): Fetched[] | undefined {
+  const delivered = acquire(session, options)
+  const isReading = ({ share }: SessionEntry) => share?.prefetched === 'running'
+  if (delivered.size === 0 && [...session.entries.values()].some(isReading)) return undefined
+  return answerOf(session, delivered)
 }
 
 function hasMinBytes({ entries }: ShareSession, minBytes: number): boolean {
