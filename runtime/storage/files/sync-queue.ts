@@ -34,3 +34,18 @@ export function createSyncQueue(inFlightMax: number): SyncQueue {
     },
   }
 }
+
+export type PrefetchQueue = { run(directory: string, read: () => Promise<void>): Promise<void> }
+
+/** A directory gets one of two threads, so one that hangs stops neither the others nor the syncs. */
+export function createPrefetchQueue(): PrefetchQueue {
+  const threads = createSyncQueue(2)
+  const queues = new Map<string, SyncQueue>()
+  return {
+    run(directory, read) {
+      const queue = queues.get(directory) ?? createSyncQueue(1)
+      queues.set(directory, queue)
+      return queue.run(() => threads.run(read))
+    },
+  }
+}

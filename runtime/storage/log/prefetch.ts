@@ -25,7 +25,7 @@ export async function prefetchBytes(
   const { prefetches, files } = log.shared
   const end = Math.min(to, segment.sizeBytes)
   for (let at = from; at < end; at += TURN_BYTES) {
-    await prefetches.run(async () => {
+    await prefetches.run(log.directory.path, async () => {
       if (!mayRead(log, segment, isCurrent)) return
       await segment.log.disk.prefetch?.(files.fd(segment.log), at, Math.min(TURN_BYTES, end - at))
     })
@@ -45,6 +45,7 @@ export async function prefetch(
   for (let index = segmentIndexAt(log, from); ; index++) {
     const segment = log.segments[index]
     if (segment === undefined) return 0
+    const { sizeBytes } = segment
     const start = begin(log, segment, from)
     const guessedEnd = start + maxBytes + 2 * MARGIN_BYTES
     await prefetchBytes(log, segment, start, guessedEnd, isCurrent)
@@ -57,6 +58,6 @@ export async function prefetch(
     })
     if (position >= segment.sizeBytes) continue
     await prefetchBytes(log, segment, guessedEnd, position + bytes + MARGIN_BYTES, isCurrent)
-    return Math.max(0, Math.min(bytes, segment.sizeBytes - position))
+    return Math.max(0, Math.min(bytes, sizeBytes - position))
   }
 }

@@ -11,7 +11,7 @@ import type { GuardedDisk } from '../../system/disk/guarded-disk.ts'
 import type { CheckpointFiles } from '../files/checkpoints.ts'
 import type { Deletions } from '../files/deletions.ts'
 import type { OpenFiles } from '../files/open-files.ts'
-import type { SyncQueue } from '../files/sync-queue.ts'
+import type { PrefetchQueue, SyncQueue } from '../files/sync-queue.ts'
 import type { CompletedTransaction, ProducerChange, Producers } from '../producers/state.ts'
 import type { Verifications } from '../producers/verification.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -26,7 +26,7 @@ export type Shared = {
   halt?: ((why: unknown) => void) | undefined
   files: OpenFiles
   syncs: SyncQueue
-  prefetches: SyncQueue
+  prefetches: PrefetchQueue
   tail: TailCache
   keepsFollowed: boolean
   deletions: Deletions

@@ -64,6 +64,7 @@ export async function saveTail(
 
   try {
     for (let hasMore = true; hasMore; ) {
+      if (log.isCold(from) && isUnchanged()) await log.prefetch(from, SLICE_BYTES)
       await shared.syncs.run(async () => {
         hasMore = await copySlice()
       })

@@ -4,7 +4,7 @@ import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Logger } from '../../../actors/ports/logger.ts'
 import { createDeletions } from '../files/deletions.ts'
 import { createOpenFiles } from '../files/open-files.ts'
-import { createSyncQueue } from '../files/sync-queue.ts'
+import { createPrefetchQueue, createSyncQueue } from '../files/sync-queue.ts'
 import type { Shared } from '../log/state.ts'
 import { createTailCache } from '../log/tail-cache.ts'
 
@@ -34,8 +34,7 @@ export const createShared = (options: SharedOptions): Shared => ({
   halt: options.halt,
   files: createOpenFiles(options.openFilesMax),
   syncs: createSyncQueue(options.syncsMax),
-  // The syncs of a node may take the other three threads of the pool.
-  prefetches: createSyncQueue(1),
+  prefetches: createPrefetchQueue(),
   tail: createTailCache(options.tailBytesMax),
   keepsFollowed: options.keepsFollowed,
   deletions: createDeletions(options.clock),
