@@ -134,6 +134,8 @@ function createMoveQueue({ clock, config, halt }: Ports, work: (move: Move) => v
   const throttle = createThrottle(clock, window, rate)
   let timer: Timer | undefined
   let isThrottled = false
+  let isPaused = false
+  const hasWork = () => due.size > 0 || (copying.size > 0 && !isPaused)
 
   function enqueue(queue: Set<Move>, move: Move) {
     queue.add(move)
@@ -152,14 +154,14 @@ function createMoveQueue({ clock, config, halt }: Ports, work: (move: Move) => v
     const waitMs = due.size > 0 ? 0 : throttle.waitMs()
     const [move] = due.size > 0 ? due : copying
     try {
-      if (move !== undefined && waitMs === 0) {
+      if (move !== undefined && waitMs === 0 && hasWork()) {
         due.delete(move)
         work(move)
       }
     } catch (error) {
       return halt(error)
     }
-    if (timer !== undefined || due.size + copying.size === 0) return
+    if (timer !== undefined || !hasWork()) return
     isThrottled = waitMs > 0
     timer = clock.setTimeout(turn, waitMs)
   }
@@ -169,6 +171,14 @@ function createMoveQueue({ clock, config, halt }: Ports, work: (move: Move) => v
     throttle,
     /** The move gets turns until it has caught up. */
     copy: (move: Move): void => enqueue(copying, move),
+    /** No move copies until this slice is done. */
+    pauseFor(slice: Promise<void>): void {
+      isPaused = true
+      slice.then(() => {
+        isPaused = false
+        if (hasWork()) timer ??= clock.setTimeout(turn, 0)
+      }, halt)
+    },
     caughtUp: (move: Move): void => void copying.delete(move),
     /** The move gets one turn, before all that copy. */
     hurry: (move: Move): void => enqueue(due, move),
@@ -241,10 +251,28 @@ function send({ isRunning, actor }: Move, type: LogMoveEvent['type']) {
 /** Takes one turn: swaps the logs, or copies one slice. */
 function work(move: Move, queue: MoveQueue) {
   if (hasFailed(move)) return send(move, 'failed')
-  const { future } = move
+  const { source, future } = move
   if (has(move, 'swapping')) return send(move, future.replace() ? 'swapped' : 'failed')
   if (!has(move, 'copying')) return
-  queue.throttle.record(future.copy(Math.min(nextSliceBytes(move), queue.rate())))
+  const bytes = Math.min(nextSliceBytes(move), queue.rate())
+  const from = source.endOffset() - future.lag()
+  if (source.isCold(from)) queue.pauseFor(copyColdSlice(move, queue, from, bytes))
+  else copySlice(move, queue, bytes)
+}
+
+/** Waits for the disk in the background (S26). */
+async function copyColdSlice(move: Move, queue: MoveQueue, from: number, bytes: number) {
+  const found = await move.source.prefetch(from, bytes)
+  if (!move.isRunning || !has(move, 'copying')) return
+  if (hasFailed(move)) return send(move, 'failed')
+  // The last slice must include what was appended meanwhile, or the copy would never catch up.
+  const endsSegment = found > 0 && found < bytes
+  copySlice(move, queue, endsSegment ? Math.min(SLICE_BYTES_MAX, queue.rate()) : bytes)
+}
+
+function copySlice(move: Move, queue: MoveQueue, bytes: number) {
+  const { future } = move
+  queue.throttle.record(future.copy(bytes))
   if (hasFailed(move)) return send(move, 'failed')
   if (future.lag() > 0) return
   queue.caughtUp(move)

@@ -8,11 +8,13 @@ import { UNASSIGNED_DIRECTORY } from '../../../../actors/metadata/directory-ids.
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import { AlterReplicaLogDirs } from '../../../../transport/schemas/34-alter-replica-log-dirs.ts'
 import { DescribeLogDirs } from '../../../../transport/schemas/35-describe-log-dirs.ts'
+import { holdReads } from '../../../support/cold-log.ts'
 import { until } from '../../../support/hang.ts'
 import { partitionChange } from '../../../support/metadata-records.ts'
 import { unlessWindows } from '../../../support/platform.ts'
 import { directoryOf } from './changes.ts'
 import { producedError, produceTo } from './clients.ts'
+import { logAt } from './orders.ts'
 import { batchOf, type Rig, startBrokers } from './rig.ts'
 
 const test = suite('moves between log directories')
@@ -76,6 +78,22 @@ test('a replica moves, and the controller hears of it once', () =>
     await moved()
     await write(1)
     assert.equal([await described(), rig.assignments], [['spare'], ['1: orders-0 spare-1']])
+  }))
+
+test('a move waits for old records in the background, and can be cancelled meanwhile', () =>
+  withBroker(async ({ rig, own, spare, move, described, create, moved, write }) => {
+    await create(3)
+    const release = holdReads(logAt(rig, 1))
+    await move(spare)
+    await rig.clock.advance(50)
+    await write(1)
+    assert.equal(await described(), ['own', 'spare: future, lag 4'])
+    await move(own)
+    assert.equal(await described(), ['own'])
+    await move(spare)
+    release()
+    await moved()
+    assert.equal([await described(), logAt(rig, 1).endOffset()], [['spare'], 4])
   }))
 
 test('a copy catches up although producers write more than a slice in each turn', () =>
