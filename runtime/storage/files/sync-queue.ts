@@ -37,15 +37,21 @@ export function createSyncQueue(inFlightMax: number): SyncQueue {
 
 export type PrefetchQueue = { run(directory: string, read: () => Promise<void>): Promise<void> }
 
+/** Clients that give up leave their reads here. Beyond this many, a reader waits for the disk itself. */
+const WAITING_MAX = 10_000
+
 /** A directory gets one of two threads, so one that hangs stops neither the others nor the syncs. */
 export function createPrefetchQueue(): PrefetchQueue {
   const threads = createSyncQueue(2)
   const queues = new Map<string, SyncQueue>()
+  let waiting = 0
   return {
     run(directory, read) {
+      if (waiting >= WAITING_MAX) return Promise.resolve()
+      waiting++
       const queue = queues.get(directory) ?? createSyncQueue(1)
       queues.set(directory, queue)
-      return queue.run(() => threads.run(read))
+      return queue.run(() => threads.run(read)).finally(() => waiting--)
     },
   }
 }

@@ -21,6 +21,7 @@ import {
 import { positionBefore } from '../segment/offset-index.ts'
 import { isWhole, readBatches } from '../segment/read-batches.ts'
 import { RELATIVE_OFFSET_MAX, type Segment } from '../segment/segment.ts'
+import { isQuickAt, timedRead } from './quick-reads.ts'
 import { type LogState, segmentAt, segmentIndexAt } from './state.ts'
 import { findInTail } from './tail-cache.ts'
 import { findPosition, isOwnOf } from './walk.ts'
@@ -57,6 +58,7 @@ export function read(log: LogState, request: ReadRequest): Buffer {
   const inTail = findInTail(log.tail, from)
   if (inTail >= 0) return readTail(log, inTail, request)
   try {
+    if (isQuickAt(log, from)) return timedRead(log, () => readFiles(log, request))
     return readFiles(log, request)
   } catch (error) {
     // The remembered positions may come from a wrong read. Let the next read use the index.

@@ -27,6 +27,8 @@ export type Shared = {
   files: OpenFiles
   syncs: SyncQueue
   prefetches: PrefetchQueue
+  /** When a read without a prefetch last had to wait for the disk. */
+  slowReadMs?: number
   tail: TailCache
   keepsFollowed: boolean
   deletions: Deletions
@@ -117,6 +119,8 @@ export type LogState = TopicPartition & {
   verifications: Verifications | undefined
   tail: LogTail
   cursors: Cursor[]
+  /** Offsets from which a read needs no prefetch (`quick-reads.ts`). */
+  quickReads?: { offset: number; untilMs: number }[]
   /** Names in the log's folder, or the name of the folder, may not be durable yet. */
   namesChanged: boolean
   /** Offsets of producer snapshots that a power cut may damage, since they are not synced. */

@@ -25,6 +25,7 @@ import {
 import { prefetch } from '../log/prefetch.ts'
 import { syncProducerSnapshot } from '../log/producer-snapshot.ts'
 import { bytesBetween, maxTimestampOf, offsetForTimestamp } from '../log/queries.ts'
+import { isQuickAt, notePrefetch } from '../log/quick-reads.ts'
 import { read } from '../log/read.ts'
 import { advanceStartOffset, applyRetention, sizeOf } from '../log/retention.ts'
 import { jitterOf, roll } from '../log/roll.ts'
@@ -119,12 +120,15 @@ const methods: Methods & ThisType<Held & Log> = {
     const { form } = this
     if (from >= form.endOffset) return false
     if ((isClosed(form) ? form.home : form).directory.disk.prefetch === undefined) return false
-    return isClosed(form) || findInTail(form.tail, from) < 0
+    return isClosed(form) || (findInTail(form.tail, from) < 0 && !isQuickAt(form, from))
   },
   async prefetch(from, maxBytes) {
     try {
       const log = use(this)
-      return await prefetch(log, from, maxBytes, () => this.form === log)
+      const beganMs = log.shared.clock.monotonic()
+      const bytes = await prefetch(log, from, maxBytes, () => this.form === log)
+      if (bytes >= maxBytes) notePrefetch(log, from, bytes, beganMs)
+      return bytes
     } catch (error) {
       if (!(error instanceof KafkaError)) ignoreOffline(error)
       return 0

@@ -2,6 +2,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Log } from '../../../../actors/ports/partition-log.ts'
+import { createPrefetchQueue } from '../../../../runtime/storage/files/sync-queue.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
 import {
   append,
@@ -59,6 +60,43 @@ test('records are prefetched before they are set aside', async () => {
   append(log, large())
   await log.saveTail(0, () => true)
   assert.is(bytes, log.sizeBytes())
+})
+
+test('a fast reader of cached records needs no prefetch, until one read is slow', async () => {
+  let diskMs = 0
+  const wait = () => diskMs > 0 && bench.clock.advance(diskMs)
+  const read: typeof nodeDisk.read = (...args) => {
+    wait()
+    return nodeDisk.read(...args)
+  }
+  await using bench: Bench = temporaryStorage({
+    tailBytesMax: 0,
+    disk: { ...nodeDisk, read, prefetch: async () => void wait() },
+  })
+  const log = logIn(await bench.start())
+  for (let batch = 0; batch < 24; batch++) append(log, large())
+  let offset = 0
+  async function wasPrefetched(ms: number) {
+    diskMs = ms
+    const isCold = log.isCold(offset)
+    if (isCold) await log.prefetch(offset, 700_000)
+    log.read(offset, 700_000, log.endOffset(), true)
+    offset += 3
+    return isCold
+  }
+  const seen = []
+  for (const ms of [100, 0, 0, 100, 0, 0]) seen.push(await wasPrefetched(ms))
+  assert.equal(seen, [true, true, false, false, true, true])
+})
+
+test('a disk that hangs collects only so many reads', async () => {
+  const queue = createPrefetchQueue()
+  const hang = () => queue.run('/data', () => new Promise(() => {}))
+  for (let read = 0; read < 10_000; read++) void hang()
+  assert.is(
+    await Promise.race([hang(), new Promise((done) => setImmediate(done, 'waits'))]),
+    undefined,
+  )
 })
 
 const changes: Record<string, (log: Log, bench: Bench) => unknown> = {
