@@ -35,7 +35,7 @@ async function open() {
   const row = {
     topic: 'orders',
     partition: 0,
-    log: { directoryId: 'source', sizeBytes: () => 0 },
+    log: { directoryId: 'source', sizeBytes: () => 0, endOffset: () => 0, isCold: (_) => false },
   } as Partition
   const moves = createLogMoves({
     nodeId: 1,
