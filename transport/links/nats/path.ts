@@ -1,5 +1,5 @@
 /**
- * What a sender has learned about the way to one peer: its window, and the sizes that pass.
+ * Keeps the window for one peer, and learns how large a message to it may be.
  *
  * Only parts get credit. On a fast link most messages go in one piece, and save that work. Now and then
  * one is split all the same, to measure the link again.
@@ -41,7 +41,7 @@ export function createPath(now: () => number) {
       unmeasuredBytes += total
       return true
     },
-    /** The size of the next part. A message that could go whole shows that its size passes. */
+    /** A message that could go whole is split before its last byte, so a credit proves that NATS carries its size. */
     partBytes(total: number): number {
       const share = Math.max(SMALL_BYTES, Math.floor(window.bytes() / PARTS_PER_WINDOW))
       const bytes = fitsWindow(total) ? total - 1 : share

@@ -6,7 +6,7 @@
  * time, which its credits show. It starts small, and at most doubles in each round trip.
  */
 
-/** What the credit for one part shows. */
+/** The sender takes one sample from each credit. */
 export type Sample = {
   bytes: number
   /** The bytes that were on their way when the part left, including its own. */
