@@ -1,9 +1,10 @@
 /** Tells a file that another program may hold from one for which this process lacks the rights. */
 import { accessSync, constants, statfsSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { SYNCED_AS_VOLUME } from './volume-sync.ts'
 
-/** ext4, XFS, Btrfs, tmpfs, overlayfs, ZFS and F2FS. Folders that Windows shares have other types. */
-const OF_LINUX = [0xef53, 0x58465342, 0x9123683e, 0x01021994, 0x794c7630, 0x2fc12fc1, 0xf2f52010]
+/** The last three are overlayfs, ZFS and F2FS. Folders that Windows shares have other types. */
+const OF_LINUX = [...SYNCED_AS_VOLUME, 0x794c7630, 0x2fc12fc1, 0xf2f52010]
 
 export function mayBeHeld(path: string): boolean {
   if (process.platform === 'win32') return true

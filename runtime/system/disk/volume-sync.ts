@@ -7,7 +7,7 @@ import { createRequire } from 'node:module'
 import { release } from 'node:os'
 
 /** ext4, XFS, Btrfs and tmpfs. On others, such as FUSE, the call may return before data is durable. */
-const FILE_SYSTEMS = [0xef53, 0x58465342, 0x9123683e, 0x01021994]
+export const SYNCED_AS_VOLUME = [0xef53, 0x58465342, 0x9123683e, 0x01021994]
 
 /** The call reports an error only once, so a later success would prove nothing (S6). */
 let hasFailed = false
@@ -20,7 +20,8 @@ function reportsErrors(): boolean {
 
 /** @returns false if the files still need syncs of their own, which then report any error */
 export async function syncVolume(path: string): Promise<boolean> {
-  if (hasFailed || !reportsErrors() || !FILE_SYSTEMS.includes(statfsSync(path).type)) return false
+  if (hasFailed || !reportsErrors() || !SYNCED_AS_VOLUME.includes(statfsSync(path).type))
+    return false
   const require = createRequire(import.meta.url)
   const { spawn } = require('node:child_process') as typeof import('node:child_process')
   const status = await new Promise((resolve) => {
