@@ -34,5 +34,7 @@ if (called === 'script') {
   const name = nameOf(called)
   const isClient = name === 'help' || name === '__complete' || isDailyCommand(name)
   if (!isClient) tuneForNodes()
+  // A disk that hangs can hold all of Node's four threads, with two syncs, a read and a deletion.
+  if (name === 'node') process.env['UV_THREADPOOL_SIZE'] ??= '8'
   load(isClient ? 'daily.cjs' : '../command.cjs', name)
 }
