@@ -248,6 +248,8 @@ export type Log = TopicPartition & {
    * @returns about how many bytes it will return
    */
   prefetch(from: number, maxBytes: number): Promise<number>
+  /** Whether a prefetch in the same log directory has not ended for seconds. */
+  areReadsHanging?(): boolean
 
   /** The newest leader epoch, or undefined if there is none. */
   latestEpoch(): number | undefined

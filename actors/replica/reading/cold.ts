@@ -16,17 +16,40 @@ export const isCold = ({ at, fetchOffset, prefetchedOffset }: FetchEntry): boole
   prefetchedOffset !== fetchOffset &&
   at.log.isCold(fetchOffset)
 
+/** Even a fetch that must not wait waits for a disk that hangs. Otherwise its sender would spin. */
+export function waitMsOf({ dirty }: FetchSession, maxWaitMs: number): number {
+  if (maxWaitMs > 0) return maxWaitMs
+  for (const entry of dirty) {
+    if (isCold(entry) && entry.at?.log?.areReadsHanging?.()) return PREFETCH_MS
+  }
+  return 0
+}
+
+type Ports = PortsOf<'clock' | 'isStopped' | 'halt'>
+
+/** @returns undefined if the disk hangs, so that the fetch gets its other partitions */
+function unlessHanging({ clock, isStopped, halt }: Ports, log: Log, prefetch: Promise<number>) {
+  return new Promise<number | undefined>((resolve) => {
+    let timer = clock.setTimeout(function check() {
+      if (isStopped() || log.areReadsHanging?.()) resolve(undefined)
+      else timer = clock.setTimeout(check, PREFETCH_MS)
+    }, PREFETCH_MS)
+    prefetch.finally(() => clock.clearTimeout(timer)).then(resolve, halt)
+  })
+}
+
 /**
  * Prefetches as many partitions as fit into one answer, and then wakes the session's fetch.
  *
  * @param logOf returns the log if the entry may get records from it now
  */
 export async function prefetchAnswer(
-  { clock, isStopped }: PortsOf<'clock' | 'isStopped'>,
+  ports: Ports,
   session: FetchSession,
   maxBytes: number,
   logOf: (entry: FetchEntry) => Log | undefined,
 ): Promise<void> {
+  const { clock, isStopped } = ports
   const endMs = clock.monotonic() + PREFETCH_MS
   let bytesLeft = Math.max(1, maxBytes)
   session.isPrefetching = true
@@ -34,10 +57,9 @@ export async function prefetchAnswer(
     const log = session.dirty.has(entry) && isCold(entry) ? logOf(entry) : undefined
     if (log === undefined) continue
     const offset = entry.fetchOffset
-    const bytes = await log.prefetch(
-      offset,
-      Math.max(0, Math.min(entry.partitionMaxBytes, maxBytes)),
-    )
+    const wanted = Math.max(0, Math.min(entry.partitionMaxBytes, maxBytes))
+    const bytes = await unlessHanging(ports, log, log.prefetch(offset, wanted))
+    if (bytes === undefined) break
     entry.prefetchedOffset = offset
     bytesLeft -= bytes
     if (bytesLeft <= 0 || clock.monotonic() >= endMs || isStopped()) break

@@ -18,7 +18,7 @@ import type { FetchEntry, FetchSession, ParkedFetch, Partition } from '../state/
 import { unwatch, watch } from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
 import type { ReplicationThrottle } from '../state/throttles.ts'
-import { isCold, prefetchAnswer } from './cold.ts'
+import { isCold, prefetchAnswer, waitMsOf } from './cold.ts'
 import { passDirectly } from './direct-fetch.ts'
 import type { FetchSessions, SessionRequest } from './fetch-session.ts'
 import { type Position, positionOf, readableBytes, refused } from './read.ts'
@@ -89,7 +89,6 @@ export function serveFetch(ports: Ports, options: FetchOptions): Fetched | Promi
   if (options.checkTopic !== undefined) noteForbidden(session, options.checkTopic)
   const errors = noteProgress(ports, session, [...session.dirty])
   const respond = () => collect(ports, session, options, isFull, errors)
-  let cannotWait = options.maxWaitMs <= 0 || session.size === 0 || errors.size > 0
   const isEnough = countAvailable(ports, options)
   const awaitsDisk = (changed: Iterable<FetchEntry>): boolean => {
     prefetchIfCold(ports, session, changed, options)
@@ -98,7 +97,10 @@ export function serveFetch(ports: Ports, options: FetchOptions): Fetched | Promi
     // Producers wait for a follower's other partitions. Its session gets the cold ones later.
     return options.maxWaitMs <= 0 && (isFull || !isEnough(changed))
   }
-  if (!awaitsDisk(session.dirty) && (cannotWait || isEnough(session.dirty))) return respond()
+  const isReading = awaitsDisk(session.dirty)
+  const waitMs = waitMsOf(session, options.maxWaitMs)
+  let cannotWait = waitMs === 0 || session.size === 0 || errors.size > 0
+  if (!isReading && (cannotWait || isEnough(session.dirty))) return respond()
   return new Promise((resolve, reject) => {
     let stopWatching: (() => void) | undefined
     const leave = () => {
@@ -129,13 +131,10 @@ export function serveFetch(ports: Ports, options: FetchOptions): Fetched | Promi
         resolve({ sessionId: session.id, partitions: [] })
       },
     }
-    const timer = clock.setTimeout(
-      () => {
-        cannotWait = true
-        parked.look(session.dirty)
-      },
-      Math.max(0, options.maxWaitMs),
-    )
+    const timer = clock.setTimeout(() => {
+      cannotWait = true
+      parked.look(session.dirty)
+    }, waitMs)
     session.parked = parked
     stopWatching = options.departure?.whenOver(() => {
       parked.giveUp()
@@ -157,6 +156,7 @@ function prefetchIfCold(
     if (entry.at?.removed !== false || ports.isStopped()) return undefined
     const position = currentPosition(ports, entry, options)
     if (position.kind !== 'readable' || position.upTo <= entry.fetchOffset) return undefined
+    if (position.log.areReadsHanging?.()) return undefined
     return isHeldBack(ports.throttle, entry, position.partition) ? undefined : position.log
   }
   let isAnyCold = false

@@ -5,6 +5,7 @@
  */
 import { batchSize, nextOffset } from '../../../transport/records/batch.ts'
 import type { Segment } from '../segment/segment.ts'
+import { notePrefetch } from './quick-reads.ts'
 import { begin } from './read.ts'
 import { type LogState, segmentIndexAt } from './state.ts'
 import { walkLog } from './walk.ts'
@@ -42,6 +43,7 @@ export async function prefetch(
   maxBytes: number,
   isCurrent: () => boolean,
 ): Promise<number> {
+  const beganMs = log.shared.clock.monotonic()
   for (let index = segmentIndexAt(log, from); ; index++) {
     const segment = log.segments[index]
     if (segment === undefined) return 0
@@ -58,6 +60,9 @@ export async function prefetch(
     })
     if (position >= segment.sizeBytes) continue
     await prefetchBytes(log, segment, guessedEnd, position + bytes + MARGIN_BYTES, isCurrent)
-    return Math.max(0, Math.min(bytes, sizeBytes - position))
+    const found = Math.max(0, Math.min(bytes, sizeBytes - position))
+    const range = { baseOffset: segment.baseOffset, start: position, end: position + found }
+    if (found >= maxBytes) notePrefetch(log, from, range, beganMs)
+    return found
   }
 }

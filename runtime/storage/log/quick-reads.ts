@@ -2,7 +2,7 @@
  * Spares a fast reader of cached records the prefetch, which would copy them twice. If a prefetch was
  * quick, the reads that continue from there are made at once, as long as they are quick, too.
  *
- * A wrong guess stops the node for one read. After that, the broker makes no guess for a minute.
+ * A wrong guess stops the node for one read. After a slow one, the broker makes no guess for a minute.
  */
 import type { LogState } from './state.ts'
 
@@ -27,17 +27,32 @@ export function isQuickAt({ quickReads, shared }: LogState, from: number): boole
   return quickReads.some(({ offset, untilMs }) => offset === from && nowMs < untilMs)
 }
 
-export function notePrefetch(log: LogState, from: number, bytes: number, beganMs: number): void {
+type Range = NonNullable<LogState['prefetched']>
+
+const overlap = (range: Range, other: Range | undefined): number =>
+  range.baseOffset === other?.baseOffset
+    ? Math.max(0, Math.min(range.end, other.end) - Math.max(range.start, other.start))
+    : 0
+
+export function notePrefetch(log: LogState, from: number, range: Range, beganMs: number): void {
   const nowMs = log.shared.clock.monotonic()
-  if (bytes >= BYTES_MIN && bytes <= BYTES_MAX && nowMs - beganMs < QUICK_MS)
+  const bytes = range.end - range.start
+  // The bytes of the last prefetch are cached even on a slow disk, so they say nothing about the next.
+  const newBytes = bytes - overlap(range, log.prefetched)
+  log.prefetched = range
+  if (newBytes >= BYTES_MIN && bytes <= BYTES_MAX && nowMs - beganMs < QUICK_MS)
     expectQuickRead(log, from, nowMs)
 }
 
 /** Makes a read that was expected to be quick. It leaves a cursor at its end. */
-export function timedRead(log: LogState, read: () => Buffer): Buffer {
+export function timedRead(
+  log: LogState,
+  maxBytes: number,
+  read: (maxBytes: number) => Buffer,
+): Buffer {
   const { shared } = log
   const beganMs = shared.clock.monotonic()
-  const records = read()
+  const records = read(Math.min(maxBytes, BYTES_MAX))
   const [nowMs, end] = [shared.clock.monotonic(), log.cursors.at(-1)]
   if (nowMs - beganMs > SLOW_MS) shared.slowReadMs = nowMs
   else if (end && records.length > 0 && nowMs - beganMs < QUICK_MS)

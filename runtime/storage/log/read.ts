@@ -58,8 +58,8 @@ export function read(log: LogState, request: ReadRequest): Buffer {
   const inTail = findInTail(log.tail, from)
   if (inTail >= 0) return readTail(log, inTail, request)
   try {
-    if (isQuickAt(log, from)) return timedRead(log, () => readFiles(log, request))
-    return readFiles(log, request)
+    if (!isQuickAt(log, from)) return readFiles(log, request)
+    return timedRead(log, request.maxBytes, (maxBytes) => readFiles(log, { ...request, maxBytes }))
   } catch (error) {
     // The remembered positions may come from a wrong read. Let the next read use the index.
     log.cursors = []

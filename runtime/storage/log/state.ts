@@ -121,6 +121,8 @@ export type LogState = TopicPartition & {
   cursors: Cursor[]
   /** Offsets from which a read needs no prefetch (`quick-reads.ts`). */
   quickReads?: { offset: number; untilMs: number }[]
+  /** The segment and the positions of the last prefetch. */
+  prefetched?: { baseOffset: number; start: number; end: number }
   /** Names in the log's folder, or the name of the folder, may not be durable yet. */
   namesChanged: boolean
   /** Offsets of producer snapshots that a power cut may damage, since they are not synced. */

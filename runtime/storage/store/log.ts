@@ -25,7 +25,7 @@ import {
 import { prefetch } from '../log/prefetch.ts'
 import { syncProducerSnapshot } from '../log/producer-snapshot.ts'
 import { bytesBetween, maxTimestampOf, offsetForTimestamp } from '../log/queries.ts'
-import { isQuickAt, notePrefetch } from '../log/quick-reads.ts'
+import { isQuickAt } from '../log/quick-reads.ts'
 import { read } from '../log/read.ts'
 import { advanceStartOffset, applyRetention, sizeOf } from '../log/retention.ts'
 import { jitterOf, roll } from '../log/roll.ts'
@@ -125,14 +125,15 @@ const methods: Methods & ThisType<Held & Log> = {
   async prefetch(from, maxBytes) {
     try {
       const log = use(this)
-      const beganMs = log.shared.clock.monotonic()
-      const bytes = await prefetch(log, from, maxBytes, () => this.form === log)
-      if (bytes >= maxBytes) notePrefetch(log, from, bytes, beganMs)
-      return bytes
+      return await prefetch(log, from, maxBytes, () => this.form === log)
     } catch (error) {
       if (!(error instanceof KafkaError)) ignoreOffline(error)
       return 0
     }
+  },
+  areReadsHanging() {
+    const { shared, directory } = isClosed(this.form) ? this.form.home : this.form
+    return shared.prefetches.isHanging(directory.path)
   },
   latestEpoch() {
     return latestEpoch(this.form.epochs)

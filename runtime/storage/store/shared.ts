@@ -34,7 +34,7 @@ export const createShared = (options: SharedOptions): Shared => ({
   halt: options.halt,
   files: createOpenFiles(options.openFilesMax),
   syncs: createSyncQueue(options.syncsMax),
-  prefetches: createPrefetchQueue(),
+  prefetches: createPrefetchQueue(options.clock),
   tail: createTailCache(options.tailBytesMax),
   keepsFollowed: options.keepsFollowed,
   deletions: createDeletions(options.clock),

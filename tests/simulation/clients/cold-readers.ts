@@ -28,10 +28,17 @@ async function coolDown(world: World, clients: Clients, partitions: number) {
   return node
 }
 
-async function fetchCold({ client }: World, { address }: SimNode, partition: number) {
+/** A disk of the simulation may be so slow that it seems to hang. Its answers are empty meanwhile. */
+async function fetchCold({ client, scheduler }: World, { address }: SimNode, partition: number) {
   const request = fetchRequest({ topic: 'cold', partition, offset: 0 }, -1)
-  const answer = await client(`cold ${partition}`).request(address, Fetch, 12, request, 120_000)
-  return answer.responses[0]!.partitions[0]!
+  const reader = client(`cold ${partition}`)
+  const endMs = scheduler.now() + 120_000
+  for (;;) {
+    const answer = await reader.request(address, Fetch, 12, request, endMs - scheduler.now())
+    const fetched = answer.responses[0]!.partitions[0]!
+    if (fetched.errorCode !== 0 || fetched.records?.length || scheduler.now() >= endMs)
+      return fetched
+  }
 }
 
 export async function playColdReaders(world: World, clients: Clients, readers: number) {

@@ -10,6 +10,11 @@ import { fetchedPartition, fetchFrom, produceTo } from './clients.ts'
 import { deleteBefore, logAt, produced, soFar } from './orders.ts'
 import { batchOf, type Rig, startBrokers } from './rig.ts'
 
+const withRecords = async (answer: ReturnType<typeof fetchFrom>) =>
+  (await soFar(answer))?.responses
+    .filter(({ partitions }) => partitions[0]!.records?.length)
+    .map(({ topic }) => topic)
+
 const changes: Record<string, (rig: Rig, topicId: string) => unknown> = {
   OFFSET_OUT_OF_RANGE: (rig) => deleteBefore(rig, 1, 1),
   FENCED_LEADER_EPOCH: (rig, topicId) => rig.apply(partitionChange(topicId, 0, { leader: 2 })),
@@ -50,10 +55,6 @@ test('a follower that lags in one partition gets new records of another at once'
       ...limits,
     })
   }
-  const withRecords = async (answer: ReturnType<typeof ask>) =>
-    (await soFar(answer))?.responses
-      .filter(({ partitions }) => partitions[0]!.records?.length)
-      .map(({ topic }) => topic)
   const { sessionId } = (await ask(0, 0, 'orders', 'news'))!
   const release = holdReads(logAt(rig, 1))
   const fetching = ask(sessionId, 1)
@@ -64,6 +65,38 @@ test('a follower that lags in one partition gets new records of another at once'
   release()
   await rig.clock.advance(1)
   assert.equal(await withRecords(ask(sessionId, 2)), ['orders', 'news'])
+})
+
+test('a consumer gets its other partitions while the reads of one hang', async () => {
+  await using rig = await startBrokers([1, 2])
+  rig.createTopic('orders')
+  rig.createTopic('news')
+  await rig.clock.advance(50)
+  void produceTo(rig, 1, 'news', batchOf(['new']))
+  await produced(rig, 1, batchOf(['old']))
+  const ask = (...names: string[]) => {
+    const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000 }]
+    const topics = names.map((topic) => ({ topic, partitions }))
+    return rig.ask(1, fetch, Fetch, 12, { topics, maxWaitMs: 0, minBytes: 1, maxBytes: 1_000 })
+  }
+  const release = holdReads(logAt(rig, 1))
+  const first = ask('orders', 'news')
+  await rig.clock.advance(1_000)
+  logAt(rig, 1).areReadsHanging = () => true
+  await rig.clock.advance(500)
+  assert.equal(await withRecords(first), ['news'])
+  assert.equal(await withRecords(ask('orders', 'news')), ['news'])
+
+  const alone = ask('orders')
+  assert.is(await withRecords(alone), undefined, 'an empty answer would make the client spin')
+  await rig.clock.advance(500)
+  assert.equal(await withRecords(alone), [])
+
+  release()
+  logAt(rig, 1).areReadsHanging = () => false
+  const last = ask('orders')
+  await rig.clock.advance(1)
+  assert.equal(await withRecords(last), ['orders'])
 })
 
 test.run()

@@ -51,6 +51,26 @@ test('reads that hang in one log directory do not hold up another', async () => 
   assert.equal(lengths, [stuck.sizeBytes(), other.sizeBytes()])
 })
 
+test('the reads of a log directory count as hanging from 5 s on, until the read ends', async () => {
+  let release = () => {}
+  const read = new Promise<void>((resolve) => {
+    release = resolve
+  })
+  await using bench = storageWith(() => read)
+  const store = await bench.start()
+  const [stuck, other] = [logIn(store), store.create({ ...of, partition: 1 }, topicId, logConfig)]
+  append(stuck, batchOf(['a']))
+  const reading = stuck.prefetch(0, 1)
+  await new Promise(setImmediate)
+  await bench.clock.advance(4_999)
+  assert.not(stuck.areReadsHanging?.())
+  await bench.clock.advance(1)
+  assert.equal([stuck.areReadsHanging?.(), other.areReadsHanging?.()], [true, false])
+  release()
+  await reading
+  assert.not(stuck.areReadsHanging?.())
+})
+
 test('records are prefetched before they are set aside', async () => {
   let bytes = 0
   await using bench = storageWith(async (_, length) => {
@@ -89,8 +109,29 @@ test('a fast reader of cached records needs no prefetch, until one read is slow'
   assert.equal(seen, [true, true, false, false, true, true])
 })
 
+test('a prefetch that is quick thanks to the one before it spares no other', async () => {
+  const times = [100, 5]
+  await using bench: Bench = storageWith(async () => void bench.clock.advance(times.shift() ?? 0))
+  const log = logIn(await bench.start())
+  append(log, batchOf(['small']))
+  for (let batch = 0; batch < 8; batch++) append(log, large())
+  await log.prefetch(0, 700_000)
+  await log.prefetch(1, 700_000)
+  log.read(1, 700_000, log.endOffset(), true)
+  assert.ok(log.isCold(4))
+})
+
+test('a read without a prefetch is short, even if another reader asks for much more', async () => {
+  await using bench = storageWith(async () => {})
+  const log = logIn(await bench.start())
+  for (let batch = 0; batch < 24; batch++) append(log, large())
+  await log.prefetch(0, 700_000)
+  assert.not(log.isCold(0))
+  assert.is(log.read(0, 40_000_000, log.endOffset(), true).length, 10 * large().length)
+})
+
 test('a disk that hangs collects only so many reads', async () => {
-  const queue = createPrefetchQueue()
+  const queue = createPrefetchQueue({ monotonic: () => 0 })
   const hang = () => queue.run('/data', () => new Promise(() => {}))
   for (let read = 0; read < 10_000; read++) void hang()
   assert.is(
