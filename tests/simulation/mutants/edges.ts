@@ -247,6 +247,12 @@ export const edgeMutants: Mutant[] = [
     run: { scenario: 'nats-rolling-restart' },
   },
   {
+    name: 'a node that starts at a NATS server without routes stays alone',
+    rules: ['N11'],
+    patches: instead('transport/links/nats/route-watch.ts', 'lookFor', 'async () => {}'),
+    run: { scenario: 'start-at-a-server-without-routes' },
+  },
+  {
     name: 'a node returns to a NATS server without routes',
     rules: ['N11'],
     patches: instead(

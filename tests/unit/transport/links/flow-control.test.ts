@@ -147,6 +147,12 @@ test('a second answer does not wait for the end of a long one', async () => {
   assert.is(counts.timeouts, 0)
 })
 
+test('further answers wait for one of four long ones, and each byte still travels once', async () => {
+  const { fetch, play } = await follower({})
+  const { bytes } = await play(Promise.all(Array.from({ length: 6 }, () => fetch(500_000))))
+  assert.ok(bytes < 1.1 * 3_000_000, `${bytes} bytes`)
+})
+
 for (const bytes of [6_000, 200_000]) {
   test(`lost requests of ${bytes} bytes do not block the next one until they time out`, async () => {
     const { server, ask, play } = await follower({ mbit: 100 })
