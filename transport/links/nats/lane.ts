@@ -289,6 +289,7 @@ function inboxOf(
       if (result instanceof Promise) {
         result.then((chunks) => answer(kinds.answer, chunks), refuse)
         // The timeouts of control messages tell whether a peer is healthy, so they stay as they are.
+        // A peer that tells no `max_payload` is older than 0.5, and does not know this kind of answer.
         if (options.lane === 'bulk' && options.maxPayloads.has(nodeId))
           slow.watch(result, { since: now, timeoutMs, tell: () => answer(kinds.working, []) })
       } else answer(kinds.answer, result)
