@@ -1,9 +1,11 @@
-/** The time that reads take. The medium serves one read after the other, and cached pages are free. */
+/** The time that calls take. The medium serves one read after the other, and cached pages are free. */
 import type { Machine } from './scheduler.ts'
 
 export type DiskSpeed = { bytesPerMs: number; latencyMs: number }
 
 const PAGE_BYTES = 4096
+/** A write only reaches the page cache, which is so many times faster. */
+const CACHE_FACTOR = 1_000
 
 export function createMedium(machine: Machine, { bytesPerMs, latencyMs }: DiskSpeed) {
   /** For each evicted page of a file, the time from which it is cached again. */
@@ -11,6 +13,8 @@ export function createMedium(machine: Machine, { bytesPerMs, latencyMs }: DiskSp
   let busyUntil = 0
 
   return {
+    write: (bytes: number) => machine.block(bytes / bytesPerMs / CACHE_FACTOR),
+    sync: () => machine.block(latencyMs),
     evict(file: object, sizeBytes: number): void {
       evicted.set(file, Array(Math.floor(sizeBytes / PAGE_BYTES)).fill(Infinity))
     },

@@ -146,6 +146,7 @@ export function createDisk(machine: Machine, random: SeededRandom, speed?: DiskS
   function change(file: SimFile, next: Change): void {
     apply(file.data, next)
     file.pending.push(next)
+    if ('bytes' in next) medium?.write(next.bytes.length)
     file.modifiedMs = machine.now()
   }
 
@@ -318,10 +319,12 @@ export function createDisk(machine: Machine, random: SeededRandom, speed?: DiskS
     sync(fd) {
       const { file, path } = fileOf(fd)
       disk.faults.check('sync', path)
+      medium?.sync()
       syncFile(file)
     },
     syncDirectory(path) {
       disk.faults.check('sync', path)
+      medium?.sync()
       syncNames(path, directoryOf(path))
     },
     // Larger than any simulation needs.

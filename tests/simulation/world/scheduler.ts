@@ -122,7 +122,7 @@ export function createScheduler(): Scheduler {
  */
 export type Machine = Clock & {
   pauseUntil(at: number): void
-  /** A synchronous call takes this long, so nothing else runs on the machine after this step. */
+  /** A synchronous call takes this long. The clocks show that at once, and nothing else runs until then. */
   block(ms: number): void
   isPaused(): boolean
   pendingTimers(): number
@@ -149,6 +149,7 @@ export function createMachine(scheduler: Scheduler, tell?: TraceListener, node =
   let timers = 0
   let pending = 0
   let pausedUntil = 0
+  let blockedUntil = 0
   let wallOffset = 0
   let rate = 1
   let monotonicBase = 0
@@ -161,7 +162,8 @@ export function createMachine(scheduler: Scheduler, tell?: TraceListener, node =
     run()
   }
 
-  const monotonic = () => monotonicBase + (scheduler.now() - trueBase) * rate
+  const trueNow = () => Math.max(scheduler.now(), blockedUntil)
+  const monotonic = () => monotonicBase + (trueNow() - trueBase) * rate
 
   const machine: Machine = {
     now: () => Math.floor(wallStartMs + wallOffset + monotonic()),
@@ -176,8 +178,8 @@ export function createMachine(scheduler: Scheduler, tell?: TraceListener, node =
           runHere(run)
         } else handle.task = scheduler.at(pausedUntil, fire)
       }
-      const waitMs = ms > 0 ? Math.max(ms, waitMsMin) : 0
-      const handle = { task: scheduler.after(waitMs / rate, fire), id }
+      const due = ms > 0 ? trueNow() + Math.max(ms, waitMsMin) / rate : scheduler.now()
+      const handle = { task: scheduler.at(due, fire), id }
       tell?.('timer', { event: 'set', node, id, inMs: ms })
       return handle as unknown as Timer
     },
@@ -192,7 +194,10 @@ export function createMachine(scheduler: Scheduler, tell?: TraceListener, node =
     pauseUntil(at) {
       pausedUntil = Math.max(pausedUntil, at)
     },
-    block: (ms) => machine.pauseUntil(scheduler.now() + ms),
+    block(ms) {
+      blockedUntil = trueNow() + ms
+      machine.pauseUntil(blockedUntil)
+    },
     isPaused: () => scheduler.now() < pausedUntil,
     pendingTimers: () => pending,
     whenAwake(run) {
@@ -209,7 +214,7 @@ export function createMachine(scheduler: Scheduler, tell?: TraceListener, node =
     },
     setRate(next) {
       monotonicBase = monotonic()
-      trueBase = scheduler.now()
+      trueBase = trueNow()
       rate = next
     },
   }
