@@ -10,11 +10,15 @@ import type { Clients } from './workload.ts'
 const BATCHES = 10
 const WRITE_MS_MAX = 500
 
-/** Fills the topic, and removes it from the memory and the page cache of broker 1. */
-async function coolDown(world: World, clients: Clients, partitions: number) {
+export function evictCold({ disk }: SimNode): void {
+  for (const path of disk.files()) if (/\/cold-.*\.log$/.test(path)) disk.evict(path)
+}
+
+/** Fills the topic, and restarts broker 1, which then has it only in its files. */
+export async function fillCold(world: World, clients: Clients, partitions: number, bytes = 6_000) {
   const { cluster, until, pass, fail } = world
   for (let index = 0; index < BATCHES * partitions; index++) {
-    const value = `cold-${index}-`.padEnd(6_000, 'x')
+    const value = `cold-${index}-`.padEnd(bytes, 'x')
     clients.send('producer', 'cold', index % partitions, [value]).catch(fail)
   }
   await until('L3', 'each operation ends', 60_000, () => clients.inFlight() === 0)
@@ -24,13 +28,17 @@ async function coolDown(world: World, clients: Clients, partitions: number) {
   cluster.start(node)
   await until('L2', 'the broker is back', 60_000, () => isReady(cluster) && isHealthy(cluster))
   await pass(3_000)
-  for (const path of node.disk.files()) if (/\/cold-.*\.log$/.test(path)) node.disk.evict(path)
   return node
 }
 
 /** A disk of the simulation may be so slow that it seems to hang. Its answers are empty meanwhile. */
-async function fetchCold({ client, scheduler }: World, { address }: SimNode, partition: number) {
-  const request = fetchRequest({ topic: 'cold', partition, offset: 0 }, -1)
+export async function fetchCold(
+  { client, scheduler }: World,
+  { address }: SimNode,
+  partition: number,
+  { topic = 'cold', offset = 0, leaderEpoch = -1 } = {},
+) {
+  const request = fetchRequest({ topic, partition, offset }, leaderEpoch)
   const reader = client(`cold ${partition}`)
   const endMs = scheduler.now() + 120_000
   for (;;) {
@@ -43,7 +51,8 @@ async function fetchCold({ client, scheduler }: World, { address }: SimNode, par
 
 export async function playColdReaders(world: World, clients: Clients, readers: number) {
   const { cluster, checker, until, pass, fail } = world
-  const node = await coolDown(world, clients, readers)
+  const node = await fillCold(world, clients, readers)
+  evictCold(node)
   async function write(value: string, withinMs: number) {
     let isAcked = false
     clients.send('producer', 'first', 0, [value]).then(({ acked }) => {

@@ -8,4 +8,29 @@ export const slowDiskMutants: Mutant[] = [
     patches: instead('actors/replica/reading/cold.ts', 'isCold', '() => false'),
     run: { scenario: 'cold-readers' },
   },
+  {
+    name: 'a fetch does not check its position again after a cold read',
+    rules: ['P13'],
+    patches: instead(
+      'actors/replica/reading/fetch.ts',
+      'currentPosition',
+      `(ports, entry, options) => {
+        if (entry.prefetchedOffset === entry.fetchOffset && entry.before) return entry.before
+        const position = original(ports, entry, options)
+        if (position.kind === 'readable') entry.before = position
+        return position
+      }`,
+    ),
+    run: { scenario: 'log-changes-during-a-cold-read' },
+  },
+  {
+    name: 'a reader goes on without prefetches after a slow read',
+    rules: ['S26'],
+    patches: instead(
+      'runtime/storage/log/quick-reads.ts',
+      'isQuickAt',
+      '(log) => log.quickReads !== undefined',
+    ),
+    run: { scenario: 'fast-reader-leaves-the-page-cache' },
+  },
 ]
