@@ -26,7 +26,7 @@ import { nextFetchOffset } from './in-flight.ts'
 export type TypicalBatch = { bytes: number; offsets: number }
 
 export type Source = {
-  log: Pick<Log, 'read' | 'abortedTransactions'>
+  log: Pick<Log, 'read' | 'isCold' | 'abortedTransactions'>
   /** Exclusive. */
   upTo: number
   /** For `read_committed`. Share consumers do not filter records themselves. */
@@ -64,6 +64,9 @@ export function readAndAcquire(acquisition: Acquisition, source: Source, budget:
     parts.push(part)
     budget.bytesLeft -= part.length
     budget.isEmpty = false
+    // Only the first read was prefetched, so another could stop the node (S26).
+    const next = nextFetchOffset(acquisition.flight, acquisition.limits.recordLocksMax)
+    if (source.log.isCold(next)) break
   }
   if (parts.length <= 1) return parts[0] ?? empty
   const records = Buffer.concat(parts)

@@ -30,4 +30,13 @@ test('a fetch is answered without records while the read hangs', async () => {
   assert.is(await fetching, undefined)
 })
 
+test('a fetch reads no more old records than were prefetched, even if it wants more', async () => {
+  const { append, fetch, session, release } = await coldLeader()
+  // This batch is larger than the guess for all wanted records.
+  append(3_000)
+  release()
+  const fetched = await fetch(session, { maxRecords: 3 })
+  assert.equal(fetched?.delivery?.acquiredRecords.flatMap(offsetsOf), [0, 1])
+})
+
 test.run()
