@@ -9,12 +9,24 @@ import type { PortsOf } from '../state/ports.ts'
 /** After this time, a fetch gets the partitions that are ready. */
 const PREFETCH_MS = 500
 
-/** Records above the high watermark were just written, and producers wait for them. */
+/** Above the high watermark, so many bytes count as just written, and producers may wait for them. */
+const NEW_BYTES_MAX = 32 * 1024 * 1024
+
+/**
+ * Below min.insync.replicas, the high watermark stays while writes with acks=1 go on. So old records
+ * may lie above it. This estimates their size, because the exact one would need a read.
+ */
+function isFarFromEnd(log: Log, offset: number): boolean {
+  const end = log.endOffset()
+  if (offset >= end) return false
+  return (log.sizeBytes() * (end - offset)) / (end - log.startOffset()) > NEW_BYTES_MAX
+}
+
 export const isCold = ({ at, fetchOffset, prefetchedOffset }: FetchEntry): boolean =>
   at?.log !== undefined &&
-  fetchOffset < at.highWatermark &&
   prefetchedOffset !== fetchOffset &&
-  at.log.isCold(fetchOffset)
+  at.log.isCold(fetchOffset) &&
+  (fetchOffset < at.highWatermark || isFarFromEnd(at.log, fetchOffset))
 
 /** Even a fetch that must not wait waits for a disk that hangs. Otherwise its sender would spin. */
 export function waitMsOf({ dirty }: FetchSession, maxWaitMs: number): number {

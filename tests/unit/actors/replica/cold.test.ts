@@ -99,4 +99,25 @@ test('a consumer gets its other partitions while the reads of one hang', async (
   assert.equal(await withRecords(last), ['orders'])
 })
 
+test('a follower waits for the disk if it is far behind, even above the high watermark', async () => {
+  await using rig = await startBrokers([1, 2])
+  rig.createTopic('orders')
+  await rig.clock.advance(50)
+  rig.node(2).kill()
+  await rig.clock.advance(1_000)
+  await produceTo(rig, 1, 'orders', batchOf(['uncommitted']), { acks: 1 })
+  const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000 }]
+  const topics = [{ topic: 'orders', partitions }]
+  const limits = { maxWaitMs: 0, minBytes: 1, maxBytes: 1_000 }
+  const ask = () => rig.ask(1, fetch, Fetch, 12, { replicaId: 2, topics, ...limits })
+  const release = holdReads(logAt(rig, 1))
+  assert.equal(await withRecords(ask()), ['orders'], 'producers wait for a few new records')
+
+  logAt(rig, 1).sizeBytes = () => 1e9
+  const fetching = ask()
+  assert.is(await withRecords(fetching), undefined)
+  release()
+  assert.equal(await withRecords(fetching), ['orders'])
+})
+
 test.run()
