@@ -43,6 +43,12 @@ export function positionBefore(index: EntryFile, files: OpenFiles, relativeOffse
   return found < 0 ? 0 : readEntry(index, files, found, decode).position
 }
 
+/** The position of the second to last entry below an offset, or 0. */
+export function positionTwoBefore(index: EntryFile, files: OpenFiles, relativeOffset: number) {
+  const found = searchEntries(index, files, (b, at) => b.readInt32BE(at) < relativeOffset) - 1
+  return found < 0 ? 0 : readEntry(index, files, found, decode).position
+}
+
 export function lastIndexedOffset(index: EntryFile, files: OpenFiles): IndexedOffset | undefined {
   const count = entryCount(index)
   return count === 0 ? undefined : readEntry(index, files, count - 1, decode)

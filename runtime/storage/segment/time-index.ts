@@ -54,6 +54,16 @@ export function timeBefore(
   return found < 0 ? undefined : readEntry(index, files, found, decode)
 }
 
+/** The first entry at or above a timestamp. */
+export function timeFrom(
+  index: EntryFile,
+  files: OpenFiles,
+  timestamp: number,
+): IndexedTime | undefined {
+  const found = searchEntries(index, files, (b, at) => timestampAt(b, at) < timestamp) + 1
+  return found === entryCount(index) ? undefined : readEntry(index, files, found, decode)
+}
+
 /**
  * The last entry at or below an offset. No record before the entry's offset has such a late
  * timestamp.

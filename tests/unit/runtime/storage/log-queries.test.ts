@@ -66,4 +66,39 @@ test('the latest record is found without reading all of its segment', async () =
   assert.is(log.maxTimestamp(500), undefined)
 })
 
+for (const [shape, step] of Object.entries({ flat: 0, falling: -1 })) {
+  test(`a search skips the records before a later one if their timestamps are ${shape}`, async () => {
+    let bytesRead = 0
+    const disk = withFaults(nodeDisk, {
+      before({ bytes = 0 }) {
+        bytesRead += bytes
+      },
+    })
+    await using bench = temporaryStorage({ disk })
+    const log = (await bench.start()).create(of, topicId, logConfig)
+    const write = (time: number) => append(log, batchOf(['x'.repeat(2000)], { time }))
+    function check(why: string) {
+      bytesRead = 0
+      assert.is(log.offsetForTimestamp(1001, log.endOffset())?.offset, 800, why)
+      assert.ok(bytesRead < 100_000, `${why}: ${bytesRead} of ${log.sizeBytes()} bytes`)
+    }
+    for (let i = 0; i < 800; i++) write(1000 + i * step)
+    write(2000)
+    check('the time index lacks the record')
+    for (let i = 0; i < 10; i++) write(1000)
+    check('the time index has the record')
+    log.truncateTo(803)
+    log.advanceStartOffset(5)
+    check('both ends of the log have moved')
+  })
+}
+
+test('a search finds a record without a timestamp, which the time index never has', async () => {
+  await using bench = temporaryStorage()
+  const log = (await bench.start()).create(of, topicId, { ...logConfig, indexIntervalBytes: 1 })
+  for (const time of [-1, -1, -1, -1, -1, 1000]) append(log, batchOf(['a'], { time }))
+  assert.is(log.offsetForTimestamp(-1, 6)?.offset, 0)
+  assert.is(log.offsetForTimestamp(0, 6)?.offset, 5)
+})
+
 test.run()

@@ -38,22 +38,35 @@ function compareWithRecords(log: Log, chance: SeededRandom, latest: number) {
     const firstFrom = (time: number) => visible.find(({ timestamp }) => timestamp >= time)
     const largest = Math.max(...visible.map(({ timestamp }) => timestamp))
     assert.equal(log.maxTimestamp(upTo), firstFrom(largest), `largest in ${start}..${upTo}`)
-    const time = chance.below(latest + 1)
-    assert.equal(
-      log.offsetForTimestamp(time, upTo),
-      firstFrom(time),
-      `${time} in ${start}..${upTo}`,
-    )
+    // The result can change only at the timestamp of a record, and right after it.
+    const edges = visible.flatMap(({ timestamp }) => [timestamp, timestamp + 1])
+    for (const time of new Set([chance.below(latest + 1), ...edges])) {
+      assert.equal(
+        log.offsetForTimestamp(time, upTo),
+        firstFrom(time),
+        `${time} in ${start}..${upTo}`,
+      )
+    }
   }
 }
 
-async function live(seed: number) {
+type Shape = (chance: SeededRandom, latest: number) => number
+
+/** Each shape draws the timestamp of a record. `latest` rises slowly from 100. */
+const shapes: Record<string, Shape> = {
+  random: (chance, latest) => chance.below(latest),
+  flat: (chance, latest) => (chance.chance(0.04) ? latest : 50),
+  falling: (chance, latest) => (chance.chance(0.04) ? 500 + latest : 500 - latest),
+}
+
+async function live(seed: number, shape: Shape) {
   const chance = seededRandom(seed)
   const config: LogConfig = {
     ...logConfig,
     segmentBytes: chance.pick([500, 5_000]),
     indexIntervalBytes: chance.pick([1, 200]),
     cleanupPolicy: [chance.pick(['delete', 'compact'] as const)],
+    segmentIndexBytes: chance.pick([60, 10_000, 10_000]),
     messageTimestampType: chance.chance(0.1) ? 'LogAppendTime' : 'CreateTime',
   }
   const storage = simulatedStorage(chance, config)
@@ -68,7 +81,7 @@ async function live(seed: number) {
   }
   const add = () => {
     latest += chance.below(5)
-    const times = Array.from({ length: 1 + chance.below(4) }, () => chance.below(latest))
+    const times = Array.from({ length: 1 + chance.below(4) }, () => shape(chance, latest))
     write(log, times, () => chance.below(12))
   }
   const steps = [
@@ -93,7 +106,10 @@ async function live(seed: number) {
 const SEEDS = Number(process.env['SEEDS'] ?? 20)
 
 for (let seed = 1; seed <= SEEDS; seed++) {
-  test(`lookups find what a search of all records finds (seed ${seed})`, () => live(seed))
+  for (const [name, shape] of Object.entries(shapes)) {
+    test(`lookups find what a search of all records finds (${name}, seed ${seed})`, () =>
+      live(seed, shape))
+  }
 }
 
 test.run()
