@@ -272,6 +272,13 @@ export type Log = TopicPartition & {
    */
   truncateTo(offset: number): void
   /**
+   * A truncation may read many batches to rebuild the producer state. This waits for the disk in the
+   * background as long as `isWanted`, so that `truncateTo` need not. It reports no errors of the log.
+   *
+   * @returns undefined if the truncation reads little, as most do
+   */
+  prefetchTruncation?(offset: number, isWanted: () => boolean): Promise<void> | undefined
+  /**
    * Copies the records from `offset` on into a set-aside file, in slices, as long as `isWanted`. It
    * only warns if the disk has no room for them, or if they are damaged.
    */

@@ -35,19 +35,25 @@ export function takeDivergence(
   partition: Partition,
   own: Log,
   data: FetchedData,
+  isPrefetched = false,
 ): Taken {
   const offset = commonEnd(own, data.divergingEpoch)
   if (keepsRecords(ports, partition, offset)) return 'gone'
-  if (!losesCommitted(partition, own, offset)) return truncateToLeader(ports, partition, own, data)
   const still = stillFollows(ports, partition)
-  own
-    .saveTail(offset, still)
-    .then(() => still() && truncateToLeader(ports, partition, own, data))
-    .catch((cause: unknown) => {
-      // The directory's own listener reports its failure.
-      if (!(cause instanceof StorageError)) ports.halt(cause)
-    })
-  return 'gone'
+  function goOnAfter(waiting: Promise<void>, goOn: () => Taken): Taken {
+    waiting
+      .then(() => still() && goOn())
+      .catch((cause: unknown) => {
+        // The directory's own listener reports its failure.
+        if (!(cause instanceof StorageError)) ports.halt(cause)
+      })
+    return 'gone'
+  }
+  const reading = isPrefetched ? undefined : own.prefetchTruncation?.(offset, still)
+  // Decide again after the read, since the ISR may change meanwhile.
+  if (reading) return goOnAfter(reading, () => takeDivergence(ports, partition, own, data, true))
+  if (!losesCommitted(partition, own, offset)) return truncateToLeader(ports, partition, own, data)
+  return goOnAfter(own.saveTail(offset, still), () => truncateToLeader(ports, partition, own, data))
 }
 
 /** The returned function tells whether the replica still follows its present leader. */
@@ -98,6 +104,11 @@ export async function reposition(ports: Ports, partition: Partition, own: Log): 
     const end = await leaderOffset(ports, partition, LATEST)
     const start = await leaderOffset(ports, partition, EARLIEST)
     if (!still() || keepsRecords(ports, partition, end)) return
+    const reading = own.prefetchTruncation?.(end, still)
+    if (reading) {
+      await reading
+      if (!still() || keepsRecords(ports, partition, end)) return
+    }
     if (losesCommitted(partition, own, end)) await own.saveTail(end, still)
     if (!still()) return
     if (end < own.endOffset()) truncateTo(log, partition, own, end)

@@ -10,7 +10,12 @@ import { abortCleaning } from './cleaning.ts'
 import { dropSegments } from './drop-segments.ts'
 import { makeFolder } from './folder.ts'
 import { truncateEpochsFromEnd } from './leader-epochs.ts'
-import { dropProducerSnapshots, loadProducers } from './reload-producers.ts'
+import { prefetchBytes } from './prefetch.ts'
+import {
+  dropProducerSnapshots,
+  loadProducers,
+  producerSnapshotOffsets,
+} from './reload-producers.ts'
 import { setAside, usedBytes } from './set-aside.ts'
 import {
   activeSegment,
@@ -52,6 +57,38 @@ export function truncateTo(log: LogState, offset: number) {
   restoreProducers(log, end)
   checkOrder(log)
   checkEpochs(log)
+}
+
+/** The node may wait for a read of this size, as it does for a fast reader (S26). */
+const REPLAY_BYTES_MAX = 2 * 1024 * 1024
+
+/**
+ * Prefetches the batches that `restoreProducers` will read after a truncation to this offset.
+ *
+ * @returns undefined if they are few
+ */
+export function prefetchTruncation(log: LogState, offset: number, isCurrent: () => boolean) {
+  const last = segmentIndexAt(log, offset)
+  if (last < 0 || log.directory.disk.prefetch === undefined) return undefined
+  const cut = segmentAt(log, last)
+  const position = findPosition(log, cut, offset)
+  const end = Math.min(offset, offsetAt(log, cut, position))
+  // Try it on copies, since the truncation may never happen.
+  if (revertFrom(new Map(log.producers), [...log.producerChanges], end)) return undefined
+  const snapshot = producerSnapshotOffsets(log).findLast((of) => of <= end) ?? 0
+  const first = Math.max(0, segmentIndexAt(log, snapshot))
+  const ranges = log.segments.slice(first, last + 1).map((segment) => ({
+    segment,
+    from: findPosition(log, segment, snapshot),
+    to: segment === cut ? position : segment.sizeBytes,
+  }))
+  const bytes = ranges.reduce((sum, { from, to }) => sum + to - from, 0)
+  async function prefetchAll() {
+    for (const { segment, from, to } of ranges) {
+      await prefetchBytes(log, segment, from, to, isCurrent)
+    }
+  }
+  return bytes > REPLAY_BYTES_MAX ? prefetchAll() : undefined
 }
 
 /** Returns the producers to their state at an offset (I4). */

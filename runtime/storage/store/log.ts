@@ -34,7 +34,7 @@ import { isRetentionDue, mayNeedCleaning } from '../log/summary.ts'
 import { syncTruncation } from '../log/sync-truncation.ts'
 import { findInTail } from '../log/tail-cache.ts'
 import { abortedTransactions, lastStableOffset } from '../log/transactions.ts'
-import { truncateFullyAndStartAt, truncateTo } from '../log/truncate.ts'
+import { prefetchTruncation, truncateFullyAndStartAt, truncateTo } from '../log/truncate.ts'
 import { expireProducers, type ProducerEntry } from '../producers/state.ts'
 import { expireVerifications, startVerification } from '../producers/verification.ts'
 import { type Held, isClosed, usableForm, use } from './closed-log.ts'
@@ -151,6 +151,17 @@ const methods: Methods & ThisType<Held & Log> = {
     if (offset < usableForm(this).endOffset) truncateTo(use(this), offset)
     else truncateEpochsFromEnd(this.form.epochs, offset)
     this.future?.follow()
+  },
+  prefetchTruncation(offset, isWanted) {
+    if (offset >= this.form.endOffset) return undefined
+    try {
+      const log = use(this)
+      const isCurrent = () => this.form === log && isWanted()
+      return prefetchTruncation(log, offset, isCurrent)?.catch(ignoreOffline)
+    } catch (error) {
+      if (!(error instanceof KafkaError)) ignoreOffline(error)
+      return undefined
+    }
   },
   truncateFullyAndStartAt(offset) {
     truncateFullyAndStartAt(use(this), offset)

@@ -392,4 +392,45 @@ test('idle producers are forgotten at the next check of producer.id.expiration.c
   assert.equal(known(), [])
 })
 
+/** Broker 1 follows broker 2 and must truncate one record, but its disk holds the prefetch. */
+async function divergeOnSlowDisk(rig: Rig) {
+  const topicId = rig.createTopic('orders')
+  await rig.clock.advance(600)
+  await produced(rig, 1, batchOf(['shared']))
+  rig.network.partition([[1], [2, 100]])
+  await producedError(produceTo(rig, 1, 'orders', batchOf(['own']), { acks: 1 }))
+  let release = () => {}
+  const read = new Promise<void>((resolve) => {
+    release = resolve
+  })
+  logAt(rig, 1).prefetchTruncation = () => read
+  rig.apply(partitionChange(topicId, 0, { isr: [2], leader: 2 }))
+  rig.network.heal()
+  await rig.clock.advance(2_000)
+  assert.equal(endsAt(rig, [1, 2]), [2, 1], 'the truncation waits')
+  return { topicId, release }
+}
+
+test('a follower truncates after the prefetch, and then fetches again', async () => {
+  await using rig = await startBrokers([1, 2])
+  const { release } = await divergeOnSlowDisk(rig)
+  await produced(rig, 2, batchOf(['b', 'c']))
+  release()
+  await until(async () => {
+    await rig.clock.advance(100)
+    return rig.partition('orders').isr.length === 2
+  })
+  assert.ok(bytesAt(rig, 1).equals(bytesAt(rig, 2)))
+})
+
+test('a follower that is elected during the prefetch does not truncate', async () => {
+  await using rig = await startBrokers([1, 2])
+  const { topicId, release } = await divergeOnSlowDisk(rig)
+  rig.apply(partitionChange(topicId, 0, { isr: [1], leader: 1 }))
+  await rig.clock.advance(10)
+  release()
+  await rig.clock.advance(100)
+  assert.equal(endsAt(rig, [1]), [2])
+})
+
 test.run()

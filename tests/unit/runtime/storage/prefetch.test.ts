@@ -161,4 +161,44 @@ for (const [name, change] of Object.entries(changes)) {
   })
 }
 
+/** A log of 10 MB from one producer. */
+async function withProducer(bench: Bench) {
+  const log = logIn(await bench.start())
+  for (let baseSequence = 0; baseSequence < 1_000; baseSequence++) {
+    append(log, batchOf(['x'.repeat(10_000)], { producerId: 7, producerEpoch: 0, baseSequence }))
+  }
+  return log
+}
+
+test('a deep truncation rebuilds the producers from prefetched bytes', async () => {
+  let [cachedTo, coldBytes] = [0, 0]
+  const read: typeof nodeDisk.read = (fd, bytes, at, length, position) => {
+    coldBytes += Math.max(0, position + length - Math.max(position, cachedTo))
+    return nodeDisk.read(fd, bytes, at, length, position)
+  }
+  async function prefetch(_: number, position: number, length: number) {
+    if (position <= cachedTo) cachedTo = Math.max(cachedTo, position + length)
+  }
+  await using bench = temporaryStorage({ disk: { ...nodeDisk, read, prefetch } })
+  const log = await withProducer(bench)
+  coldBytes = 0
+  await log.prefetchTruncation?.(900, () => true)
+  log.truncateTo(900)
+  assert.is(log.producers()[0]?.lastSequence, 899)
+  assert.ok(coldBytes < 200_000, `${coldBytes} bytes`)
+})
+
+test('a truncation needs no prefetch if it reads little, and the question changes nothing', async () => {
+  await using bench = storageWith(async () => {})
+  const log = await withProducer(bench)
+  const waitsAt = (offset: number) => log.prefetchTruncation?.(offset, () => false) !== undefined
+  assert.equal([1_000, 990, 900, 10, -1].map(waitsAt), [false, false, true, false, false])
+  assert.is(log.producers()[0]?.lastSequence, 999)
+  log.roll()
+  for (let baseSequence = 1_000; baseSequence < 1_100; baseSequence++) {
+    append(log, batchOf(['x'], { producerId: 7, producerEpoch: 0, baseSequence }))
+  }
+  assert.equal([1_010, 900].map(waitsAt), [false, true], 'the roll has written a snapshot')
+})
+
 test.run()
