@@ -224,7 +224,8 @@ function countAvailable(ports: Ports, options: FetchOptions) {
   let bytes = 0
   return (changed: Iterable<FetchEntry>): boolean => {
     for (const entry of changed) {
-      const now = available(ports, entry, options)
+      // Keep the sum finite, since Infinity minus Infinity is NaN.
+      const now = Math.min(available(ports, entry, options), Math.max(0, options.minBytes))
       bytes += now - (counted.get(entry) ?? 0)
       counted.set(entry, now)
       if (bytes >= options.minBytes) return true

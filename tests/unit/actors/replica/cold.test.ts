@@ -120,4 +120,27 @@ test('a follower waits for the disk if it is far behind, even above the high wat
   assert.equal(await withRecords(fetching), ['orders'])
 })
 
+test('a follower gets an error at once, although one read runs and another hangs', async () => {
+  await using rig = await startBrokers([1, 2])
+  rig.createTopic('orders')
+  rig.createTopic('news')
+  await rig.clock.advance(50)
+  void produceTo(rig, 1, 'news', batchOf(['old']))
+  await produced(rig, 1, batchOf(['old']))
+  rig.node(2).kill()
+  const ask = (sessionId: number, sessionEpoch: number, ...names: string[]) => {
+    const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000 }]
+    const topics = names.map((topic) => ({ topic, partitions }))
+    const limits = { maxWaitMs: 0, minBytes: 1, maxBytes: 1_000 }
+    const session = { replicaId: 2, sessionId, sessionEpoch }
+    return rig.ask(1, fetch, Fetch, 12, { ...session, topics, ...limits })
+  }
+  const { sessionId } = (await ask(0, 0, 'missing', 'orders', 'news'))!
+  holdReads(rig.node(1).store.get({ topic: 'news', partition: 0 })!)
+  holdReads(logAt(rig, 1))
+  logAt(rig, 1).areReadsHanging = () => true
+  const answer = await soFar(ask(sessionId, 1))
+  assert.ok(answer?.responses.some(({ topic }) => topic === 'missing'))
+})
+
 test.run()
