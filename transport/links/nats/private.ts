@@ -18,6 +18,8 @@ export type Protocol = {
   /** Sends a PONG. */
   processPing(): void
   transport?: Transport
+  /** The last `-ERR` of the server that was not about permissions. A status has only its code. */
+  lastError?: Error
 }
 
 export type Parser = { state: number; parse(bytes: Uint8Array): void }

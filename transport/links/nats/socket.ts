@@ -8,7 +8,7 @@ import type { Timers } from '../../timers.ts'
 import type { Dial } from './dial.ts'
 import { DialError, textOfError } from './dial-errors.ts'
 import type { Loss, NatsSocket, Server, SocketOptions } from './dialer.ts'
-import { destroySocket } from './private.ts'
+import { destroySocket, protocolOf } from './private.ts'
 import { subscribe } from './reading.ts'
 import { publish } from './writing.ts'
 
@@ -40,7 +40,7 @@ export function natsSocket(dial: Dial, options: Options): NatsSocket {
       else if (status.type === 'error') {
         // nats.js reports a stale connection next.
         if (isOfLogin(status)) loss = { kind: 'error', why: `the server reports ${status.data}` }
-        else if (isWorthLogging(status)) onTrouble(describe(status))
+        else if (isWorthLogging(status)) onTrouble(describe(status, opened))
       }
     }
   }
@@ -117,7 +117,9 @@ const isOfLogin = ({ data }: Status): boolean => /^(AUTH|ACCOUNT)/.test(String(d
 const isWorthLogging = ({ permissionContext }: Status): boolean =>
   permissionContext?.operation !== 'subscription'
 
-const describe = ({ data, permissionContext }: Status): string =>
-  permissionContext === undefined
-    ? `NATS reports ${String(data)}`
-    : `NATS does not permit ${permissionContext.operation} on ${permissionContext.subject}`
+function describe({ data, permissionContext }: Status, live: NatsConnection): string {
+  if (permissionContext !== undefined)
+    return `NATS does not permit ${permissionContext.operation} on ${permissionContext.subject}`
+  const error = data === 'NATS_PROTOCOL_ERR' ? protocolOf(live)?.lastError : undefined
+  return `NATS reports ${error === undefined ? String(data) : textOfError(error)}`
+}

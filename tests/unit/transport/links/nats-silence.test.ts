@@ -82,19 +82,22 @@ async function scriptedServer() {
 let server: Awaited<ReturnType<typeof scriptedServer>>
 let connection: Connection
 let changes: boolean[]
+let logged: string[]
 
 test.before.each(async () => {
   server = await scriptedServer()
   changes = []
+  logged = []
+  const log = (what: string) => void logged.push(what)
   const dialer = natsServers({ servers: [server.url] }, systemClock)
   const halt = (why: unknown) => assert.unreachable(String(why))
   const ports = { clock: systemClock, halt, dialer, servers: dialer.servers, redialMs: 45 }
-  connection = hostNatsConnection(ports).connect({
+  connection = hostNatsConnection({ ...ports, onEvent: (_, what) => log(what) }).connect({
     clock: systemClock,
     name: 'silence',
     onChange: (up) => changes.push(up),
     onRefused() {},
-    onTrouble: () => {},
+    onTrouble: log,
   })
   connection.subscribe('note', () => {})
 })
@@ -183,6 +186,14 @@ test('a server that sends nothing any more is considered dead', async () => {
   await connection.connect()
   server.beBusy()
   await until(() => changes.includes(false))
+})
+
+test('an error of the server is logged in its own words', async () => {
+  await connection.connect()
+  server.tell("-ERR 'Stale Connection'\r\n")
+  const report = () => logged.find((what) => what.startsWith('NATS reports'))
+  await until(() => report() !== undefined)
+  assert.is(report(), 'NATS reports Stale Connection')
 })
 
 test('a connection can be closed before the server has accepted its subscriptions', async () => {
