@@ -17,6 +17,8 @@ export type Protocol = {
   pongs: unknown[]
   /** Sends a PONG. */
   processPing(): void
+  /** Ends the connection after unanswered PINGs, or after an error of the login. */
+  disconnect(): void
   transport?: Transport
   /** The last `-ERR` of the server that was not about permissions. A status has only its code. */
   lastError?: Error
@@ -52,6 +54,7 @@ const protocolShape: Shape = {
   heartbeats: { pendings: 'object', _reset: 'function' },
   pongs: 'object',
   processPing: 'function',
+  disconnect: 'function',
   transport: { isClosed: 'boolean', setupHandlers: 'function' },
 }
 
@@ -137,6 +140,17 @@ async function loadPrivate(): Promise<Library> {
       base.setTransportFactory({ factory: () => new ReportingTransport() })
       return base.NatsConnectionImpl.connect({ ...options, samsaOnTransport: onTransport } as never)
     },
+  }
+}
+
+/** Reports at once that nats.js ends the connection. Its status for this may come after `closed()`. */
+export function onDisconnect(connection: NatsConnection, listener: () => void): void {
+  const protocol = protocolOf(connection)
+  if (protocol === undefined) return
+  const disconnect = protocol.disconnect.bind(protocol)
+  protocol.disconnect = () => {
+    listener()
+    disconnect()
   }
 }
 

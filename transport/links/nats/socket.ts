@@ -8,7 +8,7 @@ import type { Timers } from '../../timers.ts'
 import type { Dial } from './dial.ts'
 import { DialError, textOfError } from './dial-errors.ts'
 import type { Loss, NatsSocket, Server, SocketOptions } from './dialer.ts'
-import { destroySocket, protocolOf } from './private.ts'
+import { destroySocket, onDisconnect, protocolOf } from './private.ts'
 import { subscribe } from './reading.ts'
 import { publish } from './writing.ts'
 
@@ -16,6 +16,7 @@ type Options = SocketOptions & { timers: Timers; serversAt(addresses: string[]):
 
 /** How long a socket may take to send its last bytes. */
 const CLOSE_MS = 200
+const NO_PONGS = 'the server does not answer pings'
 
 export function natsSocket(dial: Dial, options: Options): NatsSocket {
   const { timers, onTrouble } = options
@@ -30,8 +31,12 @@ export function natsSocket(dial: Dial, options: Options): NatsSocket {
   }
 
   async function watch(opened: NatsConnection): Promise<void> {
-    let loss: Loss = { kind: 'silent', why: 'the server does not answer pings' }
-    void opened.closed().then((error) => lose(lossOf(error)))
+    let loss: Loss = { kind: 'silent', why: NO_PONGS }
+    let whyClosed = 'the server has closed it'
+    onDisconnect(opened, () => {
+      whyClosed = NO_PONGS
+    })
+    void opened.closed().then((error) => lose(lossOf(error, whyClosed)))
     for await (const status of opened.status()) {
       if (isOver) return
       info = opened.info ?? info
@@ -102,9 +107,10 @@ async function close(live: NatsConnection, timers: Timers): Promise<void> {
 /** Node's errors for a socket that the other side has closed. */
 const ofClosedSocket = /write after end|ended by the other party|EPIPE/
 
-function lossOf(error: unknown): Loss {
+/** @param whyClosed the reason if the error gives none */
+function lossOf(error: unknown, whyClosed: string): Loss {
   if (!(error instanceof Error) || ofClosedSocket.test(error.message))
-    return { kind: 'closed', why: 'the server has closed it' }
+    return { kind: 'closed', why: whyClosed }
   const said = textOfError(error)
   if (error.name !== 'NatsError') return { kind: 'closed', why: said }
   const hint = /stale/i.test(said) ? '; this node stood still, or is a slow consumer' : ''

@@ -196,6 +196,17 @@ test('an error of the server is logged in its own words', async () => {
   assert.is(report(), 'NATS reports Stale Connection')
 })
 
+test('the log tells a server that answers no pings from one that closes the connection', async () => {
+  const losses = () => logged.filter((what) => what.startsWith('lost'))
+  await connection.connect()
+  for (const socket of server.open()) socket.end()
+  await until(() => losses().length === 1 && connection.isUp())
+  server.beBusy()
+  await until(() => losses().length === 2)
+  assert.match(losses()[0]!, 'the server has closed it')
+  assert.match(losses()[1]!, 'the server does not answer pings')
+})
+
 test('a connection can be closed before the server has accepted its subscriptions', async () => {
   server.endAt('SUB')
   server.fallSilent()
