@@ -4,18 +4,21 @@
  */
 import type { NatsConnection, Status } from 'nats'
 import { errorMessage } from '../../error-message.ts'
-import type { Timers } from '../../timers.ts'
+import type { LinkClock, Timers } from '../../timers.ts'
 import type { Dial } from './dial.ts'
 import { DialError, textOfError } from './dial-errors.ts'
 import type { Loss, NatsSocket, Server, SocketOptions } from './dialer.ts'
 import { destroySocket, onDisconnect, protocolOf } from './private.ts'
 import { subscribe } from './reading.ts'
+import { hasSender } from './subjects.ts'
 import { publish } from './writing.ts'
 
-type Options = SocketOptions & { timers: Timers; serversAt(addresses: string[]): Server[] }
+type Options = SocketOptions & { timers: LinkClock; serversAt(addresses: string[]): Server[] }
 
 /** How long a socket may take to send its last bytes. */
 const CLOSE_MS = 200
+/** The server answers each forbidden message with an error. */
+const REPEAT_FORBIDDEN_MS = 60_000
 const NO_PONGS = 'the server does not answer pings'
 
 export function natsSocket(dial: Dial, options: Options): NatsSocket {
@@ -24,6 +27,15 @@ export function natsSocket(dial: Dial, options: Options): NatsSocket {
   /** nats.js forgets it when the connection ends. */
   let info: NatsConnection['info']
   let isOver = false
+  let forbiddenLoggedAt = Number.NEGATIVE_INFINITY
+
+  function report(status: Status, opened: NatsConnection): void {
+    if (status.permissionContext !== undefined) {
+      if (timers.monotonic() - forbiddenLoggedAt < REPEAT_FORBIDDEN_MS) return
+      forbiddenLoggedAt = timers.monotonic()
+    }
+    onTrouble(describe(status, opened))
+  }
 
   function lose(loss: Loss): void {
     if (!isOver) options.onLost(loss)
@@ -45,7 +57,7 @@ export function natsSocket(dial: Dial, options: Options): NatsSocket {
       else if (status.type === 'error') {
         // nats.js reports a stale connection next.
         if (isOfLogin(status)) loss = { kind: 'error', why: `the server reports ${status.data}` }
-        else if (isWorthLogging(status)) onTrouble(describe(status, opened))
+        else if (isWorthLogging(status)) report(status, opened)
       }
     }
   }
@@ -124,8 +136,13 @@ const isWorthLogging = ({ permissionContext }: Status): boolean =>
   permissionContext?.operation !== 'subscription'
 
 function describe({ data, permissionContext }: Status, live: NatsConnection): string {
-  if (permissionContext !== undefined)
-    return `NATS does not permit ${permissionContext.operation} on ${permissionContext.subject}`
+  if (permissionContext !== undefined) {
+    const { operation, subject } = permissionContext
+    const advice = hasSender(subject)
+      ? "check the permissions of this node's NATS user"
+      : "set nats.sender.in.subject=true if this node's NATS user may publish only subjects with from.<nodeId>, or else check its permissions"
+    return `NATS does not permit ${operation} on ${subject}; ${advice}`
+  }
   const error = data === 'NATS_PROTOCOL_ERR' ? protocolOf(live)?.lastError : undefined
   return `NATS reports ${error === undefined ? String(data) : textOfError(error)}`
 }

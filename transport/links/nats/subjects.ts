@@ -68,6 +68,9 @@ export function withSender(subject: string, senderId: number | '*'): string {
   return `${subject.slice(0, at)}${FROM_TOKEN}${senderId}${subject.slice(at)}`
 }
 
+export const hasSender = (subject: string): boolean =>
+  subject.startsWith(FROM_TOKEN, rootEnd(subject))
+
 /** The sender in a subject that `withSender` has made. */
 export const senderOf = (subject: string): number =>
   Number.parseInt(subject.slice(rootEnd(subject) + FROM_TOKEN.length), 10)

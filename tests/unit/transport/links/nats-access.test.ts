@@ -185,6 +185,38 @@ if (hasNatsServer()) {
     await server.stop()
   })
 
+  for (const isSenderInSubject of [false, true]) {
+    test(`a forbidden publish is logged once a minute (nats.sender.in.subject=${isSenderInSubject})`, async () => {
+      const server = await natsServer(
+        undefined,
+        users.replace('samsa.>', 'samsa.*.node.*.from.9.>'),
+      )
+      const troubles: string[] = []
+      let skippedMs = 0
+      const clock = { ...systemClock, monotonic: () => systemClock.monotonic() + skippedMs }
+      const nats = { servers: [server.url], user: 'one', pass: 'first', isSenderInSubject }
+      const self = { nodeId: 1, incarnationId: randomBytes(16).toString('base64url') }
+      const onTrouble = (what: string) => troubles.push(what)
+      const one = linkToNats({ clusterId, self, clock, nats, onTrouble })
+      const ask = (to: number) =>
+        one.request(to, 'Who', [], { timeoutMs: 100, lane: 'control' }).catch(() => {})
+      try {
+        await one.connect()
+        for (const to of [2, 3, 4, 5]) await ask(to)
+        await until(() => troubles.length > 0)
+        assert.is(troubles.length, 1, troubles.join('\n'))
+        assert.match(troubles[0]!, 'NATS does not permit publish on samsa.')
+        assert.is(troubles[0]!.includes('set nats.sender.in.subject=true'), !isSenderInSubject)
+        skippedMs = 60_000
+        await ask(2)
+        await until(() => troubles.length === 2)
+      } finally {
+        await one.close()
+        await server.stop()
+      }
+    })
+  }
+
   test('a server that refuses the node is reported before it is needed', async () => {
     const server = await natsServer(undefined, users)
     const other = await natsServer(undefined, users.replace('first', 'another'))
