@@ -52,6 +52,10 @@ const ofTls = /^(ERR_TLS_|ERR_SSL_|ERR_OSSL_)/
 const unreached =
   /^(CONNECTION_REFUSED|TIMEOUT|ECONNREFUSED|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|ENOTFOUND|EAI_AGAIN)$/
 
+/** Replaces the server's words, which blame the login or the certificate. */
+export const ROUTE_PORT =
+  'this is its port for routes between servers; name its port for clients in nats.servers'
+
 /** nats.js puts the server's text in quotes. */
 export const textOfError = ({ message }: Error): string => message.replace(/^'(.*)'$/, '$1')
 

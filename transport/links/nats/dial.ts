@@ -12,7 +12,7 @@ import type { ConnectionOptions, NatsConnection, TlsOptions } from 'nats'
 import { errorMessage } from '../../error-message.ts'
 import type { LinkClock } from '../../timers.ts'
 import type { Address, Credentials } from './address.ts'
-import { DialError, reasonOf } from './dial-errors.ts'
+import { DialError, ROUTE_PORT, reasonOf } from './dial-errors.ts'
 import { BULK_PINGS_MAX, PING_INTERVAL_MS, PINGS_MAX } from './dialer.ts'
 import { loadNats, type Transport } from './private.ts'
 import { readDirectly } from './reading.ts'
@@ -93,7 +93,7 @@ export function dial(address: Address, options: DialOptions): Dial {
         tookMs: options.clock.monotonic() - startedAt,
       })
       giveUp()
-      throw new DialError(reason, kind)
+      throw new DialError(transport?.serverInfo?.lnoc ? ROUTE_PORT : reason, kind)
     }
   }
   return { connected: connect(), giveUp }

@@ -29,7 +29,11 @@ export type Parser = { state: number; parse(bytes: Uint8Array): void }
 export const BETWEEN_MESSAGES = 0
 
 /** The part of the server's first message that Samsa needs. */
-export type ServerInfo = { tls_verify?: boolean }
+export type ServerInfo = {
+  tls_verify?: boolean
+  /** A feature of routes. A server announces it only on its port for routes. */
+  lnoc?: boolean
+}
 
 export type Transport = {
   isClosed: boolean

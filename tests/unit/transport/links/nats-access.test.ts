@@ -217,6 +217,20 @@ if (hasNatsServer()) {
     })
   }
 
+  test('a port for routes is named as such, and the login is not blamed', async () => {
+    const [route = 0] = await freePorts(1)
+    const login = 'authorization { user: route, password: secret }'
+    const cluster = `cluster { name: c, listen: "127.0.0.1:${route}", ${login} }`
+    const server = await natsServer(undefined, `${users}\n${cluster}`)
+    const one = node(1, { servers: [`nats://127.0.0.1:${route}`], user: 'one', pass: 'first' })
+    const why = await one.connect().catch((error) => error)
+    await one.close()
+    await server.stop()
+    assert.instance(why, RefusalError)
+    assert.match(why.message, /port for routes.*port for clients in nats\.servers/)
+    assert.not.match(why.message, 'Authorization Violation')
+  })
+
   test('a server that refuses the node is reported before it is needed', async () => {
     const server = await natsServer(undefined, users)
     const other = await natsServer(undefined, users.replace('first', 'another'))
