@@ -207,6 +207,19 @@ test('the log tells a server that answers no pings from one that closes the conn
   assert.match(losses()[1]!, 'the server does not answer pings')
 })
 
+test('if a server accepts connections but sends nothing, the reason says that it may hang', async () => {
+  server.fallSilent()
+  const options = { name: 'silence', clock: systemClock, timeoutMs: 200, credentials: {} }
+  let why = ''
+  // On a busy machine, an attempt can time out before it reaches the server.
+  await until(async () => {
+    const { connected } = dial(parseAddresses([server.url])[0]!, { ...options, tls: undefined })
+    why = String(await connected.catch(String))
+    return why.includes('sends nothing')
+  })
+  assert.match(why, /the server may hang.*port for clients.*handshake_first/)
+})
+
 test('a connection can be closed before the server has accepted its subscriptions', async () => {
   server.endAt('SUB')
   server.fallSilent()
