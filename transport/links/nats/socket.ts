@@ -19,7 +19,7 @@ type Options = SocketOptions & { timers: LinkClock; serversAt(addresses: string[
 const CLOSE_MS = 200
 /** The server answers each forbidden message with an error. */
 const REPEAT_FORBIDDEN_MS = 60_000
-const NO_PONGS = 'the server does not answer pings'
+const CLOSED: Loss = { kind: 'closed', why: 'the server has closed it' }
 
 export function natsSocket(dial: Dial, options: Options): NatsSocket {
   const { timers, onTrouble } = options
@@ -43,12 +43,12 @@ export function natsSocket(dial: Dial, options: Options): NatsSocket {
   }
 
   async function watch(opened: NatsConnection): Promise<void> {
-    let loss: Loss = { kind: 'silent', why: NO_PONGS }
-    let whyClosed = 'the server has closed it'
+    let loss: Loss = { kind: 'silent', why: 'the server does not answer pings' }
+    let isGivenUp = false
     onDisconnect(opened, () => {
-      whyClosed = NO_PONGS
+      isGivenUp = true
     })
-    void opened.closed().then((error) => lose(lossOf(error, whyClosed)))
+    void opened.closed().then((error) => lose(lossOf(error, isGivenUp ? loss : CLOSED)))
     for await (const status of opened.status()) {
       if (isOver) return
       info = opened.info ?? info
@@ -119,10 +119,9 @@ async function close(live: NatsConnection, timers: Timers): Promise<void> {
 /** Node's errors for a socket that the other side has closed. */
 const ofClosedSocket = /write after end|ended by the other party|EPIPE/
 
-/** @param whyClosed the reason if the error gives none */
-function lossOf(error: unknown, whyClosed: string): Loss {
-  if (!(error instanceof Error) || ofClosedSocket.test(error.message))
-    return { kind: 'closed', why: whyClosed }
+/** @param otherwise the loss if the error gives no reason */
+function lossOf(error: unknown, otherwise: Loss): Loss {
+  if (!(error instanceof Error) || ofClosedSocket.test(error.message)) return otherwise
   const said = textOfError(error)
   if (error.name !== 'NatsError') return { kind: 'closed', why: said }
   const hint = /stale/i.test(said) ? '; this node stood still, or is a slow consumer' : ''

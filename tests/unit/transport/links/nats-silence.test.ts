@@ -220,6 +220,29 @@ test('if a server accepts connections but sends nothing, the reason says that it
   assert.match(why, /the server may hang.*port for clients.*handshake_first/)
 })
 
+test('a server that answers no pings counts as silent, so that the lane for records leaves it, too', async () => {
+  const dialer = natsServers({ servers: [server.url] }, systemClock)
+  const [first] = dialer.servers
+  await dialer.lookUp(first!)
+  const kinds: string[] = []
+  const onLost = ({ kind }) => kinds.push(kind)
+  const listeners = {
+    onOpen: server.beBusy,
+    onLost,
+    onFailed: onLost,
+    onLameDuck() {},
+    onTrouble() {},
+  }
+  const socket = dialer.dial(first!, {
+    name: 'one',
+    timeoutMs: 60_000,
+    isBulk: false,
+    ...listeners,
+  })
+  await until(() => kinds.length > 0).finally(socket.close)
+  assert.equal(kinds, ['silent'])
+})
+
 test('a connection can be closed before the server has accepted its subscriptions', async () => {
   server.endAt('SUB')
   server.fallSilent()
