@@ -151,21 +151,25 @@ function prefetchIfCold(
   options: FetchOptions,
 ): void {
   if (session.isPrefetching) return
-  const logOf = (entry: FetchEntry) => {
-    // A session may be closed meanwhile, and its entries must not subscribe again.
-    if (entry.at?.removed !== false || ports.isStopped()) return undefined
-    const position = currentPosition(ports, entry, options)
-    if (position.kind !== 'readable' || position.upTo <= entry.fetchOffset) return undefined
-    if (position.log.areReadsHanging?.()) return undefined
-    return isHeldBack(ports.throttle, entry, position.partition) ? undefined : position.log
-  }
   let isAnyCold = false
   for (const entry of changed) {
     // This finds the partition of a new entry.
     if (entry.at?.removed !== false) currentPosition(ports, entry, options)
-    isAnyCold ||= isCold(entry) && session.dirty.has(entry) && logOf(entry) !== undefined
+    isAnyCold ||=
+      isCold(entry) && session.dirty.has(entry) && logToRead(ports, entry, options) !== undefined
   }
-  if (isAnyCold) prefetchAnswer(ports, session, options.maxBytes, logOf).catch(ports.halt)
+  if (!isAnyCold) return
+  const logOf = (entry: FetchEntry) => logToRead(ports, entry, options)
+  prefetchAnswer(ports, session, options.maxBytes, logOf).catch(ports.halt)
+}
+
+function logToRead(ports: Ports, entry: FetchEntry, options: FetchOptions) {
+  // A session may be closed meanwhile, and its entries must not subscribe again.
+  if (entry.at?.removed !== false || ports.isStopped()) return undefined
+  const position = currentPosition(ports, entry, options)
+  if (position.kind !== 'readable' || position.upTo <= entry.fetchOffset) return undefined
+  if (position.log.areReadsHanging?.()) return undefined
+  return isHeldBack(ports.throttle, entry, position.partition) ? undefined : position.log
 }
 
 /** Finds the partition of an entry, and subscribes the entry to its changes. */

@@ -190,7 +190,7 @@ function ownRequests(options: LaneOptions, { connection, sending, arrivals }: Pa
     const askedAt = open.askedAt(correlationId)
     if (kind === kinds.credit || askedAt === undefined || !isExpected(prefix)) return
     const now = clock.monotonic()
-    options.staleness.answered(senderKey(from), sentAt, now - askedAt, now)
+    options.staleness.answered(from.incarnationId, sentAt, now - askedAt, now)
   }
 
   function receiveAnswer({ subject, data, noResponders }: NatsMessage): void {
@@ -273,7 +273,7 @@ function inboxOf(
       answer(kinds.otherIncarnation, [])
       return
     }
-    if (options.staleness.isStale(senderKey(from), prefix.sentAt, timeoutMs, now)) {
+    if (options.staleness.isStale(from.incarnationId, prefix.sentAt, timeoutMs, now)) {
       dropped.stale++
       options.onStale(from)
       return

@@ -80,8 +80,15 @@ export function natsSocket(dial: Dial, options: Options): NatsSocket {
     subscribe(subscribed, onRefused) {
       if (live?.isClosed() === false) subscribe(live, subscribed, onRefused)
     },
-    publish: (subject, payload, reply, isLent) =>
-      live !== undefined && tryToPublish(onTrouble, live, subject, payload, reply, isLent),
+    publish(subject, payload, reply, isLent) {
+      try {
+        if (live !== undefined) publish(live, subject, payload, reply, isLent)
+        return live !== undefined
+      } catch (error) {
+        onTrouble(`cannot send to ${subject}: ${errorMessage(error)}`)
+        return false
+      }
+    },
     flush: async () => live !== undefined && flush(live),
     maxPayload: () => info?.max_payload ?? 1024 * 1024,
     reported: () => options.serversAt(info?.connect_urls ?? []),
@@ -89,16 +96,6 @@ export function natsSocket(dial: Dial, options: Options): NatsSocket {
       isOver = true
       await (live === undefined ? dial.giveUp() : close(live, timers))
     },
-  }
-}
-
-function tryToPublish(onTrouble: Options['onTrouble'], ...message: Parameters<typeof publish>) {
-  try {
-    publish(...message)
-    return true
-  } catch (error) {
-    onTrouble(`cannot send to ${message[1]}: ${errorMessage(error)}`)
-    return false
   }
 }
 
