@@ -225,7 +225,7 @@ test('a server that answers no pings counts as silent, so that the lane for reco
   const [first] = dialer.servers
   await dialer.lookUp(first!)
   const kinds: string[] = []
-  const onLost = ({ kind }) => kinds.push(kind)
+  const onLost = ({ kind }: { kind: string }) => kinds.push(kind)
   const listeners = {
     onOpen: server.beBusy,
     onLost,
