@@ -8,6 +8,7 @@ import {
   prepareDrain,
 } from '../../runtime/client/drain/drain.ts'
 import { partitionName } from '../../runtime/client/drain/plan.ts'
+import { registeredBrokers } from '../../runtime/client/nodes.ts'
 import { describeQuorum } from '../../runtime/client/quorum.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { status } from './progress.ts'
@@ -88,17 +89,25 @@ async function runShown(client: Client, brokers: number[], plan: DrainPlan, { th
 }
 
 async function nextSteps(client: Client, brokers: number[], { cordoned, running }: Drained) {
-  const [quorum, metadata] = await Promise.all([describeQuorum(client), client.metadata([])])
+  const [quorum, metadata, registered = brokers] = await Promise.all([
+    describeQuorum(client),
+    client.metadata([]),
+    registeredBrokers(client),
+  ])
   const other = metadata.brokers.find(({ nodeId }) => !brokers.includes(nodeId))
   const server = other === undefined ? 'HOST:PORT' : `${other.host}:${other.port}`
   return brokers.flatMap((id) => {
+    const isRegistered = registered.includes(id)
     const steps = [
       quorum?.voters.some((voter) => voter.id === id) && `samsa nodes remove-controller ${id}`,
       running.includes(id) && 'stop it',
-      quorum && `kafka-cluster unregister --bootstrap-server ${server} --id ${id}`,
+      quorum && isRegistered && `samsa nodes unregister ${id} --bootstrap-server ${server}`,
     ].filter((step) => typeof step === 'string')
+    const removal =
+      steps.length > 0 ? [`To remove broker ${id}:`, ...steps.map((step) => `  ${step}`)] : []
+    if (!isRegistered) return removal
     return [
-      ...(steps.length > 0 ? [`To remove broker ${id}:`, ...steps.map((step) => `  ${step}`)] : []),
+      ...removal,
       ...(cordoned.includes(id)
         ? [
             `It is cordoned. To let it get replicas again:`,

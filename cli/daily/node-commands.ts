@@ -14,7 +14,7 @@ function bytesPerSecond(text: string): number {
 
 export function addNodes(program: Command, shared: Shared): void {
   const command = connecting(program.command('nodes'))
-    .description('list brokers and controllers, empty a broker, add and remove controllers')
+    .description('list brokers and controllers, empty or unregister a broker, change the voters')
     .addHelpText(
       'after',
       `
@@ -24,11 +24,13 @@ the number of metadata records that it lacks, and FETCHED the time of its last f
 Examples:
   $ samsa nodes                                     racks, quorum and partitions of all nodes
   $ samsa nodes drain 4 --throttle 50MB             move all replicas away from broker 4
+  $ samsa nodes unregister 4                        forget broker 4, which is gone for good
   $ samsa nodes add-controller 4                    give the running controller 4 a vote
   $ samsa nodes remove-controller 2`,
     )
     .action((options) => shared.running(async () => (await import('./nodes.ts')).nodes(options)))
   addDrain(command, shared)
+  addUnregister(command, shared)
   addControllers(command, shared)
 }
 
@@ -59,6 +61,30 @@ Examples:
     .action((ids, _, self) =>
       running(async () => (await import('./drain.ts')).drain(ids, self.optsWithGlobals())),
     )
+}
+
+function addUnregister(nodes: Command, shared: Shared): void {
+  const run = runnerOf(shared, () => import('./unregister.ts'))
+  connecting(nodes.command('unregister'))
+    .description('remove a broker that is gone for good from the cluster')
+    .argument('<id>', 'its node id; it must be fenced', nodeId)
+    .addHelpText(
+      'after',
+      `
+A broker that is down stays registered, and partitions may wait for its records. After this command
+they no longer wait, so records that only this broker has may be lost. If it can return, start it.
+
+The command refuses a broker that is not fenced. A broker is fenced when it has stopped, or has sent
+no heartbeat for broker.session.timeout.ms. If it starts again, it registers again.
+
+Its replicas stay assigned to it, and a controller keeps its vote. samsa nodes drain moves the
+replicas, and samsa nodes remove-controller takes the vote.
+
+Examples:
+  $ samsa nodes                                     the role of a fenced broker is "broker, down"
+  $ samsa nodes unregister 4`,
+    )
+    .action((id, _, self) => run((of) => of.unregister(id, self.optsWithGlobals())))
 }
 
 const changingVoters = (command: Command): Command =>

@@ -1,10 +1,12 @@
 /** `kafka-cluster` and `kafka-broker-api-versions`. */
 import type { Client, ClusterMetadata } from '../../runtime/client/client.ts'
 import { check } from '../../runtime/client/failures.ts'
+import { unregisterBroker } from '../../runtime/client/nodes.ts'
 import { errorMessage } from '../../transport/error-message.ts'
 import type { Api } from '../../transport/protocol/api.ts'
 import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
 import { DescribeCluster } from '../../transport/schemas/60-describe-cluster.ts'
+import { integerOf } from './arguments.ts'
 import { type Connecting, connected, connectionFlags, withAdmin } from './connect.ts'
 import { columns } from './java.ts'
 import { type Call, type Flag, refusedAlike, type Script } from './script.ts'
@@ -74,6 +76,7 @@ const flags = {
   'bootstrap-server': { ...connectionFlags['bootstrap-server'], also: ['b'] },
   'command-config': { ...connectionFlags['command-config'], also: ['c', 'config'] },
   'include-fenced-brokers': { only: ['list-endpoints'], help: 'also brokers that are down' },
+  id: { value: 'ID', also: ['i'], only: ['unregister'], help: 'the broker' },
 } satisfies Record<string, Flag>
 
 type Name = keyof typeof flags
@@ -91,6 +94,14 @@ async function printEndpoints(client: Client, call: Call<Name>): Promise<void> {
   call.print(...columns(layout, rows))
 }
 
+function unregister(call: Call<Name>): Promise<void> {
+  const id = integerOf(call.needed('id'), '--id')
+  return connected(call, async (client) => {
+    await unregisterBroker(client, id)
+    call.print(`Broker ${id} is no longer registered.`)
+  })
+}
+
 export const clusterScript: Script<Name> = {
   actions: {
     'cluster-id': {
@@ -99,6 +110,7 @@ export const clusterScript: Script<Name> = {
         print(`Cluster ID: ${(await client.metadata([])).clusterId}`)
       }),
     },
+    unregister: { help: 'remove the registration of a broker, even if it runs', run: unregister },
     'list-endpoints': {
       help: 'print the addresses of the brokers',
       run: withAdmin(printEndpoints),
@@ -106,6 +118,9 @@ export const clusterScript: Script<Name> = {
     'api-versions': { help: 'print the APIs of each broker', run: withAdmin(printVersions) },
   },
   flags,
-  refused: refusedAlike('see samsa nodes --help', 'unregister', 'unregister-controller'),
-  examples: ['cluster-id --bootstrap-server localhost:9092'],
+  refused: refusedAlike('see samsa nodes --help', 'unregister-controller'),
+  examples: [
+    'cluster-id --bootstrap-server localhost:9092',
+    'unregister --bootstrap-server localhost:9092 --id 4',
+  ],
 }

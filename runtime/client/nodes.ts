@@ -1,7 +1,8 @@
-/** Lists the nodes of a cluster: brokers, and the voters and observers of the metadata quorum. */
+/** Lists the brokers, voters and observers of a cluster, and unregisters brokers. */
 import { DescribeCluster } from '../../transport/schemas/60-describe-cluster.ts'
+import { UnregisterBroker } from '../../transport/schemas/64-unregister-broker.ts'
 import type { Client } from './client.ts'
-import { unlessCode } from './failures.ts'
+import { check, unlessCode } from './failures.ts'
 import { describeQuorum, lagOf, type Quorum } from './quorum.ts'
 
 export type NodeDescription = {
@@ -60,6 +61,13 @@ export async function registeredBrokers(client: Client): Promise<number[] | unde
   const answer = await asking.catch(unlessCode('UNSUPPORTED_VERSION'))
   return answer?.errorCode === 0 ? answer.brokers.map(({ brokerId }) => brokerId) : undefined
 }
+
+/** The broker need not be fenced. @throws KafkaError BROKER_ID_NOT_REGISTERED */
+export const unregisterBroker = (client: Client, brokerId: number): Promise<void> =>
+  client.retrying(async () => {
+    const { errorCode, errorMessage } = await client.request(UnregisterBroker, { brokerId })
+    check(errorCode, `broker ${brokerId}`, errorMessage)
+  })
 
 export async function describeCluster(client: Client): Promise<ClusterDescription> {
   const [metadata, quorum, registered = []] = await Promise.all([

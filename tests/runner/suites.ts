@@ -108,6 +108,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   },
   'tests/unit/cli/daily.test.ts': { seconds: 15 },
   'tests/unit/cli/drain.test.ts': { seconds: 10, node24: 'no' },
+  'tests/unit/cli/unregister.test.ts': { seconds: 5, node24: 'no' },
   'tests/unit/cli/failing-disk.test.ts': { needs: 'waits', seconds: 25 },
   'tests/unit/cli/inspector.test.ts': { needs: 'waits', seconds: 5 },
   'tests/unit/cli/kafka-scripts.test.ts': { needs: 'waits', seconds: 15, node24: 'no' },

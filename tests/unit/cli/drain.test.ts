@@ -53,7 +53,7 @@ test('a broker is emptied in portions, by racks, with internal topics, and can b
 
   const said = await succeeded(samsa('nodes drain 4 --throttle 10MB'))
   assert.match(said[0] ?? '', `broker 4 is empty: moved ${held} partitions`)
-  assert.match(said.join('\n'), /kafka-cluster unregister --bootstrap-server \S+ --id 4/)
+  assert.match(said.join('\n'), /samsa nodes unregister 4 --bootstrap-server \S+/)
   const after = await replicasOf(client)
   assert.is(after.length, 524)
   assert.ok(after.every((replicas) => replicas.length === 2 && replicas.includes(2)))
