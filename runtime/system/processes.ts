@@ -2,7 +2,7 @@
  * Identifies a process, also after it has ended. A pid alone is not enough, because pids are
  * reused.
  */
-import { readFileSync, readlinkSync } from 'node:fs'
+import { type BigIntStats, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { hostname } from 'node:os'
 
@@ -104,6 +104,32 @@ export function startTimeOf(pid: number): number | undefined {
   const text = status === 0 ? stdout.trim() : ''
   if (!/\d\d:\d\d:\d\d(Z| \d{4})$/.test(text)) return undefined
   return Date.parse(text.endsWith('Z') ? text : `${text} UTC`) || undefined
+}
+
+/** `path` is where the file is now, or where it was when it was removed. */
+export type OpenFile = Pick<BigIntStats, 'dev' | 'ino'> & { fd: number; path: string }
+
+/** @returns undefined if the system does not tell, as for the process of another user */
+export function openFilesOf(pid: number): OpenFile[] | undefined {
+  if (!mayHaveProc) return undefined
+  function describe(fd: string): OpenFile[] {
+    const link = `/proc/${pid}/fd/${fd}`
+    try {
+      const path = readlinkSync(link)
+      if (!path.startsWith('/')) return []
+      const { dev, ino } = statSync(link, { bigint: true })
+      return [{ fd: Number(fd), path, dev, ino }]
+    } catch (error) {
+      // The process has closed the file meanwhile.
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return []
+      throw error
+    }
+  }
+  try {
+    return readdirSync(`/proc/${pid}/fd`).flatMap(describe)
+  } catch {
+    return undefined
+  }
 }
 
 /** Containers have their own process ids. Undefined where the whole machine shares them. */

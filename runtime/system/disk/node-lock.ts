@@ -7,6 +7,7 @@
  * behind, locks nothing. For Kafka, and for processes of other containers, only the system's lock
  * counts. The file appears together with its content, through a link. A process that takes over a
  * stale file first moves it aside and then checks it again, so that only one of two processes succeeds.
+ * A copy of the folder names the same process, but that process has no file of the copy open.
  *
  * Without `/proc`, the name is only a pid. There, a process takes the system's lock first, and then
  * writes its name. If the system has no lock, or the file is from an older Samsa, the name decides, too.
@@ -24,8 +25,9 @@ import {
   writeFileSync,
   writeSync,
 } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
 import { block, systemClock } from '../clock.ts'
-import { isRunning, type ProcessName, startTimeOf, thisProcess } from '../processes.ts'
+import { isRunning, openFilesOf, type ProcessName, startTimeOf, thisProcess } from '../processes.ts'
 import type { DiskLock } from './disk.ts'
 import {
   isRefusal,
@@ -168,7 +170,7 @@ function removeStale(path: string): string | undefined {
     found = openExisting(path)
     if (found === undefined) return undefined
     const left = readFileSync(found, 'utf8')
-    const holder = holderOf(found, left)
+    const holder = holderOf(path, found, left)
     // A faster process may have replaced the file. While that is aside, a third could take the folder.
     if (holder === undefined && read(path) === left) moveAside(path, left)
     return holder
@@ -194,11 +196,11 @@ function openExisting(path: string): number | undefined {
 }
 
 /** Describes the holder of the lock; undefined if nobody holds it. */
-function holderOf(fd: number, content: string): string | undefined {
+function holderOf(path: string, fd: number, content: string): string | undefined {
   const named = parse(content)
   const file = fstatSync(fd)
   const isNamedRunning = named !== undefined && isRunning(named) && !isReused(named, file.mtimeMs)
-  if (isNamedRunning) return `process ${named.pid}`
+  if (isNamedRunning && !isCopy(path, fd, named)) return `process ${named.pid}`
   if (isNamedRunning === undefined && systemClock.now() - file.mtimeMs < SETTLED_MS)
     block(SETTLED_MS)
   // Also try this if the named process has ended: Kafka does not change the content of the file.
@@ -211,6 +213,26 @@ function holderOf(fd: number, content: string): string | undefined {
   return isNamedRunning === undefined && named?.host !== undefined
     ? `process ${named.pid} of host ${named.host}`
     : 'a process of another container or machine'
+}
+
+/**
+ * Whether the running process that the file names uses neither this file nor this folder. Before
+ * version 0.2, a holder named no host and did not keep the file open.
+ */
+function isCopy(path: string, fd: number, { pid, host }: Holder): boolean {
+  const open = host === undefined ? undefined : openFilesOf(pid)
+  if (open === undefined) return false
+  const held = open.filter((file) => pid !== process.pid || file.fd !== fd)
+  const { dev, ino } = fstatSync(fd, { bigint: true })
+  if (held.some((file) => file.dev === dev && file.ino === ino)) return false
+  // Another mount may show the folder with other numbers, or a copy may have replaced it.
+  const mark = `${path}.${process.pid}.${attempts++}`
+  writeFileSync(mark, '')
+  try {
+    return !held.some((file) => existsSync(join(dirname(file.path), basename(mark))))
+  } finally {
+    unlinkSync(mark)
+  }
 }
 
 /** A process that started after the file was written has only got the pid of its writer. */

@@ -4,7 +4,16 @@
  * file like Java.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { suite } from 'uvu'
@@ -83,6 +92,52 @@ if (process.platform === 'linux') {
     process.kill(pid, 'SIGKILL')
     await until(() => isZombie(pid))
     assert.ok(isFree())
+  })
+
+  const copyOf = (original: string): string => {
+    const copy = join(temporaryFolder(), 'copy')
+    cpSync(original, copy, { recursive: true })
+    return copy
+  }
+
+  test('a copy of a locked folder is free, and the original stays locked', async () => {
+    const { child } = await begin(takeIt())
+    path = join(copyOf(folder), '.lock')
+    assert.ok(isFree())
+    assert.is(nodeDisk.lock(join(folder, '.lock')), `process ${child.pid}`)
+  })
+
+  test('a copy is free for the process that holds the original, or has released it', () => {
+    const lock = nodeDisk.lock(path)
+    if (typeof lock === 'string') throw new Error(lock)
+    const [copy, backup] = [copyOf(folder), copyOf(folder)]
+    path = join(copy, '.lock')
+    assert.ok(isFree())
+    lock.release()
+    cpSync(backup, folder, { recursive: true })
+    path = join(folder, '.lock')
+    assert.ok(isFree())
+  })
+
+  // Without Perl and flock, the holder has no lock of the system.
+  const takeItByName = () => ['env', 'PATH=', ...takeIt()]
+
+  test('a folder stays locked under another name', async () => {
+    const { child } = await begin(takeItByName())
+    const [moved, link] = [join(temporaryFolder(), 'moved'), join(temporaryFolder(), 'link')]
+    renameSync(folder, moved)
+    symlinkSync(moved, link)
+    for (const name of [moved, link]) {
+      assert.is(nodeDisk.lock(join(name, '.lock')), `process ${child.pid}`)
+    }
+  })
+
+  test('a copy that replaces the folder of a running process is locked', async () => {
+    const { child } = await begin(takeItByName())
+    const copy = copyOf(folder)
+    rmSync(folder, { recursive: true })
+    renameSync(copy, folder)
+    assert.is(nodeDisk.lock(path), `process ${child.pid}`)
   })
 }
 
