@@ -89,6 +89,27 @@ export const quorumFailure = (error: ErrorName) => ({
   nodeEndpoints: [],
 })
 
+/** The replicas that have logged the warning of `refuseRival`. Rivals repeat their requests. */
+const warned = new WeakSet<Replica>()
+
+/** No other node can stand or lead, because only this one could have added it to the voters. */
+function isOnlyStaticVoter({ voterSets, self }: Replica): boolean {
+  const { voters } = voterSets.inForce()
+  return voterSets.kraftVersion() === 0 && voters.length === 1 && voters[0]?.id === self.id
+}
+
+/** Kafka would follow the other node, and so mix the logs of two clusters. */
+function refuseRival(replica: Replica) {
+  if (!warned.has(replica)) {
+    replica.logger.warn(
+      {},
+      'this node is the only voter, and refuses another that wants to lead; stop the nodes whose controller.quorum.voters names further voters. samsa nodes add-controller adds a voter',
+    )
+  }
+  warned.add(replica)
+  return quorumFailure('INCONSISTENT_VOTER_SET')
+}
+
 /**
  * The checks that Vote, BeginQuorumEpoch and EndQuorumEpoch begin with.
  * @param epochOf the epoch that the request names; negative if the request is malformed
@@ -103,6 +124,7 @@ export function checkRequest<P, E extends object>(
   if (!isOwnCluster(replica, request)) return { refusal: quorumFailure('INCONSISTENT_CLUSTER_ID') }
   const asked = onlyPartition(request.topics)
   if (asked === undefined) return { refusal: quorumFailure('INVALID_REQUEST') }
+  if (isOnlyStaticVoter(replica)) return { refusal: refuseRival(replica) }
   const epoch = epochOf(asked)
   if (epoch >= 0 && epoch >= replica.role().context.epoch) return { asked }
   const error = epoch < 0 ? 'INVALID_REQUEST' : 'FENCED_LEADER_EPOCH'

@@ -8,6 +8,7 @@ import { createProber, type Prober } from '../../actors/probe/probe.ts'
 import { type HostedQuorum, hostQuorum } from '../../actors/quorum/host.ts'
 import type { Endpoint, Probes } from '../../transport/links/link.ts'
 import { withDynamic } from '../config/config.ts'
+import { checkStaticVoters } from '../storage/quorum/changed-voters.ts'
 import { openQuorumStore } from '../storage/quorum/store.ts'
 import { advertisedHost } from '../system/own-name.ts'
 import type { NodeBase } from './base.ts'
@@ -29,6 +30,7 @@ const probingOver = ({ reconnectMs }: Probes) => ({
 export async function openMetadata(base: NodeBase) {
   const { node, lifecycle, clock, halt } = base
   const { nodeId } = node
+  checkStaticVoters(base.directories.metadata.disk, node)
   const syncs = watchMetadataSyncs(base.directories, base)
   const store = await lifecycle.unlessHalted(
     openQuorumStore({

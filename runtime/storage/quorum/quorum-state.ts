@@ -31,6 +31,19 @@ export function readQuorumState(disk: Disk, directory: string): QuorumState | un
   return { leaderId, leaderEpoch, votedId, votedDirectoryId: votedDirectory }
 }
 
+/** The static voters of the last run. Empty if the file names none, or cannot be read. */
+export function readStaticVoters(disk: Disk, directory: string): number[] {
+  const content = disk.readFile(joinPath(directory, QUORUM_STATE))
+  try {
+    const voters = content && parseJson(QUORUM_STATE, content)['currentVoters']
+    if (!Array.isArray(voters)) return []
+    return voters.map(({ voterId }: { voterId: unknown }) => voterId).filter(isId)
+  } catch {
+    // `readQuorumState` reports the damage.
+    return []
+  }
+}
+
 const isId = (value: unknown): value is number => Number.isInteger(value) && (value as number) >= -1
 
 function parseJson(path: string, content: Buffer): Record<string, unknown> {
