@@ -6,6 +6,7 @@
 import { isSameAddress } from '../actors/common/addresses.ts'
 import type { Clock } from '../actors/ports/clock.ts'
 import type { Logger } from '../actors/ports/logger.ts'
+import type { Voter } from '../actors/quorum/types.ts'
 import type { NodeConfig } from '../runtime/config/types.ts'
 import { addressOf } from '../runtime/node/quorum-finder.ts'
 import {
@@ -27,7 +28,7 @@ const CALLED_MS = 5_000
 
 type Parts = {
   node: Pick<NodeConfig, 'links' | 'staticVoters' | 'bootstrapServers'>
-  quorum: { highWatermark(): number }
+  quorum: { highWatermark(): number; voters(): readonly Pick<Voter, 'id' | 'endpoints'>[] }
   clock: Clock
 }
 
@@ -41,6 +42,24 @@ function checks({ links, staticVoters, bootstrapServers }: Parts['node']): strin
       : ['bootstrap.servers', bootstrapServers]
   const listed = `that controller.quorum.${key} (${addresses.join()}) names their controller listeners`
   return links.nats ? listed : `${listed}. If they have inter.node.link=nats, use nats,tcp here`
+}
+
+/**
+ * Over TCP, a node calls dynamic voters at the addresses in its metadata log, and only a leader can
+ * change these. If they fail, the link tries those of `controller.quorum.voters`.
+ */
+function storedAddresses({ node, quorum }: Omit<Parts, 'clock'>): string {
+  if (!node.links.tcp || node.staticVoters.length > 0) return ''
+  const servers = node.bootstrapServers.map(addressOf)
+  const isListed = (at: Voter['endpoints'][number]) =>
+    servers.some((server) => isSameAddress(server, at))
+  const voters = quorum.voters()
+  if (voters.every(({ endpoints }) => endpoints.some(isListed))) return ''
+  const stored = voters.flatMap(({ id, endpoints }) =>
+    endpoints.map(({ host, port }) => `${id}@${host}:${port}`),
+  )
+  const setting = `controller.quorum.voters=${voters.map(({ id }) => `${id}@HOST:PORT`).join()}`
+  return `. The metadata log has other addresses for the voters (${stored.join()}). If the controllers have moved, restart them with ${setting}, which names their new addresses. Remove that line when all of them are ready`
 }
 
 /** The id of a leader proves nothing, since a node remembers it from its last run. */
@@ -57,7 +76,7 @@ export function warnWithoutLeader({ node, quorum, clock }: Parts, log: Logger): 
     if (hasHeardLeader(quorum)) return
     log.warn(
       {},
-      `still waiting for a leader of the metadata quorum; check that a majority of the controllers runs, and ${checks(node)}`,
+      `still waiting for a leader of the metadata quorum; check that a majority of the controllers runs, and ${checks(node)}${storedAddresses({ node, quorum })}`,
     )
     clock.setTimeout(look, AGAIN_MS)
   }

@@ -99,6 +99,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/runtime/advice/configuration.test.ts': { needs: 'waits', seconds: 5 },
   'tests/unit/runtime/advice/embedded.test.ts': { needs: 'waits', seconds: 20 },
   'tests/unit/runtime/advice/more-static-voters.test.ts': { needs: 'waits', seconds: 30 },
+  'tests/unit/runtime/advice/new-addresses.test.ts': { needs: 'waits', seconds: 35 },
   'tests/unit/runtime/advice/processes.test.ts': { seconds: 15 },
   'tests/unit/cli/admin.test.ts': { run: 'ci', node24: 'no' },
   'tests/unit/cli/completion.test.ts': { seconds: 5, node24: 'no' },

@@ -6,12 +6,13 @@ import type { StaticVoter } from '../../../runtime/config/types.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { type LogLine, loggedTo } from '../../support/logger.ts'
 
-function waiting(link: string, staticVoters: StaticVoter[] = []) {
+function waiting(link: string, staticVoters: StaticVoter[] = [], storedHost = 'a') {
   const clock = fakeClock()
   const logged: LogLine[] = []
   const links = { nats: link.includes('nats'), tcp: link.includes('tcp') }
   const node = { links, staticVoters, bootstrapServers: ['a:9092', 'b:9092'] }
-  const quorum = { highWatermark: () => -1 }
+  const endpoints = [{ name: 'CONTROLLER', host: storedHost, port: 9092 }]
+  const quorum = { highWatermark: () => -1, voters: () => [{ id: 1, endpoints }] }
   warnWithoutLeader({ node, quorum, clock }, loggedTo(logged))
   return { node, clock, logged, quorum }
 }
@@ -38,6 +39,12 @@ test('the warning names the settings that can be wrong with this link', async ()
   assert.match(await firstWarning('tcp'), /bootstrap.servers \(a:9092,b:9092\).* use nats,tcp here/)
   const voters = [{ id: 1, host: 'a', port: 9093 }]
   assert.match(await firstWarning('nats,tcp', voters), /voters \(a:9093\) .* listeners"/)
+})
+
+test('the warning names stored addresses only if the link uses them and the file lacks them', async () => {
+  assert.match(await firstWarning('tcp', [], 'old'), /\(1@old:9092\).*voters=1@HOST:PORT/)
+  assert.not.match(await firstWarning('tcp'), 'HOST:PORT')
+  assert.not.match(await firstWarning('nats', [], 'old'), 'HOST:PORT')
 })
 
 test('a node is ready only when a leader has told it the high watermark', async () => {
