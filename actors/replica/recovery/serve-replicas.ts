@@ -14,7 +14,7 @@ export type Asking = End & { latestEpoch: number; leaderEpoch: number; isEmptied
 export type AskedTopic = Request<typeof ReadReplicas>['topics'][number]
 export type Longer = Response<typeof ReadReplicas>['logs'][number]
 
-const NO_LOG: Asking = {
+export const NO_LOG: Asking = {
   endOffset: 0,
   lastEpoch: -1,
   latestEpoch: -1,
@@ -77,9 +77,11 @@ export function serveReplicas(ports: Ports): void {
     checkSize(lists, maxBytes > 0 ? 1 : PARTITIONS_MAX)
     if (ports.isStopped()) refuse('BROKER_NOT_AVAILABLE', 'the broker has stopped')
     const logs: Longer[] = []
+    const lostStarts = new Set(ports.store.lostStarts().map(({ log }) => log))
     function compare({ topic, topicId }: AskedTopic, partition: number, other: Asking) {
       const own = ports.store.get({ topic, partition })
       if (own?.topicId !== topicId) return
+      checkOffered(own, lostStarts)
       const committed =
         ports.table.find(own)?.highWatermark ?? ports.store.checkpointedHighWatermark(own)
       const offer = offerOf(own, committed, other, maxBytes)
@@ -91,6 +93,12 @@ export function serveReplicas(ports: Ports): void {
     }
     return { logs }
   })
+}
+
+/** The other replica would take the loss for the work of retention, and spread it as the leader (S22). */
+function checkOffered(own: Log, lostStarts: ReadonlySet<Log>): void {
+  if (lostStarts.has(own))
+    refuse('BROKER_NOT_AVAILABLE', `${own.topic}-${own.partition} lacks its oldest segments`)
 }
 
 /** More records, or the offset from which the other log is outdated; undefined if there is neither. */
