@@ -78,6 +78,8 @@ export type Replicas = ReplicaManager & {
   abandon(): void
   /** True until the start has copied the records that its logs lack (P27). */
   mayLackRecords(): boolean
+  /** The state of a replica in `machines/replica-recovery.ts`. undefined if it needs no recovery. */
+  recoveryOf(of: TopicIdPartition): string | undefined
   /** True until the cleaner finds no more log that is due. */
   isCompacting(): boolean
   highWatermarks(): Iterable<TopicPartition & { offset: number }>
@@ -153,6 +155,7 @@ export function createReplicas(broker: BrokerPorts): Replicas {
       }
     },
     mayLackRecords: hosting.mayLackRecords,
+    recoveryOf: hosting.recoveryOf,
     highWatermarks: table.highWatermarks,
     directories: () => store.directories(),
     space: (directoryId) => store.space(directoryId),

@@ -61,7 +61,7 @@ const fits = (picture: Picture, frame: typeof FRAME) =>
   picture.width <= frame.width && picture.height <= frame.height
 
 test('each picture fits its frame without shrinking', () => {
-  const atSeveralNodes = /^(quorum|controller|migration|broker|replica|group|probe|coordinator)/
+  const atSeveralNodes = /^(quorum|controller|migration|broker|replica$|group|probe|coordinator)/
   for (const { name, views, compact } of drawings) {
     for (const view of views) {
       const advice = 'Shorten its labels, or fold it in build/charts/drawing.ts.'

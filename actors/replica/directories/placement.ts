@@ -43,8 +43,9 @@ export function createPlacement({ nodeId, store }: PortsOf<'nodeId' | 'store'>) 
   function waitsForDirectory(assigned: Assigned, isLastInSync: boolean): boolean {
     const { topicId, directoryId, state } = assigned
     if (isOnline(assigned)) return false
-    const isGivenUp = directoryId === LOST_DIRECTORY && !hasNoLog(assigned)
-    if (isGivenUp) return false
+    // No other log of this replica can come back, so its recovery decides about this one.
+    const isGone = directoryId === LOST_DIRECTORY || !store.hasOfflineDirectory()
+    if (isGone && !hasNoLog(assigned)) return false
     if (isLastInSync && (state.replicas.length > 1 || store.hasOfflineDirectory())) return true
     return store.mayBeOffline(assigned, topicId, directoryId)
   }

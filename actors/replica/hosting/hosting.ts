@@ -5,7 +5,6 @@
 import type { MetadataDelta, MetadataImage } from '../../metadata/image.ts'
 import { createLocalLogs, settleLogs } from '../recovery/local-logs.ts'
 import { refusesLostStarts } from '../recovery/lost-starts.ts'
-import { copyMissingRecords } from '../recovery/missing-records.ts'
 import { serveReplicas } from '../recovery/serve-replicas.ts'
 import { assignedTo } from '../state/assignments.ts'
 import type { Partition } from '../state/partition.ts'
@@ -20,10 +19,12 @@ type Ports = Omit<LoadingPorts, 'logs' | 'placement'>
 export type Hosting = ReturnType<typeof createHosting>
 
 export function createHosting(parts: Ports) {
-  const { nodeId, link, clock, config, image, table, halt } = parts
+  const { nodeId, clock, config, image, table, halt } = parts
   const { placement } = parts.logDirs
-  const local = { ...parts, placement, canCopy: link.bus !== undefined }
-  const ports = { ...local, logs: createLocalLogs(local) }
+  const local = { ...parts, placement }
+  // A log without a row gets it with the first image.
+  const logs = createLocalLogs(local, (of): void => void (table.find(of) && loading.apply(of)))
+  const ports = { ...local, logs }
   const loading = createLoading(ports)
   const images = createImageSteps(ports, loading)
   const steps = inSlices(clock, halt, config.int('internal.slice.partitions'))
@@ -37,7 +38,7 @@ export function createHosting(parts: Ports) {
     settleLogs(ports, image())
     state = 'completing'
     if (refusesLostStarts(ports)) return
-    copyMissingRecords(ports, () => {
+    logs.askAtStart(() => {
       state = 'running'
       mayLackRecords = false
       steps.run()
@@ -76,10 +77,12 @@ export function createHosting(parts: Ports) {
       images.hasLoadedLogs() && table.find(of) === undefined,
     isUnusedIn,
     mayLackRecords: () => mayLackRecords,
+    recoveryOf: logs.stateOf,
     stop(): void {
       state = 'stopped'
       steps.stop()
       loading.stop()
+      logs.stop()
     },
   }
 }

@@ -105,7 +105,6 @@ function createRows(ports: LoadingPorts) {
     const opened = orOffline(() => logs.open(assigned))
     placement.preferredDirs.forget(of)
     const row = newPartition(of, topicId, opened?.log, store.checkpointedHighWatermark(of))
-    row.isWithheld = opened?.isWithheld ?? false
     row.isHighWatermarkInDoubt = !assigned.state.isr.includes(nodeId)
     table.add(row)
     unloading.loaded(row)
@@ -130,7 +129,8 @@ function createRows(ports: LoadingPorts) {
   function remove(of: NamedReplica) {
     const row = table.find(of)
     if (row !== undefined) end(row, charts.remove)
-    // There can be a log without a replica: if it was withheld, or if the topic was deleted before
+    logs.remove(of)
+    // There can be a log without a replica: during its recovery, or if the topic was deleted before
     // the replica was created.
     if (store.get(of)?.topicId === of.topicId) orOffline(() => store.remove(of))
   }
@@ -140,7 +140,7 @@ function createRows(ports: LoadingPorts) {
 
 function applyToRow(ports: LoadingPorts, rows: Rows, known: Partition | undefined, now: Assigned) {
   const { nodeId, charts, logs, logDirs } = ports
-  if (known === undefined || (known.isWithheld && logs.isReleased(now))) {
+  if (known === undefined || (known.log === undefined && logs.review(now))) {
     if (known !== undefined) rows.end(known, charts.remove)
     logDirs.assignments.forget(now)
     const row = rows.create(now)

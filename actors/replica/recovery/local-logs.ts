@@ -1,86 +1,69 @@
 /**
  * Matches the logs on this broker's disks with its replicas. A log belongs to a topic id, not to a
- * name (S11). An in-sync replica without its newest data must not lead (S2), so it gets no log.
+ * name (S11). A replica gets no log before its recovery has ended (S2).
  *
  * Source: Kafka's LogManager (stray logs).
  */
 
-import { fewErrors } from '../../common/few-errors.ts'
-import { directoryOn, isReservedDirectory, LOST_DIRECTORY } from '../../metadata/directory-ids.ts'
+import { directoryOn, isReservedDirectory } from '../../metadata/directory-ids.ts'
 import type { MetadataImage, PartitionState } from '../../metadata/image.ts'
 import { METADATA_TOPIC } from '../../metadata/topic-names.ts'
 import type { Log } from '../../ports/partition-log.ts'
 import type { Placement } from '../directories/placement.ts'
 import { type Assigned, isAwaited, orOffline, stateOf } from '../state/assignments.ts'
-import type { PortsOf } from '../state/ports.ts'
+import type { TopicIdPartition } from '../state/partition-map.ts'
+import type { ReplicaPorts } from '../state/ports.ts'
+import { LOGS_NAMED } from './advice.ts'
+import { inspect, roleOf } from './inspect.ts'
+import { createRecoveries, isOver, type RecoveryPorts } from './recoveries.ts'
+import { askAtStart, askInBackground } from './rounds.ts'
 
-/** A deleted topic may leave thousands of logs, so a message names only some. */
-export const LOGS_NAMED = 10
-
-/** Advice for a partition whose last in-sync replica lacks its records. */
-export const ELECT_UNCLEANLY =
-  'run an unclean election, for example with unclean.leader.election.enable=true on the topic until it has its leaders. ' +
-  'It lets the first running replica lead, even an empty one, and the others drop the records that it lacks. ' +
-  'So put the one with the newest records first, with a reassignment, or stop the brokers before it in the list of replicas. ' +
-  'A replica that is still being added leads only if no other one can'
-
-function explainDamage(own: Log, canCopy: boolean): string {
-  const copy = 'restart this broker, so that it copies their records. If that does not help, '
-  const advice = `the last in-sync replica is damaged, so it must not lead; start all other replicas, and then ${canCopy ? copy : ''}${ELECT_UNCLEANLY}`
-  if (own.isSuspect()) return advice
-  const alone = `${advice}. If the other replicas are gone for good, set that option and restart this broker`
-  return own.hasHole
-    ? `records are missing in the middle of a log: ${alone}: readers then skip the missing records`
-    : alone
-}
-
-type Ports = PortsOf<'nodeId' | 'store' | 'log' | 'settingsOf'> & {
-  placement: Placement
-  /** The link lets a starting broker copy records from the other replicas. */
-  canCopy: boolean
-}
+type Ports = ReplicaPorts & RecoveryPorts & { placement: Placement }
 
 /** The log of a new replica. */
 type Opened = {
   /** undefined if the replica must stay offline. */
   log: Log | undefined
-  /** This replica must not lead: it is the last in-sync one, and lacks data or its directory. */
-  isWithheld: boolean
-  /** The directory to tell the controller. It elects no replica in the lost directory. */
+  /** The directory to tell the controller, if the replica is in its recovery. */
   report?: string | undefined
 }
 
 export type LocalLogs = ReturnType<typeof createLocalLogs>
 
-export function createLocalLogs(ports: Ports) {
-  const { nodeId, store, settingsOf, placement } = ports
-  const logError = fewErrors(ports.log)
-  /** Damaged logs that have all the records that the other replicas could give, or may lead without. */
-  const electable = new WeakSet<Log>()
+/** @param apply brings the row of a replica into line with the image */
+export function createLocalLogs(ports: Ports, apply: (of: TopicIdPartition) => void) {
+  const { nodeId, store, settingsOf, placement, logDirs } = ports
+  const recoveries = createRecoveries(ports)
+  const background = askInBackground({ ...ports, recoveries }, apply)
 
-  /**
-   * A leader keeps a log with a hole, and a follower copies the log anew.
-   *
-   * @returns whether the replica may be elected, and waits for that election. Otherwise a hole that
-   * remains counts as damage, since a replica that has not answered may have the records
-   */
-  function settleHole(assigned: Assigned, own: Log): boolean {
-    const { state } = assigned
-    const leads = state.leader === nodeId || state.replicas.length < 2
-    if (!leads && isAwaited(state, nodeId)) return !own.isSuspect() && electable.has(own)
-    store.settleHole(assigned, leads ? 'keep' : 'replace')
-    return false
+  function recoveryOf(assigned: Assigned) {
+    const known = recoveries.get(assigned)
+    if (known !== undefined) {
+      recoveries.update(known, assigned)
+      return known
+    }
+    const condition = inspect(ports, assigned)
+    if (condition === 'whole') return undefined
+    const recovery = recoveries.create(assigned)
+    recoveries.inspected(recovery, condition, roleOf(assigned, nodeId))
+    return recovery
   }
 
   return {
-    electable,
+    askAtStart: (then: () => void) => askAtStart({ ...ports, recoveries }, then),
+    remove: recoveries.remove,
+    stop: background.stop,
+    stateOf: (of: TopicIdPartition) => recoveries.get(of)?.actor.getSnapshot().value,
 
-    /** Whether a withheld replica may open its log now: to follow, or to lead with a hole. */
-    isReleased(assigned: Assigned): boolean {
-      const own = store.get(assigned)
-      // A controller that tracks no directories elects a damaged replica, too.
-      if (assigned.state.leader === nodeId && own?.hasHole) return electable.has(own)
-      return !isAwaited(assigned.state, nodeId)
+    /** Call it with each change of a partition. @returns whether its recovery has just ended */
+    review(assigned: Assigned): boolean {
+      const recovery = recoveries.get(assigned)
+      if (recovery === undefined) return false
+      recoveries.update(recovery, assigned)
+      if (isOver(recovery)) return true
+      // An earlier report may have been under way when the chart changed its state.
+      logDirs.report(assigned, recoveries.directoryOf(recovery) ?? assigned.directoryId)
+      return false
     },
 
     /** @throws StorageError if the log directory fails */
@@ -89,39 +72,22 @@ export function createLocalLogs(ports: Ports) {
       const isLastInSync = isAwaited(state, nodeId)
       // The controller knows a working directory, so it would elect no other replica uncleanly.
       const mayLackRecords = !isLastInSync || settingsOf(topic).mayElectUncleanly
-      if (findOwn(ports, assigned)?.isFuture && mayLackRecords) store.promote(assigned)
-      const found = store.get(assigned)
-      if (found && isLastInSync && settingsOf(topic).mayElectUncleanly) electable.add(found)
-      if (found?.hasHole && settleHole(assigned, found)) {
-        const report = directoryId === LOST_DIRECTORY ? found.directoryId : undefined
-        return { log: undefined, isWithheld: true, report }
+      if (findOwn(ports, assigned)?.isFuture && mayLackRecords) {
+        store.promote(assigned)
+        recoveries.remove(assigned)
       }
-      const own = store.get(assigned)
-      if (own?.isFuture) {
-        logError(
-          { topic, partition },
-          'the last in-sync replica was moving, and its log may be in an offline directory; repair that directory, or remove it from log.dirs to continue with the copy',
-        )
-        return { log: undefined, isWithheld: true }
+      const recovery = recoveryOf(assigned)
+      if (recovery !== undefined && !isOver(recovery)) {
+        background.watch()
+        return { log: undefined, report: recoveries.directoryOf(recovery) }
       }
-      if (isLastInSync && own !== undefined && mustNotLead(assigned, own, electable.has(own))) {
-        logError({ topic, partition }, explainDamage(own, ports.canCopy))
-        return { log: undefined, isWithheld: true, report: LOST_DIRECTORY }
-      }
-      if (placement.waitsForDirectory(assigned, isLastInSync)) {
-        if (isLastInSync) {
-          logError(
-            { topic, partition, directoryId },
-            `the log directory of the last in-sync replica is offline; repair it and restart the broker. If it is lost, ${ELECT_UNCLEANLY}`,
-          )
-        }
-        return { log: undefined, isWithheld: isLastInSync }
-      }
+      recoveries.remove(assigned)
+      if (placement.waitsForDirectory(assigned, isLastInSync)) return { log: undefined }
       const settings = settingsOf(topic).log
+      const own = store.get(assigned)
       own?.reconfigure(settings)
       const place = placement.preferredFor(assigned) ?? directoryId
-      const opened = own ?? store.create({ topic, partition }, topicId, settings, place)
-      return { log: opened, isWithheld: false }
+      return { log: own ?? store.create({ topic, partition }, topicId, settings, place) }
     },
   }
 }
@@ -185,14 +151,3 @@ const belongsTo = (log: Log, topicId: string): boolean => log.topicId === topicI
 function stateOfLog(image: MetadataImage, own: Log): PartitionState | undefined {
   return image.topicById(own.topicId)?.name === own.topic ? stateOf(image, own) : undefined
 }
-
-/** The log lacks data that should be there. */
-export const isDamaged = (own: Log | undefined): boolean =>
-  own !== undefined && (own.isSuspect() || own.hasHole === true)
-
-/**
- * The log is damaged, or an earlier run has reported it as lost. If there are no other replicas, the
- * rest of the data is better than nothing.
- */
-const mustNotLead = ({ directoryId, state }: Assigned, own: Log, isElectable: boolean): boolean =>
-  state.replicas.length > 1 && (isDamaged(own) || (directoryId === LOST_DIRECTORY && !isElectable))

@@ -6,7 +6,7 @@
 import type { LostStart } from '../../ports/partition-log.ts'
 import { stateOf } from '../state/assignments.ts'
 import type { PortsOf } from '../state/ports.ts'
-import { LOGS_NAMED } from './local-logs.ts'
+import { LOGS_NAMED } from './advice.ts'
 
 type Ports = PortsOf<'store' | 'log' | 'image' | 'giveUp'>
 

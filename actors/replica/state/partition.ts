@@ -85,13 +85,8 @@ export type FetchSession = {
 
 export type Partition = TopicPartition & {
   readonly topicId: string
-  /** undefined if the log directory failed, or the replica is withheld. */
+  /** undefined if the log directory failed, or the replica's recovery has not ended. */
   log: Log | undefined
-  /**
-   * The replica has lost data and is the last member of the ISR, so it must not lead. It stays
-   * offline while it is in the ISR.
-   */
-  isWithheld: boolean
   /** The log had a higher epoch when this replica began to lead, so an append would break P14. */
   isLogAhead: boolean
   /** From the chart, after each event. */
@@ -160,7 +155,6 @@ export function newPartition(
     partition: of.partition,
     topicId,
     log,
-    isWithheld: false,
     isLogAhead: false,
     role: 'assigned',
     context,

@@ -155,7 +155,8 @@ export function checkPartitions(
     const directoryId = state.directories[state.replicas.indexOf(node.id)]
     const row = () => node.parts?.broker?.host.replicas.peek(partition)
     // A controller that tracks no directories elects a damaged replica, which then serves nothing.
-    if (directoryId === MIGRATING_DIRECTORY && row()?.isWithheld) return true
+    const recovery = () => node.parts?.broker?.host.replicas.recoveryOf(partition)
+    if (directoryId === MIGRATING_DIRECTORY && recovery() !== undefined) return true
     const place = node.directories.find(({ id }) => id === directoryId)
     const isAway = place !== undefined && node.offline.has(place.path)
     // An eligible replica may start anew elsewhere. It leaves the ELR when it reports that.

@@ -5,17 +5,12 @@
  *
  * All other faults end first, and none begins until each partition of that broker has a leader again.
  */
-import type { PartitionState } from '../../../actors/metadata/image.ts'
-import {
-  HIGH_WATERMARKS,
-  LEADER_EPOCHS,
-  LOG_STARTS,
-} from '../../../runtime/storage/files/checkpoints.ts'
+import { LOG_STARTS } from '../../../runtime/storage/files/checkpoints.ts'
 import { META_PROPERTIES } from '../../../runtime/storage/files/meta-properties.ts'
 import { ElectLeaders } from '../../../transport/schemas/43-elect-leaders.ts'
 import { IncrementalAlterConfigs } from '../../../transport/schemas/44-incremental-alter-configs.ts'
 import { AlterPartitionReassignments } from '../../../transport/schemas/45-alter-partition-reassignments.ts'
-import { type Entry, entryIn, type LogView, type PartitionOf } from '../checkers/logs.ts'
+import type { PartitionOf } from '../checkers/logs.ts'
 import { must, Violation } from '../checkers/violation.ts'
 import { type Client, NoAnswerError } from '../clients/client.ts'
 import type { SimNode } from '../world/cluster.ts'
@@ -30,10 +25,19 @@ import {
   foldersToMove,
   isLossVisible,
   isRolled,
-  linesOf,
   looksCompacted,
   parentOf,
+  retireDisk,
 } from './file-changes.ts'
+import {
+  bestFirst,
+  hasDiverged,
+  hasOnlyEmptiedSources,
+  highWatermarkAt,
+  holders,
+  NO_ENTRY,
+  type Replicated,
+} from './replica-logs.ts'
 
 export type ChangeFiles = {
   do: 'changeFiles'
@@ -46,112 +50,28 @@ export type ChangeFiles = {
   isBackupOutdated?: boolean
   /** This topic allows unclean elections meanwhile. Each of its replicas must have all committed records. */
   uncleanTopic?: string
+  /** The files of this broker change, too, if it is stopped and a third one has all committed records. */
+  second?: { node: number; changes: FileChange[] }
+  /** The broker's folders move from its last log directory to its first, in place of `changes`. */
+  retiresDisk?: boolean
   /** Chooses the files, the order of the starts, and all delays. */
   seed: number
 }
 
-type Entries = readonly Pick<Entry, 'base' | 'last' | 'epoch'>[]
 type Stops = Pick<ChangeFiles, 'stops' | 'how'>
-type Replicated = { of: PartitionOf; state: PartitionState }
 type Ports = FaultPorts & { endOthers(): void; happened(name: string): void }
 
 const UNCLEAN = 'unclean.leader.election.enable'
-const NO_ENTRY = { epoch: -1, last: -1 }
-const EPOCH_HEADER_LINES = 2
 const LOOK_MS = 100
 const CALM_MS = 15_000
 const SERVED_MS = 60_000
 /** The operator follows the advice for a damaged replica if the cluster has not helped itself by then. */
 const PATIENCE_MS = 10_000
 
-/**
- * An old copy of a log ends in a record that was truncated since. The former log may have been shorter,
- * or may have deleted that offset, so the other replicas are evidence, too.
- */
-export function hasDiverged(restored: Entries, former: Entries, others: Entries[]): boolean {
-  const end = restored.at(-1)
-  if (
-    end === undefined ||
-    former.some(({ base, epoch }) => base === end.base && epoch === end.epoch)
-  )
-    return false
-  return [former, ...others].flat().some(({ base, epoch }) => base <= end.last && epoch > end.epoch)
-}
-
 const keyOf = ({ topicId, partition }: PartitionOf) => `${topicId}-${partition}`
 
-const isWithheld = ({ parts }: SimNode, of: PartitionOf): boolean =>
-  parts?.broker?.host.replicas.peek(of)?.isWithheld === true
-
-/** The high watermark in the memory of a broker, or in the checkpoint beside its log. */
-function highWatermarkAt({ parts, disk }: SimNode, of: PartitionOf, folder: string): number {
-  const text = disk.file(`${parentOf(folder)}/${HIGH_WATERMARKS}`)?.data.toString('utf8')
-  const line = text?.split('\n').find((each) => each.startsWith(`${of.topic} ${of.partition} `))
-  return parts?.broker?.host.replicas.peek(of)?.highWatermark ?? Number(line?.split(' ')[2] ?? 0)
-}
-
-/**
- * A log ends too early, and each one that reaches the committed end has begun anew and is still empty.
- * These know no leader epoch, so they cannot tell an old copy from the log of an unclean leader.
- */
-function hasOnlyEmptiedSources({ cluster, checker }: Ports, { of, state }: Replicated): boolean {
-  const committed = checker.committedEnd(of)
-  const views = state.replicas.flatMap((id) => checker.logs.viewOf(id, of) ?? [])
-  const knowsEpoch = ({ nodeId, folder, entries }: LogView) =>
-    entries.length > 0 ||
-    linesOf(cluster.node(nodeId), `${folder}/${LEADER_EPOCHS}`).length > EPOCH_HEADER_LINES
-  return (
-    views.some(({ end }) => end > 0 && end < committed) &&
-    !views.some((view) => view.end >= committed && knowsEpoch(view))
-  )
-}
-
-/**
- * Orders replicas for an unclean election. Retention may have left no record in the best log.
- *
- * @param whole had all committed records when the files changed. Others may reach as far with other records
- */
-export function bestFirst(
-  { logs, committedEnd }: Ports['checker'],
-  of: PartitionOf,
-  ids: number[],
-  whole: readonly number[] = [],
-) {
-  const lastOf = (id: number) => logs.viewOf(id, of)?.entries.at(-1) ?? NO_ENTRY
-  const reachOf = (id: number) => Math.min(logs.viewOf(id, of)?.end ?? 0, committedEnd(of))
-  return ids.toSorted(
-    (a, b) =>
-      reachOf(b) - reachOf(a) ||
-      Number(whole.includes(b)) - Number(whole.includes(a)) ||
-      lastOf(b).epoch - lastOf(a).epoch ||
-      lastOf(b).last - lastOf(a).last,
-  )
-}
-
-/** The other replicas that have each committed record of this broker. */
-export function holders(
-  checker: Ports['checker'],
-  node: SimNode,
-  { of, state }: Replicated,
-): number[] {
-  const { logs } = checker
-  const end = checker.committedEnd(of)
-  const own = logs.viewOf(node.id, of)
-  const last = own?.entries.findLast((entry) => entry.last < end) ?? own?.lastDropped
-  function hasAll(id: number): boolean {
-    // The stop of such a replica completes its reassignment, which may be committed much later.
-    if (end > 0 && state.removingReplicas.includes(id)) return false
-    // A replica that is being added goes away if its reassignment is cancelled, and an unclean
-    // election prefers the others.
-    if (end > 0 && state.addingReplicas.includes(id)) return false
-    if (end === 0 || state.isr.includes(id) || state.elr.includes(id)) return true
-    const view = logs.viewOf(id, of)
-    if (view === undefined || view.end < end) return false
-    if (view.entries.every(({ base }) => base >= end)) return true
-    return last !== undefined && entryIn(view, last.base)?.epoch === last.epoch
-  }
-  return state.replicas.filter((id) => id !== node.id && hasAll(id))
-}
+const recoveryOf = ({ parts }: SimNode, of: PartitionOf) =>
+  parts?.broker?.host.replicas.recoveryOf(of)
 
 export function createChangeFilesFault(ports: Ports) {
   const { scheduler, trace, cluster, checker, fail } = ports
@@ -162,6 +82,7 @@ export function createChangeFilesFault(ports: Ports) {
   let held = new Map<string, number[]>()
   let client: Client | undefined
   let isRunning = false
+  let hasFollowedAdvice = false
   let failing: { node: SimNode; directory: string } | undefined
 
   const sleep = (ms: number) => new Promise<void>((done) => void scheduler.after(ms, done))
@@ -341,24 +262,30 @@ export function createChangeFilesFault(ports: Ports) {
     return isVisible
   }
 
-  async function startAll(last: SimNode | undefined, random: SeededRandom): Promise<void> {
-    const down = nodes.filter((node) => node.end === undefined && node !== last).map(({ id }) => id)
+  async function startAll(last: readonly SimNode[], random: SeededRandom): Promise<void> {
+    const down = nodes
+      .filter((node) => node.end === undefined && !last.includes(node))
+      .map(({ id }) => id)
     // A broker resumes only if it is back before the controller misses it.
     const gapMsMax = random.pick([10, 10, 1_000, 4_000])
     for (const id of someOf(down, down.length, random)) {
       await sleep(random.between(0, gapMsMax))
       start(cluster.node(id))
     }
-    if (last === undefined) return
-    await within(SERVED_MS, () => nodes.every((node) => node === last || serves(node)))
-    start(last)
+    if (last.length === 0) return
+    await within(SERVED_MS, () => nodes.every((node) => last.includes(node) || serves(node)))
+    for (const node of last) start(node)
   }
 
   /** Asks for the unclean election that the broker advises if it gives up, or finds a replica damaged. */
   async function electOthers(node: SimNode): Promise<void> {
     for (const { of, state } of partitionsOf(node)) {
       const hasGivenUp = node.end === undefined && cluster.isOverTcp
-      if (state.leader >= 0 || !(isWithheld(node, of) || hasGivenUp)) continue
+      const wait = recoveryOf(node, of)
+      const isAdvised =
+        wait === 'waitsForDirectory' || (wait === 'waitsForOperator' && cluster.isOverTcp)
+      if (state.leader >= 0 || !(isAdvised || hasGivenUp)) continue
+      hasFollowedAdvice = true
       const others = state.replicas.filter((id) => id !== node.id)
       const replicas = [...bestFirst(checker, of, others, held.get(keyOf(of))), node.id]
       const topics = [{ name: of.topic, partitions: [{ partitionIndex: of.partition, replicas }] }]
@@ -374,7 +301,44 @@ export function createChangeFilesFault(ports: Ports) {
     }
   }
 
-  async function serveAgain(node: SimNode, { uncleanTopic }: ChangeFiles, random: SeededRandom) {
+  /** The advice for a log that differs from another one: stop its broker, and move the folder away. */
+  async function giveWayToRivals(node: SimNode, random: SeededRandom): Promise<void> {
+    const folders = partitionsOf(node).flatMap(({ of }) =>
+      recoveryOf(node, of) === 'waitsForOperator'
+        ? (checker.logs.viewOf(node.id, of)?.folder ?? [])
+        : [],
+    )
+    if (cluster.isOverTcp || folders.length === 0) return
+    hasFollowedAdvice = true
+    await stop({ stops: [node.id], how: 'stop' }, random)
+    for (const folder of folders) node.disk.wipe(folder)
+    node.disk.syncAll()
+    node.isSuspect = true
+    checker.restored(node)
+  }
+
+  function checkInTime(changed: readonly SimNode[], isInTime: boolean): void {
+    const leaderless = changed.flatMap((node) =>
+      partitionsOf(node)
+        .filter(({ state }) => state.leader < 0)
+        .map((each) => ({ node: node.id, ...each, recovery: recoveryOf(node, each.of) })),
+    )
+    const details = () => ({
+      waiting: nodes.filter((each) => !serves(each)).map(({ id }) => id),
+      leaderless,
+    })
+    const waitsInVain = nodes.every(serves) && leaderless.some(({ recovery }) => recovery)
+    must(isInTime || !hasFollowedAdvice, 'S28', 'the advice for a replica ends its wait', details)
+    must(isInTime || !waitsInVain, 'S27', 'a replica waits only for a missing one', details)
+    must(isInTime, 'S22', 'changed partitions are served again', details)
+  }
+
+  async function serveAgain(
+    changed: SimNode[],
+    { uncleanTopic }: ChangeFiles,
+    random: SeededRandom,
+  ) {
+    const node = changed[0]!
     if (failing !== undefined) {
       await within(CALM_MS, () => nodes.every(serves))
       await sleep(random.between(0, 3_000))
@@ -383,28 +347,23 @@ export function createChangeFilesFault(ports: Ports) {
       node.isSuspect = true
       start(node)
     }
-    const leaderless = () => partitionsOf(node).filter(({ state }) => state.leader < 0)
+    const hasLeaders = (each: SimNode) => partitionsOf(each).every(({ state }) => state.leader >= 0)
     const isServed = () =>
-      nodes.every(serves) && leaderless().length === 0 && isInSync(node, uncleanTopic)
+      nodes.every(serves) && changed.every(hasLeaders) && isInSync(node, uncleanTopic)
     const end = scheduler.now() + SERVED_MS
-    // The advice for a damaged replica begins with a restart, which an operator may skip.
-    let mayRestart = !cluster.isOverTcp && random.chance(0.7)
+    hasFollowedAdvice = false
     while (!(await within(PATIENCE_MS, isServed))) {
       // With small payloads, few large answers survive a loss of messages. No time limit holds then.
       if (end - scheduler.now() < SERVED_MS / 2) network.faults = { ...network.faults, lossRate: 0 }
-      must(scheduler.now() < end, 'S22', 'changed partitions are served again', () => ({
-        node: node.id,
-        waiting: nodes.filter((each) => !serves(each)).map(({ id }) => id),
-        leaderless: leaderless(),
-      }))
-      if (!nodes.every((each) => each === node || serves(each))) continue
-      if (mayRestart && partitionsOf(node).some(({ of }) => isWithheld(node, of))) {
-        mayRestart = false
-        await stop({ stops: [node.id], how: 'stop' }, random)
-      } else await electOthers(node)
-      start(node)
+      checkInTime(changed, scheduler.now() < end)
+      if (!nodes.every((each) => changed.includes(each) || serves(each))) continue
+      for (const each of changed) {
+        await giveWayToRivals(each, random)
+        await electOthers(each)
+      }
+      for (const each of changed) start(each)
     }
-    node.mayRefuse = undefined
+    for (const each of changed) each.mayRefuse = undefined
   }
 
   /** The other nodes can elect a controller without this one. */
@@ -425,6 +384,29 @@ export function createChangeFilesFault(ports: Ports) {
     backups.set(JSON.stringify(node.directories), backUp(node))
   }
 
+  const backupOf = (node: SimNode) => backups.get(JSON.stringify(node.directories)) ?? backUp(node)
+
+  /** Over TCP, only the operator could tell which of several damaged logs is the best. */
+  function secondOf(node: SimNode, { second }: ChangeFiles): SimNode | undefined {
+    const other = second && cluster.node(second.node)
+    if (!other || other.end !== undefined || other.isController || cluster.isOverTcp)
+      return undefined
+    const hasThird = (each: SimNode) =>
+      partitionsOf(each).every((of) =>
+        holders(checker, each, of).some((id) => id !== node.id && id !== other.id),
+      )
+    return hasThird(node) && hasThird(other) ? other : undefined
+  }
+
+  function retireLastDisk(node: SimNode): void {
+    retireDisk(cluster, node, node.directories.at(-1)!.path)
+    trace.note('disk retired', { node: node.id })
+    checker.restored(node)
+    checker.deletions.filesChanged(node.id, true)
+    repairIfRefused(node, [], new Map())
+    ports.happened('changeFiles')
+  }
+
   async function run(node: SimNode, fault: ChangeFiles): Promise<void> {
     const { uncleanTopic, changes } = fault
     const random = seededRandom(fault.seed)
@@ -439,7 +421,7 @@ export function createChangeFilesFault(ports: Ports) {
       await backUpUncommitted(node)
       if (!(await within(CALM_MS, isCalm))) return
     }
-    const backup = backups.get(JSON.stringify(node.directories)) ?? backUp(node)
+    const backup = backupOf(node)
     if (uncleanTopic) await allowUnclean(uncleanTopic, 'true')
     await sleep(random.between(0, 3_000))
     const mayWait = isSpare(node) && isCalm()
@@ -447,11 +429,16 @@ export function createChangeFilesFault(ports: Ports) {
     held = new Map(partitionsOf(node).map((each) => [keyOf(each.of), holders(checker, node, each)]))
     const isCopied = [...held.values()].every((ids) => ids.length > 0)
     const isChanged = mayWait && node.end === undefined && isCopied
-    const mayBeFirst = !isChanged || change(node, changes, backup, random)
+    const second = isChanged ? secondOf(node, fault) : undefined
+    const last: SimNode[] = []
+    if (second && !change(second, fault.second!.changes, backupOf(second), random))
+      last.push(second)
+    if (isChanged && fault.retiresDisk) retireLastDisk(node)
+    else if (isChanged && !change(node, changes, backup, random)) last.push(node)
     // Only a replica that comes back first can win an unclean election.
     if (uncleanTopic) start(node)
-    await startAll(mayBeFirst ? undefined : node, random)
-    await serveAgain(node, fault, random)
+    await startAll(last, random)
+    await serveAgain(second ? [node, second] : [node], fault, random)
     if (uncleanTopic) await allowUnclean(uncleanTopic, 'false')
   }
 

@@ -9,7 +9,7 @@ import { CLEAN_MARKER } from '../../../runtime/storage/files/clean-marker.ts'
 import { INDEX_CHECKSUMS } from '../../../runtime/storage/log/index-checksums.ts'
 import { hasHoleMark } from '../../../runtime/storage/log/summary.ts'
 import { METADATA } from '../checkers/quorum.ts'
-import type { SimNode } from '../world/cluster.ts'
+import type { SimCluster, SimNode } from '../world/cluster.ts'
 import type { DiskCopy } from '../world/disk.ts'
 import type { SeededRandom } from '../world/random.ts'
 
@@ -134,6 +134,14 @@ export function changeFiles(
       return oneOf(paths.length > 1 && random.chance(0.9) ? paths.slice(1) : paths)
     }
   }
+}
+
+/** Moves the partitions' folders to the first log directory, and replaces the one that they have left. */
+export function retireDisk(cluster: SimCluster, node: SimNode, directory: string): void {
+  for (const path of inside(node, directory).filter(isFolder))
+    node.disk.putBack({ ...node.disk.copy(path), path: `${node.directory}/${fileName(path)}` })
+  cluster.replaceDirectory(node, directory)
+  node.disk.syncAll()
 }
 
 export const linesOf = ({ disk }: SimNode, path: string) =>

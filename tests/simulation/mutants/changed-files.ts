@@ -1,7 +1,8 @@
 /** Mutants of the precautions against files that were lost or changed while a broker was stopped. */
 import { instead, type Mutant, restless } from './mutant.ts'
 
-const copying = 'actors/replica/recovery/missing-records.ts'
+const asking = 'actors/replica/recovery/peers.ts'
+const working = 'actors/replica/recovery/steps.ts'
 const offering = 'actors/replica/recovery/serve-replicas.ts'
 const lastReplica = { scenario: 'last-replica-copies-missing-records' }
 const onlyTheLastWaits = instead(
@@ -35,11 +36,7 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'an empty replica stands for an unclean election',
     rules: ['P10'],
-    patches: instead(
-      'actors/replica/recovery/copying-replicas.ts',
-      'uncleanCandidates',
-      '() => []',
-    ),
+    patches: instead('actors/replica/recovery/rounds.ts', 'uncleanCandidates', '() => []'),
     run: { scenario: 'empty-replica-and-unclean-elections' },
   },
   {
@@ -51,14 +48,14 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'the last replica takes a broker for stopped after two lost answers',
     rules: ['P2', 'P10'],
-    patches: instead(copying, 'seemsToRun', '() => false'),
+    patches: instead(asking, 'seemsToRun', '() => false'),
     run: { scenario: 'copying-over-a-bad-link' },
   },
   {
     name: 'the last replica asks for more bytes than its link carries in time',
     rules: ['P2', 'P10', 'scenario: broker 1 leads'],
     patches: instead(
-      copying,
+      asking,
       'afterTimeout',
       '(limits) => ({ ...original(limits), bytes: limits.bytes })',
     ),
@@ -100,16 +97,20 @@ export const changedFileMutants: Mutant[] = [
     name: 'the last replica asks only once, although it drops an outdated end',
     rules: ['P2', 'P3', 'P10', 'scenario: all replicas are in the ISR'],
     patches: instead(
-      copying,
-      'complete',
-      '(ports, peers, all) => original(ports, peers, all, true)',
+      working,
+      'offerOf',
+      "(best, own) => original(best, own).replace('otherEnd', 'longer')",
     ),
     run: { scenario: 'only-a-shorter-log-has-the-proof' },
   },
   {
     name: 'a log with a hole makes way for any other log',
     rules: ['S22', 'P2', 'P3', 'P10'],
-    patches: instead(copying, 'withCommitted', 'async (_, __, ___, offers) => offers'),
+    patches: instead(
+      'actors/replica/recovery/offers.ts',
+      'withCommitted',
+      'async (_, __, ___, offers) => offers',
+    ),
     run: { scenario: 'hole-meets-a-later-uncommitted-epoch' },
   },
   {
@@ -122,7 +123,7 @@ export const changedFileMutants: Mutant[] = [
     name: 'the last leader keeps a hole, although another replica is stopped',
     rules: ['P2'],
     patches: instead(
-      copying,
+      asking,
       'createPeers',
       '(...all) => ({ ...original(...all), isSilent: () => false })',
     ),
@@ -189,7 +190,7 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'a log that has begun anew is offered no records',
     rules: ['P2', 'P3'],
-    patches: instead(copying, 'describe', '(own) => ({ ...original(own), isEmptied: false })'),
+    patches: instead(asking, 'describe', '(own) => ({ ...original(own), isEmptied: false })'),
     run: { scenario: 'emptied-log-has-no-epochs' },
   },
   {
@@ -241,6 +242,46 @@ export const changedFileMutants: Mutant[] = [
     rules: ['P2', 'P3', 'P10', 'R11'],
     patches: onlyTheLastWaits,
     run: withChangedFiles,
+  },
+  {
+    name: 'a damaged replica does not ask a broker that returns',
+    rules: ['S27'],
+    patches: instead(working, 'isWorthAsking', '() => false'),
+    run: { scenario: 'short-log-is-still-the-best' },
+  },
+  {
+    name: 'a damaged replica waits for a broker that is unregistered',
+    rules: ['S28'],
+    patches: instead(
+      working,
+      'isBackOrGone',
+      '(id) => ports.image().brokers().has(id) && original(id)',
+    ),
+    run: { scenario: 'short-log-outlives-a-broker' },
+  },
+  {
+    name: 'a short log leads although another one differs from it',
+    rules: ['S22'],
+    patches: instead('actors/replica/recovery/offers.ts', 'rivalsOf', 'async () => []'),
+    run: { scenario: 'short-log-differs-from-a-later-one' },
+  },
+  {
+    name: 'a replica in an offline directory counts as empty',
+    rules: ['S22', 'P2'],
+    patches: instead(working, 'lacksDirectory', '() => false'),
+    run: { scenario: 'source-is-in-an-offline-directory' },
+  },
+  {
+    name: 'a broker offers a log that lacks its oldest segments',
+    rules: ['S22', 'P6', 'P2'],
+    patches: instead(offering, 'checkOffered', '() => {}'),
+    run: { scenario: 'refusing-broker-offers-no-log' },
+  },
+  {
+    name: 'a start waits twice for a silent broker',
+    rules: ['scenario: it waits once'],
+    patches: instead(asking, 'createPeers', '(ports, proof) => original(ports, proof)'),
+    run: { scenario: 'start-waits-once-for-a-hung-broker' },
   },
   {
     name: 'a start misses no segment in the middle of a log',

@@ -1,4 +1,4 @@
-import { bestFirst, holders } from '../faults/change-files.ts'
+import { bestFirst, holders } from '../faults/replica-logs.ts'
 import type { Scenario } from '../world/harness.ts'
 import { restarts, shortRetentionScript } from '../world/restart-setup.ts'
 

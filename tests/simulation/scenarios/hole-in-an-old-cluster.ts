@@ -10,7 +10,7 @@ export const scenario: Scenario = {
     await steps.killAfter(2)
     steps.deleteSecondSegment()
     await steps.startInTurn(1, 2)
-    await steps.restart()
+    await steps.untilWhole()
     steps.requireBatches(3)
   },
 }

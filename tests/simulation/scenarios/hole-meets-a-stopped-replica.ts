@@ -4,7 +4,7 @@ import { holeScript, holes } from '../world/hole-setup.ts'
 export const scenario: Scenario = {
   lesson:
     'S22: the last leader lacks a segment, and starts while the other replica is down after a ' +
-    'crash. It must not lead without these records, and copies them at its next start.',
+    'crash. It must not lead without these records, and copies them when that replica is back.',
   script: holeScript(443),
   async play(harness) {
     const steps = holes(harness)
@@ -14,9 +14,12 @@ export const scenario: Scenario = {
     await steps.writeSegments('b', 'c')
     await steps.killAfter(2)
     steps.deleteSecondSegment()
-    await steps.startInTurn(1, 2)
+    await steps.startInTurn(1)
+    await harness.pass(3_000)
     harness.require(harness.partition().leader !== 1, 'the log with the hole does not lead')
-    await steps.restart()
+    steps.start(2)
+    await harness.waitFor(30_000, 'S27: it leads', () => harness.partition().leader === 1)
+    await steps.untilWhole()
     steps.requireBatches(3)
   },
 }

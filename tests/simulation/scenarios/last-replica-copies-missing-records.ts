@@ -47,16 +47,14 @@ export const scenario: Scenario = {
     start(1, 3)
     await untilLeading(3)
 
-    // It knows which log it has lost, so it starts without broker 3. The next start copies that log.
+    // It knows which log it has lost, so it starts without broker 3. It copies that log later.
     await stop(2, 3, 1)
     remove(last, /^first-0$/)
     start(1, 2)
     await until('broker 1 is unfenced', () => harness.isUnfenced(last))
-    start(3)
     await harness.pass(3_000)
     harness.require(harness.partition().leader < 0, 'the damaged replica does not lead')
-    await stop(1)
-    start(1)
+    start(3)
     await untilLeading(3)
   },
 }

@@ -1,4 +1,4 @@
-import { holders } from '../faults/change-files.ts'
+import { holders } from '../faults/replica-logs.ts'
 import { replicaScript, type Scenario } from '../world/harness.ts'
 import { restarts } from '../world/restart-setup.ts'
 

@@ -24,6 +24,8 @@ const advice: Record<string, string> = {
   transaction: 'Start a producer with a transactional id.',
   coordinatorPartition: 'The first consumer group or transaction creates them.',
   voterChange: 'The leader of the metadata quorum runs it.',
+  replicaRecovery:
+    'Only a damaged replica has this chart: stop its broker last, and remove its folder.',
   logMove: 'Move a replica to another log directory, with kafka-reassign-partitions.',
   probe: 'The nodes probe each other if there are several.',
   natsConnection: 'Nodes in separate processes run it, unless they use only TCP.',

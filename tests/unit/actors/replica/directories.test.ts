@@ -59,12 +59,13 @@ test('S2: a damaged replica follows if others are in sync, and counts once it ha
   assert.equal(rig.assignments, [])
 })
 
-test('S2: the last in-sync replica, if damaged, serves nothing and reports it before it can lead', async () => {
+test('S2: the last in-sync replica, if damaged, serves nothing while the other is stopped, and reports it', async () => {
   await using rig = await startBrokers([1, 2])
   const topicId = await createFilled(rig, 4)
   rig.apply(partitionChange(topicId, 0, { isr: [1], leader: 1 }))
   await spoil(rig, 1)
-  rig.fence(1, 1)
+  rig.node(2).kill()
+  for (const id of [1, 2]) rig.fence(id, 1)
   for (const left of ['by kill', 'cleanly']) {
     rig.assignments.length = 0
     await rig.start(1)
@@ -84,6 +85,8 @@ test('S2: the last in-sync replica, if damaged, serves nothing and reports it be
     rig.fence(1, 1)
   }
   // The controller elects the other replica, with whatever it has.
+  await rig.start(2)
+  await rig.clock.advance(500)
   rig.apply(partitionChange(topicId, 0, { isr: [2], leader: 2 }))
   await rig.start(1)
   await rig.clock.advance(2_000)
@@ -144,6 +147,15 @@ test('S11: when a directory returns, its old copy is not used', async () => {
   assert.is(endOf(rig, 2), 4)
 })
 
+test('S27: an old copy gets the records of a directory that is gone from the other replica', async () => {
+  await using rig = await startBrokers([1, 2])
+  await killedWithOldCopy(rig)
+  await rig.start(2)
+  await rig.clock.advance(500)
+  assert.is(endOf(rig, 2), 4)
+  assert.is(rig.partition('orders').directories[1], directoryOf('directory-2'))
+})
+
 test('S11: a copy of a folder under the name of another topic is set aside', async () => {
   await using rig = await startBrokers([1, 2])
   await createFilled(rig, 2)
@@ -156,9 +168,11 @@ test('S11: a copy of a folder under the name of another topic is set aside', asy
   assert.is(endOf(rig, 2), 2)
 })
 
-test('S11: an old copy does not replace the last in-sync replica while its directory is offline', async () => {
+test('S11: an old copy is not served while its directory is gone and the other replica is stopped', async () => {
   await using rig = await startBrokers([1, 2])
   await killedWithOldCopy(rig)
+  rig.node(1).kill()
+  rig.fence(1, 1)
   await rig.start(2)
   await rig.clock.advance(500)
   const { errorCode } = await fetchedPartition(fetchFrom(rig, 2, 'orders', 0))

@@ -5,6 +5,7 @@ import { fewErrors } from '../../../../actors/common/few-errors.ts'
 import type { PartitionState } from '../../../../actors/metadata/image.ts'
 import { createPlacement } from '../../../../actors/replica/directories/placement.ts'
 import { createLocalLogs } from '../../../../actors/replica/recovery/local-logs.ts'
+import { fakeClock } from '../../../support/clock.ts'
 import { type LogLine, loggedTo } from '../../../support/logger.ts'
 import { temporaryStorage } from '../../runtime/storage/support.ts'
 import { directoryOf } from './changes.ts'
@@ -13,16 +14,20 @@ test('a thousand last replicas in a lost directory give a dozen errors', async (
   await using bench = temporaryStorage()
   const lines: LogLine[] = []
   const ports = { nodeId: 1, store: await bench.start(), log: loggedTo(lines) }
-  const logs = createLocalLogs({
-    canCopy: true,
-    ...ports,
-    settingsOf: () => ({}) as never,
-    placement: createPlacement(ports),
-  })
+  const logs = createLocalLogs(
+    {
+      ...ports,
+      clock: fakeClock(),
+      isStopped: () => false,
+      settingsOf: () => ({}) as never,
+      placement: createPlacement(ports),
+    } as never,
+    () => {},
+  )
   const state = { replicas: [1, 2], isr: [1], leader: 1 } as unknown as PartitionState
   const lost = { topic: 'orders', topicId: 'id', directoryId: directoryOf('lost'), state }
   for (let partition = 0; partition < 1_000; partition++) {
-    assert.ok(logs.open({ ...lost, partition }).isWithheld)
+    assert.ok(logs.open({ ...lost, partition }).log === undefined)
   }
   assert.is(lines.length, 12)
   assert.match(lines[0]?.message ?? '', 'repair it and restart the broker')

@@ -1,7 +1,7 @@
 /** The simulated operator must recognise every old copy whose end was truncated since. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { hasDiverged } from './change-files.ts'
+import { hasDiverged } from './replica-logs.ts'
 
 /** One record in each epoch, from this offset on. */
 const log = (from: number, ...epochs: number[]) =>

@@ -1,0 +1,41 @@
+/** Gathers the facts about a replica that its recovery needs, from the disk and the metadata. */
+import { conditionOf, type LogCondition } from '../../../machines/log-condition.ts'
+import type { Role } from '../../../machines/replica-recovery.ts'
+import type { Placement } from '../directories/placement.ts'
+import { type Assigned, isAwaited, stateOf } from '../state/assignments.ts'
+import type { PortsOf } from '../state/ports.ts'
+
+export type InspectPorts = PortsOf<'nodeId' | 'store' | 'image' | 'settingsOf'> & {
+  placement: Pick<Placement, 'isOnline' | 'waitsForDirectory'>
+}
+
+export function inspect({ nodeId, store, placement }: InspectPorts, of: Assigned): LogCondition {
+  const own = store.get(of)
+  const isOffline = () => placement.waitsForDirectory(of, isAwaited(of.state, nodeId))
+  return conditionOf({
+    directory: placement.isOnline(of) ? 'online' : isOffline() ? 'offline' : 'gone',
+    log: own === undefined ? 'none' : own.isFuture ? 'future' : 'found',
+    hasHole: own?.hasHole === true,
+    lacksEnd: own?.isSuspect() === true,
+  })
+}
+
+export function roleOf({ state }: Assigned, nodeId: number): Role {
+  if (state.replicas.length < 2) return 'only'
+  return isAwaited(state, nodeId) ? 'last' : 'follower'
+}
+
+/** A replica whose records may be in an offline directory is not elected, and gets no second log. */
+export function mayTakeRecords(ports: InspectPorts, of: Assigned): boolean {
+  const own = ports.store.get(of)
+  if (ports.placement.isOnline(of)) return own?.isFuture !== true
+  return own !== undefined && !own.isFuture && inspect(ports, of) !== 'offline'
+}
+
+/** Whether another replica was elected meanwhile, so that this one can fetch the rest as its follower. */
+export function hasNewLeader({ nodeId, image }: InspectPorts, assigned: Assigned): boolean {
+  const { state } = assigned
+  const now = stateOf(image(), assigned)
+  if (now === undefined || isAwaited(state, nodeId)) return false
+  return now.leader >= 0 && now.leaderEpoch > state.leaderEpoch
+}

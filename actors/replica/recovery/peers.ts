@@ -1,0 +1,160 @@
+/** Asks the other replicas for their logs, and decides how long to wait for each broker (P27). */
+import { LinkError } from '../../../transport/links/link.ts'
+import { ReadReplicas } from '../../../transport/schemas/read-replicas.ts'
+import { sleep } from '../../../transport/timers.ts'
+import { present } from '../../common/invariant.ts'
+import { provesLogs } from '../../metadata/features.ts'
+import type { BrokerState } from '../../metadata/image.ts'
+import type { Log } from '../../ports/partition-log.ts'
+import type { Assigned } from '../state/assignments.ts'
+import type { PortsOf } from '../state/ports.ts'
+import { explainChangedLogs } from './advice.ts'
+import { type AskedTopic, type Asking, BYTES_MAX, endOf, type Longer } from './serve-replicas.ts'
+
+type Ports = PortsOf<'link' | 'clock' | 'log' | 'store' | 'image' | 'isStopped'>
+
+/** `instead` asks about the log of a third replica, in place of this broker's. */
+export type Asked = Assigned & { instead?: Omit<Asking, 'leaderEpoch'> }
+
+const BYTES_MIN = 512
+const TIMEOUT_MS = 2_000
+const TIMEOUT_MS_MAX = 10_000
+const RETRY_MS = 200
+/** A request may get lost, or meet a broker that is busy with its own start. */
+const SILENCE_MS = 2 * TIMEOUT_MS
+/**
+ * If logs are certainly missing, or the other broker is known to run. `startCluster` waits 30 s, and
+ * should learn the reason before.
+ */
+const WAIT_MS = 20_000
+/** If an unfenced broker has offered records. */
+const OFFER_MS = 60_000
+
+/** Logs are certainly missing, and a broker that may have their records does not answer. */
+export class SilentReplicaError extends Error {}
+
+export const canBeAsked = ({ link }: Pick<Ports, 'link'>, broker: BrokerState): boolean =>
+  link.bus !== undefined && provesLogs(broker)
+
+/** The limits of a read. An answer has at least one whole batch, so a slow link needs more time, too. */
+type Limits = { bytes: number; timeoutMs: number }
+
+const FIRST_LIMITS: Limits = { bytes: BYTES_MAX, timeoutMs: TIMEOUT_MS }
+
+const afterTimeout = ({ bytes, timeoutMs }: Limits): Limits => ({
+  bytes: Math.max(BYTES_MIN, bytes >> 3),
+  timeoutMs: Math.min(TIMEOUT_MS_MAX, Math.ceil(timeoutMs * 1.5)),
+})
+
+const afterAnswer = ({ bytes }: Limits, tookMs: number): Limits => ({
+  bytes: Math.min(BYTES_MAX, Math.ceil(bytes * 1.25)),
+  timeoutMs: Math.min(TIMEOUT_MS_MAX, Math.max(TIMEOUT_MS, Math.ceil(2 * tookMs))),
+})
+
+const describe = (own: Log): Omit<Asking, 'leaderEpoch'> => ({
+  ...endOf(own),
+  latestEpoch: own.latestEpoch() ?? -1,
+  isEmptied: own.startOffset() > 0 && own.startOffset() === own.endOffset(),
+})
+
+function ask({ link, store }: Ports, brokerId: number, all: readonly Asked[], limits: Limits) {
+  const byId = new Map<string, AskedTopic>()
+  for (const of of all) {
+    const { topic, topicId, partition } = of
+    let named = byId.get(topicId)
+    if (named === undefined) {
+      named = { topic, topicId, partitions: [], empty: [] }
+      byId.set(topicId, named)
+    }
+    const own = store.get(of)
+    const end = of.instead ?? (own && describe(own))
+    // The epoch that the partition has without its leader.
+    const leaderEpoch = of.state.leaderEpoch + (of.state.leader < 0 ? 0 : 1)
+    if (end === undefined) named.empty.push(partition)
+    else named.partitions.push({ partition, ...end, leaderEpoch })
+  }
+  const topics = [...byId.values()]
+  const options = { timeoutMs: limits.timeoutMs, lane: 'bulk', mayLackInbox: true } as const
+  return link.call(ReadReplicas, 0, brokerId, { maxBytes: limits.bytes, topics }, options)
+}
+
+export type Peers = ReturnType<typeof createPeers>
+
+/**
+ * @param proof the files that show missing logs. With them, every broker must answer
+ * @param silent the brokers that have not answered, and are not asked again
+ */
+export function createPeers(ports: Ports, proof?: string, silent = new Set<number>()) {
+  const { link, clock, log, image, isStopped } = ports
+  /** For each broker that has answered. */
+  const limits = new Map<number, Limits>()
+
+  /** @returns why the broker has not answered, or its answer */
+  async function tryOnce(brokerId: number, all: readonly Asked[], maxBytes: number) {
+    const broker = image().brokers().get(brokerId)
+    if (broker === undefined) return []
+    if (!canBeAsked(ports, broker)) return 'cannotAnswer'
+    const limit = limits.get(brokerId) ?? FIRST_LIMITS
+    const askedAt = clock.monotonic()
+    try {
+      const { logs } = await ask(ports, brokerId, all, {
+        ...limit,
+        bytes: Math.min(maxBytes, limit.bytes),
+      })
+      limits.set(brokerId, afterAnswer(limit, clock.monotonic() - askedAt))
+      return logs
+    } catch (error) {
+      if (!(error instanceof LinkError)) throw error
+      if (maxBytes > 0 && error.failure === 'timeout') limits.set(brokerId, afterTimeout(limit))
+      return error.failure
+    }
+  }
+
+  const isUnfenced = (brokerId: number) => image().brokers().get(brokerId)?.fenced === false
+
+  /** The controller soon fences a broker that has ended. One that starts is fenced, but answers. */
+  const seemsToRun = (brokerId: number, failure: string): boolean =>
+    isUnfenced(brokerId) || (failure === 'timeout' && limits.has(brokerId))
+
+  /** @returns the answer, or the last failure when the wait is over */
+  async function keepTrying(brokerId: number, all: readonly Asked[], maxBytes: number) {
+    const mustAnswer = proof !== undefined
+    let since = clock.monotonic()
+    let wasCutOff = false
+    for (let tries = 1; !isStopped(); tries++) {
+      const answer = await tryOnce(brokerId, all, maxBytes)
+      if (typeof answer !== 'string' || answer === 'cannotAnswer' || isStopped()) return answer
+      // A link that is down tells nothing about the other broker, which may also reconnect later.
+      if (!link.isUp()) [since, wasCutOff] = [clock.monotonic(), true]
+      const isExpected = mustAnswer || seemsToRun(brokerId, answer)
+      if (!isExpected && answer === 'noResponders' && !wasCutOff) return answer
+      const waitMs = maxBytes > 0 && isUnfenced(brokerId) ? OFFER_MS : WAIT_MS
+      if (clock.monotonic() - since >= (isExpected ? waitMs : SILENCE_MS)) return answer
+      if (mustAnswer && tries === 1)
+        log.warn({ brokerId }, 'logs are missing; waiting for another replica')
+      if (answer !== 'timeout') await sleep(clock, RETRY_MS)
+    }
+    return []
+  }
+
+  return {
+    isSilent: (brokerId: number) => silent.has(brokerId),
+
+    /** @returns nothing if the broker does not answer; then it is not asked again */
+    async read(brokerId: number, all: readonly Asked[], maxBytes = 0): Promise<Longer[]> {
+      const answer = silent.has(brokerId) ? [] : await keepTrying(brokerId, all, maxBytes)
+      if (typeof answer !== 'string') return answer
+      silent.add(brokerId)
+      if (answer === 'timeout')
+        log.warn(
+          { brokerId },
+          'another replica does not answer, so no missing records come from it',
+        )
+      if (proof === undefined || isStopped()) return []
+      const first = present(all[0], 'a replica')
+      throw new SilentReplicaError(
+        explainChangedLogs(first, brokerId, proof, answer === 'cannotAnswer'),
+      )
+    },
+  }
+}

@@ -1,0 +1,144 @@
+/** Hosts the recovery chart of each replica that is damaged, or that another replica offers records. */
+import type { LogCondition } from '../../../machines/log-condition.ts'
+import { type Role, replicaRecovery, type Wait } from '../../../machines/replica-recovery.ts'
+import { fewErrors } from '../../common/few-errors.ts'
+import { invariant, present } from '../../common/invariant.ts'
+import { type HostedActor, hostChart } from '../../hosting/host-chart.ts'
+import { LOST_DIRECTORY } from '../../metadata/directory-ids.ts'
+import type { Log } from '../../ports/partition-log.ts'
+import type { LogDirs } from '../directories/log-dirs.ts'
+import { type Assigned, orOffline } from '../state/assignments.ts'
+import { createPartitionMap, type TopicIdPartition } from '../state/partition-map.ts'
+import type { PortsOf } from '../state/ports.ts'
+import { explainWait } from './advice.ts'
+import { checkNotServed } from './copy.ts'
+import { roleOf } from './inspect.ts'
+import type { Peers } from './peers.ts'
+import { type Findings, hasRecords, lacksDirectory, type StepPorts, steps } from './steps.ts'
+
+export type RecoveryPorts = StepPorts &
+  PortsOf<'clock' | 'halt' | 'transitions'> & { logDirs: Pick<LogDirs, 'report'> }
+
+export type Recovery = Findings & {
+  actor: HostedActor<typeof replicaRecovery>
+  /** The work that the chart has asked for, until `run` begins it. */
+  next?: keyof typeof steps | undefined
+}
+
+export type Recoveries = ReturnType<typeof createRecoveries>
+
+export const isOver = ({ actor }: Recovery): boolean => actor.getSnapshot().status !== 'active'
+
+/** @param work replaces the steps in a test of the chart */
+export function createRecoveries(ports: RecoveryPorts, work = steps) {
+  const { nodeId, store } = ports
+  const all = createPartitionMap<Recovery>()
+  const byActor = new WeakMap<object, Recovery>()
+  const charts = hostRecoveries(ports, (actor) => present(byActor.get(actor), 'a recovery'))
+
+  function remove(of: TopicIdPartition): void {
+    const recovery = all.get(of)
+    if (recovery !== undefined && !isOver(recovery)) recovery.actor.send({ type: 'removed' })
+    all.delete(of)
+  }
+
+  return {
+    get: all.get,
+    list: (): Recovery[] => [...all.topics.values()].flatMap((each) => [...each.values()]),
+    remove,
+
+    create(assigned: Assigned): Recovery {
+      const { topic, partition } = assigned
+      const actor = charts.create({ id: `${topic}-${partition}`, entity: { topic, partition } })
+      const recovery = { assigned, actor, sources: [], waitsFor: [] }
+      all.set(assigned, recovery)
+      byActor.set(actor, recovery)
+      actor.start()
+      return recovery
+    },
+
+    inspected: ({ actor }: Recovery, condition: LogCondition, role: Role): void =>
+      actor.send({ type: 'inspected', condition, role }),
+
+    askAgain({ actor }: Recovery): void {
+      if (actor.getSnapshot().hasTag('waits')) actor.send({ type: 'askAgain' })
+    },
+
+    /** Does the work that the chart asks for, until it waits or ends. */
+    async run(recovery: Recovery, peers: Peers): Promise<void> {
+      const isStopped = () => ports.isStopped() || isOver(recovery)
+      while (recovery.next !== undefined && !isStopped()) {
+        const step = work[recovery.next]
+        recovery.next = undefined
+        const event = await step({ ...ports, isStopped }, peers, recovery)
+        if (!isStopped()) recovery.actor.send(event)
+      }
+      if (recovery.actor.getSnapshot().matches('complete')) remove(recovery.assigned)
+    },
+
+    /** Tells the chart of an election. */
+    update(recovery: Recovery, assigned: Assigned): void {
+      recovery.assigned = assigned
+      if (isOver(recovery)) return
+      if (assigned.state.leader === nodeId) recovery.actor.send({ type: 'elected' })
+      else if (roleOf(assigned, nodeId) === 'follower')
+        recovery.actor.send({ type: 'anotherElected' })
+    },
+
+    /** The controller elects no replica in the lost directory, and remembers that through a restart. */
+    directoryOf({ actor, assigned }: Recovery): string | undefined {
+      const state = actor.getSnapshot()
+      if (state.matches('mayLead')) return store.get(assigned)?.directoryId
+      // A directory that is gone may come back, and its id then tells which log is the right one.
+      const isKept = state.matches('waitsForDirectory') || !ports.placement.isOnline(assigned)
+      return isKept ? undefined : LOST_DIRECTORY
+    },
+  }
+}
+
+function hostRecoveries(ports: RecoveryPorts, recoveryOf: (actor: object) => Recovery) {
+  const { store, logDirs } = ports
+  const logError = fewErrors(ports.log)
+  const begin = (step: keyof typeof steps) => (args: { self: object }) => {
+    recoveryOf(args.self).next = step
+  }
+
+  function settleHole({ assigned }: Recovery, how: 'keep' | 'replace') {
+    const own = store.get(assigned)
+    if (!own?.hasHole) return
+    checkNotServed(ports, own)
+    orOffline(() => store.settleHole(assigned, how))
+  }
+
+  function explain({ assigned, waitsFor: brokerIds }: Recovery, wait: Wait) {
+    const { topic, partition, directoryId } = assigned
+    const withoutDirectory = brokerIds.find((id) => lacksDirectory(ports, assigned, id))
+    const log = kindOf(store.get(assigned))
+    const message = explainWait[wait]({ topic, partition, brokerIds, withoutDirectory, log })
+    logError({ topic, partition, ...(wait === 'directory' && { directoryId }) }, message)
+  }
+
+  return hostChart(ports, replicaRecovery, {
+    actions: {
+      ask: begin('ask'),
+      truncate: begin('truncate'),
+      copy: begin('copy'),
+      compare: begin('compare'),
+      replaceLogWithHole: ({ self }) => settleHole(recoveryOf(self), 'replace'),
+      keepHole: ({ self }) => settleHole(recoveryOf(self), 'keep'),
+      reportDirectory({ self }) {
+        const { assigned } = recoveryOf(self)
+        const own = store.get(assigned)
+        if (own !== undefined) logDirs.report(assigned, own.directoryId)
+      },
+      explain: ({ self }, { wait }) => explain(recoveryOf(self), wait),
+      unexpected: ({ event }) =>
+        invariant(false, 'X1: the recovery of a replica handles each event', { event }),
+    },
+  })
+}
+
+function kindOf(own: Log | undefined) {
+  if (own?.isFuture) return 'future'
+  return hasRecords(own) ? 'records' : 'empty'
+}

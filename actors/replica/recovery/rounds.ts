@@ -1,0 +1,200 @@
+/**
+ * Decides when replicas ask the others for records (P27). At a start, the broker waits for that. A replica
+ * that must go on waiting asks again in the background. One request asks for many replicas.
+ */
+import { sleep, type Timer } from '../../../transport/timers.ts'
+import type { PartitionGroup } from '../../metadata/image.ts'
+import type { Log } from '../../ports/partition-log.ts'
+import { type Assigned, isAwaited, replicaOn } from '../state/assignments.ts'
+import type { PortsOf } from '../state/ports.ts'
+import { ELECT_UNCLEANLY } from './advice.ts'
+import { inspect, mayTakeRecords } from './inspect.ts'
+import { offersFor } from './offers.ts'
+import { createPeers, type Peers, SilentReplicaError } from './peers.ts'
+import type { Recoveries, Recovery, RecoveryPorts } from './recoveries.ts'
+import { PARTITIONS_MAX } from './serve-replicas.ts'
+import { isWorthAsking } from './steps.ts'
+
+type Ports = RecoveryPorts & PortsOf<'giveUp'> & { recoveries: Recoveries }
+
+const PROBE_MS = 1_000
+const LOOK_MS = 500
+/** After a round in which a running broker gave no usable answer. */
+const RETRY_MS = 10_000
+
+/** Calls `then` in this turn if there is nothing to ask, and never if the broker gives up. */
+export function askAtStart(ports: Ports, then: () => void): void {
+  const { nodeId, image, store, isStopped } = ports
+  // A backup has a marker that fits its logs, too, but from an earlier run.
+  const isProved =
+    store.sinceLastRun().found === 'unchanged' &&
+    store.previousBrokerEpoch() === image().formerEpochOf(nodeId)
+  const rounds = isProved ? [].values() : roundsOf(ports)
+  function next() {
+    if (isStopped()) return
+    const round = rounds.next()
+    if (!round.done) return void round.value.then(next).catch(fail)
+    store.acceptChanges()
+    then()
+  }
+  function fail(why: unknown) {
+    if (why instanceof SilentReplicaError) ports.giveUp(why.message)
+    else ports.halt(why)
+  }
+  next()
+}
+
+function* roundsOf(ports: Ports): Generator<Promise<void>> {
+  const silent = new Set<number>()
+  const peers = createPeers(ports, ports.store.sinceLastRun().proof, silent)
+  const warn = warnOfSilentElr(ports, peers.isSilent)
+  for (const batch of awaitedReplicas(ports))
+    yield askFirst(ports, peers, batch, 'last')
+      .then(() => warn(batch))
+      .then(() => pauseAfter(ports, batch))
+  // A topic that allows unclean elections prefers a leader to its records, so nobody must answer.
+  const optional = createPeers(ports, undefined, silent)
+  for (const batch of uncleanCandidates(ports))
+    yield withoutLiveLeader(ports, batch)
+      .then((left) => askFirst(ports, optional, left, 'uncleanCandidate'))
+      .then(() => pauseAfter(ports, batch))
+}
+
+/** Within one process, answers need no turn of the event loop, and hundreds of full batches may follow. */
+const pauseAfter = ({ clock }: Ports, { length }: readonly unknown[]) =>
+  length === PARTITIONS_MAX ? sleep(clock, 0) : undefined
+
+type Asking = 'last' | 'uncleanCandidate'
+
+async function askFirst(ports: Ports, peers: Peers, batch: readonly Assigned[], role: Asking) {
+  const { recoveries } = ports
+  const offers = await offersFor(ports, peers, batch)
+  for (const assigned of batch) {
+    if (ports.isStopped()) return
+    const offered = offers.get(assigned) ?? []
+    const condition = inspect(ports, assigned)
+    if (offered.length === 0 && (condition === 'whole' || role !== 'last')) continue
+    const recovery = Object.assign(recoveries.create(assigned), { offered })
+    recoveries.inspected(recovery, condition, role)
+    await recoveries.run(recovery, peers)
+  }
+}
+
+function isUndecided({ actor }: Recovery): boolean {
+  const state = actor.getSnapshot()
+  return state.hasTag('waits') || state.matches('asking')
+}
+
+/**
+ * Lets the replicas that wait ask again as soon as that may help.
+ *
+ * @param onMayLead a controller that tracks no directories may have elected the replica long ago
+ */
+export function askInBackground(ports: Ports, onMayLead: (of: Assigned) => void) {
+  const { clock, recoveries, halt, isStopped } = ports
+  let timer: Timer | undefined
+
+  function mayGoOn(recovery: Recovery): boolean {
+    const state = recovery.actor.getSnapshot()
+    if (!state.hasTag('waits')) return state.matches('asking')
+    return isWorthAsking(ports, recovery, state.matches('waitsForOperator'))
+  }
+
+  async function look() {
+    const due = recoveries.list().filter(mayGoOn)
+    for (const recovery of due) recoveries.askAgain(recovery)
+    const peers = createPeers(ports)
+    for (let at = 0; at < due.length; at += PARTITIONS_MAX) {
+      const batch = due.slice(at, at + PARTITIONS_MAX)
+      const replicas = batch.map(({ assigned }) => assigned)
+      const offers = await offersFor(ports, peers, replicas)
+      for (const recovery of batch) {
+        recovery.offered = offers.get(recovery.assigned) ?? []
+        await recoveries.run(recovery, peers)
+        if (!isStopped() && recovery.actor.getSnapshot().matches('mayLead'))
+          onMayLead(recovery.assigned)
+      }
+      await pauseAfter(ports, batch)
+    }
+    timer = undefined
+    if (recoveries.list().some(isUndecided)) lookIn(due.some(mayGoOn) ? RETRY_MS : LOOK_MS)
+  }
+
+  function lookIn(ms: number) {
+    if (!isStopped()) timer ??= clock.setTimeout(() => void look().catch(halt), ms)
+  }
+
+  return {
+    watch: () => lookIn(0),
+    stop() {
+      if (timer !== undefined) clock.clearTimeout(timer)
+    },
+  }
+}
+
+/** The replicas that may be elected without an unclean election, in batches. */
+const awaitedReplicas = (ports: Ports): Iterable<Assigned[]> =>
+  batchesOf(ports, { by: 'leader', brokerId: -1 }, ({ state }) => isAwaited(state, ports.nodeId))
+
+/**
+ * The other replicas that may have lost records, if their topics allow unclean elections. Such an
+ * election takes the first running replica, and the others truncate their logs to it.
+ */
+function uncleanCandidates(ports: Ports): Iterable<Assigned[]> {
+  const { nodeId, store, settingsOf } = ports
+  const isChanged = store.sinceLastRun().found === 'changed'
+  const isDamaged = (own: Log | undefined) => own?.isSuspect() || own?.hasHole
+  if (!isChanged && ![...store.logs()].some(isDamaged)) return []
+  return batchesOf(
+    ports,
+    { by: 'replica', brokerId: nodeId },
+    (of) =>
+      !isAwaited(of.state, nodeId) &&
+      settingsOf(of.topic).mayElectUncleanly &&
+      (isChanged || isDamaged(store.get(of)) === true),
+  )
+}
+
+function* batchesOf(ports: Ports, group: PartitionGroup, asks: (of: Assigned) => boolean) {
+  let batch: Assigned[] = []
+  for (const of of ports.image().walkPartitions(group)) {
+    const assigned = of.partition.replicas.length < 2 ? undefined : replicaOn(ports.nodeId, of)
+    if (assigned === undefined || !asks(assigned) || !mayTakeRecords(ports, assigned)) continue
+    if (batch.push(assigned) < PARTITIONS_MAX) continue
+    yield batch
+    batch = []
+  }
+  if (batch.length > 0) yield batch
+}
+
+/**
+ * A follower of a live leader fetches its records later, without delaying its broker. After a stop of
+ * the whole cluster, the metadata still names leaders that have ended.
+ */
+async function withoutLiveLeader({ link, image }: Ports, batch: readonly Assigned[]) {
+  const live = new Set<number>()
+  const probes = Array.from(new Set(batch.map(({ state }) => state.leader)), async (nodeId) => {
+    const incarnationId = image().brokers().get(nodeId)?.incarnationId
+    if (incarnationId === undefined) return
+    if ((await link.bus?.probe({ nodeId, incarnationId }, PROBE_MS)) === 'alive') live.add(nodeId)
+  })
+  await Promise.all(probes)
+  return batch.filter(({ state }) => !live.has(state.leader))
+}
+
+/** Warns once if a partition's last leader is back, but only stopped replicas are eligible. */
+function warnOfSilentElr({ nodeId, log }: Ports, isSilent: (brokerId: number) => boolean) {
+  let hasWarned = false
+  return (batch: readonly Assigned[]): void => {
+    const waiting = batch.find(
+      ({ state: { isr, elr } }) => !isr.includes(nodeId) && elr.length > 0 && elr.every(isSilent),
+    )
+    if (hasWarned || waiting === undefined) return
+    hasWarned = true
+    const { topic, partition, state } = waiting
+    log.warn(
+      { topic, partition, brokerIds: state.elr },
+      `this partition, and perhaps others, has no leader until one of these brokers starts, since only they certainly have all committed records. If they are gone for good, ${ELECT_UNCLEANLY}`,
+    )
+  }
+}

@@ -1,0 +1,115 @@
+/** The work that the recovery chart asks for. Each step answers with one event. */
+import type { Offer, Others, RecoveryEvent } from '../../../machines/replica-recovery.ts'
+import { present } from '../../common/invariant.ts'
+import { directoryOn, isOnlineDirectory } from '../../metadata/directory-ids.ts'
+import type { Log } from '../../ports/partition-log.ts'
+import type { Assigned } from '../state/assignments.ts'
+import type { PortsOf } from '../state/ports.ts'
+import { type CopyPorts, copy } from './copy.ts'
+import { fillsHole, offersFor, rivalsOf, type Source, usableOffers } from './offers.ts'
+import { canBeAsked, type Peers } from './peers.ts'
+
+export type StepPorts = CopyPorts & PortsOf<'link'>
+
+/** What the steps of one replica share. */
+export type Findings = {
+  assigned: Assigned
+  /** The answers that a request for many replicas has already brought. `ask` uses them once. */
+  offered?: Source[] | undefined
+  /** The usable offers of the last `ask`, the best one first. */
+  sources: Source[]
+  /** The brokers whose logs the last step could not use or exclude. */
+  waitsFor: number[]
+}
+
+export type Step = (ports: StepPorts, peers: Peers, found: Findings) => Promise<RecoveryEvent>
+
+export const steps = {
+  async ask(ports, peers, found) {
+    const { assigned } = found
+    const offered = found.offered ?? (await offersFor(ports, peers, [assigned])).get(assigned)
+    found.offered = undefined
+    found.sources = await usableOffers(ports, peers, assigned, offered ?? [])
+    found.waitsFor = withoutAnswer(ports, peers, assigned)
+    const offer = offerOf(found.sources[0], ports.store.get(assigned))
+    return { type: 'answered', offer, ...othersOf(ports, found) }
+  },
+
+  async truncate(ports, peers, { assigned, sources }) {
+    await copy(ports, peers, assigned, present(sources[0], 'an offer'), 'onlyTruncate')
+    return { type: 'truncated' }
+  },
+
+  async copy(ports, peers, found) {
+    const { assigned, sources } = found
+    const best = present(sources[0], 'an offer')
+    const isSuspect = ports.store.get(assigned)?.isSuspect() === true
+    // The checkpoints may be too low, and a copy that is interrupted must not pass for whole.
+    await ports.store.expectEnd(assigned, best.endOffset)
+    found.waitsFor = []
+    for (const source of sources) {
+      if (ports.isStopped()) break
+      const isCopied = await copy(ports, peers, assigned, source, 'all')
+      if (isCopied || !(source === best || peers.isSilent(source.brokerId))) continue
+      found.waitsFor.push(source.brokerId)
+      // The next log is worse, and would make this one look whole.
+      if (isSuspect) break
+    }
+    return { type: 'copied', ...othersOf(ports, found) }
+  },
+
+  async compare(ports, peers, found) {
+    const own = ports.store.get(found.assigned)
+    const isShort = own?.isSuspect() === true
+    const rivals = isShort ? await rivalsOf(ports, peers, found.assigned, own) : []
+    found.waitsFor = isShort ? withoutAnswer(ports, peers, found.assigned) : []
+    const others = othersOf(ports, found)
+    if (others.answers === 'all') found.waitsFor = rivals
+    return { type: 'compared', hasRival: rivals.length > 0, ...others }
+  },
+} satisfies Record<string, Step>
+
+function offerOf(best: Source | undefined, own: Log | undefined): Offer {
+  if (best === undefined) return 'none'
+  if (fillsHole(best, own)) return 'fillsHole'
+  return best.divergingEnd >= 0 ? 'otherEnd' : 'longer'
+}
+
+/** A broker whose directory is offline answers, too, but without the log. */
+const withoutAnswer = (ports: StepPorts, peers: Peers, of: Assigned): number[] =>
+  of.state.replicas.filter(
+    (id) => id !== ports.nodeId && (peers.isSilent(id) || lacksDirectory(ports, of, id)),
+  )
+
+export function lacksDirectory({ image }: PortsOf<'image'>, { state }: Assigned, id: number) {
+  const [broker, directory] = [image().brokers().get(id), directoryOn(state, id)]
+  if (broker === undefined || directory === undefined) return false
+  return !isOnlineDirectory(directory, broker.logDirs)
+}
+
+function othersOf(ports: StepPorts, { assigned, waitsFor }: Findings): Others {
+  const brokers = waitsFor.flatMap((id) => ports.image().brokers().get(id) ?? [])
+  const lacking = brokers.every((broker) => canBeAsked(ports, broker)) ? 'missing' : 'unreachable'
+  return {
+    answers: waitsFor.length === 0 ? 'all' : lacking,
+    mayLeadUncleanly: mayLeadUncleanly(ports, assigned),
+  }
+}
+
+export const hasRecords = (own: Log | undefined): boolean =>
+  own !== undefined && own.endOffset() > own.startOffset()
+
+/** Any other replica is at least as good as an empty one, and the controller elects it by itself. */
+const mayLeadUncleanly = ({ store, settingsOf }: StepPorts, of: Assigned): boolean =>
+  settingsOf(of.topic).mayElectUncleanly && hasRecords(store.get(of))
+
+/** Whether a replica that waits could now get further. */
+export function isWorthAsking(ports: StepPorts, found: Findings, waitsForOperator: boolean) {
+  const { assigned, waitsFor } = found
+  function isBackOrGone(id: number): boolean {
+    const broker = ports.image().brokers().get(id)
+    if (broker === undefined || !assigned.state.replicas.includes(id)) return true
+    return !waitsForOperator && !broker.fenced && !lacksDirectory(ports, assigned, id)
+  }
+  return waitsFor.some(isBackOrGone) || mayLeadUncleanly(ports, assigned)
+}

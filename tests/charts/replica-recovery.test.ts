@@ -1,0 +1,136 @@
+/** Walks the chart of a replica's recovery at its host. The test plays the steps that ask and copy. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { AnyMachineSnapshot } from 'xstate'
+import { LOST_DIRECTORY } from '../../actors/metadata/directory-ids.ts'
+import { createRecoveries } from '../../actors/replica/recovery/recoveries.ts'
+import { type RecoveryEvent, replicaRecovery } from '../../machines/replica-recovery.ts'
+import { fakeClock } from '../support/clock.ts'
+import { listenToGuards } from './chart.ts'
+import { coverageOf } from './coverage.ts'
+import { type Adapter, type Seen, walk } from './walk.ts'
+
+const replicaWith = (leader: number, isr: number[]) =>
+  ({
+    topic: 'orders',
+    topicId: 'id',
+    partition: 0,
+    directoryId: 'known',
+    state: { replicas: [1, 2], leader, isr, elr: [], lastKnownElr: [] },
+  }) as never
+
+async function open() {
+  const clock = fakeClock()
+  const lines: string[] = []
+  const halts: unknown[] = []
+  const halt = (why: unknown) => halts.push(why)
+  let finish = (_: RecoveryEvent) => {}
+  const step = (name: string) => () =>
+    new Promise<RecoveryEvent>((resolve) => {
+      lines.push(name)
+      finish = resolve
+    })
+  const own = { hasHole: true, directoryId: 'real', startOffset: () => 0, endOffset: () => 1 }
+  const ports = {
+    nodeId: 1,
+    clock,
+    halt,
+    isStopped: () => false,
+    log: { error: () => lines.push('explain') },
+    placement: { isOnline: () => true },
+    table: { find() {} },
+    store: { get: () => own, settleHole: (_, how) => lines.push(`${how} hole`) },
+    logDirs: { report: (_, id) => lines.push(`report ${id}`) },
+  }
+  const recoveries = createRecoveries(ports as never, {
+    ask: step('ask'),
+    truncate: step('truncate'),
+    copy: step('copy'),
+    compare: step('compare'),
+  })
+  const recovery = recoveries.create(replicaWith(-1, [1]))
+  return {
+    recoveries,
+    recovery,
+    run: () => void recoveries.run(recovery, {} as never).catch(halt),
+    finish: (event: RecoveryEvent) => finish(event),
+    take: () => lines.splice(0),
+    settle: clock.settled,
+    tick: clock.step,
+    halted: () => halts[0],
+    close() {},
+  }
+}
+
+type World = Awaited<ReturnType<typeof open>>
+
+const others = ['all', 'missing', 'unreachable'].flatMap((answers) =>
+  [false, true].map((mayLeadUncleanly) => ({ answers, mayLeadUncleanly })),
+)
+const withEach = (name: string, values: unknown[], all: object[]) =>
+  values.flatMap((value) => all.map((rest) => ({ ...rest, [name]: value })))
+const typed = (type: string, all: object[] = [{}]) => withEach('type', [type], all)
+
+const conditions = withEach('condition', ['whole', 'hasHole', 'offline'], [{}])
+const outcomes: Record<string, object[]> = {
+  inspecting: typed(
+    'inspected',
+    withEach('role', ['only', 'last', 'uncleanCandidate', 'follower'], conditions),
+  ),
+  asking: typed('answered', withEach('offer', ['none', 'longer', 'fillsHole', 'otherEnd'], others)),
+  truncating: typed('truncated'),
+  copying: typed('copied', others),
+  comparing: typed('compared', withEach('hasRival', [false, true], others)),
+  waitsForReplica: typed('askAgain'),
+  waitsForOperator: typed('askAgain'),
+}
+
+const eventsIn = ({ value, status }: AnyMachineSnapshot) =>
+  status === 'active'
+    ? [
+        ...(outcomes[value] ?? []),
+        ...withEach('type', ['elected', 'anotherElected', 'removed'], [{}]),
+      ]
+    : []
+
+function cause({ recoveries, recovery, run, finish }: World, event: RecoveryEvent) {
+  if (event.type === 'elected') return recoveries.update(recovery, replicaWith(1, [1]))
+  if (event.type === 'anotherElected') return recoveries.update(recovery, replicaWith(2, [2]))
+  if (event.type === 'removed') return recoveries.remove(recovery.assigned)
+  if (event.type === 'inspected') recoveries.inspected(recovery, event.condition, event.role)
+  else if (event.type === 'askAgain') recoveries.askAgain(recovery)
+  else return finish(event)
+  run()
+}
+
+const seen: Record<string, Seen> = {
+  replaceLogWithHole: { now: ['replace hole'] },
+  keepHole: { now: ['keep hole'] },
+  reportDirectory: { now: ['report real'] },
+  explain: { now: ['explain'] },
+}
+
+const adapter: Adapter<World> = {
+  name: 'the recovery of a replica',
+  machine: replicaRecovery,
+  input: undefined,
+  open,
+  differs: (context) => context,
+  events: eventsIn as never,
+  cause,
+  effect: (_, { type }) => seen[type] ?? (type === 'unexpected' ? {} : { later: { step: type } }),
+  holds({ recoveries, recovery }, state) {
+    if (state.hasTag('waits')) assert.is(recoveries.directoryOf(recovery), LOST_DIRECTORY)
+    if (state.matches('mayLead')) assert.is(recoveries.directoryOf(recovery), 'real')
+  },
+}
+
+listenToGuards(replicaRecovery)
+const coverage = coverageOf('replica-recovery', replicaRecovery)
+
+test('the broker takes every planned path of the chart', () =>
+  walk(replicaRecovery, adapter, coverage))
+
+test('every step of the chart is covered', () => coverage.report())
+
+test.run()
