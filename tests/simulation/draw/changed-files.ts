@@ -2,7 +2,7 @@
 import type { ChangeFiles } from '../faults/change-files.ts'
 import { type FileChange, fileChanges } from '../faults/file-changes.ts'
 import type { ClusterShape } from '../world/cluster.ts'
-import { type SeededRandom, someOf } from '../world/random.ts'
+import { type SeededRandom, seededRandom, someOf } from '../world/random.ts'
 import type { ProducerSpec, TopicSpec } from '../world/script.ts'
 import { type Times, times } from './times.ts'
 import { drawDeletions, drawSends } from './workload.ts'
@@ -48,11 +48,26 @@ export function drawChangedFiles(draw: Times & { shape: ClusterShape }) {
       ? { at: fault.at, ...drawLastReplica(random.pick(pair), brokers, random) }
       : fault
   })
+  for (const fault of faults) Object.assign(fault, drawVariant(fault, brokers, directoriesOf))
   // A copy of such a log begins above offset 0.
   const deletions = random.chance(0.5)
     ? drawDeletions({ topics: [topic], faultyMs, random }).filter(({ at }) => at >= GROWN_MS)
     : []
   return { topic, producer, actions: [...sent, ...faults, ...deletions] }
+}
+
+/** It takes its choices from the seed of the fault. */
+function drawVariant(
+  { node, stops, seed, uncleanTopic }: ChangeFiles,
+  brokers: number[],
+  directoriesOf: (id: number) => number,
+): Pick<ChangeFiles, 'second' | 'retiresDisk'> {
+  const random = seededRandom(seed).fork('variant')
+  if (uncleanTopic) return {}
+  if (directoriesOf(node) > 1 && random.chance(0.25)) return { retiresDisk: true }
+  const others = (stops === 'all' ? brokers : stops).filter((id) => id !== node)
+  if (others.length === 0 || random.chance(0.5)) return {}
+  return { second: { node: random.pick(others), changes: [random.pick(losses)] } }
 }
 
 const drawCommon = (random: SeededRandom) =>
