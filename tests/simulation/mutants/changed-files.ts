@@ -147,7 +147,7 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'a follower stays suspect in the ISR',
-    rules: ['scenario: all replicas are in the ISR'],
+    rules: ['scenario: broker 1 leads'],
     patches: instead('actors/replica/hosting/loading.ts', 'endSuspicion', '() => {}'),
     run: { scenario: 'suspect-replica-rejoins-and-crashes' },
   },

@@ -40,7 +40,7 @@ export const diskMutants: Mutant[] = [
   },
   {
     name: 'an old copy replaces the last in-sync replica when its directory is offline',
-    rules: ['P2'],
+    rules: ['P2', 'P10'],
     patches: instead(
       'actors/replica/directories/placement.ts',
       'waitsForDirectory',

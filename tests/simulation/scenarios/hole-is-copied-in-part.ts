@@ -6,7 +6,7 @@ const script = replicaScript(418, [1, 2], { 'min.insync.replicas': '1' }, { 'seg
 export const scenario: Scenario = {
   lesson:
     'S22: the last in-sync replica lacks a segment and its high watermark. Its source goes ' +
-    'silent during the copy. It must not lead with a part of the log.',
+    'silent during the copy, and its own broker restarts. It must not lead with a part of the log.',
   script,
   async play(harness) {
     const { cluster } = harness
@@ -32,7 +32,8 @@ export const scenario: Scenario = {
     harness.intercept(({ what }) => what === 'ReadReplicas' && ++asked > 3)
     start(1)
     await until('the copy is under way', () => asked > 3)
-    await stop(2)
+    await stop(2, 1)
+    start(1)
     await until('broker 1 runs', () => harness.isUnfenced(last))
     await harness.pass(1_000)
     harness.require(harness.partition().leader < 0, 'the partial log does not lead', {

@@ -4,11 +4,11 @@ import { restarts } from '../world/restart-setup.ts'
 export const scenario: Scenario = {
   lesson:
     'S18: a replica loses its folder, with a record that was never committed. It rejoins the ISR ' +
-    'below its old end, and crashes as the last member. It lacks nothing, so it must lead again.',
+    'below its old end, and crashes as the last member. It lacks nothing, so it must lead at once.',
   script: replicaScript(447, [1, 2], { 'min.insync.replicas': '1' }),
   async play(harness) {
     const { cluster } = harness
-    const { until, untilWhole, write, stop, start, remove } = restarts(harness)
+    const { untilLeads, untilWhole, write, stop, start, remove } = restarts(harness)
     const node = cluster.node(1)
     await write('a')
     await stop(1)
@@ -21,7 +21,7 @@ export const scenario: Scenario = {
     await stop(2)
     cluster.kill(node)
     start(1)
-    await until('broker 1 runs', () => harness.isUnfenced(node))
+    await untilLeads(1)
     start(2)
     await untilWhole()
   },
