@@ -35,7 +35,8 @@ export type RecoveryEvent =
   | ({ type: 'answered'; offer: Offer } & Others)
   | ({ type: 'copied' } & Others)
   | ({ type: 'compared'; hasRival: boolean } & Others)
-  | { type: 'truncated' | 'askAgain' | 'elected' | 'anotherElected' | 'removed' }
+  | { type: 'truncated' | 'askAgain' | 'directoryFailed' }
+  | { type: 'elected' | 'anotherElected' | 'removed' }
 
 export type Wait = 'directory' | 'replica' | 'unreachable' | 'rival'
 
@@ -184,6 +185,7 @@ export const replicaRecovery = setup({
     removed: { type: 'final' },
   },
   on: {
+    directoryFailed: '.waitsForDirectory',
     anotherElected: '.follows',
     elected: { description: 'Before metadata.version 3.7, the controller elects any replica.' },
     removed: '.removed',

@@ -31,6 +31,7 @@ async function open() {
       finish = resolve
     })
   const own = { hasHole: true, directoryId: 'real', startOffset: () => 0, endOffset: () => 1 }
+  const disk: { failedId?: string } = {}
   const ports = {
     nodeId: 1,
     clock,
@@ -39,8 +40,12 @@ async function open() {
     log: { error: () => lines.push('explain') },
     placement: { isOnline: () => true },
     table: { find() {} },
-    store: { get: () => own, settleHole: (_, how) => lines.push(`${how} hole`) },
-    logDirs: { report: (_, id) => lines.push(`report ${id}`) },
+    store: {
+      failedDirectoryOf: () => disk.failedId,
+      get: () => own,
+      settleHole: (_: object, how: string) => lines.push(`${how} hole`),
+    },
+    logDirs: { report: (_: object, id: string) => lines.push(`report ${id}`) },
   }
   const recoveries = createRecoveries(ports as never, {
     ask: step('ask'),
@@ -52,6 +57,7 @@ async function open() {
   return {
     recoveries,
     recovery,
+    disk,
     run: () => void recoveries.run(recovery, {} as never).catch(halt),
     finish: (event: RecoveryEvent) => finish(event),
     take: () => lines.splice(0),
@@ -78,7 +84,7 @@ const outcomes: Record<string, object[]> = {
     withEach('role', ['only', 'last', 'uncleanCandidate', 'follower'], conditions),
   ),
   asking: typed('answered', withEach('offer', ['none', 'longer', 'fillsHole', 'otherEnd'], others)),
-  truncating: typed('truncated'),
+  truncating: [...typed('truncated'), ...typed('directoryFailed')],
   copying: typed('copied', others),
   comparing: typed('compared', withEach('hasRival', [false, true], others)),
   waitsForReplica: typed('askAgain'),
@@ -93,7 +99,11 @@ const eventsIn = ({ value, status }: AnyMachineSnapshot) =>
       ]
     : []
 
-function cause({ recoveries, recovery, run, finish }: World, event: RecoveryEvent) {
+function cause({ recoveries, recovery, disk, run, finish }: World, event: RecoveryEvent) {
+  if (event.type === 'directoryFailed') {
+    disk.failedId = 'real'
+    return finish({ type: 'truncated' })
+  }
   if (event.type === 'elected') return recoveries.update(recovery, replicaWith(1, [1]))
   if (event.type === 'anotherElected') return recoveries.update(recovery, replicaWith(2, [2]))
   if (event.type === 'removed') return recoveries.remove(recovery.assigned)

@@ -3,7 +3,17 @@
  * its partitions. It travels only over the link, so no listener serves it, and its key is not Kafka's.
  */
 import { api } from '../protocol/api.ts'
-import { array, boolean, int32, int64, records, string, tagged, uuid } from '../protocol/schema.ts'
+import {
+  array,
+  boolean,
+  int32,
+  int64,
+  nullable,
+  records,
+  string,
+  tagged,
+  uuid,
+} from '../protocol/schema.ts'
 
 /** `lastEpoch` is the leader epoch of the record before `endOffset`, or -1 if that is not known. */
 const end = { partition: int32, endOffset: int64, lastEpoch: int32 }
@@ -35,5 +45,7 @@ export const ReadReplicas = api(
   },
   {
     logs: array({ topicId: uuid, ...end, startOffset: int64, records, ...diverging, ...committed }),
+    /** The replicas whose records may be in an offline log directory. Release 0.4 does not tell. */
+    offline: tagged(0, nullable(array({ topicId: uuid, partition: int32 })), null),
   },
 )

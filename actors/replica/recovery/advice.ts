@@ -25,7 +25,7 @@ export type Waiting = TopicPartition & {
 
 /** With that setting, the controller at once elects any other replica that runs. */
 const keepOwn = ({ topic }: Waiting) =>
-  `To continue with the records of this replica, stop the brokers of the other replicas, run "samsa configs topic ${topic} unclean.leader.election.enable=true", and remove that setting when the partition has a leader`
+  `To continue with the records of this replica, stop the brokers of the other replicas while a majority of the controllers keeps running, run "samsa configs topic ${topic} unclean.leader.election.enable=true", and remove that setting when the partition has a leader`
 
 const brokers = (ids: readonly number[]) => `broker ${ids.join(' and broker ')}`
 

@@ -3,10 +3,16 @@ import { LinkError } from '../../../transport/links/link.ts'
 import { ReadReplicas } from '../../../transport/schemas/read-replicas.ts'
 import { sleep } from '../../../transport/timers.ts'
 import { present } from '../../common/invariant.ts'
+import {
+  directoryOn,
+  isOnlineDirectory,
+  UNASSIGNED_DIRECTORY,
+} from '../../metadata/directory-ids.ts'
 import { provesLogs } from '../../metadata/features.ts'
 import type { BrokerState } from '../../metadata/image.ts'
 import type { Log } from '../../ports/partition-log.ts'
 import type { Assigned } from '../state/assignments.ts'
+import { createPartitionMap } from '../state/partition-map.ts'
 import type { PortsOf } from '../state/ports.ts'
 import { explainChangedLogs } from './advice.ts'
 import { type AskedTopic, type Asking, BYTES_MAX, endOf, type Longer } from './serve-replicas.ts'
@@ -78,6 +84,9 @@ function ask({ link, store }: Ports, brokerId: number, all: readonly Asked[], li
   return link.call(ReadReplicas, 0, brokerId, { maxBytes: limits.bytes, topics }, options)
 }
 
+const lacksDirectory = ({ state }: Assigned, { id, logDirs }: BrokerState): boolean =>
+  !isOnlineDirectory(directoryOn(state, id) ?? UNASSIGNED_DIRECTORY, logDirs)
+
 export type Peers = ReturnType<typeof createPeers>
 
 /**
@@ -88,6 +97,7 @@ export function createPeers(ports: Ports, proof?: string, silent = new Set<numbe
   const { link, clock, log, image, isStopped } = ports
   /** For each broker that has answered. */
   const limits = new Map<number, Limits>()
+  const withoutDirectory = createPartitionMap<number[]>()
 
   /** @returns why the broker has not answered, or its answer */
   async function tryOnce(brokerId: number, all: readonly Asked[], maxBytes: number) {
@@ -97,11 +107,13 @@ export function createPeers(ports: Ports, proof?: string, silent = new Set<numbe
     const limit = limits.get(brokerId) ?? FIRST_LIMITS
     const askedAt = clock.monotonic()
     try {
-      const { logs } = await ask(ports, brokerId, all, {
+      const { logs, offline } = await ask(ports, brokerId, all, {
         ...limit,
         bytes: Math.min(maxBytes, limit.bytes),
       })
       limits.set(brokerId, afterAnswer(limit, clock.monotonic() - askedAt))
+      for (const of of offline ?? all.filter((each) => lacksDirectory(each, broker)))
+        withoutDirectory.set(of, [...new Set(withoutDirectory.get(of)).add(brokerId)])
       return logs
     } catch (error) {
       if (!(error instanceof LinkError)) throw error
@@ -139,6 +151,8 @@ export function createPeers(ports: Ports, proof?: string, silent = new Set<numbe
 
   return {
     isSilent: (brokerId: number) => silent.has(brokerId),
+    /** The brokers that have answered, but may have this replica in an offline log directory. */
+    withoutDirectory: (of: Assigned): number[] => withoutDirectory.get(of) ?? [],
 
     /** @returns nothing if the broker does not answer; then it is not asked again */
     async read(brokerId: number, all: readonly Asked[], maxBytes = 0): Promise<Longer[]> {

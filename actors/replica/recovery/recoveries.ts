@@ -14,7 +14,7 @@ import { explainWait } from './advice.ts'
 import { checkNotServed } from './copy.ts'
 import { roleOf } from './inspect.ts'
 import type { Peers } from './peers.ts'
-import { type Findings, hasRecords, lacksDirectory, type StepPorts, steps } from './steps.ts'
+import { type Findings, hasRecords, type Step, type StepPorts, steps } from './steps.ts'
 
 export type RecoveryPorts = StepPorts &
   PortsOf<'clock' | 'halt' | 'transitions'> & { logDirs: Pick<LogDirs, 'report'> }
@@ -30,7 +30,10 @@ export type Recoveries = ReturnType<typeof createRecoveries>
 export const isOver = ({ actor }: Recovery): boolean => actor.getSnapshot().status !== 'active'
 
 /** @param work replaces the steps in a test of the chart */
-export function createRecoveries(ports: RecoveryPorts, work = steps) {
+export function createRecoveries(
+  ports: RecoveryPorts,
+  work: Record<keyof typeof steps, Step> = steps,
+) {
   const { nodeId, store } = ports
   const all = createPartitionMap<Recovery>()
   const byActor = new WeakMap<object, Recovery>()
@@ -50,7 +53,7 @@ export function createRecoveries(ports: RecoveryPorts, work = steps) {
     create(assigned: Assigned): Recovery {
       const { topic, partition } = assigned
       const actor = charts.create({ id: `${topic}-${partition}`, entity: { topic, partition } })
-      const recovery = { assigned, actor, sources: [], waitsFor: [] }
+      const recovery = { assigned, actor, sources: [], waitsFor: [], withoutDirectory: [] }
       all.set(assigned, recovery)
       byActor.set(actor, recovery)
       actor.start()
@@ -71,7 +74,10 @@ export function createRecoveries(ports: RecoveryPorts, work = steps) {
         const step = work[recovery.next]
         recovery.next = undefined
         const event = await step({ ...ports, isStopped }, peers, recovery)
-        if (!isStopped()) recovery.actor.send(event)
+        if (isStopped()) break
+        const { assigned, actor } = recovery
+        const hasFailed = store.failedDirectoryOf(assigned, assigned.topicId) !== undefined
+        actor.send(hasFailed ? { type: 'directoryFailed' } : event)
       }
       if (recovery.actor.getSnapshot().matches('complete')) remove(recovery.assigned)
     },
@@ -110,9 +116,10 @@ function hostRecoveries(ports: RecoveryPorts, recoveryOf: (actor: object) => Rec
     orOffline(() => store.settleHole(assigned, how))
   }
 
-  function explain({ assigned, waitsFor: brokerIds }: Recovery, wait: Wait) {
+  function explain(recovery: Recovery, wait: Wait) {
+    const { assigned, waitsFor: brokerIds } = recovery
     const { topic, partition, directoryId } = assigned
-    const withoutDirectory = brokerIds.find((id) => lacksDirectory(ports, assigned, id))
+    const withoutDirectory = brokerIds.find((id) => recovery.withoutDirectory.includes(id))
     const log = kindOf(store.get(assigned))
     const message = explainWait[wait]({ topic, partition, brokerIds, withoutDirectory, log })
     logError({ topic, partition, ...(wait === 'directory' && { directoryId }) }, message)

@@ -4,10 +4,11 @@ import { refuse } from '../../../transport/protocol/errors.ts'
 import { ReadReplicas } from '../../../transport/schemas/read-replicas.ts'
 import type { Log } from '../../ports/partition-log.ts'
 import { beganAnewAfter, empty, endOfEpoch, readRecords } from '../reading/read.ts'
-import { checkSize } from '../state/partition-map.ts'
+import { assignedTo } from '../state/assignments.ts'
+import { checkSize, type TopicIdPartition } from '../state/partition-map.ts'
 import type { PortsOf } from '../state/ports.ts'
 
-type Ports = PortsOf<'link' | 'store' | 'table' | 'isStopped'>
+type Ports = PortsOf<'nodeId' | 'image' | 'link' | 'store' | 'table' | 'isStopped'>
 
 type End = { endOffset: number; lastEpoch: number }
 export type Asking = End & { latestEpoch: number; leaderEpoch: number; isEmptied: boolean }
@@ -77,8 +78,12 @@ export function serveReplicas(ports: Ports): void {
     checkSize(lists, maxBytes > 0 ? 1 : PARTITIONS_MAX)
     if (ports.isStopped()) refuse('BROKER_NOT_AVAILABLE', 'the broker has stopped')
     const logs: Longer[] = []
+    const offline: TopicIdPartition[] = []
+    const hasOffline = ports.store.hasOfflineDirectory()
     const lostStarts = new Set(ports.store.lostStarts().map(({ log }) => log))
     function compare({ topic, topicId }: AskedTopic, partition: number, other: Asking) {
+      if (hasOffline && mayBeOffline(ports, { topicId, partition }))
+        offline.push({ topicId, partition })
       const own = ports.store.get({ topic, partition })
       if (own?.topicId !== topicId) return
       checkOffered(own, lostStarts)
@@ -91,8 +96,16 @@ export function serveReplicas(ports: Ports): void {
       for (const other of each.partitions) compare(each, other.partition, other)
       for (const partition of each.empty) compare(each, partition, NO_LOG)
     }
-    return { logs }
+    return { logs, offline }
   })
+}
+
+/** Until a broker has replayed its registration, it does not know the directory of a replica. */
+function mayBeOffline({ nodeId, link, image, store }: Ports, of: TopicIdPartition): boolean {
+  const isCaughtUp = image().brokers().get(nodeId)?.incarnationId === link.self.incarnationId
+  const assigned = isCaughtUp ? assignedTo(nodeId, image(), of) : undefined
+  if (assigned === undefined || store.get(assigned)?.isFuture) return true
+  return store.mayBeOffline(assigned, of.topicId, assigned.directoryId)
 }
 
 /** The other replica would take the loss for the work of retention, and spread it as the leader (S22). */

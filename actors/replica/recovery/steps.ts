@@ -1,7 +1,6 @@
 /** The work that the recovery chart asks for. Each step answers with one event. */
 import type { Offer, Others, RecoveryEvent } from '../../../machines/replica-recovery.ts'
 import { present } from '../../common/invariant.ts'
-import { directoryOn, isOnlineDirectory } from '../../metadata/directory-ids.ts'
 import type { Log } from '../../ports/partition-log.ts'
 import type { Assigned } from '../state/assignments.ts'
 import type { PortsOf } from '../state/ports.ts'
@@ -20,6 +19,8 @@ export type Findings = {
   sources: Source[]
   /** The brokers whose logs the last step could not use or exclude. */
   waitsFor: number[]
+  /** Those of them that may have the log in an offline directory. */
+  withoutDirectory: number[]
 }
 
 export type Step = (ports: StepPorts, peers: Peers, found: Findings) => Promise<RecoveryEvent>
@@ -30,7 +31,7 @@ export const steps = {
     const offered = found.offered ?? (await offersFor(ports, peers, [assigned])).get(assigned)
     found.offered = undefined
     found.sources = await usableOffers(ports, peers, assigned, offered ?? [])
-    found.waitsFor = withoutAnswer(ports, peers, assigned)
+    found.waitsFor = withoutAnswer(peers, found)
     const offer = offerOf(found.sources[0], ports.store.get(assigned))
     return { type: 'answered', offer, ...othersOf(ports, found) }
   },
@@ -61,8 +62,10 @@ export const steps = {
   async compare(ports, peers, found) {
     const own = ports.store.get(found.assigned)
     const isShort = own?.isSuspect() === true
-    const rivals = isShort ? await rivalsOf(ports, peers, found.assigned, own) : []
-    found.waitsFor = isShort ? withoutAnswer(ports, peers, found.assigned) : []
+    const differing = isShort ? await rivalsOf(ports, peers, found.assigned, own) : []
+    // A log that was offered has been ranked below the one that was copied.
+    const rivals = differing.filter((id) => !found.sources.some(({ brokerId }) => brokerId === id))
+    found.waitsFor = isShort ? withoutAnswer(peers, found) : []
     const others = othersOf(ports, found)
     if (others.answers === 'all') found.waitsFor = rivals
     return { type: 'compared', hasRival: rivals.length > 0, ...others }
@@ -75,16 +78,11 @@ function offerOf(best: Source | undefined, own: Log | undefined): Offer {
   return best.divergingEnd >= 0 ? 'otherEnd' : 'longer'
 }
 
-/** A broker whose directory is offline answers, too, but without the log. */
-const withoutAnswer = (ports: StepPorts, peers: Peers, of: Assigned): number[] =>
-  of.state.replicas.filter(
-    (id) => id !== ports.nodeId && (peers.isSilent(id) || lacksDirectory(ports, of, id)),
+function withoutAnswer(peers: Peers, found: Findings): number[] {
+  found.withoutDirectory = peers.withoutDirectory(found.assigned)
+  return found.assigned.state.replicas.filter(
+    (id) => peers.isSilent(id) || found.withoutDirectory.includes(id),
   )
-
-export function lacksDirectory({ image }: PortsOf<'image'>, { state }: Assigned, id: number) {
-  const [broker, directory] = [image().brokers().get(id), directoryOn(state, id)]
-  if (broker === undefined || directory === undefined) return false
-  return !isOnlineDirectory(directory, broker.logDirs)
 }
 
 function othersOf(ports: StepPorts, { assigned, waitsFor }: Findings): Others {
@@ -109,7 +107,7 @@ export function isWorthAsking(ports: StepPorts, found: Findings, waitsForOperato
   function isBackOrGone(id: number): boolean {
     const broker = ports.image().brokers().get(id)
     if (broker === undefined || !assigned.state.replicas.includes(id)) return true
-    return !waitsForOperator && !broker.fenced && !lacksDirectory(ports, assigned, id)
+    return !waitsForOperator && !broker.fenced
   }
   return waitsFor.some(isBackOrGone) || mayLeadUncleanly(ports, assigned)
 }

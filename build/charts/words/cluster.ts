@@ -181,6 +181,7 @@ export const clusterWords = {
     'compared → waitsForReplica': 'no answer',
     'compared → waitsForOperator': 'logs differ',
     askAgain: 'ask again',
+    directoryFailed: 'disk fails',
     elected: 'elected',
     anotherElected: 'another leads',
     removed: 'removed',

@@ -268,7 +268,7 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'a replica in an offline directory counts as empty',
     rules: ['S22', 'P2'],
-    patches: instead(working, 'lacksDirectory', '() => false'),
+    patches: instead(offering, 'mayBeOffline', '() => false'),
     run: { scenario: 'source-is-in-an-offline-directory' },
   },
   {

@@ -14,9 +14,13 @@ export const scenario: Scenario = {
     await replica.move(1)
     await stop(1, 2)
     remove(last, /^first-0$/)
-    await replica.restartWithout(1)
+    // Broker 1 answers before it has registered, so the metadata does not show its offline directory.
+    harness.intercept(({ from, to }) => from === 1 && to === 4)
+    const isBack = replica.restartWithout(1)
     start(2)
     await until('broker 2 runs', () => harness.isUnfenced(last))
+    harness.intercept(() => false)
+    await isBack
     await harness.pass(3_000)
     harness.require(harness.partition().leader < 0, 'S22: the empty log does not lead')
     await replica.repair()
