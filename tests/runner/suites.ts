@@ -170,6 +170,8 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/': { seconds: 20, isPooled: false },
   // It repeats bench.test.ts with further workloads.
   'tests/real/bench-rows.test.ts': { run: 'all', seconds: 90 },
+  // It repeats scenarios of the simulation beside a real Kafka.
+  'tests/real/damaged-logs.test.ts': { run: 'all', seconds: 90 },
   'tests/real/bench.test.ts': { seconds: 50 },
   'tests/real/zookeeper-conformance.test.ts': { seconds: 5 },
   'tests/real/budgets.test.ts': { seconds: 80 },
