@@ -98,7 +98,8 @@ public final class Consumers {
             for (var record : records) handle(spec, record.value());
             if (commitsItself && !records.isEmpty()) consumer.commitSync();
             int paused = spec.path("paused").asInt(-1);
-            consumer.pause(consumer.assignment().stream().filter(it -> it.partition() == paused).toList());
+            // An earlier pause would keep fetched records back, which looks like a handler that hangs.
+            consumer.pause(records.partitions().stream().filter(it -> it.partition() == paused).toList());
         } catch (FencedInstanceIdException e) {
             throw e;
         } catch (KafkaException e) {

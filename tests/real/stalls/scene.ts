@@ -170,11 +170,14 @@ export async function openScene() {
       produce: produce.bind(null, admin),
       diagnosis,
       /** A share group has offsets once it has fetched. */
-      untilCommitted: () =>
+      /** @param offset all partitions must have reached it; if absent, any commit is enough */
+      untilCommitted: (offset?: number) =>
         eventually(
           `offsets of ${name}`,
           () => sleep(500).then(() => groupLag(client, name)),
-          ({ partitions }) => partitions.some(({ committed }) => committed !== null),
+          ({ partitions }) =>
+            partitions.some(({ committed }) => committed !== null) &&
+            partitions.every(({ committed }) => offset === undefined || committed === offset),
         ),
       untilVerdict: (verdict: Verdict) =>
         eventually(

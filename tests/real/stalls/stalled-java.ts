@@ -44,7 +44,7 @@ const ofJava: Stall[] = [
     about: 'a partition is paused, and leaves the fetch session',
     async play(stage) {
       await reading(1, 'java', { paused: 1 }, 2)(stage)
-      await stage.untilCommitted()
+      await stage.untilCommitted(1)
       await stage.produce(stage.name, [{ value: 'a' }], { partition: 1 })
     },
     cause: 'notFetching',
