@@ -6,6 +6,7 @@ import { drawScript } from '../draw/draw.ts'
 import { migrationScript } from '../migration/stage.ts'
 import { scenario as logMove } from '../scenarios/log-move-cancelled-late.ts'
 import { scenario as slowDial } from '../scenarios/nats-slow-dial.ts'
+import { scenario as shortLog } from '../scenarios/short-log-is-still-the-best.ts'
 import { play } from '../simulate.ts'
 import { playOnHarness } from './harness.ts'
 import type { TraceEvent } from './trace.ts'
@@ -32,6 +33,7 @@ test('every chart reports its changes of state, and names what it decides about'
   await play(script, note)
   await playOnHarness(logMove, note)
   await playOnHarness(slowDial, note)
+  await playOnHarness(shortLog, note)
   await play(migrationScript(7), note)
   assert.equal([...entities.keys()].sort(), chartIds().sort())
   assert.is(entities.get('replica'), 'topic partition')
