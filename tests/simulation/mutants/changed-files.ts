@@ -121,7 +121,7 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'the last leader keeps a hole, although another replica is stopped',
-    rules: ['P2'],
+    rules: ['P2', 'P10'],
     patches: instead(
       asking,
       'createPeers',
@@ -131,7 +131,7 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'a missing segment passes for the work of a power cut for a whole minute',
-    rules: ['P3'],
+    rules: ['P3', 'P10'],
     patches: instead(
       'runtime/storage/store/close-logs.ts',
       'checkpointRolledSegments',
