@@ -273,9 +273,10 @@ export type Log = TopicPartition & {
   truncateTo(offset: number): void
   /**
    * A truncation may read many batches to rebuild the producer state. This waits for the disk in the
-   * background as long as `isWanted`, so that `truncateTo` need not. It reports no errors of the log.
+   * background as long as `isWanted`, so that `truncateTo` need not. It reports no damaged batch.
    *
    * @returns undefined if the truncation reads little, as most do
+   * @throws StorageError if the directory fails before the wait. The replica is then offline already
    */
   prefetchTruncation?(offset: number, isWanted: () => boolean): Promise<void> | undefined
   /**

@@ -159,8 +159,9 @@ const methods: Methods & ThisType<Held & Log> = {
       const isCurrent = () => this.form === log && isWanted()
       return prefetchTruncation(log, offset, isCurrent)?.catch(ignoreOffline)
     } catch (error) {
-      if (!(error instanceof KafkaError)) ignoreOffline(error)
-      return undefined
+      // The truncation may remove the damaged batch.
+      if (error instanceof KafkaError) return undefined
+      throw error
     }
   },
   truncateFullyAndStartAt(offset) {

@@ -24,6 +24,19 @@ export const slowDiskMutants: Mutant[] = [
     run: { scenario: 'log-changes-during-a-cold-read' },
   },
   {
+    name: 'a follower truncates although its directory failed during the prefetch',
+    rules: ['X1'],
+    patches: instead(
+      'actors/replica/follower/truncation.ts',
+      'takeDivergence',
+      `(ports, partition, own, data) => {
+        try { own.prefetchTruncation?.(0, () => false) } catch {}
+        return original(ports, partition, own, data, true)
+      }`,
+    ),
+    run: { scenario: 'truncation-meets-a-failed-directory' },
+  },
+  {
     name: 'a reader goes on without prefetches after a slow read',
     rules: ['S26'],
     patches: instead(
