@@ -71,13 +71,13 @@ export const produce = handler<typeof Produce, BrokerHost>(
       const isAllowed = mayWrite(caller, host, topic)
       for (const { index, records } of topic.partitionData) {
         const at = appending.length
-        const { row, error } = isAllowed ? place(topic, index) : forbidden
-        const judged = row === undefined ? refusedAppend(error) : check(row.topic, records)
+        const { replica, error } = isAllowed ? place(topic, index) : forbidden
+        const judged = replica === undefined ? refusedAppend(error) : check(replica.topic, records)
         if (Buffer.isBuffer(judged)) {
-          appending.push({ partition: row, records: judged })
+          appending.push({ replica, records: judged })
         } else {
           refusals.set(at, judged)
-          appending.push({ partition: undefined, records: noRecords })
+          appending.push({ replica: undefined, records: noRecords })
         }
       }
     }
@@ -91,15 +91,15 @@ export const produce = handler<typeof Produce, BrokerHost>(
     return asked.then((refused) => {
       const withhold = (at: number, refusal: AppendResult) => {
         refusals.set(at, refusal)
-        appending[at] = { partition: undefined, records: noRecords }
+        appending[at] = { replica: undefined, records: noRecords }
       }
       for (const [at, { code, message }] of refused) {
         withhold(at, refusedAppend(knownError(code, caller.apiVersion), message))
       }
       // The wait may have been long, and the producer may have lost a right since.
       checkTransactionalId(request, caller)
-      for (const [at, { partition }] of appending.entries()) {
-        if (partition === undefined || may(caller, 'Topic:Write', partition.topic)) continue
+      for (const [at, { replica }] of appending.entries()) {
+        if (replica === undefined || may(caller, 'Topic:Write', replica.topic)) continue
         withhold(at, refusedAppend('TOPIC_AUTHORIZATION_FAILED'))
       }
       return append()
@@ -129,7 +129,7 @@ export const produce = handler<typeof Produce, BrokerHost>(
 
     function place(topic: Topic, index: number): Located {
       if (caller.apiVersion >= TOPIC_IDS_SINCE && topic.topicId === ZERO_UUID) {
-        return { row: undefined, error: 'UNKNOWN_TOPIC_ID' }
+        return { replica: undefined, error: 'UNKNOWN_TOPIC_ID' }
       }
       return locate(host, topic, index, 'find')
     }
@@ -217,7 +217,7 @@ function mayWrite(caller: Caller, host: BrokerHost, topic: Topic): boolean {
   return name === undefined || may(caller, 'Topic:Write', name)
 }
 
-const forbidden: Located = { row: undefined, error: 'TOPIC_AUTHORIZATION_FAILED' }
+const forbidden: Located = { replica: undefined, error: 'TOPIC_AUTHORIZATION_FAILED' }
 
 const withoutAnswer = (error: ErrorName, message: string | null): string =>
   `Produce with acks=0: ${error}${message === null ? '' : `, ${message}`}`

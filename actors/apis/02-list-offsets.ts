@@ -16,8 +16,8 @@ import { ListOffsets } from '../../transport/schemas/02-list-offsets.ts'
 import { repeatedIn } from '../controller/repeated.ts'
 import { StorageError } from '../ports/partition-log.ts'
 import { checkLeaderEpoch } from '../replica/reading/read.ts'
-import type { Partition } from '../replica/state/partition.ts'
 import { type ReaderKind, readableEnd } from '../replica/state/readable.ts'
+import type { Replica } from '../replica/state/replica.ts'
 import { andThen, answerEach } from '../requests/budget.ts'
 import { handler } from '../requests/handler.ts'
 import { may } from '../security/authorizer/rights.ts'
@@ -125,21 +125,22 @@ function find(
   if (timestamp < EARLIEST_PENDING_UPLOAD || version < (since.get(timestamp) ?? 0)) {
     refuse('UNSUPPORTED_VERSION', `ListOffsets v${version} does not support timestamp ${timestamp}`)
   }
-  const { row, error } = locate(host, { name, topicId: ZERO_UUID }, partitionIndex)
-  if (row === undefined) return refuse(error, `this broker does not lead ${name}-${partitionIndex}`)
-  const fenced = checkLeaderEpoch(row, currentLeaderEpoch, replicaId !== DEBUGGER)
-  const { log } = row
+  const { replica, error } = locate(host, { name, topicId: ZERO_UUID }, partitionIndex)
+  if (replica === undefined)
+    return refuse(error, `this broker does not lead ${name}-${partitionIndex}`)
+  const fenced = checkLeaderEpoch(replica, currentLeaderEpoch, replicaId !== DEBUGGER)
+  const { log } = replica
   if (fenced !== 'NONE') {
     return refuse(fenced, `leader epoch ${currentLeaderEpoch} is not that of this broker`)
   }
   if (log === undefined) {
     return refuse('KAFKA_STORAGE_ERROR', `the log of ${name}-${partitionIndex} is offline`)
   }
-  const upTo = readableEnd(row, log, reader)
+  const upTo = readableEnd(replica, log, reader)
   switch (timestamp) {
     case LATEST:
-      if (reader !== 'replica') checkAvailable(row, version)
-      return { timestamp: -1, offset: upTo, leaderEpoch: row.context.leaderEpoch }
+      if (reader !== 'replica') checkAvailable(replica, version)
+      return { timestamp: -1, offset: upTo, leaderEpoch: replica.context.leaderEpoch }
     case EARLIEST:
     case EARLIEST_LOCAL: {
       const offset = log.startOffset()
@@ -155,14 +156,14 @@ function find(
           : log.offsetForTimestamp(timestamp, upTo)
       if (found !== undefined && found.offset < upTo) return found
       // The record may exist above a high watermark that still has to catch up after an election.
-      if (reader !== 'replica') checkAvailable(row, version)
+      if (reader !== 'replica') checkAvailable(replica, version)
       return unknown
     }
   }
 }
 
 /** A new leader may not yet know the high watermark that clients have seen (P5). */
-function checkAvailable({ highWatermark, epochStart, role }: Partition, version: number): void {
+function checkAvailable({ highWatermark, epochStart, role }: Replica, version: number): void {
   if (role !== 'leader' || highWatermark >= epochStart) return
   refuse(
     version >= OFFSET_NOT_AVAILABLE_SINCE ? 'OFFSET_NOT_AVAILABLE' : 'LEADER_NOT_AVAILABLE',

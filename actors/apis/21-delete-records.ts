@@ -57,25 +57,25 @@ async function deleteBefore(
   timeoutMs: number,
 ): Promise<PartitionAnswer> {
   try {
-    const { row, error } = locate(host, { name, topicId: ZERO_UUID }, partitionIndex)
+    const { replica, error } = locate(host, { name, topicId: ZERO_UUID }, partitionIndex)
     const exists = error !== 'UNKNOWN_TOPIC_OR_PARTITION'
     if (exists && isInternal(name))
       refuse('INVALID_TOPIC_EXCEPTION', `${name} is an internal topic`)
-    if (row === undefined) return answer(partitionIndex, error)
-    const fenced = checkLeaderEpoch(row, -1, true)
-    if (fenced !== 'NONE' || row.log === undefined) return answer(partitionIndex, fenced)
-    const { cleanupPolicy } = row.log.config()
+    if (replica === undefined) return answer(partitionIndex, error)
+    const fenced = checkLeaderEpoch(replica, -1, true)
+    if (fenced !== 'NONE' || replica.log === undefined) return answer(partitionIndex, fenced)
+    const { cleanupPolicy } = replica.log.config()
     if (cleanupPolicy.includes('compact') && !cleanupPolicy.includes('delete')) {
       refuse('POLICY_VIOLATION', `the cleanup.policy of ${name} does not contain delete`)
     }
-    const before = offset === HIGH_WATERMARK ? row.highWatermark : offset
-    if (before < 0 || before > row.highWatermark) {
+    const before = offset === HIGH_WATERMARK ? replica.highWatermark : offset
+    if (before < 0 || before > replica.highWatermark) {
       refuse(
         'OFFSET_OUT_OF_RANGE',
-        `offset ${offset} is above the high watermark ${row.highWatermark}`,
+        `offset ${offset} is above the high watermark ${replica.highWatermark}`,
       )
     }
-    const reached = await host.replicas.deleteRecordsBefore(row, before, timeoutMs)
+    const reached = await host.replicas.deleteRecordsBefore(replica, before, timeoutMs)
     return answer(partitionIndex, reached.error, reached.lowWatermark)
   } catch (error) {
     if (error instanceof KafkaError) return answer(partitionIndex, error.code)

@@ -52,15 +52,15 @@ function endOf(
   name: string,
   { partition, currentLeaderEpoch, leaderEpoch }: RequestedPartition,
 ): PartitionAnswer {
-  const { row, error } = locate(host, { name, topicId: ZERO_UUID }, partition)
-  if (row === undefined) return answer(partition, error)
-  const fenced = checkLeaderEpoch(row, currentLeaderEpoch, true)
-  if (fenced !== 'NONE' || row.log === undefined) return answer(partition, fenced)
-  const isKnown = leaderEpoch !== NO_EPOCH && leaderEpoch <= (row.log.latestEpoch() ?? NO_EPOCH)
+  const { replica, error } = locate(host, { name, topicId: ZERO_UUID }, partition)
+  if (replica === undefined) return answer(partition, error)
+  const fenced = checkLeaderEpoch(replica, currentLeaderEpoch, true)
+  if (fenced !== 'NONE' || replica.log === undefined) return answer(partition, fenced)
+  const isKnown = leaderEpoch !== NO_EPOCH && leaderEpoch <= (replica.log.latestEpoch() ?? NO_EPOCH)
   if (!isKnown) return answer(partition, 'NONE')
-  const { epoch, endOffset } = endOfEpoch(row.log, leaderEpoch)
+  const { epoch, endOffset } = endOfEpoch(replica.log, leaderEpoch)
   // If the epoch ended below the log start, answer with the log start, as Kafka does.
-  return answer(partition, 'NONE', epoch, Math.max(endOffset, row.log.startOffset()))
+  return answer(partition, 'NONE', epoch, Math.max(endOffset, replica.log.startOffset()))
 }
 
 const answer = (

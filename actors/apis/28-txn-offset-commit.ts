@@ -51,9 +51,9 @@ export const txnOffsetCommit = handler<typeof TxnOffsetCommit, BrokerHost>(
       if (checked.every((one) => typeof one === 'string')) return []
       if (groupId === '') refuse('INVALID_GROUP_ID', 'a group has a name')
       const of = { topic: OFFSETS_TOPIC, partition: host.groups.partitionFor(groupId) }
-      const partition = host.replicas.findByName(of)
+      const replica = host.replicas.findByName(of)
       const permission = { transactionalId, verifyOnly: apiVersion < ADDS_PARTITIONS_SINCE }
-      const guard = partition && (await askForOne(host, permission, { partition, producer }))
+      const guard = replica && (await askForOne(host, permission, { replica, producer }))
       if (guard?.mustAsk === true) {
         // During the wait, the producer may have lost a right, and a topic may have been deleted.
         demand(caller, 'TransactionalId:Write', transactionalId)

@@ -120,8 +120,8 @@ function replicasOf(host: BrokerHost) {
     }
     const unused = unloaded(topicId, state)
     if (unused !== undefined) return unused.directoryId === directoryId ? replica : undefined
-    const row = host.replicas.peek({ topicId, partition })
-    const future = row?.log?.future
+    const local = host.replicas.peek({ topicId, partition })
+    const future = local?.log?.future
     if (future?.directoryId === directoryId) {
       return {
         ...replica,
@@ -130,10 +130,10 @@ function replicasOf(host: BrokerHost) {
         isFutureKey: true,
       }
     }
-    if (row?.log?.directoryId !== directoryId) return undefined
-    replica.partitionSize = row.log.sizeBytes()
+    if (local?.log?.directoryId !== directoryId) return undefined
+    replica.partitionSize = local.log.sizeBytes()
     // The lag is positive if the log ends below the high watermark.
-    replica.offsetLag = Math.max(0, row.highWatermark - row.log.endOffset())
+    replica.offsetLag = Math.max(0, local.highWatermark - local.log.endOffset())
     return replica
   }
 }

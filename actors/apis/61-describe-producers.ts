@@ -41,15 +41,15 @@ export const describeProducers = handler<typeof DescribeProducers, BrokerHost>(
 
 function producersOf(host: BrokerHost, name: string, partitionIndex: number): PartitionAnswer {
   if (!isValidTopicName(name)) return refusal(partitionIndex, 'INVALID_TOPIC_EXCEPTION')
-  const { row, error } = locate(host, { name, topicId: ZERO_UUID }, partitionIndex)
-  if (row === undefined) return refusal(partitionIndex, error)
-  const fenced = checkLeaderEpoch(row, -1, false)
-  if (fenced !== 'NONE' || row.log === undefined) return refusal(partitionIndex, fenced)
+  const { replica, error } = locate(host, { name, topicId: ZERO_UUID }, partitionIndex)
+  if (replica === undefined) return refusal(partitionIndex, error)
+  const fenced = checkLeaderEpoch(replica, -1, false)
+  if (fenced !== 'NONE' || replica.log === undefined) return refusal(partitionIndex, fenced)
   return {
     partitionIndex,
     errorCode: errorCodes.NONE,
     errorMessage: null,
-    activeProducers: row.log.producers().map((producer) => ({
+    activeProducers: replica.log.producers().map((producer) => ({
       producerId: producer.producerId,
       producerEpoch: producer.epoch,
       lastSequence: producer.lastSequence,

@@ -25,16 +25,16 @@ import { type Fetched, type FetchOptions, serveFetch } from './reading/fetch.ts'
 import { createFetchSessions } from './reading/fetch-session.ts'
 import { chooseReplica } from './reading/replica-selector.ts'
 import { hostReplicaCharts, type ReplicaEffects } from './state/charts.ts'
-import {
-  type FetchEntry,
-  hasDueWaiter,
-  type Partition,
-  viewOf,
-  waitForCommit,
-} from './state/partition.ts'
 import type { TopicIdPartition } from './state/partition-map.ts'
 import type { BrokerPorts } from './state/ports.ts'
 import type { Progress } from './state/progress.ts'
+import {
+  type FetchEntry,
+  hasDueWaiter,
+  type Replica,
+  viewOf,
+  waitForCommit,
+} from './state/replica.ts'
 import { createReplicaTable } from './state/table.ts'
 import { createReplicationThrottles, type ReplicationThrottles } from './state/throttles.ts'
 import { topicSettings } from './state/topic-settings.ts'
@@ -44,16 +44,16 @@ import { createUpkeep } from './upkeep/upkeep.ts'
 
 /** The interface for the broker's own handlers, which need more than others. */
 export type Replicas = ReplicaManager & {
-  /** These two load the replica if it is unused and has no row. */
-  find(of: TopicIdPartition): Partition | undefined
-  findByName(of: TopicPartition): Partition | undefined
-  /** These two load nothing. The row of an unused replica may be a copy that is valid for this turn. */
-  peek(of: TopicIdPartition): Partition | undefined
-  peekByName(of: TopicPartition): Partition | undefined
-  /** For a replica that the image assigns to this broker: it has neither records nor a row. */
+  /** These two load the replica if it is unused. */
+  find(of: TopicIdPartition): Replica | undefined
+  findByName(of: TopicPartition): Replica | undefined
+  /** These two load nothing. For an unused replica, they may return a copy that is valid for this turn. */
+  peek(of: TopicIdPartition): Replica | undefined
+  peekByName(of: TopicPartition): Replica | undefined
+  /** For a replica that the image assigns to this broker: it has no records, and is not loaded. */
   isUnloaded(of: TopicIdPartition): boolean
   /** The loaded replicas. A replica with records is always loaded. */
-  rows(): Iterable<Partition>
+  loaded(): Iterable<Replica>
   appendAll(all: readonly Appending[], options: AppendOptions): Later<AppendResult[]>
   readonly appended: Tap<Appended>
   readonly progress: Tap<Progress>
@@ -61,7 +61,7 @@ export type Replicas = ReplicaManager & {
   readonly throttles: ReplicationThrottles
   fetch(options: FetchOptions): Fetched | Promise<Fetched>
   /** Moves the log start at the leader. Resolves when the live replicas have followed. */
-  deleteRecordsBefore(partition: Partition, offset: number, timeoutMs: number): Promise<Deleted>
+  deleteRecordsBefore(replica: Replica, offset: number, timeoutMs: number): Promise<Deleted>
   /**
    * Calls `done` when the replicas match the image. This happens at once, unless there are so many
    * changes that the event loop must run in between.
@@ -102,11 +102,11 @@ export function createReplicas(broker: BrokerPorts): Replicas {
 
   store.onDirectoryFailure((directory, why) => {
     if (stopped) return
-    for (const row of [...table.rows()]) {
-      if (row.log?.directoryId !== directory.id) continue
-      row.log = undefined
-      charts.send(row, { type: 'goOffline' })
-      wakeAllFetches(row)
+    for (const replica of [...table.all()]) {
+      if (replica.log?.directoryId !== directory.id) continue
+      replica.log = undefined
+      charts.send(replica, { type: 'goOffline' })
+      wakeAllFetches(replica)
     }
     broker.directoryFailed(directory, why)
   })
@@ -124,7 +124,7 @@ export function createReplicas(broker: BrokerPorts): Replicas {
     peek: hosting.peek,
     peekByName: byName(image, hosting.peek),
     isUnloaded: hosting.isUnloaded,
-    rows: table.rows,
+    loaded: table.all,
     appended: appends.appended,
     progress: parts.progress,
     isrChanges: parts.alterPartitions.committed,
@@ -141,17 +141,17 @@ export function createReplicas(broker: BrokerPorts): Replicas {
     isCompacting: parts.upkeep.isCompacting,
     stop: () => {
       stopParts()
-      for (const row of table.rows()) {
-        leading.endLeading(row)
-        charts.stop(row)
+      for (const replica of table.all()) {
+        leading.endLeading(replica)
+        charts.stop(replica)
       }
       reading.sessions.closeAll()
     },
     abandon: () => {
       stopParts()
-      for (const row of table.rows()) {
-        charts.stop(row)
-        row.log = undefined
+      for (const replica of table.all()) {
+        charts.stop(replica)
+        replica.log = undefined
       }
     },
     mayLackRecords: hosting.mayLackRecords,
@@ -171,14 +171,14 @@ type FindByName = Replicas['findByName']
 function connectParts(broker: BrokerPorts, isStopped: () => boolean) {
   const table = createReplicaTable()
   const effects: ReplicaEffects = {
-    beginLeading: (partition) => leading.beginLeading(partition),
-    endLeading: (partition) => leading.endLeading(partition),
+    beginLeading: (replica) => leading.beginLeading(replica),
+    endLeading: (replica) => leading.endLeading(replica),
     beginFollowing: wakeAllFetches,
-    truncate: (partition, to) => truncate(broker.log, partition, to),
-    startFetching: (partition) => following.start(partition),
-    stopFetching: (partition) => following.stop(partition),
-    proposeIsr: (partition) => alterPartitions.propose(partition),
-    isrCommitted: (partition) => leading.isrCommitted(partition),
+    truncate: (replica, to) => truncate(broker.log, replica, to),
+    startFetching: (replica) => following.start(replica),
+    stopFetching: (replica) => following.stop(replica),
+    proposeIsr: (replica) => alterPartitions.propose(replica),
+    isrCommitted: (replica) => leading.isrCommitted(replica),
     reviewIsr: reviewSoon,
   }
   const charts = hostReplicaCharts({ ...broker, table, effects })
@@ -204,12 +204,12 @@ function connectParts(broker: BrokerPorts, isStopped: () => boolean) {
   const hosting = createHosting({ ...roles, unusedIsrs })
 
   /** The chart is still handling an event, so send the next one afterwards. */
-  function reviewSoon(partition: Partition) {
+  function reviewSoon(replica: Replica) {
     Promise.resolve()
       .then(() => {
         if (isStopped()) return
-        leading.reviewJoiners(partition)
-        leading.advance(partition)
+        leading.reviewJoiners(replica)
+        leading.advance(replica)
       })
       .catch(broker.halt)
   }
@@ -235,30 +235,30 @@ function fetchPorts(parts: Parts, findByName: FindByName) {
   }
 }
 
-/** The narrow interface for coordinators, which name partitions and see no rows. */
+/** The narrow interface for coordinators, which name partitions and see only views of replicas. */
 const replicaManager = ({ table, appends }: Parts, findByName: FindByName): ReplicaManager => ({
   get: (of) => {
-    const row = findByName(of)
-    return row && viewOf(row)
+    const replica = findByName(of)
+    return replica && viewOf(replica)
   },
   *partitions() {
-    for (const row of table.rows()) yield viewOf(row)
+    for (const replica of table.all()) yield viewOf(replica)
   },
   append: (of, records, options) => {
-    const results = appends.appendAll([{ partition: findByName(of), records }], options)
+    const results = appends.appendAll([{ replica: findByName(of), records }], options)
     return results instanceof Promise ? results.then(onlyResult) : onlyResult(results)
   },
   whenCommitted: (of, offset, then) => {
-    const row = findByName(of)
-    if (row === undefined || row.role !== 'leader') return then(false)
-    if (row.highWatermark > offset && !hasDueWaiter(row)) return then(true)
-    waitForCommit(row, { offset: offset + 1, gone: false, done: then })
+    const replica = findByName(of)
+    if (replica === undefined || replica.role !== 'leader') return then(false)
+    if (replica.highWatermark > offset && !hasDueWaiter(replica)) return then(true)
+    waitForCommit(replica, { offset: offset + 1, gone: false, done: then })
   },
 })
 
 const byName =
-  (image: () => MetadataImage, find: (of: TopicIdPartition) => Partition | undefined) =>
-  ({ topic, partition }: TopicPartition): Partition | undefined => {
+  (image: () => MetadataImage, find: (of: TopicIdPartition) => Replica | undefined) =>
+  ({ topic, partition }: TopicPartition): Replica | undefined => {
     const known = image().topicByName(topic)
     return known && find({ topicId: known.id, partition })
   }

@@ -7,7 +7,7 @@ import { BATCH_HEADER_BYTES, isControl } from '../../transport/records/batch.ts'
 import type { RecordEntry } from '../../transport/records/entry.ts'
 import { type NewRecord, records } from '../../transport/records/records.ts'
 import { endOf } from '../replica/reading/read-partition.ts'
-import { leaderLog, type Partition } from '../replica/state/partition.ts'
+import { leaderLog, type Replica } from '../replica/state/replica.ts'
 import type { Span } from './in-flight.ts'
 import { failureOf } from './partition.ts'
 import type { SharePartition } from './types.ts'
@@ -68,7 +68,7 @@ const bytesOf = ({ key, value, headers = [] }: Letter): number =>
   )
 
 /** Finds records by ascending offsets, and unpacks each batch once. */
-function originals(replica: Partition): (offset: number) => RecordEntry | undefined {
+function originals(replica: Replica): (offset: number) => RecordEntry | undefined {
   const known = new Map<number, RecordEntry>()
   let knownEnd = 0
   return (offset) => {

@@ -8,7 +8,7 @@ import { storesNothing } from '../coordinators/share-state/persister.ts'
 import { type Persister, UNKNOWN } from '../coordinators/share-state/types.ts'
 import type { Standing } from '../hosting/census.ts'
 import { hostChart } from '../hosting/host-chart.ts'
-import { leaderLog, type Partition } from '../replica/state/partition.ts'
+import { leaderLog, type Replica } from '../replica/state/replica.ts'
 import { archive } from './deliveries.ts'
 import { ACQUIRED, ARCHIVING, recordStateName, restored } from './in-flight.ts'
 import { checkLeadership, coordinatorFailure, hasEnded, readable, supersede } from './partition.ts'
@@ -36,7 +36,7 @@ export function hostSharePartitions(ports: SharePorts) {
     /** Changes nothing, so the share partition may be one of an earlier leadership. */
     peek: (groupId: string, of: PartitionId) => shares.get(idOf(groupId, of)),
     /** Connects a session to the share partition of a replica that this broker leads. */
-    attach(entry: SessionEntry, replica: Partition): void {
+    attach(entry: SessionEntry, replica: Replica): void {
       const { groupId } = entry.session
       const loaded = find(groupId, replica)
       // A new session makes the chart compare its state with the stored one.
@@ -64,7 +64,7 @@ function* recordsIn(shares: Iterable<SharePartition>): Iterable<Standing> {
 
 function load(
   ports: SharePorts,
-  { groupId, replica }: { groupId: string; replica: Partition },
+  { groupId, replica }: { groupId: string; replica: Replica },
   shares: Map<string, SharePartition>,
 ): SharePartition {
   const { dataClock, persister, halt, transitions } = ports

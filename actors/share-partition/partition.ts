@@ -1,8 +1,8 @@
 /** Checks of one share partition that all parts of this folder use. */
 import { type ErrorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { type Log, StorageError } from '../ports/partition-log.ts'
-import { leaderLog } from '../replica/state/partition.ts'
 import { readableEnd } from '../replica/state/readable.ts'
+import { leaderLog } from '../replica/state/replica.ts'
 import { followLogStart, nextFetchOffset } from './in-flight.ts'
 import type { Failure, SharePartition } from './types.ts'
 

@@ -6,7 +6,7 @@ import { resetDurationMs } from '../config/validation.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { shareVersionOf } from '../metadata/share-version.ts'
 import type { Log } from '../ports/partition-log.ts'
-import type { Partition } from '../replica/state/partition.ts'
+import type { Replica } from '../replica/state/replica.ts'
 
 export type ShareSettings = {
   lockDurationMs: number
@@ -57,7 +57,7 @@ function settingsOf(config: Config, image: MetadataImage, name: string): ShareSe
  */
 export function firstStartOffset(
   { autoOffsetReset }: ShareSettings,
-  { log, replica, nowMs }: { log: Log; replica: Partition; nowMs: number },
+  { log, replica, nowMs }: { log: Log; replica: Replica; nowMs: number },
 ): number {
   if (autoOffsetReset === 'earliest') return log.startOffset()
   const durationMs = resetDurationMs(autoOffsetReset)
@@ -66,7 +66,7 @@ export function firstStartOffset(
   return log.offsetForTimestamp(since, replica.highWatermark)?.offset ?? committedEnd(replica)
 }
 
-const committedEnd = ({ highWatermark, epochStart }: Partition): number =>
+const committedEnd = ({ highWatermark, epochStart }: Replica): number =>
   highWatermark >= epochStart
     ? highWatermark
     : refuse('OFFSET_NOT_AVAILABLE', 'the high watermark has not reached this leader epoch')

@@ -7,7 +7,7 @@ import type { Persister, SharePartitionKey } from '../coordinators/share-state/t
 import type { NodePorts } from '../node-ports.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Replicas } from '../replica/manager.ts'
-import type { Partition } from '../replica/state/partition.ts'
+import type { Replica } from '../replica/state/replica.ts'
 import type { InFlight, Span } from './in-flight.ts'
 import type { TypicalBatch } from './read.ts'
 import type { ShareSettings } from './settings.ts'
@@ -31,7 +31,7 @@ export type Failure = { readonly code: ErrorName; readonly message: string | nul
 export type SharePartition = {
   readonly ports: SharePorts
   readonly key: SharePartitionKey
-  readonly replica: Partition
+  readonly replica: Replica
   readonly actor: ActorRefFrom<typeof sharePartition>
   readonly settings: () => ShareSettings
   /** The sessions that fetch from here. The one that has waited longest for records comes first. */

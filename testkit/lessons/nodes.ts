@@ -1,6 +1,6 @@
 /** Reads the state of the nodes. Nothing here may change it, or looking would change a run of the playground. */
 
-import type { Partition } from '../../actors/replica/state/partition.ts'
+import type { Replica } from '../../actors/replica/state/replica.ts'
 import { keyOf } from '../../runtime/observe/model/states.ts'
 import type { Kit } from '../kit.ts'
 
@@ -14,7 +14,7 @@ export function nodesOf(kit: Kit) {
   /** The broker closes its logs before the node's controller has handed over. */
   const isStopping = (id: number): boolean => node(id)?.broker?.state() === 'shuttingDown'
 
-  const replica = (id: number, topic: string, partition: number): Partition | undefined =>
+  const replica = (id: number, topic: string, partition: number): Replica | undefined =>
     isStopping(id) ? undefined : node(id)?.broker?.host.replicas.peekByName({ topic, partition })
 
   /** By the newest metadata of all nodes. */
@@ -22,7 +22,7 @@ export function nodesOf(kit: Kit) {
     kit.image()?.topicByName(topic)?.partition(partition)
 
   /** The replica that leads by the newest metadata, once it knows that. */
-  function leader(topic: string, partition: number): Partition | undefined {
+  function leader(topic: string, partition: number): Replica | undefined {
     const { leader: id = -1, leaderEpoch } = partitionState(topic, partition) ?? {}
     const found = replica(id, topic, partition)
     return found?.role === 'leader' && found.context.leaderEpoch === leaderEpoch ? found : undefined

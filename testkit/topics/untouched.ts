@@ -41,7 +41,7 @@ export async function untouchedTopics(
   brokers: readonly BrokerHost[],
 ): Promise<Set<string>> {
   const loaded = new Set<string>()
-  for (const { replicas } of brokers) for (const { topic } of replicas.rows()) loaded.add(topic)
+  for (const { replicas } of brokers) for (const { topic } of replicas.loaded()) loaded.add(topic)
   const untouched = new Set<string>()
   let seen = 0
   for (const [name, wanted] of Object.entries(topics)) {

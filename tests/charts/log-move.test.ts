@@ -5,7 +5,7 @@ import type { AnyMachineSnapshot } from 'xstate'
 import { layeredConfig } from '../../actors/config/layered-config.ts'
 import type { FutureLog } from '../../actors/ports/partition-log.ts'
 import { createLogMoves } from '../../actors/replica/directories/log-moves.ts'
-import type { Partition } from '../../actors/replica/state/partition.ts'
+import type { Replica } from '../../actors/replica/state/replica.ts'
 import { type LogMoveEvent, logMove } from '../../machines/log-move.ts'
 import { fakeClock } from '../support/clock.ts'
 import { loggedTo } from '../support/logger.ts'
@@ -32,11 +32,11 @@ async function open() {
     replace: () => true,
     drop: () => void lines.push('drop'),
   }
-  const row = {
+  const replica = {
     topic: 'orders',
     partition: 0,
     log: { directoryId: 'source', sizeBytes: () => 0, endOffset: () => 0, isCold: (_) => false },
-  } as Partition
+  } as Replica
   const moves = createLogMoves({
     nodeId: 1,
     clock,
@@ -48,14 +48,14 @@ async function open() {
       onDirectoryFailure: (failed: unknown) => Object.assign(disk, { failed }),
     } as never,
     image: () => ({ features: () => new Map([['metadata.version', 30]]) }) as never,
-    find: () => row,
+    find: () => replica,
     assignments: { report: (_, id) => lines.push(`assign ${id}`) },
     halt: (why) => halts.push(why),
   })
-  moves.moveTo(row, 'target')
+  moves.moveTo(replica, 'target')
   return {
     moves,
-    row,
+    row: replica,
     disk,
     take: () => lines.splice(0),
     settle: clock.settled,

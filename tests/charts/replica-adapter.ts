@@ -178,12 +178,12 @@ export const adapterOf = (start: Start): Adapter<BrokerWorld> => ({
         return
       }
       case 'leaderLacksRecords': {
-        const row = on.replicas.findByName(of)!
-        row.highWatermark = 1
+        const replica = on.replicas.findByName(of)!
+        replica.highWatermark = 1
         const fetch = on.parked.find(({ to }) => to === was.leader)
         fetch?.answer([divergedAt({ epoch: 0, endOffset: 0 })])
         await on.clock.advance(0)
-        row.highWatermark = 0
+        replica.highWatermark = 0
         return
       }
       case 'diverged': {

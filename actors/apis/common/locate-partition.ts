@@ -6,11 +6,11 @@ import type { ErrorName } from '../../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../../transport/protocol/schema.ts'
 import type { BrokerEndpoint, BrokerState, MetadataImage } from '../../metadata/image.ts'
 import type { Replicas } from '../../replica/manager.ts'
-import type { Partition } from '../../replica/state/partition.ts'
+import type { Replica } from '../../replica/state/replica.ts'
 
 type Host = { image(): MetadataImage; readonly replicas: Pick<Replicas, 'find' | 'peek'> }
 
-export type Located = { row: Partition; error: 'NONE' } | { row: undefined; error: ErrorName }
+export type Located = { replica: Replica; error: 'NONE' } | { replica: undefined; error: ErrorName }
 
 /** A topic as the request names it: by id in versions that have ids, otherwise by name. */
 export type TopicRef = { name: string; topicId: string }
@@ -33,13 +33,13 @@ export function locate(
   const byId = of.topicId !== ZERO_UUID
   const topic = topicOf(host, of)
   if (topic === undefined) {
-    return { row: undefined, error: byId ? 'UNKNOWN_TOPIC_ID' : 'UNKNOWN_TOPIC_OR_PARTITION' }
+    return { replica: undefined, error: byId ? 'UNKNOWN_TOPIC_ID' : 'UNKNOWN_TOPIC_OR_PARTITION' }
   }
-  const row = host.replicas[how]({ topicId: topic.id, partition })
-  if (row !== undefined) return { row, error: 'NONE' }
+  const replica = host.replicas[how]({ topicId: topic.id, partition })
+  if (replica !== undefined) return { replica, error: 'NONE' }
   const exists = topic.partition(partition) !== undefined
   return {
-    row: undefined,
+    replica: undefined,
     error: exists ? 'NOT_LEADER_OR_FOLLOWER' : 'UNKNOWN_TOPIC_OR_PARTITION',
   }
 }

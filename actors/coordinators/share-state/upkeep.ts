@@ -94,10 +94,14 @@ function* prune({ config, replicas, halt }: Ports, shard: Shard): Slices {
   // The older snapshots are needed until the newer ones are committed.
   committed(shard)
     .then(async () => {
-      const row = replicas.findByName({ topic: SHARE_STATE_TOPIC, partition: shard.partition })
-      if (!isServing(shard) || row?.role !== 'leader') return
+      const replica = replicas.findByName({ topic: SHARE_STATE_TOPIC, partition: shard.partition })
+      if (!isServing(shard) || replica?.role !== 'leader') return
       const timeoutMs = config.int('share.coordinator.write.timeout.ms')
-      await replicas.deleteRecordsBefore(row, Math.min(offset, row.highWatermark), timeoutMs)
+      await replicas.deleteRecordsBefore(
+        replica,
+        Math.min(offset, replica.highWatermark),
+        timeoutMs,
+      )
     })
     .catch(ignoreRetriable)
     .catch(halt)

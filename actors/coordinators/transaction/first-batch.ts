@@ -14,7 +14,7 @@ import {
 } from '../../../transport/records/batch.ts'
 import type { VerificationGuard } from '../../ports/partition-log.ts'
 import type { Appending } from '../../replica/leader/append.ts'
-import type { Partition } from '../../replica/state/partition.ts'
+import type { Replica } from '../../replica/state/replica.ts'
 import { type Joiner, joinTransaction } from './join.ts'
 
 const producerOf = (records: Buffer): Producer => ({
@@ -34,7 +34,7 @@ const isVerified = ({ config }: Joiner, { verifyOnly }: Permission): boolean =>
 
 /** A follower takes a guard, too: it may lead when the next batch comes, and must know of this one then. */
 const guardOf = (
-  { log }: Partition,
+  { log }: Replica,
   { verifyOnly }: Permission,
   producer: Producer,
   baseSequence: number,
@@ -47,7 +47,7 @@ const fenced = ({ producerId }: Producer) =>
  * The partition must be refused even if this broker leads it at the append, since the coordinator
  * was not asked about it.
  */
-const notLed = ({ role, topic, partition }: Partition): KafkaError =>
+const notLed = ({ role, topic, partition }: Replica): KafkaError =>
   new KafkaError(
     role === 'offline' ? 'KAFKA_STORAGE_ERROR' : 'NOT_LEADER_OR_FOLLOWER',
     `this broker does not lead ${topic}-${partition}`,
@@ -67,16 +67,16 @@ const toProducer = (refusal: KafkaError): KafkaError =>
 /** The transactional batches, by their index. @throws KafkaError if they are those of several producers */
 function transactionalIn(appending: readonly Appending[]) {
   let producer: Producer | undefined
-  const batches: { index: number; batch: Appending; partition: Partition }[] = []
+  const batches: { index: number; batch: Appending; replica: Replica }[] = []
   for (const [index, batch] of appending.entries()) {
-    const { partition, records } = batch
-    if (partition === undefined || records.length === 0 || !isTransactional(records, 0)) continue
+    const { replica, records } = batch
+    if (replica === undefined || records.length === 0 || !isTransactional(records, 0)) continue
     const own = producerOf(records)
     producer ??= own
     if (own.producerId !== producer.producerId || own.producerEpoch !== producer.producerEpoch) {
       refuse('INVALID_PRODUCER_ID_MAPPING', 'a transaction has the batches of one producer')
     }
-    batches.push({ index, batch, partition })
+    batches.push({ index, batch, replica })
   }
   return { producer, batches }
 }
@@ -94,27 +94,29 @@ export function permissions(
 ): Promise<Map<number, KafkaError>> | undefined {
   const { producer, batches } = transactionalIn(appending)
   if (producer === undefined || !isVerified(host, permission)) return undefined
-  for (const { batch, partition } of batches) {
-    batch.guard = guardOf(partition, permission, producer, baseSequence(batch.records, 0))
+  for (const { batch, replica } of batches) {
+    batch.guard = guardOf(replica, permission, producer, baseSequence(batch.records, 0))
   }
-  const isLed = ({ partition }: (typeof batches)[number]) => partition.role === 'leader'
+  const isLed = ({ replica }: (typeof batches)[number]) => replica.role === 'leader'
   const asked = batches.filter((each) => isLed(each) && each.batch.guard?.mustAsk === true)
   const isFenced = ({ batch }: (typeof batches)[number]) => batch.guard?.isFenced === true
   if (asked.length === 0 && batches.every(isLed) && !batches.some(isFenced)) return undefined
   const refused = new Map<number, KafkaError>()
   for (const each of batches) {
-    if (!isLed(each)) refused.set(each.index, notLed(each.partition))
+    if (!isLed(each)) refused.set(each.index, notLed(each.replica))
     else if (isFenced(each)) refused.set(each.index, fenced(producer))
   }
   if (asked.length === 0) return Promise.resolve(refused)
-  const partitions = asked.map(({ partition }) => partition)
-  return joinTransaction(host, { ...permission, producer, partitions }).then((refusals) => {
-    for (const [at, { index }] of asked.entries()) {
-      const refusal = refusals[at]
-      if (refusal !== undefined) refused.set(index, toProducer(refusal))
-    }
-    return refused
-  })
+  const replicas = asked.map(({ replica }) => replica)
+  return joinTransaction(host, { ...permission, producer, partitions: replicas }).then(
+    (refusals) => {
+      for (const [at, { index }] of asked.entries()) {
+        const refusal = refusals[at]
+        if (refusal !== undefined) refused.set(index, toProducer(refusal))
+      }
+      return refused
+    },
+  )
 }
 
 /**
@@ -126,7 +128,7 @@ export function permissions(
 export async function askForOne(
   host: Joiner,
   permission: Permission,
-  { partition, producer }: { partition: Partition; producer: Producer },
+  { replica: partition, producer }: { replica: Replica; producer: Producer },
 ): Promise<VerificationGuard | undefined> {
   if (partition.role !== 'leader') throw notLed(partition)
   if (!isVerified(host, permission)) return undefined

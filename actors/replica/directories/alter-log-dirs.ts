@@ -6,13 +6,13 @@
 import type { ErrorName } from '../../../transport/protocol/errors.ts'
 import type { TopicPartition } from '../../ports/partition-log.ts'
 import { orOffline } from '../state/assignments.ts'
-import type { Partition } from '../state/partition.ts'
 import type { TopicIdPartition } from '../state/partition-map.ts'
 import type { PortsOf } from '../state/ports.ts'
+import type { Replica } from '../state/replica.ts'
 import type { LogDirs } from './log-dirs.ts'
 
 type Ports = PortsOf<'store' | 'image'> & {
-  hosting: Record<'find' | 'peek', (of: TopicIdPartition) => Partition | undefined>
+  hosting: Record<'find' | 'peek', (of: TopicIdPartition) => Replica | undefined>
   logDirs: LogDirs
 }
 
@@ -44,9 +44,9 @@ export function alterLogDir(ports: Ports, named: TopicPartition, path: string): 
   // The offline directory may hold another future log of this replica.
   if (!isKnown && store.hasOfflineDirectory()) return 'KAFKA_STORAGE_ERROR'
   // An unused replica needs a future log, too: its first record may come during the move.
-  const row = hosting.find(of)
-  if (row === undefined) return 'REPLICA_NOT_AVAILABLE'
-  orOffline(() => logDirs.moves.moveTo(row, directory.id))
+  const replica = hosting.find(of)
+  if (replica === undefined) return 'REPLICA_NOT_AVAILABLE'
+  orOffline(() => logDirs.moves.moveTo(replica, directory.id))
   const isOnline = store.directories().some(({ id, online }) => id === directory.id && online)
   return isOnline ? 'NONE' : 'KAFKA_STORAGE_ERROR'
 }

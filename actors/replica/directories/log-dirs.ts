@@ -1,11 +1,11 @@
 /**
- * Keeps the controller informed of the log directory of each replica (KIP-858): when its row is
- * created, when the image names another directory, and while it moves.
+ * Keeps the controller informed of the log directory of each replica (KIP-858): when it is
+ * loaded, when the image names another directory, and while it moves.
  */
 import { tracksDirectories } from '../../metadata/metadata-version.ts'
 import type { Assigned } from '../state/assignments.ts'
-import type { Partition } from '../state/partition.ts'
 import type { ReplicaPorts } from '../state/ports.ts'
+import type { Replica } from '../state/replica.ts'
 import { createDirectoryAssignments } from './directory-assignments.ts'
 import { createLogMoves } from './log-moves.ts'
 import { createPlacement } from './placement.ts'
@@ -35,10 +35,10 @@ export function createLogDirs(ports: ReplicaPorts) {
     placement,
     report,
     /** The image may expect the log in another directory. */
-    review(row: Partition, assigned: Assigned): void {
-      if (row.log !== undefined) report(assigned, moves.directoryOf(row, row.log))
+    review(replica: Replica, assigned: Assigned): void {
+      if (replica.log !== undefined) report(assigned, moves.directoryOf(replica, replica.log))
     },
-    /** A replica without a row has no folder, so only the controller knows its directory. */
+    /** A replica that is not loaded has no folder, so only the controller knows its directory. */
     placeUnused(assigned: Assigned): void {
       report(assigned, placement.newDirectoryOf(assigned) ?? assigned.directoryId)
       if (preferredDirs.get(assigned) === assigned.directoryId) preferredDirs.forget(assigned)

@@ -7,21 +7,21 @@ import { tracksDirectories } from '../../metadata/metadata-version.ts'
 import type { FutureLog, Log } from '../../ports/partition-log.ts'
 import { createThrottle } from '../../quota/throttle.ts'
 import { orOffline } from '../state/assignments.ts'
-import type { Partition } from '../state/partition.ts'
 import type { TopicIdPartition } from '../state/partition-map.ts'
 import type { PortsOf } from '../state/ports.ts'
+import type { Replica } from '../state/replica.ts'
 import type { DirectoryAssignments } from './directory-assignments.ts'
 
 type Ports = PortsOf<
   'nodeId' | 'clock' | 'config' | 'log' | 'store' | 'image' | 'halt' | 'transitions'
 > & {
-  find(of: TopicIdPartition): Partition | undefined
+  find(of: TopicIdPartition): Replica | undefined
   assignments: Pick<DirectoryAssignments, 'report'>
 }
 
 type Move = {
-  readonly row: Partition
-  /** The row loses its log if the directory fails. */
+  readonly replica: Replica
+  /** The replica loses its log if the directory fails. */
   readonly source: Log
   readonly future: FutureLog
   readonly actor: HostedActor<typeof logMove>
@@ -38,13 +38,13 @@ const SLICE_BYTES_MAX = 32 * SLICE_BYTES
 
 export function createLogMoves(ports: Ports) {
   const { nodeId, store, image } = ports
-  const moves = new Map<Partition, Move>()
+  const moves = new Map<Replica, Move>()
   const queue = createMoveQueue(ports, (move: Move): void => work(move, queue))
   const createMove = hostMoves(ports, queue, ended)
 
-  function start(row: Partition, source: Log, future: FutureLog) {
-    const move = createMove(row, source, future)
-    moves.set(row, move)
+  function start(replica: Replica, source: Log, future: FutureLog) {
+    const move = createMove(replica, source, future)
+    moves.set(replica, move)
     const fields = { ...fieldsOf(ports, move), lag: future.lag() }
     ports.log.info(fields, 'moving a replica to another log directory')
     move.actor.start()
@@ -53,20 +53,24 @@ export function createLogMoves(ports: Ports) {
 
   function ended(move: Move) {
     if (!move.isRunning) return
-    const { row, next } = move
+    const { replica, next } = move
     move.isRunning = false
-    moves.delete(row)
+    moves.delete(replica)
     queue.delete(move)
     recordOutcome(ports, move)
-    if (next !== undefined) orOffline(() => begin(row, next))
+    if (next !== undefined) orOffline(() => begin(replica, next))
   }
 
   /** @throws StorageError */
-  function begin(row: Partition, directoryId: string) {
-    const source = row.log
+  function begin(replica: Replica, directoryId: string) {
+    const source = replica.log
     if (source === undefined || source.directoryId === directoryId) return
     // If the metadata has no directories, only a folder tells where a replica is.
-    start(row, source, store.createFuture(row, directoryId, !tracksDirectories(image(), nodeId)))
+    start(
+      replica,
+      source,
+      store.createFuture(replica, directoryId, !tracksDirectories(image(), nodeId)),
+    )
   }
 
   store.onDirectoryFailure(({ id }) => {
@@ -78,30 +82,30 @@ export function createLogMoves(ports: Ports) {
   return {
     /** The controller has stored the directory that was reported last for this replica. */
     assigned(of: TopicIdPartition): void {
-      const row = ports.find(of)
-      const move = row && moves.get(row)
+      const replica = ports.find(of)
+      const move = replica && moves.get(replica)
       if (move && (has(move, 'inTarget') || has(move, 'reverting'))) send(move, 'assigned')
     },
     /** Cancels a move to any other directory. @throws StorageError */
-    moveTo(row: Partition, directoryId: string): void {
-      const move = moves.get(row)
-      if (move === undefined) begin(row, directoryId)
+    moveTo(replica: Replica, directoryId: string): void {
+      const move = moves.get(replica)
+      if (move === undefined) begin(replica, directoryId)
       else if (move.future.directoryId !== directoryId || has(move, 'reverting')) {
         move.next = directoryId
         send(move, 'cancelled')
       }
     },
     /** Continues a move that the last run has begun. */
-    resume(row: Partition): void {
-      if (row.log?.future !== undefined) start(row, row.log, row.log.future)
+    resume(replica: Replica): void {
+      if (replica.log?.future !== undefined) start(replica, replica.log, replica.log.future)
     },
     /** The directory that the controller should know. */
-    directoryOf(row: Partition, own: Log): string {
-      const move = moves.get(row)
+    directoryOf(replica: Replica, own: Log): string {
+      const move = moves.get(replica)
       return (move !== undefined && has(move, 'inTarget') ? move.future : own).directoryId
     },
-    removed(row: Partition): void {
-      const move = moves.get(row)
+    removed(replica: Replica): void {
+      const move = moves.get(replica)
       if (move === undefined) return
       move.next = undefined
       send(move, 'removed')
@@ -227,22 +231,22 @@ function hostMoves(ports: Ports, queue: MoveQueue, ended: (move: Move) => void) 
 
   function assign(move: Move, directoryId: string) {
     if (tracksDirectories(ports.image(), ports.nodeId))
-      ports.assignments.report(move.row, directoryId)
+      ports.assignments.report(move.replica, directoryId)
     else send(move, 'assigned')
   }
 
-  return (row: Partition, source: Log, future: FutureLog): Move => {
-    const { topic, partition } = row
+  return (replica: Replica, source: Log, future: FutureLog): Move => {
+    const { topic, partition } = replica
     const id = `${topic}-${partition}`
     const actor = charts.create({ id, entity: { topic, partition }, onEnd: () => ended(move) })
-    const move: Move = { row, source, future, actor, isRunning: true, next: undefined }
+    const move: Move = { replica, source, future, actor, isRunning: true, next: undefined }
     byActor.set(actor, move)
     return move
   }
 }
 
 const has = ({ actor }: Move, tag: LogMoveTag) => actor.getSnapshot().hasTag(tag)
-const hasFailed = ({ row, future }: Move) => row.log === undefined || !!future.failure()
+const hasFailed = ({ replica, future }: Move) => replica.log === undefined || !!future.failure()
 
 function send({ isRunning, actor }: Move, type: LogMoveEvent['type']) {
   if (isRunning) actor.send({ type })
@@ -289,9 +293,9 @@ function nextSliceBytes(move: Move): number {
 
 function recordOutcome(ports: Ports, move: Move) {
   const { log, store, halt } = ports
-  const { row, source, future } = move
+  const { replica, source, future } = move
   const fields = fieldsOf(ports, move)
-  const why = row.log === undefined ? 'the replica is offline' : future.failure()?.message
+  const why = replica.log === undefined ? 'the replica is offline' : future.failure()?.message
   if (source.directoryId === future.directoryId) {
     log.info(fields, 'replica moved to another log directory')
     // Until the lists of both directories are written, a start would miss the old folder (S18).
@@ -300,7 +304,7 @@ function recordOutcome(ports: Ports, move: Move) {
   else log.error({ ...fields, why }, 'move of a replica failed')
 }
 
-function fieldsOf({ store }: Ports, { row: { topic, partition }, future }: Move) {
+function fieldsOf({ store }: Ports, { replica: { topic, partition }, future }: Move) {
   const directory = store.directories().find(({ id }) => id === future.directoryId)?.path
   return { topic, partition, directory }
 }

@@ -30,7 +30,7 @@ export function createPlacement({ nodeId, store }: PortsOf<'nodeId' | 'store'>) 
   const isOnline = (assigned: Assigned): boolean =>
     isOnlineDirectory(directoryOf(assigned), onlineDirectories())
 
-  /** A log with this name waits for its row, or belongs to a deleted topic and waits for its end. */
+  /** A log with this name waits for its replica, or belongs to a deleted topic and waits for its end. */
   const hasNoLog = (assigned: Assigned): boolean => store.get(assigned) === undefined
 
   /**

@@ -1,8 +1,8 @@
 /** The follower's side of `reading/direct-fetch.ts`: it takes records as if they came in an answer. */
 import type { Log } from '../../ports/partition-log.ts'
 import type { DirectFetcher } from '../state/direct-followers.ts'
-import { countsSynced, type FetchSession } from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
+import { countsSynced, type FetchSession } from '../state/replica.ts'
 import type { FetchedData, TakeAnswerPorts } from './fetch-response.ts'
 import type { FetchState, SessionPartitions } from './session.ts'
 
@@ -23,9 +23,9 @@ export const createDirectFetcher = (
 ): DirectFetcher => ({
   takeDirectly(entry, { records, highWatermark, logStartOffset }) {
     const round = openRound(entry.session)
-    const partition = round === undefined ? undefined : find(entry)
-    const state = partition && session.get(partition)
-    const own = partition?.log
+    const replica = round === undefined ? undefined : find(entry)
+    const state = replica && session.get(replica)
+    const own = replica?.log
     if (round === undefined || state === undefined || own === undefined) return undefined
     if (state.sentOffset !== entry.fetchOffset || !appendsAtOnce(own)) return undefined
     try {
@@ -37,7 +37,7 @@ export const createDirectFetcher = (
         divergingEpoch: notDiverging,
         records,
       })
-      const isFollowed = session.get(state.partition) === state && state.partition.log === own
+      const isFollowed = session.get(state.replica) === state && state.replica.log === own
       if (isFollowed && own.endOffset() > state.sentOffset)
         return session.nameNow(state, own, round)
     } catch (error) {

@@ -4,8 +4,8 @@
  */
 import { giveBack } from '../../../transport/message-memory.ts'
 import { type ErrorName, errorName } from '../../../transport/protocol/errors.ts'
-import type { Partition } from '../state/partition.ts'
 import type { TopicIdPartition } from '../state/partition-map.ts'
+import type { Replica } from '../state/replica.ts'
 import type { FetchResponse, FetchState, SessionPartitions } from './session.ts'
 
 type PartitionAnswer = FetchResponse['responses'][number]['partitions'][number]
@@ -18,14 +18,14 @@ export type FetchedData = Pick<
 export type Taken = 'progressed' | 'nothingNew' | 'retry' | 'gone'
 
 export type TakeAnswerPorts = {
-  find(of: TopicIdPartition): Partition | undefined
+  find(of: TopicIdPartition): Replica | undefined
   /**
    * Appends the records, truncates, or finds the offset to continue from. Also handles errors of
    * the partition.
    *
    * @param isRetry the records of the last answer were refused
    */
-  take(partition: Partition, data: FetchedData, error: ErrorName, isRetry: boolean): Taken
+  take(replica: Replica, data: FetchedData, error: ErrorName, isRetry: boolean): Taken
 }
 
 /** Opening a log or creating its folder takes 0.1 ms, and an answer may have records for thousands. */
@@ -37,18 +37,18 @@ export function createTakeAnswer(
   retryLater: (state: FetchState) => void,
 ) {
   function takePartition(round: number, state: FetchState, data: FetchedData): void {
-    const { partition, leaderEpoch, sentIn, sentOffset } = state
-    if (leaderEpoch !== partition.context.leaderEpoch) return
+    const { replica, leaderEpoch, sentIn, sentOffset } = state
+    if (leaderEpoch !== replica.context.leaderEpoch) return
     const error = errorName(data.errorCode)
     // The answer is for another offset, so its records are already here, or were truncated. Its
     // high watermark and log start still count, since the leader does not repeat them.
-    const isLate = round < sentIn || partition.log?.endOffset() !== sentOffset
+    const isLate = round < sentIn || replica.log?.endOffset() !== sentOffset
     if (isLate && !hasBounds(data)) return
     const usable = isLate ? { ...data, records: null } : data
-    const taken = take(partition, usable, error, state.isRefused)
+    const taken = take(replica, usable, error, state.isRefused)
     state.isRefused = taken === 'retry' && error === 'NONE' && !isDiverging(data)
     if (taken === 'retry') retryLater(state)
-    else if (taken === 'gone') session.remove(partition)
+    else if (taken === 'gone') session.remove(replica)
     else state.failures = 0
     // A DeleteRecords may wait until this replica reports the leader's log start (KIP-107).
     const isStartDue = taken === 'nothingNew' && state.sentStart < data.logStartOffset
@@ -70,12 +70,12 @@ export function createTakeAnswer(
 
   function takeOne(round: number, topicId: string, data: FetchedData, openedMax: number): void {
     const { partitionIndex, records } = data
-    const partition = find({ topicId, partition: partitionIndex })
-    if (records?.length && partition?.log?.isOpen() === false && ++opened > openedMax) {
+    const replica = find({ topicId, partition: partitionIndex })
+    if (records?.length && replica?.log?.isOpen() === false && ++opened > openedMax) {
       rest.push({ topicId, data })
       return
     }
-    const state = partition && session.get(partition)
+    const state = replica && session.get(replica)
     if (state !== undefined && state.namedIn <= round) takePartition(round, state, data)
   }
 

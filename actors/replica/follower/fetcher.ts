@@ -9,8 +9,8 @@
 
 import { errorName } from '../../../transport/protocol/errors.ts'
 import { InvariantError } from '../../common/invariant.ts'
-import type { FetchSession, Partition } from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
+import type { FetchSession, Replica } from '../state/replica.ts'
 import { createAnswerSize } from './answer-size.ts'
 import { createDirectFetcher } from './direct-fetch.ts'
 import { createTakeAnswer, type TakeAnswerPorts } from './fetch-response.ts'
@@ -154,8 +154,8 @@ export function createFetcher(ports: FetcherPorts) {
 
   return {
     ...createDirectFetcher(ports, partitions, answers.takePartition, openRound),
-    add(partition: Partition): void {
-      if (!stopped) followed.add(partition)
+    add(replica: Replica): void {
+      if (!stopped) followed.add(replica)
     },
     remove: followed.leave,
     isEmpty: followed.isEmpty,

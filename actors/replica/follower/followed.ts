@@ -4,8 +4,8 @@
  */
 import type { Timer } from '../../../transport/timers.ts'
 import { rethrowIfBroken } from '../../common/invariant.ts'
-import { isSynced, type Partition } from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
+import { isSynced, type Replica } from '../state/replica.ts'
 import type { ReplicationThrottle } from '../state/throttles.ts'
 import { type FetchState, mayLag, notNamed, type SessionPartitions } from './session.ts'
 
@@ -21,20 +21,20 @@ export function createFollowed(ports: FollowedPorts, session: SessionPartitions)
   const retries = createRetries(ports, session)
   const throttled = createThrottled(ports, session)
   /** Partitions that wait for the sync of their truncation (S20). */
-  const truncating = new Map<Partition, FetchState>()
+  const truncating = new Map<Replica, FetchState>()
 
   async function joinAfter(synced: Promise<void>, state: FetchState): Promise<void> {
-    const { partition } = state
-    truncating.set(partition, state)
+    const { replica } = state
+    truncating.set(replica, state)
     await synced
-    if (truncating.get(partition) !== state) return
-    truncating.delete(partition)
+    if (truncating.get(replica) !== state) return
+    truncating.delete(replica)
     session.join(state)
   }
 
   async function syncOne(state: FetchState): Promise<void> {
-    const { partition } = state
-    const { log } = partition
+    const { replica } = state
+    const { log } = replica
     if (log === undefined) return
     const before = log.recoveryPoint()
     try {
@@ -43,7 +43,7 @@ export function createFollowed(ports: FollowedPorts, session: SessionPartitions)
     } catch (error) {
       rethrowIfBroken(error)
       // The directory's own listener reports its failure.
-      session.remove(partition)
+      session.remove(replica)
     }
   }
 
@@ -53,20 +53,20 @@ export function createFollowed(ports: FollowedPorts, session: SessionPartitions)
     isEmpty: (): boolean =>
       session.size() + retries.size() + throttled.size() + truncating.size === 0,
 
-    add(partition: Partition): void {
-      const { leaderEpoch } = partition.context
-      const fresh = { partition, leaderEpoch, ...notNamed, place: 0, failures: 0, isRefused: false }
-      const synced = partition.log?.truncating()
+    add(replica: Replica): void {
+      const { leaderEpoch } = replica.context
+      const fresh = { replica, leaderEpoch, ...notNamed, place: 0, failures: 0, isRefused: false }
+      const synced = replica.log?.truncating()
       if (synced === undefined) session.join(fresh)
       else void joinAfter(synced, fresh)
     },
 
     /** The partition is no longer followed, nor tried again. */
-    leave(partition: Partition): void {
-      retries.delete(partition)
-      throttled.delete(partition)
-      truncating.delete(partition)
-      session.remove(partition)
+    leave(replica: Replica): void {
+      retries.delete(replica)
+      throttled.delete(replica)
+      truncating.delete(replica)
+      session.remove(replica)
     },
 
     /**
@@ -76,7 +76,7 @@ export function createFollowed(ports: FollowedPorts, session: SessionPartitions)
      */
     sync(isFull: boolean): Promise<unknown> | undefined {
       const behind = [...session.named(isFull)].filter(
-        ({ partition: { log } }) => log && !isSynced(log),
+        ({ replica: { log } }) => log && !isSynced(log),
       )
       return behind.length === 0 ? undefined : Promise.all(behind.map(syncOne))
     },
@@ -94,10 +94,10 @@ function createRetries({ clock, settings }: FollowedPorts, session: SessionParti
    * causes a fetch, whose answer repeats the errors of all partitions that have joined before. So
    * the pause is shorter for one that fails while the timer runs.
    */
-  const retries = new Map<number, { waiting: Map<Partition, FetchState>; timer: Timer }>()
+  const retries = new Map<number, { waiting: Map<Replica, FetchState>; timer: Timer }>()
 
   function beginRetry(ms: number) {
-    const waiting = new Map<Partition, FetchState>()
+    const waiting = new Map<Replica, FetchState>()
     const timer = clock.setTimeout(() => {
       retries.delete(ms)
       for (const state of waiting.values()) session.join(state)
@@ -109,18 +109,18 @@ function createRetries({ clock, settings }: FollowedPorts, session: SessionParti
   return {
     size: () => retries.size,
     add(state: FetchState): void {
-      const { partition, leaderEpoch } = state
+      const { replica, leaderEpoch } = state
       // After a truncation, fetching was stopped and started with a new object.
-      if (session.get(partition)?.leaderEpoch !== leaderEpoch) return
-      session.remove(partition)
+      if (session.get(replica)?.leaderEpoch !== leaderEpoch) return
+      session.remove(replica)
       const ms = Math.min(settings.backoffMsMax, RETRY_MS * 2 ** Math.min(state.failures, 10))
       const again = { ...state, ...notNamed, failures: state.failures + 1 }
       const waiting = retries.get(ms)?.waiting ?? beginRetry(ms)
-      waiting.set(partition, again)
+      waiting.set(replica, again)
     },
-    delete(partition: Partition): void {
+    delete(replica: Replica): void {
       for (const [ms, { waiting, timer }] of retries) {
-        if (!waiting.delete(partition) || waiting.size > 0) continue
+        if (!waiting.delete(replica) || waiting.size > 0) continue
         clock.clearTimeout(timer)
         retries.delete(ms)
       }
@@ -134,7 +134,7 @@ function createRetries({ clock, settings }: FollowedPorts, session: SessionParti
 
 function createThrottled({ nodeId, clock, throttle }: FollowedPorts, session: SessionPartitions) {
   /** Partitions that wait for the throttle, until `pause` ends. */
-  const throttled = new Map<Partition, FetchState>()
+  const throttled = new Map<Replica, FetchState>()
   let pause: Timer | undefined
 
   function endPause(): void {
@@ -145,16 +145,16 @@ function createThrottled({ nodeId, clock, throttle }: FollowedPorts, session: Se
 
   return {
     size: () => throttled.size,
-    delete: (partition: Partition) => throttled.delete(partition),
+    delete: (replica: Replica) => throttled.delete(replica),
     /** Call this before each fetch. It looks at all partitions only at the start of a pause. */
     apply(): void {
       const waitMs = throttle.waitMs()
       if (waitMs === 0) return
       for (const state of session.named(pause === undefined)) {
-        const { partition } = state
-        if (!mayLag(state) || !throttle.covers(partition, nodeId)) continue
-        session.remove(partition)
-        throttled.set(partition, { ...state, ...notNamed })
+        const { replica } = state
+        if (!mayLag(state) || !throttle.covers(replica, nodeId)) continue
+        session.remove(replica)
+        throttled.set(replica, { ...state, ...notNamed })
       }
       pause ??= clock.setTimeout(endPause, waitMs)
     },

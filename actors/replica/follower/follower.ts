@@ -11,8 +11,8 @@ import type { Config } from '../../config/config.ts'
 import { type Log, StorageError } from '../../ports/partition-log.ts'
 import { empty } from '../reading/read.ts'
 import { offerFetchers } from '../state/direct-followers.ts'
-import type { Partition } from '../state/partition.ts'
 import type { ReplicaPorts } from '../state/ports.ts'
+import type { Replica } from '../state/replica.ts'
 import type { ReplicationThrottle } from '../state/throttles.ts'
 import { wakeConsumerFetches } from '../state/wake-fetches.ts'
 import { type FetchedData, isDiverging, type Taken } from './fetch-response.ts'
@@ -45,7 +45,7 @@ export function createFollowing(ports: Ports) {
       send: (request, timeoutMs, onPart) =>
         link.call(Fetch, FETCH_VERSION, leaderId, request, { timeoutMs, lane: 'bulk', onPart }),
       find: table.find,
-      take: (partition, data, error, isRetry) => take(shared, partition, data, error, isRetry),
+      take: (replica, data, error, isRetry) => take(shared, replica, data, error, isRetry),
       idle: () => {
         if (!fetcher.isEmpty() || fetchers.get(leaderId) !== fetcher) return
         fetchers.delete(leaderId)
@@ -56,15 +56,14 @@ export function createFollowing(ports: Ports) {
     return fetcher
   }
 
-  function start(partition: Partition): void {
-    if (!isStopped() && partition.log !== undefined)
-      fetcherOf(partition.context.leader).add(partition)
+  function start(replica: Replica): void {
+    if (!isStopped() && replica.log !== undefined) fetcherOf(replica.context.leader).add(replica)
   }
 
   return {
     start,
-    stop(partition: Partition): void {
-      for (const fetcher of fetchers.values()) fetcher.remove(partition)
+    stop(replica: Replica): void {
+      for (const fetcher of fetchers.values()) fetcher.remove(replica)
     },
     stopAll(): void {
       for (const fetcher of fetchers.values()) fetcher.stop()
@@ -88,55 +87,55 @@ function fetcherSettings(config: Config): FetcherSettings {
 
 function take(
   ports: TakePorts,
-  partition: Partition,
+  replica: Replica,
   data: FetchedData,
   error: ErrorName,
   isRetry: boolean,
 ): Taken {
   const { log, progress, throttle } = ports
-  const own = partition.log
+  const own = replica.log
   if (own === undefined) return 'gone'
   try {
-    if (error !== 'NONE') return takeError(ports, partition, own, error)
-    if (isDiverging(data)) return takeDivergence(ports, partition, own, data)
+    if (error !== 'NONE') return takeError(ports, replica, own, error)
+    if (isDiverging(data)) return takeDivergence(ports, replica, own, data)
     const before = own.endOffset()
     const records = data.records ?? empty
-    throttle.record(partition, records.length)
+    throttle.record(replica, records.length)
     // If the same gap arrives again, the leader's log has it, since the topic was compacted once.
-    if (records.length > 0) own.appendAsFollower(records, partition.context.leaderEpoch, isRetry)
+    if (records.length > 0) own.appendAsFollower(records, replica.context.leaderEpoch, isRetry)
     if (progress.hasListeners)
-      progress.report({ step: 'received', partition, from: before, to: own.endOffset() })
-    takeBounds(partition, own, data)
+      progress.report({ step: 'received', replica, from: before, to: own.endOffset() })
+    takeBounds(replica, own, data)
     return own.endOffset() > before ? 'progressed' : 'nothingNew'
   } catch (cause) {
     if (cause instanceof StorageError) return 'gone'
     if (!(cause instanceof KafkaError)) throw cause
-    const fields = { topic: partition.topic, partition: partition.partition, err: cause }
+    const fields = { topic: replica.topic, partition: replica.partition, err: cause }
     log.warn(fields, 'records of the leader are invalid; fetching them again')
     return 'retry'
   }
 }
 
-function takeError(ports: TakePorts, partition: Partition, own: Log, error: ErrorName): Taken {
+function takeError(ports: TakePorts, replica: Replica, own: Log, error: ErrorName): Taken {
   if (error === 'OFFSET_OUT_OF_RANGE') {
-    void reposition(ports, partition, own)
+    void reposition(ports, replica, own)
     return 'gone'
   }
-  const fields = { topic: partition.topic, partition: partition.partition, error }
+  const fields = { topic: replica.topic, partition: replica.partition, error }
   ports.log.debug(fields, 'the leader refused the fetch; trying again')
   return 'retry'
 }
 
-function takeBounds(partition: Partition, own: Log, data: FetchedData): void {
+function takeBounds(replica: Replica, own: Log, data: FetchedData): void {
   const highWatermark = highWatermarkIn(own, data.highWatermark)
-  const moved = highWatermark !== partition.highWatermark
-  partition.highWatermark = highWatermark
-  partition.isHighWatermarkInDoubt = false
-  partition.fetchLag = Math.max(0, data.highWatermark - own.endOffset())
+  const moved = highWatermark !== replica.highWatermark
+  replica.highWatermark = highWatermark
+  replica.isHighWatermarkInDoubt = false
+  replica.fetchLag = Math.max(0, data.highWatermark - own.endOffset())
   if (data.logStartOffset > own.storedStartOffset() && data.logStartOffset <= highWatermark) {
     own.advanceStartOffset(data.logStartOffset)
   }
-  if (moved) wakeConsumerFetches(partition)
+  if (moved) wakeConsumerFetches(replica)
 }
 
 /**

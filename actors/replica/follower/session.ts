@@ -11,8 +11,8 @@ import { LONG_MAX, ZERO_UUID } from '../../../transport/protocol/schema.ts'
 import type { Fetch } from '../../../transport/schemas/01-fetch.ts'
 import type { Log } from '../../ports/partition-log.ts'
 import { INITIAL_EPOCH, nextEpoch } from '../reading/fetch-session.ts'
-import type { FetchSession, Partition } from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
+import type { FetchSession, Replica } from '../state/replica.ts'
 
 export type FetchRequest = Request<typeof Fetch>
 export type FetchResponse = Response<typeof Fetch>
@@ -20,7 +20,7 @@ type FetchedTopic = FetchRequest['topics'][number]
 
 /** A followed partition, from the start of fetching to its end. */
 export type FetchState = {
-  readonly partition: Partition
+  readonly replica: Replica
   readonly leaderEpoch: number
   /** The offset in the last request; -1 if the leader's session does not know the partition yet. */
   sentOffset: number
@@ -47,8 +47,8 @@ export const notNamed = {
 }
 
 /** The lag is unknown while the partition is not in the leader's session. */
-export const mayLag = ({ partition, sentOffset }: FetchState): boolean =>
-  sentOffset < 0 || partition.fetchLag > 0
+export const mayLag = ({ replica, sentOffset }: FetchState): boolean =>
+  sentOffset < 0 || replica.fetchLag > 0
 
 type Ports = PortsOf<'nodeId' | 'brokerEpoch'> & {
   settings: { waitMsMax: number; minBytes: number }
@@ -143,7 +143,7 @@ export type SessionPartitions = ReturnType<typeof createSessionPartitions>
 
 /** @param joined a partition waits for the next fetch */
 export function createSessionPartitions(partitionBytesMax: number, joined: () => void) {
-  const followed = new Map<Partition, FetchState>()
+  const followed = new Map<Replica, FetchState>()
   /** Each fetch starts a new Set: clearing a long-lived one leaves garbage in V8's old generation. */
   let changed = new Set<FetchState>()
   /** Partitions to remove from the leader's session. */
@@ -155,21 +155,21 @@ export function createSessionPartitions(partitionBytesMax: number, joined: () =>
   const named = (isFull: boolean): Iterable<FetchState> => (isFull ? inOrder() : changed)
 
   function join(state: FetchState): void {
-    if (state.partition.removed) return
+    if (state.replica.removed) return
     state.place = places++
-    followed.set(state.partition, state)
+    followed.set(state.replica, state)
     changed.add(state)
     joined()
   }
 
-  function remove(partition: Partition): void {
-    const state = followed.get(partition)
+  function remove(replica: Replica): void {
+    const state = followed.get(replica)
     if (state === undefined) return
-    followed.delete(partition)
+    followed.delete(replica)
     changed.delete(state)
     if (state.sentOffset >= 0) {
-      const { topicId, partition: index } = partition
-      forgotten.set(keyOf(partition), { topic: '', topicId, partitions: [index] })
+      const { topicId, partition: index } = replica
+      forgotten.set(keyOf(replica), { topic: '', topicId, partitions: [index] })
     }
   }
 
@@ -177,7 +177,7 @@ export function createSessionPartitions(partitionBytesMax: number, joined: () =>
     named,
     join,
     remove,
-    get: (partition: Partition): FetchState | undefined => followed.get(partition),
+    get: (replica: Replica): FetchState | undefined => followed.get(replica),
     size: () => followed.size,
     clear: () => followed.clear(),
     hasNothingToSend: (isFull: boolean): boolean =>
@@ -188,8 +188,8 @@ export function createSessionPartitions(partitionBytesMax: number, joined: () =>
      * leader fills its answer in that order, so busy partitions would starve the others.
      */
     nameNext(state: FetchState): void {
-      const { partition } = state
-      if (followed.get(partition) !== state) return
+      const { replica } = state
+      if (followed.get(replica) !== state) return
       changed.add(state)
       state.place = places++
     },
@@ -204,12 +204,12 @@ export function createSessionPartitions(partitionBytesMax: number, joined: () =>
     toFetch(isFull: boolean, round: number): FetchRequest['topics'] {
       const topics = new Map<string, FetchedTopic>()
       for (const state of named(isFull)) {
-        const { partition } = state
-        if (partition.log === undefined) continue
-        if (forgotten.size > 0) forgotten.delete(keyOf(partition))
-        noteSent(state, partition.log, round)
-        const { partitions } = topicIn(topics, partition.topicId)
-        partitions.push(fetchOf(state, partition.log, partitionBytesMax))
+        const { replica } = state
+        if (replica.log === undefined) continue
+        if (forgotten.size > 0) forgotten.delete(keyOf(replica))
+        noteSent(state, replica.log, round)
+        const { partitions } = topicIn(topics, replica.topicId)
+        partitions.push(fetchOf(state, replica.log, partitionBytesMax))
       }
       changed = new Set()
       return [...topics.values()]
@@ -241,17 +241,17 @@ function noteSent(state: FetchState, own: Log, round: number): void {
 }
 
 const fetchOf = (state: FetchState, own: Log, partitionMaxBytes: number) => ({
-  partition: state.partition.partition,
+  partition: state.replica.partition,
   currentLeaderEpoch: state.leaderEpoch,
   fetchOffset: state.sentOffset,
   lastFetchedEpoch: own.latestEpoch() ?? -1,
   logStartOffset: state.sentStart,
   partitionMaxBytes,
   replicaDirectoryId: ZERO_UUID,
-  highWatermark: highWatermarkToSend(state.partition, own),
+  highWatermark: highWatermarkToSend(state.replica, own),
 })
 
-const keyOf = ({ topicId, partition }: Partition): string => `${topicId} ${partition}`
+const keyOf = ({ topicId, partition }: Replica): string => `${topicId} ${partition}`
 
 function topicIn(topics: Map<string, FetchedTopic>, topicId: string): FetchedTopic {
   let topic = topics.get(topicId)
@@ -266,7 +266,7 @@ function topicIn(topics: Map<string, FetchedTopic>, topicId: string): FetchedTop
  * The leader needs it only if it cannot compare the end of this log (`cannotCompare` in `read.ts`).
  * That never happens in its own epoch, so most fetches save the bytes.
  */
-const highWatermarkToSend = ({ highWatermark, context }: Partition, own: Log): number =>
+const highWatermarkToSend = ({ highWatermark, context }: Replica, own: Log): number =>
   highWatermark < own.endOffset() && own.latestEpoch() !== context.leaderEpoch
     ? highWatermark
     : LONG_MAX

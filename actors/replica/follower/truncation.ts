@@ -13,13 +13,13 @@ import type { Logger } from '../../ports/logger.ts'
 import { type Log, StorageError } from '../../ports/partition-log.ts'
 import { type Divergence, endOfEpoch } from '../reading/read.ts'
 import { orOffline } from '../state/assignments.ts'
-import type { Partition } from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
+import type { Replica } from '../state/replica.ts'
 import { wakeAllFetches } from '../state/wake-fetches.ts'
 import type { FetchedData, Taken } from './fetch-response.ts'
 import type { FetcherSettings } from './fetcher.ts'
 
-export type DivergencePorts = { settings: FetcherSettings; startFetching(row: Partition): void }
+export type DivergencePorts = { settings: FetcherSettings; startFetching(replica: Replica): void }
 
 type Ports = PortsOf<'nodeId' | 'link' | 'clock' | 'log' | 'send' | 'isStopped' | 'halt'> &
   DivergencePorts
@@ -32,14 +32,14 @@ const EARLIEST = -2
 
 export function takeDivergence(
   ports: Ports,
-  partition: Partition,
+  replica: Replica,
   own: Log,
   data: FetchedData,
   isPrefetched = false,
 ): Taken {
   const offset = commonEnd(own, data.divergingEpoch)
-  if (keepsRecords(ports, partition, offset)) return 'gone'
-  const still = stillFollows(ports, partition)
+  if (keepsRecords(ports, replica, offset)) return 'gone'
+  const still = stillFollows(ports, replica)
   function goOnAfter(waiting: Promise<void>, goOn: () => Taken): Taken {
     waiting
       .then(() => still() && goOn())
@@ -51,29 +51,29 @@ export function takeDivergence(
   }
   const reading = isPrefetched ? undefined : own.prefetchTruncation?.(offset, still)
   // Decide again after the read, since the ISR may change meanwhile.
-  if (reading) return goOnAfter(reading, () => takeDivergence(ports, partition, own, data, true))
-  if (!losesCommitted(partition, own, offset)) return truncateToLeader(ports, partition, own, data)
-  return goOnAfter(own.saveTail(offset, still), () => truncateToLeader(ports, partition, own, data))
+  if (reading) return goOnAfter(reading, () => takeDivergence(ports, replica, own, data, true))
+  if (!losesCommitted(replica, own, offset)) return truncateToLeader(ports, replica, own, data)
+  return goOnAfter(own.saveTail(offset, still), () => truncateToLeader(ports, replica, own, data))
 }
 
 /** The returned function tells whether the replica still follows its present leader. */
-function stillFollows({ isStopped }: Ports, partition: Partition): () => boolean {
-  const { leaderEpoch } = partition.context
+function stillFollows({ isStopped }: Ports, replica: Replica): () => boolean {
+  const { leaderEpoch } = replica.context
   return () =>
     !isStopped() &&
-    !partition.removed &&
-    partition.role === 'follower' &&
-    partition.context.leaderEpoch === leaderEpoch
+    !replica.removed &&
+    replica.role === 'follower' &&
+    replica.context.leaderEpoch === leaderEpoch
 }
 
-function truncateToLeader(ports: Ports, partition: Partition, own: Log, data: FetchedData): Taken {
+function truncateToLeader(ports: Ports, replica: Replica, own: Log, data: FetchedData): Taken {
   const { log, send } = ports
   const end = own.endOffset()
   const epoch = own.latestEpoch()
-  send(partition, { type: 'diverged', ...data.divergingEpoch })
+  send(replica, { type: 'diverged', ...data.divergingEpoch })
   // All remaining records lie before the leader's log, so nobody can tell whether it had them.
   if (own.startOffset() < own.endOffset() && own.endOffset() <= data.logStartOffset) {
-    beginAnew(log, partition, own, data.logStartOffset)
+    beginAnew(log, replica, own, data.logStartOffset)
   }
   const isCut = own.endOffset() !== end || own.latestEpoch() !== epoch
   return isCut ? 'nothingNew' : 'retry'
@@ -83,51 +83,51 @@ function truncateToLeader(ports: Ports, partition: Partition, own: Log, data: Fe
  * After an unclean election, the leader is alone in the ISR. So a member of the ISR has no reason to
  * give up committed records: its leader has lost them without an election (P28).
  */
-function keepsRecords({ nodeId, log, send }: Ports, partition: Partition, commonEnd: number) {
-  const { topic, highWatermark, context } = partition
+function keepsRecords({ nodeId, log, send }: Ports, replica: Replica, commonEnd: number) {
+  const { topic, highWatermark, context } = replica
   if (commonEnd >= highWatermark || !context.isr.includes(nodeId)) return false
-  if (partition.isHighWatermarkInDoubt) return false
+  if (replica.isHighWatermarkInDoubt) return false
   log.error(
-    { topic, partition: partition.partition, leader: context.leader, commonEnd, highWatermark },
+    { topic, partition: replica.partition, leader: context.leader, commonEnd, highWatermark },
     'the leader has lost committed records, so this replica keeps its log and stops fetching; stop the leader, and run an unclean election if no other replica is elected. To give up these records instead, restart this broker',
   )
-  send(partition, { type: 'leaderLacksRecords' })
+  send(replica, { type: 'leaderLacksRecords' })
   return true
 }
 
 /** This log begins after the end of the leader's, or ends before its start. */
-export async function reposition(ports: Ports, partition: Partition, own: Log): Promise<void> {
+export async function reposition(ports: Ports, replica: Replica, own: Log): Promise<void> {
   const { clock, log, settings, halt } = ports
-  const { leader } = partition.context
-  const still = stillFollows(ports, partition)
+  const { leader } = replica.context
+  const still = stillFollows(ports, replica)
   try {
-    const end = await leaderOffset(ports, partition, LATEST)
-    const start = await leaderOffset(ports, partition, EARLIEST)
-    if (!still() || keepsRecords(ports, partition, end)) return
+    const end = await leaderOffset(ports, replica, LATEST)
+    const start = await leaderOffset(ports, replica, EARLIEST)
+    if (!still() || keepsRecords(ports, replica, end)) return
     const reading = own.prefetchTruncation?.(end, still)
     if (reading) {
       await reading
-      if (!still() || keepsRecords(ports, partition, end)) return
+      if (!still() || keepsRecords(ports, replica, end)) return
     }
-    if (losesCommitted(partition, own, end)) await own.saveTail(end, still)
+    if (losesCommitted(replica, own, end)) await own.saveTail(end, still)
     if (!still()) return
-    if (end < own.endOffset()) truncateTo(log, partition, own, end)
-    else if (start > own.endOffset()) beginAnew(log, partition, own, start)
+    if (end < own.endOffset()) truncateTo(log, replica, own, end)
+    else if (start > own.endOffset()) beginAnew(log, replica, own, start)
   } catch (cause) {
     if (cause instanceof InvariantError) return halt(cause)
     if (cause instanceof StorageError) return
     log.info({ leader, err: cause }, 'the leader did not return its offsets; trying again')
     await sleep(clock, Math.min(1_000, settings.backoffMsMax))
   }
-  if (still()) ports.startFetching(partition)
+  if (still()) ports.startFetching(replica)
 }
 
 /** An election has chosen a leader without these records, so this may be their last copy. */
-const losesCommitted = ({ highWatermark }: Partition, own: Log, offset: number): boolean =>
+const losesCommitted = ({ highWatermark }: Replica, own: Log, offset: number): boolean =>
   Math.max(offset, own.startOffset()) < highWatermark
 
 /** @throws KafkaError or LinkError if the leader does not tell */
-async function leaderOffset({ nodeId, link, settings }: Ports, of: Partition, timestamp: number) {
+async function leaderOffset({ nodeId, link, settings }: Ports, of: Replica, timestamp: number) {
   const { leader, leaderEpoch: currentLeaderEpoch } = of.context
   const partitions = [{ partitionIndex: of.partition, currentLeaderEpoch, timestamp }]
   const topics = [{ name: of.topic, partitions }]
@@ -142,25 +142,25 @@ async function leaderOffset({ nodeId, link, settings }: Ports, of: Partition, ti
   return result.offset
 }
 
-function truncateTo(log: Logger, partition: Partition, own: Log, offset: number): void {
+function truncateTo(log: Logger, replica: Replica, own: Log, offset: number): void {
   if (offset < own.endOffset()) {
-    const { topic, partition: index, highWatermark } = partition
+    const { topic, partition: index, highWatermark } = replica
     const fields = { topic, partition: index, from: own.endOffset(), to: offset, highWatermark }
     if (offset < highWatermark) log.warn(fields, 'log truncated below the high watermark')
     else log.info(fields, 'log truncated where it differs from the leader')
   }
   own.truncateTo(Math.min(offset, own.endOffset()))
-  partition.highWatermark = Math.min(partition.highWatermark, own.endOffset())
-  wakeAllFetches(partition)
+  replica.highWatermark = Math.min(replica.highWatermark, own.endOffset())
+  wakeAllFetches(replica)
 }
 
-function beginAnew(log: Logger, partition: Partition, own: Log, start: number): void {
-  const { topic, partition: index } = partition
+function beginAnew(log: Logger, replica: Replica, own: Log, start: number): void {
+  const { topic, partition: index } = replica
   const fields = { topic, partition: index, start, end: own.endOffset() }
   log.warn(fields, "log emptied, because it does not overlap with the leader's")
   own.truncateFullyAndStartAt(start)
-  partition.highWatermark = start
-  wakeAllFetches(partition)
+  replica.highWatermark = start
+  wakeAllFetches(replica)
 }
 
 /**
@@ -168,14 +168,14 @@ function beginAnew(log: Logger, partition: Partition, own: Log, start: number): 
  * Otherwise, a log with leader epochs waits for the first fetch, and an older one keeps only
  * committed records.
  */
-export function truncate(log: Logger, partition: Partition, to?: Divergence): void {
-  const own = partition.log
+export function truncate(log: Logger, replica: Replica, to?: Divergence): void {
+  const own = replica.log
   if (own === undefined) return
   orOffline(() => {
     // Truncate below our log start, too. Otherwise records that the leader has there would stay
     // missing, and an epoch that it never had would remain.
-    if (to !== undefined) truncateTo(log, partition, own, commonEnd(own, to))
-    else if (!hasLeaderEpochs(own)) truncateTo(log, partition, own, partition.highWatermark)
+    if (to !== undefined) truncateTo(log, replica, own, commonEnd(own, to))
+    else if (!hasLeaderEpochs(own)) truncateTo(log, replica, own, replica.highWatermark)
   })
 }
 

@@ -5,19 +5,19 @@
  */
 import type { MetadataDelta } from '../../metadata/image.ts'
 import { orOffline } from '../state/assignments.ts'
-import type { Partition } from '../state/partition.ts'
+import type { Replica } from '../state/replica.ts'
 import type { Loading, LoadingPorts as Ports } from './loading.ts'
 import { areUnusedAtRest } from './unused.ts'
 
-/** A replica without a row takes less time than a look at the clock and a `yield`. */
+/** A replica that is not loaded takes less time than a look at the clock and a `yield`. */
 const UNUSED_PER_STEP = 64
 const RECONFIGURED_PER_STEP = 256
 
 export function createImageSteps(ports: Ports, loading: Loading) {
   const { image, store, table, unusedIsrs, logDirs } = ports
   let hasLoadedLogs = false
-  /** While the first image is applied, each row comes from that image or a later one. */
-  let areRowsNew = true
+  /** While the first image is applied, each loaded replica comes from that image or a later one. */
+  let areReplicasNew = true
 
   function* applyLogs(): Generator<void> {
     for (const { topic, topicId, partition } of [...store.logs(), ...store.failedLogs()]) {
@@ -28,17 +28,17 @@ export function createImageSteps(ports: Ports, loading: Loading) {
   function* removeTopic(topicId: string): Generator<void> {
     unusedIsrs.topicDeleted(topicId)
     logDirs.assignments.topicDeleted(topicId)
-    for (const row of table.rowsOf(topicId)) yield loading.remove(row)
+    for (const replica of table.rowsOf(topicId)) yield loading.remove(replica)
   }
 
   /** @param isAtRest a later change that ends this comes with a delta of its own */
   function* applyPartitions(topicId: string, partitions: Iterable<number>, isAtRest: boolean) {
     const isWatched = !isAtRest || loading.watches(topicId)
-    const rows = table.partitionsOf(topicId)
+    const loaded = table.partitionsOf(topicId)
     let count = 0
-    for (const partition of isWatched || rows !== undefined ? partitions : []) {
-      const hasRow = rows?.has(partition) === true
-      const isDue = hasRow ? !areRowsNew : isWatched
+    for (const partition of isWatched || loaded !== undefined ? partitions : []) {
+      const isLoaded = loaded?.has(partition) === true
+      const isDue = isLoaded ? !areReplicasNew : isWatched
       const hasUsedChart = isDue && loading.apply({ topicId, partition })
       if (++count % UNUSED_PER_STEP === 0 || hasUsedChart) yield
     }
@@ -68,7 +68,7 @@ export function createImageSteps(ports: Ports, loading: Loading) {
         hasLoadedLogs = true
       }
       yield* applyDelta(delta, all)
-      areRowsNew = false
+      areReplicasNew = false
       yield* reconfigure(ports, delta)
       yield* reviewAfterBrokerChanges(ports, delta)
       done()
@@ -76,9 +76,9 @@ export function createImageSteps(ports: Ports, loading: Loading) {
   }
 }
 
-function rowsToReconfigure({ image, table }: Ports, delta: MetadataDelta): Iterable<Partition> {
+function rowsToReconfigure({ image, table }: Ports, delta: MetadataDelta): Iterable<Replica> {
   const { fromSnapshot, changedConfigs } = delta
-  if (fromSnapshot || changedConfigs.some(({ type }) => type === 'broker')) return table.rows()
+  if (fromSnapshot || changedConfigs.some(({ type }) => type === 'broker')) return table.all()
   return changedConfigs.flatMap(({ type, name }) => {
     const topic = type === 'topic' ? image().topicByName(name) : undefined
     return topic === undefined ? [] : [...table.rowsOf(topic.id)]
@@ -87,12 +87,12 @@ function rowsToReconfigure({ image, table }: Ports, delta: MetadataDelta): Itera
 
 function* reconfigure(ports: Ports, delta: MetadataDelta): Generator<void> {
   let count = 0
-  for (const row of rowsToReconfigure(ports, delta)) {
+  for (const replica of rowsToReconfigure(ports, delta)) {
     if (++count % RECONFIGURED_PER_STEP === 0) yield
-    if (row.removed) continue
-    const settings = ports.settingsOf(row.topic)
-    orOffline(() => row.log?.reconfigure(settings.log))
-    ports.leading.setMinIsr(row, settings.minIsr)
+    if (replica.removed) continue
+    const settings = ports.settingsOf(replica.topic)
+    orOffline(() => replica.log?.reconfigure(settings.log))
+    ports.leading.setMinIsr(replica, settings.minIsr)
   }
 }
 
@@ -105,12 +105,12 @@ function* reviewAfterBrokerChanges(ports: Ports, { changedBrokers }: MetadataDel
   if (changedBrokers.size === 0) return
   const mayJoin = (id: number) => id !== nodeId && image().brokers().get(id)?.fenced === false
   if ([...changedBrokers].some(mayJoin)) unusedIsrs.reviewAll()
-  for (const row of table.rows()) {
-    if (row.role !== 'leader') continue
-    fetchStarts.review(row)
-    if (row.context.isr.length > row.followers.length) continue
-    leading.reviewJoiners(row)
-    leading.advance(row)
+  for (const replica of table.all()) {
+    if (replica.role !== 'leader') continue
+    fetchStarts.review(replica)
+    if (replica.context.isr.length > replica.followers.length) continue
+    leading.reviewJoiners(replica)
+    leading.advance(replica)
     yield
   }
 }

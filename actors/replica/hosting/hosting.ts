@@ -1,5 +1,5 @@
 /**
- * Keeps the replicas of this broker in line with the metadata image, and finds their rows. The first
+ * Keeps the replicas of this broker in line with the metadata image, and finds them. The first
  * image waits until the logs on disk are settled, and have the records that they lacked (P27).
  */
 import type { MetadataDelta, MetadataImage } from '../../metadata/image.ts'
@@ -7,8 +7,8 @@ import { createLocalLogs, settleLogs } from '../recovery/local-logs.ts'
 import { refusesLostStarts } from '../recovery/lost-starts.ts'
 import { serveReplicas } from '../recovery/serve-replicas.ts'
 import { assignedTo } from '../state/assignments.ts'
-import type { Partition } from '../state/partition.ts'
 import type { TopicIdPartition } from '../state/partition-map.ts'
+import type { Replica } from '../state/replica.ts'
 import { createImageSteps } from './apply-image.ts'
 import { createLoading, type LoadingPorts } from './loading.ts'
 import { inSlices } from './slices.ts'
@@ -22,13 +22,13 @@ export function createHosting(parts: Ports) {
   const { nodeId, clock, config, image, table, halt } = parts
   const { placement } = parts.logDirs
   const local = { ...parts, placement }
-  // A log without a row gets it with the first image.
+  // The replica of a log is loaded with the first image.
   const logs = createLocalLogs(local, (of): void => void (table.find(of) && loading.apply(of)))
   const ports = { ...local, logs }
   const loading = createLoading(ports)
   const images = createImageSteps(ports, loading)
   const steps = inSlices(clock, halt, config.int('internal.slice.partitions'))
-  /** Until the logs are settled and complete, a replica without a row may have records. */
+  /** Until the logs are settled and complete, a replica that is not loaded may have records. */
   let state: 'starting' | 'completing' | 'running' | 'stopped' = 'starting'
   let mayLackRecords = true
   serveReplicas(ports)
@@ -49,8 +49,8 @@ export function createHosting(parts: Ports) {
   function isUnusedIn(of: TopicIdPartition, leaderEpoch: number): boolean {
     const assigned = assignedTo(nodeId, image(), of)
     if (state !== 'running' || assigned?.state.leaderEpoch !== leaderEpoch) return false
-    const row = table.find(of)
-    if (row !== undefined) return row.log?.isUnused() === true
+    const replica = table.find(of)
+    if (replica !== undefined) return replica.log?.isUnused() === true
     return placement.isOnline(assigned) && placement.hasNoLog(assigned)
   }
 
@@ -65,13 +65,13 @@ export function createHosting(parts: Ports) {
       if (state === 'starting') start()
       else if (state === 'running') steps.run()
     },
-    /** Loads the replica if it is unused and has no row. */
-    find(of: TopicIdPartition): Partition | undefined {
-      const row = table.find(of) ?? (state === 'running' ? loading.load(of) : undefined)
-      if (row !== undefined) row.wasNeeded = true
-      return row
+    /** Loads the replica if it is unused. */
+    find(of: TopicIdPartition): Replica | undefined {
+      const replica = table.find(of) ?? (state === 'running' ? loading.load(of) : undefined)
+      if (replica !== undefined) replica.wasNeeded = true
+      return replica
     },
-    peek: (of: TopicIdPartition): Partition | undefined =>
+    peek: (of: TopicIdPartition): Replica | undefined =>
       table.find(of) ?? (state === 'running' ? describeUnused(ports, of) : undefined),
     isUnloaded: (of: TopicIdPartition): boolean =>
       images.hasLoadedLogs() && table.find(of) === undefined,

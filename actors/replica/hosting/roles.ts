@@ -1,4 +1,4 @@
-/** Gives the row of a replica its role and its fellow replicas, as the metadata image says. */
+/** Gives a replica its role and its fellow replicas, as the metadata image says. */
 
 import { isSameList } from '../../common/lists.ts'
 import type { LogDirs } from '../directories/log-dirs.ts'
@@ -7,8 +7,8 @@ import type { Leading } from '../leader/leader.ts'
 import type { FetchStarts } from '../leader/start-fetching.ts'
 import type { Assigned } from '../state/assignments.ts'
 import { restoreRole } from '../state/charts.ts'
-import type { Partition } from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
+import type { Replica } from '../state/replica.ts'
 
 export type RolePorts = PortsOf<'nodeId' | 'log' | 'send' | 'settingsOf'> & {
   leading: Leading
@@ -18,38 +18,41 @@ export type RolePorts = PortsOf<'nodeId' | 'log' | 'send' | 'settingsOf'> & {
 }
 
 /** Lets the chart decide what the new state of the partition means. */
-export function updateRole(ports: RolePorts, row: Partition, assigned: Assigned): void {
+export function updateRole(ports: RolePorts, replica: Replica, assigned: Assigned): void {
   const { nodeId, log, send, fetchStarts } = ports
-  configure(ports, row, assigned)
+  configure(ports, replica, assigned)
   const { leader, leaderEpoch, partitionEpoch, isr } = assigned.state
-  const { context } = row
+  const { context } = replica
   const type = leader === nodeId ? 'lead' : 'follow'
-  send(row, { type, leader, leaderEpoch, partitionEpoch, isr })
-  if (row.context.leaderEpoch !== context.leaderEpoch && row.role !== 'offline') {
-    log.info({ topic: row.topic, partition: row.partition, leader, leaderEpoch, isr }, row.role)
+  send(replica, { type, leader, leaderEpoch, partitionEpoch, isr })
+  if (replica.context.leaderEpoch !== context.leaderEpoch && replica.role !== 'offline') {
+    log.info(
+      { topic: replica.topic, partition: replica.partition, leader, leaderEpoch, isr },
+      replica.role,
+    )
   }
-  fetchStarts.review(row)
+  fetchStarts.review(replica)
 }
 
-/** Gives the row its role at once, without a transition of its chart. */
-export function resumeRole(ports: RolePorts, row: Partition, assigned: Assigned): void {
+/** Gives the replica its role at once, without a transition of its chart. */
+export function resumeRole(ports: RolePorts, replica: Replica, assigned: Assigned): void {
   const { nodeId, leading, following, fetchStarts } = ports
-  configure(ports, row, assigned)
-  restoreRole(row, assigned.state, nodeId)
-  if (row.role === 'leader') leading.beginLeading(row)
-  else if (row.context.leader >= 0) following.start(row)
-  fetchStarts.review(row)
+  configure(ports, replica, assigned)
+  restoreRole(replica, assigned.state, nodeId)
+  if (replica.role === 'leader') leading.beginLeading(replica)
+  else if (replica.context.leader >= 0) following.start(replica)
+  fetchStarts.review(replica)
 }
 
 function configure(
   { leading, logDirs, settingsOf }: RolePorts,
-  row: Partition,
+  replica: Replica,
   assigned: Assigned,
 ) {
   const { replicas } = assigned.state
-  const isSame = isSameList(row.replicas, replicas)
-  row.replicas = replicas
-  logDirs.review(row, assigned)
-  leading.setMinIsr(row, settingsOf(row.topic).minIsr)
-  if (!isSame && row.role === 'leader') leading.reassigned(row)
+  const isSame = isSameList(replica.replicas, replicas)
+  replica.replicas = replicas
+  logDirs.review(replica, assigned)
+  leading.setMinIsr(replica, settingsOf(replica.topic).minIsr)
+  if (!isSame && replica.role === 'leader') leading.reassigned(replica)
 }

@@ -1,5 +1,5 @@
 /**
- * Bounds the rows of unused replicas. Up to `replica.unused.loaded.max` of them stay, so that a small
+ * Bounds the unused replicas in memory. Up to `replica.unused.loaded.max` of them stay, so that a small
  * cluster shows each replica in its chart, and followers are ready for its first record. Requests
  * may load more. Those are unloaded when no request has needed them for a while.
  */
@@ -8,20 +8,20 @@ import { unloadsReplicas } from '../../metadata/features.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { isInternal } from '../../metadata/topic-names.ts'
 import { stateOf } from '../state/assignments.ts'
-import type { Partition } from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
+import type { Replica } from '../state/replica.ts'
 import { inSlices } from './slices.ts'
 
 type Ports = PortsOf<'nodeId' | 'link' | 'clock' | 'config' | 'image' | 'halt' | 'isStopped'>
 
-export function createUnloading(ports: Ports, unload: (row: Partition) => void) {
+export function createUnloading(ports: Ports, unload: (replica: Replica) => void) {
   const { nodeId, link, clock, config, image, isStopped, halt } = ports
   // Without Samsa's own requests, no leader could tell this broker when to start fetching.
   const loadedMax = link.bus ? config.int('replica.unused.loaded.max') : Infinity
-  /** A row is unloaded after one or two of these periods without a request. */
+  /** A replica is unloaded after one or two of these periods without a request. */
   const idleMs = config.int('internal.unused.idle.ms')
-  /** The rows that were unused when they were last looked at. */
-  const unused = new Set<Partition>()
+  /** The replicas that were unused when they were last looked at. */
+  const unused = new Set<Replica>()
   const steps = inSlices(clock, halt)
   let timer: Timer | undefined
   let lookedAt = -1
@@ -32,10 +32,10 @@ export function createUnloading(ports: Ports, unload: (row: Partition) => void) 
     (leader >= 0 && leader !== nodeId && !unloadsReplicas(image().brokers().get(leader)))
 
   function forgetUsed(): void {
-    for (const row of unused) if (row.log?.isUnused() !== true) unused.delete(row)
+    for (const replica of unused) if (replica.log?.isUnused() !== true) unused.delete(replica)
   }
 
-  /** Rows that have got records leave their places to others. Look for them once in an image. */
+  /** Replicas that have got records leave their places to others. Look for them once in an image. */
   function hasRoom(): boolean {
     if (unused.size === loadedMax && lookedAt !== image().offset) {
       lookedAt = image().offset
@@ -46,12 +46,16 @@ export function createUnloading(ports: Ports, unload: (row: Partition) => void) 
 
   function* sweep(): Generator<void> {
     forgetUsed()
-    for (const row of unused) {
+    for (const replica of unused) {
       if (unused.size <= loadedMax) break
-      const { wasNeeded } = row
-      row.wasNeeded = false
-      if (!wasNeeded && isIdle(row, image()) && !mustBeLoaded(row.topic, row.context.leader)) {
-        unload(row)
+      const { wasNeeded } = replica
+      replica.wasNeeded = false
+      if (
+        !wasNeeded &&
+        isIdle(replica, image()) &&
+        !mustBeLoaded(replica.topic, replica.context.leader)
+      ) {
+        unload(replica)
       }
       yield
     }
@@ -69,14 +73,14 @@ export function createUnloading(ports: Ports, unload: (row: Partition) => void) 
 
   return {
     loadedMax,
-    /** Whether a new or changed replica without records gets a row before a request needs it. */
+    /** Whether a new or changed replica without records is loaded before a request needs it. */
     wants: (topic: string, leader: number): boolean => hasRoom() || mustBeLoaded(topic, leader),
-    loaded(row: Partition): void {
-      if (row.log?.isUnused() !== true || isInternal(row.topic)) return
-      unused.add(row)
+    loaded(replica: Replica): void {
+      if (replica.log?.isUnused() !== true || isInternal(replica.topic)) return
+      unused.add(replica)
       sweepLater()
     },
-    forget: (row: Partition): void => void unused.delete(row),
+    forget: (replica: Replica): void => void unused.delete(replica),
     stop(): void {
       steps.stop()
       if (timer !== undefined) clock.clearTimeout(timer)
@@ -84,16 +88,19 @@ export function createUnloading(ports: Ports, unload: (row: Partition) => void) 
   }
 }
 
-/** The row knows nothing that the image does not, and no fetch waits for it. */
-function isIdle(row: Partition, image: MetadataImage): boolean {
-  const { context, log } = row
-  const state = stateOf(image, row)
+/** The replica knows nothing that the image does not, and no fetch waits for it. */
+function isIdle(replica: Replica, image: MetadataImage): boolean {
+  const { context, log } = replica
+  const state = stateOf(image, replica)
   return (
     log?.isUnused() === true &&
     log.future === undefined &&
-    row.actor === undefined &&
+    replica.actor === undefined &&
     context.partitionEpoch === state?.partitionEpoch &&
     context.proposedIsr === context.isr &&
-    row.replicaFetches.size + row.consumerFetches.size + (row.sharePartitions?.size ?? 0) === 0
+    replica.replicaFetches.size +
+      replica.consumerFetches.size +
+      (replica.sharePartitions?.size ?? 0) ===
+      0
   )
 }

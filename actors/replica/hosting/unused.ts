@@ -1,6 +1,6 @@
 /**
- * Handles the replicas without a row. A replica is unused while it has never held records. It needs no
- * row, since the image says all about it. So a broker may load or unload it at any time (P24).
+ * Handles the replicas that are not loaded. A replica is unused while it has never held records. It needs no
+ * memory, since the image says all about it. So a broker may load or unload it at any time (P24).
  */
 import { directoryOn } from '../../metadata/directory-ids.ts'
 import { unloadsReplicas } from '../../metadata/features.ts'
@@ -10,9 +10,9 @@ import type { Leading } from '../leader/leader.ts'
 import { missingFollowers } from '../leader/unused-isrs.ts'
 import { type Assigned, assignedTo } from '../state/assignments.ts'
 import { restoreRole } from '../state/charts.ts'
-import { newPartition, type Partition } from '../state/partition.ts'
 import type { TopicIdPartition } from '../state/partition-map.ts'
 import type { PortsOf } from '../state/ports.ts'
+import { newReplica, type Replica } from '../state/replica.ts'
 
 type Ports = PortsOf<'nodeId' | 'image' | 'store' | 'settingsOf'> & {
   placement: Placement
@@ -28,8 +28,8 @@ export function findUnused(ports: Ports, of: TopicIdPartition): Assigned | undef
   return assigned && ports.placement.hasNoLog(assigned) ? assigned : undefined
 }
 
-/** A row that describes an unused replica as it is now. It is not loaded, and does not change. */
-export function describeUnused(ports: Ports, of: TopicIdPartition): Partition | undefined {
+/** Describes an unused replica as it is now. It is not loaded, and does not change. */
+export function describeUnused(ports: Ports, of: TopicIdPartition): Replica | undefined {
   const { nodeId, store, settingsOf, placement, leading } = ports
   const assigned = findUnused(ports, of)
   if (assigned === undefined) return undefined
@@ -37,15 +37,15 @@ export function describeUnused(ports: Ports, of: TopicIdPartition): Partition | 
   const settings = settingsOf(topic)
   const isOnline = placement.isOnline(assigned)
   const blank = isOnline ? store.blank(assigned, topicId, settings.log, directoryId) : undefined
-  const row = newPartition(assigned, topicId, blank, 0)
-  row.replicas = state.replicas
-  leading.setMinIsr(row, settings.minIsr)
-  restoreRole(row, state, nodeId)
-  if (row.role === 'leader') blank?.assignEpoch(state.leaderEpoch, 0)
-  return row
+  const replica = newReplica(assigned, topicId, blank, 0)
+  replica.replicas = state.replicas
+  leading.setMinIsr(replica, settings.minIsr)
+  restoreRole(replica, state, nodeId)
+  if (replica.role === 'leader') blank?.assignEpoch(state.leaderEpoch, 0)
+  return replica
 }
 
-/** Whether all unused replicas are at rest, so that changes concern only those with rows. */
+/** Whether all unused replicas are at rest, so that changes concern only the loaded ones. */
 export function areUnusedAtRest(ports: Ports): boolean {
   let count = 0
   for (const state of ports.image().distinctStates()) {
@@ -54,7 +54,7 @@ export function areUnusedAtRest(ports: Ports): boolean {
   return true
 }
 
-/** An unused replica in this state needs no row, no new directory and no proposal. */
+/** An unused replica in this state needs no memory, no new directory and no proposal. */
 function isAtRest({ nodeId, image, placement }: Ports, state: Shareable): boolean {
   const directoryId = directoryOn(state, nodeId)
   if (directoryId === undefined) return !state.replicas.includes(nodeId)

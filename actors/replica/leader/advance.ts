@@ -8,15 +8,15 @@ import { invariant } from '../../common/invariant.ts'
 import type { Config } from '../../config/config.ts'
 import type { Log } from '../../ports/partition-log.ts'
 import { type Follower, isCaughtUp, isEligible, isStored } from '../state/isr.ts'
+import type { PortsOf } from '../state/ports.ts'
 import {
   countedEnd,
   hasDueWaiter,
   hasMinIsr,
   isSynced,
   leaderLog,
-  type Partition,
-} from '../state/partition.ts'
-import type { PortsOf } from '../state/ports.ts'
+  type Replica,
+} from '../state/replica.ts'
 import { wakeConsumerFetches } from '../state/wake-fetches.ts'
 import { highWatermark } from './high-watermark.ts'
 
@@ -25,52 +25,51 @@ type Ports = PortsOf<'clock' | 'config' | 'image' | 'halt' | 'progress'>
 export const lagMsMax = (config: Config): number => config.int('replica.lag.time.max.ms')
 
 export function createAdvance({ clock, config, image, halt, progress }: Ports) {
-  const syncing = new Set<Partition>()
-  const completing: Partition[] = []
+  const syncing = new Set<Replica>()
+  const completing: Replica[] = []
 
   /** The maximal ISR, and caught-up replicas that are about to be proposed (P1, P8; KIP-497, 966). */
-  function counted(partition: Partition, own: Log): readonly Follower[] {
-    const { followers, maximalIsr } = partition
+  function counted(replica: Replica, own: Log): readonly Follower[] {
+    const { followers, maximalIsr } = replica
     if (maximalIsr.length > followers.length) return followers
     const end = own.endOffset()
     const now = clock.monotonic()
     return followers.filter(
-      (follower) =>
-        maximalIsr.includes(follower.id) || isAboutToJoin(partition, follower, end, now),
+      (follower) => maximalIsr.includes(follower.id) || isAboutToJoin(replica, follower, end, now),
     )
   }
 
-  function isAboutToJoin(partition: Partition, follower: Follower, end: number, now: number) {
+  function isAboutToJoin(replica: Replica, follower: Follower, end: number, now: number) {
     return (
       isEligible(follower, image().brokers().get(follower.id)) &&
-      isStored(image(), partition, follower) &&
+      isStored(image(), replica, follower) &&
       isCaughtUp(follower, end, now, lagMsMax(config))
     )
   }
 
   /** Moves the high watermark as far as all counted replicas allow. */
-  function advance(partition: Partition): void {
-    const own = leaderLog(partition)
-    if (own === undefined || !hasMinIsr(partition)) return
-    if (!isSynced(own)) syncOwn(partition, own)
-    const from = partition.highWatermark
-    const to = highWatermark(countedEnd(own), counted(partition, own), from)
-    if (!raise(partition, to)) return
-    if (progress.hasListeners) progress.report({ step: 'committed', partition, from, to })
-    completeWaiters(partition)
-    wakeConsumerFetches(partition)
+  function advance(replica: Replica): void {
+    const own = leaderLog(replica)
+    if (own === undefined || !hasMinIsr(replica)) return
+    if (!isSynced(own)) syncOwn(replica, own)
+    const from = replica.highWatermark
+    const to = highWatermark(countedEnd(own), counted(replica, own), from)
+    if (!raise(replica, to)) return
+    if (progress.hasListeners) progress.report({ step: 'committed', replica, from, to })
+    completeWaiters(replica)
+    wakeConsumerFetches(replica)
   }
 
   /**
    * A callback may append, and its records may be committed at once. So the other waiters stay in the list
    * until it is their turn, and only the outermost call completes them.
    */
-  function completeWaiters(partition: Partition): void {
-    if (!hasDueWaiter(partition) || completing.includes(partition)) return
-    completing.push(partition)
+  function completeWaiters(replica: Replica): void {
+    if (!hasDueWaiter(replica) || completing.includes(replica)) return
+    completing.push(replica)
     try {
-      while (hasDueWaiter(partition)) {
-        const waiter = partition.commitWaiters.shift()
+      while (hasDueWaiter(replica)) {
+        const waiter = replica.commitWaiters.shift()
         if (waiter?.gone === false) waiter.done(true)
       }
     } finally {
@@ -79,20 +78,20 @@ export function createAdvance({ clock, config, image, halt, progress }: Ports) {
   }
 
   /** Records that are appended meanwhile share the next sync. */
-  function syncOwn(partition: Partition, own: Log): void {
-    if (syncing.has(partition)) return
-    syncing.add(partition)
+  function syncOwn(replica: Replica, own: Log): void {
+    if (syncing.has(replica)) return
+    syncing.add(replica)
     own.flush().then(
       () => {
-        syncing.delete(partition)
+        syncing.delete(replica)
         try {
-          advance(partition)
+          advance(replica)
         } catch (why) {
           halt(why)
         }
       },
       // The directory's own listener reports its failure.
-      () => syncing.delete(partition),
+      () => syncing.delete(replica),
     )
   }
 
@@ -100,10 +99,10 @@ export function createAdvance({ clock, config, image, halt, progress }: Ports) {
 }
 
 /** @returns whether the high watermark has moved */
-function raise(partition: Partition, next: number): boolean {
-  if (next === partition.highWatermark) return false
-  invariant(next > partition.highWatermark, 'P5: the high watermark never goes back', { next })
-  partition.highWatermark = next
-  partition.isHighWatermarkInDoubt = false
+function raise(replica: Replica, next: number): boolean {
+  if (next === replica.highWatermark) return false
+  invariant(next > replica.highWatermark, 'P5: the high watermark never goes back', { next })
+  replica.highWatermark = next
+  replica.isHighWatermarkInDoubt = false
   return true
 }

@@ -13,9 +13,9 @@ import { AlterPartition } from '../../../transport/schemas/56-alter-partition.ts
 import { present, rethrowIfBroken } from '../../common/invariant.ts'
 import type { Config } from '../../config/config.ts'
 import type { Clock } from '../../ports/clock.ts'
-import type { Partition } from '../state/partition.ts'
 import { byTopic, createPartitionMap, type TopicIdPartition, take } from '../state/partition-map.ts'
 import type { PortsOf } from '../state/ports.ts'
+import type { Replica } from '../state/replica.ts'
 
 type Ports = PortsOf<
   'nodeId' | 'image' | 'brokerEpoch' | 'controller' | 'log' | 'send' | 'halt' | 'isStopped'
@@ -31,7 +31,7 @@ export type IsrProposal = TopicIdPartition & {
   kind: keyof IsrChanges
 }
 
-type Proposal = IsrProposal & { row: Partition }
+type Proposal = IsrProposal & { replica: Replica }
 
 /** The proposals of this broker that the controller has committed. */
 export type IsrChanges = { shrinks: number; expands: number }
@@ -85,38 +85,39 @@ export type AlterPartitions = ReturnType<typeof createAlterPartitions>
 export function createAlterPartitions(ports: Ports) {
   const { clock, config, log, send, isStopped, halt } = ports
   /** Proposals that are not sent yet. A newer proposal of a partition replaces the older one. */
-  const wanted = new Map<Partition, Proposal>()
-  const leftCopies = new WeakMap<Partition, LeftCopy>()
+  const wanted = new Map<Replica, Proposal>()
+  const leftCopies = new WeakMap<Replica, LeftCopy>()
   /** New proposals gather in `wanted` meanwhile, and share the next request. */
   let isDraining = false
   const { ask, committed } = createRequests(ports)
 
   function isRefusalFinal(proposal: Proposal): boolean {
-    const { row } = proposal
+    const { replica } = proposal
     // Every copy names the former incarnation of a member that has restarted, so all are refused.
-    const hasRestarted = row.joining.some(
+    const hasRestarted = replica.joining.some(
       ({ id, brokerEpoch: named }) => named >= 0 && named < registeredEpoch(ports, id),
     )
-    return hasRestarted || !mayBeGrantedLater(leftCopies.get(row), proposal, clock.monotonic())
+    return hasRestarted || !mayBeGrantedLater(leftCopies.get(replica), proposal, clock.monotonic())
   }
 
   function noteLeftCopy(proposals: readonly Proposal[]): void {
     // A request whose connection was reset is taken to be gone after this time.
     const goneAt = clock.monotonic() + config.int('request.timeout.ms')
-    for (const { row, partitionEpoch } of proposals) leftCopies.set(row, { partitionEpoch, goneAt })
+    for (const { replica, partitionEpoch } of proposals)
+      leftCopies.set(replica, { partitionEpoch, goneAt })
   }
 
   function report(proposal: Proposal, answer: Answer) {
-    const { row, leaderEpoch } = proposal
+    const { replica, leaderEpoch } = proposal
     const { error, isr, partitionEpoch } = answer
     const isOpen = answer.outcome === 'refused' && !isRefusalFinal(proposal)
     const outcome = isOpen ? 'unknown' : answer.outcome
     if (outcome !== 'committed' && !isOpen) {
-      const fields = { topic: row.topic, partition: row.partition, error, outcome }
+      const fields = { topic: replica.topic, partition: replica.partition, error, outcome }
       log.info(fields, 'the controller did not commit the ISR change')
     }
     const askedIn = { leaderEpoch, partitionEpoch: proposal.partitionEpoch }
-    send(row, { type: 'AlterPartition', askedIn, outcome, isr, partitionEpoch })
+    send(replica, { type: 'AlterPartition', askedIn, outcome, isr, partitionEpoch })
   }
 
   async function askAll(): Promise<void> {
@@ -138,8 +139,8 @@ export function createAlterPartitions(ports: Ports) {
     committed,
     ask,
     /** Sends the proposal that is in the partition's context now. */
-    propose(row: Partition): void {
-      wanted.set(row, proposalOf(ports, row))
+    propose(replica: Replica): void {
+      wanted.set(replica, proposalOf(ports, replica))
       if (!isDraining) askAll().catch(halt)
     },
     stop: (): void => wanted.clear(),
@@ -195,29 +196,29 @@ function createRequests({ nodeId, brokerEpoch, controller, log, isStopped }: Por
 
 const registeredEpoch = ({ image }: Ports, id: number) => image().brokers().get(id)?.epoch ?? -1
 
-function proposalOf(ports: Ports, row: Partition): Proposal {
-  const { topicId, partition, leaderEpoch, partitionEpoch, proposedIsr } = row.context
+function proposalOf(ports: Ports, replica: Replica): Proposal {
+  const { topicId, partition, leaderEpoch, partitionEpoch, proposedIsr } = replica.context
   const known = (id: number): number => {
     if (id === ports.nodeId) return ports.brokerEpoch()
-    const joining = row.joining.find((each) => each.id === id)
+    const joining = replica.joining.find((each) => each.id === id)
     if (joining !== undefined) return joining.brokerEpoch
-    const fetchedIn = row.followers.find((f) => f.id === id)?.brokerEpoch ?? -1
+    const fetchedIn = replica.followers.find((f) => f.id === id)?.brokerEpoch ?? -1
     // A member that has resumed after a clean stop does not fetch an unused partition again. If it
     // had not resumed, the partition epoch would have risen.
-    const hasResumed = row.context.isr.includes(id) && fetchedIn < registeredEpoch(ports, id)
+    const hasResumed = replica.context.isr.includes(id) && fetchedIn < registeredEpoch(ports, id)
     return hasResumed ? -1 : fetchedIn
   }
   const isr = proposedIsr.map((id) => ({ brokerId: id, brokerEpoch: known(id) }))
-  const kind = isr.length < row.context.isr.length ? 'shrinks' : 'expands'
-  return { row, topicId, partition, leaderEpoch, partitionEpoch, isr, kind }
+  const kind = isr.length < replica.context.isr.length ? 'shrinks' : 'expands'
+  return { replica, topicId, partition, leaderEpoch, partitionEpoch, isr, kind }
 }
 
 /** While a proposal waited, the leadership may have ended, or a newer image arrived. */
-const isStillWanted = ({ row, leaderEpoch, partitionEpoch }: Proposal): boolean =>
-  row.role === 'leader' &&
-  !row.removed &&
-  row.context.leaderEpoch === leaderEpoch &&
-  row.context.partitionEpoch === partitionEpoch
+const isStillWanted = ({ replica, leaderEpoch, partitionEpoch }: Proposal): boolean =>
+  replica.role === 'leader' &&
+  !replica.removed &&
+  replica.context.leaderEpoch === leaderEpoch &&
+  replica.context.partitionEpoch === partitionEpoch
 
 const requestedChange = ({ partition, leaderEpoch, partitionEpoch, isr }: IsrProposal) => ({
   partitionIndex: partition,

@@ -24,21 +24,21 @@ import {
   type Later,
   nextSlice,
 } from '../../requests/budget.ts'
+import type { PortsOf } from '../state/ports.ts'
 import {
   type CommitWaiter,
   dropGoneWaiters,
   hasMinIsr,
   isSynced,
-  type Partition,
+  type Replica,
   waitForCommit,
-} from '../state/partition.ts'
-import type { PortsOf } from '../state/ports.ts'
+} from '../state/replica.ts'
 import type { AppendOptions, AppendResult } from '../state/types.ts'
 import { wakeFollowerFetches } from '../state/wake-fetches.ts'
 import { type Leading, LOG_IS_AHEAD } from './leader.ts'
 
 export type Appending = {
-  partition: Partition | undefined
+  replica: Replica | undefined
   records: Buffer
   /** For a batch of a transaction. */
   guard?: VerificationGuard | undefined
@@ -46,7 +46,7 @@ export type Appending = {
 
 /** An attempt to append a batch at a replica of this broker. */
 export type Appended = {
-  partition: Partition
+  replica: Replica
   records: Buffer
   origin: AppendOptions['origin']
   error: ErrorName
@@ -80,20 +80,20 @@ function refusedBy(log: Log, error: KafkaError): AppendResult {
 type Written = {
   result: AppendResult
   /** The partition that has grown; undefined if the batch was refused. */
-  partition: Partition | undefined
+  replica: Replica | undefined
   /** The exclusive end of the batch, or -1. */
   end: number
 }
 
-const notWritten = (result: AppendResult): Written => ({ result, partition: undefined, end: -1 })
+const notWritten = (result: AppendResult): Written => ({ result, replica: undefined, end: -1 })
 
 /**
  * Refuses a batch untried, so that its producer sends it again. A producer that the log does not know
  * may begin with any sequence. So the log must learn of its first batch, or the next one, which may be
  * in flight, would overtake it (T10). A guard has told the log already.
  */
-function postpone({ partition, records, guard }: Appending, why: KafkaError): AppendResult {
-  const log = partition?.removed || partition?.role === 'offline' ? undefined : partition?.log
+function postpone({ replica, records, guard }: Appending, why: KafkaError): AppendResult {
+  const log = replica?.removed || replica?.role === 'offline' ? undefined : replica?.log
   if (log !== undefined && guard === undefined && baseSequence(records, 0) === 0) {
     log.startVerification({
       producerId: producerId(records, 0),
@@ -110,9 +110,9 @@ export function createAppends(ports: Ports) {
 
   function write(appending: Appending, options: AppendOptions): Written {
     const written = tryToWrite(ports, appending, options)
-    const { partition, records } = appending
-    if (appended.hasListeners && partition !== undefined)
-      appended.report({ partition, records, origin: options.origin, error: written.result.error })
+    const { replica, records } = appending
+    if (appended.hasListeners && replica !== undefined)
+      appended.report({ replica, records, origin: options.origin, error: written.result.error })
     return written
   }
 
@@ -172,9 +172,9 @@ export function createAppends(ports: Ports) {
 
 /** Tells the followers, and waits for what `acks` asks for. */
 function settle({ clock, leading }: Ports, written: readonly Written[], options: AppendOptions) {
-  const grown: Partition[] = []
-  for (const { partition } of written) if (partition !== undefined) grown.push(partition)
-  for (const partition of grown) leading.advance(partition)
+  const grown: Replica[] = []
+  for (const { replica } of written) if (replica !== undefined) grown.push(replica)
+  for (const replica of grown) leading.advance(replica)
   wakeFollowerFetches(grown)
   if (options.requiredAcks === -1) return whenAllCommitted(clock, written, options)
   // A coordinator waits for the commit itself.
@@ -183,16 +183,15 @@ function settle({ clock, leading }: Ports, written: readonly Written[], options:
 }
 
 /** Why the log of a replica takes no batch now; undefined if it does. */
-function refusalBy(partition: Partition, log: Log, { requiredAcks }: AppendOptions) {
-  const { role, context, minIsr } = partition
+function refusalBy(replica: Replica, log: Log, { requiredAcks }: AppendOptions) {
+  const { role, context, minIsr } = replica
   if (role === 'offline') return refusedAppend('KAFKA_STORAGE_ERROR')
   if (role !== 'leader') return refusedAppend('NOT_LEADER_OR_FOLLOWER')
-  if (partition.isLogAhead)
-    return refusedBy(log, new KafkaError('KAFKA_STORAGE_ERROR', LOG_IS_AHEAD))
-  if (requiredAcks !== -1 || hasMinIsr(partition)) return undefined
+  if (replica.isLogAhead) return refusedBy(log, new KafkaError('KAFKA_STORAGE_ERROR', LOG_IS_AHEAD))
+  if (requiredAcks !== -1 || hasMinIsr(replica)) return undefined
   const tooFew =
     `The size of the current ISR ${context.isr.length} is insufficient to satisfy the ` +
-    `min.isr requirement of ${minIsr} for partition ${partition.topic}-${partition.partition}`
+    `min.isr requirement of ${minIsr} for partition ${replica.topic}-${replica.partition}`
   return refusedBy(log, new KafkaError('NOT_ENOUGH_REPLICAS', tooFew))
 }
 
@@ -202,18 +201,18 @@ const hasGivenUpLead = ({ isSilent }: Ports, { origin }: AppendOptions): boolean
 
 function tryToWrite(ports: Ports, appending: Appending, options: AppendOptions): Written {
   const { clock, leading, progress } = ports
-  const { partition, records, guard } = appending
-  if (partition === undefined) return notWritten(refusedAppend('UNKNOWN_TOPIC_OR_PARTITION'))
+  const { replica, records, guard } = appending
+  if (replica === undefined) return notWritten(refusedAppend('UNKNOWN_TOPIC_OR_PARTITION'))
   // The topic may have been deleted while the request waited.
-  if (partition.removed || hasGivenUpLead(ports, options))
+  if (replica.removed || hasGivenUpLead(ports, options))
     return notWritten(refusedAppend('NOT_LEADER_OR_FOLLOWER'))
-  const { log, context } = partition
+  const { log, context } = replica
   if (log === undefined) return notWritten(refusedAppend('KAFKA_STORAGE_ERROR'))
-  const refusal = refusalBy(partition, log, options)
+  const refusal = refusalBy(replica, log, options)
   if (refusal !== undefined) return notWritten(refusal)
   try {
     const from = log.endOffset()
-    leading.beforeAppend(partition, from)
+    leading.beforeAppend(replica, from)
     const { baseOffset, lastOffset, logAppendTimeMs } = log.appendAsLeader(records, {
       leaderEpoch: context.leaderEpoch,
       nowMs: clock.now(),
@@ -221,13 +220,13 @@ function tryToWrite(ports: Ports, appending: Appending, options: AppendOptions):
       transactionVersion: options.transactionVersion,
       guard: guard ?? options.guard,
     })
-    if (from === 0) leading.afterFirstAppend(partition)
+    if (from === 0) leading.afterFirstAppend(replica)
     if (progress.hasListeners)
-      progress.report({ step: 'appended', partition, from, to: log.endOffset(), records, options })
+      progress.report({ step: 'appended', replica, from, to: log.endOffset(), records, options })
     const logStartOffset = log.startOffset()
     return {
       result: { error: 'NONE', message: null, baseOffset, logAppendTimeMs, logStartOffset },
-      partition,
+      replica,
       end: lastOffset + 1,
     }
   } catch (error) {
@@ -245,11 +244,11 @@ function whenAllCommitted(
 ): Later<AppendResult[]> {
   // The disk may have failed during a later append of this request, when the earlier ones were
   // already answered.
-  const results = written.map(({ result, partition }) =>
-    partition?.role === 'offline' ? refusedAppend('KAFKA_STORAGE_ERROR') : result,
+  const results = written.map(({ result, replica }) =>
+    replica?.role === 'offline' ? refusedAppend('KAFKA_STORAGE_ERROR') : result,
   )
   let left = 0
-  for (const { partition, end } of written) if (isPending(partition, end)) left++
+  for (const { replica, end } of written) if (isPending(replica, end)) left++
   if (left === 0) return results
   return new Promise((resolve) => {
     const waiting = new Map<number, CommitWaiter>()
@@ -263,13 +262,13 @@ function whenAllCommitted(
     }
     const giveUp = () => {
       for (const waiter of waiting.values()) waiter.gone = true
-      for (const { partition } of written) if (partition !== undefined) dropGoneWaiters(partition)
+      for (const { replica } of written) if (replica !== undefined) dropGoneWaiters(replica)
       for (const index of [...waiting.keys()]) answer(index, 'REQUEST_TIMED_OUT')
     }
     const timer = clock.setTimeout(giveUp, timeoutMs)
     let stopWatching: (() => void) | undefined
-    written.forEach(({ partition, end }, index) => {
-      if (!isPending(partition, end)) return
+    written.forEach(({ replica, end }, index) => {
+      if (!isPending(replica, end)) return
       const waiter: CommitWaiter = {
         offset: end,
         gone: false,
@@ -277,7 +276,7 @@ function whenAllCommitted(
         done: (committed) => answer(index, committed ? 'NONE' : 'NOT_LEADER_OR_FOLLOWER'),
       }
       waiting.set(index, waiter)
-      waitForCommit(partition, waiter)
+      waitForCommit(replica, waiter)
     })
     stopWatching = departure?.whenOver(giveUp)
   })
@@ -286,8 +285,8 @@ function whenAllCommitted(
 /** Calls back at once, except for topics with flush.messages=1. */
 function whenSynced(written: readonly Written[]): Later<AppendResult[]> {
   const results = written.map(({ result }) => result)
-  const syncs = written.flatMap(({ partition }, index) => {
-    const log = partition?.log
+  const syncs = written.flatMap(({ replica }, index) => {
+    const log = replica?.log
     if (log === undefined || isSynced(log)) return []
     return log.flush().catch((error: unknown) => {
       rethrowIfBroken(error)
@@ -298,5 +297,5 @@ function whenSynced(written: readonly Written[]): Later<AppendResult[]> {
 }
 
 /** The high watermark has not reached the batch yet. */
-const isPending = (partition: Partition | undefined, end: number): partition is Partition =>
-  partition !== undefined && partition.role !== 'offline' && partition.highWatermark < end
+const isPending = (replica: Replica | undefined, end: number): replica is Replica =>
+  replica !== undefined && replica.role !== 'offline' && replica.highWatermark < end

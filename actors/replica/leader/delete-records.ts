@@ -6,8 +6,8 @@
  */
 import type { ErrorName } from '../../../transport/protocol/errors.ts'
 import type { Timer } from '../../../transport/timers.ts'
-import type { Partition } from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
+import type { Replica } from '../state/replica.ts'
 import { wakeAllFetches } from '../state/wake-fetches.ts'
 
 export type Deleted = { error: ErrorName; lowWatermark: number }
@@ -23,7 +23,7 @@ const LOOK_MS = 500
 
 export function createDeletions({ clock, image }: Ports) {
   /** The lowest log start of all live replicas, including the leader's own. */
-  function lowWatermark({ log, followers }: Partition): number {
+  function lowWatermark({ log, followers }: Replica): number {
     const brokers = image().brokers()
     const starts = followers
       .filter(({ id }) => brokers.get(id)?.fenced === false)
@@ -33,34 +33,34 @@ export function createDeletions({ clock, image }: Ports) {
   }
 
   /** @returns undefined while a live replica has not followed yet */
-  function outcome(partition: Partition, offset: number): Deleted | undefined {
-    if (partition.role === 'offline') return { error: 'KAFKA_STORAGE_ERROR', lowWatermark: -1 }
-    if (partition.role !== 'leader') return { error: 'NOT_LEADER_OR_FOLLOWER', lowWatermark: -1 }
-    const low = lowWatermark(partition)
+  function outcome(replica: Replica, offset: number): Deleted | undefined {
+    if (replica.role === 'offline') return { error: 'KAFKA_STORAGE_ERROR', lowWatermark: -1 }
+    if (replica.role !== 'leader') return { error: 'NOT_LEADER_OR_FOLLOWER', lowWatermark: -1 }
+    const low = lowWatermark(replica)
     return low >= offset ? { error: 'NONE', lowWatermark: low } : undefined
   }
 
   /** @param offset at most the high watermark */
   return async function deleteRecordsBefore(
-    partition: Partition,
+    replica: Replica,
     offset: number,
     timeoutMs: number,
   ): Promise<Deleted> {
-    advanceStart(partition, offset)
+    advanceStart(replica, offset)
     // One write stores the new starts of all partitions of this turn, and it may fail.
     await Promise.resolve()
-    const done = outcome(partition, offset)
+    const done = outcome(replica, offset)
     if (done !== undefined) return done
     return new Promise((resolve) => {
       const finish = (deleted: Deleted) => {
         clock.clearTimeout(timer)
-        const others = new Set(partition.startWaiters)
+        const others = new Set(replica.startWaiters)
         others.delete(look)
-        partition.startWaiters = others
+        replica.startWaiters = others
         resolve(deleted)
       }
       const look = () => {
-        const now = outcome(partition, offset)
+        const now = outcome(replica, offset)
         if (now !== undefined) finish(now)
       }
       let leftMs = timeoutMs
@@ -68,20 +68,20 @@ export function createDeletions({ clock, image }: Ports) {
         const ms = Math.min(leftMs, LOOK_MS)
         leftMs -= ms
         return clock.setTimeout(() => {
-          const now = outcome(partition, offset) ?? (leftMs > 0 ? undefined : TIMED_OUT)
+          const now = outcome(replica, offset) ?? (leftMs > 0 ? undefined : TIMED_OUT)
           if (now === undefined) timer = wait()
           else finish(now)
         }, ms)
       }
       let timer = wait()
-      partition.startWaiters = new Set([...partition.startWaiters, look])
+      replica.startWaiters = new Set([...replica.startWaiters, look])
     })
   }
 }
 
-function advanceStart(partition: Partition, offset: number): void {
-  const { log } = partition
+function advanceStart(replica: Replica, offset: number): void {
+  const { log } = replica
   if (log === undefined || offset <= log.storedStartOffset()) return
   log.advanceStartOffset(offset)
-  wakeAllFetches(partition)
+  wakeAllFetches(replica)
 }

@@ -19,8 +19,8 @@ import {
   noteAppend,
   noteFetch,
 } from '../state/isr.ts'
-import { type FetchEntry, leaderLog, type Partition, takeWaiters } from '../state/partition.ts'
 import type { ReplicaPorts } from '../state/ports.ts'
+import { type FetchEntry, leaderLog, type Replica, takeWaiters } from '../state/replica.ts'
 import { wakeAllFetches } from '../state/wake-fetches.ts'
 import { createAdvance, lagMsMax } from './advance.ts'
 import { effectiveMinIsr } from './high-watermark.ts'
@@ -28,7 +28,7 @@ import { type FetchStarts, isFetchedBy } from './start-fetching.ts'
 
 type Ports = ReplicaPorts & { fetchStarts: FetchStarts }
 
-type Step = (partition: Partition) => void
+type Step = (replica: Replica) => void
 
 export const LOG_IS_AHEAD =
   'the log has a higher leader epoch than its partition, so it can only be read: its files were copied, or the metadata log is an old one. Restore matching files, or copy its records to a new topic'
@@ -47,63 +47,63 @@ function leadership({ nodeId, clock, log, fetchStarts }: Ports, advance: Step) {
   const logError = fewErrors(log)
 
   return {
-    beginLeading(partition: Partition): void {
-      const { log: own, context, replicas } = partition
+    beginLeading(replica: Replica): void {
+      const { log: own, context, replicas } = replica
       if (own === undefined) return
       const end = own.endOffset()
       const [logEpoch, { leaderEpoch }] = [own.latestEpoch() ?? -1, context]
       if (logEpoch < leaderEpoch) own.assignEpoch(leaderEpoch, end)
-      partition.isLogAhead = logEpoch > leaderEpoch
-      if (partition.isLogAhead) {
+      replica.isLogAhead = logEpoch > leaderEpoch
+      if (replica.isLogAhead) {
         const fields = { topic: own.topic, partition: own.partition, logEpoch, leaderEpoch }
         logError(fields, LOG_IS_AHEAD)
       }
       const now = clock.monotonic()
-      partition.epochStart = end
-      partition.joining = []
-      partition.followers = replicas
+      replica.epochStart = end
+      replica.joining = []
+      replica.followers = replicas
         .filter((id) => id !== nodeId)
         .map((id) => newFollower(id, context.isr.includes(id), now))
       // The chart reports the leader role only after this event.
-      partition.role = 'leader'
-      advance(partition)
-      wakeAllFetches(partition)
+      replica.role = 'leader'
+      advance(replica)
+      wakeAllFetches(replica)
     },
 
-    endLeading(partition: Partition): void {
-      partition.followers = []
-      partition.isReadAtFollowers = false
-      partition.joining = []
-      partition.role = 'assigned'
-      for (const waiter of takeWaiters(partition)) if (!waiter.gone) waiter.done(false)
-      for (const look of partition.startWaiters) look()
-      wakeAllFetches(partition)
+    endLeading(replica: Replica): void {
+      replica.followers = []
+      replica.isReadAtFollowers = false
+      replica.joining = []
+      replica.role = 'assigned'
+      for (const waiter of takeWaiters(replica)) if (!waiter.gone) waiter.done(false)
+      for (const look of replica.startWaiters) look()
+      wakeAllFetches(replica)
     },
 
     /** The controller changed the replicas of a partition that this broker continues to lead. */
-    reassigned(partition: Partition): void {
+    reassigned(replica: Replica): void {
       const now = clock.monotonic()
-      const known = new Map(partition.followers.map((follower) => [follower.id, follower]))
-      partition.followers = partition.replicas
+      const known = new Map(replica.followers.map((follower) => [follower.id, follower]))
+      replica.followers = replica.replicas
         .filter((id) => id !== nodeId)
-        .map((id) => known.get(id) ?? newFollower(id, partition.context.isr.includes(id), now))
+        .map((id) => known.get(id) ?? newFollower(id, replica.context.isr.includes(id), now))
     },
 
-    isrCommitted(partition: Partition): void {
-      const { topic, partition: index, context } = partition
+    isrCommitted(replica: Replica): void {
+      const { topic, partition: index, context } = replica
       log.info(
         { topic, partition: index, isr: context.isr, partitionEpoch: context.partitionEpoch },
         'ISR committed',
       )
-      partition.joining = []
-      advance(partition)
-      fetchStarts.review(partition)
+      replica.joining = []
+      advance(replica)
+      fetchStarts.review(replica)
     },
 
-    setMinIsr(partition: Partition, minInSyncReplicas: number): void {
-      const before = partition.minIsr
-      partition.minIsr = effectiveMinIsr(minInSyncReplicas, Math.max(1, partition.replicas.length))
-      if (partition.minIsr < before) advance(partition)
+    setMinIsr(replica: Replica, minInSyncReplicas: number): void {
+      const before = replica.minIsr
+      replica.minIsr = effectiveMinIsr(minInSyncReplicas, Math.max(1, replica.replicas.length))
+      if (replica.minIsr < before) advance(replica)
     },
   }
 }
@@ -114,27 +114,27 @@ function followersProgress(ports: Ports, advance: Step, reviewJoiners: Step) {
 
   return {
     /** Call this before an append at `end`: followers at the end were in sync until now. */
-    beforeAppend(partition: Partition, end: number): void {
-      for (const follower of partition.followers) noteAppend(follower, end)
+    beforeAppend(replica: Replica, end: number): void {
+      for (const follower of replica.followers) noteAppend(follower, end)
     },
 
     /** The lag of members that did not have to fetch begins with the first records. */
-    afterFirstAppend(partition: Partition): void {
+    afterFirstAppend(replica: Replica): void {
       const now = clock.monotonic()
-      for (const follower of partition.followers) {
+      for (const follower of replica.followers) {
         const { id } = follower
-        const hasRested = mayRest(image(), id) && !isFetchedBy(partition, id, now)
-        if (hasRested && partition.maximalIsr.includes(id)) follower.lastCaughtUpMs = now
+        const hasRested = mayRest(image(), id) && !isFetchedBy(replica, id, now)
+        if (hasRested && replica.maximalIsr.includes(id)) follower.lastCaughtUpMs = now
       }
-      fetchStarts.now(partition)
+      fetchStarts.now(replica)
     },
 
     /** Handles a follower's fetch whose position is in this log. */
-    followerFetched(partition: Partition, entry: FetchEntry): ErrorName {
-      const { log: own } = partition
+    followerFetched(replica: Replica, entry: FetchEntry): ErrorName {
+      const { log: own } = replica
       if (own === undefined) return 'KAFKA_STORAGE_ERROR'
       const { replicaId, replicaEpoch } = entry.session
-      const follower = partition.followers.find(({ id }) => id === replicaId)
+      const follower = replica.followers.find(({ id }) => id === replicaId)
       if (follower === undefined) {
         // Either side may have the newer assignment. If the fetch has an epoch, it is this leader.
         return entry.currentLeaderEpoch >= 0 ? 'UNKNOWN_LEADER_EPOCH' : 'NOT_LEADER_OR_FOLLOWER'
@@ -153,10 +153,10 @@ function followersProgress(ports: Ports, advance: Step, reviewJoiners: Step) {
       )
       follower.session = entry.session
       if (progress.hasListeners)
-        progress.report({ step: 'confirmed', partition, from: before, to: offset, replicaId })
-      for (const look of partition.startWaiters) look()
-      reviewJoiners(partition)
-      if (before !== offset) advance(partition)
+        progress.report({ step: 'confirmed', replica, from: before, to: offset, replicaId })
+      for (const look of replica.startWaiters) look()
+      reviewJoiners(replica)
+      if (before !== offset) advance(replica)
       return 'NONE'
     },
   }
@@ -165,52 +165,52 @@ function followersProgress(ports: Ports, advance: Step, reviewJoiners: Step) {
 /** Tells the chart which followers have caught up, and which members have fallen behind. */
 function isrProposals({ clock, config, image, send }: Ports, advance: Step) {
   /** The follower is active: it has fetched recently, or has a session with this partition. */
-  function isFetching(partition: Partition, { lastFetchMs, session }: Follower): boolean {
+  function isFetching(replica: Replica, { lastFetchMs, session }: Follower): boolean {
     const since = clock.monotonic() - lagMsMax(config)
     if (lastFetchMs >= since) return true
     if (session === undefined || session.lastFetchMs < since) return false
-    for (const entry of partition.replicaFetches) if (entry.session === session) return true
+    for (const entry of replica.replicaFetches) if (entry.session === session) return true
     return false
   }
 
   /** Proposes replicas that have caught up. */
-  function reviewJoiners(partition: Partition): void {
-    const own = leaderLog(partition)
-    if (own === undefined || partition.context.isr.length > partition.followers.length) return
-    if (partition.context.proposedIsr !== partition.context.isr) return
-    const ready = joiners(isrView(partition, own), image().brokers()).filter(
-      (follower) => isStored(image(), partition, follower) && isFetching(partition, follower),
+  function reviewJoiners(replica: Replica): void {
+    const own = leaderLog(replica)
+    if (own === undefined || replica.context.isr.length > replica.followers.length) return
+    if (replica.context.proposedIsr !== replica.context.isr) return
+    const ready = joiners(isrView(replica, own), image().brokers()).filter(
+      (follower) => isStored(image(), replica, follower) && isFetching(replica, follower),
     )
     if (ready.length === 0) return
-    partition.joining = ready.map(({ id, brokerEpoch }) => ({ id, brokerEpoch }))
-    send(partition, { type: 'caughtUp', replicas: ready.map(({ id }) => id) })
+    replica.joining = ready.map(({ id, brokerEpoch }) => ({ id, brokerEpoch }))
+    send(replica, { type: 'caughtUp', replicas: ready.map(({ id }) => id) })
   }
 
   /** Proposes to remove members that lag, and checks conditions that depend on time. */
-  function sweep(partition: Partition): void {
-    const own = leaderLog(partition)
-    if (own === undefined || partition.followers.length === 0) return
-    const { context } = partition
+  function sweep(replica: Replica): void {
+    const own = leaderLog(replica)
+    if (own === undefined || replica.followers.length === 0) return
+    const { context } = replica
     if (context.proposedIsr === context.isr) {
-      const late = laggards(isrView(partition, own), clock.monotonic(), lagMsMax(config)).filter(
+      const late = laggards(isrView(replica, own), clock.monotonic(), lagMsMax(config)).filter(
         (id) => own.endOffset() > 0 || !mayRest(image(), id),
       )
-      if (late.length > 0) send(partition, { type: 'fellBehind', replicas: late })
+      if (late.length > 0) send(replica, { type: 'fellBehind', replicas: late })
     }
-    reviewJoiners(partition)
-    advance(partition)
+    reviewJoiners(replica)
+    advance(replica)
   }
 
   return { reviewJoiners, sweep }
 }
 
-/** The follower may have no row, which is no lag while the partition has no records. */
+/** The follower may not have loaded its replica, which is no lag while the partition has no records. */
 const mayRest = (image: MetadataImage, id: number) => unloadsReplicas(image.brokers().get(id))
 
-const isrView = (partition: Partition, own: Log): IsrView => ({
-  followers: partition.followers,
-  isr: partition.context.isr,
+const isrView = (replica: Replica, own: Log): IsrView => ({
+  followers: replica.followers,
+  isr: replica.context.isr,
   leaderEnd: own.endOffset(),
-  epochStart: partition.epochStart,
-  highWatermark: partition.highWatermark,
+  epochStart: replica.epochStart,
+  highWatermark: replica.highWatermark,
 })

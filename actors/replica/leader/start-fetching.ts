@@ -9,9 +9,9 @@ import type { Timer } from '../../../transport/timers.ts'
 import { unloadsReplicas } from '../../metadata/features.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import { type Follower, isStored } from '../state/isr.ts'
-import { leaderLog, type Partition } from '../state/partition.ts'
 import { byTopic, take } from '../state/partition-map.ts'
 import type { PortsOf } from '../state/ports.ts'
+import { leaderLog, type Replica } from '../state/replica.ts'
 
 type Ports = PortsOf<'link' | 'clock' | 'image' | 'halt' | 'isStopped'>
 
@@ -28,27 +28,27 @@ export type FetchStarts = ReturnType<typeof createFetchStarts>
 
 export function createFetchStarts({ link, clock, image, isStopped, halt }: Ports) {
   /** Partitions with a follower that may have to be told. */
-  const awaited = new Set<Partition>()
+  const awaited = new Set<Replica>()
   /** The partitions for the next requests to each follower, while requests to it are under way. */
-  const queues = new Map<number, Set<Partition>>()
+  const queues = new Map<number, Set<Replica>>()
   let timer: Timer | undefined
   let repeatMs = REPEAT_MS
 
-  const awaitedFollowers = (row: Partition) =>
-    row.followers.filter((follower) => mayBeUnloaded(image(), row, follower))
+  const awaitedFollowers = (replica: Replica) =>
+    replica.followers.filter((follower) => mayBeUnloaded(image(), replica, follower))
 
-  function tellFollowers(row: Partition): void {
-    const followers = awaitedFollowers(row)
-    if (followers.length === 0) awaited.delete(row)
+  function tellFollowers(replica: Replica): void {
+    const followers = awaitedFollowers(replica)
+    if (followers.length === 0) awaited.delete(replica)
     for (const { id } of followers) {
-      if (isFetchedBy(row, id, clock.monotonic())) continue
+      if (isFetchedBy(replica, id, clock.monotonic())) continue
       const queue = queues.get(id)
-      if (queue !== undefined) queue.add(row)
-      else drain(id, new Set([row])).catch(halt)
+      if (queue !== undefined) queue.add(replica)
+      else drain(id, new Set([replica])).catch(halt)
     }
   }
 
-  async function drain(followerId: number, queue: Set<Partition>): Promise<void> {
+  async function drain(followerId: number, queue: Set<Replica>): Promise<void> {
     queues.set(followerId, queue)
     // Collect all partitions of this turn in one request.
     await null
@@ -71,15 +71,15 @@ export function createFetchStarts({ link, clock, image, isStopped, halt }: Ports
     repeatMs = ms
     timer = clock.setTimeout(() => {
       timer = undefined
-      for (const row of awaited) tellFollowers(row)
+      for (const replica of awaited) tellFollowers(replica)
       if (awaited.size > 0) repeatAfter(Math.min(2 * ms, REPEAT_MS_MAX))
     }, ms)
   }
 
   /** Followers with records fetch by themselves, so give them a moment. */
-  function review(row: Partition): void {
-    if (isStopped() || awaitedFollowers(row).length === 0) return
-    awaited.add(row)
+  function review(replica: Replica): void {
+    if (isStopped() || awaitedFollowers(replica).length === 0) return
+    awaited.add(replica)
     if (timer === undefined || repeatMs > REPEAT_MS) repeatAfter(REPEAT_MS)
   }
 
@@ -87,9 +87,9 @@ export function createFetchStarts({ link, clock, image, isStopped, halt }: Ports
     /** Call this after a change of the leader, the replicas, the ISR or the brokers. */
     review,
     /** The partition has its first records, and their producer waits. */
-    now(row: Partition): void {
-      review(row)
-      if (awaited.has(row)) tellFollowers(row)
+    now(replica: Replica): void {
+      review(replica)
+      if (awaited.has(replica)) tellFollowers(replica)
     },
     stop(): void {
       awaited.clear()
@@ -99,21 +99,21 @@ export function createFetchStarts({ link, clock, image, isStopped, halt }: Ports
 }
 
 /** The leader needs this follower's fetches, and has no proof that they will come. */
-function mayBeUnloaded(image: MetadataImage, row: Partition, follower: Follower): boolean {
-  const own = leaderLog(row)
+function mayBeUnloaded(image: MetadataImage, replica: Replica, follower: Follower): boolean {
+  const own = leaderLog(replica)
   const broker = image.brokers().get(follower.id)
   if (own === undefined || !unloadsReplicas(broker) || broker.fenced) return false
   // A replica with records stays loaded until its broker restarts, perhaps with an empty disk.
   const isNeeded =
     own.endOffset() > 0
       ? follower.logEndOffset <= 0 || follower.brokerEpoch !== broker.epoch
-      : !row.context.isr.includes(follower.id) && !broker.inControlledShutdown
-  return isNeeded && isStored(image, row, follower)
+      : !replica.context.isr.includes(follower.id) && !broker.inControlledShutdown
+  return isNeeded && isStored(image, replica, follower)
 }
 
 /** The partition is in a fetch session that this follower uses. */
-export function isFetchedBy(row: Partition, followerId: number, nowMs: number): boolean {
-  for (const { session } of row.replicaFetches) {
+export function isFetchedBy(replica: Replica, followerId: number, nowMs: number): boolean {
+  for (const { session } of replica.replicaFetches) {
     if (session.replicaId === followerId && nowMs - session.lastFetchMs < SILENCE_MS) return true
   }
   return false

@@ -13,9 +13,9 @@ import { directoryOn, isOnlineDirectory } from '../../metadata/directory-ids.ts'
 import { unloadsReplicas } from '../../metadata/features.ts'
 import type { MetadataImage, PartitionState, Shareable } from '../../metadata/image.ts'
 import { stateOf } from '../state/assignments.ts'
-import type { Partition } from '../state/partition.ts'
 import { byTopic, createPartitionMap, type TopicIdPartition } from '../state/partition-map.ts'
 import type { ReplicaPorts } from '../state/ports.ts'
+import type { Replica } from '../state/replica.ts'
 import type { AlterPartitions, IsrProposal } from './alter-partition.ts'
 
 type Ports = ReplicaPorts & {
@@ -23,7 +23,7 @@ type Ports = ReplicaPorts & {
   alterPartitions: Pick<AlterPartitions, 'ask'>
 }
 
-type Joining = Partition['joining']
+type Joining = Replica['joining']
 /** A partition whose ISR lacks followers that could join it. */
 type Candidate = TopicIdPartition & { state: PartitionState; missing: number[]; joining: Joining }
 
@@ -173,7 +173,7 @@ function createProposals(ports: Ports, postponed: Set<string>) {
   /** Proposals that the controller may have committed, until the image shows a later epoch. */
   const open = createPartitionMap<{ partitionEpoch: number; joining: Joining }>()
 
-  /** A replica with records has no row either while its broker starts, or if its directory is away. */
+  /** A replica with records is not loaded either while its broker starts, or if its directory is away. */
   const isStillUnused = (of: Candidate) =>
     table.find(of) === undefined &&
     stateOf(image(), of)?.partitionEpoch === of.state.partitionEpoch &&

@@ -3,8 +3,8 @@
  * its position again, since the log and its leader may have changed.
  */
 import type { Log } from '../../ports/partition-log.ts'
-import type { FetchEntry, FetchSession } from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
+import type { FetchEntry, FetchSession } from '../state/replica.ts'
 
 /** After this time, a fetch gets the partitions that are ready. */
 const PREFETCH_MS = 500

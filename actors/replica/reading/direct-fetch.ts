@@ -9,14 +9,14 @@
 import { giveBack } from '../../../transport/message-memory.ts'
 import type { ErrorName } from '../../../transport/protocol/errors.ts'
 import { directFetcher } from '../state/direct-followers.ts'
-import type { FetchEntry, Partition } from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
+import type { FetchEntry, Replica } from '../state/replica.ts'
 import type { ReplicationThrottle } from '../state/throttles.ts'
 import { positionOf, readRecords } from './read.ts'
 import type { Reading } from './read-partition.ts'
 
 type Ports = PortsOf<'link'> & {
-  followerFetched(partition: Partition, entry: FetchEntry): ErrorName
+  followerFetched(replica: Replica, entry: FetchEntry): ErrorName
   throttle: ReplicationThrottle
 }
 
@@ -30,34 +30,34 @@ export function passDirectly(
   { minBytes, maxBytes, room }: Reading['options'] & { minBytes: number },
   errors: Map<FetchEntry, ErrorName>,
 ): boolean {
-  const { at: partition, session } = entry
+  const { at: replica, session } = entry
   const fetcher = directFetcher(link, session.replicaId)
-  if (fetcher === undefined || partition === undefined || minBytes > 1) return false
-  if (!mayCommitNow(partition) || !partition.context.isr.includes(session.replicaId)) return false
-  const position = positionOf(entry, partition, true)
+  if (fetcher === undefined || replica === undefined || minBytes > 1) return false
+  if (!mayCommitNow(replica) || !replica.context.isr.includes(session.replicaId)) return false
+  const position = positionOf(entry, replica, true)
   if (position.kind !== 'readable') return false
   const { log, upTo } = position
   const bytesMax = Math.min(entry.partitionMaxBytes, maxBytes)
   const { records } = readRecords(log, entry.fetchOffset, bytesMax, upTo, true, room)
   if (records.length === 0) return false
-  const { highWatermark } = partition
+  const { highWatermark } = replica
   const logStartOffset = log.startOffset()
   const next = fetcher.takeDirectly(entry, { records, highWatermark, logStartOffset })
   giveBack(records)
   if (next === undefined) return false
-  throttle.record(partition, records.length)
+  throttle.record(replica, records.length)
   entry.sentHighWatermark = highWatermark
   entry.sentLogStartOffset = logStartOffset
   entry.fetchOffset = next.fetchOffset
   entry.lastFetchedEpoch = next.lastFetchedEpoch
   entry.logStartOffset = next.logStartOffset
   entry.highWatermark = next.highWatermark
-  if (positionOf(entry, partition, true).kind !== 'readable') return false
-  const error = followerFetched(partition, entry)
+  if (positionOf(entry, replica, true).kind !== 'readable') return false
+  const error = followerFetched(replica, entry)
   if (error !== 'NONE') errors.set(entry, error)
   return error === 'NONE' && entry.fetchOffset === upTo
 }
 
 /** The caller is still appending, and does not expect that its earlier writes are completed meanwhile. */
-const mayCommitNow = ({ commitWaiters, removed }: Partition): boolean =>
+const mayCommitNow = ({ commitWaiters, removed }: Replica): boolean =>
   commitWaiters.length === 0 && !removed

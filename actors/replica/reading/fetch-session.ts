@@ -8,14 +8,14 @@
  *         partitions that it returns, not on those that it watches.
  */
 import { KafkaError } from '../../../transport/protocol/errors.ts'
+import type { PortsOf } from '../state/ports.ts'
+import type { ReaderKind } from '../state/readable.ts'
 import {
   type FetchEntry,
   type FetchPartition,
   type FetchSession,
   unwatch,
-} from '../state/partition.ts'
-import type { PortsOf } from '../state/ports.ts'
-import type { ReaderKind } from '../state/readable.ts'
+} from '../state/replica.ts'
 
 /** The part of a Fetch request that concerns its session. */
 export type SessionRequest = {

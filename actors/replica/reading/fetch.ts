@@ -14,9 +14,9 @@ import type { ErrorName } from '../../../transport/protocol/errors.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { Room } from '../../ports/partition-log.ts'
 import type { Departure } from '../../requests/departure.ts'
-import type { FetchEntry, FetchSession, ParkedFetch, Partition } from '../state/partition.ts'
-import { unwatch, watch } from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
+import type { FetchEntry, FetchSession, ParkedFetch, Replica } from '../state/replica.ts'
+import { unwatch, watch } from '../state/replica.ts'
 import type { ReplicationThrottle } from '../state/throttles.ts'
 import { isCold, prefetchAnswer, waitMsOf } from './cold.ts'
 import { passDirectly } from './direct-fetch.ts'
@@ -63,12 +63,12 @@ type MayAnswer = Pick<FetchOptions, 'leaderOnly' | 'reader' | 'checkTopic'>
 
 type Ports = PortsOf<'clock' | 'image' | 'link' | 'halt' | 'isStopped'> & {
   sessions: FetchSessions
-  find(entry: FetchEntry): Partition | undefined
+  find(entry: FetchEntry): Replica | undefined
   /**
    * Notes the progress of a follower whose position is valid. Returns NONE, or the error if the
    * fetch does not count.
    */
-  followerFetched(partition: Partition, entry: FetchEntry): ErrorName
+  followerFetched(replica: Replica, entry: FetchEntry): ErrorName
   chooseReplica: ChooseReplica
   throttle: ReplicationThrottle
 }
@@ -169,11 +169,11 @@ function logToRead(ports: Ports, entry: FetchEntry, options: FetchOptions) {
   const position = currentPosition(ports, entry, options)
   if (position.kind !== 'readable' || position.upTo <= entry.fetchOffset) return undefined
   if (position.log.areReadsHanging?.()) return undefined
-  return isHeldBack(ports.throttle, entry, position.partition) ? undefined : position.log
+  return isHeldBack(ports.throttle, entry, position.replica) ? undefined : position.log
 }
 
 /** Finds the partition of an entry, and subscribes the entry to its changes. */
-function rowOf({ find }: Ports, entry: FetchEntry): Partition | undefined {
+function replicaOf({ find }: Ports, entry: FetchEntry): Replica | undefined {
   if (entry.at !== undefined && !entry.at.removed) return entry.at
   if (entry.at !== undefined) unwatch(entry.at, entry)
   entry.at = find(entry)
@@ -185,15 +185,15 @@ function currentPosition(ports: Ports, entry: FetchEntry, options: MayAnswer): P
   const { leaderOnly, reader, checkTopic } = options
   const denial = checkTopic?.(entry, 'again') ?? 'NONE'
   if (denial !== 'NONE') return refused(denial)
-  const row = rowOf(ports, entry)
-  if (row === undefined) return refused(errorOfMissing(entry, ports.image()))
-  const position = positionOf(entry, row, leaderOnly)
-  if (reader === undefined || row.role !== 'leader' || position.kind !== 'readable') {
+  const replica = replicaOf(ports, entry)
+  if (replica === undefined) return refused(errorOfMissing(entry, ports.image()))
+  const position = positionOf(entry, replica, leaderOnly)
+  if (reader === undefined || replica.role !== 'leader' || position.kind !== 'readable') {
     return position
   }
-  const replicaId = ports.chooseReplica(row, entry.fetchOffset, reader)
+  const replicaId = ports.chooseReplica(replica, entry.fetchOffset, reader)
   if (replicaId === undefined) return position
-  return { kind: 'elsewhere', partition: row, replicaId }
+  return { kind: 'elsewhere', replica, replicaId }
 }
 
 /** Notes the progress of a follower before any partition is read. */
@@ -203,7 +203,7 @@ function noteProgress(ports: Ports, session: FetchSession, named: FetchEntry[]) 
   for (const entry of named) {
     const position = currentPosition(ports, entry, { leaderOnly: true })
     if (position.kind !== 'readable') continue
-    const error = ports.followerFetched(position.partition, entry)
+    const error = ports.followerFetched(position.replica, entry)
     if (error !== 'NONE') errors.set(entry, error)
   }
   return errors
@@ -213,7 +213,7 @@ function noteProgress(ports: Ports, session: FetchSession, named: FetchEntry[]) 
 function available(ports: Ports, entry: FetchEntry, options: FetchOptions): number {
   const position = currentPosition(ports, entry, options)
   if (position.kind !== 'readable') return Number.POSITIVE_INFINITY
-  if (entry.session.replicaId >= 0 && hasUnsentBounds(entry, position.partition)) {
+  if (entry.session.replicaId >= 0 && hasUnsentBounds(entry, position.replica)) {
     return Number.POSITIVE_INFINITY
   }
   return isCold(entry) ? 0 : sendableBytes(ports.throttle, entry, position, options.minBytes)
@@ -292,10 +292,9 @@ function errorOfMissing(entry: FetchEntry, image: MetadataImage): ErrorName {
 const sendableBytes = (
   throttle: ReplicationThrottle,
   entry: FetchEntry,
-  { partition, log, upTo }: Position & { kind: 'readable' },
+  { replica, log, upTo }: Position & { kind: 'readable' },
   minBytes: number,
-): number =>
-  isHeldBack(throttle, entry, partition) ? 0 : readableBytes(log, entry, upTo, minBytes)
+): number => (isHeldBack(throttle, entry, replica) ? 0 : readableBytes(log, entry, upTo, minBytes))
 
 /** A client that has lost a right gets the error for idle partitions of its session, too. */
 function noteForbidden({ entries, dirty }: FetchSession, checkTopic: TopicCheck): void {
@@ -311,7 +310,7 @@ function noteForbidden({ entries, dirty }: FetchSession, checkTopic: TopicCheck)
  * new high watermark at once if consumers read from them. Otherwise these consumers would have to
  * wait for the next record.
  */
-const hasUnsentBounds = (entry: FetchEntry, { log, highWatermark, isReadAtFollowers }: Partition) =>
+const hasUnsentBounds = (entry: FetchEntry, { log, highWatermark, isReadAtFollowers }: Replica) =>
   entry.sentLogStartOffset !== log?.startOffset() ||
   (isReadAtFollowers && entry.sentHighWatermark !== highWatermark)
 

@@ -6,8 +6,8 @@
 import type { ErrorName } from '../../../transport/protocol/errors.ts'
 import { batches, batchSize, isEmpty, nextOffset } from '../../../transport/records/batch.ts'
 import type { Room } from '../../ports/partition-log.ts'
-import type { FetchEntry, Partition } from '../state/partition.ts'
 import { lastStableOffset } from '../state/readable.ts'
+import type { FetchEntry, Replica } from '../state/replica.ts'
 import type { ReplicationThrottle } from '../state/throttles.ts'
 import { beginReadingAtFollowers } from '../state/wake-fetches.ts'
 import { isCold } from './cold.ts'
@@ -28,7 +28,7 @@ export type FetchedPartition = {
   /** For `read_committed`: the aborted transactions among the records. */
   aborted: { producerId: number; firstOffset: number }[]
   /** For NOT_LEADER_OR_FOLLOWER and errors of epochs, which name the current leader. */
-  row: Partition | undefined
+  replica: Replica | undefined
   /** There are more records than the answer contains. */
   hasMore: boolean
 }
@@ -52,18 +52,18 @@ export function readPartition(
   if (reading.options.maxBytes < 0 || entry.partitionMaxBytes < 0) {
     return nothingOf(entry, 'UNKNOWN_SERVER_ERROR')
   }
-  const { partition } = position
+  const { replica } = position
   const fetched = nothingOf(entry, 'NONE')
-  fetched.highWatermark = partition.highWatermark
-  fetched.lastStableOffset = lastStableOffset(partition)
-  fetched.logStartOffset = partition.log?.startOffset() ?? -1
+  fetched.highWatermark = replica.highWatermark
+  fetched.lastStableOffset = lastStableOffset(replica)
+  fetched.logStartOffset = replica.log?.startOffset() ?? -1
   if (position.kind === 'diverging') fetched.diverging = position.diverging
   else if (position.kind === 'elsewhere') {
-    beginReadingAtFollowers(partition)
+    beginReadingAtFollowers(replica)
     fetched.preferredReadReplica = position.replicaId
   } else if (position.upTo > entry.fetchOffset) {
     fetched.hasMore = true
-    if (isHeldBack(reading.throttle, entry, partition) || isCold(entry)) return fetched
+    if (isHeldBack(reading.throttle, entry, replica) || isCold(entry)) return fetched
     const max = Math.min(entry.partitionMaxBytes, Math.max(0, reading.bytesLeft))
     if (max === 0 && !reading.isEmpty) return fetched
     const { log, upTo } = position
@@ -76,7 +76,7 @@ export function readPartition(
     reading.bytesLeft -= records.length
     if (records.length === 0) return fetched
     reading.isEmpty = false
-    if (entry.session.replicaId >= 0) reading.throttle.record(partition, records.length)
+    if (entry.session.replicaId >= 0) reading.throttle.record(replica, records.length)
     if (entry.session.reads === 'read_committed') {
       fetched.aborted = log.abortedTransactions(entry.fetchOffset, endOf(records))
     }
@@ -118,8 +118,8 @@ function hasHeader(records: Buffer): boolean {
 export const isHeldBack = (
   throttle: ReplicationThrottle,
   { session: { replicaId } }: FetchEntry,
-  partition: Partition,
-): boolean => replicaId >= 0 && throttle.covers(partition, replicaId) && throttle.waitMs() > 0
+  replica: Replica,
+): boolean => replicaId >= 0 && throttle.covers(replica, replicaId) && throttle.waitMs() > 0
 
 const none: FetchedPartition['aborted'] = []
 
@@ -132,10 +132,10 @@ export function endOf(records: Buffer): number {
 
 /** An answer for the partition without records and bounds. */
 export function nothingOf(entry: FetchEntry, error: ErrorName): FetchedPartition {
-  const row = entry.at
+  const replica = entry.at
   return {
-    topic: row?.topic ?? entry.topic,
-    topicId: row?.topicId ?? entry.topicId,
+    topic: replica?.topic ?? entry.topic,
+    topicId: replica?.topicId ?? entry.topicId,
     partition: entry.partition,
     error,
     highWatermark: -1,
@@ -145,7 +145,7 @@ export function nothingOf(entry: FetchEntry, error: ErrorName): FetchedPartition
     preferredReadReplica: -1,
     records: empty,
     aborted: none,
-    row,
+    replica,
     hasMore: false,
   }
 }

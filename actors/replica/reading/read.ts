@@ -6,22 +6,22 @@
  */
 import { type ErrorName, KafkaError } from '../../../transport/protocol/errors.ts'
 import { type Log, type Room, StorageError } from '../../ports/partition-log.ts'
-import type { FetchEntry, Partition } from '../state/partition.ts'
 import { readableEnd } from '../state/readable.ts'
+import type { FetchEntry, Replica } from '../state/replica.ts'
 
 /** The position of the fetch is not on this log. The logs diverge here at the latest. */
 export type Divergence = { epoch: number; endOffset: number }
 
 export type Position =
-  | { kind: 'readable'; log: Log; partition: Partition; upTo: number }
-  | { kind: 'diverging'; partition: Partition; diverging: Divergence }
-  | { kind: 'elsewhere'; partition: Partition; replicaId: number }
-  | { kind: 'refused'; error: ErrorName; partition: Partition | undefined }
+  | { kind: 'readable'; log: Log; replica: Replica; upTo: number }
+  | { kind: 'diverging'; replica: Replica; diverging: Divergence }
+  | { kind: 'elsewhere'; replica: Replica; replicaId: number }
+  | { kind: 'refused'; error: ErrorName; replica: Replica | undefined }
 
-export const refused = (error: ErrorName, partition?: Partition): Position => ({
+export const refused = (error: ErrorName, replica?: Replica): Position => ({
   kind: 'refused',
   error,
-  partition,
+  replica,
 })
 
 /**
@@ -30,15 +30,15 @@ export const refused = (error: ErrorName, partition?: Partition): Position => ({
  * @returns NONE if this replica may answer
  */
 export function checkLeaderEpoch(
-  partition: Partition,
+  replica: Replica,
   currentLeaderEpoch: number,
   leaderOnly: boolean,
 ): ErrorName {
-  if (partition.role === 'offline' || partition.log === undefined) return 'KAFKA_STORAGE_ERROR'
-  if (partition.role === 'assigned') return 'NOT_LEADER_OR_FOLLOWER'
-  const error = compareLeaderEpochs(currentLeaderEpoch, partition.context.leaderEpoch)
+  if (replica.role === 'offline' || replica.log === undefined) return 'KAFKA_STORAGE_ERROR'
+  if (replica.role === 'assigned') return 'NOT_LEADER_OR_FOLLOWER'
+  const error = compareLeaderEpochs(currentLeaderEpoch, replica.context.leaderEpoch)
   if (error !== 'NONE') return error
-  return leaderOnly && partition.role !== 'leader' ? 'NOT_LEADER_OR_FOLLOWER' : 'NONE'
+  return leaderOnly && replica.role !== 'leader' ? 'NOT_LEADER_OR_FOLLOWER' : 'NONE'
 }
 
 /** @param asked the epoch in a request; -1 if the client does not send it */
@@ -67,7 +67,7 @@ export const beganAnewAfter = (log: Log, epoch: number): boolean =>
  * committed, and would later take their retries for duplicates. Kafka lets it keep them. A member of
  * the ISR has the committed ones.
  */
-function cannotCompare(entry: FetchEntry, { context }: Partition, log: Log): boolean {
+function cannotCompare(entry: FetchEntry, { context }: Replica, log: Log): boolean {
   const { fetchOffset, highWatermark, session } = entry
   if (highWatermark >= fetchOffset || highWatermark < 0) return false
   if (session.replicaId < 0 || context.isr.includes(session.replicaId)) return false
@@ -75,27 +75,26 @@ function cannotCompare(entry: FetchEntry, { context }: Partition, log: Log): boo
 }
 
 /** Checks the position of an entry without reading records (O12). */
-export function positionOf(entry: FetchEntry, partition: Partition, leaderOnly: boolean): Position {
-  const error = checkLeaderEpoch(partition, entry.currentLeaderEpoch, leaderOnly)
-  if (error !== 'NONE') return refused(error, partition)
-  const log = partition.log
-  if (log === undefined) return refused('KAFKA_STORAGE_ERROR', partition)
+export function positionOf(entry: FetchEntry, replica: Replica, leaderOnly: boolean): Position {
+  const error = checkLeaderEpoch(replica, entry.currentLeaderEpoch, leaderOnly)
+  if (error !== 'NONE') return refused(error, replica)
+  const log = replica.log
+  if (log === undefined) return refused('KAFKA_STORAGE_ERROR', replica)
   const { fetchOffset, lastFetchedEpoch } = entry
-  if (fetchOffset < log.startOffset()) return refused('OFFSET_OUT_OF_RANGE', partition)
+  if (fetchOffset < log.startOffset()) return refused('OFFSET_OUT_OF_RANGE', replica)
   if (lastFetchedEpoch >= 0) {
     // A leader's log has its own epoch from the start, so no follower can have a later one.
-    if (lastFetchedEpoch > (log.latestEpoch() ?? -1))
-      return refused('OFFSET_OUT_OF_RANGE', partition)
+    if (lastFetchedEpoch > (log.latestEpoch() ?? -1)) return refused('OFFSET_OUT_OF_RANGE', replica)
     const known = endOfEpoch(log, lastFetchedEpoch)
-    if (hasDiverged(entry, known)) return { kind: 'diverging', partition, diverging: known }
-    if (cannotCompare(entry, partition, log)) {
+    if (hasDiverged(entry, known)) return { kind: 'diverging', replica, diverging: known }
+    if (cannotCompare(entry, replica, log)) {
       const diverging = { epoch: lastFetchedEpoch, endOffset: entry.highWatermark }
-      return { kind: 'diverging', partition, diverging }
+      return { kind: 'diverging', replica, diverging }
     }
   }
-  if (fetchOffset > log.endOffset()) return refused('OFFSET_OUT_OF_RANGE', partition)
-  const upTo = readableEnd(partition, log, entry.session.reads)
-  return { kind: 'readable', log, partition, upTo }
+  if (fetchOffset > log.endOffset()) return refused('OFFSET_OUT_OF_RANGE', replica)
+  const upTo = readableEnd(replica, log, entry.session.reads)
+  return { kind: 'readable', log, replica, upTo }
 }
 
 /** The bytes that an answer could contain now, counted only as exactly as `minBytes` requires. */

@@ -8,14 +8,14 @@
 import type { Config } from '../../config/config.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { Follower } from '../state/isr.ts'
-import type { Partition } from '../state/partition.ts'
+import type { Replica } from '../state/replica.ts'
 
 /** A consumer that can read from followers, as described in its Fetch request. */
 export type Reader = { rack: string; listenerName: string }
 
 /** @returns the id of a follower, or undefined for the leader */
 export type ChooseReplica = (
-  partition: Partition,
+  replica: Replica,
   fetchOffset: number,
   reader: Reader,
 ) => number | undefined

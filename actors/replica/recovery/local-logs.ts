@@ -30,7 +30,7 @@ type Opened = {
 
 export type LocalLogs = ReturnType<typeof createLocalLogs>
 
-/** @param apply brings the row of a replica into line with the image */
+/** @param apply brings a replica into line with the image */
 export function createLocalLogs(ports: Ports, apply: (of: TopicIdPartition) => void) {
   const { nodeId, store, settingsOf, placement, logDirs } = ports
   const recoveries = createRecoveries(ports)

@@ -9,76 +9,77 @@ import {
   type PartitionAssignment,
   type ReplicaContext,
   type ReplicaEvent,
-  replica,
+  replica as replicaChart,
 } from '../../../machines/replica.ts'
 import { invariant } from '../../common/invariant.ts'
 import { type ChartPorts, hostChart } from '../../hosting/host-chart.ts'
 import type { Transitions } from '../../hosting/transitions.ts'
-import type { Partition, Role } from './partition.ts'
+import type { Replica, Role } from './replica.ts'
 import type { ReplicaTable } from './table.ts'
 
 /** The effects that a chart asks for. */
 export type ReplicaEffects = {
-  beginLeading(partition: Partition): void
-  endLeading(partition: Partition): void
-  beginFollowing(partition: Partition): void
+  beginLeading(replica: Replica): void
+  endLeading(replica: Replica): void
+  beginFollowing(replica: Replica): void
   /** @param to if absent, truncate as a follower does before its first fetch in an epoch */
-  truncate(partition: Partition, to?: { epoch: number; endOffset: number }): void
-  startFetching(partition: Partition): void
-  stopFetching(partition: Partition): void
-  proposeIsr(partition: Partition): void
-  isrCommitted(partition: Partition): void
-  reviewIsr(partition: Partition): void
+  truncate(replica: Replica, to?: { epoch: number; endOffset: number }): void
+  startFetching(replica: Replica): void
+  stopFetching(replica: Replica): void
+  proposeIsr(replica: Replica): void
+  isrCommitted(replica: Replica): void
+  reviewIsr(replica: Replica): void
 }
 
 type Ports = ChartPorts & { table: ReplicaTable; effects: ReplicaEffects }
 
-export type SendToReplica = (partition: Partition, event: ReplicaEvent) => void
+export type SendToReplica = (replica: Replica, event: ReplicaEvent) => void
 
 export type ReplicaCharts = {
   send: SendToReplica
-  /** Stops the timers. The row accepts no more events. */
-  stop(partition: Partition): void
-  /** Stops a replica that leaves this broker. Listeners learn of that even if the row sleeps. */
-  remove(partition: Partition): void
+  /** Stops the timers. The replica accepts no more events. */
+  stop(replica: Replica): void
+  /** Stops a replica that leaves this broker. Listeners learn of that even if it has no actor. */
+  remove(replica: Replica): void
 }
 
 export function hostReplicaCharts(ports: Ports): ReplicaCharts {
   const charts = provideEffects(ports)
   ports.transitions?.census.offer('replica', function* () {
-    for (const row of ports.table.rows()) yield { entity: entityOf(row), state: row.value }
+    for (const replica of ports.table.all())
+      yield { entity: entityOf(replica), state: replica.value }
   })
 
-  function wake(partition: Partition) {
-    const { value, context } = partition
+  function wake(replica: Replica) {
+    const { value, context } = replica
     const actor = charts.wake({
-      id: `replica ${partition.topic}-${partition.partition}`,
-      entity: entityOf(partition),
+      id: `replica ${replica.topic}-${replica.partition}`,
+      entity: entityOf(replica),
       input: context,
       snapshot: { value, context },
       onSnapshot() {
-        settle(partition)
+        settle(replica)
         // After a timer there is no sender that would do it.
-        if (partition.depth === 0) putAway(partition)
+        if (replica.depth === 0) putAway(replica)
       },
     })
-    partition.actor = actor
+    replica.actor = actor
     return actor.start()
   }
 
   return {
-    send(partition, event) {
-      if (partition.removed) return
-      partition.depth++
-      const actor = partition.actor ?? wake(partition)
+    send(replica, event) {
+      if (replica.removed) return
+      replica.depth++
+      const actor = replica.actor ?? wake(replica)
       actor.send(event)
-      settle(partition)
-      if (--partition.depth === 0) putAway(partition)
+      settle(replica)
+      if (--replica.depth === 0) putAway(replica)
     },
     stop,
-    remove(partition) {
-      if (partition.actor === undefined) reportEnd(partition, ports.transitions)
-      stop(partition)
+    remove(replica) {
+      if (replica.actor === undefined) reportEnd(replica, ports.transitions)
+      stop(replica)
     },
   }
 }
@@ -86,28 +87,28 @@ export function hostReplicaCharts(ports: Ports): ReplicaCharts {
 function provideEffects(ports: Ports) {
   const { table, effects } = ports
   /**
-   * During this action, the row has the context of this moment. Events that the action causes come
+   * During this action, the replica has the context of this moment. Events that the action causes come
    * after the current one.
    */
-  function act(context: ReplicaContext, effect: (partition: Partition) => void) {
-    const partition = table.find(context)
-    invariant(partition !== undefined, 'a replica chart has its row', { ...context })
-    partition.context = context
-    partition.maximalIsr = maximalIsr(context)
-    partition.depth++
+  function act(context: ReplicaContext, effect: (replica: Replica) => void) {
+    const replica = table.find(context)
+    invariant(replica !== undefined, 'the replica of a chart is loaded', { ...context })
+    replica.context = context
+    replica.maximalIsr = maximalIsr(context)
+    replica.depth++
     try {
-      effect(partition)
+      effect(replica)
     } finally {
-      partition.depth--
+      replica.depth--
     }
   }
-  return hostChart(ports, replica, {
+  return hostChart(ports, replicaChart, {
     actions: {
       beginLeading: ({ context }) => act(context, effects.beginLeading),
       endLeading: ({ context }) => act(context, effects.endLeading),
       beginFollowing: ({ context }) => act(context, effects.beginFollowing),
       truncate: ({ context, self }, to) => {
-        act(context, (partition) => effects.truncate(partition, to))
+        act(context, (replica) => effects.truncate(replica, to))
         self.send({ type: 'truncated' })
       },
       startFetching: ({ context }) => act(context, effects.startFetching),
@@ -121,27 +122,27 @@ function provideEffects(ports: Ports) {
   })
 }
 
-/** Copies the state of the chart to the row. */
-function settle(partition: Partition) {
-  const snapshot = partition.actor?.getSnapshot()
+/** Copies the state of the chart to the replica. */
+function settle(replica: Replica) {
+  const snapshot = replica.actor?.getSnapshot()
   if (snapshot === undefined) return
-  partition.value = snapshot.value
-  partition.context = snapshot.context
-  partition.maximalIsr = maximalIsr(snapshot.context)
-  partition.role = roleOf(snapshot)
+  replica.value = snapshot.value
+  replica.context = snapshot.context
+  replica.maximalIsr = maximalIsr(snapshot.context)
+  replica.role = roleOf(snapshot)
 }
 
-function putAway(partition: Partition) {
-  const snapshot = partition.actor?.getSnapshot()
+function putAway(replica: Replica) {
+  const snapshot = replica.actor?.getSnapshot()
   if (snapshot === undefined || snapshot.hasTag('timed')) return
-  partition.actor?.sleep()
-  partition.actor = undefined
+  replica.actor?.sleep()
+  replica.actor = undefined
 }
 
-function stop(partition: Partition) {
-  partition.removed = true
-  partition.actor?.stop()
-  partition.actor = undefined
+function stop(replica: Replica) {
+  replica.removed = true
+  replica.actor?.stop()
+  replica.actor = undefined
 }
 
 /** The states in which the chart rests after it has taken a role. */
@@ -154,26 +155,34 @@ const resting = {
 export const restingState = (role: Exclude<Role, 'assigned'>, leader: number): StateValue =>
   role === 'offline' ? role : resting[leader < 0 ? 'leaderless' : role]
 
-/** Gives a new row the state in which its chart would rest, had the replica always had a row. */
-export function restoreRole(row: Partition, now: PartitionAssignment, nodeId: number): void {
+/** Gives a replica the state in which its chart would rest, had it always been loaded. */
+export function restoreRole(replica: Replica, now: PartitionAssignment, nodeId: number): void {
   const { leader, leaderEpoch, partitionEpoch, isr } = now
-  const { topicId, partition } = row
-  row.context = { topicId, partition, leader, leaderEpoch, partitionEpoch, isr, proposedIsr: isr }
-  row.maximalIsr = isr
+  const { topicId, partition } = replica
+  replica.context = {
+    topicId,
+    partition,
+    leader,
+    leaderEpoch,
+    partitionEpoch,
+    isr,
+    proposedIsr: isr,
+  }
+  replica.maximalIsr = isr
   const role = leader === nodeId ? 'leader' : 'follower'
-  row.role = row.log === undefined ? 'offline' : role
-  row.value = restingState(row.role, leader)
+  replica.role = replica.log === undefined ? 'offline' : role
+  replica.value = restingState(replica.role, leader)
 }
 
-const entityOf = ({ topic, partition }: Partition) => ({ topic, partition })
+const entityOf = ({ topic, partition }: Replica) => ({ topic, partition })
 
-function reportEnd(row: Partition, transitions: Transitions | undefined): void {
+function reportEnd(replica: Replica, transitions: Transitions | undefined): void {
   if (!transitions?.hasListeners) return
-  transitions.report(replica, {
-    entity: entityOf(row),
+  transitions.report(replicaChart, {
+    entity: entityOf(replica),
     event: { type: 'xstate.stop' },
-    from: row.value,
-    to: row.value,
+    from: replica.value,
+    to: replica.value,
     status: 'stopped',
   })
 }

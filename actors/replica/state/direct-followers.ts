@@ -1,6 +1,6 @@
 /** The followers in this process, which a leader can call instead of answering their fetches. */
 import type { Endpoint, Link } from '../../../transport/links/link.ts'
-import type { FetchEntry, FetchPartition } from './partition.ts'
+import type { FetchEntry, FetchPartition } from './replica.ts'
 
 /** The part of an answer that a follower needs for new records. */
 export type DirectRecords = { records: Buffer; highWatermark: number; logStartOffset: number }

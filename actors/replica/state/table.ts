@@ -1,27 +1,27 @@
 /** The replicas that one broker has loaded, by topic id and partition. */
 import type { TopicPartition } from '../../ports/partition-log.ts'
-import type { Partition } from './partition.ts'
 import { createPartitionMap } from './partition-map.ts'
+import type { Replica } from './replica.ts'
 
 export type ReplicaTable = ReturnType<typeof createReplicaTable>
 
 export function createReplicaTable() {
-  const byId = createPartitionMap<Partition>()
+  const byId = createPartitionMap<Replica>()
 
-  function* rows(): Iterable<Partition> {
+  function* all(): Iterable<Replica> {
     for (const partitions of byId.topics.values()) yield* partitions.values()
   }
 
   return {
-    rows,
-    rowsOf: (topicId: string): Iterable<Partition> => byId.topics.get(topicId)?.values() ?? [],
+    all,
+    rowsOf: (topicId: string): Iterable<Replica> => byId.topics.get(topicId)?.values() ?? [],
     /** The loaded partitions of a topic, by their indexes. */
     partitionsOf: (topicId: string) => byId.topics.get(topicId),
     find: byId.get,
-    add: (row: Partition): void => byId.set(row, row),
+    add: (replica: Replica): void => byId.set(replica, replica),
     delete: byId.delete,
     *highWatermarks(): Iterable<TopicPartition & { offset: number }> {
-      for (const { topic, partition, highWatermark, log } of rows()) {
+      for (const { topic, partition, highWatermark, log } of all()) {
         if (log !== undefined) yield { topic, partition, offset: highWatermark }
       }
     },

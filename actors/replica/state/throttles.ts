@@ -8,8 +8,8 @@
 import type { MetadataDelta, MetadataImage } from '../../metadata/image.ts'
 import type { TopicPartition } from '../../ports/partition-log.ts'
 import { createThrottle } from '../../quota/throttle.ts'
-import type { Partition } from './partition.ts'
 import type { PortsOf } from './ports.ts'
+import type { Replica } from './replica.ts'
 
 type Ports = PortsOf<'nodeId' | 'clock' | 'config'>
 
@@ -64,8 +64,8 @@ function createSide({ nodeId, clock, config }: Ports, side: keyof typeof SIDES) 
 
   return {
     /** Whether this follower of the partition has to wait while the rate is too high. */
-    covers: (partition: Partition, followerId: number): boolean =>
-      isListed(partition) && !countsAsInSync(partition, followerId),
+    covers: (replica: Replica, followerId: number): boolean =>
+      isListed(replica) && !countsAsInSync(replica, followerId),
     /** 0 unless the rate is too high. */
     waitMs: (): number => (listed.size === 0 ? 0 : throttle.waitMs()),
     record(of: TopicPartition, bytes: number): void {
@@ -83,7 +83,7 @@ function createSide({ nodeId, clock, config }: Ports, side: keyof typeof SIDES) 
 }
 
 /** The high watermark also waits for a replica that is about to join the ISR. */
-const countsAsInSync = ({ maximalIsr }: Partition, followerId: number): boolean =>
+const countsAsInSync = ({ maximalIsr }: Replica, followerId: number): boolean =>
   maximalIsr.includes(followerId)
 
 /** @param list `*`, or pairs of `partition:broker` */

@@ -1,8 +1,8 @@
 /** Wakes the fetches that wait for a change of a partition. They are answered in the same turn. */
-import type { FetchEntry, FetchSession, Partition } from './partition.ts'
+import type { FetchEntry, FetchSession, Replica } from './replica.ts'
 
 /** Wakes followers after these logs have grown. One answer carries as many logs as possible. */
-export function wakeFollowerFetches(grown: readonly Partition[]): void {
+export function wakeFollowerFetches(grown: readonly Replica[]): void {
   let sessions: Set<FetchSession> | undefined
   for (const { replicaFetches } of grown) {
     for (const entry of replicaFetches) {
@@ -20,28 +20,28 @@ export function wakeFollowerFetches(grown: readonly Partition[]): void {
  * Wakes consumers after the high watermark has moved. Followers get it with their next answer, or
  * at once if consumers read from them.
  */
-export function wakeConsumerFetches(partition: Partition): void {
-  if (partition.isReadAtFollowers) wakeFetches(partition.replicaFetches)
-  for (const entry of partition.replicaFetches) entry.session.dirty.add(entry)
-  wakeFetches(partition.consumerFetches)
-  wakeShareGroups(partition)
+export function wakeConsumerFetches(replica: Replica): void {
+  if (replica.isReadAtFollowers) wakeFetches(replica.replicaFetches)
+  for (const entry of replica.replicaFetches) entry.session.dirty.add(entry)
+  wakeFetches(replica.consumerFetches)
+  wakeShareGroups(replica)
 }
 
 /** Called after a change of role, epoch or log start. */
-export function wakeAllFetches(partition: Partition): void {
-  wakeFetches(partition.replicaFetches)
-  wakeFetches(partition.consumerFetches)
-  wakeShareGroups(partition)
+export function wakeAllFetches(replica: Replica): void {
+  wakeFetches(replica.replicaFetches)
+  wakeFetches(replica.consumerFetches)
+  wakeShareGroups(replica)
 }
 
 /**
  * Consumers read from followers from now on. Wake the followers, because they may not know yet that
  * the latest records are committed.
  */
-export function beginReadingAtFollowers(partition: Partition): void {
-  if (partition.isReadAtFollowers) return
-  partition.isReadAtFollowers = true
-  wakeFetches(partition.replicaFetches)
+export function beginReadingAtFollowers(replica: Replica): void {
+  if (replica.isReadAtFollowers) return
+  replica.isReadAtFollowers = true
+  wakeFetches(replica.replicaFetches)
 }
 
 function wakeFetches(entries: Set<FetchEntry>): void {
@@ -50,6 +50,6 @@ function wakeFetches(entries: Set<FetchEntry>): void {
   for (const entry of [...entries]) entry.session.parked?.look([entry])
 }
 
-function wakeShareGroups({ sharePartitions }: Partition): void {
+function wakeShareGroups({ sharePartitions }: Replica): void {
   if (sharePartitions !== undefined) for (const share of sharePartitions) share.wake()
 }

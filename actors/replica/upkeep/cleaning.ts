@@ -2,7 +2,7 @@
  * Compacts the logs of a broker, one at a time, the one with the most dirty data first. It looks
  * for work every `log.cleaner.backoff.ms`.
  *
- * Source: Kafka's LogCleaner. The rows are checked in slices, between which the event loop runs.
+ * Source: Kafka's LogCleaner. The replicas are checked in slices, between which the event loop runs.
  * Kafka chooses the dirtiest log anew after each cleaning. Here, every log that is due gets its turn
  * in a round, so that a busy or stuck log cannot starve the others (L8).
  */
@@ -10,13 +10,13 @@ import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { sleep, type Timer } from '../../../transport/timers.ts'
 import type { Config } from '../../config/config.ts'
 import { type CleanerLimits, type Log, StorageError } from '../../ports/partition-log.ts'
-import type { Partition } from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
 import { lastStableOffset } from '../state/readable.ts'
+import type { Replica } from '../state/replica.ts'
 
 type Ports = PortsOf<'clock' | 'config' | 'log' | 'table' | 'halt' | 'isStopped'> & {
   /** Deletes old segments. */
-  retain(row: Partition): void
+  retain(replica: Replica): void
 }
 
 const SLICE = 100
@@ -40,24 +40,24 @@ export function createCleaning(ports: Ports) {
   async function round() {
     isBusy = true
     let isAnyCleaned = false
-    for (const row of await dueRows()) {
+    for (const replica of await dueReplicas()) {
       // Much may have changed while the logs before this one were cleaned.
-      if (dirtyRatio(row) >= 0 && (await clean(row))) isAnyCleaned = true
+      if (dirtyRatio(replica) >= 0 && (await clean(replica))) isAnyCleaned = true
     }
     isBusy = isAnyCleaned
     after(isAnyCleaned ? 0 : config.int('log.cleaner.backoff.ms'), round)
   }
 
   /** The dirtiest first. */
-  async function dueRows(): Promise<Partition[]> {
-    const due: { row: Partition; ratio: number }[] = []
+  async function dueReplicas(): Promise<Replica[]> {
+    const due: { replica: Replica; ratio: number }[] = []
     let seen = 0
-    for (const row of [...table.rows()]) {
+    for (const replica of [...table.all()]) {
       if (++seen % SLICE === 0) await sleep(clock, 0)
-      const ratio = dirtyRatio(row)
-      if (ratio >= 0) due.push({ row, ratio })
+      const ratio = dirtyRatio(replica)
+      if (ratio >= 0) due.push({ replica, ratio })
     }
-    return due.sort((a, b) => b.ratio - a.ratio).map(({ row }) => row)
+    return due.sort((a, b) => b.ratio - a.ratio).map(({ replica }) => replica)
   }
 
   return {
@@ -78,38 +78,38 @@ function createCleaner({ clock, config, log, retain, isStopped, halt }: Ports) {
   const isUncleanable = (own: Log) => (failures.get(own) ?? 0) >= ATTEMPTS_MAX
 
   /** -1 if the log is not due. */
-  function dirtyRatio(row: Partition): number {
-    const { log: own } = row
-    if (isStopped() || own === undefined || !mayClean(row) || isUncleanable(own)) return -1
+  function dirtyRatio(replica: Replica): number {
+    const { log: own } = replica
+    if (isStopped() || own === undefined || !mayClean(replica) || isUncleanable(own)) return -1
     try {
-      const found = own.cleanable(compactableEnd(row), clock.now())
+      const found = own.cleanable(compactableEnd(replica), clock.now())
       return found?.isDue ? found.dirtyRatio : -1
     } catch (error) {
-      return failed(row, own, error)
+      return failed(replica, own, error)
     }
   }
 
   /** @returns whether a log was cleaned */
-  async function clean(row: Partition): Promise<boolean> {
-    const { log: own, topic, partition } = row
+  async function clean(replica: Replica): Promise<boolean> {
+    const { log: own, topic, partition } = replica
     if (own === undefined) return false
     try {
       // Apply retention now, since no segment may be deleted during the cleaning, and another
       // cleaning may follow at once.
-      retain(row)
-      const done = await own.clean(compactableEnd(row), clock.now(), limitsIn(config))
+      retain(replica)
+      const done = await own.clean(compactableEnd(replica), clock.now(), limitsIn(config))
       if (done === undefined) return false
       failures.delete(own)
       log.info({ topic, partition, ...done }, 'log compacted')
       return true
     } catch (error) {
-      failed(row, own, error)
+      failed(replica, own, error)
       return false
     }
   }
 
   /** A failed directory has its own listener. Any other error is a fault of this program. */
-  function failed({ topic, partition }: Partition, own: Log, error: unknown): -1 {
+  function failed({ topic, partition }: Replica, own: Log, error: unknown): -1 {
     failures.set(own, error instanceof KafkaError ? (failures.get(own) ?? 0) + 1 : ATTEMPTS_MAX)
     if (!isUncleanable(own)) {
       log.warn({ topic, partition, err: error }, 'log not compacted; trying again later')
@@ -135,11 +135,12 @@ const limitsIn = (config: Config): CleanerLimits => ({
   bytesPerSecondMax: config.double('log.cleaner.io.max.bytes.per.second'),
 })
 
-const mayClean = (row: Partition) => !row.removed && row.role !== 'assigned' && !awaitsLeader(row)
+const mayClean = (replica: Replica) =>
+  !replica.removed && replica.role !== 'assigned' && !awaitsLeader(replica)
 
 /** The checkpoint may be newer than the log, so records below it may still be truncated (S9). */
-const awaitsLeader = ({ role, isHighWatermarkInDoubt }: Partition): boolean =>
+const awaitsLeader = ({ role, isHighWatermarkInDoubt }: Replica): boolean =>
   isHighWatermarkInDoubt && role !== 'leader'
 
 /** Later records may still be truncated, or belong to an open transaction. */
-const compactableEnd = (row: Partition): number => lastStableOffset(row)
+const compactableEnd = (replica: Replica): number => lastStableOffset(replica)

@@ -10,8 +10,8 @@ import type { Timer } from '../../../transport/timers.ts'
 import type { NodeConfigName } from '../../config/names.ts'
 import { StorageError } from '../../ports/partition-log.ts'
 import type { Leading } from '../leader/leader.ts'
-import type { Partition } from '../state/partition.ts'
 import type { PortsOf } from '../state/ports.ts'
+import type { Replica } from '../state/replica.ts'
 import { wakeAllFetches } from '../state/wake-fetches.ts'
 import { createCleaning } from './cleaning.ts'
 
@@ -31,32 +31,34 @@ const apartMs = ({ nodeId, image }: Ports): number =>
 
 export function createUpkeep(ports: Ports) {
   const { clock, config, store, log, leading, table, halt } = ports
-  const { everyRow, every, stop } = createScheduler(ports)
+  const { everyReplica, every, stop } = createScheduler(ports)
   const cleaning = createCleaning({ ...ports, retain })
 
-  function retain(row: Partition) {
-    const { log: own } = row
-    if (own === undefined || row.role === 'assigned') return
-    const { deletedSegments, startOffset } = own.applyRetention(row.highWatermark, clock.now())
+  function retain(replica: Replica) {
+    const { log: own } = replica
+    if (own === undefined || replica.role === 'assigned') return
+    const { deletedSegments, startOffset } = own.applyRetention(replica.highWatermark, clock.now())
     if (deletedSegments === 0) return
-    const { topic, partition } = row
+    const { topic, partition } = replica
     log.info({ topic, partition, deletedSegments, startOffset }, 'old segments deleted')
-    wakeAllFetches(row)
+    wakeAllFetches(replica)
   }
 
   const flushIdle = () => {
-    for (const { log: own, removed } of table.rows()) if (!removed) own?.flushIfDue(clock.now())
+    for (const { log: own, removed } of table.all()) if (!removed) own?.flushIfDue(clock.now())
   }
 
   return {
     isCompacting: cleaning.isBusy,
     start(): void {
       const sweepMs = () => config.int('replica.lag.time.max.ms') / 2
-      everyRow(sweepMs(), sweepMs, (row) => leading.sweep(row))
+      everyReplica(sweepMs(), sweepMs, (replica) => leading.sweep(replica))
       const retentionMs = () => config.int('log.retention.check.interval.ms')
-      everyRow(Math.min(30_000, retentionMs()), retentionMs, retain)
+      everyReplica(Math.min(30_000, retentionMs()), retentionMs, retain)
       const expirationMs = () => config.int('producer.id.expiration.check.interval.ms')
-      everyRow(expirationMs(), expirationMs, ({ log: own }) => own?.expireProducers(clock.now()))
+      everyReplica(expirationMs(), expirationMs, ({ log: own }) =>
+        own?.expireProducers(clock.now()),
+      )
       every('replica.high.watermark.checkpoint.interval.ms', () => {
         store.checkpointHighWatermarks(table.highWatermarks()).catch(halt)
         store.checkpointFolders().catch(halt)
@@ -101,14 +103,15 @@ function createScheduler(ports: Ports) {
     }
   }
 
-  /** Runs `task` on every row, some at a time, and starts again `periodMs()` after the last row. */
-  function everyRow(firstMs: number, periodMs: () => number, task: (row: Partition) => void) {
-    const slice = (left: Partition[]) => {
-      for (const row of left.splice(0, SLICE)) if (!row.removed) attempt(() => task(row))
+  /** Runs `task` on every replica, some at a time, and starts again `periodMs()` after the last one. */
+  function everyReplica(firstMs: number, periodMs: () => number, task: (replica: Replica) => void) {
+    const slice = (left: Replica[]) => {
+      for (const replica of left.splice(0, SLICE))
+        if (!replica.removed) attempt(() => task(replica))
       if (left.length > 0) after(0, () => slice(left))
       else after(periodMs(), begin)
     }
-    const begin = () => slice([...table.rows()])
+    const begin = () => slice([...table.all()])
     after(firstMs, begin)
   }
 
@@ -124,5 +127,5 @@ function createScheduler(ports: Ports) {
     timers.clear()
   }
 
-  return { everyRow, every, stop }
+  return { everyReplica, every, stop }
 }

@@ -3,7 +3,7 @@ import type { BrokerHost } from '../../../actors/apis/hosts/broker.ts'
 import type { TimeSlices } from '../../../actors/common/slices.ts'
 import { topicInt } from '../../../actors/config/topic-config.ts'
 import { effectiveMinIsr } from '../../../actors/replica/leader/high-watermark.ts'
-import type { Partition, Role } from '../../../actors/replica/state/partition.ts'
+import type { Replica, Role } from '../../../actors/replica/state/replica.ts'
 import { unloadedReplicas } from '../../../actors/replica/unloaded.ts'
 
 /**
@@ -14,7 +14,7 @@ export const partitionLimits = { series: 20_000 }
 
 export type ScrapedReplicas = {
   /** A copy of the list, so that a topic that is created again cannot appear twice. */
-  rows: Partition[]
+  replicas: Replica[]
   counts: Record<'all' | 'led' | 'offline' | 'underReplicated' | 'underMinIsr' | 'atMinIsr', number>
 }
 
@@ -22,7 +22,7 @@ export async function scrapeReplicas(host: BrokerHost, slices: TimeSlices) {
   const { nodeId: brokerId, replicas, config } = host
   const image = host.image()
   const counts = { all: 0, led: 0, offline: 0, underReplicated: 0, underMinIsr: 0, atMinIsr: 0 }
-  const scraped: ScrapedReplicas = { rows: [], counts }
+  const scraped: ScrapedReplicas = { replicas: [], counts }
 
   function count(role: Role, isr: number, copies: number, minIsr: number): void {
     if (role === 'offline') counts.offline++
@@ -32,26 +32,26 @@ export async function scrapeReplicas(host: BrokerHost, slices: TimeSlices) {
     if (isr < minIsr) counts.underMinIsr++
     if (isr === minIsr) counts.atMinIsr++
   }
-  const countRow = ({ role, context, replicas, minIsr }: Partition) =>
+  const countRow = ({ role, context, replicas, minIsr }: Replica) =>
     count(role, context.isr.length, replicas.length, minIsr)
 
   const own = { by: 'replica', brokerId } as const
   if (image.countPartitions(own) <= partitionLimits.series) {
-    const byName = new Map<string, Partition>()
+    const byName = new Map<string, Replica>()
     await slices.forEach(
       image.walkPartitions(own),
       ({ topicId, topicName, partition: { partition } }) => {
-        const row = replicas.peek({ topicId, partition })
-        if (row !== undefined) byName.set(`${topicName} ${partition}`, row)
+        const replica = replicas.peek({ topicId, partition })
+        if (replica !== undefined) byName.set(`${topicName} ${partition}`, replica)
       },
     )
-    scraped.rows = [...byName.values()].filter(({ removed }) => !removed)
-    scraped.rows.forEach(countRow)
-    counts.all = scraped.rows.length
+    scraped.replicas = [...byName.values()].filter(({ removed }) => !removed)
+    scraped.replicas.forEach(countRow)
+    counts.all = scraped.replicas.length
     return scraped
   }
 
-  scraped.rows = [...replicas.rows()]
+  scraped.replicas = [...replicas.loaded()]
   counts.all = image.countPartitions(own)
   const unloaded = unloadedReplicas(host)
   let last = { name: '', minIsr: 0 }
@@ -63,8 +63,8 @@ export async function scrapeReplicas(host: BrokerHost, slices: TimeSlices) {
     ({ topicId, topicName: name, partition: state }) => {
       const role = unloaded(topicId, state)?.role
       if (role === undefined) {
-        const row = replicas.peek({ topicId, partition: state.partition })
-        if (row?.role === 'leader') countRow(row)
+        const replica = replicas.peek({ topicId, partition: state.partition })
+        if (replica?.role === 'leader') countRow(replica)
         return
       }
       if (last.name !== name) {
@@ -75,6 +75,6 @@ export async function scrapeReplicas(host: BrokerHost, slices: TimeSlices) {
       count(role, state.isr.length, copies, effectiveMinIsr(last.minIsr, copies))
     },
   )
-  counts.offline += scraped.rows.filter(({ role }) => role === 'offline').length
+  counts.offline += scraped.replicas.filter(({ role }) => role === 'offline').length
   return scraped
 }

@@ -4,7 +4,7 @@
  * coordinator for a group.
  */
 import type { MetadataImage, PartitionState } from '../../../actors/metadata/image.ts'
-import { leaderLog } from '../../../actors/replica/state/partition.ts'
+import { leaderLog } from '../../../actors/replica/state/replica.ts'
 import { familyOf, labels, partitionLabels, samplesOf } from '../common/family.ts'
 import type { Committed } from '../common/groups.ts'
 import { firstTopics, partitionsOf, type ScrapedNode } from '../common/node.ts'
@@ -88,12 +88,14 @@ export const exporterFamilies = [
   ),
   ofLeader('kafka_topic_partition_current_offset', 'The high watermark.', (node) =>
     // A new leader may have a lower one than its predecessor until its followers have fetched (KIP-207).
-    replicaSamples(node, (row) =>
-      leaderLog(row) && row.highWatermark >= row.epochStart ? row.highWatermark : undefined,
+    replicaSamples(node, (replica) =>
+      leaderLog(replica) && replica.highWatermark >= replica.epochStart
+        ? replica.highWatermark
+        : undefined,
     ),
   ),
   ofLeader('kafka_topic_partition_oldest_offset', 'The first offset.', (node) =>
-    replicaSamples(node, (row) => leaderLog(row)?.startOffset()),
+    replicaSamples(node, (replica) => leaderLog(replica)?.startOffset()),
   ),
   ofGroups('kafka_consumergroup_members', 'The members of a group.', (groups) =>
     samplesOf(

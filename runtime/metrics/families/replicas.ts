@@ -1,5 +1,5 @@
 /** The metrics of a broker's replicas and logs. Sources: Kafka's ReplicaManager, Partition and UnifiedLog. */
-import { hasMinIsr, type Partition } from '../../../actors/replica/state/partition.ts'
+import { hasMinIsr, type Replica } from '../../../actors/replica/state/replica.ts'
 import { familyOf, labels, partitionLabels, samplesOf } from '../common/family.ts'
 import type { ScrapedNode } from '../common/node.ts'
 import type { ScrapedReplicas } from '../common/replicas.ts'
@@ -13,9 +13,10 @@ const BROKER_STATES: Record<string, number> = {
   shuttingDown: 7,
 }
 
-const leads = ({ role }: Partition) => role === 'leader'
-const isUnderMinIsr = (row: Partition) => leads(row) && !hasMinIsr(row)
-const isAtMinIsr = (row: Partition) => leads(row) && row.context.isr.length === row.minIsr
+const leads = ({ role }: Replica) => role === 'leader'
+const isUnderMinIsr = (replica: Replica) => leads(replica) && !hasMinIsr(replica)
+const isAtMinIsr = (replica: Replica) =>
+  leads(replica) && replica.context.isr.length === replica.minIsr
 
 const ofBroker = familyOf((node: ScrapedNode) => node.broker)
 
@@ -24,13 +25,15 @@ const counted = (name: string, help: string, count: keyof ScrapedReplicas['count
 
 export const replicaSamples = (
   { replicas, seesTopic }: ScrapedNode,
-  read: (row: Partition) => number | boolean | undefined,
+  read: (replica: Replica) => number | boolean | undefined,
 ) =>
   samplesOf(
-    replicas?.rows ?? [],
-    (row) => partitionLabels(row.topic, row.partition),
-    (row) =>
-      row.removed || row.role === 'offline' || !seesTopic(row.topic) ? undefined : read(row),
+    replicas?.replicas ?? [],
+    (replica) => partitionLabels(replica.topic, replica.partition),
+    (replica) =>
+      replica.removed || replica.role === 'offline' || !seesTopic(replica.topic)
+        ? undefined
+        : read(replica),
   )
 
 const ofReplica = (name: string, help: string, read: Parameters<typeof replicaSamples>[1]) =>
@@ -78,8 +81,11 @@ export const replicaFamilies = [
     'kafka_server_replicafetchermanager_maxlag',
     'The most records that a follower on this broker lacked after its last fetch.',
     (_, { replicas }) => {
-      const lagOf = (row: Partition) => (row.role === 'follower' ? row.fetchLag : 0)
-      const lag = (replicas?.rows ?? []).reduce((max, row) => Math.max(max, lagOf(row)), 0)
+      const lagOf = (replica: Replica) => (replica.role === 'follower' ? replica.fetchLag : 0)
+      const lag = (replicas?.replicas ?? []).reduce(
+        (max, replica) => Math.max(max, lagOf(replica)),
+        0,
+      )
       return [[labels({ clientId: 'Replica' }), lag]]
     },
   ),
@@ -116,7 +122,7 @@ export const replicaFamilies = [
   ofReplica(
     'kafka_cluster_partition_replicascount',
     'The number of replicas at the leader, and 0 at followers.',
-    (row) => (leads(row) ? row.replicas.length : 0),
+    (replica) => (leads(replica) ? replica.replicas.length : 0),
   ),
   ofReplica('kafka_log_log_size', 'The size of the log in bytes.', ({ log }) => log?.sizeBytes()),
   ofReplica('kafka_log_log_logstartoffset', 'The first offset.', ({ log }) => log?.startOffset()),

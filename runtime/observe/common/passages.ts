@@ -38,7 +38,7 @@ const shortened = (id: string | null): string =>
     ? `${Buffer.from(id.slice(0, ID_LENGTH_MAX))}…`
     : (id ?? '')
 
-function stepOfAppend({ partition, records, options }: Progress & { step: 'appended' }): Step {
+function stepOfAppend({ replica, records, options }: Progress & { step: 'appended' }): Step {
   const producerId = batch.producerId(records, 0)
   if (batch.isControl(records, 0)) {
     const [marker] = controlRecords(records)
@@ -48,20 +48,20 @@ function stepOfAppend({ partition, records, options }: Progress & { step: 'appen
     step: 'appended',
     clientId: shortened(options.producer?.clientId ?? null),
     acks: options.requiredAcks,
-    leaderEpoch: partition.context.leaderEpoch,
-    followers: partition.followers.map(({ id }) => id),
-    isr: partition.context.isr,
-    minIsr: partition.minIsr,
+    leaderEpoch: replica.context.leaderEpoch,
+    followers: replica.followers.map(({ id }) => id),
+    isr: replica.context.isr,
+    minIsr: replica.minIsr,
     timestampMs: batch.baseTimestamp(records, 0),
     ...(batch.isTransactional(records, 0) && { producerId }),
   }
 }
 
 function stepOf(progress: Progress): Step {
-  const { step, partition } = progress
+  const { step, replica } = progress
   if (step === 'appended') return stepOfAppend(progress)
   if (step === 'confirmed') return { step, follower: progress.replicaId }
-  return step === 'committed' ? { step, isr: partition.context.isr } : { step }
+  return step === 'committed' ? { step, isr: replica.context.isr } : { step }
 }
 
 function produced(
@@ -176,7 +176,7 @@ export function listenToPassages(
   const appended = new WeakMap<object, Range[]>()
 
   const endProgress = broker?.host.replicas.progress.listen((progress) => {
-    const { topic, partition } = progress.partition
+    const { topic, partition } = progress.replica
     if (progress.to <= progress.from || !wantsTopic(topic) || !wantsIndex(partition)) return
     const step = stepOf(progress)
     // A marker concerns all records before it.

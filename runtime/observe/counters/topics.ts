@@ -74,8 +74,8 @@ export function countTopics(loader: Pick<MetadataLoader, 'image' | 'listen'>) {
       for (const counts of byId.values()) add(sum, counts)
       return sum
     },
-    noteAppend({ partition, records, error }: Appended): void {
-      const counts = countsOf(partition.topicId)
+    noteAppend({ replica, records, error }: Appended): void {
+      const counts = countsOf(replica.topicId)
       if (counts === undefined) return
       counts.produces++
       if (error === 'NONE') {

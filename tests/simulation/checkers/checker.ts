@@ -202,7 +202,7 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
   const messages = checkMessages(
     cluster,
     () => metadata,
-    (node, row) => replicas.leaderEpoch(node, row),
+    (node, replica) => replicas.leaderEpoch(node, replica),
     guarded,
     nowMs,
   )

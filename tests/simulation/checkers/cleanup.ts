@@ -87,9 +87,9 @@ export function checkLastValues(
 export function uncompacted(cluster: SimCluster, logs: Logs): object[] {
   const found: object[] = []
   for (const node of cluster.nodes) {
-    for (const row of node.parts?.broker?.host.replicas.rows() ?? []) {
-      const view = viewUsed(logs, node, row)
-      if (view === undefined || row.log?.config().minCleanableDirtyRatio !== 0) continue
+    for (const replica of node.parts?.broker?.host.replicas.loaded() ?? []) {
+      const view = viewUsed(logs, node, replica)
+      if (view === undefined || replica.log?.config().minCleanableDirtyRatio !== 0) continue
       // The view lacks the records of a cleaned segment until that has its final name.
       const swap = node.disk.names(view.folder).find((name) => name.endsWith(SWAP))
       const repeated = swap === undefined ? repeatedKey(node, view) : { swap }

@@ -31,7 +31,7 @@ export function checkDeletions(cluster: SimCluster, nowMs: () => number): Deleti
   const known: Deletion[] = []
   const stateOf = ({ topicId, partition }: PartitionOf) =>
     cluster.newestImage()?.topicById(topicId)?.partition(partition)
-  const rowAt = (id: number, of: PartitionOf) =>
+  const replicaAt = (id: number, of: PartitionOf) =>
     cluster.node(id).parts?.broker?.host.replicas.peek(of)
 
   function noteFenced(): void {
@@ -46,12 +46,12 @@ export function checkDeletions(cluster: SimCluster, nowMs: () => number): Deleti
     if (state === undefined || state.leader < 0) return
     const { below, unaware } = deletion
     const hasFollowed = (id: number) =>
-      state.isr.includes(id) && (rowAt(id, deletion)?.log?.startOffset() ?? -1) >= below
+      state.isr.includes(id) && (replicaAt(id, deletion)?.log?.startOffset() ?? -1) >= below
     deletion.unaware = unaware.filter((id) => !hasFollowed(id))
-    const row = rowAt(state.leader, deletion)
+    const replica = replicaAt(state.leader, deletion)
     // The broker may not know yet that it is the leader.
-    if (row?.role !== 'leader' || row.context.leaderEpoch !== state.leaderEpoch) return
-    const start = row.log?.startOffset()
+    if (replica?.role !== 'leader' || replica.context.leaderEpoch !== state.leaderEpoch) return
+    const start = replica.log?.startOffset()
     if (start === undefined || start >= below) return
     // Its followers may now copy the deleted records, too.
     deletion.below = start

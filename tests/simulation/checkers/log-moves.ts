@@ -1,14 +1,14 @@
 /** S19: a replica that moves to another log directory loses nothing on its way. */
 import { directoryOn } from '../../../actors/metadata/directory-ids.ts'
 import type { FutureLog } from '../../../actors/ports/partition-log.ts'
-import type { Partition } from '../../../actors/replica/state/partition.ts'
+import type { Replica } from '../../../actors/replica/state/replica.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
 import { entryIn, type Logs, type LogView } from './logs.ts'
 import { must } from './violation.ts'
 
-const rowsOf = ({ parts }: SimNode) => parts?.broker?.host.replicas.rows() ?? []
+const rowsOf = ({ parts }: SimNode) => parts?.broker?.host.replicas.loaded() ?? []
 
-function assignedDirectory(cluster: SimCluster, node: SimNode, { topicId, partition }: Partition) {
+function assignedDirectory(cluster: SimCluster, node: SimNode, { topicId, partition }: Replica) {
   const state = cluster.newestImage()?.topicById(topicId)?.partition(partition)
   return state && directoryOn(state, node.id)
 }
@@ -20,7 +20,7 @@ function assignedDirectory(cluster: SimCluster, node: SimNode, { topicId, partit
 function isOutdated(
   cluster: SimCluster,
   { id }: SimNode,
-  { topicId, partition, context }: Partition,
+  { topicId, partition, context }: Replica,
 ) {
   const state = cluster.newestImage()?.topicById(topicId)?.partition(partition)
   if (!state?.addingReplicas.includes(id) || state.isr.includes(id)) return false
@@ -35,30 +35,36 @@ export function checkLogMoves(cluster: SimCluster, logs: Logs) {
    * controller is corrected.
    */
   const excuses = new WeakMap<FutureLog, 'found' | 'unreported' | 'none'>()
-  const reported = new WeakSet<Partition>()
+  const reported = new WeakSet<Replica>()
 
-  function checkMirror(node: SimNode, row: Partition) {
-    const future = row.log?.future
+  function checkMirror(node: SimNode, replica: Replica) {
+    const future = replica.log?.future
     if (future === undefined || future.failure() !== undefined) return
-    const isAssigned = assignedDirectory(cluster, node, row) === future.directoryId
+    const isAssigned = assignedDirectory(cluster, node, replica) === future.directoryId
     const isStarting = node.parts?.broker?.state() !== 'running'
-    const first = reported.has(row) ? 'none' : 'unreported'
+    const first = reported.has(replica) ? 'none' : 'unreported'
     const excuse = excuses.get(future) ?? (isStarting ? 'found' : first)
     const isExcused = isAssigned && (excuse === 'unreported' || (excuse === 'found' && isStarting))
     excuses.set(future, isExcused ? excuse : 'none')
-    if (isAssigned && !isExcused) reported.add(row)
+    if (isAssigned && !isExcused) reported.add(replica)
     must(
-      !isAssigned || future.lag() === 0 || isExcused || isOutdated(cluster, node, row),
+      !isAssigned || future.lag() === 0 || isExcused || isOutdated(cluster, node, replica),
       'S19',
       'a future log in the directory that the controller knows has all records',
-      () => ({ node: node.id, topic: row.topic, partition: row.partition, lag: future.lag() }),
+      () => ({
+        node: node.id,
+        topic: replica.topic,
+        partition: replica.partition,
+        lag: future.lag(),
+      }),
     )
   }
 
   return {
     step(touched: readonly SimNode[]): void {
       for (const node of touched) {
-        if (node.directories.length > 1) for (const row of rowsOf(node)) checkMirror(node, row)
+        if (node.directories.length > 1)
+          for (const replica of rowsOf(node)) checkMirror(node, replica)
       }
     },
     swapped(old: LogView, now: LogView): void {
@@ -83,9 +89,9 @@ const isIn =
 /** The replicas that still move, or lie in another directory than the controller knows. */
 export const misplaced = (cluster: SimCluster): object[] =>
   cluster.nodes.flatMap((node) =>
-    [...rowsOf(node)].flatMap((row) => {
-      const { log, topic, partition } = row
-      const assigned = assignedDirectory(cluster, node, row)
+    [...rowsOf(node)].flatMap((replica) => {
+      const { log, topic, partition } = replica
+      const assigned = assignedDirectory(cluster, node, replica)
       const isKnown = node.directories.some(({ id }) => id === assigned)
       const isMisplaced = log && (log.future || (isKnown && log.directoryId !== assigned))
       return isMisplaced ? { node: node.id, topic, partition, lag: log.future?.lag() } : []

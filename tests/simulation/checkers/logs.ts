@@ -3,7 +3,7 @@
  * record, so it asks no node. After each step it reads what was written, and reports the changes as
  * events.
  */
-import type { Partition } from '../../../actors/replica/state/partition.ts'
+import type { Replica } from '../../../actors/replica/state/replica.ts'
 import { isWhole } from '../../../runtime/storage/segment/read-batches.ts'
 import {
   baseOffset,
@@ -422,7 +422,7 @@ export function createLogs(
 export function viewUsed(
   logs: Logs,
   { id: nodeId, directories }: Pick<SimNode, 'id' | 'directories'>,
-  { topic, partition, log }: Pick<Partition, 'topic' | 'partition' | 'log'>,
+  { topic, partition, log }: Pick<Replica, 'topic' | 'partition' | 'log'>,
 ): LogView | undefined {
   const place = directories.find(({ id }) => id === log?.directoryId)
   return place && logs.viewIn(nodeId, `${place.path}/${topic}-${partition}`)

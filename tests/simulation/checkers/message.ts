@@ -3,7 +3,7 @@
  * An answer is checked when it leaves, so a vote must be durable by then.
  */
 import { MetadataFetch } from '../../../actors/quorum/fetch-wire.ts'
-import type { Partition } from '../../../actors/replica/state/partition.ts'
+import type { Replica } from '../../../actors/replica/state/replica.ts'
 import { QUORUM_STATE } from '../../../runtime/storage/quorum/quorum-state.ts'
 import type { Endpoint } from '../../../transport/links/link.ts'
 import { errorCodes } from '../../../transport/protocol/errors.ts'
@@ -42,7 +42,7 @@ export function checkMessages(
   cluster: SimCluster,
   metadata: () => MetadataChecker,
   /** The leader epoch that a replica had at the start of the step. */
-  epochBefore: (node: SimNode, row: Partition) => number | undefined,
+  epochBefore: (node: SimNode, replica: Replica) => number | undefined,
   guarded: (check: () => void) => void,
   nowMs: () => number,
 ): MessageChecker {
@@ -150,10 +150,13 @@ export function checkMessages(
     for (const { topicId, partitions } of answerOf(Fetch, request, answer).responses) {
       for (const { partitionIndex, errorCode } of partitions) {
         const epoch = asked.get(`${topicId}/${partitionIndex}`)
-        const row = node.parts?.broker?.host.replicas.peek({ topicId, partition: partitionIndex })
-        if (errorCode !== errorCodes.NONE || epoch === undefined || row === undefined) continue
-        const own = row.context.leaderEpoch
-        const before = epochBefore(node, row)
+        const replica = node.parts?.broker?.host.replicas.peek({
+          topicId,
+          partition: partitionIndex,
+        })
+        if (errorCode !== errorCodes.NONE || epoch === undefined || replica === undefined) continue
+        const own = replica.context.leaderEpoch
+        const before = epochBefore(node, replica)
         must(
           epoch === own || epoch === before,
           'P13',

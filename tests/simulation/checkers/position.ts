@@ -107,9 +107,9 @@ export function checkPositions(
       const named = topics.find((each) => each.topicId === topicId)
       for (const each of answered) {
         const asked = named?.partitions.find(({ partition }) => partition === each.partitionIndex)
-        const row = replicas?.find({ topicId, partition: each.partitionIndex })
-        if (asked === undefined || row?.role !== 'leader') continue
-        const view = logs.viewOf(nodeId, row)
+        const replica = replicas?.find({ topicId, partition: each.partitionIndex })
+        if (asked === undefined || replica?.role !== 'leader') continue
+        const view = logs.viewOf(nodeId, replica)
         // A compacted log no longer shows which records were there.
         if (view !== undefined && !isCompacted(view)) check(view, asked, each)
       }

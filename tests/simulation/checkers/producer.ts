@@ -4,7 +4,7 @@
  * is recognised.
  */
 import { OFFSETS_TOPIC } from '../../../actors/metadata/topic-names.ts'
-import type { Partition } from '../../../actors/replica/state/partition.ts'
+import type { Replica } from '../../../actors/replica/state/replica.ts'
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
 import { type Entry, entryIn, type Logs, type LogView, viewUsed } from './logs.ts'
@@ -123,10 +123,10 @@ export function checkProducers(
     return (histories.get(view) ?? []).filter((each) => each.last < view.end && !isRemoved(each))
   }
 
-  function check(simNode: SimNode, row: Partition): void {
+  function check(simNode: SimNode, replica: Replica): void {
     const { id: node } = simNode
-    const view = viewUsed(logs, simNode, row)
-    const { log } = row
+    const view = viewUsed(logs, simNode, replica)
+    const { log } = replica
     // Asking a closed log for its producers would open it.
     if (!log?.isOpen() || view === undefined) return
     const kept = of(view)
@@ -214,8 +214,9 @@ export function checkProducers(
     },
     cleaned(view) {
       const node = cluster.node(view.nodeId)
-      for (const row of node.parts?.broker?.host.replicas.rows() ?? []) {
-        if (viewUsed(logs, node, row) === view) cleanedBelow.set(replicaOf(view), row.highWatermark)
+      for (const replica of node.parts?.broker?.host.replicas.loaded() ?? []) {
+        if (viewUsed(logs, node, replica) === view)
+          cleanedBelow.set(replicaOf(view), replica.highWatermark)
       }
     },
     truncated(view, gone) {
@@ -256,8 +257,8 @@ export function checkProducers(
       if (cut.size === 0) return
       for (const view of cut) {
         const node = cluster.node(view.nodeId)
-        for (const row of node.parts?.broker?.host.replicas.rows() ?? []) {
-          if (!row.removed && viewUsed(logs, node, row) === view) check(node, row)
+        for (const replica of node.parts?.broker?.host.replicas.loaded() ?? []) {
+          if (!replica.removed && viewUsed(logs, node, replica) === view) check(node, replica)
         }
       }
       cut.clear()
@@ -266,8 +267,8 @@ export function checkProducers(
       const { nodes } = cluster
       const node = nodes[turn++ % nodes.length]!
       if (node.parts?.broker?.state() !== 'running') return
-      for (const row of node.parts.broker.host.replicas.rows()) {
-        check(node, row)
+      for (const replica of node.parts.broker.host.replicas.loaded()) {
+        check(node, replica)
       }
     },
   }

@@ -3,7 +3,7 @@
  * P17, S9, S10. It only reads the replicas, and checks those that changed since the last step.
  */
 
-import { type Partition, viewOf } from '../../../actors/replica/state/partition.ts'
+import { type Replica, viewOf } from '../../../actors/replica/state/replica.ts'
 import { partitionName } from '../../../runtime/storage/files/checkpoints.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
 import { type Entry, type Logs, type LogView, type PartitionOf, viewUsed } from './logs.ts'
@@ -12,7 +12,7 @@ import { METADATA } from './quorum.ts'
 import { must } from './violation.ts'
 
 type Watched = {
-  row: Partition
+  replica: Replica
   highWatermark: number
   leaderEpoch: number
   role: string
@@ -35,7 +35,7 @@ export type ReplicaChecker = {
   /** The highest high watermark that a leader ever had. */
   committedEnd(partition: PartitionOf): number
   /** The leader epoch after the last step. */
-  leaderEpoch(node: SimNode, row: Partition): number | undefined
+  leaderEpoch(node: SimNode, replica: Replica): number | undefined
 }
 
 export type ReplicaPorts = {
@@ -68,18 +68,20 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
   const endOf = (nodeId: number, partition: PartitionOf): number =>
     Math.max(0, ...logs.viewsOf(nodeId, partition).map(({ end }) => end))
 
-  const rowsOf = ({ parts }: SimNode): Iterable<Partition> =>
-    parts?.broker === undefined ? [] : parts.broker.host.replicas.rows()
+  const rowsOf = ({ parts }: SimNode): Iterable<Replica> =>
+    parts?.broker === undefined ? [] : parts.broker.host.replicas.loaded()
 
   function watch(node: SimNode): void {
     const known = watched.get(node)
-    const rows = [...rowsOf(node)]
+    const replicas = [...rowsOf(node)]
     const isSame =
-      known?.length === rows.length && rows.every((row, index) => known[index]!.row === row)
-    const now = isSame ? known : rowsWatched(rows, known)
+      known?.length === replicas.length &&
+      replicas.every((replica, index) => known[index]!.replica === replica)
+    const now = isSame ? known : rowsWatched(replicas, known)
     if (!isSame) noteLast(known)
     watched.set(node, now)
-    for (const { row } of now) if (row.role === 'leader') top(row, row.highWatermark)
+    for (const { replica } of now)
+      if (replica.role === 'leader') top(replica, replica.highWatermark)
   }
 
   /**
@@ -87,15 +89,15 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
    * deleted.
    */
   function noteLast(gone: readonly Watched[] = []): void {
-    for (const { row, role } of gone) if (role === 'leader') top(row, row.highWatermark)
+    for (const { replica, role } of gone) if (role === 'leader') top(replica, replica.highWatermark)
   }
 
-  function rowsWatched(rows: readonly Partition[], known: readonly Watched[] = []): Watched[] {
-    const before = new Map(known.map((each) => [each.row, each]))
-    return rows.map(
-      (row) =>
-        before.get(row) ?? {
-          row,
+  function rowsWatched(replicas: readonly Replica[], known: readonly Watched[] = []): Watched[] {
+    const before = new Map(known.map((each) => [each.replica, each]))
+    return replicas.map(
+      (replica) =>
+        before.get(replica) ?? {
+          replica,
           highWatermark: -1,
           leaderEpoch: -1,
           role: 'new',
@@ -106,7 +108,7 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
   }
 
   /** Records and returns the highest high watermark that a leader ever had. */
-  function top({ topicId, partition }: Partition, highWatermark = 0): number {
+  function top({ topicId, partition }: Replica, highWatermark = 0): number {
     const key = `${topicId}/${partition}`
     const known = Math.max(highest.get(key) ?? 0, highWatermark)
     highest.set(key, known)
@@ -114,7 +116,7 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
   }
 
   function moved(node: SimNode, replica: Watched): void {
-    const { row } = replica
+    const { replica: row } = replica
     const { highWatermark, role, context } = row
     const { leaderEpoch } = context
     const details = () => ({
@@ -166,18 +168,18 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
     replica.partitionEpoch = context.partitionEpoch
   }
 
-  function checkOwnLog(node: SimNode, row: Partition): void {
-    const view = viewUsed(logs, node, row)
+  function checkOwnLog(node: SimNode, replica: Replica): void {
+    const view = viewUsed(logs, node, replica)
     must(
-      view === undefined || view.topicId === row.topicId,
+      view === undefined || view.topicId === replica.topicId,
       'P17',
       'a replica uses no log of another topic id',
-      () => ({ node: node.id, log: view?.name, found: view?.topicId, topicId: row.topicId }),
+      () => ({ node: node.id, log: view?.name, found: view?.topicId, topicId: replica.topicId }),
     )
   }
 
   function raised(node: SimNode, replica: Watched, details: () => object): void {
-    const { row } = replica
+    const { replica: row } = replica
     const { highWatermark, context } = row
     const least = Math.min(minIsrOf(row.topic), row.replicas.length)
     const known = metadata().partition(row.topicId, row.partition)
@@ -236,24 +238,24 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
   /**
    * The leader proposes a larger ISR. A new member must hold everything that is committed by now.
    */
-  function asksFor(node: SimNode, row: Partition, details: () => object): void {
-    const { isr, proposedIsr, leaderEpoch } = row.context
+  function asksFor(node: SimNode, replica: Replica, details: () => object): void {
+    const { isr, proposedIsr, leaderEpoch } = replica.context
     const isDeposed =
-      (metadata().partition(row.topicId, row.partition)?.leaderEpoch ?? 0) > leaderEpoch
+      (metadata().partition(replica.topicId, replica.partition)?.leaderEpoch ?? 0) > leaderEpoch
     const brokers = node.parts!.loader.image().brokers()
     for (const id of proposedIsr) {
-      if (isr.includes(id) || cluster.node(id).isSuspect || !isReplica(id, row)) continue
+      if (isr.includes(id) || cluster.node(id).isSuspect || !isReplica(id, replica)) continue
       // The proposal is for an incarnation that is gone, which only the controller can know
       // (KIP-903).
       if (brokers.get(id)?.epoch !== metadata().broker(id)?.epoch) continue
       // The follower of a deposed leader may have truncated for the next one since it fetched.
-      const fetched = row.followers.find((each) => each.id === id)?.logEndOffset ?? 0
-      const end = Math.max(endOf(id, row), isDeposed ? fetched : 0)
+      const fetched = replica.followers.find((each) => each.id === id)?.logEndOffset ?? 0
+      const end = Math.max(endOf(id, replica), isDeposed ? fetched : 0)
       must(
-        end >= row.highWatermark && end >= row.epochStart,
+        end >= replica.highWatermark && end >= replica.epochStart,
         'P10',
         'a replica that is proposed for the ISR has reached the high watermark and the start of the epoch',
-        () => ({ id, end, epochStart: row.epochStart, ...details() }),
+        () => ({ id, end, epochStart: replica.epochStart, ...details() }),
       )
     }
   }
@@ -274,9 +276,9 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
   }
 
   /** P14: the epoch table matches the batches. */
-  function checkEpochs(node: SimNode, row: Partition): void {
-    const view = viewUsed(logs, node, row)
-    const { log } = row
+  function checkEpochs(node: SimNode, replica: Replica): void {
+    const view = viewUsed(logs, node, replica)
+    const { log } = replica
     if (view === undefined || log === undefined) return
     let before = -1
     const start = log.startOffset()
@@ -310,10 +312,10 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
     }
     const latest = log.latestEpoch() ?? -1
     must(
-      latest >= before && latest <= row.context.leaderEpoch,
+      latest >= before && latest <= replica.context.leaderEpoch,
       'P14',
       'no epoch in the table is above the current one',
-      () => ({ node: node.id, log: view.name, latest, before, context: row.context }),
+      () => ({ node: node.id, log: view.name, latest, before, context: replica.context }),
     )
   }
 
@@ -324,12 +326,12 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
   function checkCut(view: LogView): void {
     const { nodeId, name } = view
     const node = cluster.node(nodeId)
-    const row = [...rowsOf(node)].find((each) => viewUsed(logs, node, each) === view)
-    if (row?.log === undefined || row.role === 'leader' || row.removed) return
-    const latest = row.log.latestEpoch()
-    const end = row.log.endOffset()
+    const replica = [...rowsOf(node)].find((each) => viewUsed(logs, node, each) === view)
+    if (replica?.log === undefined || replica.role === 'leader' || replica.removed) return
+    const latest = replica.log.latestEpoch()
+    const end = replica.log.endOffset()
     must(
-      latest === row.log.epochAt(end - 1),
+      latest === replica.log.epochAt(end - 1),
       'P14',
       'the epoch table is truncated with the log',
       () => ({ node: nodeId, log: name, end, latest }),
@@ -355,7 +357,7 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
         if (hasNews || node.parts.broker.state() !== 'running') watch(node)
         images.set(node, offset)
         for (const replica of watched.get(node)!) {
-          const { row } = replica
+          const { replica: row } = replica
           const isSame =
             row.highWatermark === replica.highWatermark &&
             row.role === replica.role &&
@@ -371,18 +373,18 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
       for (const node of nodes) watch(node)
       const node = nodes[turn++ % nodes.length]!
       if (node.parts?.broker?.state() !== 'running') return
-      for (const row of rowsOf(node)) {
-        if (!row.removed) checkEpochs(node, row)
+      for (const replica of rowsOf(node)) {
+        if (!replica.removed) checkEpochs(node, replica)
       }
     },
     restless() {
       return cluster.nodes.flatMap((node) =>
-        [...rowsOf(node)].flatMap((row) => {
-          const { log, highWatermark, role } = row
+        [...rowsOf(node)].flatMap((replica) => {
+          const { log, highWatermark, role } = replica
           const end = log?.endOffset()
-          const stable = viewOf(row).lastStableOffset()
+          const stable = viewOf(replica).lastStableOffset()
           if (end !== undefined && stable === highWatermark && highWatermark === end) return []
-          return [{ node: node.id, log: partitionName(row), role, stable, highWatermark, end }]
+          return [{ node: node.id, log: partitionName(replica), role, stable, highWatermark, end }]
         }),
       )
     },
@@ -395,14 +397,14 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
       if (node.parts === undefined) return
       const watching = watched.get(node)
       const { topicId, name } = view
-      const row = watching?.find(
-        ({ row: each }) => each.topicId === topicId && partitionName(each) === name,
-      )?.row
-      if (row?.role !== 'leader' || row.context.leaderEpoch !== entry.epoch) return
+      const replica = watching?.find(
+        ({ replica: each }) => each.topicId === topicId && partitionName(each) === name,
+      )?.replica
+      if (replica?.role !== 'leader' || replica.context.leaderEpoch !== entry.epoch) return
       if (acksOf(entry.producerId) !== -1) return
-      const { context, replicas } = row
+      const { context, replicas } = replica
       must(
-        context.isr.length >= Math.min(minIsrOf(row.topic), replicas.length),
+        context.isr.length >= Math.min(minIsrOf(replica.topic), replicas.length),
         'P16',
         'if the ISR is too small, acks=all is refused before the append',
         () => ({ node: view.nodeId, log: view.name, entry, context }),
@@ -434,6 +436,7 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
       }
     },
     committedEnd: ({ topicId, partition }) => highest.get(`${topicId}/${partition}`) ?? 0,
-    leaderEpoch: (node, row) => watched.get(node)?.find((each) => each.row === row)?.leaderEpoch,
+    leaderEpoch: (node, replica) =>
+      watched.get(node)?.find((each) => each.replica === replica)?.leaderEpoch,
   }
 }

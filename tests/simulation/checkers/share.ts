@@ -44,8 +44,8 @@ export function checkShares({ cluster, scheduler, trace }: World) {
     cluster.newestImage()?.topicById(topicId)?.partition(partition)?.leaderEpoch ?? Infinity
 
   function epochAt(from: Source): number {
-    const row = cluster.node(from.nodeId).parts?.broker?.host.replicas.find(from)
-    return row?.role === 'leader' ? row.context.leaderEpoch : -1
+    const replica = cluster.node(from.nodeId).parts?.broker?.host.replicas.find(from)
+    return replica?.role === 'leader' ? replica.context.leaderEpoch : -1
   }
 
   return {

@@ -2,7 +2,7 @@
  * Adds up the records that each leader sends to throttled followers: Q4. A leader reads for such a
  * follower only while the bytes of the last window are within its rate.
  */
-import type { Partition } from '../../../actors/replica/state/partition.ts'
+import type { Replica } from '../../../actors/replica/state/replica.ts'
 import type { NodeParts } from '../../../runtime/observe/common/parts.ts'
 import type { Endpoint } from '../../../transport/links/link.ts'
 import { Fetch } from '../../../transport/schemas/01-fetch.ts'
@@ -12,7 +12,7 @@ import { must } from './violation.ts'
 
 type Sent = { atMs: number; bytes: number }
 
-function isListed({ loader, node }: NodeParts, { topic, partition }: Partition): boolean {
+function isListed({ loader, node }: NodeParts, { topic, partition }: Replica): boolean {
   const configs = loader.image().configs({ type: 'topic', name: topic })
   const list = configs.get('leader.replication.throttled.replicas')?.split(',') ?? []
   return list.includes('*') || list.includes(`${partition}:${node.nodeId}`)
@@ -53,9 +53,9 @@ export function checkThrottles(cluster: SimCluster) {
       const { replicas } = parts.broker.host
       const reads = answerOf(Fetch, request, answer).responses.flatMap(({ topicId, partitions }) =>
         partitions.flatMap(({ partitionIndex: partition, records }) => {
-          const row = records?.length ? replicas.peek({ topicId, partition }) : undefined
+          const replica = records?.length ? replicas.peek({ topicId, partition }) : undefined
           const isThrottled =
-            row && isListed(parts, row) && !row.maximalIsr.includes(follower.nodeId)
+            replica && isListed(parts, replica) && !replica.maximalIsr.includes(follower.nodeId)
           return isThrottled ? records!.length : []
         }),
       )

@@ -84,11 +84,11 @@ export function checkTransactionLogs(cluster: SimCluster, logs: Logs): Transacti
 
   /** T3, for the replicas of one node. */
   function checkStable(node: SimNode): void {
-    for (const row of node.parts?.broker?.host.replicas.rows() ?? []) {
-      const view = viewUsed(logs, node, row)
+    for (const replica of node.parts?.broker?.host.replicas.loaded() ?? []) {
+      const view = viewUsed(logs, node, replica)
       const committedEnd = view && transactional.get(view.key)?.committedEnd
       if (view === undefined || committedEnd === undefined) continue
-      const { highWatermark, role, log } = row
+      const { highWatermark, role, log } = replica
       // A stopping broker serves nothing, and its closed logs count markers as after a restart.
       if (role === 'assigned') continue
       const least = begins.leastStable(view, highWatermark)
@@ -96,7 +96,7 @@ export function checkTransactionLogs(cluster: SimCluster, logs: Logs): Transacti
       // As in Kafka, a producer snapshot knows only open transactions, so the markers before it count.
       const countedEnd = Math.max(highWatermark, committedEnd, (log && openedEnds.get(log)) ?? 0)
       const most = Math.min(highWatermark, stableEnd(view, countedEnd))
-      const found = lastStableOffset(row)
+      const found = lastStableOffset(replica)
       must(
         least <= found && found <= most,
         'T3',

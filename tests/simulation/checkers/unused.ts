@@ -43,7 +43,7 @@ export function checkUnused(cluster: SimCluster, logs: Logs) {
       const host = cluster.node(from.nodeId).parts?.broker?.host
       if (api !== AlterPartition.name || host === undefined) return
       if (!unloadsReplicas(host.image().brokers().get(from.nodeId))) return
-      for (const { role, log, context, topic } of host.replicas.rows()) {
+      for (const { role, log, context, topic } of host.replicas.loaded()) {
         if (role !== 'leader' || context.proposedIsr.length >= context.isr.length) continue
         must(log?.endOffset() !== 0, 'P24', 'no follower lags while there are no records', () => ({
           topic,

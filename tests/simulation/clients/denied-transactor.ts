@@ -50,7 +50,7 @@ export function createDeniedTransactor(world: World): DeniedTransactor {
       const host = parts?.broker?.host
       if (host === undefined || watched.has(host)) continue
       watched.add(host)
-      host.replicas.appended.listen(({ partition: { topic }, records, error }: Appended) => {
+      host.replicas.appended.listen(({ replica: { topic }, records, error }: Appended) => {
         if (error !== 'NONE' || !producerIds.has(producerId(records, 0)) || isControl(records, 0))
           return
         const needed = [

@@ -53,7 +53,7 @@ export function createRaceRequests(world: World, { admin, follow }: RacePorts) {
   const stateOf = ({ topicId, partition }: PartitionOf) =>
     cluster.newestImage()?.topicById(topicId)?.partition(partition)
 
-  const rowsAt = (id: number) => [...(cluster.node(id).parts?.broker?.host.replicas.rows() ?? [])]
+  const rowsAt = (id: number) => [...(cluster.node(id).parts?.broker?.host.replicas.loaded() ?? [])]
 
   /** The index of the log directory in which the controller expects this replica. */
   function directoryOf(of: PartitionOf, id: number): number {
@@ -169,7 +169,8 @@ export function createRaceRequests(world: World, { admin, follow }: RacePorts) {
     moveIn({ of }, client, node) {
       const directory = directoryOf(of, node)
       const other = rowsAt(node).find(
-        (row) => checker.unused.holdsRecords(node, row) && directoryOf(row, node) !== directory,
+        (replica) =>
+          checker.unused.holdsRecords(node, replica) && directoryOf(replica, node) !== directory,
       )
       return other && directory >= 0 && moveLog(client, cluster, { ...other, node, directory })
     },

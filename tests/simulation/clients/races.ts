@@ -67,7 +67,9 @@ export function createRaces(world: World, ports: RacePorts) {
       isUnused(of) && offline.has(directories[directoryOf(of, leader)]?.path ?? '')
     const waits = (of: PartitionOf) =>
       checker.unused.holdsRecords(leader, of) &&
-      !rowsAt(leader).some((row) => row.topic === of.topic && row.partition === of.partition)
+      !rowsAt(leader).some(
+        (replica) => replica.topic === of.topic && replica.partition === of.partition,
+      )
     if (race.moment === 'offline') return { ...scene, of: both().find(isLost) ?? scene.of }
     if (race.moment !== 'starting') return scene
     return { ...scene, of: targetsOf(race, leader).find(waits) ?? scene.of }

@@ -28,9 +28,9 @@ export async function readWithStaleMetadata(
     if (state === undefined || state.leader < 0) return undefined
     const node = cluster.node(state.leader)
     if (node.parts?.broker?.state() !== 'running') return undefined
-    for (const row of node.parts.broker.host.replicas.rows()) {
-      const { leaderEpoch } = row.context
-      if (row.topic === topic && row.partition === partition) return { node, leaderEpoch }
+    for (const replica of node.parts.broker.host.replicas.loaded()) {
+      const { leaderEpoch } = replica.context
+      if (replica.topic === topic && replica.partition === partition) return { node, leaderEpoch }
     }
     return undefined
   }

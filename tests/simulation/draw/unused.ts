@@ -292,7 +292,7 @@ const stories: readonly Story[] = [
     after: [],
   }),
   ({ ask }) => ({ before: [ask('shareFetch')], moment: 'unloaded', after: [] }),
-  // The topic is deleted while its log waits for a row. Only the next slice is slow, not the metadata.
+  // The topic is deleted while its log waits to be loaded. Only the next slice is slow, not the metadata.
   ({ ask }) => ({
     before: [ask('write'), { ...stopAll, do: 'kill' }, slowStart],
     moment: 'starting',

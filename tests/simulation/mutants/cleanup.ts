@@ -111,7 +111,7 @@ export const cleanupMutants: Mutant[] = [
       ...blindToLaterMarkers,
       ...instead(
         'actors/replica/upkeep/cleaning.ts',
-        'dueRows',
+        'dueReplicas',
         'async () => (await original()).slice(0, 1)',
       ),
     ],

@@ -15,10 +15,10 @@ export const outcomeMutants: Mutant[] = [
       'actors/replica/leader/append.ts',
       'write',
       `(appending, options) => {
-          const { partition } = appending
-          const end = partition?.role === 'leader' ? partition.log.endOffset() : 0
+          const { replica } = appending
+          const end = replica?.role === 'leader' ? replica.log.endOffset() : 0
           if (end % 100 !== 99) return original(appending, options)
-          return { result: { ...refusedAppend('NONE'), baseOffset: end - 1 }, partition, end }
+          return { result: { ...refusedAppend('NONE'), baseOffset: end - 1 }, replica, end }
         }`,
     ),
     run: quiet,
@@ -31,7 +31,7 @@ export const outcomeMutants: Mutant[] = [
       'write',
       `(appending, options) => {
           const written = original(appending, options)
-          if (written.partition !== undefined) written.result.baseOffset &= ~1
+          if (written.replica !== undefined) written.result.baseOffset &= ~1
           return written
         }`,
     ),

@@ -53,7 +53,7 @@ export const replicaMutants: Mutant[] = [
   {
     name: 'the high watermark rises although the ISR is below min.insync.replicas',
     rules: ['P8', 'P16'],
-    patches: instead('actors/replica/state/partition.ts', 'hasMinIsr', '() => true'),
+    patches: instead('actors/replica/state/replica.ts', 'hasMinIsr', '() => true'),
     run: { scenario: 'alone-in-the-isr' },
   },
   {

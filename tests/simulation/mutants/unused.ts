@@ -54,10 +54,10 @@ export const unusedMutants: Mutant[] = [
     run: races,
   },
   {
-    name: 'a replica counts as unused while its log waits for a row',
+    name: 'a replica counts as unused while its log waits to be loaded',
     rules: ['P24'],
     patches: instead('actors/replica/directories/placement.ts', 'hasNoLog', '() => true'),
-    run: { scenario: 'asked-before-its-row' },
+    run: { scenario: 'asked-before-it-is-loaded' },
   },
   {
     name: 'a follower with records says that it is unused',

@@ -13,33 +13,33 @@ export const scenario: Scenario = {
     const { cluster } = harness
     await harness.within(5_000, 'the record is answered', harness.send(['before']))
     const leader = harness.node('leader of first-0')
-    const row = [...leader.parts!.broker!.host.replicas.rows()].find(
+    const replica = [...leader.parts!.broker!.host.replicas.loaded()].find(
       ({ topic }) => topic === 'first',
     )!
     for (const id of [1, 2, 3]) {
       if (id !== leader.id) harness.act({ do: 'kill', node: id, forMs: 20_000 })
     }
-    const isAlone = () => row.context.isr.length === 1
+    const isAlone = () => replica.context.isr.length === 1
     await harness.waitFor(15_000, 'the followers leave the ISR', isAlone)
-    const committed = row.highWatermark
+    const committed = replica.highWatermark
     for (const value of ['one', 'two', 'three']) {
       const sent = harness.clients.send('content-with-one', 'first', 0, [value])
       const { acked } = await harness.within(5_000, 'the record is answered', sent)
       harness.require(acked, 'one replica is enough for acks=1', { value })
-      harness.require(row.highWatermark === committed, 'the high watermark stands still', {
+      harness.require(replica.highWatermark === committed, 'the high watermark stands still', {
         value,
         committed,
       })
     }
-    const end = row.log!.endOffset()
-    const isCommitted = () => row.highWatermark >= end
+    const end = replica.log!.endOffset()
+    const isCommitted = () => replica.highWatermark >= end
     await harness.waitFor(
       30_000,
       'all records are committed when a second replica is back',
       isCommitted,
     )
     harness.require(
-      row.role === 'leader' && cluster.node(leader.id).lives === 1,
+      replica.role === 'leader' && cluster.node(leader.id).lives === 1,
       'the same leader commits them, without a restart',
     )
   },

@@ -14,7 +14,7 @@ export const scenario: Scenario = {
       const records = [{ key: null, value: Buffer.from('after'), timestamp: node.machine.now() }]
       const batch = encodeBatch({ baseOffset: 0, leaderEpoch: -1, records })
       const options = { requiredAcks: 1, timeoutMs: 1_000, origin: 'client' } as const
-      void node.parts!.broker!.host.replicas.append(harness.row(node), batch, options)
+      void node.parts!.broker!.host.replicas.append(harness.replica(node), batch, options)
     }
     const watcher = node.disk.watcher!
     const { renamed } = watcher

@@ -15,7 +15,7 @@ export const scenario: Scenario = {
     await stop(2)
     await write('b')
     await until('broker 3 has no records', () => harness.entries(cluster.node(3)).length === 0)
-    const order = bestFirst(checker, harness.row(cluster.node(1)), [2, 3])
+    const order = bestFirst(checker, harness.replica(cluster.node(1)), [2, 3])
     harness.require(order[0] === 3, 'the replica with the committed end comes first', { order })
   },
 }

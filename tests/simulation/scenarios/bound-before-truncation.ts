@@ -28,10 +28,10 @@ export const scenario: Scenario = {
     cluster.sockets.unreachable.clear()
     cluster.start(former)
     await harness.waitFor(12_000, 'the broker is unfenced', () => harness.isUnfenced(former))
-    const row = harness.row(former)
+    const replica = harness.replica(former)
     scheduler.onStep(() => {
       const isDiverged = harness.entries(former)[1]?.epoch === tail!.epoch
-      if (isDiverged && row.highWatermark > 1)
+      if (isDiverged && replica.highWatermark > 1)
         harness.fail(new Error('scenario: readable too early'))
     })
     let seen: unknown

@@ -10,7 +10,7 @@ export const scenario: Scenario = {
   script: replicaScript(401, [1, 2, 3], { 'log.flush.offset.checkpoint.interval.ms': '1000' }),
   async play(harness) {
     const former = harness.node(1)
-    const log = () => harness.row(former).log!
+    const log = () => harness.replica(former).log!
     const { until } = restarts(harness)
     const write = (value: string) => harness.within(30_000, 'it is answered', harness.send([value]))
 

@@ -15,7 +15,7 @@ export const scenario: Scenario = {
   async play(harness) {
     const { put } = keyedWriter(harness)
     const state = () => harness.partition(topic)
-    const row = () => harness.row(harness.node(2), topic)
+    const row = () => harness.replica(harness.node(2), topic)
     const { until } = restarts(harness)
     for (let count = 0; count < 16; count++) await put('k', `${count}`.padEnd(100))
     await harness.pass(1_000)

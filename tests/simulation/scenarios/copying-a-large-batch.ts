@@ -22,7 +22,7 @@ export const scenario: Scenario = {
     })
     start(1)
     await untilLeads(1)
-    harness.require(harness.row(last).log?.endOffset() === RECORDS, 'it has all records')
+    harness.require(harness.replica(last).log?.endOffset() === RECORDS, 'it has all records')
     await untilWhole()
   },
 }

@@ -25,7 +25,7 @@ export const scenario: Scenario = {
     last.isSuspect = true
     start(1)
     await untilLeads(1)
-    harness.require(harness.row(last).log?.endOffset() === 2, 'it has all records')
+    harness.require(harness.replica(last).log?.endOffset() === 2, 'it has all records')
     await untilWhole()
   },
 }

@@ -35,6 +35,6 @@ export const scenario: Scenario = {
     const key = 'unclean.leader.election.enable'
     harness.act({ do: 'alterConfig', topic: 'first', key, value: 'true' })
     await untilWhole()
-    harness.require(harness.row(last).log?.endOffset() === 2, 'it has all records again')
+    harness.require(harness.replica(last).log?.endOffset() === 2, 'it has all records again')
   },
 }

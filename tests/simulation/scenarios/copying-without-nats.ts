@@ -30,7 +30,7 @@ export const scenario: Scenario = {
     await harness.pass(6_000)
     cluster.network.serverUp()
     await untilLeads(1)
-    harness.require(harness.row(last).log?.endOffset() === 2, 'it has all records')
+    harness.require(harness.replica(last).log?.endOffset() === 2, 'it has all records')
     await untilWhole()
   },
 }

@@ -14,7 +14,7 @@ export const scenario: Scenario = {
     }
     await harness.pass(1_000)
     harness.act({ do: 'deleteRecords', topic: 'first', partition: 0, share: 0.6 })
-    const starts = () => brokers.map((node) => harness.row(node).log?.startOffset())
+    const starts = () => brokers.map((node) => harness.replica(node).log?.startOffset())
     const isDeleted = () => starts().every((start) => start === 3)
     await harness.waitFor(9_000, 'three of five records are deleted', isDeleted)
     for (const node of brokers) cluster.kill(node)

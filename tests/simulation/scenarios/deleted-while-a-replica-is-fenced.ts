@@ -7,7 +7,7 @@ export const scenario: Scenario = {
     'from the ELR before it has fetched again, it serves the deleted records, as in Kafka.',
   script: elrScript(405),
   async play(harness) {
-    const startAt = (id: number) => harness.row(harness.node(id)).log?.startOffset()
+    const startAt = (id: number) => harness.replica(harness.node(id)).log?.startOffset()
     await shrinkToLeader(harness)
     for (let tries = 0; startAt(1) === 0; tries++) {
       harness.require(tries < 50, 'the leader deletes a record')

@@ -25,21 +25,21 @@ export const scenario: Scenario = {
     )
     const late = new Set([leader!.id, follower!.id])
     harness.intercept(({ to, what }) => what === 'Fetch.metadata answer' && late.has(to))
-    const row = harness.row(follower!, topic, partition)
+    const replica = harness.replica(follower!, topic, partition)
     harness.cluster.kill(dead!)
     const { address } = leader!
     produceTo(harness.client('writer'), { address, topic, partition }, ['waits']).catch(() => {})
-    const hasIt = () => row.log?.endOffset() === 1
+    const hasIt = () => replica.log?.endOffset() === 1
     await harness.waitFor(5_000, 'the follower has the record', hasIt)
     const isLeftOut = () => !harness.partition(topic, partition).isr.includes(dead!.id)
     await harness.waitFor(15_000, 'the dead broker has left the ISR', isLeftOut)
-    harness.require(row.highWatermark === 0, 'the record is not committed yet', row.context)
+    harness.require(replica.highWatermark === 0, 'the record is not committed yet', replica.context)
     await remove(harness, topic)
     late.delete(leader!.id)
     await harness.waitFor(
       5_000,
       'the follower learns that the record is committed',
-      () => row.highWatermark === 1,
+      () => replica.highWatermark === 1,
     )
     late.clear()
     harness.start(dead!)

@@ -18,7 +18,7 @@ export const scenario: Scenario = {
     const { cluster } = harness
     const { until, write, deleteBefore, start } = restarts(harness)
     const brokers = [1, 2, 3].map(cluster.node)
-    const starts = () => brokers.map((node) => harness.row(node).log?.startOffset())
+    const starts = () => brokers.map((node) => harness.replica(node).log?.startOffset())
     for (const { id } of brokers)
       harness.act({ do: 'slowSync', node: id, syncMs: 30_000, forMs: 3_000 })
     await write('a', 'b')

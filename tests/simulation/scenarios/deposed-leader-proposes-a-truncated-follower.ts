@@ -38,8 +38,8 @@ export const scenario: Scenario = {
     isCutOff = true
     await until('broker 3 has truncated', () => harness.entries(follower).length === 1)
     for (const deliver of late) deliver()
-    const { context } = harness.row(deposed)
-    await until('broker 1 proposes it', () => harness.row(deposed).context !== context)
+    const { context } = harness.replica(deposed)
+    await until('broker 1 proposes it', () => harness.replica(deposed).context !== context)
     harness.intercept(() => false)
   },
 }

@@ -18,7 +18,7 @@ export const scenario: Scenario = {
     await stop(2)
     start(1)
     await until('broker 1 is in sync', () => harness.partition().isr.includes(1))
-    const producers = harness.row(harness.node(1)).log?.producers()
+    const producers = harness.replica(harness.node(1)).log?.producers()
     harness.require(producers?.length === 0, 'its uncommitted batch is forgotten', { producers })
     start(2)
     await untilWhole()

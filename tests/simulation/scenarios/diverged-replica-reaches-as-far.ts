@@ -13,7 +13,7 @@ export const scenario: Scenario = {
     await write('a')
     await killWithUncommitted()
     await until('broker 3 has no records', () => harness.entries(harness.node(3)).length === 0)
-    const of = harness.row(harness.node(2))
+    const of = harness.replica(harness.node(2))
     const whole = holders(checker, harness.node(2), { of, state: harness.partition() })
     const order = bestFirst(checker, of, [1, 3], whole)
     harness.require(order[0] === 3, 'the replica with the committed record comes first', { order })

@@ -15,14 +15,15 @@ export const scenario: Scenario = {
     )
     harness.act({ do: 'kill', node: first!.id, forMs: 30_000 })
     await harness.waitFor(15_000, 'the second broker leads', leads(second!.id))
-    const knows = () => harness.row(second!).context.leaderEpoch === harness.partition().leaderEpoch
+    const knows = () =>
+      harness.replica(second!).context.leaderEpoch === harness.partition().leaderEpoch
     await harness.waitFor(1_000, 'the second broker knows its leader epoch', knows)
 
     harness.act({ do: 'staleReader', topic: 'first', partition: 0, forMs: 30_000 })
     harness.act({ do: 'kill', node: second!.id, forMs: 30_000 })
     await harness.waitFor(15_000, 'the last broker leads', leads(last!.id))
     await harness.pass(1_000)
-    const { leaderEpoch } = harness.row(last!).context
+    const { leaderEpoch } = harness.replica(last!).context
     harness.require(leaderEpoch === 0, 'the last broker does not know its leader epoch yet', {
       leaderEpoch,
     })

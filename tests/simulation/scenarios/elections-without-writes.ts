@@ -42,7 +42,7 @@ export const scenario: Scenario = {
     harness.intercept(({ from, to, what }) => {
       if (from === former.id && to === leader.id && what === 'Fetch') {
         // While the truncation is synced, a fetch only takes the partition out of the session.
-        if (harness.row(former).log?.truncating() !== undefined) return false
+        if (harness.replica(former).log?.truncating() !== undefined) return false
         harness.checker.logs.refresh()
         if (!isSettled() || harness.entries(former).at(-1)!.epoch < 5) fetches++
       }

@@ -30,7 +30,7 @@ export const scenario: Scenario = {
       })
       await harness.pass(1_000)
       for (const id of [1, 2]) {
-        const { log } = harness.row(harness.node(id))
+        const { log } = harness.replica(harness.node(id))
         harness.require(log?.endOffset() === 2, `broker ${id} has the records`)
       }
       start(3)

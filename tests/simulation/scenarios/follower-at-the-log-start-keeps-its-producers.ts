@@ -18,7 +18,7 @@ export const scenario: Scenario = {
     await deleteBefore(last, 1)
     start(2)
     await untilWhole()
-    const producers = harness.row(follower).log?.producers()
+    const producers = harness.replica(follower).log?.producers()
     harness.require(producers?.length === 1, 'the follower knows the producer', { producers })
   },
 }

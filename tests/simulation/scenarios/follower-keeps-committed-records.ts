@@ -31,7 +31,7 @@ export const scenario: Scenario = {
     cluster.sockets.unreachable.add(leader.id)
     start(1, 2, 3, 4)
     const keeps = ({ parts }: typeof leader) =>
-      [...(parts?.broker?.host.replicas.rows() ?? [])].some(({ value }) =>
+      [...(parts?.broker?.host.replicas.loaded() ?? [])].some(({ value }) =>
         JSON.stringify(value).includes('keepingRecords'),
       )
     await harness.until('P28', 'both followers keep their records', 10_000, () =>

@@ -44,7 +44,7 @@ export const scenario: Scenario = {
     await reaches('broker 2 leaves the ISR', () => !harness.partition().isr.includes(2))
     await reaches('broker 2 is back in the ISR', () => harness.partition().isr.includes(2))
     harness.act({ do: 'kill', node: 1, forMs: 12_000 })
-    await reaches('broker 2 leads', () => harness.row(harness.node(2)).role === 'leader')
+    await reaches('broker 2 leads', () => harness.replica(harness.node(2)).role === 'leader')
     await compete(harness, harness.node(2))
   },
 }

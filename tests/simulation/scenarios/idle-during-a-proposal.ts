@@ -32,7 +32,7 @@ export const scenario: Scenario = {
     const isCopied = () => harness.entries(cluster.node(2), `${SPARSE}-0`).length > 0
     await harness.waitFor(10_000, 'the old member has the record', isCopied)
     await harness.pass(300)
-    const { highWatermark } = harness.row(leader, SPARSE)
+    const { highWatermark } = harness.replica(leader, SPARSE)
     harness.require(highWatermark === 0, 'the record is not committed', { highWatermark })
     harness.intercept(() => false)
     await harness.within(30_000, 'the record is answered', sent)

@@ -13,7 +13,7 @@ export const scenario: Scenario = {
     const last = cluster.node(1)
     const untilLeading = async (endOffset: number) => {
       await untilLeads(1)
-      harness.require(harness.row(last).log?.endOffset() === endOffset, 'it has all records')
+      harness.require(harness.replica(last).log?.endOffset() === endOffset, 'it has all records')
       await untilWhole()
     }
 

@@ -30,11 +30,11 @@ export const scenario: Scenario = {
         protocol,
         error,
       })
-      const row = harness.row(leader())
+      const replica = harness.replica(leader())
       harness.require(
-        lastStableOffset(row) === row.log?.endOffset(),
+        lastStableOffset(replica) === replica.log?.endOffset(),
         'consumers with read_committed can read to the end',
-        { protocol, lastStable: lastStableOffset(row), end: row.log?.endOffset() },
+        { protocol, lastStable: lastStableOffset(replica), end: replica.log?.endOffset() },
       )
       await harness.within(
         10_000,

@@ -14,7 +14,7 @@ export const scenario: Scenario = {
     const former = harness.node('leader of first-0')
     const [successor, other] = harness.partition().isr.filter((id) => id !== former.id)
     await harness.pass(1_000)
-    const firstHighWatermark = harness.row(cluster.node(successor!)).highWatermark
+    const firstHighWatermark = harness.replica(cluster.node(successor!)).highWatermark
     // The followers get the record, but do not learn yet that it is committed.
     let isHeard = false
     harness.intercept(({ from, to, what }) => {
@@ -34,14 +34,14 @@ export const scenario: Scenario = {
       )
     const before = await ask(former.address)
     harness.require(before.offset === 2, 'the leader returns the latest offset', before)
-    const { highWatermark } = harness.row(cluster.node(successor!))
+    const { highWatermark } = harness.replica(cluster.node(successor!))
     harness.require(
       highWatermark === firstHighWatermark,
       'the successor does not know the new high watermark',
       { highWatermark },
     )
     harness.act({ do: 'kill', node: former.id, forMs: 20_000 })
-    const leads = () => harness.row(cluster.node(successor!)).role === 'leader'
+    const leads = () => harness.replica(cluster.node(successor!)).role === 'leader'
     await harness.waitFor(12_000, 'the successor leads', leads)
     let refused = 0
     for (let tries = 0; tries < 50; tries++) {

@@ -33,7 +33,7 @@ export const scenario: Scenario = {
     sending.stop()
 
     await harness.write(5_000, ['committed'])
-    const end = harness.row(leader).highWatermark
+    const end = harness.replica(leader).highWatermark
     harness.intercept(({ from, to }) => from === leader.id || to === leader.id)
     const retried = harness.send(['alone'])
     const endOf = (node: typeof leader) => harness.entries(node).at(-1)!.last + 1

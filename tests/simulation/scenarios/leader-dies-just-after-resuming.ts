@@ -22,7 +22,7 @@ export const scenario: Scenario = {
     leader.slowTurnMs = 60
     let isKilled = false
     scheduler.onStep(() => {
-      const last = [...(leader.parts?.broker?.host.replicas.rows() ?? [])][replicas.length - 1]
+      const last = [...(leader.parts?.broker?.host.replicas.loaded() ?? [])][replicas.length - 1]
       if (isKilled || last?.role !== 'leader' || last.highWatermark === 0) return
       isKilled = true
       cluster.kill(leader)

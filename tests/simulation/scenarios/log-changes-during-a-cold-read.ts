@@ -33,6 +33,6 @@ export const scenario: Scenario = {
     const deleteRecords = () => harness.act({ do: 'deleteRecords', ...cold, share: 0.2 })
     await readDuring(deleteRecords, 'OFFSET_OUT_OF_RANGE')
     await readDuring(() => remove(harness, 'cold-too'), 'UNKNOWN_TOPIC_OR_PARTITION', 'cold-too')
-    harness.require(harness.row(node).role !== 'offline', 'the log directory stays online')
+    harness.require(harness.replica(node).role !== 'offline', 'the log directory stays online')
   },
 }

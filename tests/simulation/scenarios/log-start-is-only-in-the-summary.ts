@@ -17,10 +17,10 @@ export const scenario: Scenario = {
     remove(node, /^log-start-offset-checkpoint$/)
     start(1)
     await write('c')
-    harness.require(harness.row(node).log?.startOffset() === 1, 'the summary has the log start')
+    harness.require(harness.replica(node).log?.startOffset() === 1, 'the summary has the log start')
     cluster.kill(node)
     start(1)
     await untilWhole()
-    harness.require(harness.row(node).log?.startOffset() === 1, 'the record stays deleted')
+    harness.require(harness.replica(node).log?.startOffset() === 1, 'the record stays deleted')
   },
 }

@@ -35,7 +35,7 @@ export const scenario: Scenario = {
     const { read, stop } = startLateConsumer(harness)
     await harness.waitFor(30_000, 'the plain record is read', () => read.length > 0)
     stop()
-    const { highWatermark } = harness.row(leader)
+    const { highWatermark } = harness.replica(leader)
     harness.require(highWatermark === 2, 'the marker is not committed', { highWatermark })
     harness.require(read.join() === 'plain', 'the aborted record is skipped', { read })
     await harness.pass(10_000)

@@ -12,7 +12,7 @@ export const scenario: Scenario = {
   script: quietScript(96, { brokers: 5, controllers: 3, replicas }),
   async play(harness) {
     await harness.within(5_000, 'the record is answered', harness.send(['before']))
-    const row = harness.row(harness.node(leader))
+    const replica = harness.replica(harness.node(leader))
     const fetches: Message[] = []
     let isHeld = false
     harness.intercept((message) => {
@@ -21,10 +21,10 @@ export const scenario: Scenario = {
       return isHeld && what === 'Fetch.metadata answer' && to === leader
     })
     harness.act({ do: 'reassign', topic: 'first', partition: 0, replicas: [...replicas, newcomer] })
-    const isAsked = () => row.replicas.includes(newcomer) && fetches.length > 0
+    const isAsked = () => replica.replicas.includes(newcomer) && fetches.length > 0
     await harness.waitFor(5_000, 'the new replica fetches', isAsked)
     fetches.pop()!.deliver()
-    const hasAll = () => harness.row(harness.node(newcomer)).log?.endOffset() === 1
+    const hasAll = () => harness.replica(harness.node(newcomer)).log?.endOffset() === 1
     await harness.waitFor(
       5_000,
       'the new replica has all records',
@@ -35,10 +35,10 @@ export const scenario: Scenario = {
     const isGone = () => harness.entries(harness.node(newcomer)).length === 0
     await harness.waitFor(5_000, 'the new replica removes its log', isGone)
     for (const { deliver } of fetches) deliver()
-    const isWanted = () => row.context.proposedIsr.includes(newcomer)
+    const isWanted = () => replica.context.proposedIsr.includes(newcomer)
     await harness.waitFor(1_000, 'the leader asks to add it to the ISR', isWanted)
     isHeld = false
-    const isOver = () => row.context.proposedIsr.join() === row.context.isr.join()
+    const isOver = () => replica.context.proposedIsr.join() === replica.context.isr.join()
     await harness.waitFor(15_000, 'the leader learns of the change', isOver)
     await harness.within(5_000, 'the partition accepts records', harness.send(['after']))
   },

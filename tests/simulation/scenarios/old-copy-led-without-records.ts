@@ -17,7 +17,7 @@ export const scenario: Scenario = {
     const sent = harness.send(['b'])
     await until('broker 1 has the record', () => harness.entries(next).length === 2)
     cluster.kill(first)
-    await until('broker 2 leads', () => harness.row(last).role === 'leader')
+    await until('broker 2 leads', () => harness.replica(last).role === 'leader')
     await stop(2)
     harness.require(harness.entries(last).length === 1, 'broker 2 has written nothing')
     const backup = last.disk.copy(last.directory)

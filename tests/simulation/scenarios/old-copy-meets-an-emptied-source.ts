@@ -24,7 +24,7 @@ export const scenario: Scenario = {
     start(2)
     await untilWhole()
     await change('restoreAll')
-    const end = harness.row(last).log?.endOffset()
+    const end = harness.replica(last).log?.endOffset()
     harness.require(end === 2, 'the log ends where it did', { end })
   },
 }

@@ -17,7 +17,7 @@ export const scenario: Scenario = {
     await killAfter(2)
     restore(backup)
     await startInTurn(2, 1)
-    const start = harness.row(last).log?.startOffset()
+    const start = harness.replica(last).log?.startOffset()
     harness.require(start === 1, 'the deleted record stays deleted', { start })
   },
 }

@@ -40,7 +40,7 @@ export const scenario: Scenario = {
     const backup = node.disk.copy(`${second!.path}/first-${partition}`)
     const move = { node: node.id, topic: 'first', partition, directory: 2 }
     await harness.within(10_000, 'the move begins', moveLog(harness.client('mover'), cluster, move))
-    const hasMoved = () => harness.row(node, 'first', partition).log?.directoryId === third!.id
+    const hasMoved = () => harness.replica(node, 'first', partition).log?.directoryId === third!.id
     await harness.waitFor(20_000, 'the replica has moved', hasMoved)
 
     cluster.kill(cluster.node(2))
@@ -70,7 +70,7 @@ export const scenario: Scenario = {
       isAway,
     )
     harness.require(
-      harness.row(node, 'first', partition).log === undefined,
+      harness.replica(node, 'first', partition).log === undefined,
       'the old copy is not opened',
       {},
     )

@@ -23,7 +23,7 @@ export const scenario: Scenario = {
     await until('the others run', () => [2, 3].map(cluster.node).every(harness.isUnfenced))
     start(1)
     await untilLeads(1)
-    harness.require(harness.row(last).log?.endOffset() === 2, 'it has all records')
+    harness.require(harness.replica(last).log?.endOffset() === 2, 'it has all records')
     await untilWhole()
   },
 }

@@ -18,7 +18,7 @@ export const scenario: Scenario = {
     const kept = harness.entries(harness.cluster.node(2)).length
     harness.require(kept === 3, 'the untouched replica has all records', { kept })
     // The operator gives these records up, as with DeleteRecords.
-    harness.checker.partitions.deleting(harness.row(harness.cluster.node(2)), 1)
+    harness.checker.partitions.deleting(harness.replica(harness.cluster.node(2)), 1)
     steps.wipe(proof)
     await steps.startInTurn(1)
     await steps.untilWhole()

@@ -45,7 +45,7 @@ export const scenario: Scenario = {
     await harness.waitFor(12_000, 'the third broker leads', leads(3))
     third!.disk.faults.syncMs = 2_000
     await write('third', 12)
-    const log = () => harness.row(third!, topic).log!
+    const log = () => harness.replica(third!, topic).log!
     await harness.waitFor(20_000, 'retention deletes old segments', () => log().startOffset() > 4)
     const isThere = checker.logs.entryAt(third!.id, `${topic}-0`, 0) !== undefined
     harness.require(isThere, 'the files of the deleted segments still exist', {})

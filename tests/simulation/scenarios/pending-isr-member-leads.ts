@@ -29,17 +29,17 @@ export const scenario: Scenario = {
       return what === 'Fetch' && from === joiner.id
     })
     await harness.waitFor(25_000, 'the joiner is back in the ISR', () => isr() === '1,2')
-    const row = harness.row(leader)
-    const { highWatermark } = row
+    const replica = harness.replica(leader)
+    const { highWatermark } = replica
     const sent = ['one', 'two', 'three'].map((value) => harness.send([value]))
     await harness.pass(5_000)
     harness.require(harness.entries(leader).length === 5, 'the leader stores the records', {})
     harness.require(
-      row.context.isr.join() === '1',
+      replica.context.isr.join() === '1',
       'the leader does not know that the ISR is larger',
       {},
     )
-    harness.require(row.highWatermark === highWatermark, 'the records are not committed', {
+    harness.require(replica.highWatermark === highWatermark, 'the records are not committed', {
       highWatermark,
     })
     harness.act({ do: 'kill', node: leader.id, forMs: 10_000 })

@@ -25,7 +25,7 @@ export const scenario: Scenario = {
     harness.start(broker)
     const isBack = () => harness.isUnfenced(broker) && harness.partition().isr.includes(broker.id)
     await harness.waitFor(15_000, 'the broker is back in the ISR', isBack)
-    const knowsAll = () => harness.row(broker).highWatermark === records
+    const knowsAll = () => harness.replica(broker).highWatermark === records
     await harness.waitFor(2_000, 'the broker knows that all records are committed', knowsAll)
     let stale = 0
     const { disk } = broker

@@ -35,18 +35,18 @@ export const scenario: Scenario = {
     harness.require(harness.entries(follower).length === 0, 'the log of the follower is empty', {})
     harness.start(follower)
     await harness.waitFor(2_000, 'the follower is unfenced', () => harness.isUnfenced(follower))
-    const row = harness.row(leader)
+    const replica = harness.replica(leader)
     const known = leader.parts!.loader.image().brokers().get(follower.id)!.epoch
     const now = cluster.newestImage()!.brokers().get(follower.id)!.epoch
     harness.require(known < now, 'the leader does not know of the restart', { known, now })
     let asked = 0
     harness.scheduler.onStep(() => {
-      if (row.context.proposedIsr.includes(follower.id)) asked++
+      if (replica.context.proposedIsr.includes(follower.id)) asked++
     })
     late[0]!()
     await harness.pass(1_000)
     harness.require(asked > 0, 'the leader asks to add the follower to the ISR', {
-      followers: row.followers,
+      followers: replica.followers,
     })
     harness.require(!isMember(), 'a follower with an empty log is not in the ISR', {})
     harness.intercept(() => false)

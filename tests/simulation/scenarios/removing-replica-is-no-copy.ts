@@ -19,7 +19,7 @@ export const scenario: Scenario = {
     }
     await until('broker 2 is to be removed', () => harness.partition().removingReplicas[0] === 2)
     const node = cluster.node(1)
-    const copies = holders(checker, node, { of: harness.row(node), state: harness.partition() })
+    const copies = holders(checker, node, { of: harness.replica(node), state: harness.partition() })
     harness.require(copies.length === 0, 'no other replica keeps the record', { copies })
   },
 }

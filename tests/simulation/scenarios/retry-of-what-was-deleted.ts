@@ -41,7 +41,7 @@ export const scenario: Scenario = {
       })
     }
     const noteAcknowledged = (sequence: number, base: number) => {
-      const { topicId, topic, partition } = harness.row(cluster.node(1))
+      const { topicId, topic, partition } = harness.replica(cluster.node(1))
       const values = [`careful-${sequence}`]
       const send = { producer: 'careful', order: sequence, topicId, topic, partition, values }
       harness.checker.partitions.acked(send, base)
@@ -50,7 +50,7 @@ export const scenario: Scenario = {
     noteAcknowledged(4, 4)
     await harness.pass(1_000)
     harness.act({ do: 'deleteRecords', topic: 'first', partition: 0, share: 1 })
-    const start = () => harness.row(cluster.node(1)).log?.startOffset()
+    const start = () => harness.replica(cluster.node(1)).log?.startOffset()
     await harness.waitFor(9_000, 'all records are deleted', () => start() === 5)
     cluster.kill(fresh)
     cluster.wipe(fresh)

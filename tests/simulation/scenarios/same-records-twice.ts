@@ -41,7 +41,7 @@ export const scenario: Scenario = {
       deliver()
       await harness.pass(20)
     }
-    const knows = () => harness.row(follower).highWatermark === 2
+    const knows = () => harness.replica(follower).highWatermark === 2
     await harness.until('L4', 'the follower learns the high watermark', 2_000, knows)
   },
 }

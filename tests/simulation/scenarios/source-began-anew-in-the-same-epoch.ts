@@ -20,7 +20,7 @@ export const scenario: Scenario = {
     await killAfter(2)
     steps.restore(backup)
     await steps.startInTurn(2, 1)
-    const epoch = harness.row(last).log?.epochAt(0)
+    const epoch = harness.replica(last).log?.epochAt(0)
     harness.require(epoch === 0, 'the log has not begun anew', { epoch })
   },
 }

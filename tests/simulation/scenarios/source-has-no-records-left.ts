@@ -23,7 +23,7 @@ export const scenario: Scenario = {
     steps.restore(backup)
     harness.node(2).disk.wipe(`${last.directory}/.kafka_cleanshutdown`)
     await steps.startInTurn(2, 1)
-    const end = harness.row(last).log?.endOffset()
+    const end = harness.replica(last).log?.endOffset()
     harness.require(end === 2, 'the log ends where it did', { end })
   },
 }

@@ -21,7 +21,7 @@ export const scenario: Scenario = {
       const found = node.disk.names(node.directory).filter((name) => /^orders-0[+2]*$/i.test(name))
       harness.require(found.join() === folders, 'each topic has its folder', { found })
       for (const [topic, records] of Object.entries(ends)) {
-        const held = harness.row(node, topic).log?.endOffset()
+        const held = harness.replica(node, topic).log?.endOffset()
         harness.require(held === records, 'each topic has its records', { topic, held })
       }
     }

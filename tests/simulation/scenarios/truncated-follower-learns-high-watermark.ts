@@ -31,7 +31,7 @@ export const scenario: Scenario = {
     const isBack = () => harness.partition().isr.includes(b.id)
     await harness.waitFor(12_000, 'B is in the ISR', isBack)
     harness.require(endOf(b) === 1, 'B has dropped m2')
-    const knows = () => harness.row(b).highWatermark === 1
+    const knows = () => harness.replica(b).highWatermark === 1
     await harness.waitFor(2_000, 'B learns the high watermark', knows)
     cluster.sockets.unreachable.delete(a.id)
     await harness.within(15_000, 'the producer sends m2 again', unknown)

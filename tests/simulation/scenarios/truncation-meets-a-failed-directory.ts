@@ -25,7 +25,7 @@ export const scenario: Scenario = {
     await harness.within(28_000, 'the producer sends the record again', unknown)
     harness.start(former)
     await harness.waitFor(12_000, 'the broker is unfenced', () => harness.isUnfenced(former))
-    const replica = harness.row(former)
+    const replica = harness.replica(former)
     await harness.waitFor(5_000, 'the log is closed', () => replica.log?.isOpen() === false)
 
     const failure = { operation: 'read', code: 'EIO', share: 0 } as const

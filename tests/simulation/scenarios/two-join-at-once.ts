@@ -9,12 +9,12 @@ export const scenario: Scenario = {
   async play(harness) {
     await harness.within(5_000, 'the record is answered', harness.send(['before']))
     const leader = harness.node('leader of first-0')
-    const row = [...leader.parts!.broker!.host.replicas.rows()].find(
+    const replica = [...leader.parts!.broker!.host.replicas.loaded()].find(
       ({ topic }) => topic === 'first',
     )!
     const others = [1, 2, 3].filter((id) => id !== leader.id)
     for (const id of others) harness.act({ do: 'kill', node: id, forMs: 15_000 })
-    const isAlone = () => row.context.isr.length === 1
+    const isAlone = () => replica.context.isr.length === 1
     await harness.waitFor(14_000, 'the followers leave the ISR', isAlone)
     let held: (() => void)[] | undefined = []
     let silent: number | undefined
@@ -24,24 +24,24 @@ export const scenario: Scenario = {
       held.push(deliver)
       return true
     })
-    const end = () => row.log!.endOffset()
+    const end = () => replica.log!.endOffset()
     const areBack = () =>
-      row.followers.every(({ logEndOffset }) => logEndOffset === end()) &&
-      row.context.proposedIsr !== row.context.isr
+      replica.followers.every(({ logEndOffset }) => logEndOffset === end()) &&
+      replica.context.proposedIsr !== replica.context.isr
     await harness.waitFor(20_000, 'both have caught up, and one is proposed for the ISR', areBack)
-    silent = others.find((id) => !row.context.proposedIsr.includes(id))
+    silent = others.find((id) => !replica.context.proposedIsr.includes(id))
     harness.require(silent !== undefined, 'the other follower is not proposed', {
-      context: row.context,
+      context: replica.context,
     })
-    const before = row.highWatermark
+    const before = replica.highWatermark
     const sent = harness.send(['between'])
     const has = (id: number) =>
-      row.followers.find((follower) => follower.id === id)!.logEndOffset === end()
+      replica.followers.find((follower) => follower.id === id)!.logEndOffset === end()
     const isFetched = () => end() > before && others.some((id) => id !== silent && has(id))
     await harness.waitFor(5_000, 'the first follower has the next record', isFetched)
     await harness.pass(1_000)
     harness.require(!has(silent!), 'the second follower does not have the next record', { silent })
-    harness.require(row.highWatermark === before, 'the record is not committed', { before })
+    harness.require(replica.highWatermark === before, 'the record is not committed', { before })
     const late = held
     held = undefined
     for (const deliver of late) deliver()

@@ -3,7 +3,7 @@
  * and functions that state what must hold. Faults use the same actions as in a script.
  */
 import type { PartitionState } from '../../../actors/metadata/image.ts'
-import type { Partition } from '../../../actors/replica/state/partition.ts'
+import type { Replica } from '../../../actors/replica/state/replica.ts'
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { CreateTopics } from '../../../transport/schemas/19-create-topics.ts'
 import type { Entry } from '../checkers/logs.ts'
@@ -54,7 +54,7 @@ export type Harness = World & {
   /** The partition in the newest image. */
   partition(topic?: string, index?: number): PartitionState
   /** The replica on a running broker. */
-  row(node: SimNode, topic?: string, partition?: number): Partition
+  replica(node: SimNode, topic?: string, partition?: number): Replica
   /** The entries of a log on the disk of the node. */
   entries(node: SimNode, log?: string): readonly Entry[]
   /** States what must hold in the scenario. */
@@ -181,9 +181,11 @@ function createHarness(world: World, clients: Clients, fencings: readonly Fencin
       must(found !== undefined, 'scenario', 'the partition exists', () => ({ topic, index }))
       return found
     },
-    row({ id, parts }, topic = 'first', index = 0) {
-      const rows = [...(parts?.broker?.host.replicas.rows() ?? [])]
-      const found = rows.find((row) => row.topic === topic && row.partition === index)
+    replica({ id, parts }, topic = 'first', index = 0) {
+      const replicas = [...(parts?.broker?.host.replicas.loaded() ?? [])]
+      const found = replicas.find(
+        (replica) => replica.topic === topic && replica.partition === index,
+      )
       must(found !== undefined, 'scenario', 'the replica exists', () => ({ id, topic, index }))
       return found
     },

@@ -15,7 +15,7 @@ export function mover(harness: Harness, topic = 'first') {
   const node = harness.node(1)
   const client = harness.client('mover')
   const indexOf = (id: string | undefined) => node.directories.findIndex((each) => each.id === id)
-  const log = () => harness.row(node, topic).log
+  const log = () => harness.replica(node, topic).log
   const place = () => indexOf(log()?.directoryId)
   const assigned = () => indexOf(directoryOn(harness.partition(topic), 1))
   const until = (words: string, holds: () => boolean) => harness.until('S19', words, 30_000, holds)

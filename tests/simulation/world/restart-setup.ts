@@ -40,7 +40,7 @@ export function restarts(harness: Harness) {
       }),
     write: (...values: string[]) => harness.write(20_000, values),
     async deleteBefore(leader: SimNode, offset: number, name = 'first') {
-      checker.partitions.deleting(harness.row(leader, name), offset)
+      checker.partitions.deleting(harness.replica(leader, name), offset)
       const topics = [{ name, partitions: [{ partitionIndex: 0, offset }] }]
       const body = { topics, timeoutMs: 3_000 }
       const asked = harness.client('deleter').request(leader.address, DeleteRecords, 2, body)

@@ -20,7 +20,7 @@ export function unusedScript(
 
 /** The partitions of `sparse` that this broker has loaded. */
 export const loadedAt = ({ parts }: SimNode): number[] =>
-  [...(parts?.broker?.host.replicas.rows() ?? [])]
+  [...(parts?.broker?.host.replicas.loaded() ?? [])]
     .filter(({ topic }) => topic === SPARSE)
     .map(({ partition }) => partition)
 

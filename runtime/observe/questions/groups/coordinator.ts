@@ -3,7 +3,7 @@ import type { BrokerHost } from '../../../../actors/apis/hosts/broker.ts'
 import { portionsOf } from '../../../../actors/common/lists.ts'
 import type { Group, Shard } from '../../../../actors/coordinators/group/common/shard.ts'
 import { OFFSETS_TOPIC, SHARE_STATE_TOPIC } from '../../../../actors/metadata/topic-names.ts'
-import { hasMinIsr } from '../../../../actors/replica/state/partition.ts'
+import { hasMinIsr } from '../../../../actors/replica/state/replica.ts'
 import { orNone, topicsIn } from '../../../client/consumer-protocol.ts'
 import { unlessRefused as unlessFailed } from '../../../client/failures.ts'
 import { type Entry, offsetsSumOf, unlessRefused } from '../../common/journal.ts'
@@ -112,13 +112,16 @@ export const groupOf: AnsweringOfGroups<'group'> = (parts, { group: groupId }) =
   const entries = journal
     .entriesOf(groupId)
     .filter(({ atMs }) => atMs <= nowMs && nowMs - atMs < EVENTS_KEPT_MS)
-  const row =
+  const replica =
     shard && host.replicas.findByName({ topic: OFFSETS_TOPIC, partition: shard.partition })
   return {
     ...own,
     coordinator: at ? { partition: at.partition, leader: at.leader, replicas: at.replicas } : null,
     isServing: shard !== undefined,
-    shortage: row && !hasMinIsr(row) ? { isr: [...row.context.isr], minIsr: row.minIsr } : null,
+    shortage:
+      replica && !hasMinIsr(replica)
+        ? { isr: [...replica.context.isr], minIsr: replica.minIsr }
+        : null,
     group: shard && group ? factsOf(host, shard, group, entries) : null,
     events: entries.map(({ atMs, subscription: _, ...event }) => ({
       ...event,

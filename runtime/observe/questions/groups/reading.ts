@@ -2,8 +2,8 @@
 
 import { grouped } from '../../../../actors/common/lists.ts'
 import type { Log } from '../../../../actors/ports/partition-log.ts'
-import { leaderLog } from '../../../../actors/replica/state/partition.ts'
 import { lastStableOffset } from '../../../../actors/replica/state/readable.ts'
+import { leaderLog } from '../../../../actors/replica/state/replica.ts'
 import { ACQUIRED, isFree, isLocked, sizeOf } from '../../../../actors/share-partition/in-flight.ts'
 import type { SharePartition } from '../../../../actors/share-partition/types.ts'
 import { nearest } from '../../../config/edit-distance.ts'
@@ -73,16 +73,16 @@ export const groupReading: AnsweringOfGroups<'groupReading'> = (parts, input) =>
   const host = parts.broker?.host
   const skipMarkers = markerSkipper()
   const looks = input.partitions.flatMap(({ topic, partition, committed }): Look[] => {
-    const row = host?.replicas.peekByName({ topic, partition })
-    const log = row && leaderLog(row)
-    if (row === undefined || log === undefined) return []
-    const { highWatermark, minIsr } = row
+    const replica = host?.replicas.peekByName({ topic, partition })
+    const log = replica && leaderLog(replica)
+    if (replica === undefined || log === undefined) return []
+    const { highWatermark, minIsr } = replica
     const [logStart, logEnd, lastStable] = [
       log.startOffset(),
       log.endOffset(),
-      lastStableOffset(row),
+      lastStableOffset(replica),
     ]
-    const found = host?.shares.peek(input.group, row)
+    const found = host?.shares.peek(input.group, replica)
     const share = found?.actor.getSnapshot().hasTag('delivers') ? found : undefined
     const from = share ? Math.max(logStart, share.flight.startOffset) : (committed ?? logStart)
     return [
@@ -94,7 +94,7 @@ export const groupReading: AnsweringOfGroups<'groupReading'> = (parts, input) =>
         highWatermark,
         logEnd,
         minIsr,
-        isr: [...row.context.isr],
+        isr: [...replica.context.isr],
         next: skipMarkers(log, from, lastStable),
         heldBy: lastStable < highWatermark ? holderOf(log, lastStable) : null,
         share: share ? shareFactsOf(share) : null,

@@ -3,8 +3,8 @@
  * an offset behind transaction markers or aborted records, so their lag stays above 0.
  */
 import type { Log } from '../../../../actors/ports/partition-log.ts'
-import { leaderLog } from '../../../../actors/replica/state/partition.ts'
 import { lastStableOffset } from '../../../../actors/replica/state/readable.ts'
+import { leaderLog } from '../../../../actors/replica/state/replica.ts'
 import {
   batches,
   isControl,
@@ -45,10 +45,10 @@ export function markerSkipper(): (log: Log, from: number, lastStable: number) =>
 export const readToMarkers: AnsweringOfGroups<'readToMarkers'> = ({ broker }, { partitions }) => {
   const skipMarkers = markerSkipper()
   return partitions.filter((position) => {
-    const row = broker?.host.replicas.peekByName(position)
-    const log = row && leaderLog(row)
-    if (row === undefined || log === undefined) return false
+    const replica = broker?.host.replicas.peekByName(position)
+    const log = replica && leaderLog(replica)
+    if (replica === undefined || log === undefined) return false
     const from = position.committed ?? log.startOffset()
-    return skipMarkers(log, from, lastStableOffset(row)) >= row.highWatermark
+    return skipMarkers(log, from, lastStableOffset(replica)) >= replica.highWatermark
   })
 }

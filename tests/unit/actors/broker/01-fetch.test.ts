@@ -168,8 +168,8 @@ test('expired sessions are removed from the partitions that they fetched', async
   const parked = ask(rig, [], { sessionId, sessionEpoch: 1, maxWaitMs: 130_000 })
   await rig.clock.advance(120_001)
   await begin()
-  const row = rig.node(1).broker.host.replicas.findByName({ topic: 'orders', partition: 0 })!
-  assert.is(row.consumerFetches.size, 2, 'the waiting session, and the new one')
+  const replica = rig.node(1).broker.host.replicas.findByName({ topic: 'orders', partition: 0 })!
+  assert.is(replica.consumerFetches.size, 2, 'the waiting session, and the new one')
   await produceTo(rig, 1, 'orders', batchOf(['a']))
   assert.equal(partitionsOf(await parked), [0])
 })

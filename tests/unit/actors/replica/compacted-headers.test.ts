@@ -39,7 +39,7 @@ function fetchFrom(segments: (Buffer[] | Error)[], hidesHeaders = true) {
   const session = { replicaId: -1, reads: 'read_uncommitted' }
   const { error, records } = readPartition(
     { fetchOffset: 0, partitionMaxBytes: 1_000, session } as never,
-    { kind: 'readable', log, partition: { log, highWatermark: 9 }, upTo: 9 } as never,
+    { kind: 'readable', log, replica: { log, highWatermark: 9 }, upTo: 9 } as never,
     { options: { maxBytes: 1_000, hidesHeaders }, bytesLeft: 1_000, isEmpty: true } as never,
   )
   return { error, offsets: Array.from(batches(records), (at) => baseOffset(records, at)) }

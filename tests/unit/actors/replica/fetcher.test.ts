@@ -5,7 +5,7 @@ import { InvariantError, invariant } from '../../../../actors/common/invariant.t
 import type { Log } from '../../../../actors/ports/partition-log.ts'
 import type { FetchedData, Taken } from '../../../../actors/replica/follower/fetch-response.ts'
 import { createFetcher, type FetcherPorts } from '../../../../actors/replica/follower/fetcher.ts'
-import { newPartition, type Partition } from '../../../../actors/replica/state/partition.ts'
+import { newReplica, type Replica } from '../../../../actors/replica/state/replica.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
 import { roomFor } from '../../../../transport/message-memory.ts'
 import { errorCodes } from '../../../../transport/protocol/errors.ts'
@@ -18,7 +18,7 @@ type Answer = Awaited<ReturnType<FetcherPorts['send']>>
 type PartitionAnswer = Answer['responses'][number]['partitions'][number]
 type Sent = { request: Request; answer(of: Answer): void; lose(): void; onPart(): void }
 
-const replicaOf = (name: string, isOpen = true): Partition => {
+const replicaOf = (name: string, isOpen = true): Replica => {
   const log = {
     isOpen: () => isOpen,
     endOffset: () => 5,
@@ -28,9 +28,9 @@ const replicaOf = (name: string, isOpen = true): Partition => {
     truncating: () => undefined,
     config: () => ({ flushMessages: Number.MAX_SAFE_INTEGER }),
   } as unknown as Log
-  const partition = newPartition({ topic: name, partition: 0 }, name, log, 0)
-  partition.context = { ...partition.context, leader: 1, leaderEpoch: 0 }
-  return partition
+  const replica = newReplica({ topic: name, partition: 0 }, name, log, 0)
+  replica.context = { ...replica.context, leader: 1, leaderEpoch: 0 }
+  return replica
 }
 
 const dataOf = (highWatermark: number): PartitionAnswer => ({
@@ -62,12 +62,12 @@ const answerOf = (highWatermarks: Record<string, number>, more: Partial<Answer> 
   ...more,
 })
 
-function fetcherOf(...replicas: Partition[]) {
+function fetcherOf(...replicas: Replica[]) {
   const clock: FakeClock = fakeClock()
   const sent: Sent[] = []
   const told = new Map<string, number>()
   const halted: unknown[] = []
-  const verdict = { of: (_: Partition, _data: FetchedData): Taken => 'nothingNew' }
+  const verdict = { of: (_: Replica, _data: FetchedData): Taken => 'nothingNew' }
   const retries: boolean[] = []
   const fetcher = createFetcher({
     leaderId: 1,
@@ -89,11 +89,11 @@ function fetcherOf(...replicas: Partition[]) {
         sent.push({ request, onPart, answer: resolve, lose: () => reject(new Error('no answer')) })
       }),
     find: ({ topicId }) => replicas.find((each) => each.topicId === topicId),
-    take: (partition, data, _, isRetry) => {
+    take: (replica, data, _, isRetry) => {
       retries.push(isRetry)
       invariant(data.highWatermark >= 0, 'offsets are not negative')
-      told.set(partition.topic, data.highWatermark)
-      return verdict.of(partition, data)
+      told.set(replica.topic, data.highWatermark)
+      return verdict.of(replica, data)
     },
     idle: () => {},
     halt: (why) => halted.push(why),
@@ -103,7 +103,7 @@ function fetcherOf(...replicas: Partition[]) {
 }
 
 /** The session exists, and an incremental fetch waits at the leader. */
-async function parked(...replicas: Partition[]) {
+async function parked(...replicas: Replica[]) {
   const of = fetcherOf(...replicas)
   of.fetcher.add(replicas[0]!)
   await of.settled()

@@ -17,7 +17,7 @@ import {
   logAt,
   of,
   produced,
-  rowAt,
+  replicaAt,
   soFar,
 } from './orders.ts'
 import { batchOf, type Rig, startBrokers } from './rig.ts'
@@ -29,7 +29,7 @@ test('truncate-to-high-watermark: acknowledged records survive an old high water
   const topicId = rig.createTopic('orders')
   await rig.clock.advance(600)
   assert.is((await produced(rig, 1, batchOf(['m']), 5)).error, 'NONE')
-  assert.is(rowAt(rig, 2).highWatermark, 0, 'the follower has yet to hear of it')
+  assert.is(replicaAt(rig, 2).highWatermark, 0, 'the follower has yet to hear of it')
   rig.node(2).kill()
   rig.node(1).kill()
   await rig.start(2)
@@ -79,7 +79,7 @@ test('a follower sets committed records aside before it truncates them', async (
   rig.apply(partitionChange(topicId, 0, { isr: [1] }))
   rig.fence(2, 1)
   for (const letter of 'abc') await produced(rig, 1, batchOf([letter.repeat(600_000)]))
-  assert.is(rowAt(rig, 1).highWatermark, 4)
+  assert.is(replicaAt(rig, 1).highWatermark, 4)
   const lost = Buffer.from(logAt(rig, 1).read(1, 2_000_000, 4, true))
   rig.fence(2, -1)
   rig.apply(partitionChange(topicId, 0, { isr: [2], leader: 2 }))
@@ -176,7 +176,7 @@ test('a high watermark that was sent during a new election is sent again', async
   const topicId = rig.createTopic('orders')
   await rig.clock.advance(600)
   assert.is((await produced(rig, 1, batchOf(['a']))).error, 'NONE')
-  assert.is(rowAt(rig, 2).highWatermark, 0, 'the next answer tells it')
+  assert.is(replicaAt(rig, 2).highWatermark, 0, 'the next answer tells it')
   let fetches = 0
   rig.onAnswer = (caller, api, answer) => {
     if (caller === 2 && api === 'Fetch' && fetches++ === 0) {
@@ -185,7 +185,7 @@ test('a high watermark that was sent during a new election is sent again', async
     return answer
   }
   await rig.clock.advance(5_000)
-  assert.is(rowAt(rig, 2).highWatermark, 1)
+  assert.is(replicaAt(rig, 2).highWatermark, 1)
 })
 
 test('elections-without-writes: after five of them, the follower catches up at once', async () => {

@@ -141,8 +141,8 @@ test('no chart gets an event for produce, replication or fetch', async () => {
   await rig.clock.advance(50)
   const woken: number[] = []
   for (const [id, { broker }] of rig.nodes) {
-    for (const row of broker.host.replicas.rows()) {
-      Object.defineProperty(row, 'actor', {
+    for (const replica of broker.host.replicas.loaded()) {
+      Object.defineProperty(replica, 'actor', {
         get: () => undefined,
         set: () => woken.push(id),
       })

@@ -7,7 +7,16 @@ import * as assert from 'uvu/assert'
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import { partitionChange } from '../../../support/metadata-records.ts'
 import { fetchedPartition, fetchFrom, producedError, produceTo } from './clients.ts'
-import { bytesAt, endsAt, fetchAs, idempotent, logAt, produced, rowAt, soFar } from './orders.ts'
+import {
+  bytesAt,
+  endsAt,
+  fetchAs,
+  idempotent,
+  logAt,
+  produced,
+  replicaAt,
+  soFar,
+} from './orders.ts'
 import { batchOf, startBrokers } from './rig.ts'
 
 const test = suite('isr')
@@ -79,7 +88,7 @@ test('below min.insync.replicas nothing is committed, and waiting requests time 
   assert.is((await fetchedPartition(fetchFrom(rig, 1, 'orders', 0))).highWatermark, 0)
   await rig.clock.advance(11_000)
   assert.is(await producedError(producing), 'REQUEST_TIMED_OUT')
-  assert.is(rowAt(rig, 1).commitWaiters.length, 0)
+  assert.is(replicaAt(rig, 1).commitWaiters.length, 0)
   assert.is(await producedError(produceTo(rig, 1, 'orders', batchOf(['b']))), 'NOT_ENOUGH_REPLICAS')
   await rig.start(2)
   await rig.clock.advance(1_000)

@@ -8,7 +8,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { partitionChange } from '../../../support/metadata-records.ts'
 import { fetchedPartition, fetchFrom, producedError, produceTo } from './clients.ts'
-import { bytesAt, directoriesOf, of, produced, rowAt, soFar } from './orders.ts'
+import { bytesAt, directoriesOf, of, produced, replicaAt, soFar } from './orders.ts'
 import { batchOf, startBrokers } from './rig.ts'
 
 const test = suite('left behind')
@@ -22,7 +22,7 @@ test('a Fetch waits at most for a limited time, since its reader may be gone', a
   assert.is(await soFar(reading), undefined)
   await rig.clock.advance(20_000)
   assert.is((await fetchedPartition(reading)).errorCode, 0)
-  assert.is(rowAt(rig, 1).consumerFetches.size, 0)
+  assert.is(replicaAt(rig, 1).consumerFetches.size, 0)
 })
 
 test('a replica that was moved away leaves no data, and returns empty', async () => {
@@ -61,7 +61,7 @@ test('restarted sessions leave no old ones at the leader', async () => {
     rig.network.heal()
     await rig.clock.advance(2_000)
   }
-  assert.is(rowAt(rig, 1).replicaFetches.size, 1)
+  assert.is(replicaAt(rig, 1).replicaFetches.size, 1)
   assert.is((await produced(rig, 1, batchOf(['a']))).error, 'NONE')
 })
 
@@ -114,7 +114,7 @@ test('a topic that is deleted while its replicas are created leaves no log', asy
   const node = await rig.start(1)
   let found = 0
   const deleteSoon = () => {
-    found = [...node.broker.host.replicas.rows()].length
+    found = [...node.broker.host.replicas.loaded()].length
     if (found === 0) return void rig.clock.setTimeout(deleteSoon, 0)
     for (const topicId of ids) rig.apply({ type: 'RemoveTopicRecord', topicId })
   }

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { layeredConfig } from '../../../../actors/config/layered-config.ts'
 import { createImage } from '../../../../actors/metadata/create-image.ts'
 import { createAlterPartitions } from '../../../../actors/replica/leader/alter-partition.ts'
-import type { Partition } from '../../../../actors/replica/state/partition.ts'
+import type { Replica } from '../../../../actors/replica/state/replica.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
 import { errorCodes } from '../../../../transport/protocol/errors.ts'
 import { fakeClock } from '../../../support/clock.ts'
@@ -30,10 +30,10 @@ test('a copy that a reset has left counts for request.timeout.ms', async () => {
   })
   const epochs = { leaderEpoch: 0, partitionEpoch: 0 }
   const context = { topicId: 'orders', partition: 0, ...epochs, isr: [1], proposedIsr: [1, 2] }
-  const row = { role: 'leader', context, joining: [], followers: [] } as unknown as Partition
+  const replica = { role: 'leader', context, joining: [], followers: [] } as unknown as Replica
   for (const ms of [0, 89_000, 2_000]) {
     await clock.advance(ms)
-    propose(row)
+    propose(replica)
     await clock.advance(1)
   }
   assert.equal(outcomes, ['unknown', 'unknown', 'refused'])

@@ -154,7 +154,7 @@ test('an unloaded replica is described although the controller knows no director
       const topicId = await create(0)
       rig.apply(partitionChange(topicId, 0, { directories: [UNASSIGNED_DIRECTORY] }))
       assert.equal(await described(), ['own'])
-      assert.equal([...rig.node(1).broker.host.replicas.rows()], [])
+      assert.equal([...rig.node(1).broker.host.replicas.loaded()], [])
     },
     { 'replica.unused.loaded.max': '0' },
   ))
@@ -229,7 +229,7 @@ for (const loadedMax of ['500', '0']) {
       assert.equal([await described(), existsSync(`${spare}/orders-0`)], [['spare'], false])
       // The move has loaded the replica, until it is idle.
       await rig.clock.advance(11_000)
-      assert.is([...rig.node(1).broker.host.replicas.rows()].length, loadedMax === '0' ? 0 : 1)
+      assert.is([...rig.node(1).broker.host.replicas.loaded()].length, loadedMax === '0' ? 0 : 1)
       await write(1)
       assert.ok(existsSync(`${spare}/orders-0`))
     }, properties))

@@ -5,7 +5,7 @@ import { errorName } from '../../../../transport/protocol/errors.ts'
 import { partitionChange } from '../../../support/metadata-records.ts'
 import { directoryOf } from './changes.ts'
 import { fetchedPartition, fetchFrom, producedError, produceTo } from './clients.ts'
-import { rowAt } from './orders.ts'
+import { replicaAt } from './orders.ts'
 import { batchOf, type Rig, startBrokers } from './rig.ts'
 
 const test = suite('reading from the nearest replica')
@@ -105,7 +105,7 @@ test('a fetch that waits at the leader is sent elsewhere once a replica there is
     const waiting = fetched(rig, 1, 2, { rackId: 'b', maxWaitMs: 5_000 })
     rig.fence(2, -1)
     await rig.clock.advance(1_000)
-    assert.equal(rowAt(rig, 1).context.isr, [1, 2])
+    assert.equal(replicaAt(rig, 1).context.isr, [1, 2])
     await produceTo(rig, 1, 'orders', batchOf(['c']))
     assert.is((await waiting).preferredReadReplica, 2)
   })
@@ -113,10 +113,10 @@ test('a fetch that waits at the leader is sent elsewhere once a replica there is
 
 test('the first reader of a follower does not wait for records that are already committed', async () => {
   await withOrders('ab', async (rig) => {
-    assert.is(rowAt(rig, 2).highWatermark, 0, 'its next fetch is not due yet')
+    assert.is(replicaAt(rig, 2).highWatermark, 0, 'its next fetch is not due yet')
     assert.is(await sentTo(rig, 'b'), 2)
     await rig.clock.advance(20)
-    assert.is(rowAt(rig, 2).highWatermark, 2)
+    assert.is(replicaAt(rig, 2).highWatermark, 2)
   })
 })
 
@@ -134,7 +134,7 @@ test('a follower serves only committed records, as soon as they are committed', 
     rig.network.partition([[1, 2, 100], [3]])
     await producedError(produceTo(rig, 1, 'orders', batchOf(['d']), { acks: 1 }))
     await rig.clock.advance(20)
-    assert.is(rowAt(rig, 2).log!.endOffset(), 4)
+    assert.is(replicaAt(rig, 2).log!.endOffset(), 4)
     const uncommitted = await fetched(rig, 2, 3, { rackId: 'b' })
     assert.equal([uncommitted.highWatermark, uncommitted.records?.length ?? 0], [3, 0])
   })

@@ -12,7 +12,7 @@ export const directoriesOf = (replicas: number[]) => replicas.map(() => ZERO_UUI
 
 export const of = { topic: 'orders', partition: 0 }
 export const logAt = (rig: Rig, id: number) => rig.node(id).store.get(of)!
-export const rowAt = (rig: Rig, id: number) => rig.node(id).broker.host.replicas.findByName(of)!
+export const replicaAt = (rig: Rig, id: number) => rig.node(id).broker.host.replicas.findByName(of)!
 export const endsAt = (rig: Rig, ids: number[]) => ids.map((id) => logAt(rig, id).endOffset())
 export const bytesAt = (rig: Rig, id: number, from = 0) => {
   const log = logAt(rig, id)
@@ -54,7 +54,7 @@ export const fetchAs = (
         partitions: [
           {
             partition: 0,
-            currentLeaderEpoch: rowAt(rig, leader).context.leaderEpoch,
+            currentLeaderEpoch: replicaAt(rig, leader).context.leaderEpoch,
             fetchOffset,
             lastFetchedEpoch: fetchOffset > 0 ? 0 : -1,
             logStartOffset: 0,

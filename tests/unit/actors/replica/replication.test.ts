@@ -263,7 +263,7 @@ test('a request is answered even if the disk fails during its later appends', as
     return appendAsLeader.apply(log, append)
   }
   const appending = replicas.appendAll(
-    [first, second].map((partition) => ({ partition, records: batchOf(['a']) })),
+    [first, second].map((replica) => ({ replica, records: batchOf(['a']) })),
     { requiredAcks: -1, timeoutMs: 30_000, origin: 'client' },
   )
   const results = await soFar(Promise.resolve(appending))

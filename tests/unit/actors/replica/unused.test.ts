@@ -11,14 +11,14 @@ import { OffsetForLeaderEpoch } from '../../../../transport/schemas/23-offset-fo
 import { DescribeProducers } from '../../../../transport/schemas/61-describe-producers.ts'
 import { partitionChange } from '../../../support/metadata-records.ts'
 import { fetchedPartition, fetchFrom, produceTo } from './clients.ts'
-import { deleteBefore, endsAt, of, produced, rowAt, soFar } from './orders.ts'
+import { deleteBefore, endsAt, of, produced, replicaAt, soFar } from './orders.ts'
 import { batchOf, type Rig, startBrokers } from './rig.ts'
 
 const test = suite('unused replicas')
 
 const keeping = (count: number) => ({ 'replica.unused.loaded.max': String(count) })
 const loaded = (rig: Rig) =>
-  [...rig.nodes.values()].map(({ broker }) => [...broker.host.replicas.rows()].length)
+  [...rig.nodes.values()].map(({ broker }) => [...broker.host.replicas.loaded()].length)
 const replicas = (partitions: number) => Array.from({ length: partitions }, () => [1, 2, 3])
 
 /** The answers of a broker to all requests that only look at the partition. */
@@ -60,9 +60,9 @@ test('a replica that a request loads is in the state that its chart would have',
     const scenario = async (rig: Rig) => {
       rig.apply(partitionChange(rig.createTopic('orders'), 0, { leader }))
       await rig.clock.advance(600)
-      const rows = [1, 2].map((id) => rowAt(rig, id))
+      const replicas = [1, 2].map((id) => replicaAt(rig, id))
       seen.push(
-        rows.map(({ value, role, context, maximalIsr, minIsr, highWatermark, epochStart }) => ({
+        replicas.map(({ value, role, context, maximalIsr, minIsr, highWatermark, epochStart }) => ({
           value,
           role,
           context,
@@ -101,7 +101,7 @@ test('a share partition keeps its replica loaded', async () => {
   const scenario = async (rig: Rig) => {
     rig.createTopic('orders')
     const shares = new Set([{ wake() {} }])
-    rowAt(rig, 1).sharePartitions = shares
+    replicaAt(rig, 1).sharePartitions = shares
     await rig.clock.advance(20_000)
     assert.equal(loaded(rig), [1])
     shares.clear()
@@ -132,7 +132,7 @@ test('a start keeps the row that a request has loaded after a directory failed',
   const found = findAll()
   await rig.clock.advance(500)
   assert.equal(
-    findAll().map((row, index) => [row?.role, row === found[index]]),
+    findAll().map((replica, index) => [replica?.role, replica === found[index]]),
     topics.map(() => ['offline', true]),
   )
 })
@@ -157,7 +157,7 @@ test('a follower fetches all partitions of a leader that would not tell it when 
     rig.createTopic('orders', { replicas: replicas(4) })
     await rig.clock.advance(20_000)
     assert.equal(loaded(rig), [4, 4, 4])
-    assert.is(rowAt(rig, 1).replicaFetches.size, 2)
+    assert.is(replicaAt(rig, 1).replicaFetches.size, 2)
   }
   await using rig = await startBrokers([1, 2, 3], keeping(0))
   await scenario(rig)
@@ -217,7 +217,7 @@ test('L2: a member that has resumed without a fetch does not keep others out of 
   const scenario = async (rig: Rig) => {
     const topicId = rig.createTopic('orders')
     void fetchFrom(rig, 1, 'orders', 0, { maxWaitMs: 120_000 })
-    rowAt(rig, 2)
+    replicaAt(rig, 2)
     await rig.clock.advance(600)
     rig.node(2).kill()
     await rig.start(2)

@@ -9,7 +9,7 @@ import { createTransitions } from '../../../../actors/hosting/transitions.ts'
 import { createImage } from '../../../../actors/metadata/create-image.ts'
 import type { MetadataImage } from '../../../../actors/metadata/image.ts'
 import type { Log } from '../../../../actors/ports/partition-log.ts'
-import { newPartition } from '../../../../actors/replica/state/partition.ts'
+import { newReplica } from '../../../../actors/replica/state/replica.ts'
 import { wakeAllFetches } from '../../../../actors/replica/state/wake-fetches.ts'
 import { ownCaller } from '../../../../actors/requests/node-caller.ts'
 import type { AcknowledgementBatch } from '../../../../actors/share-partition/acknowledge.ts'
@@ -60,7 +60,7 @@ const imageWith = (configs: Record<string, string>): MetadataImage => ({
 export function leader(configs: Record<string, string>, onAsked = (_: StateRequest) => {}) {
   const clock = fakeClock()
   const { content, log } = looseLog()
-  const replica = newPartition(of, topicId, log, 0)
+  const replica = newReplica(of, topicId, log, 0)
   replica.role = 'leader'
   const image = imageWith(configs)
   const asked: StateRequest[] = []

@@ -94,7 +94,7 @@ async function assertCosts(): Promise<void> {
     (count) => count <= 3 * (8 * USED + 20),
   )
   for (const [id, { broker }] of parts) {
-    const loaded = [...broker!.host.replicas.rows()].length
+    const loaded = [...broker!.host.replicas.loaded()].length
     assert.ok(loaded <= USED + LOADED_UNUSED_MAX, `broker ${id} has loaded ${loaded} replicas`)
   }
 }

@@ -8,7 +8,7 @@ import {
   permissions,
 } from '../../../../../actors/coordinators/transaction/first-batch.ts'
 import type { Joiner } from '../../../../../actors/coordinators/transaction/join.ts'
-import type { Partition } from '../../../../../actors/replica/state/partition.ts'
+import type { Replica } from '../../../../../actors/replica/state/replica.ts'
 import { LinkError } from '../../../../../transport/links/link.ts'
 import type { Request } from '../../../../../transport/protocol/api.ts'
 import {
@@ -28,7 +28,7 @@ const partitionOf = (partition: number, role = 'leader') =>
     partition,
     role,
     log: { startVerification: () => ({ mustAsk: true }) },
-  }) as unknown as Partition
+  }) as unknown as Replica
 
 type AddPartitionsRequest = Request<typeof AddPartitionsToTxn>
 
@@ -65,7 +65,7 @@ const errorsOf = async (asking: ReturnType<typeof permissions>) =>
 
 test('all partitions of a request are added at once', async () => {
   const { host, asked } = leader(() => 'NONE')
-  const appending = [0, 1, 2].map((index) => ({ partition: partitionOf(index), records }))
+  const appending = [0, 1, 2].map((index) => ({ replica: partitionOf(index), records }))
   const permission = { transactionalId: 't', verifyOnly: false }
   assert.equal(await errorsOf(permissions(host, permission, appending)), [])
   assert.is(asked.length, 1)
@@ -81,7 +81,7 @@ test('all partitions of a request are added at once', async () => {
 
 test('batches outside of transactions need no permission', () => {
   const { host } = leader(() => 'NONE')
-  const appending = [{ partition: partitionOf(0), records: batchOf(['a']) }]
+  const appending = [{ replica: partitionOf(0), records: batchOf(['a']) }]
   assert.is(permissions(host, { transactionalId: 't', verifyOnly: false }, appending), undefined)
 })
 
@@ -95,7 +95,7 @@ test('the end of the last transaction is awaited for 100 ms, but only when parti
     const { host, clock } = leader((attempt) =>
       attempt < free ? 'CONCURRENT_TRANSACTIONS' : 'NONE',
     )
-    const appending = [{ partition: partitionOf(0), records }]
+    const appending = [{ replica: partitionOf(0), records }]
     const asking = permissions(host, { transactionalId: 't', verifyOnly }, appending)
     await clock.advance(200)
     assert.equal(
@@ -109,33 +109,33 @@ test('without a coordinator, producers get an error that they retry', async () =
   const errors: ErrorName[] = ['NOT_COORDINATOR', 'COORDINATOR_LOAD_IN_PROGRESS']
   for (const error of errors) {
     const { host } = leader(() => error)
-    const appending = [{ partition: partitionOf(0), records }]
+    const appending = [{ replica: partitionOf(0), records }]
     const asking = permissions(host, { transactionalId: 't', verifyOnly: true }, appending)
     assert.equal(await errorsOf(asking), [[0, 'NOT_ENOUGH_REPLICAS']])
   }
 })
 
 /** @returns the error of a TxnOffsetCommit */
-const errorOfOffsets = (host: Joiner, partition: Partition) =>
-  askForOne(host, { transactionalId: 't', verifyOnly: true }, { partition, producer }).then(
+const errorOfOffsets = (host: Joiner, replica: Replica) =>
+  askForOne(host, { transactionalId: 't', verifyOnly: true }, { replica, producer }).then(
     () => 'NONE',
     ({ code }: KafkaError) => coordinatorError(code),
   )
 
 test('if the coordinator does not answer, a producer retries at the same broker', async () => {
   const { host } = leader(() => Promise.reject(new LinkError('timeout', 'no answer')))
-  const partition = partitionOf(0)
+  const replica = partitionOf(0)
   const permission = { transactionalId: 't', verifyOnly: true }
-  const asking = permissions(host, permission, [{ partition, records }])
+  const asking = permissions(host, permission, [{ replica, records }])
   assert.equal(await errorsOf(asking), [[0, 'NOT_ENOUGH_REPLICAS']])
-  assert.is(await errorOfOffsets(host, partition), 'COORDINATOR_LOAD_IN_PROGRESS')
+  assert.is(await errorOfOffsets(host, replica), 'COORDINATOR_LOAD_IN_PROGRESS')
 })
 
 test('the offsets of a fenced producer are refused before the group looks at them', async () => {
   const { host } = leader(() => 'INVALID_PRODUCER_ID_MAPPING')
   const log = { startVerification: () => ({ mustAsk: false, isFenced: true }) }
-  const partition = Object.assign(partitionOf(0), { log })
-  assert.is(await errorOfOffsets(host, partition), 'INVALID_PRODUCER_EPOCH')
+  const replica = Object.assign(partitionOf(0), { log })
+  assert.is(await errorOfOffsets(host, replica), 'INVALID_PRODUCER_EPOCH')
 })
 
 test('no batch is let through if the coordinator refuses the whole request or omits its partition', async () => {
@@ -146,7 +146,7 @@ test('no batch is let through if the coordinator refuses the whole request or om
   for (const [error, expected] of cases) {
     const askBroker = async () => ({ errorCode: errorCodes[error], resultsByTransaction: [] })
     const host = Object.assign(leader(() => 'NONE').host, { askBroker })
-    const appending = [{ partition: partitionOf(0), records }]
+    const appending = [{ replica: partitionOf(0), records }]
     const asking = permissions(host, { transactionalId: 't', verifyOnly: true }, appending)
     assert.equal(await errorsOf(asking), [[0, expected]])
   }
@@ -154,8 +154,8 @@ test('no batch is let through if the coordinator refuses the whole request or om
 
 test('a partition that was not led during the verification is refused', async () => {
   const { host, asked } = leader(() => 'NONE')
-  const appending = [partitionOf(0), partitionOf(1, 'follower')].map((partition) => ({
-    partition,
+  const appending = [partitionOf(0), partitionOf(1, 'follower')].map((replica) => ({
+    replica,
     records,
   }))
   const asking = permissions(host, { transactionalId: 't', verifyOnly: true }, appending)

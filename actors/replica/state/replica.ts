@@ -2,10 +2,14 @@
  * The data of one replica, which is a partition that this broker leads or follows. The functions of
  * this folder change it; its chart decides its role.
  *
- * There are many rows, so lists that most rows never need are created on first use.
+ * There are many replicas, so lists that most of them never need are created on first use.
  */
 import type { StateValue } from 'xstate'
-import { maximalIsr, type ReplicaContext, type replica } from '../../../machines/replica.ts'
+import {
+  type replica as chart,
+  maximalIsr,
+  type ReplicaContext,
+} from '../../../machines/replica.ts'
 import type { HostedActor } from '../../hosting/host-chart.ts'
 import type { Log, TopicPartition } from '../../ports/partition-log.ts'
 import type { Follower } from './isr.ts'
@@ -40,7 +44,7 @@ export type FetchPartition = {
 export type FetchEntry = FetchPartition & {
   readonly session: FetchSession
   /** The partition whose changes the entry is subscribed to. */
-  at: Partition | undefined
+  at: Replica | undefined
   /** The values in the last answer, which need not be repeated. */
   sentHighWatermark: number
   sentLogStartOffset: number
@@ -83,7 +87,7 @@ export type FetchSession = {
   size: number
 }
 
-export type Partition = TopicPartition & {
+export type Replica = TopicPartition & {
   readonly topicId: string
   /** undefined if the log directory failed, or the replica's recovery has not ended. */
   log: Log | undefined
@@ -95,7 +99,7 @@ export type Partition = TopicPartition & {
   maximalIsr: readonly number[]
   value: StateValue
   /** Exists only while a timer of the chart runs or an event is being handled. */
-  actor: HostedActor<typeof replica> | undefined
+  actor: HostedActor<typeof chart> | undefined
   /** The number of nested events that are being handled. */
   depth: number
   replicas: readonly number[]
@@ -125,9 +129,9 @@ export type Partition = TopicPartition & {
   consumerFetches: Set<FetchEntry>
   /** The share groups that read here. They are woken by the same changes as consumers. */
   sharePartitions: Set<{ wake(): void }> | undefined
-  /** A request has needed the row lately, so it stays loaded even if the replica is unused. */
+  /** A request has needed the replica lately, so it stays loaded even if it is unused. */
   wasNeeded: boolean
-  /** The row has ended: its topic was deleted, or the replica was moved away or unloaded. */
+  /** The replica has ended: its topic was deleted, or it was moved away or unloaded. */
   removed: boolean
 }
 
@@ -135,12 +139,12 @@ const noFetches: Set<FetchEntry> = Object.freeze(new Set<FetchEntry>()) as Set<F
 const noStartWaiters: ReadonlySet<() => void> = new Set()
 const noWaiters: CommitWaiter[] = Object.freeze([]) as unknown as CommitWaiter[]
 
-export function newPartition(
+export function newReplica(
   of: TopicPartition,
   topicId: string,
   log: Log | undefined,
   checkpointedHighWatermark: number,
-): Partition {
+): Replica {
   const context: ReplicaContext = {
     topicId,
     partition: of.partition,
@@ -184,10 +188,10 @@ export function newPartition(
 }
 
 /** Below min.insync.replicas, the high watermark stays where it is (KIP-966). */
-export const hasMinIsr = ({ context, minIsr }: Partition): boolean => context.isr.length >= minIsr
+export const hasMinIsr = ({ context, minIsr }: Replica): boolean => context.isr.length >= minIsr
 
 /** The log, if this broker leads the partition. */
-export const leaderLog = ({ role, removed, log }: Partition): Log | undefined =>
+export const leaderLog = ({ role, removed, log }: Replica): Log | undefined =>
   role === 'leader' && !removed ? log : undefined
 
 /**
@@ -204,21 +208,21 @@ export const isSynced = (log: Log): boolean =>
 export const countedEnd = (log: Log): number =>
   countsSynced(log) ? Math.min(log.recoveryPoint(), log.endOffset()) : log.endOffset()
 
-export function watch(partition: Partition, entry: FetchEntry): void {
+export function watch(replica: Replica, entry: FetchEntry): void {
   const kind = entry.session.replicaId >= 0 ? 'replicaFetches' : 'consumerFetches'
-  if (partition[kind] === noFetches) partition[kind] = new Set()
-  partition[kind].add(entry)
+  if (replica[kind] === noFetches) replica[kind] = new Set()
+  replica[kind].add(entry)
 }
 
-export function unwatch(partition: Partition, entry: FetchEntry): void {
+export function unwatch(replica: Replica, entry: FetchEntry): void {
   const kind = entry.session.replicaId >= 0 ? 'replicaFetches' : 'consumerFetches'
-  if (partition[kind].delete(entry) && partition[kind].size === 0) partition[kind] = noFetches
+  if (replica[kind].delete(entry) && replica[kind].size === 0) replica[kind] = noFetches
 }
 
-export function waitForCommit(partition: Partition, waiter: CommitWaiter): void {
-  const { commitWaiters } = partition
+export function waitForCommit(replica: Replica, waiter: CommitWaiter): void {
+  const { commitWaiters } = replica
   const last = commitWaiters.at(-1)
-  if (last === undefined) partition.commitWaiters = [waiter]
+  if (last === undefined) replica.commitWaiters = [waiter]
   else if (last.offset <= waiter.offset) commitWaiters.push(waiter)
   else {
     // A retry waits for records that were appended long before the last ones.
@@ -228,35 +232,35 @@ export function waitForCommit(partition: Partition, waiter: CommitWaiter): void 
 }
 
 /** The high watermark has reached a waiter that was not told yet. */
-export const hasDueWaiter = ({ commitWaiters, highWatermark }: Partition): boolean =>
+export const hasDueWaiter = ({ commitWaiters, highWatermark }: Replica): boolean =>
   (commitWaiters[0]?.offset ?? Number.POSITIVE_INFINITY) <= highWatermark
 
 /** Call it after a timeout, or abandoned entries pile up while the high watermark stands still. */
-export function dropGoneWaiters(partition: Partition): void {
-  partition.commitWaiters = partition.commitWaiters.filter(({ gone }) => !gone)
+export function dropGoneWaiters(replica: Replica): void {
+  replica.commitWaiters = replica.commitWaiters.filter(({ gone }) => !gone)
 }
 
 /** Removes and returns all waiting entries. The caller answers them. */
-export function takeWaiters(partition: Partition): CommitWaiter[] {
-  const waiters = partition.commitWaiters
-  partition.commitWaiters = noWaiters
+export function takeWaiters(replica: Replica): CommitWaiter[] {
+  const waiters = replica.commitWaiters
+  replica.commitWaiters = noWaiters
   return waiters
 }
 
-/** The row as handlers and coordinators see it. */
-export const viewOf = (partition: Partition): PartitionView => ({
-  topic: partition.topic,
-  partition: partition.partition,
-  topicId: partition.topicId,
-  isLeader: () => partition.role === 'leader',
-  leaderId: () => partition.context.leader,
-  leaderEpoch: () => partition.context.leaderEpoch,
-  logStartOffset: () => partition.log?.startOffset() ?? -1,
-  logEndOffset: () => partition.log?.endOffset() ?? -1,
-  highWatermark: () => partition.highWatermark,
-  lastStableOffset: () => lastStableOffset(partition),
+/** The replica as handlers and coordinators see it. */
+export const viewOf = (replica: Replica): PartitionView => ({
+  topic: replica.topic,
+  partition: replica.partition,
+  topicId: replica.topicId,
+  isLeader: () => replica.role === 'leader',
+  leaderId: () => replica.context.leader,
+  leaderEpoch: () => replica.context.leaderEpoch,
+  logStartOffset: () => replica.log?.startOffset() ?? -1,
+  logEndOffset: () => replica.log?.endOffset() ?? -1,
+  highWatermark: () => replica.highWatermark,
+  lastStableOffset: () => lastStableOffset(replica),
   prefetch: (from, maxBytes) =>
-    partition.log?.isCold(from) ? partition.log.prefetch(from, maxBytes) : undefined,
+    replica.log?.isCold(from) ? replica.log.prefetch(from, maxBytes) : undefined,
   readCommitted: (from, maxBytes) =>
-    partition.log?.read(from, maxBytes, partition.highWatermark, true) ?? Buffer.alloc(0),
+    replica.log?.read(from, maxBytes, replica.highWatermark, true) ?? Buffer.alloc(0),
 })
