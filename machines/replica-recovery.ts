@@ -21,8 +21,7 @@ import type { LogCondition } from './log-condition.ts'
 export type Role = 'only' | 'last' | 'uncleanCandidate' | 'follower'
 
 export type Others = {
-  /** `unreachable`: a replica cannot be asked at all, because it uses TCP, Kafka or an old release. */
-  answers: 'all' | 'missing' | 'unreachable'
+  haveAllAnswered: boolean
   /** The topic allows unclean elections, and this log has records. */
   mayLeadUncleanly: boolean
 }
@@ -38,7 +37,7 @@ export type RecoveryEvent =
   | { type: 'truncated' | 'askAgain' | 'directoryFailed' }
   | { type: 'elected' | 'anotherElected' | 'removed' }
 
-export type Wait = 'directory' | 'replica' | 'unreachable' | 'rival'
+export type Wait = 'directory' | 'replica' | 'rival'
 
 type Context = {
   /** The partition waits for a replica that knows of a loss, or cannot exclude one. */
@@ -58,9 +57,8 @@ export const replicaRecovery = setup({
     isOnlyReplica: ({ event }) => event.type === 'inspected' && event.role === 'only',
     isFollower: ({ event }) => event.type === 'inspected' && event.role === 'follower',
     isDamagedLast: ({ context }) => context.isDamagedLast,
-    haveAllAnswered: ({ event }) => 'answers' in event && event.answers === 'all',
-    isAnyUnreachable: ({ event }) => 'answers' in event && event.answers === 'unreachable',
-    mayLeadUncleanly: ({ event }) => 'answers' in event && event.mayLeadUncleanly,
+    haveAllAnswered: ({ event }) => 'haveAllAnswered' in event && event.haveAllAnswered,
+    mayLeadUncleanly: ({ event }) => 'mayLeadUncleanly' in event && event.mayLeadUncleanly,
     hasOffer: ({ event }) => event.type === 'answered' && event.offer !== 'none',
     fillsHole: ({ event }) => event.type === 'answered' && event.offer === 'fillsHole',
     mustTruncate: ({ context, event }) =>
@@ -107,11 +105,6 @@ export const replicaRecovery = setup({
       on: {
         answered: [
           {
-            guard: and(['isDamagedLast', 'isAnyUnreachable', not('mayLeadUncleanly')]),
-            target: 'waitsForOperator',
-            actions: { type: 'explain', params: { wait: 'unreachable' } },
-          },
-          {
             guard: and([
               'isDamagedLast',
               not(or(['haveAllAnswered', 'fillsHole', 'mayLeadUncleanly'])),
@@ -142,17 +135,13 @@ export const replicaRecovery = setup({
       },
     },
     comparing: {
-      description: 'A rival is a log that may have the missing records, but differs from this one.',
+      description: 'A rival is a log that may have the missing records, but cannot be copied.',
       entry: 'compare',
       on: {
         compared: [
           { guard: 'mayLeadUncleanly', target: 'mayLead' },
           { guard: not('haveAllAnswered'), target: 'waitsForReplica' },
-          {
-            guard: 'hasRival',
-            target: 'waitsForOperator',
-            actions: { type: 'explain', params: { wait: 'rival' } },
-          },
+          { guard: 'hasRival', target: 'waitsForOperator' },
           { target: 'mayLead' },
         ],
       },
@@ -165,6 +154,7 @@ export const replicaRecovery = setup({
     },
     waitsForOperator: {
       tags: 'waits',
+      entry: { type: 'explain', params: { wait: 'rival' } },
       on: { askAgain: { target: 'asking', actions: 'noteTruncation' } },
     },
     waitsForDirectory: {

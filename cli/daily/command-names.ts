@@ -9,7 +9,15 @@ export const dailyCommands = {
     'schemas',
     'health',
   ],
-  'Administer any Kafka cluster:': ['configs', 'acls', 'users', 'quotas', 'transactions', 'nodes'],
+  'Administer any Kafka cluster:': [
+    'configs',
+    'acls',
+    'users',
+    'quotas',
+    'transactions',
+    'nodes',
+    'elect',
+  ],
   'Set up your shell:': ['profiles', 'completion'],
 } as const
 

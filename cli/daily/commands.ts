@@ -8,7 +8,7 @@ import { addAcls } from './acl-commands.ts'
 import { type DailyCommand, dailyCommands, isDailyCommand } from './command-names.ts'
 import { addCompletion } from './completion-commands.ts'
 import { addHealth } from './health-command.ts'
-import { addNodes } from './node-commands.ts'
+import { addElect, addNodes } from './node-commands.ts'
 import { PLACES } from './position-help.ts'
 import { addProfiles } from './profile-commands.ts'
 import { addQuotas } from './quota-commands.ts'
@@ -34,6 +34,7 @@ const declarations: Record<DailyCommand, (program: Command, shared: Shared) => v
   quotas: addQuotas,
   transactions: addTransactions,
   nodes: addNodes,
+  elect: addElect,
   profiles: addProfiles,
   completion: addCompletion,
 }

@@ -1,4 +1,4 @@
-/** `samsa nodes` and its subcommands, with their options. */
+/** `samsa nodes`, its subcommands and `samsa elect`, with their options. */
 import { type Command, InvalidArgumentError } from 'commander'
 import { parseRate } from '../../runtime/client/rates.ts'
 import { collect, count, repeatable } from '../common/options.ts'
@@ -129,4 +129,27 @@ Examples:
   $ samsa nodes remove-controller 2`,
     )
     .action((id, _, self) => run((of) => of.remove(id, self.optsWithGlobals())))
+}
+
+export function addElect(program: Command, shared: Shared): void {
+  const run = runnerOf(shared, () => import('./elect.ts'))
+  connecting(program.command('elect'))
+    .description('give partitions without a leader the running replica with the best log')
+    .argument('[topics...]', "also as patterns; none: all, with Kafka's internal topics")
+    .option('-p, --partition <n>', 'default: all; repeatable', repeatable(count(0, 2 ** 31 - 1)))
+    .option('--execute', 'elect; without it, the command only compares the logs')
+    .addHelpText(
+      'after',
+      `
+This is an unclean election: records that the new leader lacks are lost, so first start each broker
+that can return. Kafka's unclean election takes the first running replica, even an empty one. This
+one takes the log that has the known committed records, the latest leader epoch and the most records.
+
+The command needs the rights to read the topics, and to describe and alter the cluster.
+
+Examples:
+  $ samsa elect                                     compare the logs of all partitions without a leader
+  $ samsa elect orders --partition 0 --execute`,
+    )
+    .action((topics, options) => run((of) => of.electLeaders(topics, options)))
 }

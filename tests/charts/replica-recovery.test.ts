@@ -70,8 +70,8 @@ async function open() {
 
 type World = Awaited<ReturnType<typeof open>>
 
-const others = ['all', 'missing', 'unreachable'].flatMap((answers) =>
-  [false, true].map((mayLeadUncleanly) => ({ answers, mayLeadUncleanly })),
+const others = [true, false].flatMap((haveAllAnswered) =>
+  [false, true].map((mayLeadUncleanly) => ({ haveAllAnswered, mayLeadUncleanly })),
 )
 const withEach = (name: string, values: unknown[], all: object[]) =>
   values.flatMap((value) => all.map((rest) => ({ ...rest, [name]: value })))

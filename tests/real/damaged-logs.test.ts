@@ -15,7 +15,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
-import type { Client } from '../../runtime/client/client.ts'
+import type { Client, ClusterMetadata } from '../../runtime/client/client.ts'
 import { produce } from '../../runtime/client/produce.ts'
 import { records } from '../../runtime/client/records.ts'
 import { createTopic } from '../../runtime/client/topics.ts'
@@ -27,6 +27,7 @@ import { temporaryFolder } from '../support/folders.ts'
 import { eventually } from '../support/hang.ts'
 import { openClient } from '../support/patient/client.ts'
 import { skipUnless } from '../support/peers.ts'
+import { samsaOn, succeeded } from '../unit/cli/support/daily.ts'
 import { inSync, leaderOf } from './support/cluster-state.ts'
 import { quickJvms } from './support/kafka-tools.ts'
 import { realSuite } from './support/real-suite.ts'
@@ -114,6 +115,34 @@ async function outcomesOn(system: System) {
   }
 }
 
+/** Broker 1 dies alone in the ISR. Broker 2 has `a`, and broker 3 has `a` and `b`. */
+async function electOn(system: System) {
+  const cluster = await system.create(temporaryFolder(), { 'min.insync.replicas': '1' })
+  const client = openClient({ bootstrapServers: cluster.bootstrap })
+  const runs = (ids: string) => (metadata: ClusterMetadata) =>
+    `${metadata.brokers.map(({ nodeId }) => nodeId).sort()}` === ids
+  try {
+    await eventually('three brokers run', () => client.metadata([]), runs('1,2,3'))
+    await createTopic(client, { topic: 'orders', assignment: [[1, 2, 3]] })
+    await inSync(cluster.bootstrap, 'orders', 3)
+    for (const [key, id] of Object.entries({ a: 2, b: 3 })) {
+      await produce(client, 'orders', [{ key, value: key }])
+      await cluster.stop(id)
+    }
+    await cluster.kill(1)
+    await Promise.all([cluster.restart(2), cluster.restart(3)])
+    await eventually('broker 1 is fenced', () => client.metadata([]), runs('2,3'))
+    const lines = await succeeded(samsaOn(cluster.bootstrap)(['elect', '--execute']))
+    await inSync(cluster.bootstrap, 'orders', 2)
+    const keys = (await records(client, 'orders')).map(({ key }) => String(key))
+    const logs = lines.slice(1, 4).map((line) => line.split(/ +/).slice(1, 5).join(' '))
+    return { logs, keys }
+  } finally {
+    client.close()
+    await cluster.close()
+  }
+}
+
 if (skipUnless('java', 'kafka-jars', 'kcat', 'go')) {
   const test = realSuite('damaged logs on Kafka and on Samsa')
   const ofKafka = {
@@ -133,6 +162,12 @@ if (skipUnless('java', 'kafka-jars', 'kcat', 'go')) {
     await buildNatsServer()
     assert.equal(await outcomesOn(samsaProcesses), { ...ofKafka, 'lacks-folder': '1: ab' })
   })
+
+  for (const [name, system] of Object.entries({ Kafka: kafka, Samsa: samsaProcesses }))
+    test(`samsa elect chooses the longer log on ${name}`, async () => {
+      const logs = ['1 down - -', '2 running 1 0', '3 best 2 0']
+      assert.equal(await electOn(system), { logs, keys: ['a', 'b'] })
+    })
 
   test.run()
 }

@@ -5,50 +5,46 @@ import type { TopicPartition } from '../../ports/partition-log.ts'
 /** A deleted topic may leave thousands of logs, so a message names only some. */
 export const LOGS_NAMED = 10
 
-const UNCLEAN_ELECTION =
-  'It lets the first running replica lead, even an empty one, and the others drop the records that it lacks. ' +
-  'So put the one with the newest records first, with a reassignment, or stop the brokers before it in the list of replicas. ' +
-  'A replica that is still being added leads only if no other one can'
-
-/** Advice for a partition whose last in-sync replica has no log. */
-export const ELECT_UNCLEANLY = `run an unclean election, for example with unclean.leader.election.enable=true on the topic until it has its leaders. ${UNCLEAN_ELECTION}`
+/** The command that lets the running replica with the best log lead. */
+export const elect = (of?: TopicPartition): string =>
+  of === undefined
+    ? 'run "samsa elect --execute"'
+    : `run "samsa elect --execute --partition ${of.partition} ${of.topic.replace(/^-/, '-- -')}" (without the partition and the topic, it elects in all partitions that lack a leader)`
 
 const DAMAGED = 'the last in-sync replica is damaged'
 
 export type Waiting = TopicPartition & {
   /** The brokers that it waits for. */
   brokerIds: readonly number[]
-  /** One of them, whose replica is in an offline log directory. */
+  /** One of them, whose replica is offline. */
   withoutDirectory: number | undefined
   log: 'empty' | 'future' | 'records'
 }
 
 /** With that setting, the controller at once elects any other replica that runs. */
-const keepOwn = ({ topic }: Waiting) =>
-  `To continue with the records of this replica, stop the brokers of the other replicas while a majority of the controllers keeps running, run "samsa configs topic ${topic} unclean.leader.election.enable=true", and remove that setting when the partition has a leader`
+const keepOwn = ({ topic, log }: Waiting) =>
+  log !== 'records'
+    ? ''
+    : `. To continue with the records of this replica, stop the brokers of the other replicas while a majority of the controllers keeps running, run "samsa configs topic ${topic} unclean.leader.election.enable=true", and remove that setting when the partition has a leader`
 
 const brokers = (ids: readonly number[]) => `broker ${ids.join(' and broker ')}`
 
 export const explainWait: Record<Wait, (waiting: Waiting) => string> = {
-  replica({ brokerIds, withoutDirectory }) {
+  replica(waiting) {
+    const { brokerIds, withoutDirectory } = waiting
     const waits = `${DAMAGED}, and waits for ${brokers(brokerIds)}, which may have the missing records`
     if (withoutDirectory !== undefined)
-      return `${waits}. A log directory of broker ${withoutDirectory} is offline: repair it, or remove it from log.dirs, and restart that broker`
+      return `${waits}. The replica on broker ${withoutDirectory} is offline: repair its log directory, or remove that from log.dirs, and restart the broker${keepOwn(waiting)}`
     const commands = brokerIds.map((id) => `"samsa nodes unregister ${id}"`).join(' or ')
     return `${waits}. Start what is stopped, and this replica continues by itself. If a broker is gone for good, run ${commands}: the best of the other logs then leads`
   },
-  unreachable(waiting) {
-    const cannot = `${DAMAGED}, and cannot ask ${brokers(waiting.brokerIds)} for the missing records`
-    if (waiting.log !== 'records') return `${cannot}; start all replicas, and ${ELECT_UNCLEANLY}`
-    return `${cannot}. ${keepOwn(waiting)}. To continue with another replica, start it and run "kafka-leader-election --election-type unclean" for this partition. ${UNCLEAN_ELECTION}`
-  },
   rival: (waiting) =>
-    `${DAMAGED}, and differs from the log of ${brokers(waiting.brokerIds)}, which may have the missing records. ` +
-    `To continue with the best other log, stop this broker, move the partition's folder out of its log directory, and start it again. ${keepOwn(waiting)}`,
-  directory: ({ log }) =>
-    log === 'future'
+    `${DAMAGED}, and cannot copy the log of ${brokers(waiting.brokerIds)}, which may have the missing records. ` +
+    `To continue with the best other log, ${elect(waiting)}${keepOwn(waiting)}`,
+  directory: (waiting) =>
+    waiting.log === 'future'
       ? 'the last in-sync replica was moving, and its log may be in an offline directory; repair that directory, or remove it from log.dirs to continue with the copy'
-      : `the log directory of the last in-sync replica is offline; repair it and restart the broker. If it is lost, ${ELECT_UNCLEANLY}`,
+      : `the log directory of the last in-sync replica is offline; repair it and restart the broker. If it is lost, start the other replicas and ${elect(waiting)}`,
 }
 
 /** @param proof the files that show the change */
@@ -60,7 +56,7 @@ export function explainChangedLogs(
 ) {
   // With a broker gone and this one stopped, the quorum may lack the majority for any election.
   const advice = isHopeless
-    ? `cannot be asked for them. To keep them, leave this broker stopped and ${ELECT_UNCLEANLY}. That election gives up the records that only this broker has; start it afterwards. To continue with the logs of this broker instead, delete ${proof}: it then logs each partition that still needs your decision`
+    ? `cannot be asked for them. To keep them, leave this broker stopped, start the others, and ${elect()}. That election gives up the records that only this broker has; start it afterwards. To continue with the logs of this broker instead, delete ${proof}: it then logs each partition that still needs your decision`
     : `does not answer. Start all other brokers, and then this one again. If broker ${brokerId} is gone for good, delete ${proof} first: this broker then copies from those that run, and logs if a partition still needs your decision`
   return (
     `logs were removed or replaced while this broker was stopped. It cannot tell which. It is the last in-sync replica of ${topic}-${partition}, ` +

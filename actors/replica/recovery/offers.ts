@@ -3,6 +3,7 @@ import type { Log } from '../../ports/partition-log.ts'
 import type { Assigned } from '../state/assignments.ts'
 import { createPartitionMap } from '../state/partition-map.ts'
 import type { PortsOf } from '../state/ports.ts'
+import { epochAt, type LogEnd } from './log-ends.ts'
 import type { Asked, Peers } from './peers.ts'
 import { type Longer, NO_LOG } from './serve-replicas.ts'
 
@@ -42,16 +43,20 @@ async function goesBeyond(peers: Peers, other: Source, of: Assigned, end: number
   return (await peers.read(other.brokerId, [{ ...of, instead }])).length > 0
 }
 
-/** A log with a hole makes way only for those that have all that is known to be committed in it. */
-async function withCommitted(ports: Ports, peers: Peers, assigned: Assigned, offers: Source[]) {
-  const { store, settingsOf } = ports
-  const own = store.get(assigned)
-  if (!own?.hasHole) return offers
+/** Where the records of a log end that are known to be committed. */
+function committedIn({ store, settingsOf }: Ports, own: Log) {
   // Without a checkpoint, any record may be one that only this replica has acknowledged.
   const unknown = settingsOf(own.topic).minIsr < 2 ? own.endOffset() : 0
   const end = store.checkpointedHighWatermark(own) || unknown
   // A former leader may reach that offset with records that were never committed.
-  const epoch = own.epochAtStop?.(end - 1) ?? own.epochAt(end - 1) ?? -1
+  return { end, epoch: own.epochAtStop?.(end - 1) ?? own.epochAt(end - 1) ?? -1 }
+}
+
+/** A log with a hole makes way only for those that have all that is known to be committed in it. */
+async function withCommitted(ports: Ports, peers: Peers, assigned: Assigned, offers: Source[]) {
+  const own = ports.store.get(assigned)
+  if (!own?.hasHole) return offers
+  const { end, epoch } = committedIn(ports, own)
   const usable: Source[] = []
   for (const other of offers) {
     if (other.endOffset < end || other.lastEpoch < epoch) continue
@@ -82,17 +87,30 @@ async function bestFirst(ports: Ports, peers: Peers, assigned: Assigned, sources
   return [...sources.filter((source) => !outdated.includes(source)), ...outdated]
 }
 
+type OtherEnd = Pick<Source, 'endOffset' | 'lastEpoch' | 'committedEnd'>
+
+function mayHaveMore(other: OtherEnd, own: Log): boolean {
+  const endOffset = own.endOffset()
+  const lastEpoch = own.epochAt(endOffset - 1) ?? -1
+  const isOlder = other.lastEpoch >= 0 && other.lastEpoch < lastEpoch
+  return other.lastEpoch > lastEpoch || (isOlder ? other.committedEnd : other.endOffset) > endOffset
+}
+
 /**
  * The replicas that may have records which this short log has lost, although they offer none: their
  * logs differ from it, and nothing proves which one is outdated.
  */
 export async function rivalsOf(ports: Ports, peers: Peers, assigned: Assigned, own: Log) {
-  const endOffset = own.endOffset()
-  const lastEpoch = own.epochAt(endOffset - 1) ?? -1
   const all = await offersFor(ports, peers, [{ ...assigned, instead: NO_LOG }])
-  const isOlder = (other: Source) => other.lastEpoch >= 0 && other.lastEpoch < lastEpoch
-  const isRival = (other: Source) =>
-    other.lastEpoch > lastEpoch ||
-    (isOlder(other) ? other.committedEnd : other.endOffset) > endOffset
-  return (all.get(assigned) ?? []).filter(isRival).map(({ brokerId }) => brokerId)
+  const rivals = (all.get(assigned) ?? []).filter((other) => mayHaveMore(other, own))
+  return rivals.map(({ brokerId }) => brokerId)
+}
+
+/** Whether a log that cannot be copied is better than this damaged one, or may be. */
+export function isRival(ports: Ports, log: LogEnd, own: Log): boolean {
+  const { endOffset, highWatermark: committedEnd } = log
+  const lastEpoch = epochAt(log, endOffset - 1)
+  if (!own.hasHole) return mayHaveMore({ endOffset, lastEpoch, committedEnd }, own)
+  const { end, epoch } = committedIn(ports, own)
+  return endOffset > 0 && endOffset >= end && lastEpoch >= epoch
 }

@@ -1,5 +1,6 @@
 /** Asks the other replicas for their logs, and decides how long to wait for each broker (P27). */
 import { LinkError } from '../../../transport/links/link.ts'
+import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { ReadReplicas } from '../../../transport/schemas/read-replicas.ts'
 import { sleep } from '../../../transport/timers.ts'
 import { present } from '../../common/invariant.ts'
@@ -12,9 +13,10 @@ import { provesLogs } from '../../metadata/features.ts'
 import type { BrokerState } from '../../metadata/image.ts'
 import type { Log } from '../../ports/partition-log.ts'
 import type { Assigned } from '../state/assignments.ts'
-import { createPartitionMap } from '../state/partition-map.ts'
+import { createPartitionMap, type TopicIdPartition } from '../state/partition-map.ts'
 import type { PortsOf } from '../state/ports.ts'
 import { explainChangedLogs } from './advice.ts'
+import { type Ask, type LogEnd, logEndOf } from './log-ends.ts'
 import { type AskedTopic, type Asking, BYTES_MAX, endOf, type Longer } from './serve-replicas.ts'
 
 type Ports = PortsOf<'link' | 'clock' | 'log' | 'store' | 'image' | 'isStopped'>
@@ -39,7 +41,7 @@ const OFFER_MS = 60_000
 /** Logs are certainly missing, and a broker that may have their records does not answer. */
 export class SilentReplicaError extends Error {}
 
-export const canBeAsked = ({ link }: Pick<Ports, 'link'>, broker: BrokerState): boolean =>
+const canBeAsked = ({ link }: Pick<Ports, 'link'>, broker: BrokerState): boolean =>
   link.bus !== undefined && provesLogs(broker)
 
 /** The limits of a read. An answer has at least one whole batch, so a slow link needs more time, too. */
@@ -87,6 +89,20 @@ function ask({ link, store }: Ports, brokerId: number, all: readonly Asked[], li
 const lacksDirectory = ({ state }: Assigned, { id, logDirs }: BrokerState): boolean =>
   !isOnlineDirectory(directoryOn(state, id) ?? UNASSIGNED_DIRECTORY, logDirs)
 
+/** @returns 'offline' if the replica is, and undefined if the broker does not tell */
+async function logEndAt({ link, log }: Ports, brokerId: number, of: Assigned) {
+  const options = { timeoutMs: SILENCE_MS, lane: 'bulk' } as const
+  const ask: Ask = (api, request) => link.call(api, api.versions[1], brokerId, request, options)
+  try {
+    return await logEndOf(ask, { ...of, leaderEpoch: of.state.leaderEpoch })
+  } catch (err) {
+    if (!(err instanceof LinkError || err instanceof KafkaError)) throw err
+    if (err instanceof KafkaError && err.code === 'KAFKA_STORAGE_ERROR') return 'offline'
+    log.warn({ brokerId, err }, 'another replica does not tell where its log ends')
+    return undefined
+  }
+}
+
 export type Peers = ReturnType<typeof createPeers>
 
 /**
@@ -98,6 +114,10 @@ export function createPeers(ports: Ports, proof?: string, silent = new Set<numbe
   /** For each broker that has answered. */
   const limits = new Map<number, Limits>()
   const withoutDirectory = createPartitionMap<number[]>()
+  const noteOffline = (of: TopicIdPartition, brokerId: number) =>
+    withoutDirectory.set(of, [...new Set(withoutDirectory.get(of)).add(brokerId)])
+  /** The brokers that have not answered Kafka's requests either. */
+  const mute = new Set<number>()
 
   /** @returns why the broker has not answered, or its answer */
   async function tryOnce(brokerId: number, all: readonly Asked[], maxBytes: number) {
@@ -113,7 +133,7 @@ export function createPeers(ports: Ports, proof?: string, silent = new Set<numbe
       })
       limits.set(brokerId, afterAnswer(limit, clock.monotonic() - askedAt))
       for (const of of offline ?? all.filter((each) => lacksDirectory(each, broker)))
-        withoutDirectory.set(of, [...new Set(withoutDirectory.get(of)).add(brokerId)])
+        noteOffline(of, brokerId)
       return logs
     } catch (error) {
       if (!(error instanceof LinkError)) throw error
@@ -153,6 +173,20 @@ export function createPeers(ports: Ports, proof?: string, silent = new Set<numbe
     isSilent: (brokerId: number) => silent.has(brokerId),
     /** The brokers that have answered, but may have this replica in an offline log directory. */
     withoutDirectory: (of: Assigned): number[] => withoutDirectory.get(of) ?? [],
+
+    /** The logs that cannot be copied, because their brokers use TCP, Kafka or an old release. */
+    async logEnds(of: Assigned): Promise<(LogEnd & { brokerId: number })[]> {
+      const ends = []
+      for (const brokerId of of.state.replicas) {
+        const broker = silent.has(brokerId) ? image().brokers().get(brokerId) : undefined
+        if (!broker || broker.fenced || canBeAsked(ports, broker) || mute.has(brokerId)) continue
+        const end = await logEndAt(ports, brokerId, of)
+        if (end === undefined) mute.add(brokerId)
+        else if (end === 'offline') noteOffline(of, brokerId)
+        else ends.push({ ...end, brokerId })
+      }
+      return ends
+    },
 
     /** @returns nothing if the broker does not answer; then it is not asked again */
     async read(brokerId: number, all: readonly Asked[], maxBytes = 0): Promise<Longer[]> {

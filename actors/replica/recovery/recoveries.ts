@@ -5,19 +5,19 @@ import { fewErrors } from '../../common/few-errors.ts'
 import { invariant, present } from '../../common/invariant.ts'
 import { type HostedActor, hostChart } from '../../hosting/host-chart.ts'
 import { LOST_DIRECTORY } from '../../metadata/directory-ids.ts'
-import type { Log } from '../../ports/partition-log.ts'
+import type { Log, TopicPartition } from '../../ports/partition-log.ts'
 import type { LogDirs } from '../directories/log-dirs.ts'
 import { type Assigned, orOffline } from '../state/assignments.ts'
 import { createPartitionMap, type TopicIdPartition } from '../state/partition-map.ts'
 import type { PortsOf } from '../state/ports.ts'
 import { explainWait } from './advice.ts'
-import { checkNotServed } from './copy.ts'
+import { type CopyPorts, checkNotServed } from './copy.ts'
 import { roleOf } from './inspect.ts'
 import type { Peers } from './peers.ts'
-import { type Findings, hasRecords, type Step, type StepPorts, steps } from './steps.ts'
+import { type Findings, hasRecords, type Step, steps } from './steps.ts'
 
-export type RecoveryPorts = StepPorts &
-  PortsOf<'clock' | 'halt' | 'transitions'> & { logDirs: Pick<LogDirs, 'report'> }
+export type RecoveryPorts = CopyPorts &
+  PortsOf<'link' | 'clock' | 'halt' | 'transitions'> & { logDirs: Pick<LogDirs, 'report'> }
 
 export type Recovery = Findings & {
   actor: HostedActor<typeof replicaRecovery>
@@ -53,7 +53,14 @@ export function createRecoveries(
     create(assigned: Assigned): Recovery {
       const { topic, partition } = assigned
       const actor = charts.create({ id: `${topic}-${partition}`, entity: { topic, partition } })
-      const recovery = { assigned, actor, sources: [], waitsFor: [], withoutDirectory: [] }
+      const recovery = {
+        assigned,
+        actor,
+        sources: [],
+        ends: [],
+        waitsFor: [],
+        withoutDirectory: [],
+      }
       all.set(assigned, recovery)
       byActor.set(actor, recovery)
       actor.start()
@@ -121,8 +128,10 @@ function hostRecoveries(ports: RecoveryPorts, recoveryOf: (actor: object) => Rec
     const { topic, partition, directoryId } = assigned
     const withoutDirectory = brokerIds.find((id) => recovery.withoutDirectory.includes(id))
     const log = kindOf(store.get(assigned))
-    const message = explainWait[wait]({ topic, partition, brokerIds, withoutDirectory, log })
-    logError({ topic, partition, ...(wait === 'directory' && { directoryId }) }, message)
+    const about = (of: TopicPartition) =>
+      explainWait[wait]({ ...of, brokerIds, withoutDirectory, log })
+    const fields = { topic, partition, ...(wait === 'directory' && { directoryId }) }
+    logError(fields, about({ topic, partition }), about({ topic: '', partition: 0 }))
   }
 
   return hostChart(ports, replicaRecovery, {

@@ -7,7 +7,7 @@ import type { PartitionGroup } from '../../metadata/image.ts'
 import type { Log } from '../../ports/partition-log.ts'
 import { type Assigned, isAwaited, replicaOn } from '../state/assignments.ts'
 import type { PortsOf } from '../state/ports.ts'
-import { ELECT_UNCLEANLY } from './advice.ts'
+import { elect } from './advice.ts'
 import { inspect, mayTakeRecords } from './inspect.ts'
 import { offersFor } from './offers.ts'
 import { createPeers, type Peers, SilentReplicaError } from './peers.ts'
@@ -194,7 +194,7 @@ function warnOfSilentElr({ nodeId, log }: Ports, isSilent: (brokerId: number) =>
     const { topic, partition, state } = waiting
     log.warn(
       { topic, partition, brokerIds: state.elr },
-      `this partition, and perhaps others, has no leader until one of these brokers starts, since only they certainly have all committed records. If they are gone for good, ${ELECT_UNCLEANLY}`,
+      `this partition, and perhaps others, has no leader until one of these brokers starts, since only they certainly have all committed records. If they are gone for good, ${elect()}`,
     )
   }
 }

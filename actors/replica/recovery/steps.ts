@@ -3,27 +3,26 @@ import type { Offer, Others, RecoveryEvent } from '../../../machines/replica-rec
 import { present } from '../../common/invariant.ts'
 import type { Log } from '../../ports/partition-log.ts'
 import type { Assigned } from '../state/assignments.ts'
-import type { PortsOf } from '../state/ports.ts'
 import { type CopyPorts, copy } from './copy.ts'
-import { fillsHole, offersFor, rivalsOf, type Source, usableOffers } from './offers.ts'
-import { canBeAsked, type Peers } from './peers.ts'
+import { fillsHole, isRival, offersFor, rivalsOf, type Source, usableOffers } from './offers.ts'
+import type { Peers } from './peers.ts'
 
-export type StepPorts = CopyPorts & PortsOf<'link'>
-
-/** What the steps of one replica share. */
+/** The steps of a recovery keep their results here. */
 export type Findings = {
   assigned: Assigned
   /** The answers that a request for many replicas has already brought. `ask` uses them once. */
   offered?: Source[] | undefined
   /** The usable offers of the last `ask`, the best one first. */
   sources: Source[]
+  /** The logs that the last `ask` has found, but that cannot be copied. */
+  ends: Awaited<ReturnType<Peers['logEnds']>>
   /** The brokers whose logs the last step could not use or exclude. */
   waitsFor: number[]
   /** Those of them that may have the log in an offline directory. */
   withoutDirectory: number[]
 }
 
-export type Step = (ports: StepPorts, peers: Peers, found: Findings) => Promise<RecoveryEvent>
+export type Step = (ports: CopyPorts, peers: Peers, found: Findings) => Promise<RecoveryEvent>
 
 export const steps = {
   async ask(ports, peers, found) {
@@ -31,6 +30,7 @@ export const steps = {
     const offered = found.offered ?? (await offersFor(ports, peers, [assigned])).get(assigned)
     found.offered = undefined
     found.sources = await usableOffers(ports, peers, assigned, offered ?? [])
+    found.ends = await peers.logEnds(assigned)
     found.waitsFor = withoutAnswer(peers, found)
     const offer = offerOf(found.sources[0], ports.store.get(assigned))
     return { type: 'answered', offer, ...othersOf(ports, found) }
@@ -65,9 +65,11 @@ export const steps = {
     const differing = isShort ? await rivalsOf(ports, peers, found.assigned, own) : []
     // A log that was offered has been ranked below the one that was copied.
     const rivals = differing.filter((id) => !found.sources.some(({ brokerId }) => brokerId === id))
+    for (const other of found.ends)
+      if (own && isRival(ports, other, own)) rivals.push(other.brokerId)
     found.waitsFor = isShort ? withoutAnswer(peers, found) : []
     const others = othersOf(ports, found)
-    if (others.answers === 'all') found.waitsFor = rivals
+    if (others.haveAllAnswered) found.waitsFor = rivals
     return { type: 'compared', hasRival: rivals.length > 0, ...others }
   },
 } satisfies Record<string, Step>
@@ -80,29 +82,25 @@ function offerOf(best: Source | undefined, own: Log | undefined): Offer {
 
 function withoutAnswer(peers: Peers, found: Findings): number[] {
   found.withoutDirectory = peers.withoutDirectory(found.assigned)
-  return found.assigned.state.replicas.filter(
-    (id) => peers.isSilent(id) || found.withoutDirectory.includes(id),
-  )
+  return found.assigned.state.replicas
+    .filter((id) => peers.isSilent(id) || found.withoutDirectory.includes(id))
+    .filter((id) => !found.ends.some(({ brokerId }) => brokerId === id))
 }
 
-function othersOf(ports: StepPorts, { assigned, waitsFor }: Findings): Others {
-  const brokers = waitsFor.flatMap((id) => ports.image().brokers().get(id) ?? [])
-  const lacking = brokers.every((broker) => canBeAsked(ports, broker)) ? 'missing' : 'unreachable'
-  return {
-    answers: waitsFor.length === 0 ? 'all' : lacking,
-    mayLeadUncleanly: mayLeadUncleanly(ports, assigned),
-  }
-}
+const othersOf = (ports: CopyPorts, { assigned, waitsFor }: Findings): Others => ({
+  haveAllAnswered: waitsFor.length === 0,
+  mayLeadUncleanly: mayLeadUncleanly(ports, assigned),
+})
 
 export const hasRecords = (own: Log | undefined): boolean =>
   own !== undefined && own.endOffset() > own.startOffset()
 
 /** Any other replica is at least as good as an empty one, and the controller elects it by itself. */
-const mayLeadUncleanly = ({ store, settingsOf }: StepPorts, of: Assigned): boolean =>
+const mayLeadUncleanly = ({ store, settingsOf }: CopyPorts, of: Assigned): boolean =>
   settingsOf(of.topic).mayElectUncleanly && hasRecords(store.get(of))
 
 /** Whether a replica that waits could now get further. */
-export function isWorthAsking(ports: StepPorts, found: Findings, waitsForOperator: boolean) {
+export function isWorthAsking(ports: CopyPorts, found: Findings, waitsForOperator: boolean) {
   const { assigned, waitsFor } = found
   function isBackOrGone(id: number): boolean {
     const broker = ports.image().brokers().get(id)

@@ -7,14 +7,13 @@
  */
 import { LOG_STARTS } from '../../../runtime/storage/files/checkpoints.ts'
 import { META_PROPERTIES } from '../../../runtime/storage/files/meta-properties.ts'
-import { ElectLeaders } from '../../../transport/schemas/43-elect-leaders.ts'
 import { IncrementalAlterConfigs } from '../../../transport/schemas/44-incremental-alter-configs.ts'
-import { AlterPartitionReassignments } from '../../../transport/schemas/45-alter-partition-reassignments.ts'
 import type { PartitionOf } from '../checkers/logs.ts'
 import { must, Violation } from '../checkers/violation.ts'
 import { type Client, NoAnswerError } from '../clients/client.ts'
 import type { SimNode } from '../world/cluster.ts'
 import { calmCheck, DiskError } from '../world/disk.ts'
+import { runElect } from '../world/product-client.ts'
 import { type SeededRandom, seededRandom, someOf } from '../world/random.ts'
 import type { FaultPorts } from './faults.ts'
 import {
@@ -30,7 +29,6 @@ import {
   retireDisk,
 } from './file-changes.ts'
 import {
-  bestFirst,
   hasDiverged,
   hasOnlyEmptiedSources,
   highWatermarkAt,
@@ -68,7 +66,7 @@ const SERVED_MS = 60_000
 /** The operator follows the advice for a damaged replica if the cluster has not helped itself by then. */
 const PATIENCE_MS = 10_000
 
-const keyOf = ({ topicId, partition }: PartitionOf) => `${topicId}-${partition}`
+const keyOf = ({ topicId, partition }: Omit<PartitionOf, 'topic'>) => `${topicId}-${partition}`
 
 const recoveryOf = ({ parts }: SimNode, of: PartitionOf) =>
   parts?.broker?.host.replicas.recoveryOf(of)
@@ -78,8 +76,6 @@ export function createChangeFilesFault(ports: Ports) {
   const { nodes, network } = cluster
   /** From the last time when the broker was down. They fit only the directories with these ids. */
   const backups = new Map<string, Backup>()
-  /** By partition: the other replicas that had all committed records at the last change. */
-  let held = new Map<string, number[]>()
   let client: Client | undefined
   let isRunning = false
   let hasFollowedAdvice = false
@@ -277,44 +273,18 @@ export function createChangeFilesFault(ports: Ports) {
     for (const node of last) start(node)
   }
 
-  /** Asks for the unclean election that the broker advises if it gives up, or finds a replica damaged. */
+  /** Runs the command that a broker advises if it gives up, or if its replica waits for the operator. */
   async function electOthers(node: SimNode): Promise<void> {
-    for (const { of, state } of partitionsOf(node)) {
-      const hasGivenUp = node.end === undefined && cluster.isOverTcp
-      const wait = recoveryOf(node, of)
-      const isAdvised =
-        wait === 'waitsForDirectory' || (wait === 'waitsForOperator' && cluster.isOverTcp)
-      if (state.leader >= 0 || !(isAdvised || hasGivenUp)) continue
-      hasFollowedAdvice = true
-      const others = state.replicas.filter((id) => id !== node.id)
-      const replicas = [...bestFirst(checker, of, others, held.get(keyOf(of))), node.id]
-      const topics = [{ name: of.topic, partitions: [{ partitionIndex: of.partition, replicas }] }]
-      const order = { timeoutMs: 5_000, allowReplicationFactorChange: true, topics }
-      await ask((admin, address) => admin.request(address, AlterPartitionReassignments, 1, order))
-      const now = () => cluster.newestImage()?.topicById(of.topicId)?.partition(of.partition)
-      if (!(await within(1_000, () => now()?.replicas[0] === replicas[0]))) continue
-      trace.note('unclean election', { ...of, replicas })
-      checker.allowUncleanElection(of)
-      const topicPartitions = [{ topic: of.topic, partitions: [of.partition] }]
-      const body = { electionType: 1, topicPartitions, timeoutMs: 5_000 }
-      await ask((admin, address) => admin.request(address, ElectLeaders, 2, body))
-    }
-  }
-
-  /** The advice for a log that differs from another one: stop its broker, and move the folder away. */
-  async function giveWayToRivals(node: SimNode, random: SeededRandom): Promise<void> {
-    const folders = partitionsOf(node).flatMap(({ of }) =>
-      recoveryOf(node, of) === 'waitsForOperator'
-        ? (checker.logs.viewOf(node.id, of)?.folder ?? [])
-        : [],
-    )
-    if (cluster.isOverTcp || folders.length === 0) return
+    const hasGivenUp = node.end === undefined && cluster.isOverTcp
+    const advised = partitionsOf(node)
+      .filter(({ state }) => state.leader < 0)
+      .filter(
+        ({ of }) => hasGivenUp || /^waitsFor(Directory|Operator)/.test(`${recoveryOf(node, of)}`),
+      )
+      .map(({ of }) => keyOf(of))
+    if (advised.length === 0) return
     hasFollowedAdvice = true
-    await stop({ stops: [node.id], how: 'stop' }, random)
-    for (const folder of folders) node.disk.wipe(folder)
-    node.disk.syncAll()
-    node.isSuspect = true
-    checker.restored(node)
+    await runElect(ports, (of) => advised.includes(keyOf(of)))
   }
 
   function checkInTime(changed: readonly SimNode[], isInTime: boolean): void {
@@ -357,10 +327,7 @@ export function createChangeFilesFault(ports: Ports) {
       if (end - scheduler.now() < SERVED_MS / 2) network.faults = { ...network.faults, lossRate: 0 }
       checkInTime(changed, scheduler.now() < end)
       if (!nodes.every((each) => changed.includes(each) || serves(each))) continue
-      for (const each of changed) {
-        await giveWayToRivals(each, random)
-        await electOthers(each)
-      }
+      for (const each of changed) await electOthers(each)
       for (const each of changed) start(each)
     }
     for (const each of changed) each.mayRefuse = undefined
@@ -426,8 +393,7 @@ export function createChangeFilesFault(ports: Ports) {
     await sleep(random.between(0, 3_000))
     const mayWait = isSpare(node) && isCalm()
     await stop(fault, random)
-    held = new Map(partitionsOf(node).map((each) => [keyOf(each.of), holders(checker, node, each)]))
-    const isCopied = [...held.values()].every((ids) => ids.length > 0)
+    const isCopied = partitionsOf(node).every((each) => holders(checker, node, each).length > 0)
     const isChanged = mayWait && node.end === undefined && isCopied
     const second = isChanged ? secondOf(node, fault) : undefined
     const last: SimNode[] = []

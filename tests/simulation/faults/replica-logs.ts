@@ -53,28 +53,6 @@ export function hasOnlyEmptiedSources(
   )
 }
 
-/**
- * Orders replicas for an unclean election. Retention may have left no record in the best log.
- *
- * @param whole had all committed records when the files changed. Others may reach as far with other records
- */
-export function bestFirst(
-  { logs, committedEnd }: Ports['checker'],
-  of: PartitionOf,
-  ids: number[],
-  whole: readonly number[] = [],
-) {
-  const lastOf = (id: number) => logs.viewOf(id, of)?.entries.at(-1) ?? NO_ENTRY
-  const reachOf = (id: number) => Math.min(logs.viewOf(id, of)?.end ?? 0, committedEnd(of))
-  return ids.toSorted(
-    (a, b) =>
-      reachOf(b) - reachOf(a) ||
-      Number(whole.includes(b)) - Number(whole.includes(a)) ||
-      lastOf(b).epoch - lastOf(a).epoch ||
-      lastOf(b).last - lastOf(a).last,
-  )
-}
-
 /** The other replicas that have each committed record of this broker. */
 export function holders(
   checker: Ports['checker'],

@@ -266,6 +266,28 @@ export const changedFileMutants: Mutant[] = [
     run: { scenario: 'short-log-differs-from-a-later-one' },
   },
   {
+    name: 'a damaged replica leads over TCP although another log is longer',
+    rules: ['S22', 'P2'],
+    patches: instead('actors/replica/recovery/offers.ts', 'isRival', '() => false'),
+    run: { scenario: 'longer-log-is-elected-over-tcp' },
+  },
+  {
+    name: 'a damaged replica waits over TCP for a shorter log',
+    rules: ['S27'],
+    patches: instead('actors/replica/recovery/offers.ts', 'isRival', '() => true'),
+    run: { scenario: 'short-log-is-the-best-over-tcp' },
+  },
+  {
+    name: 'samsa elect takes the longest log, whatever its epoch',
+    rules: ['S28', 'P2'],
+    patches: instead(
+      'actors/replica/recovery/log-ends.ts',
+      'bestLog',
+      '(logs) => logs.toSorted((a, b) => b.endOffset - a.endOffset)[0]',
+    ),
+    run: { scenario: 'diverged-replica-reaches-as-far' },
+  },
+  {
     name: 'a replica in an offline directory counts as empty',
     rules: ['S22', 'P2'],
     patches: instead(offering, 'mayBeOffline', '() => false'),

@@ -5,8 +5,8 @@ import { openClient } from '../../../runtime/client/client.ts'
 import type { NodeParts } from '../../../runtime/observe/common/parts.ts'
 import type { RegistryAnswer, RegistryRequest } from '../../../runtime/schemas/common/rest.ts'
 import { parserOf } from '../../../runtime/schemas/parsers.ts'
-import type { Dial } from '../../../transport/tcp/dial.ts'
 import type { SimNode } from './cluster.ts'
+import { dialFrom } from './product-client.ts'
 import { loggerOf } from './traced-log.ts'
 import type { World } from './world.ts'
 
@@ -23,7 +23,6 @@ type Open = { parts: NodeParts; registry: SchemaRegistry }
 
 const noAnswer: RegistryAnswer = { status: 0, body: undefined }
 const answerMs = 20_000
-const lengthBytes = 4
 
 export async function startRegistries(world: World): Promise<Registries> {
   const { cluster, scheduler, trace, fail } = world
@@ -32,37 +31,16 @@ export async function startRegistries(world: World): Promise<Registries> {
   const opened = new Map<SimNode, Open>()
   let count = 0
 
-  const dialFrom =
-    (node: SimNode, parts: NodeParts): Dial =>
-    ({ host, port }, events) => {
-      const tell = (run: () => void) =>
-        node.machine.whenAwake(() => (parts.isOver() ? socket.close() : run()))
-      const socket = cluster.sockets.connect(`${host}:${port}`, {
-        opened() {},
-        frame(frame) {
-          const length = Buffer.alloc(lengthBytes)
-          length.writeInt32BE(frame.length)
-          tell(() => events.bytes(Buffer.concat([length, frame])))
-        },
-        closed: () => tell(() => events.closed()),
-      })
-      return {
-        write(chunks) {
-          const frame = Buffer.concat(chunks).subarray(lengthBytes)
-          if (!parts.isOver() && !registries.intercept?.(node, frame)) socket.send(frame)
-        },
-        setBusy() {},
-        destroy: () => socket.close(),
-      }
-    }
-
   function registryOf(node: SimNode, parts: NodeParts) {
     const known = opened.get(node)
     if (known?.parts === parts) return known.registry
     registries.close(node)
     const { clock, transitions } = parts
     const random = world.random.fork(`registry ${++count}`)
-    const dial = dialFrom(node, parts)
+    const dial = dialFrom(cluster.sockets, node.machine, {
+      isOver: () => parts.isOver(),
+      drops: (frame) => registries.intercept?.(node, frame),
+    })
     const registry = createRegistry({
       clock,
       random,

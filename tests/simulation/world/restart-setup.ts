@@ -3,6 +3,7 @@ import { DeleteRecords } from '../../../transport/schemas/21-delete-records.ts'
 import { METADATA } from '../checkers/quorum.ts'
 import type { SimNode } from './cluster.ts'
 import { type Harness, replicaScript } from './harness.ts'
+import { runElect } from './product-client.ts'
 
 /** Three replicas, whose records are deleted after five seconds. */
 export function shortRetentionScript(seed: number) {
@@ -65,6 +66,30 @@ export function restarts(harness: Harness) {
       cluster.kill(former)
       harness.intercept(() => false)
       await harness.within(20_000, 'the next leader answers', sent)
+    },
+    /** Kills the leader when it is alone in the ISR, and then starts the others. None of them is eligible. */
+    async loseLeader() {
+      const leader = cluster.node(harness.partition().leader)
+      const others = harness
+        .partition()
+        .replicas.map(cluster.node)
+        .filter((node) => node !== leader)
+      for (const node of others) if (node.end !== undefined) cluster.kill(node)
+      await until('the leader is alone', () => harness.partition().isr.length === 1)
+      cluster.kill(leader)
+      await until('there is no leader', () => harness.partition().leader < 0)
+      for (const node of others) harness.start(node)
+      await until('the others run', () => others.every(harness.isUnfenced))
+    },
+    /** Runs `samsa elect --execute`, which must choose this broker. */
+    async requireElects(id: number) {
+      const before = harness.partition()
+      harness.require(before.leader < 0, 'the partition waits for the operator')
+      await harness.within(20_000, 'the command ends', runElect(harness))
+      await harness.pass(200)
+      const { leader, replicas } = harness.partition()
+      harness.require(leader === id, 'S28: the best log leads', { leader })
+      harness.require(`${replicas}` === `${before.replicas}`, 'the replicas keep their order')
     },
     /** Stops as an embedded cluster does, without a hand-over. */
     stopAll() {

@@ -1,0 +1,77 @@
+/** `samsa elect`: compares the logs of partitions without a leader, and elects the best ones. */
+import type { Client } from '../../runtime/client/client.ts'
+import { partitionName } from '../../runtime/client/drain/plan.ts'
+import { type Election, elect, planElections, withoutLeader } from '../../runtime/client/elect.ts'
+import { UserError } from '../../runtime/system/user-error.ts'
+import { progress } from './progress.ts'
+import { counted, lines, table } from './table.ts'
+import { namedTopics } from './topics.ts'
+import { type CommonOptions, show, withClient } from './with-client.ts'
+
+type Options = CommonOptions & { partition?: number[]; execute?: boolean }
+
+async function compare(client: Client, names: string[], chosen: readonly number[] | undefined) {
+  if (chosen !== undefined && names.length === 0)
+    throw new UserError('--partition needs a topic, as in: samsa elect orders --partition 0')
+  const topics = names.length === 0 ? undefined : await namedTopics(client, names, true)
+  const metadata = await client.metadata(topics)
+  for (const { name, partitions } of metadata.topics) {
+    const unknown = chosen?.find((index) => index >= partitions.length)
+    if (unknown !== undefined) throw new UserError(`${name} has no partition ${unknown}`)
+  }
+  const wanted = withoutLeader(metadata).filter((of) => chosen?.includes(of.partition) ?? true)
+  const shown = progress('compared', 'partition')
+  return planElections(client, metadata, wanted, shown.add).finally(shown.end)
+}
+
+const replicasOf = ({ replicas, candidates, absent }: Election) =>
+  replicas.map((broker) => {
+    const log = candidates.find((each) => each.broker === broker)
+    const state = absent.find((each) => each.broker === broker)?.why ?? 'running'
+    const { endOffset = null, lastEpoch = null, highWatermark = null } = log ?? {}
+    return { broker, state, endOffset, lastEpoch, highWatermark }
+  })
+
+function logsOf(elections: readonly Election[]): string {
+  const rows = elections.flatMap((of) =>
+    replicasOf(of).map(({ broker, state, endOffset, lastEpoch, highWatermark }) => {
+      const log = broker === of.best?.broker ? 'best' : state
+      return [partitionName(of), broker, log, endOffset, lastEpoch, highWatermark]
+    }),
+  )
+  return table(['PARTITION', 'BROKER', 'REPLICA', 'LOG END', 'LAST EPOCH', 'HIGH WATERMARK'], rows)
+}
+
+function summaryOf(elections: readonly Election[], errors: Map<Election, string>, isDone: boolean) {
+  const possible = elections.filter((of) => !errors.has(of))
+  const said = [...errors].map(([of, why]) => `${partitionName(of)} gets no leader: ${why}`)
+  const count = counted(possible.length, 'leader')
+  if (possible.length === 0) return said
+  if (isDone) return [...said, `elected ${count}`]
+  if (possible.some(({ absent }) => absent.length > 0))
+    said.push('A replica that is down or offline may have more records, which would be lost.')
+  return [...said, `Nothing has changed. To elect ${count}, add --execute.`]
+}
+
+export const electLeaders = (names: string[], options: Options): Promise<void> =>
+  withClient(options, async (client) => {
+    const elections = await compare(client, names, options.partition)
+    const isDone = options.execute === true && elections.length > 0
+    const errors = isDone ? await elect(client, elections) : new Map<Election, string>()
+    for (const of of elections)
+      if (of.best === undefined) errors.set(of, 'each of its replicas is down or offline')
+    if (isDone && errors.size > 0) process.exitCode = 1
+    const partitions = elections.map((of) => ({
+      topic: of.topic,
+      partition: of.partition,
+      best: of.best?.broker ?? null,
+      elected: isDone && !errors.has(of),
+      error: errors.get(of) ?? null,
+      replicas: replicasOf(of),
+    }))
+    show(options, partitions, () =>
+      elections.length === 0
+        ? `each ${names.length > 0 ? 'of these partitions' : 'partition'} has a leader`
+        : `${logsOf(elections)}\n\n${lines(summaryOf(elections, errors, isDone))}`,
+    )
+  })
