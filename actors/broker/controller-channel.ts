@@ -39,7 +39,7 @@ import { AssignReplicasToDirs } from '../../transport/schemas/73-assign-replicas
 import { RemoveRaftVoter } from '../../transport/schemas/81-remove-raft-voter.ts'
 import { DefaultPrincipalData } from '../../transport/schemas/records/principal.ts'
 import { addressBytes } from '../common/addresses.ts'
-import { FORWARDED_MS } from '../controller/forwarded-once.ts'
+import { FORWARDED_MS, REQUEST_IDS } from '../controller/forwarded-once.ts'
 import type { LeaderAndEpoch } from '../metadata/committed.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { ControllerChannel } from '../requests/controller-channel.ts'
@@ -109,7 +109,7 @@ export function createControllerChannel(ports: Ports): ControllerChannel {
   const waiting = new Set<() => void>()
   let lastRequestId = 0
   function nextRequestId(): number {
-    lastRequestId = (lastRequestId + 1) % 2 ** 31
+    lastRequestId = (lastRequestId + 1) % REQUEST_IDS
     return lastRequestId
   }
   leader.onChange(() => {

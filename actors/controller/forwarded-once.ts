@@ -6,8 +6,9 @@
  * that the replica has left (S19).
  *
  * - A broker gives up after FORWARDED_MS, and the link drops messages that are older than their
- *   attempt. Answers are kept longer than that. Above a limit of bytes, the oldest ones are
- *   dropped.
+ *   attempt. Answers are kept longer than that.
+ * - Above a limit of bytes, the oldest answers are dropped. The ids of a sender rise, so its requests
+ *   up to the last dropped one are refused: they may have been decided.
  * - NOT_CONTROLLER is not a decision, so the next copy is decided again.
  * - The decisions of former controllers are unknown here. A copy that arrives after a change of the
  *   active controller is decided by the committed state, as in Kafka.
@@ -21,13 +22,16 @@ import type { Clock } from '../ports/clock.ts'
 export const FORWARDED_MS = 60_000
 /** The clocks of two nodes may run at different speeds, but never by a factor of two. */
 const KEEP_MS = 2 * FORWARDED_MS
+/** Ids begin at 0 again after so many requests. */
+export const REQUEST_IDS = 2 ** 31
 const KEPT_BYTES_MAX = 16 * 1024 * 1024
 /** The memory of an answer in addition to its content. */
 const PER_ANSWER_BYTES = 256
 /** The memory for each partition in an answer. */
 const PER_PARTITION_BYTES = 256
 
-type Kept = { answer: Response<Api>; bytes: number; answeredAt: number }
+type Id = { sender: string; requestId: number }
+type Kept = Id & { answer: Response<Api>; bytes: number; answeredAt: number }
 type Topics = { topics?: { partitions?: unknown[] }[] }
 type Content = Topics & {
   errorCode?: number
@@ -35,54 +39,74 @@ type Content = Topics & {
   directories?: Topics[]
 }
 
+const keyOf = ({ sender, requestId }: Id): string => `${sender} ${requestId}`
+
 export function forwardedOnce(clock: Pick<Clock, 'monotonic'>, keptBytesMax = KEPT_BYTES_MAX) {
   const open = new Map<string, Promise<Response<Api>>>()
   /** The oldest first. */
   const kept = new Map<string, Kept>()
   let keptBytes = 0
+  /** For each sender, the highest id whose answer was dropped early. */
+  const dropped = new Map<string, { requestId: number; at: number }>()
+
+  function mayBeDropped({ sender, requestId }: Id): boolean {
+    const last = dropped.get(sender)?.requestId
+    return last !== undefined && (last - requestId + REQUEST_IDS) % REQUEST_IDS < REQUEST_IDS / 2
+  }
 
   function evict(): void {
     const now = clock.monotonic()
-    for (const [key, { bytes, answeredAt }] of kept) {
-      if (now - answeredAt <= KEEP_MS && keptBytes <= keptBytesMax) return
+    for (const [sender, { at }] of dropped) if (now - at > KEEP_MS) dropped.delete(sender)
+    for (const [key, oldest] of kept) {
+      if (now - oldest.answeredAt <= KEEP_MS) {
+        if (keptBytes <= keptBytesMax) return
+        const { requestId } = (mayBeDropped(oldest) && dropped.get(oldest.sender)) || oldest
+        dropped.set(oldest.sender, { requestId, at: now })
+      }
       kept.delete(key)
-      keptBytes -= bytes
+      keptBytes -= oldest.bytes
     }
   }
 
-  function keep(key: string, answer: Response<Api>): void {
+  function keep(id: Id, answer: Response<Api>): void {
     const { errorCode, responseData, directories = [answer as Topics] } = answer as Content
     if (errorCode === errorCodes.NOT_CONTROLLER) return
     const topics = directories.flatMap((each) => each.topics ?? [])
     const partitionCount = topics.reduce((sum, { partitions = [] }) => sum + partitions.length, 0)
     const bytes =
       PER_ANSWER_BYTES + (responseData?.length ?? 0) + partitionCount * PER_PARTITION_BYTES
-    kept.set(key, { answer, bytes, answeredAt: clock.monotonic() })
+    kept.set(keyOf(id), { ...id, answer, bytes, answeredAt: clock.monotonic() })
     keptBytes += bytes
     evict()
   }
 
-  async function decided(key: string, decide: () => Response<Api> | Promise<Response<Api>>) {
+  async function decided(id: Id, decide: () => Response<Api> | Promise<Response<Api>>) {
     try {
       const answer = await Promise.resolve().then(decide)
-      keep(key, answer)
+      keep(id, answer)
       return answer
     } finally {
-      open.delete(key)
+      open.delete(keyOf(id))
     }
   }
 
-  /** @param requestId identifies one logical request of that incarnation */
+  /**
+   * @param requestId identifies one logical request of that incarnation
+   * @param unknown makes the answer that leaves the outcome open
+   */
   return (
     from: Endpoint,
     requestId: number,
     decide: () => Response<Api> | Promise<Response<Api>>,
+    unknown: () => Response<Api>,
   ): Response<Api> | Promise<Response<Api>> => {
     evict()
-    const key = `${senderKey(from)} ${requestId}`
+    const id = { sender: senderKey(from), requestId }
+    const key = keyOf(id)
     const before = kept.get(key)?.answer ?? open.get(key)
     if (before !== undefined) return before
-    const deciding = decided(key, decide)
+    if (mayBeDropped(id)) return unknown()
+    const deciding = decided(id, decide)
     open.set(key, deciding)
     return deciding
   }

@@ -113,11 +113,13 @@ export function serveController(link: Link, host: ControllerHost, clock: Clock):
   // A broker that may reach Kafka creates its internal topics without an Envelope.
   for (const handler of [...ofNodes, createTopics]) {
     link.serve(handler.api, handler.versions, (request: Request<Api>, called) => {
-      const decide = () => {
-        const answer = handler.answer(request, nodeCaller(called, 'CONTROLLER'), host, host.log)
-        return answer as Response<Api> | Promise<Response<Api>>
-      }
-      return called.requestId === undefined ? decide() : once(called.from, called.requestId, decide)
+      const caller = nodeCaller(called, 'CONTROLLER')
+      const decide = () =>
+        handler.answer(request, caller, host, host.log) as Response<Api> | Promise<Response<Api>>
+      if (called.requestId === undefined) return decide()
+      const unknown = () =>
+        handler.refuse(request, 'REQUEST_TIMED_OUT', null, caller) as Response<Api>
+      return once(called.from, called.requestId, decide, unknown)
     })
   }
 }
