@@ -71,13 +71,17 @@ function truncateToLeader(ports: Ports, replica: Replica, own: Log, data: Fetche
   const end = own.endOffset()
   const epoch = own.latestEpoch()
   send(replica, { type: 'diverged', ...data.divergingEpoch })
-  // All remaining records lie before the leader's log, so nobody can tell whether it had them.
-  if (own.startOffset() < own.endOffset() && own.endOffset() <= data.logStartOffset) {
-    beginAnew(log, replica, own, data.logStartOffset)
-  }
+  if (liesBefore(own, data.logStartOffset)) beginAnew(log, replica, own, data.logStartOffset)
   const isCut = own.endOffset() !== end || own.latestEpoch() !== epoch
   return isCut ? 'nothingNew' : 'retry'
 }
+
+/**
+ * Nobody can tell whether the leader had the records before its log start. An empty log does not wait
+ * for the next fetch either: if it were elected from the ELR, it would give out offsets again (P10).
+ */
+const liesBefore = (own: Log, leadersStart: number): boolean =>
+  own.startOffset() < leadersStart && own.endOffset() <= leadersStart
 
 /**
  * After an unclean election, the leader is alone in the ISR. So a member of the ISR has no reason to

@@ -16,6 +16,16 @@ export const controllerMutants: Mutant[] = [
     run: { scenario: 'second-process-meets-a-resumed-broker' },
   },
   {
+    name: 'an emptied replica stays below the log start of its leader',
+    rules: ['P10'],
+    patches: instead(
+      'actors/replica/follower/truncation.ts',
+      'liesBefore',
+      '(own, start) => own.startOffset() < own.endOffset() && original(own, start)',
+    ),
+    run: { scenario: 'eligible-replica-ends-at-the-log-start' },
+  },
+  {
     name: 'a broker resumes its leaderships after a crash',
     rules: ['S21', 'P1', 'P2'],
     patches: instead('actors/controller/brokers.ts', 'hasStoppedCleanly', '() => true'),
