@@ -45,7 +45,8 @@ export type Registrations = {
   /**
    * A broker has registered with a record at this offset.
    *
-   * @returns whether this has cancelled a fencing, which may have left partitions without a leader
+   * @returns whether this has cancelled a job of the last incarnation, which may have left
+   * partitions without a leader
    */
   registered(brokerId: number, registrationOffset: number): boolean
   drop(brokerId: number): void
@@ -138,8 +139,9 @@ export function hostRegistrations(ports: RegistrationPorts): Registrations {
     registered(brokerId, registrationOffset) {
       const broker = cluster.image.brokers().get(brokerId)
       invariant(broker !== undefined, 'a broker that has registered is in the image', { brokerId })
+      if (keepsSession(sessions, broker)) return false
       const wasChanging = isChanging(ports, brokerId)
-      if (wasChanging || !keepsSession(sessions, broker)) track(broker, registrationOffset)
+      track(broker, registrationOffset)
       return wasChanging
     },
     drop: (brokerId) => drop(sessions, brokerId),
@@ -171,9 +173,16 @@ function hasSession(sessions: Sessions, brokerId: number, epoch: number): boolea
   return clock.monotonic() - session.lastHeartbeatAt < sessionTimeoutMs
 }
 
-/** Only heartbeats renew a session. A broker that has resumed, but gets no answer, serves nothing (M6). */
-const keepsSession = (sessions: Sessions, { id, epoch, fenced }: BrokerState): boolean =>
-  hasSession(sessions, id, epoch) && !sessions.byId.get(id)?.hasNoHeartbeat && !fenced
+/**
+ * Only heartbeats renew a session or cancel a fencing. A broker that has resumed, but gets no answer,
+ * serves nothing (M6).
+ */
+function keepsSession(sessions: Sessions, { id, epoch, fenced }: BrokerState): boolean {
+  const session = sessions.byId.get(id)
+  if (session?.actor.getSnapshot().context.brokerEpoch !== epoch) return false
+  if (isChanging(sessions, id)) return true
+  return hasSession(sessions, id, epoch) && !session.hasNoHeartbeat && !fenced
+}
 
 const isDone = ({ actor }: Session): boolean => actor.getSnapshot().status !== 'active'
 

@@ -16,6 +16,16 @@ export const controllerMutants: Mutant[] = [
     run: { scenario: 'second-process-meets-a-resumed-broker' },
   },
   {
+    name: 'a repeated registration cancels a fencing',
+    rules: ['M6'],
+    patches: instead(
+      'actors/controller/registrations.ts',
+      'keepsSession',
+      '(sessions, broker) => !isChanging(sessions, broker.id) && original(sessions, broker)',
+    ),
+    run: { scenario: 'registration-repeats-during-a-fencing' },
+  },
+  {
     name: 'an emptied replica stays below the log start of its leader',
     rules: ['P10'],
     patches: instead(

@@ -127,7 +127,10 @@ test('M8: a topic can be deleted between two slices', async () => {
 
 for (const [how, interrupt] of [
   ['sends a heartbeat', (it: World, epoch: number) => it.beat(7, epoch)],
-  ['registers again', (it: World) => it.register(7)],
+  [
+    'registers again and sends a heartbeat',
+    async (it: World) => it.beat(7, (await it.register(7)).epoch),
+  ],
   ['outlives the controller', failOver],
 ] as const) {
   test(`a broker that ${how} during its fencing gets its partitions back`, async () => {
@@ -140,6 +143,14 @@ for (const [how, interrupt] of [
     assert.equal([isFenced(it, 7), it.committed().leaderships(7)], [false, COUNT])
   })
 }
+
+test('M6: a late registration of a dead broker does not cancel its fencing', async () => {
+  const { it } = await large()
+  await dies(it, 7)
+  assert.is((await it.register(7)).error, 'NONE')
+  await it.clock.advance(1)
+  assert.equal([isFenced(it, 7), inIsrs(it, 7)], [true, 0])
+})
 
 test('P22: a broker may stop when it is in no ISR any more, and the others know that', async () => {
   const { it, epochs } = await large()
