@@ -78,7 +78,8 @@ type Session = {
   /** The last heartbeat in monotonic ms; undefined if there was none in this session. */
   lastHeartbeatAt: number | undefined
   hasNoHeartbeat: boolean
-  successor?: Successor
+  /** Another process has asked for the id since the last heartbeat. */
+  successor?: Successor | undefined
   /** Why the last change could not be written, for the heartbeat that caused it. */
   refusal?: unknown
 }
@@ -193,6 +194,7 @@ function heartbeat(sessions: Sessions, request: Heartbeat): HeartbeatAnswer {
   invariant(session !== undefined, 'M6: every registered broker is tracked', { brokerId })
   session.lastHeartbeatAt = clock.monotonic()
   session.hasNoHeartbeat = false
+  session.successor = undefined
   session.replayedOffset = Math.max(session.replayedOffset, currentMetadataOffset)
   session.refusal = undefined
   if (!isDone(session)) {

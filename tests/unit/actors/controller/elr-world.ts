@@ -7,7 +7,7 @@ import { UpdateFeatures } from '../../../../transport/schemas/57-update-features
 import { assigned } from './requests.ts'
 import { active, incarnation, registration, settle } from './world.ts'
 
-const features = [
+export const features = [
   ...registration(0).features,
   { name: ELR_FEATURE, minSupportedVersion: 0, maxSupportedVersion: 1 },
 ]

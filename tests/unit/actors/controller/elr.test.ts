@@ -7,8 +7,8 @@ import { AlterPartitionReassignments } from '../../../../transport/schemas/45-al
 import { AlterPartition } from '../../../../transport/schemas/56-alter-partition.ts'
 import { UnregisterBroker } from '../../../../transport/schemas/64-unregister-broker.ts'
 import { AssignReplicasToDirs } from '../../../../transport/schemas/73-assign-replicas-to-dirs.ts'
-import { BROKER, TOPIC, withElr, withoutElr } from './elr-world.ts'
-import { setMetadataVersion } from './world.ts'
+import { BROKER, features, TOPIC, withElr, withoutElr } from './elr-world.ts'
+import { incarnation, setMetadataVersion } from './world.ts'
 
 type It = Awaited<ReturnType<typeof withElr>>
 
@@ -98,6 +98,37 @@ test('a large cluster removes a broker from the ELRs in slices, before it is reg
   assert.ok(batches.length > 2)
   assert.equal(batches.flat(), [...Array(7).fill('PartitionChangeRecord'), 'RegisterBrokerRecord'])
   assert.is(it.state(6), 'leader -1, ISR [], ELR [7], last [7]')
+})
+
+for (const [stopped, elr] of [
+  ['cleanly', '7'],
+  ['uncleanly', ''],
+] as const) {
+  test(`after a broker has ended ${stopped} during its hand-over, the ELR is [${elr}]`, async () => {
+    const it = await withElr({ 'internal.slice.partitions': '2', 'min.insync.replicas': '3' }, 7)
+    await it.beat(7, epochOf(it, 7), { wantShutDown: true })
+    assert.is(it.state(6), 'leader 7, ISR [7,8,9], ELR [], last []')
+    it.controller.brokerGone(7, it.committed().brokers().get(7)!.incarnationId)
+    await it.registers(7, stopped)
+    for (const index of [0, 6]) {
+      assert.is(it.state(index), `leader 8, ISR [8,9], ELR [${elr}], last []`)
+    }
+  })
+}
+
+test('a broker stays eligible after its hand-over, although another process once asked for its id', async () => {
+  const it = await withElr({ 'internal.slice.partitions': '2', 'min.insync.replicas': '3' }, 7)
+  const epoch = epochOf(it, 9)
+  it.silentSince.set(9, it.clock.monotonic())
+  await it.clock.advance(2_000)
+  const late = await it.register(9, { incarnationId: incarnation('former'), features })
+  assert.is(late.error, 'REQUEST_TIMED_OUT')
+  await it.clock.advance(10)
+  await it.beat(9, epoch)
+  await proposes(it, [7, 8, 9])
+  assert.is(it.state(), 'leader 7, ISR [7,8,9], ELR [], last []')
+  await it.beat(9, epoch, { wantShutDown: true })
+  assert.is(it.state(), 'leader 7, ISR [7,8], ELR [9], last []')
 })
 
 for (const minIsr of ['1', '2']) {

@@ -152,6 +152,19 @@ test('M6: a late registration of a dead broker does not cancel its fencing', asy
   assert.equal([isFenced(it, 7), inIsrs(it, 7)], [true, 0])
 })
 
+test('a broker whose session ends during its hand-over may stop when it is in no ISR', async () => {
+  const { it, epochs } = await large()
+  const mayStop = async () =>
+    (await it.beat(7, epochs.get(7)!, { wantShutDown: true })).shouldShutDown
+  assert.is(await mayStop(), false)
+  await dies(it, 7)
+  assert.equal([await mayStop(), inIsrs(it, 7) > 0], [false, true])
+  assert.is((await comesBack(it, 7)).error, 'DUPLICATE_BROKER_REGISTRATION')
+  await it.clock.advance(1)
+  assert.equal([await mayStop(), inIsrs(it, 7)], [true, 0])
+  assert.is((await comesBack(it, 7)).error, 'NONE')
+})
+
 test('P22: a broker may stop when it is in no ISR any more, and the others know that', async () => {
   const { it, epochs } = await large()
   const mayStop = async () =>
