@@ -4,7 +4,7 @@
  * Source: Kafka's ReplicaManager.readFromLog.
  */
 import type { ErrorName } from '../../../transport/protocol/errors.ts'
-import { batches, batchSize, isEmpty, nextOffset } from '../../../transport/records/batch.ts'
+import { batches, nextOffset } from '../../../transport/records/batch.ts'
 import type { Room } from '../../ports/partition-log.ts'
 import { lastStableOffset } from '../state/readable.ts'
 import type { FetchEntry, Replica } from '../state/replica.ts'
@@ -12,6 +12,7 @@ import type { ReplicationThrottle } from '../state/throttles.ts'
 import { beginReadingAtFollowers } from '../state/wake-fetches.ts'
 import { isCold } from './cold.ts'
 import { type Divergence, empty, type Position, readRecords } from './read.ts'
+import { type Search, withoutHeaders } from './skip-headers.ts'
 
 export type FetchedPartition = {
   topic: string
@@ -34,7 +35,7 @@ export type FetchedPartition = {
 }
 
 /** The state of an answer while its partitions are read, one after the other. */
-export type Reading = {
+export type Reading = Search & {
   readonly options: Readonly<{ maxBytes: number; room?: Room | undefined; hidesHeaders?: boolean }>
   readonly throttle: ReplicationThrottle
   bytesLeft: number
@@ -69,8 +70,9 @@ export function readPartition(
     const { log, upTo } = position
     const { room, hidesHeaders } = reading.options
     const read = (from: number) => readRecords(log, from, max, upTo, reading.isEmpty, room)
-    const first = read(entry.fetchOffset)
-    const { records, error } = hidesHeaders ? withoutHeaders(first, read) : first
+    const { records, error } = hidesHeaders
+      ? withoutHeaders(position, entry.fetchOffset, read, reading)
+      : read(entry.fetchOffset)
     fetched.records = records
     fetched.error = error
     reading.bytesLeft -= records.length
@@ -82,36 +84,6 @@ export function readPartition(
     }
   }
   return fetched
-}
-
-type Read = ReturnType<typeof readRecords>
-
-const HEADER_READS_MAX = 64
-
-/**
- * Leaves out the batches of which compaction has kept only the header. KafkaJS does not advance on
- * an answer without records, and kafka-go panics at two such batches in a row. Samsa keeps more of
- * them than Kafka. If no record follows, the last header takes the consumer to the end.
- */
-function withoutHeaders(first: Read, read: (from: number) => Read): Read {
-  let { records } = first
-  if (!hasHeader(records)) return first
-  for (let reads = 0; ; reads++) {
-    const all = Array.from(batches(records), (at) =>
-      records.subarray(at, at + batchSize(records, at)),
-    )
-    const full = all.filter((batch) => !isEmpty(batch, 0))
-    if (full.length > 0) return { records: Buffer.concat(full), error: 'NONE' }
-    const next = reads < HEADER_READS_MAX ? read(endOf(records)) : undefined
-    if (next !== undefined && next.error !== 'NONE') return next
-    if (!next?.records.length) return { records: all.at(-1) ?? empty, error: 'NONE' }
-    records = next.records
-  }
-}
-
-function hasHeader(records: Buffer): boolean {
-  for (const at of batches(records)) if (isEmpty(records, at)) return true
-  return false
 }
 
 /** The leader's throttle gives this follower no records for now. */
