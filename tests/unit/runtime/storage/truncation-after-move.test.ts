@@ -1,0 +1,50 @@
+/**
+ * After a move, the checkpoints of the former log directory still name the log for a few seconds. A
+ * truncation and a crash in that time must not make the log suspect (S2, S18).
+ */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { seededRandom } from '../../../simulation/world/random.ts'
+import { simulatedStorage } from './simulated-storage.ts'
+import { append, batchOf, logConfig, of, topicId } from './support.ts'
+
+/** Moves a log whose twelve records are durable and checkpointed in `/old`. */
+async function moved(seed: number, isSynced: boolean) {
+  const config = { ...logConfig, segmentBytes: 250 }
+  const storage = simulatedStorage(seededRandom(seed), config, ['/old', '/new'])
+  const store = await storage.start()
+  const [source, target] = store.directories().map(({ id }) => id) as [string, string]
+  const log = store.create(of, topicId, config, source)
+  for (let count = 0; count < 12; count++) append(log, batchOf(['value']))
+  await storage.until(log.flush())
+  await storage.until(store.checkpointFolders())
+  const future = store.createFuture(of, target, false)
+  while (future.copy(1e6) > 0);
+  if (isSynced) await storage.until(future.sync())
+  assert.ok(future.replace())
+  return { storage, log, target }
+}
+
+for (const crash of ['kill', 'cutPower'] as const) {
+  for (const end of [0, 5]) {
+    test(`a log that has just moved is whole after a truncation to ${end}: ${crash}`, async () => {
+      for (let seed = 1; seed <= 6; seed++) {
+        const { storage, log, target } = await moved(seed, seed % 2 === 0)
+        log.truncateTo(end)
+        await storage.until(log.truncating()!)
+        // The first start rewrites the checkpoints of both directories.
+        for (const run of ['first', 'second']) {
+          await storage[crash]()
+          const store = await storage.start()
+          // The swap came after the controller had stored the new directory (S19).
+          store.settleCopies(() => target)
+          const found = store.get(of)!
+          const facts = [found.directoryId, found.endOffset(), found.isSuspect()]
+          assert.equal(facts, [target, end, false], `seed ${seed}, ${run} start`)
+        }
+      }
+    })
+  }
+}
+
+test.run()
