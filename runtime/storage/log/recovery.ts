@@ -28,7 +28,7 @@ import {
 } from '../segment/segment.ts'
 import { walkBatches } from '../segment/walk.ts'
 import { dropSegments } from './drop-segments.ts'
-import { firstOffset, isGapExplained, isLeftByKilledKafka, showsCompaction } from './gaps.ts'
+import { firstOffset, isGapExplained, showsCompaction } from './gaps.ts'
 import { lastIntactEnd, SEARCH_BYTES_MAX } from './intact-end.ts'
 import { assignEpoch, epochAt, latestEpoch, truncateEpochsFromEnd } from './leader-epochs.ts'
 import { isUnfinishedBatch, type Rest, setAside, usedBytes } from './set-aside.ts'
@@ -44,6 +44,8 @@ type Recovery = {
   recoveryPoint: number
   /** The log is never compacted, so a gap between its offsets is damage. */
   isDense: boolean
+  /** Kafka was killed while it had the log open. */
+  isKafkas: boolean
   pause: Pause
 }
 
@@ -57,15 +59,14 @@ type Recovered = {
 /** Sets the log's end and epochs. */
 export async function recover(log: LogState, how: Recovery): Promise<Recovered> {
   const first = Math.max(0, segmentIndexAt(log, log.recoveryPoint))
-  // Ask now: the recovery changes both the indexes and `cleanedTo`.
-  const isKafkas = isLeftByKilledKafka(log)
+  // Ask now: the recovery changes `cleanedTo`.
   const isUnrecorded = log.cleanedTo === undefined
   let hasForeignGap = false
   async function mayBeGap(end: number, next: number) {
     if (how.isDense) return false
     if (hasForeignGap || isGapExplained(log, how.recoveryPoint, end, next)) return true
     hasForeignGap =
-      isKafkas ||
+      how.isKafkas ||
       (isUnrecorded && (await showsCompaction(log, log.segments.slice(first), how.pause)))
     return hasForeignGap
   }

@@ -107,8 +107,6 @@ export type LogState = TopicPartition & {
    * offset was ever removed, neither here nor by the leader that the records came from.
    */
   cleanedTo: number | undefined
-  /** The load has found signs that Kafka or an older Samsa wrote the log last. */
-  isForeign: boolean
   cleaning: Cleaning | undefined
   epochs: LeaderEpochs
   producers: Producers

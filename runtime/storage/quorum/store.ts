@@ -106,7 +106,7 @@ export async function openQuorumStore(options: QuorumStoreOptions): Promise<Open
     disk.mkdir(path)
     writePartitionMetadata(disk, path, METADATA_TOPIC_ID)
   }
-  const state: LogState = await loadLog(origin, asLeft, pauseOf(clock))
+  const state: LogState = (await loadLog(origin, asLeft, pauseOf(clock))).log
   state.namesChanged ||= isNew
   dropParts(disk, path)
   compareWithRecoveryPoint(state)

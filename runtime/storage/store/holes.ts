@@ -19,6 +19,7 @@ import { READS_MAX } from '../segment/read-batches.ts'
 import type { Segment } from '../segment/segment.ts'
 import { walkBatches } from '../segment/walk.ts'
 import { use } from './closed-log.ts'
+import type { Loaded } from './load-log.ts'
 import { CHECKPOINTS } from './store-checkpoints.ts'
 import { keepEmpty, type StoredLog, type StoredLogs, take } from './stored-logs.ts'
 
@@ -28,14 +29,14 @@ import { keepEmpty, type StoredLog, type StoredLogs, take } from './stored-logs.
  *
  * @param left the summary from a clean stop. Only this shows a hole in a compacted log
  */
-export async function hasHole(log: LogState, left: Summary | undefined, pause: Pause) {
+export async function hasHole({ log, isForeign }: Loaded, left: Summary | undefined, pause: Pause) {
   if (left?.endOffset === log.endOffset && left.firstOffset === firstSegment(log).baseOffset) {
     return left.sizeBytes !== sizeOf(log)
   }
-  if (log.isForeign ? log.cleanedTo !== undefined : mayHaveGaps(log)) return false
+  if (isForeign ? log.cleanedTo !== undefined : mayHaveGaps(log)) return false
   if (!hasGapBetweenSegments(log)) return false
   // Kafka's checkpoint names neither a formerly compacted log, nor one whose gaps came from its leader.
-  if (!log.isForeign && !(await showsCompaction(log, log.segments, pause))) return true
+  if (!isForeign && !(await showsCompaction(log, log.segments, pause))) return true
   log.cleanedTo = log.startOffset
   return false
 }
@@ -44,8 +45,8 @@ export async function hasHole(log: LogState, left: Summary | undefined, pause: P
  * A future log has no summary, and needs none: it is never cleaned, and each of its segments begins
  * where the one before ends. Kafka's begin at their first batch.
  */
-export const futureHasHole = async (copy: LogState, pause: Pause) =>
-  copy.isForeign ? hasHole(copy, undefined, pause) : hasGapBetweenSegments(copy)
+export const futureHasHole = async (copy: Loaded, pause: Pause) =>
+  copy.isForeign ? hasHole(copy, undefined, pause) : hasGapBetweenSegments(copy.log)
 
 /** Keeps the hole of a future log known when it becomes the log, which may have gaps. Durable on return. */
 export function markHole(copy: StoredLog) {

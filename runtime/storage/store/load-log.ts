@@ -97,11 +97,17 @@ export function createLog(origin: LogOrigin): LogState {
   return log
 }
 
-export async function loadLog(origin: LogOrigin, left: LogAsLeft, pause: Pause): Promise<LogState> {
+/** `isForeign`: there are signs that Kafka or an older Samsa wrote the log last. */
+export type Loaded = { log: LogState; isForeign: boolean }
+
+export async function loadLog(origin: LogOrigin, left: LogAsLeft, pause: Pause): Promise<Loaded> {
   const quick = left.isClean ? trustAll(origin, left) : undefined
-  const log = complete(quick ?? (await verify(origin, left, pause)))
+  const { log, isKafkas } = quick
+    ? { log: quick, isKafkas: false }
+    : await verify(origin, left, pause)
+  complete(log)
   if (log.truncation !== undefined) await syncTruncation(log)
-  return log
+  return { log, isForeign: left.isClean ? !left.hasOwnMarker : isKafkas }
 }
 
 /** Loads a log that was closed. @returns undefined if its files are damaged */
@@ -174,7 +180,7 @@ function findEnd(log: LogState) {
  * Loads a log after an unclean stop: reads what is above the recovery point, or everything if that
  * is not enough.
  */
-async function verify(origin: LogOrigin, left: LogAsLeft, pause: Pause): Promise<LogState> {
+async function verify(origin: LogOrigin, left: LogAsLeft, pause: Pause) {
   try {
     return await verifyFrom(origin, left, left.recoveryPoint, pause)
   } catch (error) {
@@ -183,12 +189,7 @@ async function verify(origin: LogOrigin, left: LogAsLeft, pause: Pause): Promise
   }
 }
 
-async function verifyFrom(
-  origin: LogOrigin,
-  left: LogAsLeft,
-  from: number,
-  pause: Pause,
-): Promise<LogState> {
+async function verifyFrom(origin: LogOrigin, left: LogAsLeft, from: number, pause: Pause) {
   const log = blankLog(origin)
   const epochsKnown = findFiles(log, left)
   log.recoveryPoint = Math.max(from, firstSegment(log).baseOffset)
@@ -205,7 +206,8 @@ async function verifyFrom(
     before.indexesDirty = true
   }
   const { recoveryPoint, isDense = false } = left
-  const { heldEnd, hasForeignGap } = await recover(log, { recoveryPoint, isDense, pause })
+  const isKafkas = isLeftByKilledKafka(log)
+  const { heldEnd, hasForeignGap } = await recover(log, { recoveryPoint, isDense, isKafkas, pause })
   log.unsyncedSnapshots = new Set(dropStaleSnapshots(log))
   // An index may be newer than its segment, and name transactions whose records got lost.
   const recovered = log.segments.slice(firstUnflushed)
@@ -216,7 +218,7 @@ async function verifyFrom(
   if (firstUnflushed > 0 && (!epochsKnown || lacksEpochs(log, trusted))) rebuildEpochs(log)
   // Raise the recovery point above the gap: the next start may find no sign of its cause.
   if (hasForeignGap) await flush(log)
-  return log
+  return { log, isKafkas }
 }
 
 /** @returns whether the epoch table could be read */
@@ -231,7 +233,6 @@ function findFiles(log: LogState, left: LogAsLeft): boolean {
     log.segments.push(newSegment(log, left.startOffset))
     log.namesChanged = true
   }
-  log.isForeign = left.isClean ? left.hasOwnMarker === false : isLeftByKilledKafka(log)
   log.startOffset = Math.max(left.startOffset, firstSegment(log).baseOffset)
   log.recoveryPoint = Math.max(left.recoveryPoint, firstSegment(log).baseOffset)
   // The last run may have removed files without syncing their names, even if it stopped cleanly.
@@ -262,7 +263,6 @@ function blankLog(origin: LogOrigin): LogState {
     checkpointedRecoveryPoint: 0,
     damage: undefined,
     cleanedTo: undefined,
-    isForeign: false,
     cleaning: undefined,
     epochs: { entries: [], changed: false },
     producers: new Map(),

@@ -244,21 +244,22 @@ async function load(logs: StoredLogs, loading: Loading, of: TopicPartition, conf
   const origin = originOf(place, { ...of, topicId }, config)
   const former = formerPlace(logs, place, name, topicId)
   loading.hasMoved ||= former !== place
-  const state = await loadLog(origin, asLeft(former, name), pauseOf(logs.shared.clock))
+  const loaded = await loadLog(origin, asLeft(former, name), pauseOf(logs.shared.clock))
+  const state = loaded.log
   if (state.damage !== undefined) {
     const what = 'log damaged: records at its end are lost here, other replicas may have them'
     logs.logger.error({ log: name, ...state.damage }, what)
   }
   const log = keep(logs, place, origin, state)
   log.highWatermark = former.left.highWatermarks.get(name)
-  const from = formerStartOf(state, name, former)
+  const from = loaded.isForeign ? undefined : formerStartOf(state, name, former)
   if (from !== undefined) logs.formerStarts.push({ log, from, provedIn: place })
   const text = former.left.list.get(name)
   const isListed = text?.startsWith(topicId) === true
   // After a crash, a summary may be outdated.
   const isCurrent = former.directory.logsDigest !== undefined || hasHoleMark(text)
   const atStop = isListed && isCurrent ? parseListed(text) : undefined
-  if (await hasHole(state, atStop?.summary, pauseOf(logs.shared.clock))) log.hasHole = true
+  if (await hasHole(loaded, atStop?.summary, pauseOf(logs.shared.clock))) log.hasHole = true
   if (atStop?.summary !== undefined && endsInOtherEpoch(state, atStop.summary, atStop.epochs))
     log.hasHole = true
   if (log.hasHole && atStop?.summary !== undefined)
@@ -309,9 +310,9 @@ async function loadFuture(
     return undefined
   }
   const origin = { ...originOf(place, { ...of, topicId }, config), path }
-  const state = await loadLog(origin, asLeft(place, partitionName(of)), pauseOf(logs.shared.clock))
-  const future = keepFuture(place, origin, state)
-  if (await futureHasHole(state, pauseOf(logs.shared.clock))) future.hasHole = true
+  const loaded = await loadLog(origin, asLeft(place, partitionName(of)), pauseOf(logs.shared.clock))
+  const future = keepFuture(place, origin, loaded.log)
+  if (await futureHasHole(loaded, pauseOf(logs.shared.clock))) future.hasHole = true
   logs.futures.push(future)
   return future
 }

@@ -44,7 +44,7 @@ function isListOfLastStop({ left, directory }: DirectoryLogs): boolean {
  */
 export function formerStartOf(log: LogState, name: string, former: DirectoryLogs) {
   const text = former.left.list.get(name)
-  if (text === undefined || !hasSummary(text) || log.isForeign) return undefined
+  if (text === undefined || !hasSummary(text)) return undefined
   const { topicId, summary } = parseListed(text)
   if (topicId !== log.topicId || summary === undefined) return undefined
   const from = Math.max(summary.startOffset, former.left.logStarts.get(name) ?? 0)
