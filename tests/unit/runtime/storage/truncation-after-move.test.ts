@@ -36,8 +36,8 @@ for (const crash of ['kill', 'cutPower'] as const) {
         for (const run of ['first', 'second']) {
           await storage[crash]()
           const store = await storage.start()
-          // The swap came after the controller had stored the new directory (S19).
-          store.settleCopies(() => target)
+          // The controller stores the new directory before the swap, or none at an old metadata.version.
+          store.settleCopies(() => (seed <= 4 ? target : 'unassigned'))
           const found = store.get(of)!
           const facts = [found.directoryId, found.endOffset(), found.isSuspect()]
           assert.equal(facts, [target, end, false], `seed ${seed}, ${run} start`)
