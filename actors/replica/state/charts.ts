@@ -3,7 +3,7 @@
  * runs, only its state is kept; the next event creates its actor again.
  */
 
-import type { StateValue } from 'xstate'
+import { type StateValue, transition } from 'xstate'
 import {
   maximalIsr,
   type PartitionAssignment,
@@ -145,15 +145,27 @@ function stop(replica: Replica) {
   replica.actor = undefined
 }
 
-/** The states in which the chart rests after it has taken a role. */
-const resting = {
-  leader: { leader: { committed: 'settled' } },
-  follower: { follower: 'fetching' },
-  leaderless: { follower: 'leaderless' },
-} as const
+const firstEpoch = { leaderEpoch: 0, partitionEpoch: 0, isr: [] }
+const eventsOf = {
+  offline: [{ type: 'goOffline' }],
+  leader: [{ type: 'lead', leader: 0, ...firstEpoch }],
+  follower: [{ type: 'follow', leader: 0, ...firstEpoch }, { type: 'truncated' }],
+  leaderless: [{ type: 'follow', leader: -1, ...firstEpoch }],
+} satisfies Record<string, ReplicaEvent[]>
+const resting: { [Kind in keyof typeof eventsOf]?: StateValue } = {}
 
-export const restingState = (role: Exclude<Role, 'assigned'>, leader: number): StateValue =>
-  role === 'offline' ? role : resting[leader < 0 ? 'leaderless' : role]
+/** The state in which the chart rests after these events. It runs no action. */
+function stateAfter(events: readonly ReplicaEvent[]): StateValue {
+  const context = { leaderEpoch: -1, partitionEpoch: -1 } as ReplicaContext
+  const assigned = replicaChart.resolveState({ value: 'assigned', context })
+  return events.reduce((state, event) => transition(replicaChart, state, event)[0], assigned).value
+}
+
+export function restingState(role: Exclude<Role, 'assigned'>, leader: number): StateValue {
+  const kind = role === 'follower' && leader < 0 ? 'leaderless' : role
+  resting[kind] ??= stateAfter(eventsOf[kind])
+  return resting[kind]
+}
 
 /** Gives a replica the state in which its chart would rest, had it always been loaded. */
 export function restoreRole(replica: Replica, now: PartitionAssignment, nodeId: number): void {
