@@ -1,6 +1,7 @@
 /** Gathers the facts about a replica that its recovery needs, from the disk and the metadata. */
 import { conditionOf, type LogCondition } from '../../../machines/log-condition.ts'
 import type { Role } from '../../../machines/replica-recovery.ts'
+import type { Log } from '../../ports/partition-log.ts'
 import type { Placement } from '../directories/placement.ts'
 import { type Assigned, isAwaited, stateOf } from '../state/assignments.ts'
 import type { PortsOf } from '../state/ports.ts'
@@ -19,6 +20,10 @@ export function inspect({ nodeId, store, placement }: InspectPorts, of: Assigned
     lacksEnd: own?.isSuspect() === true,
   })
 }
+
+/** The log itself shows a loss, whatever the metadata says. */
+export const lacksRecords = (own: Log | undefined): boolean =>
+  own !== undefined && (own.isSuspect() || own.hasHole === true)
 
 export function roleOf({ state }: Assigned, nodeId: number): Role {
   if (state.replicas.length < 2) return 'only'

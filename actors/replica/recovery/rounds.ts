@@ -4,11 +4,10 @@
  */
 import { sleep, type Timer } from '../../../transport/timers.ts'
 import type { PartitionGroup } from '../../metadata/image.ts'
-import type { Log } from '../../ports/partition-log.ts'
 import { type Assigned, isAwaited, replicaOn } from '../state/assignments.ts'
 import type { PortsOf } from '../state/ports.ts'
 import { elect } from './advice.ts'
-import { inspect, mayTakeRecords } from './inspect.ts'
+import { inspect, lacksRecords, mayTakeRecords } from './inspect.ts'
 import { offersFor } from './offers.ts'
 import { createPeers, type Peers, SilentReplicaError } from './peers.ts'
 import type { Recoveries, Recovery, RecoveryPorts } from './recoveries.ts'
@@ -143,15 +142,14 @@ const awaitedReplicas = (ports: Ports): Iterable<Assigned[]> =>
 function uncleanCandidates(ports: Ports): Iterable<Assigned[]> {
   const { nodeId, store, settingsOf } = ports
   const isChanged = store.sinceLastRun().found === 'changed'
-  const isDamaged = (own: Log | undefined) => own?.isSuspect() || own?.hasHole
-  if (!isChanged && ![...store.logs()].some(isDamaged)) return []
+  if (!isChanged && ![...store.logs()].some(lacksRecords)) return []
   return batchesOf(
     ports,
     { by: 'replica', brokerId: nodeId },
     (of) =>
       !isAwaited(of.state, nodeId) &&
       settingsOf(of.topic).mayElectUncleanly &&
-      (isChanged || isDamaged(store.get(of)) === true),
+      (isChanged || lacksRecords(store.get(of))),
   )
 }
 
