@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { root } from '../real/support/processes.ts'
 import { inFolder } from './compare.ts'
 import { load } from './load.ts'
+import { cliOf } from './systems/samsa-command.ts'
 import { processesOf } from './systems/samsa-processes.ts'
 import { plainTable, short } from './table.ts'
 
@@ -44,7 +45,9 @@ export async function measureColdReaders({ scale, isJson, told }: Plan, build = 
     const measures = await inFolder(async (folder) => {
       const slow = join(folder, 'slow')
       process.env['SLOW_DISK_SWITCH'] = slow
-      const cluster = await processesOf(build, link === 'TCP' ? 'tcp' : 'processes').create(folder)
+      const cluster = await processesOf(cliOf(build), link === 'TCP' ? 'tcp' : 'processes').create(
+        folder,
+      )
       const slowDown = () => writeFileSync(slow, '')
       return measure(cluster.bootstrap, Math.ceil(10 * scale), slowDown).finally(cluster.close)
     })

@@ -21,16 +21,19 @@ import { records } from '../../runtime/client/records.ts'
 import { createTopic } from '../../runtime/client/topics.ts'
 import { buildNatsServer } from '../bench/go-programs.ts'
 import { kafka } from '../bench/systems/kafka.ts'
-import { samsaProcesses } from '../bench/systems/samsa-processes.ts'
+import { processesOf } from '../bench/systems/samsa-processes.ts'
 import type { Cluster, System } from '../bench/systems/system.ts'
 import { temporaryFolder } from '../support/folders.ts'
 import { eventually } from '../support/hang.ts'
 import { openClient } from '../support/patient/client.ts'
 import { skipUnless } from '../support/peers.ts'
+import { samsaFile } from '../support/samsa.ts'
 import { samsaOn, succeeded } from '../unit/cli/support/daily.ts'
 import { inSync, leaderOf } from './support/cluster-state.ts'
 import { quickJvms } from './support/kafka-tools.ts'
 import { realSuite } from './support/real-suite.ts'
+
+const samsaProcesses = processesOf(samsaFile)
 
 const segmentsOf = (folder: string) =>
   readdirSync(folder)

@@ -14,8 +14,8 @@ export function startNats(port: number, folder: string) {
   return startMember('env', command, `${folder}/nats.log`)
 }
 
-/** @param build the folder that contains `dist` */
-export const processesOf = (build: string, form: 'processes' | 'tcp' = 'processes'): System => ({
+/** @param cli the file of the command */
+export const processesOf = (cli: string, form: 'processes' | 'tcp' = 'processes'): System => ({
   name: 'Samsa',
   form,
   async create(folder, extra = {}): Promise<Cluster> {
@@ -28,10 +28,10 @@ export const processesOf = (build: string, form: 'processes' | 'tcp' = 'processe
     let nats = beginNats()
     const endNats = () => nats && endMember(nats, 'SIGKILL')
     await run(process.execPath, [
-      ...[cliOf(build), 'format', '-t', clusterId],
+      ...[cli, 'format', '-t', clusterId],
       ...files.flatMap((file) => ['-c', file]),
     ])
-    const argsOf = (id: number) => [cliOf(build), 'node', files[id - 1]!]
+    const argsOf = (id: number) => [cli, 'node', files[id - 1]!]
     const members = createMembers(process.execPath, argsOf, folder)
     members.startAll()
     return {
@@ -60,5 +60,5 @@ export const processesOf = (build: string, form: 'processes' | 'tcp' = 'processe
   },
 })
 
-export const samsaProcesses = processesOf(root)
-export const samsaOverTcp = processesOf(root, 'tcp')
+export const samsaProcesses = processesOf(samsaCli)
+export const samsaOverTcp = processesOf(samsaCli, 'tcp')
