@@ -19,6 +19,7 @@ import {
   MetadataFetch,
 } from './fetch-wire.ts'
 import type { Replica } from './replica.ts'
+import { hasSameLog } from './same-log.ts'
 import { createVoterUpdates } from './voter-updates.ts'
 
 export type Fetcher = {
@@ -86,6 +87,12 @@ const committedHere = ({ log }: Replica, highWatermark: number): number =>
 async function fetchOnce(following: Following, listeners: Listeners): Promise<Outcome> {
   const { replica, leaderId, epoch, isCurrent } = following
   const { log, config, logger } = replica
+  if (replica.changedVoters !== undefined) {
+    const isSame = await hasSameLog(replica, leaderId, epoch)
+    if (isSame === false) replica.halt(replica.changedVoters?.refusal)
+    if (!isSame || !isCurrent()) return 'failed'
+    replica.changedVoters = undefined
+  }
   const truncating = log.truncating()
   if (truncating !== undefined) {
     await truncating

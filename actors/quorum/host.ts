@@ -27,6 +27,7 @@ import { createMetadataLog, type MetadataLog } from './metadata-log.ts'
 import { createPersistedState, type PersistedState } from './persisted-state.ts'
 import {
   advertisedLeader,
+  type ChangedVoters,
   type QuorumConfig,
   type Replica,
   type Role,
@@ -34,6 +35,7 @@ import {
   voters,
 } from './replica.ts'
 import type { QuorumRpc } from './rpc.ts'
+import { hasForeignLeader } from './same-log.ts'
 import type { Quorum, QuorumEndpoint, ReplicaKey } from './types.ts'
 import { createVoterSets, type StaticVoter } from './voter-sets.ts'
 import { snapshotsOf } from './write-snapshot.ts'
@@ -47,6 +49,7 @@ export type QuorumOptions = {
    * `controller.quorum.voters` (kraft.version 0); used only if log and snapshots name no voters.
    */
   staticVoters?: StaticVoter[]
+  changedVoters?: ChangedVoters | undefined
   /** Ids of nodes that may know the leader, for a replica whose voters are unknown or gone. */
   bootstrapIds?: () => readonly number[]
   store: QuorumStore
@@ -169,6 +172,7 @@ function createReplica(options: QuorumOptions, status: Status, steps: Tap<LogSte
     snapshots: store,
     voterSets,
     transitions,
+    changedVoters: options.changedVoters,
     bootstrapIds: options.bootstrapIds ?? (() => []),
     role: parts.role,
     send: parts.send,
@@ -224,7 +228,7 @@ function assemble(options: QuorumOptions, status: Status, steps: Tap<LogStep>) {
     halt: replica.halt,
   })
   const leader = createLeaderRole(replica)
-  const persisted = createPersistedState(store, replica.voterSets)
+  const persisted = createPersistedState(store, replica)
   const elections = createElections(replica)
   const fetcher = createFetcher(replica, ({ nodeId, incarnationId }, epoch) =>
     watch?.note(nodeId, epoch, incarnationId),
@@ -278,6 +282,8 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
     async start() {
       invariant(status.phase === 'new', 'a quorum replica starts once')
       await log.open()
+      const { changedVoters } = replica
+      if (changedVoters && (await hasForeignLeader(replica))) throw changedVoters.refusal
       if (status.phase !== 'new') return
       const snapshot = log.latestSnapshot()
       if (snapshot !== undefined && snapshot.offset > 0) status.highWatermark = snapshot.offset

@@ -6,8 +6,8 @@
 import { unknownDirectory } from '../../machines/quorum/votes.ts'
 import { invariant } from '../common/invariant.ts'
 import type { QuorumState, QuorumStore } from '../ports/quorum-store.ts'
+import type { Replica } from './replica.ts'
 import type { ReplicaKey } from './types.ts'
-import type { VoterSets } from './voter-sets.ts'
 
 /** Without a leader, leaderId is -1; without a vote, voted is null. */
 export type EpochState = { epoch: number; leaderId: number; voted: ReplicaKey | null }
@@ -37,7 +37,7 @@ function checkConsistent(before: QuorumState, next: QuorumState): void {
 const isSameState = (a: QuorumState, b: QuorumState): boolean =>
   a.leaderEpoch === b.leaderEpoch && a.votedId === b.votedId && a.leaderId === b.leaderId
 
-export function createPersistedState(store: QuorumStore, voterSets: VoterSets): PersistedState {
+export function createPersistedState(store: QuorumStore, replica: Replica): PersistedState {
   let persisted: QuorumState | undefined
 
   function restore(lastEpoch: number): EpochState {
@@ -54,8 +54,12 @@ export function createPersistedState(store: QuorumStore, voterSets: VoterSets): 
   }
 
   function persist({ epoch, leaderId, voted }: EpochState): void {
+    const { voterSets, changedVoters, self } = replica
+    // The next start must check the leader again, and must not follow it with the former settings.
+    const isStored = persisted?.leaderEpoch === epoch && persisted.leaderId >= 0
+    const isUnchecked = changedVoters !== undefined && leaderId !== self.id && !isStored
     const next: QuorumState = {
-      leaderId,
+      leaderId: isUnchecked ? -1 : leaderId,
       leaderEpoch: epoch,
       votedId: voted?.id ?? -1,
       votedDirectoryId: voted?.directoryId ?? null,
@@ -65,7 +69,8 @@ export function createPersistedState(store: QuorumStore, voterSets: VoterSets): 
       if (isSameState(persisted, next)) return
     }
     const isStatic = voterSets.kraftVersion() === 0
-    store.writeState(next, isStatic ? voterSets.inForce().voters.map(({ id }) => id) : undefined)
+    const ids = changedVoters?.former ?? voterSets.inForce().voters.map(({ id }) => id)
+    store.writeState(next, isStatic ? ids : undefined)
     persisted = next
   }
 

@@ -35,6 +35,13 @@ export type QuorumConfig = {
 
 export type Role = 'unattached' | 'prospective' | 'candidate' | 'follower' | 'leader' | 'resigned'
 
+/** The static voters have gained a new majority since the last run (`same-log.ts`). */
+export type ChangedVoters = {
+  former: number[]
+  /** Ends the node if the leader has the log of another cluster. */
+  refusal: Error
+}
+
 export type Replica = {
   readonly clusterId: string
   readonly self: ReplicaKey
@@ -47,6 +54,8 @@ export type Replica = {
   readonly snapshots: QuorumStore
   readonly voterSets: VoterSets
   readonly transitions?: Transitions | undefined
+  /** Present until a leader has shown that it has this replica's log. */
+  changedVoters?: ChangedVoters | undefined
   /** Ids of nodes other than the voters that may know the leader. */
   bootstrapIds(): readonly number[]
   /** State and context of the chart after its last transition. */

@@ -4,11 +4,11 @@ import { serveQuorum } from '../../actors/apis/tables/quorum.ts'
 import { createTap } from '../../actors/common/tap.ts'
 import type { CommittedBatch } from '../../actors/metadata/committed.ts'
 import { createLoader } from '../../actors/metadata/loader.ts'
-import { createProber, type Prober } from '../../actors/probe/probe.ts'
-import { type HostedQuorum, hostQuorum } from '../../actors/quorum/host.ts'
+import { createProber } from '../../actors/probe/probe.ts'
+import { type HostedQuorum, hostQuorum, type QuorumOptions } from '../../actors/quorum/host.ts'
 import type { Endpoint, Probes } from '../../transport/links/link.ts'
 import { withDynamic } from '../config/config.ts'
-import { checkStaticVoters } from '../storage/quorum/changed-voters.ts'
+import { changedVotersOf } from '../storage/quorum/changed-voters.ts'
 import { openQuorumStore } from '../storage/quorum/store.ts'
 import { advertisedHost } from '../system/own-name.ts'
 import type { NodeBase } from './base.ts'
@@ -30,7 +30,7 @@ const probingOver = ({ reconnectMs }: Probes) => ({
 export async function openMetadata(base: NodeBase) {
   const { node, lifecycle, clock, halt } = base
   const { nodeId } = node
-  checkStaticVoters(base.directories.metadata.disk, node)
+  const changedVoters = changedVotersOf(base.directories.metadata.disk, node)
   const syncs = watchMetadataSyncs(base.directories, base)
   const store = await lifecycle.unlessHalted(
     openQuorumStore({
@@ -54,7 +54,7 @@ export async function openMetadata(base: NodeBase) {
       witnesses: () => others(),
     })
   lifecycle.onEnd(() => prober?.close())
-  const quorum = await joinQuorum(base, store, prober)
+  const quorum = await joinQuorum(base, store, { prober, changedVoters })
   const leader = leaderOf(quorum)
   const fault = (why: unknown) => halt(explainNewerRecord(why))
   const loader = createLoader({ quorum, config: node.config, log: base.log, fault })
@@ -87,7 +87,7 @@ export async function openMetadata(base: NodeBase) {
 async function joinQuorum(
   base: NodeBase,
   store: Awaited<ReturnType<typeof openQuorumStore>>,
-  prober: Prober | undefined,
+  more: Pick<QuorumOptions, 'prober' | 'changedVoters'>,
 ): Promise<HostedQuorum> {
   const { node, formatting, lifecycle, clock, log, link, halt } = base
   const isJoining = store.snapshots().length === 0 && node.staticVoters.length === 0
@@ -120,7 +120,7 @@ async function joinQuorum(
     clock,
     random: base.random,
     halt,
-    prober,
+    ...more,
     transitions: base.transitions,
     logger: base.loggers.of('quorum'),
     config: quorumConfig(node),

@@ -29,15 +29,19 @@ async function refusalOf(node: Program): Promise<string> {
 test('the only voter refuses two more, and gets them by the advice', async () => {
   const { files, old } = await oneVoter([1])
   await Promise.all(old.map((node) => node.stop()))
-  const state = () => readFileSync(join(files.data(1), '__cluster_metadata-0', 'quorum-state'))
-  const before = state()
+  const log = () =>
+    readFileSync(join(files.data(1), '__cluster_metadata-0', `${'0'.repeat(20)}.log`))
+  const before = log()
   files.write([1, 2, 3], files.voters([1, 2, 3]))
   await files.format([2, 3])
   const added = [2, 3].map(files.start)
   await ready(added)
-  const refusal = await refusalOf(files.start(1))
-  assert.match(refusal, /voters names 1, 2, 3, but .* 1\. .*kraft\.version=1.*add-controller/)
-  assert.equal(state(), before)
+  // A service manager starts the node again.
+  for (const _ of ['first', 'second']) {
+    const refusal = await refusalOf(files.start(1))
+    assert.match(refusal, /voters names 1, 2, 3, but .* 1\. .*kraft\.version=1.*add-controller/)
+    assert.equal(log(), before)
+  }
 
   await killAll(added)
   for (const id of [2, 3]) rmSync(files.data(id), { recursive: true })
@@ -73,7 +77,7 @@ test('the only voter does not follow the new voters while it runs with its old f
   assert.equal(await files.orders(1), ['acknowledged', 'acknowledged'])
 })
 
-test('voters may be added one by one, and a broker that missed that is told how to follow', async () => {
+test('voters may be added one by one, and a broker may miss that', async () => {
   const { files, old } = await oneVoter([1, 4])
   let running = old
   for (const ids of [
@@ -87,11 +91,45 @@ test('voters may be added one by one, and a broker that missed that is told how 
     await ready(running)
   }
   files.write([4], files.voters([1, 2, 3]))
-  const [, folder = ''] = /move (\S+) away,/.exec(await refusalOf(files.start(4))) ?? []
-  assert.match(folder, /data-4.__cluster_metadata-0$/)
-  rmSync(folder, { recursive: true })
   await ready([files.start(4)])
   assert.equal(await files.orders(4), ['acknowledged'])
+})
+
+test('the old voter ends if the added ones elect their leader while it runs', async () => {
+  const { files, old } = await oneVoter([1])
+  await old[0]!.stop()
+  files.write([1, 2, 3], files.voters([1, 2, 3]))
+  await files.format([2, 3])
+  const again = files.start(1)
+  await until(() => again.errors.some((line) => line.includes('quorum role changed')))
+  again.child.kill('SIGSTOP')
+  // After a restart, the empty cluster has a later epoch than the old node.
+  for (const isLast of [false, true]) {
+    const added = [2, 3].map(files.start)
+    await ready(added)
+    if (!isLast) await killAll(added)
+  }
+  again.child.kill('SIGCONT')
+  assert.match(await refusalOf(again), 'have begun an empty cluster')
+  assert.match(await refusalOf(files.start(1)), 'have begun an empty cluster')
+  files.write([1], files.voters([1]))
+  await ready([files.start(1)])
+  assert.equal(await files.orders(1), ['acknowledged'])
+})
+
+test('two voters may be added at once if the first of them elects the old one', async () => {
+  const { files, old } = await oneVoter([1])
+  await old[0]!.stop()
+  files.write([1, 2, 3], files.voters([1, 2, 3]))
+  await files.format([2, 3])
+  const [first, second] = [1, 2].map(files.start)
+  await ready([first!, second!])
+  await ready([files.start(3)])
+  // It now follows one of the added voters, which have its log.
+  await first!.stop()
+  await ready([files.start(1)])
+  await files.order(3)
+  assert.equal(await files.orders(1), ['acknowledged', 'acknowledged'])
 })
 
 test.run()

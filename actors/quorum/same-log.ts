@@ -1,0 +1,56 @@
+/**
+ * Static voters that were added in the files may be a majority. They can then elect a leader without
+ * any former voter, and so begin an empty cluster with the same id. Epochs and offsets do not show
+ * that, so the replica compares one of its oldest batches with the leader's before it follows.
+ *
+ * Kafka does not check this, and mixes the two logs.
+ */
+import { crc, nextOffset, partitionLeaderEpoch } from '../../transport/records/batch.ts'
+import { ask } from './elections.ts'
+import { FETCH_VERSION, fetchRequest, MetadataFetch } from './fetch-wire.ts'
+import { type Replica, voters } from './replica.ts'
+
+/** With a limit of 1, the leader would send no batch. */
+const ONE_BATCH = 2
+const AT_THE_START = { currentLeaderEpoch: 0, fetchOffset: 0, lastFetchedEpoch: 0 }
+
+/** Without an id, this fetch does not count as the replica's progress. */
+async function fetchOneBatch(replica: Replica, to: number, position: typeof AT_THE_START) {
+  const request = fetchRequest(replica, { epoch: 0, maxWaitMs: 0 })
+  Object.assign(request, { maxBytes: ONE_BATCH, replicaState: { replicaId: -1, replicaEpoch: -1 } })
+  for (const { partitions } of request.topics)
+    for (const partition of partitions) Object.assign(partition, position)
+  const timeoutMs = replica.config.requestTimeoutMs
+  const answer = await ask(replica, MetadataFetch, FETCH_VERSION, to, request, timeoutMs)
+  return answer?.responses[0]?.partitions[0]
+}
+
+/** @returns undefined if the leader has not told */
+export async function hasSameLog(replica: Replica, leaderId: number, epoch: number) {
+  const { log } = replica
+  const batchAt = (offset: number) =>
+    offset < log.endOffset() ? log.read(offset, ONE_BATCH, log.endOffset()) : undefined
+  // A leader may answer offset 0 with a snapshot, so ask for the second batch.
+  const first = batchAt(log.startOffset())
+  const second = first && batchAt(nextOffset(first, 0))
+  if (first === undefined || second === undefined) return true
+  const [fetchOffset, lastFetchedEpoch] = [nextOffset(first, 0), partitionLeaderEpoch(first, 0)]
+  if (lastFetchedEpoch > epoch) return false
+  const ownCrc = crc(second, 0)
+  const position = { currentLeaderEpoch: epoch, fetchOffset, lastFetchedEpoch }
+  const answer = await fetchOneBatch(replica, leaderId, position)
+  if (answer?.errorCode !== 0) return undefined
+  // A new cluster has deleted nothing yet.
+  if (answer.snapshotId.endOffset >= 0) return true
+  return !!answer.records?.length && crc(answer.records, 0) === ownCrc
+}
+
+/** Call it before the chart starts: two clusters that have used the same epoch end each other's nodes (R4). */
+export async function hasForeignLeader(replica: Replica): Promise<boolean> {
+  const others = voters(replica).filter(({ id }) => id !== replica.self.id)
+  const verdicts = others.map(async ({ id }) => {
+    const leader = (await fetchOneBatch(replica, id, AT_THE_START))?.currentLeader
+    return leader?.leaderId === id ? hasSameLog(replica, id, leader.leaderEpoch) : undefined
+  })
+  return (await Promise.all(verdicts)).includes(false)
+}
