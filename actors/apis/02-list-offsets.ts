@@ -130,6 +130,9 @@ function find(
     return refuse(error, `this broker does not lead ${name}-${partitionIndex}`)
   const fenced = checkLeaderEpoch(replica, currentLeaderEpoch, replicaId !== DEBUGGER)
   const { log } = replica
+  if (fenced === 'KAFKA_STORAGE_ERROR' && replicaId === DEBUGGER && mayStillLead(host, replica)) {
+    return refuse('REPLICA_NOT_AVAILABLE', `${name}-${partitionIndex} is being recovered`)
+  }
   if (fenced !== 'NONE') {
     return refuse(fenced, `leader epoch ${currentLeaderEpoch} is not that of this broker`)
   }
@@ -160,6 +163,12 @@ function find(
       return unknown
     }
   }
+}
+
+/** `samsa elect` must not pass over a damaged log that may still turn out to be the best (S28). */
+function mayStillLead({ replicas }: BrokerHost, replica: Replica): boolean {
+  const state = replicas.recoveryOf(replica)
+  return state !== undefined && state !== 'waitsForOperator' && state !== 'waitsForDirectory'
 }
 
 /** A new leader may not yet know the high watermark that clients have seen (P5). */

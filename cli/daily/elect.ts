@@ -21,7 +21,7 @@ async function compare(client: Client, names: string[], chosen: readonly number[
   }
   const wanted = withoutLeader(metadata).filter((of) => chosen?.includes(of.partition) ?? true)
   const shown = progress('compared', 'partition')
-  return planElections(client, metadata, wanted, shown.add).finally(shown.end)
+  return planElections(client, wanted, shown.add).finally(shown.end)
 }
 
 const replicasOf = ({ replicas, candidates, absent }: Election) =>
@@ -42,36 +42,42 @@ function logsOf(elections: readonly Election[]): string {
   return table(['PARTITION', 'BROKER', 'REPLICA', 'LOG END', 'LAST EPOCH', 'HIGH WATERMARK'], rows)
 }
 
-function summaryOf(elections: readonly Election[], errors: Map<Election, string>, isDone: boolean) {
-  const possible = elections.filter((of) => !errors.has(of))
-  const said = [...errors].map(([of, why]) => `${partitionName(of)} gets no leader: ${why}`)
-  const count = counted(possible.length, 'leader')
+function summaryOf(elections: readonly Election[], isDone: boolean): string[] {
+  const possible = elections.filter(({ error }) => !error)
+  const said = elections.flatMap((of) => {
+    if (of.error) return `${partitionName(of)} is left out: ${of.error}`
+    return of.note ? `${partitionName(of)}: ${of.note}` : []
+  })
   if (possible.length === 0) return said
-  if (isDone) return [...said, `elected ${count}`]
   if (possible.some(({ absent }) => absent.length > 0))
-    said.push('A replica that is down or offline may have more records, which would be lost.')
-  return [...said, `Nothing has changed. To elect ${count}, add --execute.`]
+    said.push(
+      `A replica that is down or offline may have more records, which ${isDone ? 'it will truncate' : 'would be lost'}.`,
+    )
+  const count = counted(possible.length, 'leader')
+  return [
+    ...said,
+    isDone ? `elected ${count}` : `Nothing has changed. To elect ${count}, add --execute.`,
+  ]
 }
 
 export const electLeaders = (names: string[], options: Options): Promise<void> =>
   withClient(options, async (client) => {
     const elections = await compare(client, names, options.partition)
-    const isDone = options.execute === true && elections.length > 0
-    const errors = isDone ? await elect(client, elections) : new Map<Election, string>()
-    for (const of of elections)
-      if (of.best === undefined) errors.set(of, 'each of its replicas is down or offline')
-    if (isDone && errors.size > 0) process.exitCode = 1
+    const isDone = options.execute === true
+    if (isDone) await elect(client, elections)
+    if (isDone && elections.some(({ error }) => error)) process.exitCode = 1
     const partitions = elections.map((of) => ({
       topic: of.topic,
       partition: of.partition,
       best: of.best?.broker ?? null,
-      elected: isDone && !errors.has(of),
-      error: errors.get(of) ?? null,
+      elected: isDone && !of.error,
+      error: of.error ?? null,
+      note: of.note ?? null,
       replicas: replicasOf(of),
     }))
     show(options, partitions, () =>
       elections.length === 0
         ? `each ${names.length > 0 ? 'of these partitions' : 'partition'} has a leader`
-        : `${logsOf(elections)}\n\n${lines(summaryOf(elections, errors, isDone))}`,
+        : `${logsOf(elections)}\n\n${lines(summaryOf(elections, isDone))}`,
     )
   })

@@ -113,7 +113,10 @@ function detailed(topic: Detailed): string {
     'FIRST OFFSET': ({ begin }) => begin,
     'END OFFSET': ({ end }) => end,
   })
-  return `${printable(`${topic.topic}: ${parts.join(', ')}`)}\n${rows}`
+  const hint = partitions.some(({ leader }) => leader === null)
+    ? '\nsamsa elect shows the replicas of the partitions without a leader.'
+    : ''
+  return `${printable(`${topic.topic}: ${parts.join(', ')}`)}\n${rows}${hint}`
 }
 
 type CreateOptions = CommonOptions & {

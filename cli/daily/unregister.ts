@@ -25,10 +25,13 @@ async function checkedBroker(client: Client, id: number) {
     const known = registered.toSorted((a, b) => a - b).join(', ')
     throw new UserError(`broker ${id} is unknown; the registered brokers are ${known}`)
   }
-  const partitions = topics.flatMap((topic) => topic.partitions)
+  const own = topics
+    .flatMap((topic) => topic.partitions)
+    .filter(({ replicaNodes }) => replicaNodes.includes(id))
   return {
     node: id,
-    replicas: partitions.filter(({ replicaNodes }) => replicaNodes.includes(id)).length,
+    replicas: own.length,
+    withoutLeader: own.filter(({ leaderId }) => leaderId < 0).length,
     isVoter: quorum.voters.some((voter) => voter.id === id),
   }
 }
@@ -38,6 +41,10 @@ export const unregister = (id: number, options: CommonOptions): Promise<void> =>
     const broker = await checkedBroker(client, id)
     await unregisterBroker(client, id)
     const said = [`unregistered broker ${id}`]
+    if (broker.withoutLeader > 0) {
+      const partitions = counted(broker.withoutLeader, 'partition')
+      said.push(`It was a replica of ${partitions} without a leader. If that lasts: samsa elect`)
+    }
     if (broker.replicas > 0) {
       const replicas = counted(broker.replicas, 'replica')
       said.push(`It still has ${replicas}. To empty it: samsa nodes drain ${id}`)

@@ -70,7 +70,8 @@ export async function whyUnready(
       if (errorCode === errorCodes.UNKNOWN_TOPIC_OR_PARTITION) return `topic ${name} does not exist`
       if (errorCode !== 0) return `topic ${name}: ${errorName(errorCode)}`
       const leaderless = partitions.find(({ leaderId }) => leaderId < 0)
-      if (leaderless) return `partition ${leaderless.partitionIndex} of ${name} has no leader`
+      if (leaderless)
+        return `partition ${leaderless.partitionIndex} of ${name} has no leader; samsa elect shows its replicas`
     }
     const answers = brokers.map(({ nodeId, host, port }) =>
       client.request(Metadata, { topics: [] }, { node: nodeId }).then(

@@ -6,10 +6,13 @@ import type { TopicPartition } from '../../ports/partition-log.ts'
 export const LOGS_NAMED = 10
 
 /** The command that lets the running replica with the best log lead. */
-export const elect = (of?: TopicPartition): string =>
+const elect = (of?: TopicPartition): string =>
   of === undefined
     ? 'run "samsa elect --execute"'
     : `run "samsa elect --execute --partition ${of.partition} ${of.topic.replace(/^-/, '-- -')}" (without the partition and the topic, it elects in all partitions that lack a leader)`
+
+export const unregister = (brokerIds: readonly number[], joined: 'and' | 'or'): string =>
+  brokerIds.map((id) => `"samsa nodes unregister ${id}"`).join(` ${joined} `)
 
 const DAMAGED = 'the last in-sync replica is damaged'
 
@@ -35,8 +38,7 @@ export const explainWait: Record<Wait, (waiting: Waiting) => string> = {
     const waits = `${DAMAGED}, and waits for ${brokers(brokerIds)}, which may have the missing records`
     if (withoutDirectory !== undefined)
       return `${waits}. The replica on broker ${withoutDirectory} is offline: repair its log directory, or remove that from log.dirs, and restart the broker${keepOwn(waiting)}`
-    const commands = brokerIds.map((id) => `"samsa nodes unregister ${id}"`).join(' or ')
-    return `${waits}. Start what is stopped, and this replica continues by itself. If a broker is gone for good, run ${commands}: the best of the other logs then leads`
+    return `${waits}. Start what is stopped, and this replica continues by itself. If a broker is gone for good, run ${unregister(brokerIds, 'or')}: the best of the other logs then leads`
   },
   rival: (waiting) =>
     `${DAMAGED}, and cannot copy the log of ${brokers(waiting.brokerIds)}, which may have the missing records. ` +

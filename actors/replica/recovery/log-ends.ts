@@ -15,6 +15,7 @@ export type Ask = <A extends Api>(api: A, request: Request<A>) => Promise<Respon
 export type Leaderless = { topic: string; topicId: string; partition: number; leaderEpoch: number }
 
 export type LogEnd = {
+  startOffset: number
   endOffset: number
   highWatermark: number
   /** The last epochs, the latest one first. That one has no records if its leader has written none. */
@@ -24,11 +25,13 @@ export type LogEnd = {
 /** With this replica id, followers answer ListOffsets, and tell their log end. */
 const DEBUGGER = -2
 const LATEST = -1
+const EARLIEST = -2
 const EPOCHS_MAX = 64
 
-/** @throws KafkaError if the broker refuses, and whatever `ask` throws */
+/** @throws KafkaError if the broker refuses (REPLICA_NOT_AVAILABLE during a recovery), and whatever `ask` throws */
 export async function logEndOf(ask: Ask, of: Leaderless): Promise<LogEnd> {
-  const endOffset = await endOffsetOf(ask, of)
+  const endOffset = await offsetOf(ask, of, LATEST)
+  const startOffset = await offsetOf(ask, of, EARLIEST)
   // A broker refuses an epoch above its latest one, so search for that.
   let known: Awaited<ReturnType<typeof endOfEpoch>>
   for (let low = 0, high = of.leaderEpoch; low <= high; ) {
@@ -37,19 +40,24 @@ export async function logEndOf(ask: Ask, of: Leaderless): Promise<LogEnd> {
     if (found === undefined) high = middle - 1
     else [known, low] = [found, middle + 1]
   }
-  const highWatermark = Math.min(known?.highWatermark ?? 0, endOffset)
-  const epochs: Divergence[] = []
-  while (known !== undefined && epochs.push(known.divergingEpoch) < EPOCHS_MAX) {
-    const { epoch, endOffset: end } = known.divergingEpoch
-    const isEnough = epoch <= 0 || end < highWatermark || end <= known.logStartOffset
-    known = isEnough ? undefined : await endOfEpoch(ask, of, epoch - 1)
+  // Only committed records are deleted.
+  const highWatermark = Math.min(Math.max(known?.highWatermark ?? 0, startOffset), endOffset)
+  const epochs = known === undefined ? [] : [known.divergingEpoch]
+  for (let last = epochs[0]; last && last.epoch > 0 && epochs.length < EPOCHS_MAX; ) {
+    if (last.endOffset < highWatermark) break
+    const before = (await endOfEpoch(ask, of, last.epoch - 1))?.divergingEpoch
+    // A broker says that each epoch before its first one ends where that begins.
+    const isUnknown = epochs.length > 1 && before?.endOffset === last.endOffset
+    if (isUnknown) epochs.pop()
+    last = isUnknown || before === undefined || before.endOffset <= startOffset ? undefined : before
+    if (last !== undefined) epochs.push(last)
   }
-  return { endOffset, highWatermark, epochs }
+  return { startOffset, endOffset, highWatermark, epochs }
 }
 
-async function endOffsetOf(ask: Ask, of: Leaderless): Promise<number> {
+async function offsetOf(ask: Ask, of: Leaderless, timestamp: number): Promise<number> {
   const { topic, partition, leaderEpoch: currentLeaderEpoch } = of
-  const partitions = [{ partitionIndex: partition, currentLeaderEpoch, timestamp: LATEST }]
+  const partitions = [{ partitionIndex: partition, currentLeaderEpoch, timestamp }]
   const topics = [{ name: topic, partitions }]
   const request = { replicaId: DEBUGGER, isolationLevel: 0, topics, timeoutMs: 0 }
   const answer = (await ask(ListOffsets, request)).topics[0]?.partitions[0]
@@ -77,28 +85,32 @@ async function endOfEpoch(ask: Ask, of: Leaderless, epoch: number) {
   return error === 'NONE' ? answer : refuse(error, `Fetch: ${error}`)
 }
 
-/** @returns -1 if the log has no epochs, or ends before this offset */
-export const epochAt = ({ epochs }: LogEnd, offset: number): number =>
-  offset < 0 ? -1 : (epochs.findLast(({ endOffset }) => offset < endOffset)?.epoch ?? -1)
+/** @returns -1 if the log does not know, as for a deleted record */
+export function epochAt({ epochs, startOffset }: LogEnd, offset: number): number {
+  if (offset < startOffset) return -1
+  return epochs.findLast(({ endOffset }) => offset < endOffset)?.epoch ?? -1
+}
 
 const latestEpoch = ({ epochs }: LogEnd): number => epochs[0]?.epoch ?? -1
-const committedEpoch = (log: LogEnd): number => epochAt(log, log.highWatermark - 1)
+
+/** Whether a log lacks records that the other one knows to be committed, and that still count. */
+function lacksCommitted(log: LogEnd, other: LogEnd, leaderEpoch: number): boolean {
+  // The epoch has risen once more when the partition lost its leader.
+  const isOfLastLeader = latestEpoch(log) >= leaderEpoch - 1
+  const provedEpoch = isOfLastLeader ? latestEpoch(log) : epochAt(log, log.highWatermark - 1)
+  // An unclean election has given up the other log's records.
+  if (latestEpoch(other) >= 0 && provedEpoch > latestEpoch(other)) return false
+  const epochs = [log, other].map((each) => epochAt(each, other.highWatermark - 1))
+  return log.endOffset < other.highWatermark || (!epochs.includes(-1) && epochs[0] !== epochs[1])
+}
 
 /**
  * The log with the latest epoch, and the longest of these (KIP-966). But the records of an epoch may
- * never have been committed. So a log must also have what any of them knows to be committed, unless it
- * comes from the last leader.
+ * never have been committed, so logs that lack committed records come last. The first of equal logs wins.
  */
 export function bestLog<L extends LogEnd>(logs: readonly L[], leaderEpoch: number): L | undefined {
-  const [furthest] = logs.toSorted(
-    (a, b) => committedEpoch(b) - committedEpoch(a) || b.highWatermark - a.highWatermark,
-  )
-  if (furthest === undefined) return undefined
-  const hasCommitted = (log: L) =>
-    epochAt(log, furthest.highWatermark - 1) === committedEpoch(furthest)
-  // The epoch has risen once more when the partition lost its leader.
-  const isOfLastLeader = (log: L) => latestEpoch(log) >= leaderEpoch - 1
-  return logs
-    .filter((log) => furthest.highWatermark === 0 || hasCommitted(log) || isOfLastLeader(log))
-    .toSorted((a, b) => latestEpoch(b) - latestEpoch(a) || b.endOffset - a.endOffset)[0]
+  const lacks = (log: L) => Number(logs.some((other) => lacksCommitted(log, other, leaderEpoch)))
+  return logs.toSorted(
+    (a, b) => lacks(a) - lacks(b) || latestEpoch(b) - latestEpoch(a) || b.endOffset - a.endOffset,
+  )[0]
 }

@@ -24,6 +24,7 @@ type Ports = PortsOf<'link' | 'clock' | 'log' | 'store' | 'image' | 'isStopped'>
 /** `instead` asks about the log of a third replica, in place of this broker's. */
 export type Asked = Assigned & { instead?: Omit<Asking, 'leaderEpoch'> }
 
+const OFFLINE = ['KAFKA_STORAGE_ERROR', 'REPLICA_NOT_AVAILABLE']
 const BYTES_MIN = 512
 const TIMEOUT_MS = 2_000
 const TIMEOUT_MS_MAX = 10_000
@@ -89,7 +90,7 @@ function ask({ link, store }: Ports, brokerId: number, all: readonly Asked[], li
 const lacksDirectory = ({ state }: Assigned, { id, logDirs }: BrokerState): boolean =>
   !isOnlineDirectory(directoryOn(state, id) ?? UNASSIGNED_DIRECTORY, logDirs)
 
-/** @returns 'offline' if the replica is, and undefined if the broker does not tell */
+/** @returns the log's end, or why the broker has not told it */
 async function logEndAt({ link, log }: Ports, brokerId: number, of: Assigned) {
   const options = { timeoutMs: SILENCE_MS, lane: 'bulk' } as const
   const ask: Ask = (api, request) => link.call(api, api.versions[1], brokerId, request, options)
@@ -97,9 +98,9 @@ async function logEndAt({ link, log }: Ports, brokerId: number, of: Assigned) {
     return await logEndOf(ask, { ...of, leaderEpoch: of.state.leaderEpoch })
   } catch (err) {
     if (!(err instanceof LinkError || err instanceof KafkaError)) throw err
-    if (err instanceof KafkaError && err.code === 'KAFKA_STORAGE_ERROR') return 'offline'
+    if (err instanceof KafkaError && OFFLINE.includes(err.code)) return 'offline'
     log.warn({ brokerId, err }, 'another replica does not tell where its log ends')
-    return undefined
+    return err instanceof LinkError ? 'mute' : 'refused'
   }
 }
 
@@ -181,9 +182,9 @@ export function createPeers(ports: Ports, proof?: string, silent = new Set<numbe
         const broker = silent.has(brokerId) ? image().brokers().get(brokerId) : undefined
         if (!broker || broker.fenced || canBeAsked(ports, broker) || mute.has(brokerId)) continue
         const end = await logEndAt(ports, brokerId, of)
-        if (end === undefined) mute.add(brokerId)
+        if (end === 'mute') mute.add(brokerId)
         else if (end === 'offline') noteOffline(of, brokerId)
-        else ends.push({ ...end, brokerId })
+        else if (end !== 'refused') ends.push({ ...end, brokerId })
       }
       return ends
     },

@@ -6,7 +6,7 @@ import { sleep, type Timer } from '../../../transport/timers.ts'
 import type { PartitionGroup } from '../../metadata/image.ts'
 import { type Assigned, isAwaited, replicaOn } from '../state/assignments.ts'
 import type { PortsOf } from '../state/ports.ts'
-import { elect } from './advice.ts'
+import { unregister } from './advice.ts'
 import { inspect, lacksRecords, mayTakeRecords } from './inspect.ts'
 import { offersFor } from './offers.ts'
 import { createPeers, type Peers, SilentReplicaError } from './peers.ts'
@@ -192,7 +192,7 @@ function warnOfSilentElr({ nodeId, log }: Ports, isSilent: (brokerId: number) =>
     const { topic, partition, state } = waiting
     log.warn(
       { topic, partition, brokerIds: state.elr },
-      `this partition, and perhaps others, has no leader until one of these brokers starts, since only they certainly have all committed records. If they are gone for good, ${elect()}`,
+      `this partition, and perhaps others, has no leader until one of these brokers starts, since only they certainly have all committed records. If they are gone for good, run ${unregister(state.elr, 'and')}`,
     )
   }
 }

@@ -50,13 +50,14 @@ export async function runElect(
   })
   try {
     const metadata = await client.metadata()
-    const planned = await planElections(client, metadata, withoutLeader(metadata).filter(isAdvised))
+    const planned = await planElections(client, withoutLeader(metadata).filter(isAdvised))
     for (const of of planned) {
       const { topic, partition, candidates, best } = of
       trace.note('unclean election', { topic, partition, best: best?.broker, candidates })
       checker.allowUncleanElection(of)
     }
-    for (const why of (await elect(client, planned)).values()) trace.note('not elected', { why })
+    await elect(client, planned)
+    for (const { error: why } of planned) if (why) trace.note('not elected', { why })
   } catch (why) {
     if (!(why instanceof KafkaError || why instanceof UserError)) throw why
     trace.note('not elected', { why: why.message })

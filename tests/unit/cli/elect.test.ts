@@ -1,8 +1,16 @@
 /** `samsa elect`, on a cluster whose last in-sync replica is gone. */
 import * as assert from 'uvu/assert'
-import { startCluster } from '../../../cli/package/index.ts'
+import { type Cluster, startCluster } from '../../../cli/package/index.ts'
+import {
+  elect,
+  planElections,
+  withoutLeader as withoutLeaderIn,
+} from '../../../runtime/client/elect.ts'
+import { DeleteRecords } from '../../../transport/schemas/21-delete-records.ts'
+import { AlterPartitionReassignments } from '../../../transport/schemas/45-alter-partition-reassignments.ts'
 import { realSuite } from '../../real/support/real-suite.ts'
-import { eventually } from '../../support/hang.ts'
+import { eventually, HANG_MS } from '../../support/hang.ts'
+import { openClient } from '../../support/patient/client.ts'
 import { refused, samsaOn, succeeded } from './support/daily.ts'
 
 const test = realSuite('samsa elect')
@@ -21,6 +29,12 @@ async function withoutLeader() {
     for (const id of ids) await cluster.node(id).start()
   }
   return Object.assign(cluster, { samsa, startBrokers: start })
+}
+
+/** Broker 4 always runs. */
+function clientOf({ bootstrapServers }: Cluster) {
+  const client = openClient({ bootstrapServers: bootstrapServers.split(',').at(-1)! })
+  return { client, [Symbol.dispose]: client.close }
 }
 
 test('it shows the logs, and elects the best one only with --execute', async () => {
@@ -54,23 +68,123 @@ test('it fails if no replica runs, and refuses a partition that does not exist',
   const { code, lines } = await cluster.samsa('elect orders --execute')
   assert.equal(
     [code, lines.at(-1)],
-    [1, 'orders-0 gets no leader: each of its replicas is down or offline'],
+    [1, 'orders-0 is left out: each of its replicas is down or offline'],
   )
   assert.match(await refused(cluster.samsa('elect orders -p 1')), 'orders has no partition 1')
   assert.match(await refused(cluster.samsa('elect -p 0')), '--partition needs a topic')
   assert.match(await refused(cluster.samsa('elect order')), 'did you mean orders?')
 })
 
+test('it takes the partition off an unregistered broker, since the order could not change otherwise', async () => {
+  await using cluster = await withoutLeader()
+  await cluster.startBrokers(2, 3)
+  assert.match((await succeeded(cluster.samsa('nodes unregister 1')))[1]!, 'samsa elect')
+  const lines = await succeeded(cluster.samsa('elect --execute'))
+  assert.match(lines.join('\n'), 'has taken it off the unregistered broker 1')
+  await cluster.until.leader('orders', 0, { is: 3 })
+})
+
 test('if the replicas cannot be reordered, it elects no worse log, and its advice works', async () => {
   await using cluster = await withoutLeader()
   await cluster.startBrokers(2, 3)
-  await succeeded(cluster.samsa('nodes unregister 1'))
+  await succeeded(cluster.samsa('configs broker 2 cordoned.log.dirs=*'))
+  const refusal = /broker 3 has the best log.*stop broker 2 while/
+  using at = clientOf(cluster)
+  const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, replicas: [1, 2, 3] }] }]
+  const reorder = () =>
+    at.client.request(AlterPartitionReassignments, {
+      topics,
+      allowReplicationFactorChange: true,
+      timeoutMs: HANG_MS,
+    })
+  await eventually(
+    'the controller knows',
+    reorder,
+    (to) => to.responses[0]!.partitions[0]!.errorCode > 0,
+  )
   const { code, lines } = await cluster.samsa('elect --execute')
   assert.is(code, 1)
-  assert.match(lines.at(-1)!, /broker 3 has the best log.*stop broker 2, and run the command again/)
+  assert.match(lines.at(-1)!, refusal)
   await cluster.node(2).stop()
   await succeeded(cluster.samsa('elect --execute'))
   await cluster.until.leader('orders', 0, { is: 3 })
+})
+
+for (const [change, running, meanwhile] of [
+  ['a worse replica starts', [3], (cluster: Cluster) => cluster.node(2).start()],
+  ['the best replica stops', [2, 3], (cluster: Cluster) => cluster.node(3).stop()],
+] as const) {
+  test(`nobody is elected if ${change} after the comparison`, async () => {
+    await using cluster = await withoutLeader()
+    await cluster.startBrokers(...running)
+    using at = clientOf(cluster)
+    const planned = await planElections(at.client, withoutLeaderIn(await at.client.metadata()))
+    await meanwhile(cluster)
+    await elect(at.client, planned)
+    assert.match(planned[0]!.error!, 'it has changed meanwhile')
+  })
+}
+
+test('a reassignment goes on after an election that was interrupted', async () => {
+  await using cluster = await withoutLeader()
+  await cluster.startBrokers(2, 3)
+  using at = clientOf(cluster)
+  const { client } = at
+  const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, replicas: [2, 3, 4] }] }]
+  await client.request(AlterPartitionReassignments, {
+    topics,
+    allowReplicationFactorChange: true,
+    timeoutMs: HANG_MS,
+  })
+  const plan = async () => planElections(client, withoutLeaderIn(await client.metadata()))
+  const planned = await eventually('the move has begun', plan, ([of]) => of!.replicas.length === 4)
+  let isOver = false
+  const request: typeof client.request = async (api, ...rest) => {
+    if (isOver) throw new Error('interrupted')
+    isOver = api.key === AlterPartitionReassignments.key
+    return client.request(api, ...rest)
+  }
+  await elect({ ...client, request }, planned).catch(() => {})
+  await eventually('broker 3 is first', plan, ([of]) => of!.replicas[0] === 3)
+  await succeeded(cluster.samsa('elect --execute'))
+  const replicas = async () => (await client.metadata()).topics[0]!.partitions[0]!.replicaNodes
+  await eventually('the move ends', replicas, (ids) => `${ids}` === '3,2,4')
+})
+
+test('a log whose older epochs were deleted beats a short one of the same epoch', async () => {
+  await using cluster = await startCluster({ brokers: 4, controllers: 1 })
+  const config = { 'min.insync.replicas': 1 }
+  await cluster.createTopic('orders', { replicas: [[1, 2, 3]], config })
+  const write = (...values: string[]) =>
+    cluster.produce(
+      'orders',
+      values.map((value) => ({ value })),
+    )
+  for (const id of [1, 2]) {
+    await cluster.node(id).stop()
+    await cluster.node(id).start()
+    await cluster.until.inSync('orders')
+  }
+  await write('deleted')
+  for (const id of [2, 3]) await cluster.node(id).stop()
+  await write('b', 'c', 'd')
+  using at = clientOf(cluster)
+  const topics = [{ name: 'orders', partitions: [{ partitionIndex: 0, offset: 4 }] }]
+  await at.client.request(DeleteRecords, { topics, timeoutMs: HANG_MS }, { node: 1 })
+  await cluster.node(3).start()
+  await eventually(
+    'broker 3 is in sync',
+    () => at.client.metadata(),
+    ({ topics }) => topics[0]!.partitions[0]!.isrNodes.length === 2,
+  )
+  await write('acknowledged')
+  for (const id of [3, 1]) await cluster.node(id).stop()
+  for (const id of [2, 3]) await cluster.node(id).start()
+  await succeeded(samsaOn(cluster.bootstrapServers)(['elect', '--execute']))
+  assert.equal(
+    (await cluster.records('orders')).map(({ value }) => String(value)),
+    ['acknowledged'],
+  )
 })
 
 test.run()

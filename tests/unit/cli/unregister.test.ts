@@ -27,7 +27,7 @@ test('a broker that runs and an unknown id are refused, and a stopped broker is 
   assert.match(await refused(samsa('nodes unregister 9')), /broker 9 is unknown.* are 1, 2$/)
   await stop(cluster, 2)
   const [json = ''] = await succeeded(samsa('nodes unregister 2 --json'))
-  assert.equal(JSON.parse(json), { node: 2, replicas: 0, isVoter: false })
+  assert.equal(JSON.parse(json), { node: 2, replicas: 0, isVoter: false, withoutLeader: 0 })
   await eventually(
     'the broker is not listed',
     () => endpointsOf(cluster),

@@ -6,11 +6,17 @@ import { bestLog } from '../../../../actors/replica/recovery/log-ends.ts'
 const test = suite('the best log')
 
 /** @param ends the end offset of each epoch */
-function log(name: string, ends: Record<number, number>, highWatermark: number) {
+function log(name: string, ends: Record<number, number>, highWatermark: number, startOffset = 0) {
   const epochs = Object.entries(ends)
     .map(([epoch, endOffset]) => ({ epoch: Number(epoch), endOffset }))
     .reverse()
-  return { name, epochs, endOffset: epochs[0]?.endOffset ?? 0, highWatermark }
+  return {
+    name,
+    epochs,
+    startOffset,
+    endOffset: epochs[0]?.endOffset ?? startOffset,
+    highWatermark,
+  }
 }
 
 function requireBest(leaderEpoch: number, ...logs: ReturnType<typeof log>[]) {
@@ -36,6 +42,14 @@ test('the log of the last leader wins, although an unclean election gave up reco
 
 test('a committed later epoch beats an outdated log with a higher high watermark', () => {
   requireBest(9, log('outdated', { 0: 8 }, 8), log('best', { 0: 5, 1: 6 }, 6))
+})
+
+test('a log that began anew and has no epochs beats one that ends before its start', () => {
+  requireBest(1, log('outdated', { 0: 1 }, 1), log('best', {}, 4, 4))
+})
+
+test('a log that has deleted its committed records is not taken for another one', () => {
+  requireBest(9, log('shorter', { 2: 5 }, 4, 4), log('best', { 1: 4, 2: 10 }, 4))
 })
 
 test.run()

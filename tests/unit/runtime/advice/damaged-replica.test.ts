@@ -54,4 +54,14 @@ test('it leads after the command that its message prints', async () => {
   assert.equal(values, ['a', 'b'])
 })
 
+test('samsa elect does not pass over it while it waits', async () => {
+  const values = await valuesAfter(async (cluster) => {
+    const { code, lines } = await samsaOn(cluster.bootstrapServers)(['elect', '--execute'])
+    assert.is(code, 1)
+    assert.match(lines.at(-1)!, /broker 1 is recovering a damaged log.*samsa nodes unregister/)
+    await cluster.node(2).start()
+  })
+  assert.equal(values, ['a', 'b'])
+})
+
 test.run()
