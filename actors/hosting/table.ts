@@ -4,7 +4,13 @@
  *
  * The host reports a transition itself (`transitions.ts`), because only it knows when one counts.
  */
-import { type AnyStateMachine, type EventFromLogic, type StateValueFrom, transition } from 'xstate'
+import {
+  type AnyStateMachine,
+  type EventFromLogic,
+  type StateValue,
+  type StateValueFrom,
+  transition,
+} from 'xstate'
 import { invariant } from '../common/invariant.ts'
 
 /** @returns a function that gives the state after an event */
@@ -28,4 +34,15 @@ export function tableOf<Chart extends AnyStateMachine>(chart: Chart) {
     cells.set(key, next)
     return next
   }
+}
+
+/** The state in which a chart would rest after these events. No action runs. */
+export function stateAfter<Chart extends AnyStateMachine>(
+  chart: Chart,
+  from: { value: StateValue; context: object },
+  events: readonly EventFromLogic<Chart>[],
+): StateValue {
+  let state = chart.resolveState(from)
+  for (const event of events) [state] = transition<AnyStateMachine>(chart, state, event)
+  return state.value
 }

@@ -1,7 +1,8 @@
 /** `samsa elect`: compares the logs of partitions without a leader, and elects the best ones. */
 import type { Client } from '../../runtime/client/client.ts'
 import { partitionName } from '../../runtime/client/drain/plan.ts'
-import { type Election, elect, planElections, withoutLeader } from '../../runtime/client/elect.ts'
+import { elect } from '../../runtime/client/elect/elect.ts'
+import { type Election, planElections, withoutLeader } from '../../runtime/client/elect/plan.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { progress } from './progress.ts'
 import { counted, lines, table } from './table.ts'

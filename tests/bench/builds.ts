@@ -15,6 +15,7 @@ import { cpuSeconds } from './gauge.ts'
 import { buildLoad, buildNatsServer } from './go-programs.ts'
 import { load } from './load.ts'
 import { median } from './statistics.ts'
+import { cliOf } from './systems/samsa-command.ts'
 import { embeddedOf } from './systems/samsa-embedded.ts'
 import { processesOf } from './systems/samsa-processes.ts'
 import type { Cluster } from './systems/system.ts'
@@ -78,7 +79,7 @@ async function compare(ours: Cluster, theirs: Cluster) {
 }
 
 await Promise.all([buildLoad(), form === 'processes' && buildNatsServer()])
-const systemOf = form === 'processes' ? processesOf : embeddedOf
+const systemOf = form === 'processes' ? (build: string) => processesOf(cliOf(build)) : embeddedOf
 const ownSystem = form === 'console' ? embeddedOf(root, { console: true }) : systemOf(root)
 // V8 optimizes each process a little differently, so one start is not enough.
 for (let start = 1; start <= Number(starts); start++) {

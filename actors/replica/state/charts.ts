@@ -3,7 +3,7 @@
  * runs, only its state is kept; the next event creates its actor again.
  */
 
-import { type StateValue, transition } from 'xstate'
+import type { StateValue } from 'xstate'
 import {
   maximalIsr,
   type PartitionAssignment,
@@ -13,6 +13,7 @@ import {
 } from '../../../machines/replica.ts'
 import { invariant } from '../../common/invariant.ts'
 import { type ChartPorts, hostChart } from '../../hosting/host-chart.ts'
+import { stateAfter } from '../../hosting/table.ts'
 import type { Transitions } from '../../hosting/transitions.ts'
 import type { Replica, Role } from './replica.ts'
 import type { ReplicaTable } from './table.ts'
@@ -145,6 +146,7 @@ function stop(replica: Replica) {
   replica.actor = undefined
 }
 
+const assigned = { value: 'assigned', context: { leaderEpoch: -1, partitionEpoch: -1 } }
 const firstEpoch = { leaderEpoch: 0, partitionEpoch: 0, isr: [] }
 const eventsOf = {
   offline: [{ type: 'goOffline' }],
@@ -154,16 +156,9 @@ const eventsOf = {
 } satisfies Record<string, ReplicaEvent[]>
 const resting: { [Kind in keyof typeof eventsOf]?: StateValue } = {}
 
-/** The state in which the chart rests after these events. It runs no action. */
-function stateAfter(events: readonly ReplicaEvent[]): StateValue {
-  const context = { leaderEpoch: -1, partitionEpoch: -1 } as ReplicaContext
-  const assigned = replicaChart.resolveState({ value: 'assigned', context })
-  return events.reduce((state, event) => transition(replicaChart, state, event)[0], assigned).value
-}
-
 export function restingState(role: Exclude<Role, 'assigned'>, leader: number): StateValue {
   const kind = role === 'follower' && leader < 0 ? 'leaderless' : role
-  resting[kind] ??= stateAfter(eventsOf[kind])
+  resting[kind] ??= stateAfter(replicaChart, assigned, eventsOf[kind])
   return resting[kind]
 }
 

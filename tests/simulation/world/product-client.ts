@@ -1,6 +1,7 @@
 /** The client of Samsa's own commands and registry, on the simulated sockets. */
 import { openClient } from '../../../runtime/client/client.ts'
-import { elect, planElections, withoutLeader } from '../../../runtime/client/elect.ts'
+import { elect } from '../../../runtime/client/elect/elect.ts'
+import { planElections, withoutLeader } from '../../../runtime/client/elect/plan.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import type { Dial } from '../../../transport/tcp/dial.ts'

@@ -1,11 +1,11 @@
 /** `samsa elect`, on a cluster whose last in-sync replica is gone. */
 import * as assert from 'uvu/assert'
 import { type Cluster, startCluster } from '../../../cli/package/index.ts'
+import { elect } from '../../../runtime/client/elect/elect.ts'
 import {
-  elect,
   planElections,
   withoutLeader as withoutLeaderIn,
-} from '../../../runtime/client/elect.ts'
+} from '../../../runtime/client/elect/plan.ts'
 import { DeleteRecords } from '../../../transport/schemas/21-delete-records.ts'
 import { AlterPartitionReassignments } from '../../../transport/schemas/45-alter-partition-reassignments.ts'
 import { realSuite } from '../../real/support/real-suite.ts'

@@ -4,11 +4,10 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../../../cli/package/index.ts'
-import { openClient } from '../../../../runtime/client/client.ts'
-import { alterTopicConfigs } from '../../../../runtime/client/configs.ts'
 import { temporaryFolder } from '../../../support/folders.ts'
 import { until } from '../../../support/hang.ts'
 import { type LogLine, loggedTo } from '../../../support/logger.ts'
+import { samsaOn, succeeded } from '../../cli/support/daily.ts'
 
 const test = suite('a lost partition folder')
 
@@ -37,11 +36,10 @@ test('the last leader names the stopped replica that it waits for, and its advic
   cluster.node(1).kill()
   await cluster.node(1).start()
   const waiting = ({ message }: LogLine) => message.includes('no leader until one of these brokers')
-  assert.match((await until(() => logged.find(waiting))).message, 'unclean.leader.election.enable')
-  const client = openClient({ bootstrapServers: cluster.bootstrapServers })
-  const changes = new Map([['orders', new Map(Object.entries(unclean))]])
-  await alterTopicConfigs(client, changes).finally(() => client.close())
-  await cluster.until.leader('orders', 0)
+  const { message } = await until(() => logged.find(waiting))
+  const [, command = ''] = /run "samsa (nodes unregister 2)"/.exec(message) ?? []
+  await succeeded(samsaOn(cluster.bootstrapServers)(command.split(' ')))
+  await cluster.until.leader('orders', 0, { is: 1 })
   // The high watermark rises again when the ISR has two members.
   await cluster.node(3).start()
   assert.is((await cluster.records('orders')).length, records.length)

@@ -2,118 +2,18 @@
  * An unclean election that chooses the best log. The controller takes the first running replica, so
  * this puts the best one first, asks for the election, and restores the order.
  */
-import { grouped, portionsOf, sortedBy } from '../../actors/common/lists.ts'
-import {
-  type Ask,
-  bestLog,
-  epochAt,
-  type Leaderless,
-  type LogEnd,
-  logEndOf,
-} from '../../actors/replica/recovery/log-ends.ts'
-import { errorCodes, errorName, KafkaError } from '../../transport/protocol/errors.ts'
-import { ElectLeaders } from '../../transport/schemas/43-elect-leaders.ts'
-import { AlterPartitionReassignments } from '../../transport/schemas/45-alter-partition-reassignments.ts'
-import type { Client, ClusterMetadata } from './client.ts'
-import { partitionName, type TopicPartition } from './drain/plan.ts'
-import { listReassignments } from './drain/requests.ts'
-import { check, noLeader } from './failures.ts'
-import type { Sparse } from './message.ts'
-import { registeredBrokers } from './nodes.ts'
-import { isRetriableError } from './pool.ts'
-
-/** A running replica. `lastEpoch` is that of its last record, or -1. */
-export type Candidate = { broker: number; lastEpoch: number } & LogEnd
-
-/** Why a replica cannot lead now. It may have more records. */
-type Absence = 'down' | 'offline' | 'recovering' | 'unknown'
-
-type WithReplicas = Leaderless & { replicas: number[]; running: number[] }
-
-export type Election = WithReplicas & {
-  /** The replicas that a reassignment removes. */
-  removing: number[]
-  candidates: Candidate[]
-  absent: { broker: number; why: Absence }[]
-  best: Candidate | undefined
-  /** Why the best replica is not elected. */
-  error?: string | undefined
-  /** What else the operator must know. */
-  note?: string | undefined
-}
+import { grouped, portionsOf } from '../../../actors/common/lists.ts'
+import { errorCodes, errorName } from '../../../transport/protocol/errors.ts'
+import { ElectLeaders } from '../../../transport/schemas/43-elect-leaders.ts'
+import { AlterPartitionReassignments } from '../../../transport/schemas/45-alter-partition-reassignments.ts'
+import type { Client } from '../client.ts'
+import { partitionName, type TopicPartition } from '../drain/plan.ts'
+import { check, noLeader } from '../failures.ts'
+import { registeredBrokers } from '../nodes.ts'
+import { CHANGED, type Election, stopOthers, type WithReplicas, withoutLeader } from './plan.ts'
 
 const UNCLEAN = 1
-const COMPARED_AT_ONCE = 16
 const ELECTED_AT_ONCE = 500
-const CHANGED = 'it has changed meanwhile; run the command again'
-
-export const withoutLeader = ({ topics, brokers }: ClusterMetadata): WithReplicas[] =>
-  topics.flatMap(({ name, topicId, partitions }) =>
-    partitions
-      .filter(({ leaderId }) => leaderId < 0)
-      .toSorted((a, b) => a.partitionIndex - b.partitionIndex)
-      .map(({ partitionIndex: partition, leaderEpoch, replicaNodes: replicas }) => {
-        const running = replicas.filter((id) => brokers.some(({ nodeId }) => nodeId === id))
-        return { topic: name ?? '', topicId, partition, leaderEpoch, replicas, running }
-      }),
-  )
-
-/** @throws KafkaError if a running broker does not answer, since its log may be the best one */
-function logAt(client: Client, of: Leaderless, node: number) {
-  const ask: Ask = (api, body) => client.request(api, body as Sparse<typeof body>, { node })
-  function absence(why: unknown): { why: Absence; error?: string } {
-    if (!(why instanceof KafkaError)) throw why
-    if (why.code === 'KAFKA_STORAGE_ERROR') return { why: 'offline' }
-    if (why.code === 'FENCED_LEADER_EPOCH') return { why: 'unknown', error: CHANGED }
-    if (why.code === 'REPLICA_NOT_AVAILABLE') {
-      const error = `broker ${node} is recovering a damaged log, which may be the best one. It waits for the brokers that its log names: start them, or run samsa nodes unregister for those that are gone for good`
-      return { why: 'recovering', error }
-    }
-    const error = `broker ${node} does not tell where its log ends: ${why.message}`
-    if (isRetriableError(why)) throw new KafkaError(why.code, `${partitionName(of)}: ${error}`)
-    return { why: 'unknown', error }
-  }
-  return client.retrying(() => logEndOf(ask, of).catch(absence))
-}
-
-/** Compares the logs, and changes nothing. */
-export async function planElections(
-  client: Client,
-  partitions: readonly WithReplicas[],
-  onCompared: (count: number) => void = () => {},
-): Promise<Election[]> {
-  if (partitions.length === 0) return []
-  const moving = await listReassignments(client)
-
-  async function plan(of: WithReplicas): Promise<Election> {
-    const move = moving.get(partitionName(of))
-    const isAdded = (id: number) => move?.addingReplicas.includes(id) === true
-    const candidates: Candidate[] = []
-    const absent: Election['absent'] = []
-    let error: string | undefined
-    for (const broker of sortedBy(of.replicas, (id) => Number(isAdded(id)))) {
-      const log = of.running.includes(broker) ? await logAt(client, of, broker) : undefined
-      if (log === undefined || 'why' in log) {
-        absent.push({ broker, why: log?.why ?? 'down' })
-        error ??= log?.error
-      } else candidates.push({ broker, lastEpoch: epochAt(log, log.endOffset - 1), ...log })
-    }
-    const best = bestLog(candidates, of.leaderEpoch)
-    const planned = { ...of, removing: move?.removingReplicas ?? [], candidates, absent, best }
-    if (best === undefined) error ??= 'each of its replicas is down or offline'
-    // Samsa's controller elects a replica that is still being added last, whatever the order.
-    else if (isAdded(best.broker) && candidates.some(({ broker }) => !isAdded(broker)))
-      error ??= stopOthers(planned, 'a reassignment is still adding its replica')
-    return { ...planned, error }
-  }
-
-  const elections: Election[] = []
-  for (const some of portionsOf(partitions, COMPARED_AT_ONCE)) {
-    elections.push(...(await Promise.all(some.map(plan))))
-    onCompared(some.length)
-  }
-  return elections
-}
 
 const open = (elections: readonly Election[]) => elections.filter(({ error }) => !error)
 const topicsOf = (elections: readonly Election[]) => byTopic(elections).map(([topic]) => topic)
@@ -168,11 +68,6 @@ async function checkLeaders(client: Client, elections: readonly Election[]) {
       if (leader !== of.best?.broker) of.error = `broker ${leader} was elected meanwhile`
     }
   })
-}
-
-function stopOthers({ best, candidates }: Election, why: string): string {
-  const others = candidates.filter((each) => each !== best).map(({ broker }) => broker)
-  return `broker ${best?.broker} has the best log, but ${why}; stop broker ${others.join(' and broker ')} while a majority of the controllers keeps running, and run the command again`
 }
 
 const byTopic = (elections: readonly Election[]) => [...grouped(elections, ({ topic }) => topic)]
