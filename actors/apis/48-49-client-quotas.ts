@@ -9,9 +9,11 @@ import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { DescribeClientQuotas } from '../../transport/schemas/48-describe-client-quotas.ts'
 import { AlterClientQuotas } from '../../transport/schemas/49-alter-client-quotas.ts'
+import { sortedBy } from '../common/lists.ts'
 import { errorOf } from '../controller/cluster.ts'
 import { alterQuotas, resolvableHosts } from '../controller/quotas.ts'
-import { entityTypes, type QuotaEntity, quotaRows } from '../metadata/quotas.ts'
+import { javaHash } from '../coordinators/base/partition.ts'
+import { entityTypes, inKafkasOrder, type QuotaEntity, quotaRows } from '../metadata/quotas.ts'
 import { handler } from '../requests/handler.ts'
 import { forwarded } from './common/forwarded.ts'
 import type { BrokerHost } from './hosts/broker.ts'
@@ -27,8 +29,8 @@ export const describeClientQuotas = handler<typeof DescribeClientQuotas, BrokerH
     const entries = quotaRows(host.image().quotas())
       .filter(({ entity }) => passes(entity, filter))
       .map(({ entity, values }) => ({
-        entity,
-        values: Array.from(values, ([key, value]) => ({ key, value })),
+        entity: inKafkasOrder(entity),
+        values: inHashOrder(values),
       }))
     return { throttleTimeMs: 0, errorCode: errorCodes.NONE, errorMessage: null, entries }
   },
@@ -39,6 +41,20 @@ export const describeClientQuotas = handler<typeof DescribeClientQuotas, BrokerH
     entries: null,
   }),
 )
+
+/** Kafka copies the quotas from a Java hash map with 16 buckets into the smallest one that holds them. */
+function inHashOrder(quotas: ReadonlyMap<string, number>) {
+  const buckets = 2 ** Math.ceil(Math.log2(quotas.size / 0.75))
+  const inOrderOf = (all: { key: string; value: number }[], count: number) =>
+    sortedBy(all, ({ key }) => (javaHash(key) ^ (javaHash(key) >>> 16)) & (count - 1))
+  return inOrderOf(
+    inOrderOf(
+      Array.from(quotas, ([key, value]) => ({ key, value })),
+      16,
+    ),
+    buckets,
+  )
+}
 
 type Filter = Request<typeof DescribeClientQuotas>
 
@@ -88,7 +104,10 @@ const failed = (
   message: string | null,
 ): Response<typeof AlterClientQuotas> => ({
   throttleTimeMs: 0,
-  entries: entries.map(({ entity }) => ({ entity, ...errorOf(error, message) })),
+  entries: entries.map(({ entity }) => ({
+    entity: inKafkasOrder(entity),
+    ...errorOf(error, message),
+  })),
 })
 
 export const alterClientQuotas = handler<typeof AlterClientQuotas, ControllerHost>(

@@ -6,7 +6,13 @@ import type { AlterClientQuotas } from '../../transport/schemas/49-alter-client-
 import { ipAddressOf, isHostName, type ResolveHost } from '../common/addresses.ts'
 import { ipDefinitions, userClientDefinitions } from '../config/definitions.ts'
 import type { Definition } from '../config/types.ts'
-import { entityKey, entityTypes, type QuotaEntity, tableOf } from '../metadata/quotas.ts'
+import {
+  entityKey,
+  entityTypes,
+  inKafkasOrder,
+  type QuotaEntity,
+  tableOf,
+} from '../metadata/quotas.ts'
 import { type Cluster, checkSize, type Decision, errorOf, noError } from './cluster.ts'
 import { repeatedIn } from './repeated.ts'
 import { attempt } from './topics.ts'
@@ -54,7 +60,7 @@ export function alterQuotas(
       records.push(...changes)
       return noError
     }, errorOf)
-    results.set(key, { entity, ...outcome })
+    results.set(key, { entity: inKafkasOrder(entity), ...outcome })
   }
   checkSize(records)
   return { records: request.validateOnly ? [] : records, answer: [...results.values()] }

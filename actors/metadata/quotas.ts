@@ -1,5 +1,6 @@
 /** The client quotas in the metadata image (KIP-546). */
 import type { RecordOf } from '../../transport/records/metadata.ts'
+import { sortedBy } from '../common/lists.ts'
 
 type QuotaRecord = RecordOf<'ClientQuotaRecord'>
 
@@ -24,6 +25,10 @@ export const entityKey = (entity: QuotaEntity): string =>
     .map(({ entityType, entityName }) => keyPart(entityType, entityName))
     .sort()
     .join('')
+
+/** Kafka answers in the order of its hash maps, and tests of clients compare these lists. */
+export const inKafkasOrder = (entity: QuotaEntity): QuotaEntity =>
+  sortedBy(entity, ({ entityType }) => entityType)
 
 export const tableOf = <Table>(tables: QuotaTables<Table>, entity: QuotaEntity): Table =>
   entity.some(({ entityType }) => entityType === 'ip') ? tables.ips : tables.clients

@@ -39,8 +39,8 @@ test('filters find quotas by name, default and type; a reset removes all', async
   const all: Names[] = [{ user: 'a' }, { user: null }, { user: 'a', 'client-id': 'b' }]
   for (const names of all) await setQuotas(admin, names, rate)
   await setQuotas(admin, { ip: '192.0.2.1' }, { connection_creation_rate: 5 })
-  assert.equal(await described(), ['a', '*', 'a/b', '192.0.2.1'])
-  assert.equal(await described(filterOf({ user: 'a' })), ['a', 'a/b'])
+  assert.equal(await described(), ['a', '*', 'b/a', '192.0.2.1'])
+  assert.equal(await described(filterOf({ user: 'a' })), ['a', 'b/a'])
   assert.equal(await described(filterOf({ user: null })), ['*'])
   assert.equal(await described([{ entityType: 'user', matchType: 2, match: null }], true), [
     'a',
