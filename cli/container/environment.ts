@@ -17,7 +17,13 @@ import { type Addresses, putOwnListenerFirst, takeAddresses } from './embedded.t
 import type { FirstStart } from './first-start.ts'
 import { allowNames } from './hosts.ts'
 import { completeLayout, securedListeners, usesTls } from './layout.ts'
-import { takeBitnamiUsers, takeJaasFile, zooKeeperLogin } from './logins.ts'
+import {
+  dropMissingJaasFile,
+  refuseOtherLogins,
+  takeBitnamiUsers,
+  takeJaasFile,
+  zooKeeperLogin,
+} from './logins.ts'
 import { forgive, likelyMistakes } from './mistakes.ts'
 import { takeProperties, unusedVariables } from './properties.ts'
 import {
@@ -98,8 +104,11 @@ function takeSecurity(draft: Draft, of: { isAlone: boolean; isBitnami: boolean; 
   if (usesTls(draft)) takeSecretFiles(draft, of.root)
   if (withTls.length > 0 && of.isBitnami) takeBitnamiTls(draft, withTls, of.root)
   if (withSasl.length === 0) return []
-  const hasJaasFile = takeJaasFile(draft, withSasl, of.root)
-  return of.isBitnami ? takeBitnamiUsers(draft, withSasl, { ...of, hasJaasFile }) : []
+  const isMissing = dropMissingJaasFile(draft, of.root, of.isBitnami)
+  const hasJaasFile = !isMissing && takeJaasFile(draft, withSasl, of.root)
+  const users = of.isBitnami ? takeBitnamiUsers(draft, withSasl, { ...of, hasJaasFile }) : []
+  if (isMissing) refuseOtherLogins(draft, withSasl)
+  return users
 }
 
 /** Bitnami's older images refuse listeners without security if they are told to. */

@@ -23,6 +23,7 @@ const bitnamiFiles = ['bitnami/kafka/config', 'opt/bitnami/kafka/config'].map(
 )
 const accounts = { CONTROLLER: 'controller_user', INTER_BROKER: 'user' }
 const OPTS = 'KAFKA_OPTS'
+const BITNAMI_CLIENTS = /^KAFKA_(CLIENT|BROKER)_PASSWORDS?(_FILE)?$/
 const BITNAMI_PASSWORD = 'bitnami'
 
 const modules = new Map([
@@ -60,6 +61,34 @@ export function zooKeeperLogin(draft: Draft, root: string): string | undefined {
     throw why
   }
 }
+
+/**
+ * Kafka reads the file only for a listener without a JAAS line of its own. So a missing file is no
+ * error if the logins are set otherwise.
+ *
+ * @returns whether the file is missing. Call `refuseOtherLogins` then, after all others are set
+ */
+export function dropMissingJaasFile(draft: Draft, root: string, isBitnami: boolean): boolean {
+  const { named } = jaasFileOf(draft, root)
+  const hasUsers = [...draft.left.keys()].some((name) => BITNAMI_CLIENTS.test(name))
+  if (named === undefined || existsSync(named)) return false
+  if (!hasJaasLine(draft) && !(isBitnami && hasUsers)) return false
+  draft.left.delete(OPTS)
+  draft.warnings.push(
+    `${OPTS}: ${named} is missing, so only the users of other settings can log in; mount the file there, or remove this option`,
+  )
+  return true
+}
+
+/** A module without options lets nobody in. */
+export function refuseOtherLogins(draft: Draft, listeners: SecuredListener[]): void {
+  for (const { name } of listeners)
+    for (const mechanism of modules.keys())
+      offer(draft, settingOf(name, mechanism), `${moduleOf(mechanism)} required;`, OPTS)
+}
+
+const hasJaasLine = ({ properties }: Draft): boolean =>
+  [...properties.keys()].some((name) => name.endsWith('.jaas.config'))
 
 /** As in Kafka, a listener takes the section `<listener>.KafkaServer`, or else `KafkaServer`. */
 export function takeJaasFile(draft: Draft, listeners: SecuredListener[], root: string): boolean {
@@ -136,8 +165,7 @@ export function takeBitnamiUsers(
   { isAlone, hasJaasFile }: { isAlone: boolean; hasJaasFile: boolean },
 ): [mechanism: string, user: User][] {
   const { properties } = draft
-  const hasOthers =
-    hasJaasFile || [...properties.keys()].some((name) => name.endsWith('.jaas.config'))
+  const hasOthers = hasJaasFile || hasJaasLine(draft)
   offer(draft, 'sasl.enabled.mechanisms', 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512')
   const clients = listeners.some(({ isController }) => !isController)
     ? takeClients(draft, hasOthers)

@@ -19,6 +19,8 @@ export type KeySource = {
 
 export type BearerSettings = {
   keys: KeySource | 'unsecured'
+  /** Why no token is accepted, and how to change that. */
+  refusal?: string
   subjectClaim: string
   clockSkewMs: number
   /** An absent claim is not checked. */
@@ -73,7 +75,7 @@ function usersOf({ own }: Settings): Map<string, string> {
   )
 }
 
-/** Kafka accepts unsigned tokens by default. Here the configuration must say "unsecured". */
+/** Kafka accepts unsigned tokens by default. Here the configuration must say "unsecured", or nobody gets in. */
 function bearerOf(settings: Settings, handler: string | null): BearerSettings {
   kafkaClass(settings, 'sasl.oauthbearer.jwt.validator.class')
   const { name, value: url } = settings.of('sasl.oauthbearer.jwks.endpoint.url')
@@ -89,12 +91,12 @@ function bearerOf(settings: Settings, handler: string | null): BearerSettings {
   const isAsked = handler
     ? handler.endsWith('.OAuthBearerUnsecuredValidatorCallbackHandler')
     : [...options.keys()].some((option) => option.startsWith('unsecured'))
-  if (!isAsked) {
-    misconfigured(
-      `${name}: set it to the keys of the identity provider; for unsigned tokens, ${jaas.name} needs an option such as unsecuredLoginStringClaim_sub="admin"`,
-    )
-  }
-  return unsecured(options, jaas.name)
+  if (isAsked) return unsecured(options, jaas.name)
+  const refusal = `${name}: set it to the keys of the identity provider; for unsigned tokens, ${jaas.name} needs an option such as unsecuredLoginStringClaim_sub="admin"`
+  // Kafka starts with a module without options, and the listener's other mechanisms work.
+  return jaas.value && !handler
+    ? { ...unsecured(options, jaas.name), refusal }
+    : misconfigured(refusal)
 }
 
 function signed({ of }: Settings, source: Pick<KeySource, 'setting' | 'url'>): BearerSettings {

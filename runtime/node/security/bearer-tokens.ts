@@ -18,6 +18,10 @@ export async function bearerValidator(
   settings: BearerSettings,
   ports: KeyPorts,
 ): Promise<ValidateBearer> {
+  if (settings.refusal !== undefined) {
+    ports.log.warn({}, `OAUTHBEARER refuses all tokens. ${settings.refusal}`)
+    return async () => invalid('the listener has no keys to check tokens with')
+  }
   const keys = settings.keys === 'unsecured' ? undefined : await providerKeys(settings.keys, ports)
   if (keys === undefined) {
     ports.log.warn({}, 'OAUTHBEARER accepts unsigned tokens: any client can log in as any user')

@@ -4,7 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { securityOf } from '../../../../runtime/config/listener-security.ts'
 import { createAuthority } from '../../../../testkit/security/certificate.ts'
-import { mount, newRoot, PLAIN, read, refusal, usersAt } from './variables.ts'
+import { mount, newRoot, PLAIN, read, refusal, root, usersAt } from './variables.ts'
 
 const test = suite('security from the environment')
 test.before.each(newRoot)
@@ -27,6 +27,22 @@ test('users come from variables with each spelling of a listener, also over seve
   assert.ok(
     node.properties.has('listener.name.sasl_plaintext.scram-sha-256.connections.max.reauth.ms'),
   )
+})
+
+test('a missing JAAS file only shuts out the logins that no other setting gives', () => {
+  const missing = `K_OPTS=-Djava.security.auth.login.config=${root}/missing.conf`
+  const own = `K_LISTENER_NAME_SASL__PLAINTEXT_PLAIN_SASL_JAAS_CONFIG=${PLAIN} user_a="1";`
+  const { node, warnings } = read(`${withSasl}\n${missing}\n${own}`)
+  assert.equal(
+    [usersAt(node, 'SASL_PLAINTEXT'), usersAt(node, 'SASL_PLAINTEXT_HOST')],
+    [{ a: '1' }, {}],
+  )
+  assert.match(warnings.join(), 'missing.conf is missing')
+  const bitnami = `${withSasl}\n${missing}\nK_CFG_NUM_PARTITIONS=1`
+  const users = '\nK_CLIENT_USERS=shop\nK_CLIENT_PASSWORDS=secret'
+  assert.equal(usersAt(read(bitnami + users).node, 'SASL_PLAINTEXT'), { shop: 'secret' })
+  // The image's well-known password must not take the place of a file that was forgotten.
+  assert.match(refusal(bitnami), /^KAFKA_OPTS: cannot read/)
 })
 
 test('users come from the JAAS file of KAFKA_OPTS, and an error shows none of it', () => {

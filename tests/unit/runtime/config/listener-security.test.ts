@@ -1,12 +1,16 @@
 /** A node refuses wrong settings of TLS and logins in one line that names the setting. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path/posix'
+import { UnsecuredJWT } from 'jose'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { nodeConfig } from '../../../../runtime/config/config.ts'
 import { securityOf } from '../../../../runtime/config/listener-security.ts'
 import { parseProperties } from '../../../../runtime/config/properties.ts'
+import { bearerValidator } from '../../../../runtime/node/security/bearer-tokens.ts'
+import { fakeClock } from '../../../support/clock.ts'
 import { temporaryFolder } from '../../../support/folders.ts'
+import { type LogLine, loggedTo } from '../../../support/logger.ts'
 
 const test = suite('security of listeners')
 const folder = temporaryFolder()
@@ -209,6 +213,20 @@ test('only the module of PLAIN has users, as in Kafka', () => {
     () => security('SASL_SSL', [...pem, ...plain, other]),
     /set it to .*PlainLoginModule/,
   )
+})
+
+test('a login module without options starts, warns, and accepts no token', async () => {
+  const bare = 'listener.name.sasl_plaintext.oauthbearer.sasl.jaas.config=a.Module required;'
+  const [mechanism] = security('SASL_PLAINTEXT', [...oauth, bare]).mechanisms ?? []
+  assert.ok(mechanism && 'bearer' in mechanism)
+  const lines: LogLine[] = []
+  const validate = await bearerValidator(mechanism.bearer, {
+    log: loggedTo(lines),
+    clock: fakeClock(),
+  } as never)
+  const token = new UnsecuredJWT({ sub: 'admin', exp: 2 ** 40 }).encode()
+  assert.match(JSON.stringify(await validate(token)), 'invalid_token')
+  assert.match(lines[0]?.message ?? '', /refuses all tokens.*unsecuredLoginStringClaim_sub/)
 })
 
 test.run()
