@@ -5,11 +5,7 @@ import { join } from 'node:path'
 import { METADATA_FOLDER } from '../../actors/metadata/topic-names.ts'
 import type { NodeConfig } from '../../runtime/config/types.ts'
 import { BOOTSTRAP_CHECKPOINT } from '../../runtime/storage/format/checkpoints.ts'
-import {
-  type FormatOptions,
-  formatNodes,
-  isClusterId,
-} from '../../runtime/storage/format/format.ts'
+import { type FormatOptions, formatNodes } from '../../runtime/storage/format/format.ts'
 import { metaOf } from '../../runtime/storage/format/lost-meta.ts'
 import { lockDirectory } from '../../runtime/storage/store/directories.ts'
 import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
@@ -32,9 +28,15 @@ type Described = FirstStart & { node: NodeConfig; isAlone: boolean }
 /** The image apache/kafka gives this id to every cluster without CLUSTER_ID, so its nodes agree. */
 const SHARED_ID = '5L6g3nShT-eMCtK--X86sw'
 
-/** Kafka accepts any text. All nodes make the same id of it. */
-export const usableId = (text: string): string =>
-  isClusterId(text) ? text : createHash('sha256').update(text).digest().toString('base64url', 0, 16)
+/** Samsa before 0.5 made this id of a text that is no uuid. */
+const hashedId = (text: string): string =>
+  createHash('sha256').update(text).digest().toString('base64url', 0, 16)
+
+function whyOtherId(given: string, held: string | undefined): string {
+  if (held === undefined) return 'brokers with ZooKeeper choose their own'
+  if (held !== hashedId(given)) return 'the volume has another one'
+  return `an earlier Samsa has formatted the volume. Write ${held} here, or a node with an empty volume cannot join`
+}
 
 function votersOf(described: Described, flags: FormatOptions): FormatOptions {
   const { node, isAlone } = described
@@ -87,11 +89,9 @@ export function formatVolume(
         `${folders[found.indexOf(held)]} holds data of the cluster ${held}, but ${node.metadataLogDir} has lost that cluster; restore this folder, or empty the other one, too`,
       )
     }
-    const asked = given === undefined || given === held ? given : usableId(given)
-    const id = held ?? agreedId ?? asked
+    const id = held ?? agreedId ?? given
     if (given !== undefined && id !== given) {
-      const ofNew = id === asked ? 'it is not a uuid' : 'brokers with ZooKeeper choose their own'
-      const why = held === undefined ? ofNew : 'the volume has another one'
+      const why = whyOtherId(given, held)
       warn(
         `${described.clusterIdVariable}: the id of the cluster is ${id}, not ${given}, because ${why}`,
       )

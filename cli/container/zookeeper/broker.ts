@@ -12,7 +12,7 @@ import { UserError } from '../../../runtime/system/user-error.ts'
 import { deferred } from '../../../testkit/common/deferred.ts'
 import { sleep } from '../../../transport/timers.ts'
 import type { FromEnvironment } from '../environment.ts'
-import { openVolume, usableId } from '../first-start.ts'
+import { openVolume } from '../first-start.ts'
 import type { Membership, NamedZooKeeper } from '../quorum.ts'
 import { controllerHost, controllerPort, plaintextAddress } from './address.ts'
 import { Meeting } from './meeting.ts'
@@ -155,7 +155,7 @@ export async function runWithZooKeeper(
       const text = withoutZooKeeper(failure, named, founded)
       if (named.needs) throw new UserError(`${named.needs.variable} needs several brokers. ${text}`)
       warn(`this broker is a cluster of its own. ${text}`)
-      meeting.beginAlone(described.clusterId && usableId(described.clusterId))
+      meeting.beginAlone(described.clusterId)
     }
     const wanted = () => membershipOf(present(meeting.place, 'the broker has a place'), named)
     const mayGrow = isNew && !failure && !named.looksSingle && !wanted().several

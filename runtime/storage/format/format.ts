@@ -63,10 +63,10 @@ export type FormatOptions = {
 
 export type Formatted = { clusterId: string; directories: string[] }
 
+const UUID_CHARACTERS = 22
+
 type Directory = { path: string; meta: MetaProperties | undefined }
 type Target = { disk: Disk; node: NodeConfig; directories: Directory[]; metadataDirectory: string }
-
-export const isClusterId = (text: string): boolean => /^[A-Za-z0-9_-]{22}$/.test(text)
 
 function targetOf(disk: Disk, node: NodeConfig): Target {
   const paths = new Set([node.metadataLogDir, ...node.logDirs])
@@ -103,10 +103,13 @@ function checkFoldersApart(targets: Target[]): void {
   }
 }
 
+/** As in Kafka, any text will do. But the next option is none, and each NATS subject holds the id. */
 export function checkClusterId(asked: string): void {
-  if (!isClusterId(asked)) {
-    throw new UserError(`--cluster-id ${asked}: take one from samsa random-uuid`)
-  }
+  const isOption = /^--[a-z-]+$/.test(asked) && asked.length !== UUID_CHARACTERS
+  if (/^\P{Cc}{1,255}$/u.test(asked) && asked.trim() !== '' && !isOption) return
+  throw new UserError(
+    `--cluster-id ${JSON.stringify(asked)}: give a line of up to 255 characters, such as one from samsa random-uuid`,
+  )
 }
 
 function clusterIdOf(targets: Target[], asked: string | undefined, random: Random): string {

@@ -13,7 +13,7 @@ export const probeConnectionName = (server: number) => `ear${server}` as const
 export type ConnectionName = Lane | ReturnType<typeof probeConnectionName>
 
 const nodeRoot = (clusterId: string, nodeId: number | '*'): string =>
-  `samsa.${token(clusterId)}.node.${nodeId}`
+  `samsa.${clusterToken(clusterId)}.node.${nodeId}`
 
 /**
  * The subject for requests to a node, one for each api. `Fetch.metadata` belongs to the quorum,
@@ -87,7 +87,13 @@ export function permissionsOf(clusterId: string, nodeId: number, isSenderInSubje
   }
 }
 
+const TOKEN = /^[\w=-]+$/
+
+/** A cluster id may be any text, also one with dots, spaces or wildcards. */
+const clusterToken = (id: string): string =>
+  TOKEN.test(id) ? id : `=${Buffer.from(id).toString('hex')}`
+
 function token(text: string): string {
-  if (!/^[\w=-]+$/.test(text)) throw new Error(`'${text}' cannot be part of a NATS subject`)
+  if (!TOKEN.test(text)) throw new Error(`'${text}' cannot be part of a NATS subject`)
   return text
 }

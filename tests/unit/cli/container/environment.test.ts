@@ -1,4 +1,5 @@
 /** `--from-env`: the kinds of `environment:` blocks that Compose files have. */
+import { createHash } from 'node:crypto'
 import { rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { suite } from 'uvu'
@@ -325,13 +326,19 @@ test('one of several nodes uses TCP unless it names NATS, and all get the same i
 
 test('any text serves as the id of the cluster, and a volume keeps its own', () => {
   const { id, warnings } = formatted('CLUSTER_ID=my-cluster')
-  assert.equal(warnings, [
-    `CLUSTER_ID: the id of the cluster is ${id}, not my-cluster, because it is not a uuid`,
-  ])
+  assert.equal([id, warnings], ['my-cluster', []])
   assert.is(formatted(`CLUSTER_ID=my-cluster\nK_LOG_DIRS=${root}/other`).id, id)
   const again = formatted('K_KRAFT_CLUSTER_ID=abcdefghijklmnopqrstuv')
   assert.is(again.id, id)
   assert.match(again.warnings.join(), /^KAFKA_KRAFT_CLUSTER_ID: .* the volume has another one/)
+})
+
+test('a volume with the hashed id of Samsa 0.4 opens, and tells what new nodes need', () => {
+  const hashed = createHash('sha256').update('my-cluster').digest().toString('base64url', 0, 16)
+  formatted(`CLUSTER_ID=${hashed}`)
+  const { id, warnings } = formatted('CLUSTER_ID=my-cluster')
+  assert.is(id, hashed)
+  assert.match(warnings.join(), `Write ${hashed} here`)
 })
 
 test('an error names the variable', () => {

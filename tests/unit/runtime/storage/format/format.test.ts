@@ -207,7 +207,7 @@ test('an invalid formatting is refused in one line, and nothing is written', () 
     'same node.id',
   )
   assert.match(
-    refused(() => format([node(1)], { clusterId: 'mine', standalone: true })),
+    refused(() => format([node(1)], { clusterId: '--standalone', standalone: true })),
     'random-uuid',
   )
   assert.match(
