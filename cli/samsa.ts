@@ -175,6 +175,10 @@ clusterCommand(program.command('start'), KAFKA_PORT)
     ]),
   )
   .option('--json', 'print one JSON object a line, for scripts')
+  .option(
+    '--stop-at-eof',
+    'stop when standard input ends; a program that gives samsa a pipe takes the cluster along, even if it crashes',
+  )
   .addHelpText(
     'after',
     `
@@ -190,11 +194,11 @@ For applications on this machine (port 9092) and in containers (port 19092):
   $ samsa start --host 0.0.0.0 --advertised-host localhost --advertised-host host.docker.internal`,
   )
   .action((options) =>
-    running(options.json ?? false, async () =>
-      options.fromEnv
-        ? (await import('./from-env.ts')).startFromEnv(options, KAFKA_PORT)
-        : (await import('./start.ts')).start(options, KAFKA_PORT),
-    ),
+    running(options.json ?? false, async () => {
+      if (options.stopAtEof) (await import('./until-stopped.ts')).stopAtEof()
+      if (options.fromEnv) return (await import('./from-env.ts')).startFromEnv(options, KAFKA_PORT)
+      return (await import('./start.ts')).start(options, KAFKA_PORT)
+    }),
   )
 
 clusterCommand(program.command('run'), 0)
@@ -264,7 +268,7 @@ program
     'a property file; repeat it for all nodes of a cluster at once',
     collect,
   )
-  .option('-t, --cluster-id <uuid>', 'the id of the cluster, the same for all its nodes')
+  .option('-t, --cluster-id <id>', 'the id of the cluster, the same for all its nodes')
   .option('-s, --standalone', 'this controller is the only voter')
   .option('-I, --initial-controllers <voters>', 'id@host:port:directoryId,...')
   .option('-N, --no-initial-controllers', 'this node joins an existing quorum, without a vote')
@@ -342,7 +346,7 @@ program
   .command('nats-config')
   .description("write the configuration of the NATS servers from a cluster's property files")
   .requiredOption('-c, --config <file>', 'a property file; repeat it for all nodes', collect)
-  .option('-t, --cluster-id <uuid>', 'the id of the cluster; default: that of a formatted node')
+  .option('-t, --cluster-id <id>', 'the id of the cluster; default: that of a formatted node')
   .option('-o, --out <dir>', 'the folder for the files', 'nats')
   .option(
     '--route-port <port>',

@@ -32,6 +32,16 @@ let asked: Promise<'asked'> | undefined
 
 export const isStopAsked = (): boolean => firstAt !== undefined
 
+let inputEnded: Promise<unknown> | undefined
+
+/** The operating system closes a pipe when its writer ends, so this needs no look at other processes. */
+export function stopAtEof(): void {
+  const { stdin } = process
+  inputEnded = new Promise((resolve) => stdin.once('end', resolve).once('error', resolve).resume())
+  // An open input must not keep the process alive after a signal. A file has no `unref`.
+  stdin.unref?.()
+}
+
 function untilAsked(): Promise<'asked'> {
   asked ??= new Promise<'asked'>((resolve) => {
     function ask(): void {
@@ -46,6 +56,7 @@ function untilAsked(): Promise<'asked'> {
       process.off(signal, exitAtOnce)
     }
     void launcherEnded().then(ask)
+    void inputEnded?.then(ask)
   })
   return asked
 }

@@ -27,7 +27,11 @@ test('CI has every suite but the known repetitions', () => {
   const inCi = namesOf(files, { run: 'ci', repeatsOnNode24: true })
   assert.not.match(inCi.join(), '(node 24)')
   for (const file of files)
-    assert.ok(inCi.includes(file) || /simulation.*seeds|bench-rows|damaged-logs/.test(file), file)
+    assert.ok(
+      inCi.includes(file) ||
+        /simulation.*seeds|bench-rows|damaged-logs|example-projects/.test(file),
+      file,
+    )
 })
 
 test('a suite that meets sockets is repeated on Node 24, where that is installed', () => {

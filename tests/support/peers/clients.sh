@@ -83,15 +83,15 @@ use_newer_go() {
   export PATH="$folder/bin:$PATH"
 }
 
-# What the Go programs are built from: those of the client matrix, and those of the documentation.
+# What the Go programs are built from: those of the client matrix, the documentation and the examples.
 go_of_docs() { sed -n '/^```go$/,/^```$/ { /^```/d; p }' "$root/docs/$1.md"; }
-go_sources() { cat "$programs"/go/* && go_of_docs guide/clients && go_of_docs reference/control-api; }
+go_sources() { cat "$programs"/go/* && go_of_docs guide/clients && cat "$root"/examples/go/*.go; }
 
 install_go() {
   cp "$programs"/go/* "$1"
   mkdir "$1/hello" "$1/control"
   go_of_docs guide/clients > "$1/hello/main.go"
-  go_of_docs reference/control-api > "$1/control/orders_test.go"
+  cp "$root"/examples/go/*.go "$1/control"
   (
     use_newer_go
     cd "$1"

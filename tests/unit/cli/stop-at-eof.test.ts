@@ -1,0 +1,34 @@
+/** `samsa start --stop-at-eof` ends with the program that has started it. */
+import { readdirSync } from 'node:fs'
+import * as assert from 'uvu/assert'
+import { endOf, start } from '../../real/support/processes.ts'
+import { realSuite } from '../../real/support/real-suite.ts'
+import { temporaryFolder } from '../../support/folders.ts'
+import { samsaFile } from '../../support/samsa.ts'
+
+const test = realSuite('samsa start --stop-at-eof')
+
+const options = '--ephemeral --brokers 1 --port 0 --no-console --json --stop-at-eof'.split(' ')
+
+async function started() {
+  const folder = temporaryFolder()
+  const env = { TMPDIR: folder, TEMP: folder }
+  const samsa = start(process.execPath, [samsaFile, 'start', ...options], { env })
+  await samsa.line(/"ready"/)
+  return { samsa, clusters: () => readdirSync(folder).filter((name) => name.startsWith('samsa')) }
+}
+
+test('it removes its folder when both of its pipes break, as after a crash of its parent', async () => {
+  const { samsa, clusters } = await started()
+  samsa.child.stdout?.destroy()
+  samsa.child.stdin?.destroy()
+  assert.is(await endOf(samsa), 0, samsa.errors.join('\n'))
+  assert.equal(clusters(), [])
+})
+
+test('a signal still ends it while its input is open', async () => {
+  const { samsa } = await started()
+  await samsa.stop()
+})
+
+test.run()
