@@ -12,7 +12,7 @@ import { UserError } from '../../runtime/system/user-error.ts'
 import { integerOf } from './arguments.ts'
 import { alterClients, describeClients, type Entity, isClientType } from './configs-of-clients.ts'
 import { connected, connectionFlags, zooKeeperFlag } from './connect.ts'
-import { type Call, type Flag, refusedAlike, type Script } from './script.ts'
+import type { Call, Flag, Script } from './script.ts'
 
 const altering = ['--alter']
 
@@ -21,12 +21,13 @@ const flags = {
   ...zooKeeperFlag,
   'entity-type': {
     value: 'TYPE',
-    help: 'topics, brokers, groups, client-metrics, users, clients or ips',
+    help: 'topics, brokers, broker-loggers, groups, client-metrics, users, clients or ips',
   },
   'entity-name': { value: 'NAME', help: 'the one of that type' },
   'entity-default': { help: 'the default of all brokers, users, clients or ips' },
   topic: { value: 'NAME', help: 'this topic, instead of a type and a name' },
   broker: { value: 'ID', help: 'this broker' },
+  'broker-logger': { value: 'ID', help: 'the log levels of this broker' },
   group: { value: 'ID', help: 'this group' },
   'client-metrics': { value: 'NAME', help: 'this subscription' },
   user: { value: 'NAME', help: 'this user' },
@@ -48,6 +49,7 @@ type Configs = Call<keyof typeof flags>
 const resources = new Map<string, { type: Resource['type']; source: string }>([
   ['topics', { type: 'topic', source: 'DYNAMIC_TOPIC_CONFIG' }],
   ['brokers', { type: 'broker', source: 'DYNAMIC_BROKER_CONFIG' }],
+  ['broker-loggers', { type: 'broker-logger', source: 'DYNAMIC_BROKER_LOGGER_CONFIG' }],
   ['groups', { type: 'group', source: 'DYNAMIC_GROUP_CONFIG' }],
   ['client-metrics', { type: 'client-metrics', source: 'DYNAMIC_CLIENT_METRICS_CONFIG' }],
 ])
@@ -80,7 +82,10 @@ function entitiesOf(call: Configs): [Entity, ...Entity[]] {
   if (first.name === '' && !withDefaults.includes(first.type)) {
     throw new UserError(`${first.type} have no default; give --entity-name`)
   }
-  if (first.type === 'brokers' && first.name) integerOf(first.name, 'the id of a broker')
+  if (first.type === 'broker-loggers' && first.name === undefined) {
+    throw new UserError('broker-loggers need the id of a broker as --entity-name')
+  }
+  if (first.type.startsWith('broker') && first.name) integerOf(first.name, 'the id of a broker')
   return [first, ...others]
 }
 
@@ -129,7 +134,7 @@ function alter(call: Configs): Promise<void> {
 
 async function namesOf(client: Client, type: Resource['type']): Promise<string[]> {
   if (type === 'topic') return (await client.metadata()).topics.map(({ name }) => name ?? '').sort()
-  if (type === 'broker') {
+  if (type === 'broker' || type === 'broker-logger') {
     const ids = (await client.metadata([])).brokers.map(({ nodeId }) => nodeId)
     return [...ids.sort((a, b) => a - b).map(String), '']
   }
@@ -173,10 +178,10 @@ export const script: Script<keyof typeof flags> = {
     '--alter': { help: 'change them', run: alter },
   },
   flags,
-  refused: refusedAlike('start the node with --log-level', '--broker-logger'),
   examples: [
     '--bootstrap-server localhost:9092 --describe --topic orders',
     '--bootstrap-server localhost:9092 --alter --topic orders --add-config retention.ms=60000',
+    '--bootstrap-server localhost:9092 --alter --broker-logger 1 --add-config request=DEBUG',
     "--bootstrap-server localhost:9092 --alter --user alice --add-config 'SCRAM-SHA-256=[password=secret]'",
   ],
 }

@@ -1,7 +1,6 @@
 /** The `name=value` flags of the console producer and consumer. */
 import { readProperties } from '../../runtime/config/properties.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
-import { pairOf } from '../common/pairs.ts'
 import type { Call } from './script.ts'
 
 export type Properties = ReadonlyMap<string, string>
@@ -16,9 +15,11 @@ export function propertiesIn<Name extends string>(
   isUsed: (name: string) => boolean,
   file?: string,
 ): Map<string, string> {
-  const pairs = call
-    .all(flag)
-    .map((text) => pairOf(text, { option: `--${flag}`, form: 'name=value' }))
+  // As in Kafka, a name alone has an empty value.
+  const pairs = call.all(flag).map((text) => {
+    const [name = '', ...value] = text.split('=')
+    return [name.trim(), value.join('=')] as const
+  })
   for (const [name] of pairs) if (!isUsed(name)) call.warn(`warning: ${name} has no effect`)
   return new Map([...(file === undefined ? [] : readProperties(file)), ...pairs])
 }

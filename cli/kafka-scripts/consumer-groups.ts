@@ -15,8 +15,9 @@ import { isRetriableError } from '../../runtime/client/pool.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { connected, connectionFlags } from './connect.ts'
-import { type Cell, columns } from './java.ts'
-import { movesOf, partitionsIn, resetFlags, targetOf } from './reset-offsets.ts'
+import { columns } from './java.ts'
+import { csvLine } from './offsets-csv.ts'
+import { partitionsIn, plannerOf, resetFlags } from './reset-offsets.ts'
 import { type Call, type Flag, refusedAlike, type Script } from './script.ts'
 
 const naming = ['--describe', '--delete', '--reset-offsets']
@@ -236,12 +237,12 @@ function remove(call: Groups): Work {
 
 function reset(call: Groups): Work {
   const names = namesOf(call)
-  const target = targetOf(call)
+  const plan = plannerOf(call)
   const isForReal = call.oneOf('execute', 'dry-run') === 'execute'
   if (!isForReal && !call.has('dry-run')) call.warn('warning: only --execute changes the offsets')
   return async (client) => {
     const groups = await names(client)
-    const rows: Cell[][] = []
+    const rows: (string | number)[][] = []
     for (const group of groups) {
       const state = (await descriptionOf(client, group))?.state ?? 'Empty'
       if (state !== 'Empty') {
@@ -249,14 +250,18 @@ function reset(call: Groups): Work {
         printError(call, `${text}, but the current state is ${state}.`)
         continue
       }
-      const moves = await movesOf(client, group, target)
+      const moves = await plan(client, group)
+      if (moves === undefined) {
+        printError(call, `No reset plan for group ${group} found.`)
+        continue
+      }
       if (isForReal && moves.length > 0) {
         await moveGroup(client, { group, type: 'classic' }, offsetsAfter(moves))
       }
       for (const { topic, partition, to } of moves) rows.push([group, topic, partition, to])
     }
     const lines = call.has('export')
-      ? [...rows.map((row) => row.slice(call.all('group').length === 1 ? 1 : 0).join()), '']
+      ? [...rows.map((row) => csvLine(row.slice(call.all('group').length === 1 ? 1 : 0))), '']
       : ['', ...columns({ GROUP: -15, TOPIC: -15, PARTITION: 10, 'NEW-OFFSET': 0 }, rows)]
     for (const line of lines) call.print(line)
   }
@@ -306,10 +311,7 @@ export const script: Script<keyof typeof flags> = {
     '--delete-offsets': action('forget the offsets of topics', removeOffsets),
   },
   flags,
-  refused: {
-    '--from-file': 'use --topic NAME:PARTITION --to-offset N for each line',
-    ...refusedAlike('leave it out', '--validate-regex', '--new-consumer'),
-  },
+  refused: refusedAlike('leave it out', '--validate-regex', '--new-consumer'),
   examples: [
     '--bootstrap-server localhost:9092 --describe --group billing',
     '--bootstrap-server localhost:9092 --reset-offsets --group billing --topic orders --to-earliest --execute',

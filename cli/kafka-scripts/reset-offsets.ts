@@ -1,4 +1,5 @@
 /** Where `kafka-consumer-groups --reset-offsets` moves a group. */
+import { grouped } from '../../actors/common/lists.ts'
 import type { Client } from '../../runtime/client/client.ts'
 import { committedOffsets } from '../../runtime/client/committed.ts'
 import { type Move, planMoves, type Reset } from '../../runtime/client/moves.ts'
@@ -6,6 +7,7 @@ import { zonedTimeOf } from '../../runtime/client/time.ts'
 import { systemClock } from '../../runtime/system/clock.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { integerOf } from './arguments.ts'
+import { readOffsets, type SavedOffset } from './offsets-csv.ts'
 import type { Flag, Given } from './script.ts'
 
 const only = ['--reset-offsets']
@@ -19,12 +21,13 @@ export const resetFlags = {
   'shift-by': { value: 'N', only, help: 'so many records forward, or back if negative' },
   'to-datetime': { value: 'TIME', only, help: 'to a time such as 2025-01-31T12:00:00.000, in UTC' },
   'by-duration': { value: 'PnDTnHnMnS', only, help: 'to so long ago, such as PT30M' },
+  'from-file': { value: 'FILE', only, help: 'to the offsets that --export has printed' },
   execute: { only, help: 'change the offsets' },
   'dry-run': { only, help: 'only print them (default)' },
   export: { only, help: 'print them as CSV' },
 } satisfies Record<string, Flag>
 
-type Resetting = Given<keyof typeof resetFlags | 'topic'>
+type Resetting = Given<keyof typeof resetFlags | 'topic' | 'group'>
 type Named = { topic: string; partition: number[] | undefined }
 /** Without names, all that the group has committed. */
 type Target = { named: Named[] | undefined; to: Reset['to'] | 'current' }
@@ -66,18 +69,42 @@ const places = {
   'by-duration': agoOf,
 } satisfies Record<string, (text: string) => Target['to']>
 
+/** Undefined if the file has no offsets of this group. */
+type Planner = (client: Client, group: string) => Promise<Move[] | undefined>
+
 /** @throws UserError */
-export function targetOf(given: Resetting): Target {
+export function plannerOf(given: Resetting): Planner {
   const scope = given.oneOf('topic', 'all-topics')
-  if (scope === undefined) throw new UserError('give --topic or --all-topics')
-  const all = Object.keys(places) as (keyof typeof places)[]
+  const all = [...(Object.keys(places) as (keyof typeof places)[]), 'from-file' as const]
   const place = given.oneOf(...all)
+  if (place === 'from-file') {
+    // As in Kafka, the file alone chooses the partitions.
+    const saved = grouped(readOffsets(given.needed(place), given.all('group')), (one) => one.group)
+    return async (client, group) => {
+      const offsets = saved.get(group)
+      return offsets && movesTo(client, offsets)
+    }
+  }
+  if (scope === undefined) throw new UserError('give --topic or --all-topics')
   if (place === undefined) throw new UserError(`give one of --${all.join(', --')}`)
   const named = scope === 'topic' ? given.all('topic').map(partitionsIn) : undefined
-  return { named, to: places[place](given.needed(place)) }
+  const target = { named, to: places[place](given.needed(place)) }
+  return (client, group) => movesOf(client, group, target)
 }
 
-export async function movesOf(client: Client, group: string, target: Target): Promise<Move[]> {
+/** A shift by nothing keeps each offset, unless it lies outside its log. */
+async function movesTo(client: Client, saved: readonly SavedOffset[]): Promise<Move[]> {
+  const planned = [...grouped(saved, ({ topic }) => topic)].map(([topic, offsets]) =>
+    planMoves(
+      client,
+      offsets.map(({ partition, offset }) => ({ topic, partition, committed: offset })),
+      { topics: [topic], partition: offsets.map(({ partition }) => partition), to: { shift: 0 } },
+    ),
+  )
+  return (await Promise.all(planned)).flat()
+}
+
+async function movesOf(client: Client, group: string, target: Target): Promise<Move[]> {
   const { to } = target
   const offsets = [...(await committedOffsets(client, group))].sort(([a], [b]) => (a < b ? -1 : 1))
   const present = offsets.flatMap(([topic, ofTopic]) =>

@@ -1,4 +1,4 @@
-/** Reads and changes the configurations of topics, brokers, groups and subscriptions to client metrics. */
+/** Reads and changes the configurations of topics, brokers, loggers, groups and client metrics. */
 import { portionsOf } from '../../actors/common/lists.ts'
 import { errorCodes, refuse } from '../../transport/protocol/errors.ts'
 import { DescribeConfigs } from '../../transport/schemas/32-describe-configs.ts'
@@ -8,7 +8,7 @@ import type { Client, To } from './client.ts'
 import { check } from './failures.ts'
 
 /** An empty name of a broker stands for the defaults of all brokers. */
-export type Resource = { type: 'topic' | 'broker' | 'group' | 'client-metrics'; name: string }
+export type Resource = { type: keyof typeof types; name: string }
 
 export type ConfigEntry = {
   name: string
@@ -19,7 +19,7 @@ export type ConfigEntry = {
   isReadOnly: boolean
 }
 
-const types = { topic: 2, broker: 4, group: 32, 'client-metrics': 16 }
+const types = { topic: 2, broker: 4, 'broker-logger': 8, group: 32, 'client-metrics': 16 }
 
 const sources = [
   'UNKNOWN',
@@ -49,7 +49,7 @@ const operationsOf = (changes: Changes) =>
 
 /** A broker knows its own configuration, and only it can check a change. */
 const placeOf = ({ type, name }: Resource, otherwise?: 'controller'): To => {
-  const node = type === 'broker' && name !== '' ? Number(name) : otherwise
+  const node = type.startsWith('broker') && name !== '' ? Number(name) : otherwise
   return node === undefined ? {} : { node }
 }
 
