@@ -5,6 +5,7 @@ import { PassThrough, pipeline } from 'node:stream'
 import manifest from '../../package.json' with { type: 'json' }
 import { printable } from '../../runtime/system/printable.ts'
 import { prefixed, UserError } from '../../runtime/system/user-error.ts'
+import { isScriptName, type ScriptName, scriptNames } from '../common/script-names.ts'
 import { explained } from '../daily/with-client.ts'
 import { helpOf, parse } from './arguments.ts'
 import type { Script, Terminal } from './script.ts'
@@ -12,21 +13,20 @@ import type { Script, Terminal } from './script.ts'
 /** The release whose tools these follow. */
 const KAFKA_VERSION = '4.4.0'
 
-const scripts = new Map<string, () => Promise<Script>>([
-  ['kafka-topics', async () => (await import('./topics.ts')).script],
-  ['kafka-configs', async () => (await import('./configs.ts')).script],
-  ['kafka-console-producer', async () => (await import('./console-producer.ts')).script],
-  ['kafka-console-consumer', async () => (await import('./console-consumer.ts')).script],
-  ['kafka-consumer-groups', async () => (await import('./consumer-groups.ts')).script],
-  ['kafka-get-offsets', async () => (await import('./get-offsets.ts')).script],
-  ['kafka-broker-api-versions', async () => (await import('./cluster.ts')).apiVersionsScript],
-  ['kafka-cluster', async () => (await import('./cluster.ts')).clusterScript],
-  ['kafka-metadata-quorum', async () => (await import('./metadata-quorum.ts')).script],
-  ['cub', async () => (await import('./cub.ts')).script],
-  ['ub', async () => (await import('./cub.ts')).script],
-])
-
-export const scriptNames = [...scripts.keys()]
+const scripts: Record<ScriptName, () => Promise<Script>> = {
+  'kafka-topics': async () => (await import('./topics.ts')).script,
+  'kafka-configs': async () => (await import('./configs.ts')).script,
+  'kafka-acls': async () => (await import('./acls.ts')).script,
+  'kafka-console-producer': async () => (await import('./console-producer.ts')).script,
+  'kafka-console-consumer': async () => (await import('./console-consumer.ts')).script,
+  'kafka-consumer-groups': async () => (await import('./consumer-groups.ts')).script,
+  'kafka-get-offsets': async () => (await import('./get-offsets.ts')).script,
+  'kafka-broker-api-versions': async () => (await import('./cluster.ts')).apiVersionsScript,
+  'kafka-cluster': async () => (await import('./cluster.ts')).clusterScript,
+  'kafka-metadata-quorum': async () => (await import('./metadata-quorum.ts')).script,
+  cub: async () => (await import('./cub.ts')).script,
+  ub: async () => (await import('./cub.ts')).script,
+}
 
 const overview = [
   'Usage: samsa script NAME [arguments]',
@@ -50,14 +50,12 @@ export async function runScript([called, ...args]: readonly string[], terminal: 
   const print = (...lines: string[]) => void terminal.write(lines.map(shown).join(''))
   if (called === '--help' || called === '-h') return print(...overview)
   const name = called?.replace(/\.sh$/, '') ?? ''
-  const script = await scripts.get(name)?.()
-  if (script === undefined) {
+  if (!isScriptName(name)) {
     const problem =
       name === '' ? 'the name of a script is missing' : `the script ${name} is not built`
-    const advice =
-      name === 'kafka-acls' ? 'use samsa acls' : `write one of ${scriptNames.join(', ')}`
-    throw new UserError(`${problem}; ${advice}`)
+    throw new UserError(`${problem}; write one of ${scriptNames.join(', ')}`)
   }
+  const script = await scripts[name]()
   let parsed: ReturnType<typeof parse>
   try {
     parsed = parse(script, args)

@@ -23,25 +23,28 @@ function checkResult(result: { errorCode: number; errorMessage: string | null })
   check(result.errorCode, 'ACLs', result.errorMessage)
 }
 
-async function sendInPortions(
+async function sendInPortions<Item>(
   client: Client,
-  acls: readonly Acl[],
-  send: (portion: Acl[]) => Promise<void>,
+  items: readonly Item[],
+  send: (portion: Item[]) => Promise<void>,
 ): Promise<void> {
-  for (const portion of portionsOf(acls, PORTION)) await client.retrying(() => send(portion))
+  for (const portion of portionsOf(items, PORTION)) await client.retrying(() => send(portion))
 }
 
-export const listAcls = (client: Client): Promise<Acl[]> =>
+/** A field that is absent fits all ACLs. */
+const filterOf = (acl: Partial<Acl>) => ({
+  resourceTypeFilter: acl.resourceType ?? ANY,
+  resourceNameFilter: acl.resourceName ?? null,
+  patternTypeFilter: acl.patternType ?? ANY,
+  principalFilter: acl.principal ?? null,
+  hostFilter: acl.host ?? null,
+  operation: acl.operation ?? ANY,
+  permissionType: acl.permissionType ?? ANY,
+})
+
+export const listAcls = (client: Client, like: Partial<Acl> = {}): Promise<Acl[]> =>
   client.retrying(async () => {
-    const answer = await client.request(DescribeAcls, {
-      resourceTypeFilter: ANY,
-      resourceNameFilter: null,
-      patternTypeFilter: ANY,
-      principalFilter: null,
-      hostFilter: null,
-      operation: ANY,
-      permissionType: ANY,
-    })
+    const answer = await client.request(DescribeAcls, filterOf(like))
     checkResult(answer)
     return answer.resources.flatMap(({ acls, ...pattern }) =>
       acls.map((entry) => ({ ...pattern, ...entry })),
@@ -56,18 +59,10 @@ export const createAcls = (client: Client, acls: readonly Acl[]): Promise<void> 
     results.forEach(checkResult)
   })
 
-/** Each ACL gets a filter of its own, so that no other ACL is deleted, even a new one. */
-export const deleteAcls = (client: Client, acls: readonly Acl[]): Promise<void> =>
+/** Each ACL gets a filter of its own. A whole ACL deletes no other one, even a new one. */
+export const deleteAcls = (client: Client, acls: readonly Partial<Acl>[]): Promise<void> =>
   sendInPortions(client, acls, async (portion) => {
-    const filters = portion.map((acl) => ({
-      resourceTypeFilter: acl.resourceType,
-      resourceNameFilter: acl.resourceName,
-      patternTypeFilter: acl.patternType,
-      principalFilter: acl.principal,
-      hostFilter: acl.host,
-      operation: acl.operation,
-      permissionType: acl.permissionType,
-    }))
+    const filters = portion.map(filterOf)
     const { filterResults } = await client.request(DeleteAcls, { filters })
     filterResults.flatMap((result) => [result, ...result.matchingAcls]).forEach(checkResult)
   })
@@ -86,7 +81,7 @@ export const resourceCodes = Object.fromEntries(
 )
 
 /** A newer broker may have codes without a name here. */
-const nameOfCode = (codes: Record<string, number>, code: number): string =>
+export const nameOfCode = (codes: Record<string, number>, code: number): string =>
   Object.keys(codes).find((name) => codes[name] === code) ?? String(code)
 
 export const describedAcl = (acl: Acl) => ({

@@ -7,8 +7,9 @@ import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { scriptNames } from '../../../cli/kafka-scripts/run.ts'
+import { scriptNames } from '../../../cli/common/script-names.ts'
 import { type Cluster, startCluster } from '../../../cli/package/index.ts'
+import { createLogger } from '../../../runtime/system/logging.ts'
 import { endOf, start } from '../../real/support/processes.ts'
 import { HANG_MS, until, within } from '../../support/hang.ts'
 import { freePorts } from '../../support/ports.ts'
@@ -61,7 +62,6 @@ test('each script has a help with examples, also under its name with .sh', async
     assert.match(await prints(`${name}.sh --help`), `\n  $ ${name} `)
   }
   assert.match(await prints('kafka-topics --version'), /^4\.4\.0 \(Samsa \d/)
-  await fails('kafka-acls --list', /kafka-acls is not built; use samsa acls/)
   await fails('kafka-dump-log', /is not built; write one of kafka-topics/)
 })
 
@@ -73,6 +73,24 @@ test('flags may be short, joined with their value, or have their older names', a
   assert.is(await prints(read), 'one\n')
   const { errors, output } = await script(['kafka-topics', ...at.split(' '), ' ', '--list', 'true'])
   assert.equal([output, errors], ['old\n', 'warning: the argument true is ignored\n'])
+})
+
+test('letters may be joined with their value, actions may be short, and -- ends the flags', async () => {
+  const servers = cluster.bootstrapServers
+  for (const flag of [`-b${servers}`, `-b=${servers}`, `-boot ${servers}`]) {
+    assert.match(await prints(`kafka-cluster cluster ${flag}`), cluster.clusterId)
+  }
+  await prints(`cub kafka-ready -b${servers} -- 1 ${SECONDS}`)
+  const { output, errors } = await script(`kafka-topics -- ${at} --list -- --delete`)
+  assert.equal([output, errors], ['old\n', 'warning: the argument --delete is ignored\n'])
+})
+
+test('a property without an equal sign is empty, and the next word is skipped', async () => {
+  const read = `kafka-console-consumer ${at} --topic old --from-beginning --max-messages 1`
+  const flags = '--property print.key=true --property key.separator :'
+  const { output, errors } = await script(`${read} ${flags}`)
+  assert.is(output, 'nullone\n')
+  assert.match(errors, 'the argument : is ignored')
 })
 
 test('a flag that is wrong or not built is refused by name', async () => {
@@ -97,7 +115,9 @@ test('a flag that is wrong or not built is refused by name', async () => {
     [`kafka-console-producer ${at} --topic a --batch-size 1`, /--batch-size is not supported/],
     [`kafka-console-consumer ${at} --topic a --formatter x.Json`, /--formatter Json is not/],
     [`kafka-console-consumer ${at} --include a --group g`, /not supported with --include/],
-    [`kafka-consumer-groups ${at} --reset-offsets --from-file x`, /--from-file is not/],
+    [`kafka-consumer-groups ${at} --reset-offsets --group g --from-file x`, /cannot read x/],
+    [`kafka-configs ${at} --describe --entity-type broker-loggers`, /need the id of a broker/],
+    [`kafka-cluster unreg ${at} --id 9`, /one of cluster-id, .*not unreg/],
   ]
   for (const [line, pattern] of refusals) await fails(line, pattern)
 })
@@ -193,6 +213,51 @@ test('configurations and the properties of reader and formatter may come from fi
   await prints(`kafka-console-producer ${at} --topic filed --reader-config ${file}`, 'k|v\n')
   const read = `kafka-console-consumer ${at} --topic filed --from-beginning --max-messages 1`
   assert.is(await prints(`${read} --formatter-config ${file} --property key.separator=>`), 'k>v\n')
+})
+
+test('kafka-configs changes what a running broker logs', async () => {
+  const lines: string[] = []
+  const log = createLogger({ level: 'error', json: true, write: (line) => lines.push(line) })
+  await using logging = await startCluster({ brokers: 1, log })
+  const configs = `kafka-configs --bootstrap-server ${logging.bootstrapServers}`
+  const levels = () => prints(`${configs} --describe --entity-type broker-loggers --entity-name 1`)
+  assert.match(await levels(), '  request=ERROR ')
+  assert.not.match(lines.join(), 'DescribeConfigs')
+
+  const alter = `${configs} --alter --broker-logger 1`
+  const done = await prints(`${alter} --add-config request=DEBUG`)
+  assert.is(done, 'Completed updating config for broker-logger 1.\n')
+  assert.match(await levels(), '  request=DEBUG ')
+  await until(() => lines.join().includes('DescribeConfigs'))
+  await prints(`${alter} --delete-config request`)
+  assert.match(await levels(), '  request=ERROR ')
+  await fails(`${alter} --add-config nowhere=INFO`, /Logger nowhere does not exist/)
+})
+
+test('exported offsets can be restored, for one group or for several', async () => {
+  await cluster.createTopic('saved', { partitions: 2 })
+  await cluster.produce(
+    'saved',
+    [...'abc'].map((value) => ({ value, partition: 0 })),
+  )
+  const reset = `kafka-consumer-groups ${at} --reset-offsets`
+  for (const groups of ['--group one', '--group one --group a,"b"']) {
+    const exported = () => prints(`${reset} ${groups} --all-topics --to-current --export`)
+    await prints(`${reset} ${groups} --topic saved --to-offset 2 --execute`)
+    const backup = await exported()
+    await prints(`${reset} ${groups} --topic saved --to-earliest --execute`)
+    const restore = `${reset} ${groups} --from-file ${fileWith('offsets.csv', backup)}`
+    assert.match(await prints(restore), /one +saved +0 +2\n/)
+    assert.is.not(await exported(), backup)
+    await prints(`${restore} --execute`)
+    assert.is(await exported(), backup)
+  }
+
+  const from = (text: string) => `${reset} --group one --from-file ${fileWith('own.csv', text)}`
+  assert.is(await prints(`${from('saved,0,99\r\n')} --export`), 'saved,0,3\n\n')
+  assert.match(await prints(from('other,saved,0,1')), 'No reset plan for group one found')
+  await fails(from('saved,0,1\nsaved,1'), /own.csv, line 2: write group,topic/)
+  await fails(from('saved,0,-1'), /line 1: the offset must be a whole number/)
 })
 
 test('a few lines without keys keep their order in a topic with many partitions', async () => {

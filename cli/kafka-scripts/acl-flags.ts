@@ -1,0 +1,143 @@
+/** The resources and entries that the flags of `kafka-acls` name. */
+import { type Acl, patternTypes, permissionTypes, WILDCARD } from '../../actors/metadata/acls.ts'
+import { ANY } from '../../actors/security/authorizer/filter.ts'
+import {
+  CLUSTER_NAME,
+  type Operation,
+  operationCodes,
+  type Resource,
+  resources,
+} from '../../actors/security/authorizer/rights.ts'
+import { roles } from '../../actors/security/authorizer/roles.ts'
+import { UserError } from '../../runtime/system/user-error.ts'
+import type { Flag, Given } from './script.ts'
+
+const only = ['--add', '--remove']
+
+export const aclFlags = {
+  topic: { value: 'NAME', help: "a topic, or '*' for all; repeatable, like all names" },
+  group: { value: 'ID', help: 'a group' },
+  cluster: { help: 'the cluster' },
+  'transactional-id': { value: 'ID', help: 'a transactional id' },
+  'delegation-token': { value: 'ID', help: 'a delegation token' },
+  'user-principal': { value: 'User:NAME', help: 'the tokens of a user' },
+  'resource-pattern-type': {
+    value: 'TYPE',
+    help: 'literal (default) or prefixed; to list or remove, also any or match',
+  },
+  operation: { value: 'NAME', help: 'such as Read or DescribeConfigs; default: All' },
+  'allow-principal': { value: 'User:NAME', only, help: 'who is allowed' },
+  'allow-host': { value: 'ADDRESS', only, help: 'from where; default: all hosts' },
+  'deny-principal': { value: 'User:NAME', only, help: 'who is denied' },
+  'deny-host': { value: 'ADDRESS', only, help: 'from where; default: all hosts' },
+  producer: { only, help: 'the operations of a producer, on --topic and --transactional-id' },
+  idempotent: { only, help: 'with --producer, also IdempotentWrite on the cluster' },
+  consumer: { only, help: 'the operations of a consumer, on --topic and --group' },
+  principal: { value: '[User:NAME]', only: ['--list'], help: 'only the ACLs of this principal' },
+} satisfies Record<string, Flag>
+
+type Named = Given<keyof typeof aclFlags>
+
+export type Pattern = Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'>
+export type Entry = Omit<Acl, keyof Pattern>
+export type Change = { pattern: Pattern; entries: Entry[] }
+
+export const filterTypes = { ...patternTypes, any: ANY }
+
+const flagOfResource = [
+  ['Topic', 'topic'],
+  ['Group', 'group'],
+  ['TransactionalId', 'transactional-id'],
+  ['DelegationToken', 'delegation-token'],
+  ['User', 'user-principal'],
+] as const
+
+const distinct = (texts: readonly string[]) => [...new Set(texts.map((text) => text.trim()))]
+
+export function patternTypeOf(given: Named): number {
+  const text = given.text('resource-pattern-type') ?? 'literal'
+  const code = new Map(Object.entries(filterTypes)).get(text.toLowerCase())
+  if (code !== undefined) return code
+  throw new UserError(`--resource-pattern-type ${text}: write literal, prefixed, any or match`)
+}
+
+export function patternsOf(given: Named): { resource: Resource; pattern: Pattern }[] {
+  const ofNames = patternTypeOf(given)
+  const one = (resource: Resource, resourceName: string, patternType = ofNames) => ({
+    resource,
+    pattern: { resourceType: resources[resource].code, resourceName, patternType },
+  })
+  const named = flagOfResource.flatMap(([resource, flag]) => {
+    // Kafka trims all other names.
+    const names = flag === 'transactional-id' ? new Set(given.all(flag)) : distinct(given.all(flag))
+    return [...names].map((name) => one(resource, name))
+  })
+  // As in Kafka, --cluster does not count with another type of pattern.
+  const { literal } = patternTypes
+  const hasCluster = given.has('idempotent') || (given.has('cluster') && ofNames === literal)
+  return hasCluster ? [...named, one('Cluster', CLUSTER_NAME, literal)] : named
+}
+
+export function principalsOf(texts: readonly string[]): string[] {
+  const wrong = texts.find((text) => !text.includes(':'))
+  if (wrong === undefined) return distinct(texts)
+  throw new UserError(`'${wrong}' is no principal; write its type and name, as in User:alice`)
+}
+
+function checkRoles(given: Named): void {
+  const { has } = given
+  for (const role of ['producer', 'consumer'] as const) {
+    for (const flag of ['operation', 'deny-principal', 'deny-host'] as const)
+      given.oneOf(role, flag)
+    if (has(role) && !has('topic')) throw new UserError(`--${role} needs --topic`)
+  }
+  if (has('idempotent') && !has('producer')) throw new UserError('--idempotent needs --producer')
+  if (has('consumer') && !has('group')) throw new UserError('--consumer needs --group')
+  if (has('producer')) return
+  given.oneOf('consumer', 'cluster')
+  given.oneOf('consumer', 'transactional-id')
+}
+
+/** Empty if the roles have nothing to do with this resource. */
+function operationsOn(resource: Resource, given: Named): Operation[] {
+  const chosen = (['producer', 'consumer'] as const).filter(given.has)
+  if (resource === 'Cluster' && given.has('idempotent')) return ['IdempotentWrite']
+  if (chosen.length > 0) return chosen.flatMap((role) => roles[role][resource] ?? [])
+  if (!given.has('operation')) return ['All']
+  const known: Operation[] = [...resources[resource].operations, 'All']
+  return distinct(given.all('operation')).map((text) => {
+    const operation = known.find((each) => each.toLowerCase() === text.toLowerCase())
+    if (operation !== undefined) return operation
+    throw new UserError(`${resource} has no operation ${text}; write one of ${known.join(', ')}`)
+  })
+}
+
+function entriesOf(given: Named, operations: readonly Operation[]): Entry[] {
+  const codes = [...new Set(operations)].map((operation) => operationCodes[operation])
+  return (['allow', 'deny'] as const).flatMap((permission) => {
+    const permissionType = permissionTypes[permission]
+    const hosts = distinct(given.all(`${permission}-host`))
+    return principalsOf(given.all(`${permission}-principal`)).flatMap((principal) =>
+      (hosts.length > 0 ? hosts : [WILDCARD]).flatMap((host) =>
+        codes.map((operation) => ({ principal, host, operation, permissionType })),
+      ),
+    )
+  })
+}
+
+/**
+ * Without a principal, a change has no entries.
+ *
+ * @throws UserError
+ */
+export function changesOf(given: Named): Change[] {
+  checkRoles(given)
+  const changes = patternsOf(given).flatMap(({ resource, pattern }) => {
+    const operations = operationsOn(resource, given)
+    return operations.length === 0 ? [] : [{ pattern, entries: entriesOf(given, operations) }]
+  })
+  if (changes.length > 0) return changes
+  throw new UserError(
+    'name a resource, such as --topic, --group, or --cluster with a literal pattern',
+  )
+}
