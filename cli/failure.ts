@@ -3,6 +3,7 @@
  * if it is a bug of Samsa.
  */
 
+import type { Command } from 'commander'
 import pc from 'picocolors'
 import { printable } from '../runtime/system/printable.ts'
 import { failureLine } from '../runtime/system/system-errors.ts'
@@ -32,4 +33,10 @@ export function reportFailure(error: unknown, json = false): void {
   }
   const stack = error instanceof Error ? (error.stack ?? error.message) : String(error)
   console.error(`${pc.red('samsa:')} this is a bug\n${stack.split('\n').map(printable).join('\n')}`)
+}
+
+/** After a mistake in its arguments, each command names its own help. */
+export function hintAfterErrors(command: Command, path: string): void {
+  command.showHelpAfterError(`(${path} --help lists the options)`)
+  for (const each of command.commands) hintAfterErrors(each, `${path} ${each.name()}`)
 }

@@ -5,7 +5,8 @@ import manifest from '../package.json' with { type: 'json' }
 import { printable } from '../runtime/system/printable.ts'
 import { collect, count, refuseIgnoredOptions, repeatable } from './common/options.ts'
 import { addDailyCommands } from './daily/commands.ts'
-import { reportFailure } from './failure.ts'
+import { hintAfterErrors, reportFailure } from './failure.ts'
+import { runCommand } from './kafka-habits.ts'
 import { addMigrate } from './migrate/commands.ts'
 
 // A closed terminal or a reader that has ended accepts no more output. Nodes must continue, or stop
@@ -491,14 +492,10 @@ program
     ),
   )
 
-function hintAfterErrors(command: Command, path: string): void {
-  command.showHelpAfterError(`(${path} --help lists the options)`)
-  for (const each of command.commands) hintAfterErrors(each, `${path} ${each.name()}`)
-}
 for (const command of program.commands) hintAfterErrors(command, `samsa ${command.name()}`)
 
 // Arguments would leave little room for the descriptions. The help of each command has them.
 program.configureHelp({ subcommandTerm: (command) => command.name() })
 
 refuseIgnoredOptions(program)
-void program.parseAsync()
+void runCommand(program, process.argv.slice(2))

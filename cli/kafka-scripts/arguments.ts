@@ -1,10 +1,6 @@
-/**
- * Reads arguments as Kafka's tools do: `--flag value`, `--flag=value`, one dash for two, and any
- * beginning of a name that is unique.
- *
- * Source: the habits of the library JOpt Simple.
- */
+/** Reads the arguments of a script by its declaration, and writes its help. */
 import { UserError } from '../../runtime/system/user-error.ts'
+import { isFlag, namesFor, type Spelling, type Spellings, tokensOf } from '../common/spellings.ts'
 import type { Action, Given, Script } from './script.ts'
 
 const USE_BROKER = 'give the address of a broker instead, as in --bootstrap-server localhost:9092'
@@ -14,26 +10,18 @@ const refusedByAll = {
   '--bootstrap-controller': USE_BROKER,
 }
 
-const isFlag = (word: string): boolean => /^--?[a-z]/i.test(word)
 const dashed = (name: string): string => (name.length === 1 ? `-${name}` : `--${name}`)
 
-/** Maps each way to write a flag to its usual form. */
-function spellingsOf({ actions, flags }: Script): Map<string, string> {
-  const plain = [...Object.keys(actions), '--help', '--version']
-  return new Map([
-    ...plain.filter(isFlag).map((word) => [word.replace(/^-+/, ''), word] as const),
-    ...Object.entries(flags).flatMap(([name, { also = [] }]) =>
-      [name, ...also].map((each) => [each, `--${name}`] as const),
-    ),
-  ])
-}
-
-function meantBy(name: string, spellings: Map<string, string>): string {
-  const begun = [...spellings].filter(([each]) => each.startsWith(name)).map(([, usual]) => usual)
-  const [only, ...others] = new Set(spellings.has(name) ? [spellings.get(name)] : begun)
-  if (only === undefined) throw new UserError(`${dashed(name)} is not a recognized option`)
-  if (others.length === 0) return only
-  throw new UserError(`${dashed(name)} is short for ${[only, ...others].join(' and ')}; write one`)
+function spellingsOf({ actions, flags }: Script): Spellings {
+  const spellings = new Map<string, Spelling>([['h', { usual: '--help', value: 'none' }]])
+  for (const usual of [...Object.keys(actions), '--help', '--version'].filter(isFlag)) {
+    spellings.set(usual.slice(2), { usual, value: 'none' })
+  }
+  for (const [name, { also = [], value: shown }] of Object.entries(flags)) {
+    const value = shown === undefined ? 'none' : shown.startsWith('[') ? 'optional' : 'needed'
+    for (const each of [name, ...also]) spellings.set(each, { usual: `--${name}`, value })
+  }
+  return spellings
 }
 
 function refuseUnbuilt({ refused }: Script, word: string): void {
@@ -43,32 +31,42 @@ function refuseUnbuilt({ refused }: Script, word: string): void {
 
 type Sorted = { flags: [string, string][]; actions: Set<string>; words: string[] }
 
+/** An action without dashes may be shortened, too. */
+function actionIn(script: Script, word: string): string | undefined {
+  const names = Object.keys({ ...script.actions, ...script.refused })
+  const [name, other] = word === '' || word.startsWith('-') ? [] : namesFor(word, names)
+  if (name === undefined || other !== undefined) return undefined
+  refuseUnbuilt(script, name)
+  return name
+}
+
 function sorted(script: Script, args: readonly string[]): Sorted {
   const spellings = spellingsOf(script)
   const found: Sorted = { flags: [], actions: new Set(), words: [] }
-  const rest = [...args]
-  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-    if (!isFlag(word)) {
-      const mayBeAction = word !== '' && found.actions.size === 0
-      if (mayBeAction) refuseUnbuilt(script, word)
-      if (mayBeAction && Object.hasOwn(script.actions, word)) found.actions.add(word)
-      else found.words.push(word)
+  // Package managers may pass on the `--` that stands before all arguments.
+  for (const token of tokensOf(args.slice(args[0] === '--' ? 1 : 0), spellings)) {
+    if (token.kind === 'end') continue
+    if (token.kind === 'word') {
+      const action = found.actions.size === 0 ? actionIn(script, token.word) : undefined
+      if (action === undefined) found.words.push(token.word)
+      else found.actions.add(action)
       continue
     }
-    const [, written = '', joined] = /^--?([^=]+)(?:=(.*))?$/s.exec(word) ?? []
+    const written = dashed(token.written)
     // Only its whole name counts, or `--bootstrap` and `--partition` would be short for two flags.
-    if (!Object.hasOwn(script.flags, written)) refuseUnbuilt(script, dashed(written))
-    const usual = word === '-h' ? '--help' : meantBy(written, spellings)
-    const flag = script.flags[usual.slice(2)]
-    if (flag === undefined) {
-      found.actions.add(usual)
-      continue
+    if (!Object.hasOwn(script.flags, token.written)) refuseUnbuilt(script, written)
+    if (token.kind === 'unclear') {
+      if (token.meant.length === 0) throw new UserError(`${written} is not a recognized option`)
+      throw new UserError(`${written} is short for ${token.meant.join(' and ')}; write one`)
     }
-    const isLeftOut =
-      flag.value === undefined || (flag.value.startsWith('[') && isFlag(rest[0] ?? '--end'))
-    const value = joined ?? (isLeftOut ? '' : rest.shift())
-    if (value === undefined) throw new UserError(`${usual} needs a value: ${flag.value}`)
-    found.flags.push([usual.slice(2), value])
+    const { usual, value } = token
+    const name = usual.slice(2)
+    const flag = script.flags[name]
+    if (value === undefined && spellings.get(name)?.value === 'needed') {
+      throw new UserError(`${usual} needs a value: ${flag?.value}`)
+    }
+    if (flag === undefined) found.actions.add(usual)
+    else found.flags.push([name, value ?? ''])
   }
   return found
 }

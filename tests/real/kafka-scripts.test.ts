@@ -1,8 +1,12 @@
 /** `samsa script` beside Kafka's own tools, on the same cluster: output and exit code are the same. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import * as assert from 'uvu/assert'
-import { type Cluster, startCluster } from '../../cli/package/index.ts'
+import { type Cluster, startCluster, streamLogger } from '../../cli/package/index.ts'
+import { temporaryFolder } from '../support/folders.ts'
 import { eventually, HANG_MS, until } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
+import { repeats } from '../support/run.ts'
 import { script, startScript } from '../unit/cli/support/scripts.ts'
 import { captured } from './support/captured-tools.ts'
 import { realSuite } from './support/real-suite.ts'
@@ -12,6 +16,7 @@ const test = realSuite('the fronts of Kafka’s scripts')
 const classes: Record<string, string> = {
   'kafka-topics': 'TopicCommand',
   'kafka-configs': 'ConfigCommand',
+  'kafka-acls': 'AclCommand',
   'kafka-console-producer': 'ConsoleProducer',
   'kafka-console-consumer': 'consumer.ConsoleConsumer',
   'kafka-consumer-groups': 'consumer.group.ConsumerGroupCommand',
@@ -27,6 +32,7 @@ async function ofKafka([name = '', ...args]: string[], input = '') {
 }
 
 let cluster: Cluster
+const folder = temporaryFolder()
 
 type How = {
   input?: string
@@ -49,7 +55,7 @@ const anyReason = (output: string) => output.replace(/(command :|Error:|due to:)
 /** Kafka's console producer waits only 1.5 s for an answer. */
 const patient = '--request-timeout-ms 60000'
 /** Kafka puts these notes in front of the data. */
-const notes = /^(WARNING: Due to|Warning: --|Option --).*\n/gm
+const notes = /^(WARNING: Due to|Warning: --|Option --|Did not load any).*\n/gm
 
 /**
  * Runs a line by both, and returns the output. Each side reads `@` as its own name, so that both can
@@ -374,6 +380,99 @@ if (skipUnless('java', 'kafka-jars')) {
       /^$/,
       how,
     )
+  })
+}
+
+if (repeats && skipUnless('java', 'kafka-jars')) {
+  test('kafka-configs changes and describes log levels', async () => {
+    await using on = await startCluster({
+      brokers: 1,
+      log: streamLogger(process.stderr, { level: 'error' }),
+    })
+    const lines = [
+      '--alter --entity-type broker-loggers --entity-name 1 --add-config authorizer=WARN',
+      '--describe --broker-logger 1',
+      '--alter --broker-logger 1 --delete-config authorizer',
+      '--describe --broker-logger 1 --all',
+      '--describe --broker-logger 7',
+      '--describe --entity-type broker-loggers',
+      '--alter --broker-logger 1 --add-config nowhere=INFO',
+      '--alter --broker-logger 1 --add-config root=LOUD',
+    ]
+    await each('kafka-configs', lines, { on })
+  })
+
+  test('kafka-acls adds, lists and removes', async () => {
+    await using on = await startCluster({ brokers: 1, acls: [{ allow: 'All', cluster: true }] })
+    // A blank marks the first entry of a change, whichever that is.
+    const how = { on, view: (output: string) => anyOrder(output.replace(/^ \t/gm, '\t')) }
+    const add = 'kafka-acls --add --allow-principal User:@'
+    await same(`${add} --topic @-one --operation describeconfigs`, { on })
+    await comesTo('kafka-acls --list --topic @-one', /DESCRIBE_CONFIGS/, { on })
+    const additions = [
+      '--topic @-one --operation DescribeConfigs --operation Read',
+      '--producer --idempotent --topic @ --transactional-id @ --resource-pattern-type prefixed',
+      '--producer --consumer --cluster --topic @-both --group @',
+      '--cluster --delegation-token @ --allow-host 10.0.0.1 --deny-principal User:@-eve',
+      '--user-principal User:@ --operation CreateTokens',
+    ]
+    await each(add, additions, how)
+    await comesTo('kafka-acls --list', /name=User:samsa/, how)
+    const mistakes = [
+      '--group g --operation Write',
+      '--topic a --operation DESCRIBE_CONFIGS',
+      '--topic a --resource-pattern-type match',
+      '--cluster --resource-pattern-type prefixed',
+      '--consumer --topic a --group g --cluster',
+      '--producer --topic a --deny-host 10.0.0.1',
+      '--topic a --principal User:a',
+    ]
+    await each(add, mistakes, how)
+    const lines = [
+      '--list --principal User:@ --principal User:@-eve --command-config',
+      '--list --topic @-one --resource-pattern-type match',
+      '--remove --force --allow-principal User:@ --consumer --topic @-both --group @',
+      '--remove --force --topic @-one --resource-pattern-type match',
+    ]
+    await each('kafka-acls', lines, how)
+    await comesTo('kafka-acls --list --topic @-one', /^$/, how)
+    await same('kafka-acls --list --principal User:@', how)
+    // Without a terminal or an authorizer, both fail. Kafka adds its stack.
+    const view = (output: string) => output.replace(/(?<=ACL command:).*/s, '')
+    const removals = ['', ' --allow-principal User:a'].map((more) => `--remove --topic a${more}`)
+    await each('kafka-acls', removals, { on, view })
+    await same('kafka-acls --list', { view })
+  })
+
+  test('kafka-consumer-groups exports offsets, and reads them from a file', async () => {
+    const topic = 'a-topic-with-a-name-that-gets-quotes'
+    await cluster.createTopic(topic)
+    await cluster.produce(topic, [{ value: 'a' }, { value: 'b' }])
+    const reset = `kafka-consumer-groups --timeout ${HANG_MS} --reset-offsets`
+    const file = join(folder, 'offsets.csv')
+    const how = { view: anyOrder }
+    for (const groups of ['--group plain', '--group plain --group a,"b" --group zwölf+']) {
+      writeFileSync(
+        file,
+        await same(`${reset} ${groups} --topic ${topic} --to-offset 1 --export`, how),
+      )
+      assert.match(await same(`${reset} ${groups} --from-file ${file} --execute`, how), / 0 +1\n/)
+    }
+    writeFileSync(file, `plain,${topic},0,99\n`)
+    await each(`${reset} --from-file ${file}`, [
+      '--group plain',
+      '--group other',
+      '--group plain --to-latest',
+    ])
+  })
+
+  test('a property may lack its value, and flags have several spellings', async () => {
+    await cluster.createTopic('spelled')
+    await cluster.produce('spelled', [{ key: 'k', value: 'v' }])
+    const read = 'kafka-console-consumer --topic spelled --from-beginning --max-messages 1'
+    assert.is(await same(`${read} --property print.key=true --property key.separator :`), 'kv\n')
+    await same('kafka-topics -list -topic=spelled -- --delete')
+    await each('kafka-cluster', ['cluster --', 'list-e --include'])
   })
 }
 

@@ -75,6 +75,25 @@ test('format reports its work, and refuses a formatted folder', async () => {
   assert.match(oneLine(await samsa('format', '-c', path)), '--cluster-id')
 })
 
+test('format and node take the spellings of Kafka’s scripts', async () => {
+  const id = '-AAAAAAAQACAAAAAAAAAAQ'
+  const path = file('ten.properties', broker(10))
+  const first = await samsa('format', `-t=${id}`, '--conf', path, '--')
+  assert.is(first.out, `formatted ${join(folder, 'data-10')} for cluster ${id}\n`)
+  const again = await samsa('format', `@${file('arguments', `-gt\n${id}\n-c${path}\n`)}`)
+  assert.is(again.out, 'everything is formatted already\n')
+  assert.match((await samsa('format', '-c', path, '--i')).err, "unknown option '--i'")
+  const node = await samsa('node', path, '-override=num.partitions=many')
+  assert.match(oneLine(node), 'value many for configuration num.partitions')
+})
+
+test('the name of one of Kafka’s scripts leads to the command that runs it', async () => {
+  const { code, err } = await samsa('kafka-topics.sh', '--list')
+  assert.is(code, 1)
+  assert.match(err, 'Did you mean samsa script kafka-topics?')
+  assert.match((await samsa('kafka-storage')).err, 'Did you mean samsa format?')
+})
+
 test('format warns of options that a broker does not read', async () => {
   const args = ['format', '-t', 'AAAAAAAAQACAAAAAAAAAAQ', '-c', file('9.properties', broker(9))]
   const { code, err } = await samsa(...args, '--feature', 'share.version=0')

@@ -1,0 +1,65 @@
+/** Lets the `samsa` command understand the lines that people know from Kafka's scripts. */
+import { readFileSync } from 'node:fs'
+import type { Command } from 'commander'
+import { isScriptName } from './common/script-names.ts'
+import { type Spelling, type Spellings, tokensOf } from './common/spellings.ts'
+
+/** The commands that take the place of one of Kafka's scripts. */
+const commandOfScript = new Map([
+  ['kafka-storage', 'format'],
+  ['kafka-server-start', 'node'],
+])
+
+/** A file of arguments may name itself. */
+const NESTED_FILES_MAX = 4
+
+/** For `kafka-storage`, `@FILE` stands for the lines of that file. */
+function expanded(word: string, depth = 0): string[] {
+  if (!word.startsWith('@') || depth === NESTED_FILES_MAX) return [word]
+  try {
+    const lines = readFileSync(word.slice(1), 'utf8').split(/\r?\n/)
+    return lines.flatMap((line) => (line === '' ? [] : expanded(line, depth + 1)))
+  } catch {
+    // It may be a value. If it is none, the command refuses it.
+    return [word]
+  }
+}
+
+function spellingsOf(command: Command): Spellings {
+  const options = command.createHelp().visibleOptions(command)
+  return new Map(
+    options.flatMap(({ long = '', short = long, required, optional }) => {
+      const value = required ? 'needed' : optional ? 'optional' : 'none'
+      const spelling: Spelling = { usual: long, value }
+      return [long, short].map((name) => [name.replace(/^-+/, ''), spelling] as const)
+    }),
+  )
+}
+
+/** Writes each option in its usual form. Mistakes stay, so that Commander tells of them. */
+const respelled = (command: Command, args: readonly string[]): string[] =>
+  [...tokensOf(args, spellingsOf(command))].flatMap((token) => {
+    if (token.kind !== 'flag') return token.kind === 'end' ? '--' : token.word
+    const { usual, value, isJoined } = token
+    if (value === undefined) return usual
+    return isJoined ? `${usual}=${value}` : [usual, value]
+  })
+
+function adviceFor(called: string): string | undefined {
+  const name = called.replace(/\.sh$/, '')
+  if (isScriptName(name)) return `Did you mean samsa script ${name}?`
+  if (commandOfScript.has(name)) return `Did you mean samsa ${commandOfScript.get(name)}?`
+  return name.startsWith('kafka-') ? "samsa script --help lists Kafka's tools" : undefined
+}
+
+/** Runs the command that the arguments name. */
+export function runCommand(program: Command, args: readonly string[]): Promise<Command> {
+  const [called = '', ...rest] = args
+  const advice = adviceFor(called)
+  if (advice !== undefined) program.error(`error: unknown command '${called}'\n(${advice})`)
+  const isOfKafka = [...commandOfScript.values()].includes(called)
+  const command = program.commands.find((each) => isOfKafka && each.name() === called)
+  if (command === undefined) return program.parseAsync(args, { from: 'user' })
+  const given = called === 'format' ? rest.flatMap((word) => expanded(word)) : rest
+  return program.parseAsync([called, ...respelled(command, given)], { from: 'user' })
+}
