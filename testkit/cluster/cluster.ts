@@ -1,6 +1,6 @@
 /**
  * A whole cluster in this process: the nodes are connected by the link in memory, with real
- * listeners. `samsa start` runs it, and tests start it.
+ * listeners and real disks. `samsa start` runs it, and tests start it.
  */
 
 import type { NodeOptions } from '../../runtime/node/node.ts'
@@ -11,7 +11,6 @@ import { temporaryDisk } from '../../runtime/system/disk/temporary-disk.ts'
 import { explained } from '../../runtime/system/system-errors.ts'
 import { temporaryFolder } from '../../runtime/system/temporary-folder.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
-import { resolve } from '../../transport/platform/paths.ts'
 import { holdingProcess, isWithinTest } from '../common/process.ts'
 import { defaultWaitMs } from '../common/timeout.ts'
 import { type ClusterOptions, namesFolders } from './options.ts'
@@ -59,20 +58,8 @@ const thisProcess = (options: ClusterOptions): ClusterWorld => ({
   timers: backgroundClock,
   openFolder(beforeExit) {
     if (options.dataDir !== undefined) return { folder: options.dataDir, disk: nodeDisk }
-    const { path, remove } = temporaryFolder(() => {
-      beforeExit()
-      close()
-    })
-    // The nodes resolve the paths of their folders, and a disk in memory has no working directory.
-    const folder = resolve(path)
-    const { disk, close } = temporaryDisk(folder)
-    const temporary = {
-      path,
-      remove() {
-        close()
-        remove()
-      },
-    }
-    return { folder, temporary, disk: namesFolders(options) ? nodeDisk : disk }
+    const temporary = temporaryFolder(beforeExit)
+    const disk = namesFolders(options) ? nodeDisk : temporaryDisk
+    return { folder: temporary.path, temporary, disk }
   },
 })

@@ -13,7 +13,6 @@ import { startCluster } from '../../testkit/cluster/cluster.ts'
 import type { Cluster } from '../../testkit/cluster/type.ts'
 import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
 import { DescribeConfigs } from '../../transport/schemas/32-describe-configs.ts'
-import { temporaryFolder } from '../support/folders.ts'
 import { skipUnless } from '../support/peers.ts'
 import { freePorts } from '../support/ports.ts'
 import { releaseDifferences } from '../unit/testkit/releases/release-differences.ts'
@@ -77,8 +76,7 @@ if (skipUnless('java', 'kafka-jars')) {
     const listeners = `PLAINTEXT://127.0.0.1:${port},CONTROLLER://127.0.0.1:${controllerPort}`
     ;[kafka, samsa] = await Promise.all([
       startKafka(config),
-      // Kafka's tools read its segments, so these must be real files.
-      startCluster({ brokers: 1, dataDir: temporaryFolder(), config: { ...config, listeners } }),
+      startCluster({ brokers: 1, config: { ...config, listeners } }),
     ])
     peers = [peerAt('Kafka', kafka.port), peerAt('Samsa', port)]
     controllers = [peerAt('Kafka', kafka.controllerPort), peerAt('Samsa', controllerPort)]

@@ -1,30 +1,32 @@
-/**
- * A disk that lives in the memory of this process. Syncs and locks have nothing to do there. If it
- * has a place to spill to, it keeps only the names and the latest bytes in memory.
- */
-import { createBlobs, type Spill } from './blobs.ts'
-import { type Content, type Contents, createContents } from './contents.ts'
+/** A disk that lives in the memory of this process. Syncs and locks have nothing to do there. */
 import { type Disk, joinPath } from './disk.ts'
 
-/** `links` counts its name and its handles, because an open file outlives its name. */
-type File = Content & { modifiedMs: number; links: number }
+type File = { bytes: Buffer; size: number; modifiedMs: number }
 type Folder = Map<string, File | Folder>
 
 type Ports = {
   now(): number
   /** Resolves in a later turn of the event loop, as the calls of a real disk do. */
   later(): Promise<void>
-  spill?: Spill
 }
 
-const errnos = { ENOENT: -2, EBADF: -9, ENOTDIR: -20, EISDIR: -21, ENOTEMPTY: -39 }
+const errnos = { ENOENT: -2, EBADF: -9, ENOTDIR: -20, EISDIR: -21 }
 
 function fail(code: keyof typeof errnos, path: string): never {
   throw Object.assign(new Error(`${code}: ${path}`), { code, errno: errnos[code], path })
 }
 
-/** On Windows, a path has both kinds of slashes. */
-const namesIn = (path: string): string[] => path.split(/[/\\]/).filter((name) => name !== '')
+const namesIn = (path: string): string[] => path.split('/').filter((name) => name !== '')
+
+/** Bytes beyond `size` are always zero, so a file that grows needs no filling. */
+function resize(file: File, size: number): void {
+  if (size > file.bytes.length) {
+    const larger = Buffer.alloc(Math.max(size, file.bytes.length * 2))
+    file.bytes.copy(larger, 0, 0, file.size)
+    file.bytes = larger
+  } else if (size < file.size) file.bytes.fill(0, size, file.size)
+  file.size = size
+}
 
 function createTree() {
   const root: Folder = new Map()
@@ -61,63 +63,55 @@ function createTree() {
 
 type Tree = ReturnType<typeof createTree>
 
-/** Ends the use of a file by a name or a handle. For a folder, it does so for all files below. */
-function release(contents: Contents, entry: File | Folder): void {
-  if (entry instanceof Map) for (const each of entry.values()) release(contents, each)
-  else if (--entry.links === 0) contents.resize(entry, 0)
-}
-
-function fileCalls(tree: Tree, contents: Contents, { now }: Ports) {
+function fileCalls(tree: Tree, { now }: Ports) {
   const opened = new Map<number, File>()
   let lastFd = 0
   const fileOf = (fd: number): File => opened.get(fd) ?? fail('EBADF', String(fd))
 
   function create(path: string): File {
     const [folder, name] = tree.placeOf(path)
-    const file = folder.get(name) ?? { pieces: [], size: 0, modifiedMs: now(), links: 1 }
-    if (file instanceof Map) fail('EISDIR', path)
-    folder.set(name, file)
+    if (!folder.has(name)) folder.set(name, { bytes: Buffer.alloc(0), size: 0, modifiedMs: 0 })
+    const file = tree.file(path)
     truncate(file, 0)
     return file
   }
 
   function truncate(file: File, size: number): void {
-    contents.resize(file, size)
+    resize(file, size)
     file.modifiedMs = now()
   }
 
   function write(file: File, bytes: Buffer, position: number): void {
-    contents.write(file, bytes, position)
-    file.modifiedMs = now()
+    truncate(file, Math.max(file.size, position + bytes.length))
+    file.bytes.set(bytes, position)
   }
 
   return {
     open(path, mode) {
-      const file = mode === 'create' ? create(path) : tree.file(path)
-      file.links++
-      opened.set(++lastFd, file)
+      opened.set(++lastFd, mode === 'create' ? create(path) : tree.file(path))
       return lastFd
     },
-    close(fd) {
-      release(contents, fileOf(fd))
-      opened.delete(fd)
+    close: (fd) => void opened.delete(fd),
+    read(fd, into, at, length, position) {
+      const { bytes, size } = fileOf(fd)
+      const end = Math.min(position + length, size)
+      return end > position ? bytes.copy(into, at, position, end) : 0
     },
-    read: (fd, into, at, length, position) => contents.read(fileOf(fd), into, at, length, position),
     write: (fd, bytes, position) => write(fileOf(fd), bytes, position),
     writev: (fd, parts, position) => write(fileOf(fd), Buffer.concat(parts), position),
     truncate: (fd, size) => truncate(fileOf(fd), size),
     readFile(path) {
       const file = tree.find(path) && tree.file(path)
-      if (file === undefined) return undefined
-      const bytes = Buffer.alloc(file.size)
-      contents.read(file, bytes, 0, file.size, 0)
-      return bytes
+      return file && Buffer.from(file.bytes.subarray(0, file.size))
     },
     writeFile: (path, bytes) => write(create(path), bytes, 0),
   } satisfies Partial<Disk>
 }
 
-function nameCalls(tree: Tree, contents: Contents, { later }: Ports) {
+export function memoryDisk(ports: Ports): Disk {
+  const { later } = ports
+  const tree = createTree()
+
   function remove(path: string): File | Folder {
     const [folder, name] = tree.placeOf(path)
     const removed = folder.get(name) ?? fail('ENOENT', path)
@@ -126,39 +120,12 @@ function nameCalls(tree: Tree, contents: Contents, { later }: Ports) {
   }
 
   return {
+    ...fileCalls(tree, ports),
+    isWindows: false,
     rename(from, to) {
       const [folder, name] = tree.placeOf(to)
-      const [moved, replaced] = [tree.find(from) ?? fail('ENOENT', from), folder.get(name)]
-      if (moved === replaced) return
-      if (replaced instanceof Map) {
-        if (!(moved instanceof Map)) fail('EISDIR', to)
-        if (replaced.size > 0) fail('ENOTEMPTY', to)
-      } else if (replaced) {
-        if (moved instanceof Map) fail('ENOTDIR', to)
-        release(contents, replaced)
-      }
       folder.set(name, remove(from))
     },
-    unlink(path) {
-      if (tree.find(path) instanceof Map) fail('EISDIR', path)
-      release(contents, remove(path))
-    },
-    async removeTree(path) {
-      await later()
-      if (tree.find(path) !== undefined) release(contents, remove(path))
-    },
-  } satisfies Partial<Disk>
-}
-
-export function memoryDisk(ports: Ports): Disk {
-  const { later, spill } = ports
-  const tree = createTree()
-  const contents = createContents(createBlobs(spill))
-
-  return {
-    ...fileCalls(tree, contents, ports),
-    ...nameCalls(tree, contents, ports),
-    isWindows: false,
     mkdir: tree.mkdir,
     readdir(path) {
       const found = tree.find(path) ?? fail('ENOENT', path)
@@ -172,13 +139,18 @@ export function memoryDisk(ports: Ports): Disk {
     setModified(path, modifiedMs) {
       tree.file(path).modifiedMs = modifiedMs
     },
-    space: () => spill?.files.space(),
+    space: () => undefined,
     openFilesMax: () => undefined,
+    unlink: (path) => void remove(path),
     sync() {},
     syncDirectory() {},
     datasync: later,
     datasyncDirectory: later,
     syncVolume: () => later().then(() => true),
+    async removeTree(path) {
+      await later()
+      if (tree.find(path) !== undefined) remove(path)
+    },
     lock: () => ({ release() {} }),
   }
 }

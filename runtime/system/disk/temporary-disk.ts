@@ -1,21 +1,18 @@
 /**
- * The disk of a cluster that keeps nothing. It holds names and small files in memory, and all other
- * bytes in a real folder. That folder ends with the process, so nothing in it is synced or locked.
+ * The disk of a cluster that keeps nothing. Its folder ends with the process, so nothing in it needs to
+ * survive a crash of the machine, and no other process uses it. Syncs and locks would only take time.
  */
-import { nextTurn, systemClock } from '../clock.ts'
-import { blobFiles } from './blob-files.ts'
+import { nextTurn } from '../clock.ts'
 import type { Disk } from './disk.ts'
-import { memoryDisk } from './memory-disk.ts'
 import { nodeDisk } from './node-disk.ts'
 
-const MEMORY_BYTES = 4 * 1024 * 1024
-const TAIL_BYTES = 64 * 1024
-
-/** Call `close` before the folder is removed. */
-export function temporaryDisk(folder: string): { disk: Disk; close(): void } {
-  const files = blobFiles(nodeDisk, folder)
-  const spill = { files, bytesMax: MEMORY_BYTES, tailBytesMax: TAIL_BYTES }
+export const temporaryDisk: Disk = {
+  ...nodeDisk,
+  sync() {},
+  syncDirectory() {},
   // As with a real sync, one call covers everything that is written in this turn of the event loop.
-  const disk = memoryDisk({ now: systemClock.now, later: nextTurn, spill })
-  return { disk, close: files.close }
+  datasync: nextTurn,
+  datasyncDirectory: nextTurn,
+  syncVolume: () => nextTurn().then(() => true),
+  lock: () => ({ release() {} }),
 }

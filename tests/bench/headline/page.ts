@@ -133,7 +133,7 @@ ${mockTable(results)}
   KafkaJS itself is warm, but it sleeps for 100 ms whenever it has created a topic.
 - franz-go writes records of 100 B to six partitions, in batches of 64 KiB and with \`acks=all\`, and then reads them. It sends single records at 2,000 a second, without linger.
 - Samsa's topics have three replicas, unless a row says one.
-- Samsa writes large logs to a temporary file, whose page cache does not count as its memory. kfake keeps all records in its process, where they count.
+- Samsa writes its logs to temporary files, whose page cache does not count as its memory. kfake keeps all records in its process, where they count.
 
 librdkafka's mock does less than the other two in these runs:
 

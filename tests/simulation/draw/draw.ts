@@ -115,7 +115,6 @@ function drawHistory(options: DrawOptions): Script {
     options.platform ??
     (options.mix === undefined ? drawPlatform(random.fork('platform')) : 'linux')
   if (platform !== 'linux') shape.platform = platform
-  if (seed % 8 === 0) shape.hasTemporaryDisk = true
   const racks = random.fork('racks')
   const isRackAware = options.mix === undefined && racks.chance(1 / 3)
   if (isRackAware) shape.config['replica.selector.class'] = RACK_AWARE

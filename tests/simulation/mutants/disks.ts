@@ -144,16 +144,6 @@ export const diskMutants: Mutant[] = [
     run: { scenario: 'damage-is-set-aside' },
   },
   {
-    name: 'replicas of a temporary cluster share bytes without comparing them',
-    rules: ['S25'],
-    patches: instead(
-      'runtime/system/disk/contents.ts',
-      'put',
-      '(blob, bytes, at) => (at > 0 && at + bytes.length <= blob.size) || original(blob, bytes, at)',
-    ),
-    run: { scenario: 'replicas-share-their-bytes' },
-  },
-  {
     name: 'a failed sync is repeated, and counts if it succeeds then',
     rules: ['S6'],
     patches: instead(

@@ -23,7 +23,6 @@ function partsOf(seed: number): string[] {
     ...workload.groups.map(({ id }) => `group ${id}`),
     shape.link ?? (shape.nats ? 'nats' : 'simulated link'),
     shape.platform ?? 'linux',
-    shape.hasTemporaryDisk ? 'temporary disk' : 'own disks',
   ]
 }
 

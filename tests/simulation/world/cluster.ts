@@ -39,7 +39,6 @@ import type { SeededRandom } from './random.ts'
 import { createMachine, type Scheduler, withTurns } from './scheduler.ts'
 import { createSockets, type SimSockets } from './sockets.ts'
 import { createTcpNetwork, isForNodes, NODE_PORTS, tcpProperties } from './tcp-network.ts'
-import { createTemporaryDisk } from './temporary-disk.ts'
 import type { Trace } from './trace.ts'
 import { tracedDisk } from './traced-disk.ts'
 import { loggerOf } from './traced-log.ts'
@@ -122,8 +121,6 @@ export type ClusterShape = {
   /** The rules of the disks. If absent, those of Linux. */
   platform?: Platform
   disk?: DiskSpeed
-  /** The disk of temporary clusters repeats the calls of all nodes. That changes no history. */
-  hasTemporaryDisk?: boolean
 }
 
 export const WITHOUT_ELR = 'eligible.leader.replicas.version=0'
@@ -260,10 +257,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
   }
   for (const node of nodes) format(node)
 
-  const temporary = shape.hasTemporaryDisk ? createTemporaryDisk(ports) : undefined
-
   function ended(node: SimNode): void {
-    temporary?.ended(node)
     node.machine.touch()
     node.running = undefined
     node.end = undefined
@@ -345,7 +339,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     const [inside, outside] = [overTcp?.dial ?? dialNobody, node.dialOutside?.(own)]
     const dial: Dial = (address, events) =>
       (outside && !address.host.startsWith('node-') ? outside : inside)(address, events)
-    const disk = diskOn(platform, temporary?.starting(node) ?? node.disk, {
+    const disk = diskOn(platform, node.disk, {
       ...own,
       fail: (violation) => ports.onFailure(node, violation),
     })

@@ -1,6 +1,6 @@
 /** `samsa start`: each obstacle causes a one-line error, and Ctrl-C stops the cluster cleanly. */
 
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { get } from 'node:http'
 import { createServer } from 'node:net'
 import { dirname, join } from 'node:path'
@@ -192,14 +192,10 @@ test('--ephemeral --json with a dedicated controller prints one object per line,
 
 test('--ephemeral also leaves no folder if a node fails', async () => {
   const program = samsa('--brokers', '1', '--port', '0', '--ephemeral')
-  const address = bootstrapOf(await program.line(/^ready/))
+  await program.line(/^ready/)
   const [data] = readdirSync(folder).filter((name) => name.startsWith('samsa'))
-  // A folder takes the name of the first file that a large record needs.
-  mkdirSync(join(folder, data!, '1'))
-  const args = ['produce', 'large', 'x'.repeat(100_000), '--bootstrap-server', address]
-  const producer = start(process.execPath, [...samsaArgs, ...args])
+  rmSync(join(folder, data!, 'node-1'), { recursive: true })
   const line = await failed(program)
-  producer.child.kill()
   assert.match(line, join(folder, data!, 'node-1'))
   assert.not.match(line, 'bug')
   assert.not.ok(existsSync(join(folder, data!)))

@@ -1,6 +1,14 @@
 /** Embedded clusters: their start, options, data folders, errors and end. */
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { createServer, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -352,6 +360,22 @@ test('if one node fails while its cluster closes, the others still stop cleanly'
     assert.ok(existsSync(join(dataDir, `node-${id}`, '.kafka_cleanshutdown')), `node ${id}`)
     assert.not.ok(existsSync(join(dataDir, `node-${id}`, '.lock')), `node ${id}`)
   }
+})
+
+test('a temporary cluster has its segments in its folder, and loses its records with them', async () => {
+  const before = readdirSync(scratch)
+  const topics = { orders: { records: [{ value: 'a book' }] } }
+  await using cluster = await startCluster({ brokers: 1, controllers: 1, topics })
+  const folder = join(
+    scratch,
+    readdirSync(scratch).find((name) => !before.includes(name))!,
+    'node-1',
+  )
+  assert.ok(readFileSync(join(folder, 'orders-0/00000000000000000000.log')).includes('a book'))
+  await cluster.node(1).stop()
+  rmSync(folder, { recursive: true })
+  await cluster.node(1).start()
+  assert.equal(await cluster.records('orders'), [])
 })
 
 test('close removes the temporary folder, and nothing keeps the process alive', async () => {
