@@ -17,6 +17,7 @@ import {
 } from 'node:fs'
 import { createRequire } from 'node:module'
 import { basename, dirname, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { Script } from 'node:vm'
 import { crc32 } from 'node:zlib'
 
@@ -40,31 +41,54 @@ export type Loaded = {
 type Cached = { code: Buffer; writes: number }
 type Compiled = { cache: string; source: Buffer; script: Script; cached: Cached | undefined }
 
+type Wrapper = (exports: object, require: unknown, module: object, file: string) => void
+
+/** The line break ends a comment in the last line. */
+const wrapped = (source: Buffer): string =>
+  `(function (exports, require, module, __filename) {${source}\n})`
+
+/** Runs each file of a bundle once, also those that it requires later. @returns the entry's exports */
+function loadFiles(entry: string, wrapperOf: (file: string) => Wrapper): unknown {
+  const requirePackage = createRequire(entry)
+  const modules = new Map<string, { exports: unknown }>()
+
+  function load(file: string): unknown {
+    const known = modules.get(file)
+    if (known !== undefined) return known.exports
+    const module = { exports: {} }
+    const require = (name: string) =>
+      name.startsWith('.') ? load(join(dirname(file), name)) : requirePackage(name)
+    wrapperOf(file)(module.exports, require, module, file)
+    modules.set(file, module)
+    return module.exports
+  }
+  return load(entry)
+}
+
+/**
+ * Loads a bundle with the globals of a test runner's sandbox, and without a cache. The runner's own
+ * `require` does not fit: after Jest's `resetModules`, a file that is loaded later would get a second core.
+ */
+export const loadInSandbox = (entry: string): unknown =>
+  loadFiles(entry, (file) =>
+    // biome-ignore lint/security/noGlobalEval: node:vm cannot name the context of its caller
+    globalThis.eval(`${wrapped(sourceOf(file))}\n//# sourceURL=${pathToFileURL(file)}`),
+  )
+
 /** @param use names a separate cache, for a use of the bundle that runs other functions */
 export function loadCached(entry: string, use: string): Loaded {
   // V8 refuses code that was compiled with other flags. The code does not depend on the processor.
   const flags = crc32?.([...process.execArgv, process.env['NODE_OPTIONS']].join())
   const caches = join(dirname(entry), 'code-cache', use)
   const folder = join(caches, `${process.version}-${process.arch}-${flags}`)
-  const requirePackage = createRequire(entry)
-  const modules = new Map<string, { exports: unknown }>()
   const toKeep: Compiled[] = []
 
-  function load(file: string): unknown {
-    const known = modules.get(file)
-    if (known !== undefined) return known.exports
-    const compiled = compile(file, join(folder, basename(file)))
-    if ((compiled.cached?.writes ?? 0) < MAX_WRITES) toKeep.push(compiled)
-    const module = { exports: {} }
-    const require = (name: string) =>
-      name.startsWith('.') ? load(join(dirname(file), name)) : requirePackage(name)
-    compiled.script.runInThisContext()(module.exports, require, module, file)
-    modules.set(file, module)
-    return module.exports
-  }
-
   return {
-    exports: load(entry),
+    exports: loadFiles(entry, (file) => {
+      const compiled = compile(file, join(folder, basename(file)))
+      if ((compiled.cached?.writes ?? 0) < MAX_WRITES) toKeep.push(compiled)
+      return compiled.script.runInThisContext()
+    }),
     isCached: () => toKeep.every(({ cached }) => cached !== undefined),
     keep() {
       if (toKeep.length === 0) return
@@ -92,9 +116,7 @@ function sourceOf(file: string): Buffer {
 function compile(file: string, cache: string): Compiled {
   const source = sourceOf(file)
   const cached = read(cache, source)
-  // The line break ends a comment in the last line.
-  const wrapped = `(function (exports, require, module, __filename) {${source}\n})`
-  const script = new Script(wrapped, { filename: file, cachedData: cached?.code })
+  const script = new Script(wrapped(source), { filename: file, cachedData: cached?.code })
   return { cache, source, script, cached: script.cachedDataRejected ? undefined : cached }
 }
 

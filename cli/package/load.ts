@@ -2,17 +2,16 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { runInThisContext } from 'node:vm'
-import { loadCached } from './code-cache.ts'
+import { loadCached, loadInSandbox } from './code-cache.ts'
 import type * as Library from './library.ts'
 
 const file = join(__dirname, 'library.cjs')
 
 function load(): typeof Library {
-  // Jest runs each test file in a context with globals of its own, and the library belongs there. In a
-  // bundle that a user made of his program, the library is not a file.
-  if (runInThisContext('globalThis') !== globalThis || !existsSync(file)) {
-    return require('./library.cjs')
-  }
+  // In a bundle that a user made of his program, the library is not a file.
+  if (!existsSync(file)) return require('./library.cjs')
+  // Jest runs each test file in a context with globals of its own, and the library belongs there.
+  if (runInThisContext('globalThis') !== globalThis) return loadInSandbox(file) as typeof Library
   const { exports, keep } = loadCached(file, 'library')
   const library = exports as typeof Library
   library.onFirstClose(keep)

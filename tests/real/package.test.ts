@@ -415,6 +415,19 @@ test('the Schema Registry and its formats work from ES modules and in Jest', asy
   await project.npx('jest', '--runTestsByPath', 'schemas.test.js')
 })
 
+test('Jest may reset its modules before the parts of the library are loaded', async () => {
+  project.write(
+    'reset.test.js',
+    `const { startCluster } = require('samsa')${usesSchemas}test('schemas', useSchemas, 60000)
+    test('an older release', async () => {
+      const cluster = await startCluster({ brokers: 1, kafkaVersion: '3.9' })
+      await cluster.produce('orders', [{ value: 'a book' }])
+      await cluster.close()
+    }, 60000)`,
+  )
+  await project.npx('jest', '--resetModules', '--runTestsByPath', 'reset.test.js')
+})
+
 test('ts-jest needs no settings either', async () => {
   project.write('typed.test.ts', byTsJest)
   await project.npx('jest', '--preset', 'ts-jest', '--runTestsByPath', 'typed.test.ts')

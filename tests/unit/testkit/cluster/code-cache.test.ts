@@ -1,9 +1,10 @@
 /** The code cache of the package: it saves compiling, and never changes what a module does. */
 import { mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Loaded, loadCached } from '../../../../cli/package/code-cache.ts'
+import { type Loaded, loadCached, loadInSandbox } from '../../../../cli/package/code-cache.ts'
 import { temporaryFolder } from '../../../support/folders.ts'
 
 let folder = ''
@@ -42,6 +43,19 @@ test('a file that is loaded later runs once, and gets its cache when it is first
     assert.equal([answerOf(loaded), answerOf(loaded), loaded.isCached()], [1, 2, isCached])
     loaded.keep()
   }
+})
+
+test('in a sandbox, a file that is loaded later shares the core, and stacks name that file', () => {
+  writeFileSync(join(folder, 'core.cjs'), 'exports.Refusal = class extends Error {}')
+  writeFileSync(join(folder, 'part.cjs'), '\nthrow new (require("./core.cjs").Refusal)()')
+  write('exports.core = require("./core.cjs"); exports.later = () => require("./part.cjs")')
+  const { core, later } = Object(loadInSandbox(file()))
+  // Jest's resetModules does the same to its own registry.
+  delete createRequire(file()).cache[join(folder, 'core.cjs')]
+  assert.throws(
+    later,
+    (why: Error) => why instanceof core.Refusal && /part\.cjs:2:/.test(`${why.stack}`),
+  )
 })
 
 test('if an upgrade has removed a file that is loaded later, the error asks for a restart', () => {
