@@ -22,6 +22,8 @@ export type Path = readonly (string | number)[]
 /** @param isPlain JSON would write the number in the same way */
 export type IsText = (path: Path, isPlain: boolean) => boolean
 
+export type Warn = (text: string) => void
+
 export type Document = {
   value: unknown
   /** @returns an error that names the file, and the line of this value or of the nearest one above it */
@@ -59,9 +61,9 @@ function slipIn(line: string): string | undefined {
     : undefined
 }
 
-/** YAML takes 007 and telephone numbers for numbers, too. */
+/** YAML takes 007 for a number, too. */
 const losesDigits = (source: string, value: number): boolean =>
-  /^[+-]?0\d|^\+\d{7,}$/.test(source) ||
+  /^[+-]?0\d/.test(source) ||
   (/\d/.test(source) && !Number.isFinite(value)) ||
   (/^0[xo]/.test(source) && !Number.isSafeInteger(value)) ||
   (/^-?[\d.]+$/.test(source) && inexactNumberIn(source) !== undefined)
@@ -83,7 +85,7 @@ function causeOf({ code, message }: YAMLError, isJson: boolean): string {
  * The path has the names above the number, and an index for each list directly around it
  * @throws UserError with the line and the cause
  */
-export function readDocument(file: string, isText: IsText): Document {
+export function readDocument(file: string, isText: IsText, warn: Warn): Document {
   if (sizeOfFile(file) > BYTES_MAX) {
     throw new UserError(`${file} is larger than 8 MiB; put its records into a .jsonl file`)
   }
@@ -114,6 +116,8 @@ export function readDocument(file: string, isText: IsText): Document {
       if (isText(path, source === String(value))) scalar.value = source
       else if (losesDigits(source, value)) {
         throw at(range?.[0] ?? 0, `${source} would be read as ${value}; put it in quotes`)
+      } else if (/^\+\d{7,}$/.test(source)) {
+        warn(at(range?.[0] ?? 0, `${source} loses its +; put a telephone number in quotes`).message)
       }
     },
   })

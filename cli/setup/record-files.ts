@@ -4,12 +4,15 @@ import { type RecordToSend, recordList } from '../../runtime/client/input/record
 import { firstMistake } from '../../runtime/config/shape.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { withJsonOnOneLine } from '../common/indented-json.ts'
-import { type IsText, type Path, readDocument, sizeOfFile, textOf } from './document.ts'
+import { type IsText, type Path, readDocument, sizeOfFile, textOf, type Warn } from './document.ts'
 
 /** The cluster keeps the records of its options in memory, for `reset()`. */
 const BYTES_MAX = 256 * 1024 * 1024
 
 type Field = 'records' | 'values'
+
+/** For which field of which topic a file is read. */
+type Use = { field: Field; topic: string; warn: Warn }
 
 /** Kafka stores a key, a value or a header as bytes, so `key: 007` means these three digits. */
 export const isRecordText = (path: Path): boolean =>
@@ -23,8 +26,12 @@ export const isValueText: IsText = (path, isPlain) =>
 
 const HINT = 'if the file has only the values of records, name it as values, not as records'
 
-function recordsInList(file: string, field: Field): readonly RecordToSend[] {
-  const { value, mistake } = readDocument(file, field === 'values' ? isValueText : isRecordText)
+function recordsInList(file: string, { field, warn }: Use): readonly RecordToSend[] {
+  const { value, mistake } = readDocument(
+    file,
+    field === 'values' ? isValueText : isRecordText,
+    warn,
+  )
   if (!Array.isArray(value)) {
     throw mistake([], `write a list of ${field}, or one on each line of a .jsonl file`)
   }
@@ -53,19 +60,30 @@ async function linesIn(text: string, isJson: boolean): Promise<string[]> {
   return joined.flat().map((line) => (line.toString().trim() === '' ? '' : line.toString()))
 }
 
-function checkJson(line: string, text: string): void {
+function whyNoJson(line: string): string | undefined {
   try {
-    JSON.parse(line)
-  } catch (cause) {
-    const other = isIndented(text) ? '' : ', or name the file .txt to store its lines as they are'
-    const why = String(Object(cause).message).replaceAll('\n', ' ')
-    throw new UserError(`it is no JSON (${why}); correct it${other}`, { cause })
+    if (line !== '') JSON.parse(line)
+    return undefined
+  } catch (why) {
+    return String(Object(why).message).replaceAll('\n', ' ')
   }
 }
 
-async function recordsInLines(file: string, text: string, field: Field, topic: string) {
-  const isJson = field === 'records' || hasJson(file, text)
-  const lines = await linesIn(text, isJson)
+/** A line that is no JSON may be a poison record, with which somebody tests a consumer. */
+async function valueLinesIn(file: string, text: string, warn: Warn): Promise<string[]> {
+  if (!hasJson(file, text)) return linesIn(text, false)
+  const lines = await linesIn(text, true)
+  const at = lines.findIndex(whyNoJson)
+  if (at < 0) return lines
+  const problem = `${file}:${at + 1}: it is no JSON (${whyNoJson(lines[at] ?? '')})`
+  // Nobody means the single lines of an indented object.
+  if (/^\s*[{[][ \t]*[\r\n]+[ \t]/.test(text)) throw new UserError(`${problem}; correct it`)
+  warn(`${problem}, so each line is stored as it is; if you mean that, name the file .txt`)
+  return linesIn(text, false)
+}
+
+async function recordsInLines(file: string, text: string, { field, topic, warn }: Use) {
+  const lines = await (field === 'records' ? linesIn(text, true) : valueLinesIn(file, text, warn))
   const [first = '', second] = lines.filter((line) => line !== '')
   // A list of values on one line is one value.
   if (second === undefined && /^\s*\[/.test(first) && (field === 'records' || isIndented(text))) {
@@ -78,12 +96,9 @@ async function recordsInLines(file: string, text: string, field: Field, topic: s
   }
   return lines.flatMap((line, index): RecordToSend | [] => {
     if (line === '') return []
+    if (field === 'values') return { value: line }
     try {
-      if (field === 'records') {
-        return recordOf(Buffer.from(line), { topic, isPartitionDecided: true }) ?? []
-      }
-      if (isJson) checkJson(line, text)
-      return { value: line }
+      return recordOf(Buffer.from(line), { topic, isPartitionDecided: true }) ?? []
     } catch (why) {
       if (!(why instanceof UserError)) throw why
       throw new UserError(`${file}:${index + 1}: ${withHint(why.message)}`, { cause: why })
@@ -92,23 +107,19 @@ async function recordsInLines(file: string, text: string, field: Field, topic: s
 }
 
 /** @throws UserError with the line and the cause */
-export async function recordsInFile(
-  file: string,
-  field: Field,
-  topic: string,
-): Promise<readonly RecordToSend[]> {
+export async function recordsInFile(file: string, use: Use): Promise<readonly RecordToSend[]> {
   if (sizeOfFile(file) > BYTES_MAX) {
     throw new UserError(`${file} is larger than 256 MiB; write it with samsa produce --file`)
   }
-  if (/\.(jsonc|ya?ml)$/i.test(file)) return recordsInList(file, field)
+  if (/\.(jsonc|ya?ml)$/i.test(file)) return recordsInList(file, use)
   const text = textOf(file)
   // `jq ... > orders.json` leaves one object after the other, and no list.
   const isSequence = /^\s*\{/.test(text) && /\}[ \t]*[\r\n]\s*\{/.test(text)
-  if (!/\.json$/i.test(file) || isSequence) return recordsInLines(file, text, field, topic)
+  if (!/\.json$/i.test(file) || isSequence) return recordsInLines(file, text, use)
   if (/^\s*[{"\d]/.test(text)) {
     throw new UserError(
-      `${file}:1: the file is no list; write a list of ${field}, or name it .jsonl to take each object or line as one`,
+      `${file}:1: the file is no list; write a list of ${use.field}, or name it .jsonl to take each object or line as one`,
     )
   }
-  return recordsInList(file, field)
+  return recordsInList(file, use)
 }

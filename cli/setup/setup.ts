@@ -2,12 +2,13 @@
 import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
 import { firstMistake, isObject, options } from '../../runtime/config/shape.ts'
+import { printable } from '../../runtime/system/printable.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { type ClusterOptions, clusterFields } from '../../testkit/cluster/start-options.ts'
 import { withPaths } from '../../testkit/schemas/options.ts'
 import { aclsOf } from '../../testkit/security/acl-rules.ts'
 import { belongsInConfig } from '../../testkit/topics/topics.ts'
-import { type Document, type Path, readDocument } from './document.ts'
+import { type Document, type Path, readDocument, type Warn } from './document.ts'
 import { isRecordText, isValueText, recordsInFile } from './record-files.ts'
 import { type Environment, withVariables } from './variables.ts'
 
@@ -68,7 +69,11 @@ const asNumber = (given: unknown): unknown =>
   typeof given === 'string' && /^-?\d+$/.test(given) ? Number(given) : given
 
 /** Turns the forms that only a file has into those of `startCluster`. */
-async function topicOf(name: string, given: unknown, { file, mistake }: Source): Promise<unknown> {
+async function topicOf(
+  name: string,
+  given: unknown,
+  { file, mistake, warn }: Source,
+): Promise<unknown> {
   // This is `orders:` with nothing behind it.
   if (given === null) return {}
   if (typeof asNumber(given) === 'number') return { partitions: asNumber(given) }
@@ -85,7 +90,7 @@ async function topicOf(name: string, given: unknown, { file, mistake }: Source):
   if (typeof source === 'string') {
     const path = beside(file, source)
     if (!existsSync(path)) throw refusal(`there is no file ${path}; name one, or write a list`)
-    return { ...topic, records: await recordsInFile(path, field, name) }
+    return { ...topic, records: await recordsInFile(path, { field, topic: name, warn }) }
   }
   if (isObject(source) || (values !== undefined && !Array.isArray(values))) {
     throw refusal('write a list, or the name of a file')
@@ -109,15 +114,16 @@ function withFiles(given: unknown): unknown {
     : given
 }
 
-type Source = Pick<Document, 'mistake'> & { file: string }
+type Source = Pick<Document, 'mistake'> & { file: string; warn: Warn }
 
 /** @throws UserError with the line and the cause */
 export async function readSetup(
   file: string,
   environment: Environment = process.env,
+  warn: Warn = (text) => console.error(`warning: ${printable(text)}`),
 ): Promise<Setup> {
-  const { value, mistake } = readDocument(file, isText)
-  const setup = withVariables({ value, mistake }, environment) ?? {}
+  const { value, mistake } = readDocument(file, isText, warn)
+  const setup = withVariables({ value, mistake }, environment, warn) ?? {}
   if (isObject(setup)) {
     for (const [key, each] of Object.entries(setup)) {
       // The cluster must not open when the last rule is removed.
@@ -133,7 +139,7 @@ export async function readSetup(
     if (isObject(topics)) {
       const read: [string, unknown][] = []
       for (const [name, topic] of Object.entries(topics)) {
-        read.push([name, await topicOf(name, topic, { file, mistake })])
+        read.push([name, await topicOf(name, topic, { file, mistake, warn })])
       }
       setup['topics'] = Object.fromEntries(read)
     }

@@ -4,10 +4,10 @@
  */
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the messages show the notation
 import { isObject } from '../../runtime/config/shape.ts'
-import type { Document, Path } from './document.ts'
+import type { Document, Path, Warn } from './document.ts'
 
 export type Environment = Readonly<Record<string, string | undefined>>
-type Refuse = (why: string) => never
+type Report = { refuse(why: string): never; warn: Warn }
 
 /** `$$` alone stays as it is, unlike in Compose files, because passwords contain it. */
 const notation = /\$\$\{|\$\{(?:([a-z_]\w*)(?:(:?)([-?])((?:(?!\$\{)[^}])*))?\})?/gi
@@ -23,22 +23,28 @@ const isData = ([first, , field, ...rest]: Path): boolean =>
 const isCount = ([first, , field = 'partitions']: Path): boolean =>
   first === 'topics' && (field === 'partitions' || field === 'replicationFactor')
 
-function filled(text: string, path: Path, environment: Environment, refuse: Refuse): string {
+function filled(
+  text: string,
+  path: Path,
+  environment: Environment,
+  { refuse, warn }: Report,
+): string {
   const [first] = path
   const variable = (name: string) =>
     Object.hasOwn(environment, name) ? environment[name] : undefined
   const [, bare] = /^\$([A-Z][A-Z\d_]*)$/.exec(text) ?? []
   if (bare !== undefined && isCount(path)) refuse(BRACES)
   if (bare && first === 'users' && (bare.includes('_') || variable(bare) !== undefined)) {
-    refuse(`${BRACES}; if the $ belongs to the password, pass the password in a variable`)
+    warn(`the password is taken as it is written, with its $; ${BRACES}`)
+  }
+  // Kafka's `${provider:path:key}` is left to `config.providers`.
+  const isMalformed = ([found, name]: RegExpMatchArray) => found !== '$${' && name === undefined
+  if (first !== 'config' && [...text.matchAll(notation)].some(isMalformed)) {
+    warn('this text is taken as it is written; a variable is ${NAME} or ${NAME:-default}')
+    return text
   }
   return text.replace(notation, (found, name?: string, colon = '', sign = '', rest = '') => {
-    if (found === '$${') return '${'
-    if (name === undefined) {
-      // Kafka's `${provider:path:key}` is left to `config.providers`.
-      if (first === 'config') return found
-      return refuse(`write a variable as \${NAME} or \${NAME:-default}; ${LITERALLY}`)
-    }
+    if (name === undefined) return found === '$${' ? '${' : found
     const value = variable(name)
     if (value !== undefined && (value !== '' || colon === '')) return value
     if (sign === '-') return rest
@@ -50,14 +56,21 @@ function filled(text: string, path: Path, environment: Environment, refuse: Refu
 }
 
 /** @throws UserError with the line, and never with the value of a variable */
-export function withVariables({ value, mistake }: Document, environment: Environment): unknown {
-  const refusing = (path: Path) => (why: string) => {
-    throw mistake(path, why)
-  }
+export function withVariables(
+  { value, mistake }: Document,
+  environment: Environment,
+  warn: Warn,
+): unknown {
+  const reportOf = (path: Path): Report => ({
+    refuse(why) {
+      throw mistake(path, why)
+    },
+    warn: (why) => warn(mistake(path, why).message),
+  })
   function copy(given: unknown, path: Path, above: readonly unknown[]): unknown {
     // An alias can make a value contain itself.
     if (isData(path) || above.includes(given)) return given
-    if (typeof given === 'string') return filled(given, path, environment, refusing(path))
+    if (typeof given === 'string') return filled(given, path, environment, reportOf(path))
     const inner = [...above, given]
     if (Array.isArray(given)) return given.map((each, at) => copy(each, [...path, at], inner))
     if (!isObject(given)) return given
@@ -66,7 +79,7 @@ export function withVariables({ value, mistake }: Document, environment: Environ
       // As in Compose files, names with `x-` hold the anchors that other entries repeat.
       if (path.length === 0 && key.startsWith('x-')) continue
       const place = [...path, key]
-      const name = filled(key, place, environment, refusing(place))
+      const name = filled(key, place, environment, reportOf(place))
       if (entries.has(name)) throw mistake(place, 'this name is given twice; remove one of them')
       entries.set(name, copy(each, place, inner))
     }

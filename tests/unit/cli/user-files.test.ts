@@ -6,7 +6,15 @@ import { refusal, saved } from './support/saved-files.ts'
 
 const test = suite('setup files as people write them')
 
-const setupOf = (yaml: string, environment = {}) => readSetup(saved('a.yaml', yaml), environment)
+/** Those of the last file that was read. */
+let warnings = ''
+
+function setupOf(yaml: string, environment = {}) {
+  warnings = ''
+  return readSetup(saved('a.yaml', yaml), environment, (text) => {
+    warnings += `${text}\n`
+  })
+}
 
 async function recordsOf(field: string, name: string, content: string | Buffer) {
   saved(name, content)
@@ -50,12 +58,24 @@ test('a value on one line stays as it is written', async () => {
   assert.equal(await valuesOf('v.txt', '{"a":1\n \nx\ry\n}\n'), ['{"a":1', ' ', 'x\ry', '}'])
 })
 
-test('broken JSON among the values is refused with its line', async () => {
+test('a poison record among JSON values is stored as it is, with one warning', async () => {
+  const cases: [string[], number][] = [
+    [['{"a":1}', 'not json', ' ', 'nor this'], 2],
+    [['{"a":1}', '{"a":2', '{"a":3}'], 2],
+    [['{"a":1}', '{"a":', 'x}'], 2],
+    [['{', '{"a":1}'], 1],
+    [['// exported', '{"a":1}'], 1],
+  ]
+  for (const [lines, line] of cases) {
+    assert.equal(await valuesOf('v.jsonl', `${lines.join('\n')}\n`), lines)
+    assert.match(warnings, new RegExp(`^.*v.jsonl:${line}: it is no JSON .*name the file .txt\n$`))
+  }
+})
+
+test('broken indented JSON among the values is refused with its line', async () => {
   const cases: [string | Buffer, RegExp][] = [
     [`${asJq({ a: 1 })}{\n  "a": 2,\n}\n`, /^v.jsonl:4: it is no JSON/],
-    ['{"a":1}\n{"a":2\n{"a":3}\n', /^v.jsonl:2: it is no JSON .*name the file .txt/],
     [`${asJq({ a: 1 })}{\n  "a": 2`, /^v.jsonl:4: it is no JSON/],
-    ['// exported\n{"a":1}\n', /^v.jsonl:1: it is no JSON/],
     [asJq([{ a: 1 }, { a: 2 }]), /^v.jsonl:1: the file is one list; name it .json/],
     [Buffer.concat([Buffer.from('ä\n'), Buffer.from('ä', 'latin1')]), /^v.jsonl:2: .*not UTF-8/],
     [Buffer.from('\ufeffa\nbc', 'utf16le').subarray(0, -1), /^v.jsonl:2: .*not UTF-8/],
@@ -104,7 +124,9 @@ test('numbers among the values keep their digits, and partitions may be in quote
   const records = ['007', '1.50', 2, [1.5]].map((value) => ({ value }))
   assert.equal(topics, { a: { partitions: 6, records } })
   assert.equal(await valuesOf('v.yaml', '- +4915112345678\n'), ['+4915112345678'])
-  for (const number of ['+4915112345678', '12e999', '0x20000000000001', '0o400000000000000001']) {
+  assert.equal(await valuesOf('v.yaml', '- a: +4915112345678'), [{ a: 4915112345678 }])
+  assert.match(warnings, /v.yaml:1: .*loses its \+/)
+  for (const number of ['12e999', '0x20000000000001', '0o400000000000000001']) {
     assert.match(
       await refusal(valuesOf('v.yaml', `- a: ${number}`)),
       /^v.yaml:1: .*put it in quotes/,
@@ -144,16 +166,21 @@ test('variables of the environment are filled in, as in Compose files', async ()
   })
 })
 
-test('the name of a variable never becomes a password', async () => {
+test('a password that only resembles a variable stays as it is, with a warning that hides it', async () => {
+  const texts = ['%ECRET_1', '%ECRET', 'a%{ECRET', '%{env:ECRET}', '%{{ ECRET }}', '%{A:-%{ECRET}}']
+  for (const a of texts.map(dollars)) {
+    assert.equal(await setupOf(`users:\n  a: ${a}`, { ECRET: 'other' }), { users: { a } })
+    assert.match(warnings, /a.yaml:2: .*as it is written/)
+    assert.not.match(warnings, 'ECRET')
+  }
+})
+
+test('a variable without a value never becomes a password', async () => {
   const cases: [string, RegExp][] = [
     ['%{APP_PASSWORD}', /^a.yaml:2: the variable APP_PASSWORD is not set/],
     ['%{constructor}', /is not set/],
     ['%{EMPTY}', /^a.yaml:2: users.a: a password is/],
     ['%{EMPTY:?ask Ada}', /^a.yaml:2: the variable EMPTY is empty.*ask Ada/],
-    ['%APP_PASSWORD', /^a.yaml:2: .*braces/],
-    ...['%{APP_PASSWORD', '%{env:A}', '%{{ secrets.A }}', '%{A:-%{B}}'].map(
-      (text): [string, RegExp] => [text, /^a.yaml:2: write a variable as/],
-    ),
   ]
   for (const [text, message] of cases) {
     assert.match(await refusal(setupOf(dollars(`users:\n  a: ${text}`), { EMPTY: '' })), message)
