@@ -14,13 +14,22 @@ import {
   type YAMLError,
 } from 'yaml'
 import { decodeText } from '../../runtime/config/file-text.ts'
-import { inexactNumberIn } from '../../runtime/schemas/common/json-tokens.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
+import { type IsContent, numberOf, withNumbersPlaced } from './numbers.ts'
 
 export type Path = readonly (string | number)[]
 
 /** @param isPlain JSON would write the number in the same way */
 export type IsText = (path: Path, isPlain: boolean) => boolean
+
+type Places = {
+  /**
+   * The places where a number stands for its own digits, as in `key: 007`. The path has the names
+   * above the number, and an index for each list directly around it.
+   */
+  isText: IsText
+  isContent: IsContent
+}
 
 export type Warn = (text: string) => void
 
@@ -63,10 +72,7 @@ function slipIn(line: string): string | undefined {
 
 /** YAML takes 007 for a number, too. */
 const losesDigits = (source: string, value: number): boolean =>
-  /^[+-]?0\d/.test(source) ||
-  (/\d/.test(source) && !Number.isFinite(value)) ||
-  (/^0[xo]/.test(source) && !Number.isSafeInteger(value)) ||
-  (/^-?[\d.]+$/.test(source) && inexactNumberIn(source) !== undefined)
+  /^[+-]?0\d/.test(source) || (/^0[xo]/.test(source) && !Number.isSafeInteger(value))
 
 const causes: Partial<Record<YAMLError['code'], string>> = {
   TAB_AS_INDENT: 'YAML allows no tabs for indentation; use spaces',
@@ -80,12 +86,8 @@ function causeOf({ code, message }: YAMLError, isJson: boolean): string {
   return causes[code] ?? message
 }
 
-/**
- * @param isText tells the places where a number stands for its own digits, as in `key: 007`.
- * The path has the names above the number, and an index for each list directly around it
- * @throws UserError with the line and the cause
- */
-export function readDocument(file: string, isText: IsText, warn: Warn): Document {
+/** @throws UserError with the line and the cause */
+export function readDocument(file: string, { isText, isContent }: Places, warn: Warn): Document {
   if (sizeOfFile(file) > BYTES_MAX) {
     throw new UserError(`${file} is larger than 8 MiB; put its records into a .jsonl file`)
   }
@@ -113,12 +115,15 @@ export function readDocument(file: string, isText: IsText, warn: Warn): Document
       const names = above.flatMap((node) => (isPair(node) ? String(node.key) : []))
       const lists = above.slice(above.findLastIndex((node) => !isSeq(node)) + 1)
       const path = [...names, ...lists.map(() => Number(index))]
-      if (isText(path, source === String(value))) scalar.value = source
-      else if (losesDigits(source, value)) {
-        throw at(range?.[0] ?? 0, `${source} would be read as ${value}; put it in quotes`)
-      } else if (/^\+\d{7,}$/.test(source)) {
-        warn(at(range?.[0] ?? 0, `${source} loses its +; put a telephone number in quotes`).message)
+      const here = (why: string) => at(range?.[0] ?? 0, `${source} ${why}`)
+      if (isText(path, source === String(value))) {
+        scalar.value = source
+        return
       }
+      if (losesDigits(source, value)) throw here(`would be read as ${value}; put it in quotes`)
+      if (/^\+\d{7,}$/.test(source))
+        warn(here('loses its +; put a telephone number in quotes').message)
+      scalar.value = numberOf(source, value)
     },
   })
 
@@ -132,9 +137,11 @@ export function readDocument(file: string, isText: IsText, warn: Warn): Document
     return (isNode(node) ? node.range?.[0] : undefined) ?? offsetOf(path.slice(0, -1))
   }
 
+  const mistake = (path: Path, why: string) => at(offsetOf(path), why)
   try {
-    return { value: parsed.toJS(), mistake: (path, why) => at(offsetOf(path), why) }
+    return { value: withNumbersPlaced(parsed.toJS(), isContent, mistake), mistake }
   } catch (cause) {
+    if (cause instanceof UserError) throw cause
     throw new UserError(`${file}: ${Object(cause).message}`, { cause })
   }
 }

@@ -5,6 +5,7 @@ import { firstMistake } from '../../runtime/config/shape.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { withJsonOnOneLine } from '../common/indented-json.ts'
 import { type IsText, type Path, readDocument, sizeOfFile, textOf, type Warn } from './document.ts'
+import type { IsContent } from './numbers.ts'
 
 /** The cluster keeps the records of its options in memory, for `reset()`. */
 const BYTES_MAX = 256 * 1024 * 1024
@@ -24,14 +25,20 @@ export const isRecordText = (path: Path): boolean =>
 export const isValueText: IsText = (path, isPlain) =>
   !isPlain && path.length === 1 && typeof path[0] === 'number'
 
+/** For the places in a list of records or values. A list under a header's name stands for several headers. */
+export const isContentOf =
+  (field: Field): IsContent =>
+  ([index, part, header, ...rest], given) => {
+    if (typeof index !== 'number') return false
+    if (field === 'values' || part === 'key' || part === 'value') return true
+    return part === 'headers' && header !== undefined && (rest.length > 0 || !Array.isArray(given))
+  }
+
 const HINT = 'if the file has only the values of records, name it as values, not as records'
 
 function recordsInList(file: string, { field, warn }: Use): readonly RecordToSend[] {
-  const { value, mistake } = readDocument(
-    file,
-    field === 'values' ? isValueText : isRecordText,
-    warn,
-  )
+  const isText = field === 'values' ? isValueText : isRecordText
+  const { value, mistake } = readDocument(file, { isText, isContent: isContentOf(field) }, warn)
   if (!Array.isArray(value)) {
     throw mistake([], `write a list of ${field}, or one on each line of a .jsonl file`)
   }

@@ -9,7 +9,7 @@ import { withPaths } from '../../testkit/schemas/options.ts'
 import { aclsOf } from '../../testkit/security/acl-rules.ts'
 import { belongsInConfig } from '../../testkit/topics/topics.ts'
 import { type Document, type Path, readDocument, type Warn } from './document.ts'
-import { isRecordText, isValueText, recordsInFile } from './record-files.ts'
+import { isContentOf, isRecordText, isValueText, recordsInFile } from './record-files.ts'
 import { type Environment, withVariables } from './variables.ts'
 
 const contents = [
@@ -55,6 +55,13 @@ function isText([first, second, field, ...rest]: Path, isPlain: boolean): boolea
   )
     return true
   return first === 'topics' && (field === 'config' || (field === 'records' && isRecordText(rest)))
+}
+
+function isContent([first, , field, ...rest]: Path, given: unknown): boolean {
+  // An anchor may hold a record's value. Its aliases are judged by their own places.
+  if (String(first).startsWith('x-')) return true
+  const hasRecords = first === 'topics' && (field === 'records' || field === 'values')
+  return hasRecords && isContentOf(field)(rest, given)
 }
 
 const isBareValue = (record: unknown): boolean =>
@@ -122,7 +129,7 @@ export async function readSetup(
   environment: Environment = process.env,
   warn: Warn = (text) => console.error(`warning: ${printable(text)}`),
 ): Promise<Setup> {
-  const { value, mistake } = readDocument(file, isText, warn)
+  const { value, mistake } = readDocument(file, { isText, isContent }, warn)
   const setup = withVariables({ value, mistake }, environment, warn) ?? {}
   if (isObject(setup)) {
     for (const [key, each] of Object.entries(setup)) {

@@ -7,6 +7,18 @@ import { UserError } from '../system/user-error.ts'
 /** Text and bytes are stored as they are, everything else as JSON. */
 export type Content = string | Uint8Array | number | boolean | object | null
 
+/**
+ * JSON from a file or a line, with a number that JavaScript would write in another way. Readers in other
+ * languages tell `20.0` from `20`, and `19.90` from `19.9`. Unlike a text, it is never a schema's string.
+ */
+export class WrittenJson {
+  readonly text: string
+
+  constructor(text: string) {
+    this.text = text
+  }
+}
+
 /** Headers by name. A list stands for a header that occurs several times. */
 export type HeadersToSend = Record<string, Content | undefined>
 
@@ -28,6 +40,7 @@ function jsonOf(content: Content): string | undefined {
 export function bytesOf(content: Content | undefined): Buffer | null {
   if (content === undefined || content === null) return null
   if (typeof content === 'string') return Buffer.from(content)
+  if (content instanceof WrittenJson) return Buffer.from(content.text)
   // Test runners have realms of their own, where `instanceof` fails.
   if (isUint8Array(content)) {
     return Buffer.from(content.buffer, content.byteOffset, content.byteLength)

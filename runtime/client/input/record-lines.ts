@@ -5,8 +5,15 @@ import { pushTo } from '../../../actors/common/lists.ts'
 import { errorMessage } from '../../../transport/error-message.ts'
 import { isUtf8 } from '../../../transport/platform/values.ts'
 import { check, isObject, name } from '../../config/shape.ts'
-import { inexactNumberIn, membersOf } from '../../schemas/common/json-tokens.ts'
+import {
+  compacted,
+  elementsOf,
+  hasRewrittenNumber,
+  inexactNumberIn,
+  membersOf,
+} from '../../schemas/common/json-tokens.ts'
 import { UserError } from '../../system/user-error.ts'
+import { WrittenJson } from '../content.ts'
 import { fromJson, type Subjects } from '../json.ts'
 import type { RecordToSend } from '../produce.ts'
 import { jsonRecord } from './json-record.ts'
@@ -65,21 +72,46 @@ function fromKcat({ payload, ts, tstype: _, broker: __, ...fields }: Fields): Fi
   }
 }
 
-/** A key or value with more digits than a `number` has is stored as it is written. */
+const asTyped = (written: string): unknown =>
+  hasRewrittenNumber(written) ? new WrittenJson(compacted(written)) : JSON.parse(written)
+
+/** A list stands for several headers. */
+const eachAsTyped = (written: string): unknown =>
+  written.startsWith('[') ? elementsOf(written).map(asTyped) : asTyped(written)
+
+function headersAsTyped(written: string): unknown {
+  if (written.startsWith('[')) return eachAsTyped(written)
+  if (!written.startsWith('{')) return JSON.parse(written)
+  return Object.fromEntries(membersOf(written).map(([name, each]) => [name, eachAsTyped(each)]))
+}
+
+/** The numbers in keys, values and headers are stored as they are written. */
 function keepDigits(fields: Fields, text: string): void {
   const seen = new Set<string>()
   for (const [name, written] of membersOf(text)) {
     if (seen.has(name)) throw new UserError(`${name} is given twice`)
     seen.add(name)
-    const inexact = inexactNumberIn(written)
-    if (inexact === undefined) continue
-    if (['key', 'value', 'payload'].includes(name)) fields[name] = written
-    else if (name === 'headers') throw new UserError(`headers: put ${inexact} in quotes`)
+    if (!hasRewrittenNumber(written)) continue
+    if (name === 'headers') fields[name] = headersAsTyped(written)
+    else if (name === 'keyJson' || name === 'valueJson') fields[name] = asTyped(written)
+    else if (['key', 'value', 'payload'].includes(name)) {
+      // As a text, a long id also fits a subject whose schema is a string.
+      fields[name] = inexactNumberIn(written) === undefined ? asTyped(written) : written
+    }
   }
 }
 
 /** Most lines have only texts, and need no second look. A tombstone always gets one. */
-const hasOnlyTexts = ({ key = null, value, valueBase64, payload, headers }: Fields): boolean =>
+const hasOnlyTexts = ({
+  key = null,
+  value,
+  valueBase64,
+  payload,
+  headers,
+  keyJson,
+  valueJson,
+}: Fields): boolean =>
+  (keyJson ?? valueJson) === undefined &&
   typeof (value ?? valueBase64 ?? payload) === 'string' &&
   (key === null || typeof key === 'string') &&
   Object.values(headers ?? {}).every((header) => typeof header === 'string')

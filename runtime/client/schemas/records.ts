@@ -3,7 +3,7 @@ import { types } from 'node:util'
 import { InvalidValue } from '../../schemas/common/schema.ts'
 import { nextTurn } from '../../system/clock.ts'
 import { prefixed } from '../../system/user-error.ts'
-import type { Content } from '../content.ts'
+import { type Content, WrittenJson } from '../content.ts'
 import type { EncodingOptions } from '../input/record-options.ts'
 import type { RecordToSend } from '../produce.ts'
 import type { ReceivedRecord } from '../records.ts'
@@ -68,6 +68,7 @@ export function eitherWay(first: () => Buffer, second: () => Buffer): Buffer {
 function encodedContent(by: Encoder, content: Content | undefined) {
   const stays = content === undefined || content === null || types.isUint8Array(content)
   if (stays) return content
+  if (content instanceof WrittenJson) return by.encodeText(content.text)
   if (typeof content !== 'string') return by.encode(content)
   const [asString, asJson] = [() => by.encode(content), () => by.encodeText(content)]
   return /^\s*[{[]/.test(content) ? eitherWay(asJson, asString) : eitherWay(asString, asJson)

@@ -69,6 +69,30 @@ export function membersOf(json: string): [name: string, written: string][] {
   return members
 }
 
+/** @param json a valid list @returns its elements as they are written */
+export function elementsOf(json: string): string[] {
+  const elements: string[] = []
+  let [depth, from] = [0, 1]
+  for (const { text, at } of tokensOf(json)) {
+    if (depth === 1 && (text === ',' || text === ']')) {
+      elements.push(json.slice(from, at).trim())
+      from = at + 1
+    }
+    if (opens(text)) depth++
+    if (closes(text)) depth--
+  }
+  return elements.filter((element) => element !== '')
+}
+
+/** Whether `JSON.stringify` would write one of its numbers in another way, such as 19.90 or 1e3. */
+export function hasRewrittenNumber(json: string): boolean {
+  if (!/\d[.e]|\d{16}|-0/i.test(json)) return false
+  for (const { text } of tokensOf(json)) {
+    if (/^[-\d]/.test(text) && text !== String(Number(text))) return true
+  }
+  return false
+}
+
 const digitsOf = (number: string): string =>
   number.replace(/e.*|\D/gi, '').replace(/^0+|(?<!0)0+$/g, '')
 

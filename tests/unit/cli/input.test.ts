@@ -93,7 +93,23 @@ test('numbers keep all their digits', () => {
     headers: [],
   })
   assert.is(stored('{"value":1e999}')?.value, '1e999')
-  assert.is(stored('{"value":{"a": 1.50, "b": 1200}}')?.value, '{"a":1.5,"b":1200}')
+})
+
+test('numbers stay as they are typed, in each part of a record', () => {
+  for (const n of ['19.90', '20.0', '1e3', '1.0E-2', '-0', '0.0000001', '9007199254740993', '7']) {
+    const headers = `"headers":{"a":${n},"b":[${n}, "1.0", {"c": [${n}]}],"d":[]}`
+    assert.equal(stored(`{"key":${n},"value":{"a":[{"b":${n}}]},${headers}}`), {
+      key: n,
+      value: `{"a":[{"b":${n}}]}`,
+      headers: [`a=${n}`, `b=${n}`, 'b=1.0', `b={"c":[${n}]}`],
+    })
+    const ofKcat = stored(`{"payload":${n},"headers":["a",${n}]}`)
+    assert.equal(ofKcat, { key: null, value: n, headers: [`a=${n}`] })
+    const exported = Buffer.from(`{"valueBase64":"AA==","valueJson":{"a":${n}}}`)
+    const copy = recordOf(exported, { topic: 't', isPartitionDecided: true, subject: 's' })
+    assert.is(String(bytesOf(copy?.value)), `{"a":${n}}`)
+  }
+  assert.is(stored('{"value":{"a": 1.50, "b": "x y"}}')?.value, '{"a":1.50,"b":"x y"}')
 })
 
 const wrongLines: [line: string | Buffer, words: string][] = [
@@ -109,7 +125,6 @@ const wrongLines: [line: string | Buffer, words: string][] = [
   ['{"value":"\\ud83d"}', 'half of a character'],
   ['{"value":"x","headers":"a=1"}', 'headers: "a=1" is not an object'],
   ['{"value":"x","headers":[{"key":"a","value":"1"}]}', 'is not an object such as'],
-  ['{"value":"x","headers":{"id":9007199254740993}}', 'put 9007199254740993 in quotes'],
   ['{"value":"x","headerOrder":"a"}', 'is not a list'],
   ['{"value":"x","timestamp":null}', 'or milliseconds since 1970'],
   ['{"value":"x","timestamp":"2026-12-23T08:00"}', 'a time with its zone'],

@@ -7,6 +7,7 @@ import { clusterOptions } from '../../../cli/cluster-arguments.ts'
 import { startCluster } from '../../../cli/package/index.ts'
 import { readSetup } from '../../../cli/setup/setup.ts'
 import { topicFlagsIn, withTopicFlags } from '../../../cli/setup/topic-flag.ts'
+import { WrittenJson } from '../../../runtime/client/content.ts'
 import { createLogger } from '../../../runtime/system/logging.ts'
 import { root, start } from '../../real/support/processes.ts'
 import { realSuite } from '../../real/support/real-suite.ts'
@@ -84,7 +85,9 @@ test('numbers keep their digits where Kafka stores a text', async () => {
     topics: {
       2024: {
         config: { 'retention.ms': '9223372036854775807' },
-        records: [{ key: '1.50', value: { price: 1.5 }, headers: { id: ['01'] } }],
+        records: [
+          { key: '1.50', value: new WrittenJson('{"price":1.50}'), headers: { id: ['01'] } },
+        ],
       },
     },
   })
@@ -103,7 +106,11 @@ test('a mistake is refused with its file, its line and its cause', async () => {
     ['a.yaml', topic('records: none.jsonl'), /^a.yaml:4: .*there is no file none.jsonl/],
     ['a.yaml', topic('records: plain.jsonl'), /^plain.jsonl:3: id: .*name it as values/],
     ['a.yaml', topic('records: list.json'), /^list.json:3: \[1\].partition: "x" is not/],
-    ['a.yaml', topic('values: [{ id: 9007199254740993 }]'), /^a.yaml:4: 9007199254740993 .*quotes/],
+    [
+      'a.yaml',
+      topic('records: [{ value: a, timestamp: 9007199254740993 }]'),
+      /^a.yaml:4: 9007199254740993 .*quotes/,
+    ],
     ['a.yaml', 'topics:\n\ta: {}\n', /^a.yaml:2: YAML allows no tabs/],
     ['a.yaml', 'topics: {}\nbrokers: 1\n', /^a.yaml:2: brokers: give --brokers/],
     [

@@ -1,7 +1,9 @@
 /** Files as people and their tools write them: each is read as it is meant, or refused with its line. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { startCluster } from '../../../cli/package/index.ts'
 import { readSetup } from '../../../cli/setup/setup.ts'
+import { bytesOf, headersOf, WrittenJson } from '../../../runtime/client/content.ts'
 import { refusal, saved } from './support/saved-files.ts'
 
 const test = suite('setup files as people write them')
@@ -121,17 +123,61 @@ test('numbers among the values keep their digits, and partitions may be in quote
   const { topics } = await setupOf(
     'topics: { a: { partitions: "6", values: [007, 1.50, 2, [1.50]] } }',
   )
-  const records = ['007', '1.50', 2, [1.5]].map((value) => ({ value }))
+  const records = ['007', '1.50', 2, new WrittenJson('[1.50]')].map((value) => ({ value }))
   assert.equal(topics, { a: { partitions: 6, records } })
   assert.equal(await valuesOf('v.yaml', '- +4915112345678\n'), ['+4915112345678'])
   assert.equal(await valuesOf('v.yaml', '- a: +4915112345678'), [{ a: 4915112345678 }])
   assert.match(warnings, /v.yaml:1: .*loses its \+/)
-  for (const number of ['12e999', '0x20000000000001', '0o400000000000000001']) {
+  for (const number of ['007', '0x20000000000001', '0o400000000000000001']) {
     assert.match(
       await refusal(valuesOf('v.yaml', `- a: ${number}`)),
       /^v.yaml:1: .*put it in quotes/,
     )
   }
+})
+
+test('numbers inside keys and values stay as they are typed, in each format', async () => {
+  const json = '{"a":19.90,"b":[20.0,{"c":1e3,"d":"1.0"}],"e":9007199254740993,"f":12e999,"g":[7]}'
+  const record = `{"key":${json},"value":${json},"partition":0.0}`
+  for (const name of ['f.json', 'f.jsonc', 'f.yaml', 'f.jsonl']) {
+    const file = (line: string) => (name === 'f.jsonl' ? line : `[${line}]`)
+    const [read] = await recordsOf('records', name, file(record))
+    const [value] = await valuesOf(name, file(json))
+    assert.equal([read?.key, read?.value, value].map(bytesOf).map(String), [json, json, json], name)
+    assert.is(read?.partition, 0)
+  }
+  const [lenient] = await valuesOf('v.yaml', '- [+1.50, .50, -.5, 20., 0x10]')
+  assert.is(String(bytesOf(lenient)), '[1.50,0.50,-0.5,20.0,16]')
+})
+
+test('an alias keeps a number as it is typed in a record, and is a number elsewhere', async () => {
+  const { topics } = await setupOf(`
+    x-all: [&n 2.0, &order { id: 9007199254740993 }]
+    topics:
+      a: { partitions: *n, records: [{ value: { <<: *order, n: *n }, headers: { h: [*n, *n] } }] }`)
+  const { partitions, records: [record = {}] = [] } = topics?.['a'] ?? {}
+  assert.is(partitions, 2)
+  assert.is(String(bytesOf(record.value)), '{"id":9007199254740993,"n":2.0}')
+  assert.equal(
+    headersOf(record).map(({ value }) => String(value)),
+    ['2.0', '2.0'],
+  )
+})
+
+test('a subject encodes a typed number as a number, also after a reset', async () => {
+  saved('r.jsonl', '{"value":20.0}')
+  const setup = await setupOf(`
+    schemas:
+      either: { schema: [string, double] }
+      order: { schemaType: JSON, schema: { type: object } }
+    topics:
+      a: { subject: either, records: r.jsonl }
+      b: { subject: order, values: [{ price: 19.90 }] }`)
+  await using cluster = await startCluster({ ...setup, brokers: 1 })
+  await cluster.reset()
+  const [[a], [b]] = await Promise.all([cluster.records('a'), cluster.records('b')])
+  assert.is(a?.value?.readDoubleLE(6), 20)
+  assert.is(b?.value?.toString('utf8', 5), '{"price":19.90}')
 })
 
 test('what comes along when a text is pasted is named', async () => {
