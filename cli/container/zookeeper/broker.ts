@@ -62,7 +62,7 @@ async function meetingOf(described: FromEnvironment, named: NamedZooKeeper, brok
   }
   const founded = { nodeId, roster }
   const isStale = meta === undefined && hasId && kept?.nodeId !== nodeId
-  const held = (isStale ? undefined : kept) ?? (meta && founded)
+  const held = (isStale ? undefined : kept) ?? (meta && { ...founded, predatesMeetings: true })
   const givenId = hasId ? nodeId : undefined
   const seemsSingle = named.looksSingle && nodeId <= 1
   const mayBeLate = hasId ? nodeId > 1 : !seemsSingle

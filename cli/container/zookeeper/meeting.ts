@@ -4,7 +4,8 @@
  *
  * Volumes decide, and ZooKeeper only introduces:
  * - A broker never leaves the cluster of its volume. It restores a roster that ZooKeeper has forgotten,
- *   and ends if another cluster runs under the same ZooKeeper.
+ *   and ends if another cluster runs under the same ZooKeeper. A single broker whose volume predates
+ *   the meetings has always run beside such clusters, and goes on.
  * - A roster may have outlived its cluster. So a newcomer joins only after the controller has answered.
  */
 import { isDeepStrictEqual } from 'node:util'
@@ -58,6 +59,7 @@ export class Meeting {
   #kafkaSinceMs: number | undefined
   #emptySinceMs: number | undefined
   #hasSeenRoster = false
+  #staysApart = false
 
   constructor(me: Attendee, ports: MeetingPorts) {
     this.#me = me
@@ -89,6 +91,7 @@ export class Meeting {
    * @throws UserError if it must not run; ZooKeeperError
    */
   async attend(zooKeeper: ZooKeeper): Promise<boolean> {
+    if (this.#staysApart) return true
     try {
       const found = await this.#read(zooKeeper)
       const hasKafka = await this.#hasKafka(zooKeeper)
@@ -158,7 +161,7 @@ export class Meeting {
       answered: found.asked,
     }
     const { clusterId } = own.roster
-    return { nodeId, roster: { ...found, clusterId, brokers, ...ofController } }
+    return { ...own, roster: { ...found, clusterId, brokers, ...ofController } }
   }
 
   /** Finds out whether the controller of another roster runs. */
@@ -173,8 +176,13 @@ export class Meeting {
       return false
     }
     if (roster.answered >= question.number) {
-      if (place !== undefined) throw this.#otherCluster(place, roster)
-      return this.#take(zooKeeper, this.#joined(roster), found)
+      if (place === undefined) return this.#take(zooKeeper, this.#joined(roster), found)
+      this.#staysApart = place.predatesMeetings === true && sizeOf(place.roster) === 1
+      if (!this.#staysApart) throw this.#otherCluster(place, roster)
+      this.#ports.warn(
+        `${this.#me.variable}: this broker stays a cluster of its own, beside that of broker ${roster.controller.id}. To join that one, begin with an empty volume`,
+      )
+      return true
     }
     const { variable, founded } = this.#me
     const { id } = roster.controller

@@ -26,7 +26,12 @@ const rosterShape = v.object({
   asked: count,
   answered: count,
 })
-const placeShape = v.object({ nodeId: count, roster: rosterShape })
+const placeShape = v.object({
+  nodeId: count,
+  roster: rosterShape,
+  /** The volume had its cluster before it first came to a meeting, as those of Samsa 0.3 have. */
+  predatesMeetings: v.optional(v.boolean()),
+})
 
 export type Roster = v.InferOutput<typeof rosterShape>
 /** A broker and the cluster that it belongs to. */

@@ -194,6 +194,35 @@ test('of two clusters that began without ZooKeeper, only one goes on', async () 
   assert.match(String(second), /has begun another one .* remove ZK$/)
 })
 
+test('volumes that predate the meetings stay separate clusters, whichever comes first', async () => {
+  const volumeOf = (host: string, id: number) => {
+    const alone = broker(host, { id })
+    alone.meeting.beginAlone()
+    return { volume: { ...alone.volume!, predatesMeetings: true } }
+  }
+  const [a, b] = [broker('a', volumeOf('a', 1)), broker('b', volumeOf('b', 2))]
+  await together(a)
+  assert.equal(await together(a, b), [true, true])
+  assert.match([...b.warnings].join(), 'a cluster of its own')
+  tree = new Tree()
+  const [second, first] = [broker('b', b), broker('a', a)]
+  await together(second)
+  assert.equal(await together(first, second), [true, true])
+  assert.is(foundings(first, second).size, 2)
+})
+
+test('such a volume ends like any other once a second broker has joined it', async () => {
+  const [a] = await cluster()
+  tree = new Tree()
+  const other = broker('d', { id: 4 })
+  await together(other)
+  const [outcome] = await together(
+    broker('a', { volume: { ...a.volume!, predatesMeetings: true } }),
+    other,
+  )
+  assert.match(String(outcome), 'has begun another one')
+})
+
 test('a twin of the controller is refused, and the controller goes on', async () => {
   const [a] = await cluster()
   const [first, sameId, sameAddress] = await together(a, broker('d', { id: 1 }), broker('a'))
