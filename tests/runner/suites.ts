@@ -174,6 +174,8 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/damaged-logs.test.ts': { run: 'all', seconds: 90 },
   // It repeats control-languages.test.ts with the build tools.
   'tests/real/example-projects.test.ts': { run: 'all', seconds: 60 },
+  // It repeats the examples of package.test.ts in their earlier forms.
+  'tests/real/earlier-manuals.test.ts': { run: 'all', seconds: 120 },
   'tests/real/bench.test.ts': { seconds: 50 },
   'tests/real/zookeeper-conformance.test.ts': { seconds: 5 },
   'tests/real/budgets.test.ts': { seconds: 80 },
