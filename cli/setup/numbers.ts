@@ -2,7 +2,8 @@
 import { WrittenJson } from '../../runtime/client/content.ts'
 import { isObject } from '../../runtime/config/shape.ts'
 import { inexactNumberIn } from '../../runtime/schemas/common/json-tokens.ts'
-import type { Path } from './document.ts'
+
+type Path = readonly (string | number)[]
 
 /** Whether this place is a key, a value or a header of a record, or lies inside one. */
 export type IsContent = (path: Path, given: unknown) => boolean
