@@ -11,6 +11,7 @@ import { temporaryDisk } from '../../runtime/system/disk/temporary-disk.ts'
 import { explained } from '../../runtime/system/system-errors.ts'
 import { temporaryFolder } from '../../runtime/system/temporary-folder.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
+import { laterAtCallSite } from '../common/call-site.ts'
 import { holdingProcess, isWithinTest } from '../common/process.ts'
 import { defaultWaitMs } from '../common/timeout.ts'
 import { type ClusterOptions, namesFolders } from './options.ts'
@@ -30,7 +31,7 @@ import type { Cluster } from './type.ts'
  * @throws UserError with one line that says what to do
  */
 export function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
-  return startObservedCluster(options, undefined)
+  return laterAtCallSite(startCluster, () => startObservedCluster(options, undefined))
 }
 
 /**

@@ -7,6 +7,7 @@
 import * as v from 'valibot'
 import { check, type Entries, options, type Shape, shown } from '../../runtime/config/shape.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
+import { atCallSite, laterAtCallSite } from './call-site.ts'
 
 /** A parameter has `fields` if it is an object whose fields HTTP takes one by one. */
 export type Parameter = Shape & { fields?: Entries }
@@ -82,13 +83,9 @@ function checkedMethod(prefix: string, key: string, control: Declaration, method
     )
   }
 
-  const checked: Method = control.isAsync
-    ? async function (this: unknown, ...args) {
-        return call(this, args)
-      }
-    : function (this: unknown, ...args) {
-        return call(this, args)
-      }
+  function checked(this: unknown, ...args: unknown[]): unknown {
+    return (control.isAsync ? laterAtCallSite : atCallSite)(checked, () => call(this, args))
+  }
   return checked
 }
 

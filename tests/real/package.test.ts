@@ -22,7 +22,7 @@ import {
   recipesOf,
   underFakedTime,
 } from './package/recipes.ts'
-import { root, run, start } from './support/processes.ts'
+import { root, run, runSync, start } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('package')
@@ -67,6 +67,16 @@ test('the installed command finds its files although Node preserves links', asyn
   const links = ['--preserve-symlinks', '--preserve-symlinks-main']
   const lines = await project.node(...links, 'node_modules/.bin/samsa', '--version')
   assert.match(lines.join(), /^\d+\.\d+\.\d+$/)
+})
+
+test('an uncaught error of the kit prints no line of the package', () => {
+  const { stderr } = runSync(process.execPath, [
+    '-e',
+    `require(${JSON.stringify(join(installed, 'dist/runtime/index.cjs'))}).startCluster({ brokers: 1 })
+      .then((cluster) => setTimeout(() => cluster.node(7)))`,
+  ])
+  assert.match(stderr, /UserError: there is no node 7/)
+  assert.not.match(stderr, 'dist')
 })
 
 test('the installed command writes the playground', async () => {

@@ -51,6 +51,23 @@ test('a node:test process ends although a failed test did not close its cluster'
   assert.equal(folders(), [])
 })
 
+test('an uncaught error of the kit shows the line of the user, and none of the kit', () => {
+  const mistakes = [
+    'cluster.node(7)',
+    'setTimeout(() => cluster.node(7))',
+    "await cluster.until.topic('orders', { timeoutMs: 1 })",
+    "cluster.deleteTopic('orders')",
+    'startCluster({ brokerz: 1 })',
+  ]
+  for (const line of mistakes) {
+    const { stderr } = toItsEnd(`const cluster = await startCluster({ brokers: 1 })\n${line}`)
+    assert.match(stderr, /(User|Kafka)Error: .+\n +at .*script\.mjs:3:/)
+    assert.not.match(stderr, 'throw ')
+    // Node prints no line for an error that a timer throws again.
+    if (!line.startsWith('setTimeout')) assert.match(stderr, `script.mjs:3\n${line}\n`)
+  }
+})
+
 test('process.exit() removes the temporary folders, too', () => {
   const { status, stderr } = toItsEnd(`
     await startCluster({ brokers: 2 })

@@ -1,0 +1,44 @@
+/**
+ * Lets the errors of the kit point to the user's call. Node prints the source line of an uncaught
+ * error, and test runners that of its first frame. Both would be a line of the minified package.
+ */
+import { UserError } from '../../runtime/system/user-error.ts'
+import { KafkaError } from '../../transport/protocol/errors.ts'
+
+/** Other errors keep their stacks, because they come from a bug or from the user's own function. */
+const isRefusal = (why: unknown): why is Error =>
+  why instanceof UserError || why instanceof KafkaError
+
+/**
+ * Node does not print a source line that contains the text of this pattern, whose `lastIndex` is 0.
+ * The build would drop a comment, and could break a string into two lines.
+ */
+function throwQuietly(held: [unknown]): never {
+  throw held[/node-do-not-add-exception-line/.lastIndex]
+}
+
+/** @param entry the function that the user has called */
+export function atCallSite<T>(entry: CallableFunction, work: () => T): T {
+  try {
+    return work()
+  } catch (why) {
+    if (isRefusal(why)) Error.captureStackTrace?.(why, entry)
+    return throwQuietly([why])
+  }
+}
+
+/** The caller is no longer on the stack when the work fails, so its error is created beforehand. */
+export async function laterAtCallSite<T>(
+  entry: CallableFunction,
+  work: () => T | Promise<T>,
+): Promise<T> {
+  const early = new Error()
+  Error.captureStackTrace?.(early, entry)
+  try {
+    return await work()
+  } catch (why) {
+    if (!isRefusal(why)) throw why
+    const { stack: _, ...fields } = Object.getOwnPropertyDescriptors(why)
+    throw Object.defineProperties(Object.setPrototypeOf(early, Object.getPrototypeOf(why)), fields)
+  }
+}
