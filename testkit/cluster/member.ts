@@ -22,7 +22,7 @@ export type ClusterNode = {
   stop(): Promise<void>
   /**
    * Starts the node again on its port, with the data on its disk. Resolves when it serves. If its folder is
-   * lost, it copies the data of the other nodes, and gets its vote back.
+   * lost, it copies the data of the other nodes, and gets its vote back. A node that runs stays as it is.
    */
   start(): Promise<void>
   /**
@@ -82,6 +82,8 @@ export function hostMember(config: NodeConfig, ports: MemberPorts) {
     name === state.config.listeners.advertisedBroker[0]?.name
 
   async function restart(): Promise<void> {
+    // It runs, but would not become ready.
+    if (kit.isFrozen()) return
     await (await launch()).ready()
     await upkeep.afterRestart(id)
   }
@@ -151,7 +153,7 @@ function incarnations(config: NodeConfig, ports: MemberPorts) {
     }
     await state.launching
     await state.stopping
-    if (state.running !== undefined) throw new UserError(`node ${id} runs already`)
+    if (state.running !== undefined) return state.running
     checkWanted()
     if (state.latest !== undefined) upkeep.beforeRestart(state.config)
     const started = await startWithKit(state.config, ports)

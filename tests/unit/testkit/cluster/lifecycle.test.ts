@@ -263,19 +263,18 @@ test('a port in use is named, and the failed start leaves nothing behind', async
   assert.match(cluster.bootstrapServers, `127.0.0.1:${port}`)
 })
 
-test('a node can be stopped or killed twice, but not started twice', async () => {
+test('a node can be stopped, killed or started twice', async () => {
   await using cluster = await startCluster({ brokers: 3 })
   const node = cluster.node(3)
   await node.stop()
   await node.stop()
   node.kill()
   assert.not(node.isRunning())
+  await Promise.all([node.start(), node.start()])
   await node.start()
-  let why = ''
-  await node.start().catch((error: Error) => {
-    why = error.message
-  })
-  assert.match(why, 'node 3 runs already')
+  node.freeze()
+  await node.start()
+  assert.ok(node.isRunning())
   node.kill()
   node.kill()
   await node.start()

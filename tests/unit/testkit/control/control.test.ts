@@ -154,9 +154,7 @@ test('a node that does not run cannot be frozen, and can be started', async () =
   assert.match(frozen.reason, /node 2 does not run/)
   assert.is(frozen.status, 400)
   await ok('POST', '/nodes/2/start')
-  const again = await call('POST', '/nodes/2/start')
-  assert.match(again.reason, /node 2 runs already/)
-  assert.is(again.status, 400)
+  assert.is((await call('POST', '/nodes/2/start')).status, 200)
 })
 
 test('mistakes are explained', async () => {
