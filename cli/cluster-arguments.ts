@@ -33,6 +33,7 @@ export type ClusterArguments = InspectArguments & {
   schemaRegistry?: string | true
   allowHost?: string[]
   kafkaVersion?: string
+  unmetFaults?: ClusterOptions['unmetFaults']
   security?: string
   acls?: boolean
   saslMechanism?: string
@@ -101,6 +102,7 @@ export async function clusterOptions(
     ...(racks === undefined ? {} : { racks }),
     config,
     ...release,
+    ...(given.unmetFaults && { unmetFaults: given.unmetFaults }),
     ...(given.console && { console: given.console }),
     ...(schemaRegistry && { schemaRegistry }),
     // `startCluster` names the protocols if it is none.

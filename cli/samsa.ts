@@ -109,6 +109,12 @@ const clusterCommand = (command: Command, port: number): Command =>
       '--control [port]',
       'let tests in any language inject faults over HTTP on this port; 0: a free port, as without a value',
     )
+    .addOption(
+      new Option(
+        '--unmet-faults <reaction>',
+        'if a fault has met no request at a reset or at the end; without it: warn',
+      ).choices(['warn', 'error', 'ignore']),
+    )
     .option(
       '--allow-host <name>',
       'accept this host name at the console, the control port and the Schema Registry, such as a Compose service; repeatable',

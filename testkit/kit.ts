@@ -12,6 +12,7 @@ import type { Logger } from '../actors/ports/logger.ts'
 import { asNode } from '../actors/requests/node-caller.ts'
 import type { Requester } from '../actors/security/authorizer/rights.ts'
 import { type Client, type ClientOptions, openClient } from '../runtime/client/client.ts'
+import type { LocalNodes } from '../runtime/diagnosis/brokers.ts'
 import type { World } from '../runtime/node/world.ts'
 import { CONSOLE_CLIENT_ID, KIT_CLIENT_PREFIX } from '../runtime/observe/common/console-client.ts'
 import type { NodeParts } from '../runtime/observe/common/parts.ts'
@@ -21,6 +22,7 @@ import type { MemoryNetwork } from '../transport/links/memory/memory.ts'
 import { deferred } from './common/deferred.ts'
 import type { Operation, Report } from './common/operation.ts'
 import { createFaults, type Faults } from './faults/faults.ts'
+import { type LiveConsumers, liveConsumers } from './faults/live-consumers.ts'
 import type { NetworkFaults } from './ports/network.ts'
 import { faultyPorts, type NodePorts } from './ports/ports.ts'
 import { type ShiftedClock, shiftedClock } from './ports/shifted-clock.ts'
@@ -46,6 +48,9 @@ export type Kit = {
   /** With the option `schemaRegistry`. It is there before the topics of the options are created. */
   registry?: LocalRegistry & { reset(): Promise<void>; close(): void }
   faults: Faults
+  consumers: LiveConsumers
+  /** The brokers that run. */
+  running(): readonly number[]
   requests: Requests
   network: NetworkFaults
   showMessagesWhile: MemoryNetwork['showMessagesWhile']
@@ -90,6 +95,7 @@ type Ports = {
   timers: Clock
   network: MemoryNetwork
   log: Logger
+  warn(text: string): void
   /** A number in [0, 1). */
   chance(): number
   /** Whether `requests` remembers the requests of clients. */
@@ -101,11 +107,11 @@ type Ports = {
   login: Pick<ClientOptions, 'credentials' | 'dial'>
 }
 
-export function createKit({ world, timers, network, log, chance, ...cluster }: Ports): Kit {
+export function createKit({ world, timers, network, log, chance, warn, ...cluster }: Ports): Kit {
   const clock = shiftedClock(world.clock)
   const operations = createTap<Operation>(log)
   const { report } = operations
-  const { observed, topicNameOf, ...view } = observedNodes()
+  const { observed, topicNameOf, groups, ...view } = observedNodes()
   const { closed, checkOpen, close } = closing()
   const lifetime = { clock: timers, closed }
   const requests = recordRequests(clock.steady.now, topicNameOf)
@@ -130,12 +136,13 @@ export function createKit({ world, timers, network, log, chance, ...cluster }: P
   const { running } = cluster
   const whyUnavailable = (id: number) =>
     running().includes(id) ? ports.whyUnreachable(id) : 'is dead'
+  const isAvailable = (id: number) => whyUnavailable(id) === undefined
+  const { refuse } = faults
+  const consumers = liveConsumers({ clock: timers, refuse, topicNameOf, isAvailable, warn })
   const registry = () => kit.registry
   const isFrozen = (id: number) => ports.ofNode(id).isFrozen()
-  async function diagnose(groupId: string, user: Requester, bootstrapServer?: string) {
-    const { answerLocally } = await import('../runtime/diagnosis/serve.ts')
-    return answerLocally({ nodes: view.nodes, isFrozen }, { groupId, user, bootstrapServer })
-  }
+  const diagnose = diagnosing({ nodes: view.nodes, isFrozen })
+  const seen = { client, image: view.image, groups, registry, running, whyUnavailable, diagnose }
 
   const kit: Kit = {
     world: ownWorld,
@@ -145,7 +152,9 @@ export function createKit({ world, timers, network, log, chance, ...cluster }: P
       const intercept = faults.intercept(id)
       return {
         ...ports.ofNode(id),
-        intercept: admit(id, (asked) => intercept(awaitCoordinator(asked))),
+        intercept: admit(id, (asked) =>
+          intercept(consumers.following(awaitCoordinator(asked), id)),
+        ),
         observe(parts) {
           observed.set(id, parts)
           if (parts.broker) parts.broker.host.registryUrl = () => kit.registry?.toldUrl
@@ -158,6 +167,8 @@ export function createKit({ world, timers, network, log, chance, ...cluster }: P
     },
     client,
     faults,
+    consumers,
+    running,
     requests,
     network: ports.network,
     showMessagesWhile: network.showMessagesWhile,
@@ -169,10 +180,7 @@ export function createKit({ world, timers, network, log, chance, ...cluster }: P
     mayFail: new Set(),
     writeMetadata: metadataWriter({ nodes: observed, running, lifetime }),
     voters: createVoters({ nodes: observed, canTalk: network.canTalk, lifetime }),
-    until: createUntil(
-      { client, image: view.image, registry, running, whyUnavailable, diagnose },
-      lifetime,
-    ),
+    until: createUntil({ ...seen, requests: requests.find }, lifetime),
     closed,
     checkOpen,
     close() {
@@ -183,6 +191,12 @@ export function createKit({ world, timers, network, log, chance, ...cluster }: P
   }
   return kit
 }
+
+const diagnosing =
+  (local: LocalNodes) => async (groupId: string, user: Requester, bootstrapServer?: string) => {
+    const { answerLocally } = await import('../runtime/diagnosis/serve.ts')
+    return answerLocally(local, { groupId, user, bootstrapServer })
+  }
 
 /** The latest incarnation of each node, and the metadata that these have. */
 function observedNodes() {
@@ -201,6 +215,7 @@ function observedNodes() {
     brokers,
     images,
     image,
+    groups: () => brokers().flatMap(({ groups }) => [...groups.overview()]),
     topicNameOf: (topicId: string) => image()?.topicById(topicId)?.name,
     hasAuthorizer: () => brokers().some(({ config }) => config.text('authorizer.class.name')),
   }

@@ -26,8 +26,15 @@ import { name, options, ruled, whole } from '../../runtime/config/shape.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { refuse } from '../../transport/protocol/errors.ts'
 import { FindCoordinator } from '../../transport/schemas/10-find-coordinator.ts'
-import { about, type Controls, type Method, withChecks } from '../common/control.ts'
+import {
+  about,
+  type Controls,
+  type Method,
+  optionalObjectWith,
+  withChecks,
+} from '../common/control.ts'
 import { holdingProcess } from '../common/process.ts'
+import { describedTimeout, type TimeoutOptions } from '../common/timeout.ts'
 import { checkFault } from '../faults/check.ts'
 import {
   effectFields,
@@ -57,6 +64,7 @@ import {
 import type { Controllers } from './controllers.ts'
 import type { ClusterNode } from './member.ts'
 import { addBroker, addressesOf, type Members, removeBroker } from './members.ts'
+import { rebalance } from './rebalance.ts'
 
 export type ClusterControls = {
   /**
@@ -106,6 +114,11 @@ export type ClusterControls = {
   /** Makes this node the coordinator of a group, which finds it again as after a failure. The group may begin later. */
   moveCoordinator(group: string, node: number): Promise<void>
   /**
+   * Lets all members of a classic, consumer, share or streams group give up their partitions and get
+   * partitions again. Resolves when the group is stable, which takes a heartbeat or two of each member.
+   */
+  rebalance(group: string, waitOptions?: TimeoutOptions): Promise<void>
+  /**
    * Replaces all ACLs of a cluster with the option `acls`, and resolves when every running broker uses them.
    * @example await cluster.setAcls([{ allow: 'All', topic: '*' }, { deny: 'Write', topic: 'orders' }])
    */
@@ -133,6 +146,7 @@ export type ClusterControls = {
   /**
    * Makes the cluster as it was after `startCluster`, for the next test: all nodes run on the same ports,
    * without faults or quotas, and with the topics, schemas, ACLs and users of the options only.
+   * Consumers that still run join their groups again, and then read the new records.
    */
   reset(): Promise<void>
 }
@@ -270,6 +284,13 @@ export const clusterControls: Controls<ClusterControls> & Implementations = {
       const offsets = await offsetsTopic(kit, group)
       await moveLeader(kit, OFFSETS_TOPIC, partitionOf(group, offsets.partitionCount()), to)
     },
+  },
+  rebalance: {
+    isAsync: true,
+    parameters: () => ({ group: name('group'), options: optionalObjectWith(describedTimeout()) }),
+    route: 'POST /groups/{group}/rebalance',
+    summary: 'Rebalances a group of any kind, and answers when it is stable again',
+    run: ({ kit }, group, options) => rebalance(kit, group, options),
   },
   setAcls: {
     isAsync: true,

@@ -7,8 +7,10 @@ import { OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../actors/metadata/topic-names.
 import { alterConfigs } from '../../runtime/client/configs.ts'
 import { check } from '../../runtime/client/failures.ts'
 import { listGroups } from '../../runtime/client/groups.ts'
+import { offsetsOf } from '../../runtime/client/offsets.ts'
 import { AlterClientQuotas } from '../../transport/schemas/49-alter-client-quotas.ts'
 import { restoreMinIsr } from '../data-folder/min-isr.ts'
+import type { Ends } from '../faults/live-consumers.ts'
 import type { Kit } from '../kit.ts'
 import type { RegisterSeeds } from '../schemas/seeds.ts'
 import { withEncodedRecords } from '../schemas/serializers.ts'
@@ -16,6 +18,7 @@ import { restoreSecurity, type SecurityState } from '../security/restore.ts'
 import { createTopics, deleteTopics, type TopicsToCreate } from '../topics/topics.ts'
 import { untouchedTopics } from '../topics/untouched.ts'
 import type { Controllers } from './controllers.ts'
+import type { Member } from './member.ts'
 import { type Members, removeBroker } from './members.ts'
 
 async function resetConfigs(kit: Kit, image: MetadataImage): Promise<void> {
@@ -50,30 +53,46 @@ export type Beginning = {
 
 type Ports = { kit: Kit; members: Members; controllers: Controllers }
 
+export function endFaults(kit: Kit, members: readonly Member[]): void {
+  kit.faults.clear()
+  kit.network.heal()
+  for (const { node } of members) {
+    kit.nodeKit(node.id).disk.heal()
+    node.thaw()
+  }
+}
+
+/** Only consumers that run during the reset need them. */
+async function endsOf({ consumers, client }: Kit, topics: TopicsToCreate): Promise<Ends> {
+  const ends = new Map<string, Map<number, number>>()
+  if (!consumers.areThere()) return ends
+  for (const [name, { records = [] }] of Object.entries(topics)) {
+    if (records.length > 0) ends.set(name, await offsetsOf(client(), name, { at: 'latest' }))
+  }
+  return ends
+}
+
 export async function resetCluster(
   { kit, members, controllers }: Ports,
   beginning: Beginning,
 ): Promise<void> {
   kit.checkOpen()
-  const added = members.all.filter((each) => each.isBroker && !members.isFirst(each))
-  for (const { node } of added) await removeBroker({ members, kit }, node.id)
-  members.restore()
-  const { nodes } = members
   kit.operations.report({ call: 'reset' })
-  kit.faults.clear()
-  kit.network.heal()
   kit.clock.resetDate()
-  for (const { id, thaw } of nodes) {
-    kit.nodeKit(id).disk.heal()
-    thaw()
-  }
-  await Promise.all(nodes.filter((node) => !node.isRunning()).map((node) => node.start()))
+  const added = members.all.filter((each) => each.isBroker && !members.isFirst(each))
+  members.restore()
+  endFaults(kit, members.all)
+  // Brokers can be removed only when the quorum works.
+  const stopped = members.all.filter((each) => !each.node.isRunning() && !added.includes(each))
+  await Promise.all(stopped.map(({ node }) => node.start()))
+  for (const { node } of added) await removeBroker({ members, kit }, node.id)
   await kit.until.ready()
   // A client that is still connected may create a topic by asking for it.
   const resume = kit.pauseClients()
   try {
     await restoreSecurity(kit, beginning.security)
     await renew(kit, beginning)
+    kit.consumers.noteReset(await endsOf(kit, beginning.topics))
   } finally {
     resume()
   }

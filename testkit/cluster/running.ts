@@ -3,7 +3,10 @@
 import { present } from '../../actors/common/invariant.ts'
 import { isLarge } from '../../actors/controller/cluster.ts'
 import type { RunningConsole } from '../../console/console.ts'
+import { printable } from '../../runtime/system/printable.ts'
 import type { TemporaryFolder } from '../../runtime/system/temporary-folder.ts'
+import { UserError } from '../../runtime/system/user-error.ts'
+import { laterAtCallSite } from '../common/call-site.ts'
 import { withChecks } from '../common/control.ts'
 import { holdingProcess } from '../common/process.ts'
 import type { Upkeep } from '../data-folder/upkeep.ts'
@@ -16,7 +19,8 @@ import { controllersOf } from './controllers.ts'
 import { controlsOf } from './controls.ts'
 import type { Member } from './member.ts'
 import { addressesOf, type Members } from './members.ts'
-import { type Beginning, resetCluster } from './reset.ts'
+import { type Beginning, endFaults, resetCluster } from './reset.ts'
+import type { ClusterOptions } from './start-options.ts'
 import type { Cluster } from './type.ts'
 
 const CLOSE_HAND_OVER_MS = 3_000
@@ -46,21 +50,39 @@ type Started = {
   temporary: TemporaryFolder | undefined
   secured: Secured | undefined
   beginning: Beginning
+  warn(text: string): void
+  unmetFaults: ClusterOptions['unmetFaults']
+}
+
+/** Ends a test by a reset or a close, and tells of its faults that have met nothing. */
+async function endTest({ kit, warn, unmetFaults = 'warn' }: Started, end: () => Promise<void>) {
+  const unmet = unmetFaults === 'ignore' ? [] : kit.faults.unmet()
+  kit.faults.forgetUnmet()
+  const advice = 'If that is intended, assert that the count of the fault is 0'
+  if (unmetFaults === 'warn') for (const each of unmet) warn(`${each}. ${advice}`)
+  await end()
+  if (unmetFaults === 'error' && unmet.length > 0) {
+    throw new UserError(printable([...unmet, advice].join('. ')))
+  }
 }
 
 export async function runningCluster(
-  { clusterId, members, upkeep, kit, failed, temporary, secured, beginning }: Started,
+  started: Started,
   openConsole: ((cluster: Cluster) => Promise<RunningConsole>) | undefined,
 ): Promise<Cluster> {
+  const { clusterId, members, upkeep, kit, failed, temporary, secured, beginning } = started
   const { all } = members
   const parts = { kit, members, controllers: controllersOf({ members, upkeep, kit }) }
-  const controls = controlsOf({ ...parts, secured, reset: () => resetCluster(parts, beginning) })
+  const reset = () => endTest(started, () => resetCluster(parts, beginning))
+  const controls = controlsOf({ ...parts, secured, reset })
   let served: RunningConsole | undefined
   let closing: Promise<void> | undefined
   let isAwaited = false
 
   /** It refuses no arguments, because that would leave the cluster running. */
-  function close(): Promise<void> {
+  const close = (): Promise<void> => laterAtCallSite(close, () => endTest(started, stop))
+
+  function stop(): Promise<void> {
     served?.close()
     secured?.close()
     kit.close()
@@ -133,6 +155,8 @@ async function killAll(members: Member[]): Promise<void> {
  * leaderships at the next start.
  */
 async function stopAll(members: Member[], kit: Kit): Promise<void> {
+  // A test may have failed before it ended its faults.
+  endFaults(kit, members)
   const image = kit.image()
   const willResume = image !== undefined && isLarge(image)
   if (willResume) for (const member of members) member.stopController()

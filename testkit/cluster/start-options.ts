@@ -143,6 +143,11 @@ export const clusterFields = () => ({
    */
   seed: v.optional(whole(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER)),
   /**
+   * What `reset()` and `close()` do if a fault has met no request. With 'error', they reject after their work.
+   * @default 'warn'
+   */
+  unmetFaults: v.optional(oneOf('reaction', ['warn', 'error', 'ignore'])),
+  /**
    * Offers clients only the apis and versions that brokers of this Kafka release have, as far as Samsa
    * has them.
    * @default those of Kafka 4.4

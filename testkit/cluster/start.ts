@@ -96,7 +96,7 @@ export async function startClusterIn(
     })
     const beginning = { topics, seeds, security: securityStateOf(image) }
     const started = { clusterId, members, upkeep, kit, failed, temporary, secured, beginning }
-    return await runningCluster(started, openConsole)
+    return await runningCluster({ ...started, warn, unmetFaults: given.unmetFaults }, openConsole)
   } catch (why) {
     for (const each of opened) each.close()
     for (const { node } of all) node.kill()
@@ -168,6 +168,7 @@ function kitFor(setting: Setting, login: OwnLogin, keepsRequests: boolean) {
     timers,
     network,
     log,
+    warn: setting.warn,
     chance,
     keepsRequests,
     login: { ...login, dial: ownDial(all, login.dial ?? world.dial) },

@@ -1,4 +1,5 @@
 import { UserError } from '../../runtime/system/user-error.ts'
+import { kitOfCluster } from '../cluster/running.ts'
 import { about } from '../common/control.ts'
 import { aclCount, ruleList } from '../security/acl-rules.ts'
 import { dataRoutes } from './data-routes.ts'
@@ -47,10 +48,14 @@ const all: Route[] = [
   route({
     method: 'POST',
     path: '/reset',
-    summary: 'Restores the initial state of the cluster, for the next test',
+    summary:
+      'Restores the initial state of the cluster, for the next test. `unmetFaults` explains faults that met no request',
+    returns: { unmetFaults: ["no request met the fault { api: 'Produce' }; ..."] },
     async run({ cluster, faults }) {
-      await cluster.reset()
-      faults.clear()
+      // A test in another language may not see the warnings of this process.
+      const unmetFaults = kitOfCluster(cluster).faults.unmet()
+      await cluster.reset().finally(() => faults.clear())
+      return unmetFaults.length > 0 ? { unmetFaults } : {}
     },
   }),
   ...dataRoutes,

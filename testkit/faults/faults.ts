@@ -14,11 +14,12 @@ import {
 import { withChecks } from '../common/control.ts'
 import type { Report } from '../common/operation.ts'
 import { withTimeout } from '../common/timeout.ts'
-import { fitsClient, type Requests } from '../requests/requests.ts'
+import { fitsClient } from '../requests/requests.ts'
 import { type ActiveFault, activeFault, applyFault, type EffectPorts, waitFor } from './effects.ts'
 import { type FetchedPartitions, fetchedPartitions, isFetch } from './fetched.ts'
 import { refusals } from './refusal.ts'
 import { type Fault, type FaultEffect, type FaultMatch, faultControls } from './types.ts'
+import { whyUnmet } from './unmet.ts'
 
 type Ports = Omit<EffectPorts, 'refuse'> & {
   /** A number in [0, 1). */
@@ -29,46 +30,71 @@ type Ports = Omit<EffectPorts, 'refuse'> & {
   report?: Report
 }
 
+/** A message names no more faults that have met nothing. */
+const UNMET_SHOWN = 10
+const UNMET_KEPT = 1_000
+
 export type Faults = ReturnType<typeof createFaults>
 
 export function createFaults(ports: Ports) {
   const { clock, log, chance, topicNameOf, requests, closed, report } = ports
   let active: ActiveFault[] = []
   let lastOfRegistry: string | undefined
+  /** Faults that may have met nothing without the test knowing. Removed ones count, too. */
+  const unchecked = new Set<ActiveFault>()
+  const explain = (fault: ActiveFault) => whyUnmet(fault, requests.find, lastOfRegistry)
   const fetched = fetchedPartitions()
   const parts = { ...ports, fetched, refuse: refusals(topicNameOf, fetched) }
 
   function add(match: FaultMatch, effect: FaultEffect): Fault {
     const fault = activeFault(match, effect)
     active.push(fault)
-    const why = () => timeoutMessage(match, requests, lastOfRegistry)
-    const used: Fault['used'] = (times = 1, waitOptions) =>
-      withTimeout(fault.met.reached(times), why, { ...waitOptions, clock, closed })
+    if (unchecked.size < UNMET_KEPT) unchecked.add(fault)
+    void fault.met.reached(1).then(() => unchecked.delete(fault))
+    const used: Fault['used'] = (times = 1, waitOptions) => {
+      unchecked.delete(fault)
+      const waiting = { ...waitOptions, clock, closed }
+      return withTimeout(fault.met.reached(times), () => explain(fault), waiting)
+    }
     const methods = withChecks<Omit<Fault, 'count'>>('fault.', faultControls, {
       used,
       reached: used,
       release() {
-        report?.({ call: 'release', fault: handle })
+        report?.({ call: 'release', fault: reported })
         fault.release()
       },
       remove() {
-        report?.({ call: 'remove', fault: handle })
+        report?.({ call: 'remove', fault: reported })
         active = active.filter((each) => each !== fault)
         fault.remove()
       },
     })
-    const handle: Fault = {
+    const reported: Fault = {
       get count() {
         return fault.met.count()
       },
       ...methods,
     }
-    report?.({ call: 'fault', match, effect, fault: handle })
-    return handle
+    report?.({ call: 'fault', match, effect, fault: reported })
+    return {
+      get count() {
+        unchecked.delete(fault)
+        return fault.met.count()
+      },
+      ...methods,
+    }
   }
 
   return {
     add,
+    refuse: parts.refuse,
+    /** Explains the faults that have met nothing, unless by chance or the test has read their counts. */
+    unmet: (): string[] =>
+      [...unchecked]
+        .filter(({ met, seen, match }) => met.count() === 0 && seen < (match.nth ?? 1))
+        .slice(0, UNMET_SHOWN)
+        .map(explain),
+    forgetUnmet: (): void => unchecked.clear(),
     intercept:
       (node: number): Intercept =>
       (asked) => {
@@ -116,23 +142,6 @@ function fits(
     (transactionalId === undefined || transactionsOf(fields).includes(transactionalId)) &&
     (match.when === undefined || match.when(requests.describe(asked, node)))
   )
-}
-
-/** The error message if no request meets the fault in time. */
-function timeoutMessage(
-  { api, topic, clientId, registry }: FaultMatch,
-  requests: Requests,
-  lastOfRegistry: string | undefined,
-): string {
-  if (registry !== undefined) {
-    const last = lastOfRegistry === undefined ? 'it got none' : `its last one was ${lastOfRegistry}`
-    return `no request to the Schema Registry met the fault; ${last}`
-  }
-  const asked = new Map<string, number>()
-  for (const each of requests.find()) asked.set(each.api, (asked.get(each.api) ?? 0) + 1)
-  const meant = [[api].flat().join(' or '), topic, clientId].filter(Boolean).join(', ')
-  const instead = [...asked].map(([name, times]) => `${name} (${times})`).join(', ')
-  return `no request (${meant}) met the fault; clients asked ${instead || 'nothing'}`
 }
 
 /** Counts the request for each fault that fits, until one takes it. */

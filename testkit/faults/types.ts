@@ -151,7 +151,7 @@ export function misplaced(key: string): string | undefined {
 export type FaultEffect = OptionsOf<typeof effectFields>
 
 export type Fault = {
-  /** How many requests have met the fault. */
+  /** How many requests have met the fault. Once a test has read it, it gets no warning if that is 0. */
   readonly count: number
   /** Resolves when this many requests have met the fault; 1 if nothing is given. */
   used(times?: number, waitOptions?: TimeoutOptions): Promise<void>

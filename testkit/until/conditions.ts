@@ -1,5 +1,6 @@
 import type { BrokerHost } from '../../actors/apis/hosts/broker.ts'
 import { partitionOf } from '../../actors/coordinators/base/partition.ts'
+import type { GroupOverview } from '../../actors/coordinators/group/types.ts'
 import type { MetadataImage, PartitionState, TopicView } from '../../actors/metadata/image.ts'
 import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../../actors/metadata/topic-names.ts'
 import type { Client } from '../../runtime/client/client.ts'
@@ -9,6 +10,7 @@ import type { LocalRegistry } from '../../runtime/schemas/common/rest.ts'
 import { nextTurn } from '../../runtime/system/clock.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import type { Condition } from '../common/timeout.ts'
+import type { Requests } from '../requests/requests.ts'
 import { whyLagging } from './lag.ts'
 
 export type ClusterView = {
@@ -20,6 +22,9 @@ export type ClusterView = {
   running(): readonly number[]
   /** Why clients cannot use this broker, such as 'is dead'. */
   whyUnavailable(broker: number): string | undefined
+  /** The groups of all coordinators. */
+  groups(): GroupOverview[]
+  requests: Requests['find']
   diagnose: NonNullable<BrokerHost['diagnoseGroup']>
 }
 

@@ -1,4 +1,4 @@
-/** Adds the diagnosis of a group to a wait that fails. A wait that ends soon loads none of its code. */
+/** Adds the diagnosis of groups to a wait that fails. A wait that ends soon loads none of its code. */
 import { isStall } from '../../runtime/observe/model/diagnosis.ts'
 import { printable } from '../../runtime/system/printable.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
@@ -19,24 +19,65 @@ const LAST_LOOK_MS = 1_000
 /** Without an authorizer, it has every right. */
 const KIT = { principal: 'User:ANONYMOUS', clientAddress: '' }
 
+/** A cluster may have thousands of groups, and an error is one line. */
+const GROUPS_EXAMINED = 10
+const GROUPS_TOLD = 3
+
+type Diagnosing = Pick<ClusterView, 'diagnose' | 'groups'> & {
+  whySkipping(group: string): string | undefined
+}
+type Waiting = TimeoutOptions & Lifetime
+/** `told` is the end of an error message. */
+type Cause = { told: string; isStalled: boolean }
+
+async function causeIn({ diagnose, whySkipping }: Diagnosing, group: string, label = '') {
+  // The wait has an error of its own, which a failed diagnosis must not replace.
+  const answer = await diagnose(group, KIT).catch(() => undefined)
+  if (answer === undefined) return undefined
+  const { verdict, findings } = answer
+  const isUnsure = verdict === 'working' || verdict === 'watching'
+  const summary = (isUnsure && whySkipping(group)) || answer.summary
+  const isStalled = isStall(verdict)
+  const advice = isStalled || verdict === 'noRecords' ? findings[0]?.advice : undefined
+  const text = `. ${label}${summary}${advice === undefined ? '' : ` ${advice}`}`
+  // That a group has caught up explains no failure, and would contradict records that came later.
+  return { told: verdict === 'caughtUp' ? '' : text, isStalled }
+}
+
 export async function pollGroup(
-  { diagnose }: Pick<ClusterView, 'diagnose'>,
+  view: Diagnosing,
   group: string,
-  { look, why }: Condition,
-  waiting: TimeoutOptions & Lifetime,
+  condition: Condition,
+  waiting: Waiting,
 ): Promise<void> {
+  await pollWithCause(() => causeIn(view, group), condition, waiting)
+}
+
+/** Any group may be the service that should have written the records. */
+export function pollRecords<T>(view: Diagnosing, condition: Condition<T>, waiting: Waiting) {
+  async function causes(): Promise<Cause> {
+    const groups = view.groups().sort((a, b) => b.members - a.members)
+    const ids = [...new Set(groups.map(({ groupId }) => groupId))].slice(0, GROUPS_EXAMINED)
+    const found = await Promise.all(ids.map((id) => causeIn(view, id, `Group ${id}: `)))
+    const all = found.flatMap((each) => (each?.told ? each : []))
+    all.sort((a, b) => Number(b.isStalled) - Number(a.isStalled))
+    const told = all.slice(0, GROUPS_TOLD).map((each) => each.told.replace(/\.$/, ''))
+    return { told: told.join(''), isStalled: false }
+  }
+  return pollWithCause(causes, condition, waiting, { looksAgain: false })
+}
+
+/** @param looksAgain false if a look must not begin while the last one may still run */
+async function pollWithCause<T>(
+  findCause: () => Promise<Cause | undefined>,
+  { look, why }: Condition<T>,
+  waiting: Waiting,
+  { looksAgain } = { looksAgain: true },
+): Promise<T> {
   const { clock } = waiting
-  let [told, hasAnswer, isStalled] = ['', false, false]
+  let cause: Cause | undefined
   async function examine(): Promise<void> {
-    // The wait has an error of its own, which a failed diagnosis must not replace.
-    const answer = await diagnose(group, KIT).catch(() => undefined)
-    if (answer === undefined) return
-    const { verdict, summary, findings } = answer
-    hasAnswer = true
-    isStalled = isStall(verdict)
-    const advice = isStalled || verdict === 'noRecords' ? findings[0]?.advice : undefined
-    // That a group has caught up explains no failure, and would contradict records that came later.
-    told = verdict === 'caughtUp' ? '' : `. ${summary}${advice === undefined ? '' : ` ${advice}`}`
+    cause = (await findCause()) ?? cause
   }
   const later = () =>
     clock.setTimeout(() => {
@@ -44,17 +85,18 @@ export async function pollGroup(
       void examine()
     }, LOOK_EVERY_MS)
   let timer = later()
-  const whyWithCause = () => `${why()}${told}`
+  const whyWithCause = () => `${why()}${cause?.told ?? ''}`
   try {
-    await poll({ look, why: whyWithCause }, waiting)
+    return await poll({ look, why: whyWithCause }, waiting)
   } catch (error) {
     const waited = error instanceof UserError && /^waited \S+ s: /.exec(error.message)?.[0]
     if (!waited) throw error
-    const briefly = <T>(coming: Promise<T>) =>
-      withTimeout(coming, why, { ...waiting, timeoutMs: LAST_LOOK_MS }).catch(() => false)
-    await (hasAnswer ? briefly(examine()) : examine())
+    const briefly = <Of>(coming: Promise<Of>) =>
+      withTimeout(coming, why, { ...waiting, timeoutMs: LAST_LOOK_MS }).catch(() => undefined)
+    await (cause ? briefly(examine()) : examine())
     // A commit may have landed since the last look, and the diagnosis has seen it.
-    if (!isStalled && (await briefly(Promise.resolve().then(look)))) return
+    const found = looksAgain && !cause?.isStalled && (await briefly(Promise.resolve().then(look)))
+    if (found) return found
     throw new UserError(`${waited}${printable(whyWithCause())}`)
   } finally {
     clock.clearTimeout(timer)

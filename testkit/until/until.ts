@@ -25,8 +25,9 @@ import {
   timeoutText,
 } from '../common/timeout.ts'
 import * as conditions from './conditions.ts'
-import { pollGroup } from './diagnosed.ts'
+import { pollGroup, pollRecords } from './diagnosed.ts'
 import { followRecords } from './records.ts'
+import { whySkipping } from './skipped.ts'
 
 export const leaderFields = () => ({
   /** This node must be the leader. */
@@ -181,6 +182,8 @@ export const untilControls: Controls<Until> = {
  * The kit waits with these methods, too, so the cluster adds the checks of their arguments.
  */
 export function createUntil(view: conditions.ClusterView, lifetime: Lifetime): Until {
+  const diagnosing = { ...view, whySkipping: (group: string) => whySkipping(view, group) }
+
   async function wait(condition: Condition, waitOptions?: TimeoutOptions): Promise<void> {
     await poll(condition, { ...waitOptions, ...lifetime })
   }
@@ -194,7 +197,8 @@ export function createUntil(view: conditions.ClusterView, lifetime: Lifetime): U
         typeof wanted === 'number'
           ? { count: wanted, test: undefined }
           : { count: count ?? 1, test: wanted }
-      return poll(followRecords(view, topic, { ...reading, ...goal }), { timeoutMs, ...lifetime })
+      const condition = followRecords(view, topic, { ...reading, ...goal })
+      return pollRecords(diagnosing, condition, { timeoutMs, ...lifetime })
     },
     ready: (waitOptions) => wait(conditions.brokersUnfenced(view), waitOptions),
     async topic(name, waitOptions) {
@@ -213,11 +217,11 @@ export function createUntil(view: conditions.ClusterView, lifetime: Lifetime): U
     group(group, state, waitOptions) {
       const condition = conditions.groupInState(view, group, state)
       if (state !== 'Stable') return wait(condition, waitOptions)
-      return pollGroup(view, group, condition, { ...waitOptions, ...lifetime })
+      return pollGroup(diagnosing, group, condition, { ...waitOptions, ...lifetime })
     },
     lag(group, records, waitOptions) {
       const condition = conditions.lagAtMost(view, group, records)
-      return pollGroup(view, group, condition, { ...waitOptions, ...lifetime })
+      return pollGroup(diagnosing, group, condition, { ...waitOptions, ...lifetime })
     },
   }
 }

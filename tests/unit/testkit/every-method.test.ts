@@ -35,6 +35,7 @@ const calls: Record<string, unknown[]> = {
   deleteRecords: ['orders', 0, 0],
   moveLeader: ['orders', 0, 1],
   moveCoordinator: ['billing', 1],
+  rebalance: ['billing', {}],
   setAcls: [rules],
   fault: [{ api: ['Produce'] }, { hold: true }],
   requests: [{}],

@@ -2,8 +2,9 @@
 
 import { type KafkaConfig, logLevel, type RetryOptions } from 'kafkajs'
 import * as assert from 'uvu/assert'
-import type { Cluster, ClusterOptions } from '../../../cli/package/index.ts'
+import type { Cluster, ClusterOptions, Logger } from '../../../cli/package/index.ts'
 import { startCluster } from '../../../cli/package/index.ts'
+import { silentLogger } from '../../../runtime/system/logging.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
 import { until } from '../../support/hang.ts'
 import { Kafka, retry } from '../../support/patient/kafkajs.ts'
@@ -42,6 +43,13 @@ export async function assertTimeout(
     return expected.test(message)
   }
   await until(tellsWhy, () => `an error like ${expected}; last: ${message}`)
+}
+
+/** A logger for `startCluster` that keeps the kit's warnings. Those of nodes go to its children. */
+export function collectingWarnings() {
+  const warnings: string[] = []
+  const log: Logger = { ...silentLogger, warn: (_, text) => void warnings.push(text) }
+  return { log, warnings }
 }
 
 /** Sends one record, and returns its offset. */

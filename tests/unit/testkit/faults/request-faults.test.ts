@@ -144,7 +144,9 @@ test('an answer can be changed: a client hears of a broker that is not there', a
 test('a request that never met the fault is explained by what clients asked instead', async () => {
   const fault = cluster.fault({ api: 'DeleteTopics' }, { silent: true })
   await sendOne(kafkaOf(cluster), 'orders', 'a book')
-  await rejects(fault.used(1, { timeoutMs: 50 }), /no request \(DeleteTopics\).*Produce \(1\)/)
+  const why =
+    /no request met the fault \{ api: 'DeleteTopics' \}.*Produce \(topic 'orders'.*another api/
+  await rejects(fault.used(1, { timeoutMs: 50 }), why)
 })
 
 test('mistakes are told in one line', () => {

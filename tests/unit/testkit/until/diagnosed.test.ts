@@ -23,7 +23,8 @@ async function endOf(verdict: Verdict, lookAfterwards: () => number | Promise<nu
     const empty = { errorCode: 0, errorMessage: null, findings: [], omissions: [] }
     return { ...empty, verdict, summary: `It is ${verdict}.`, isPartial: false }
   }
-  const waiting = pollGroup({ diagnose }, 'billing', condition, { clock, timeoutMs: 100 })
+  const view = { diagnose, groups: () => [], whySkipping: () => undefined }
+  const waiting = pollGroup(view, 'billing', condition, { clock, timeoutMs: 100 })
   const end = waiting.then(
     () => 'done',
     ({ message }) => message,

@@ -1,0 +1,161 @@
+/**
+ * Rebalances a group at its coordinator, so that every member gives up its partitions and gets new ones.
+ *
+ * Members of the newer kinds of groups would not notice a new epoch alone, because their assignors are
+ * sticky. So they first get an empty target assignment, and then one from the assignor.
+ */
+import {
+  type Group as ClassicGroup,
+  rosterOf,
+} from '../../actors/coordinators/group/classic/members.ts'
+import { type Change, changeNow } from '../../actors/coordinators/group/common/change.ts'
+import type { Environment } from '../../actors/coordinators/group/common/environment.ts'
+import { isOfType } from '../../actors/coordinators/group/common/namespace.ts'
+import { dropPlan, storeTargets } from '../../actors/coordinators/group/common/planning.ts'
+import type { Group, Shard } from '../../actors/coordinators/group/common/shard.ts'
+import type { ConsumerGroup } from '../../actors/coordinators/group/consumer/group.ts'
+import { NOTHING } from '../../actors/coordinators/group/consumer/partitions.ts'
+import * as consumerRecords from '../../actors/coordinators/group/consumer/records.ts'
+import * as consumer from '../../actors/coordinators/group/consumer/target.ts'
+import { raiseEpoch } from '../../actors/coordinators/group/share/assignment.ts'
+import { noPartitions, type ShareGroup } from '../../actors/coordinators/group/share/group.ts'
+import * as shareRecords from '../../actors/coordinators/group/share/records.ts'
+import {
+  isTopologyReady,
+  type StreamsGroup,
+} from '../../actors/coordinators/group/streams/group.ts'
+import * as streamsRecords from '../../actors/coordinators/group/streams/records.ts'
+import * as streams from '../../actors/coordinators/group/streams/target.ts'
+import type { Tasks } from '../../actors/coordinators/group/streams/tasks.ts'
+import { OFFSETS_TOPIC } from '../../actors/metadata/topic-names.ts'
+import { UserError } from '../../runtime/system/user-error.ts'
+import { KafkaError } from '../../transport/protocol/errors.ts'
+import { poll, type TimeoutOptions } from '../common/timeout.ts'
+import type { Kit } from '../kit.ts'
+
+type Changing<G> = { env: Environment; shard: Shard; group: G; c: Change }
+type Step = 'revoke' | 'assign'
+
+const emptyPlan = <Target, Record>(
+  { members }: { members: ReadonlyMap<string, unknown> },
+  epoch: number,
+  target: Target,
+  recordOf: (memberId: string, target: Target) => Record,
+) => ({
+  epoch,
+  changed: Array.from(members.keys(), (memberId) => ({
+    memberId,
+    target,
+    record: recordOf(memberId, target),
+  })),
+})
+
+function stepOfConsumers(changing: Changing<ConsumerGroup>, step: Step): void {
+  const { group } = changing
+  consumer.sendToGroup(changing, { type: 'subscriptionsChanged' })
+  if (step === 'assign') return
+  const { groupId, groupEpoch } = group
+  const plan = emptyPlan(group, groupEpoch, NOTHING, (id, target) =>
+    consumerRecords.targetRecord(groupId, id, target),
+  )
+  dropPlan(changing)
+  const event = { type: 'assignmentDue', groupEpoch, assignmentEpoch: groupEpoch } as const
+  consumer.sendToGroup(changing, event, plan)
+}
+
+function stepOfStreams(changing: Changing<StreamsGroup>, step: Step): void {
+  const { group } = changing
+  const isReady = isTopologyReady(group, group.metadata)
+  streams.sendToGroup(changing, { type: 'groupChanged', isTopologyReady: isReady })
+  if (step === 'assign') return
+  const { epoch } = group.metadata
+  const noTasks: Tasks = new Map()
+  const plan = emptyPlan(group, epoch, noTasks, (id, tasks) =>
+    streamsRecords.targetRecord(group, id, tasks),
+  )
+  dropPlan(changing)
+  const event = { type: 'assignmentDue', groupEpoch: epoch, assignmentEpoch: epoch } as const
+  streams.sendToGroup(changing, event, { plan })
+}
+
+function stepOfShare(changing: Changing<ShareGroup>, step: Step): void {
+  const { group, c } = changing
+  raiseEpoch(changing, c)
+  if (step === 'assign') return
+  const plan = emptyPlan(group, group.epoch, noPartitions, (id, target) =>
+    shareRecords.targetRecord(group, id, target),
+  )
+  dropPlan(changing)
+  storeTargets(changing, plan)
+  c.assign(group, { assignmentEpoch: group.epoch })
+  c.write(shareRecords.targetEpochRecord(group))
+}
+
+/** @returns undefined while no running broker coordinates the group */
+function coordinated(kit: Kit, groupId: string) {
+  for (const { nodeId, groups } of kit.brokers()) {
+    if (!kit.running().includes(nodeId) || kit.nodeKit(nodeId).isFrozen()) continue
+    const shard = unlessRefused(() => groups.shardFor(groupId))
+    if (shard) return { env: groups.kinds.classic.env, shard, group: shard.groups.get(groupId) }
+  }
+  return undefined
+}
+
+function unlessRefused<T>(work: () => T): T | undefined {
+  try {
+    return work()
+  } catch (why) {
+    if (why instanceof KafkaError) return undefined
+    throw why
+  }
+}
+
+/** @returns the group, once its coordinator has taken the step */
+function take(kit: Kit, groupId: string, step: Step): Group | undefined {
+  const { env, shard, group } = coordinated(kit, groupId) ?? {}
+  if (env === undefined || shard === undefined || !group?.members.size) return undefined
+  if (isOfType<ClassicGroup>(group, 'classic')) {
+    env.sendEvent({ shard, group }, { type: 'LeaveGroup', roster: rosterOf(group) })
+    return group
+  }
+  return unlessRefused(() =>
+    changeNow(shard, groupId, (c) => {
+      const at = { env, shard, c }
+      if (isOfType<ConsumerGroup>(group, 'consumer')) stepOfConsumers({ ...at, group }, step)
+      if (isOfType<StreamsGroup>(group, 'streams')) stepOfStreams({ ...at, group }, step)
+      if (isOfType<ShareGroup>(group, 'share')) stepOfShare({ ...at, group }, step)
+      return group
+    }),
+  )
+}
+
+function stateOf(kit: Kit, groupId: string): string {
+  const { env, group } = coordinated(kit, groupId) ?? {}
+  if (env === undefined) return 'without a coordinator'
+  if (!group?.members.size) return 'without members'
+  // Kafka calls a share group stable whenever it has members.
+  const isBehind =
+    isOfType<ShareGroup>(group, 'share') &&
+    [...group.members.values()].some(({ memberEpoch }) => memberEpoch < group.epoch)
+  return isBehind ? 'Reconciling' : env.kindOf(group).listed(group).groupState
+}
+
+export async function rebalance(kit: Kit, groupId: string, options?: TimeoutOptions) {
+  const waiting = { ...options, clock: kit.world.clock, closed: kit.closed }
+  const state = () => stateOf(kit, groupId)
+  const why = () => `group ${groupId} has not rebalanced; it is ${state()}`
+  const settled = () =>
+    poll({ look: () => ['Stable', 'without members'].includes(state()), why }, waiting)
+  if (state() === 'without members' || !kit.image()?.topicByName(OFFSETS_TOPIC)) {
+    throw new UserError(
+      `rebalance: group ${groupId} has no members; first await cluster.until.group('${groupId}', 'Stable')`,
+    )
+  }
+  const { type } = await poll({ look: () => take(kit, groupId, 'revoke'), why }, waiting)
+  if (type !== 'classic') {
+    const isAssigning = () => take(kit, groupId, 'assign') ?? state() === 'without members'
+    // Also after a timeout, the group must not stay without partitions.
+    await settled().finally(() => poll({ look: isAssigning, why }, waiting))
+  }
+  await settled()
+}

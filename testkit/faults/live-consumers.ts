@@ -1,0 +1,252 @@
+/**
+ * Brings consumers through a reset that happens while they run.
+ *
+ * A reset deletes their group, but they learn that only from their next heartbeat. Until then, they would
+ * fetch the new records at their old positions, and read them again after they have joined. So their
+ * fetches are refused until they are back. The reset does not wait for that, because it takes seconds.
+ */
+import type { Intercepted } from '../../actors/connection/intercept.ts'
+import type { Clock } from '../../actors/ports/clock.ts'
+import type { Departure } from '../../actors/requests/departure.ts'
+import type { Answer } from '../../actors/requests/handler.ts'
+import { type Fields, fieldsOf, type TopicNameOf } from '../../runtime/observe/common/subjects.ts'
+import type { Api, Request, Response } from '../../transport/protocol/api.ts'
+import { errorCodes } from '../../transport/protocol/errors.ts'
+import type { ListOffsets } from '../../transport/schemas/02-list-offsets.ts'
+import type { OffsetFetch } from '../../transport/schemas/09-offset-fetch.ts'
+import { sleep } from '../../transport/timers.ts'
+import { isFetch } from './fetched.ts'
+import type { refusals } from './refusal.ts'
+
+type Ports = {
+  clock: Clock
+  refuse: ReturnType<typeof refusals>
+  topicNameOf: TopicNameOf
+  /** False if the broker is dead, frozen or cut off from clients. */
+  isAvailable(node: number): boolean
+  warn(text: string): void
+}
+
+type Member = {
+  group: string
+  clientId: string | null
+  isShare: boolean
+  /** False if it has lost its coordinator by a fault. It will come back on another connection. */
+  isConnected: boolean
+  /** It has joined again after the latest reset. */
+  hasReturned: boolean
+  refusedSinceMs?: number
+}
+
+/** The end offset of each partition, by topic. An absent one is 0. */
+export type Ends = ReadonlyMap<string, ReadonlyMap<number, number>>
+
+const MEMBERS_MAX = 10_000
+const PARTITIONS_MAX = 100_000
+/** Clients send a heartbeat every 3 s by default. */
+const RETURN_WITHIN_MS = 10_000
+/** Some clients repeat a refused fetch at once. */
+const REFUSAL_DELAY_MS = 20
+const LATEST = -1
+
+const heartbeats = ['ConsumerGroupHeartbeat', 'StreamsGroupHeartbeat', 'ShareGroupHeartbeat']
+const ofMembers = new Set(['SyncGroup', 'Heartbeat', 'LeaveGroup', ...heartbeats])
+
+const remedy = (group: string) =>
+  `after reset(), await cluster.until.group('${group}', 'Stable') before you write records, or stop the consumer before reset()`
+
+export type LiveConsumers = ReturnType<typeof liveConsumers>
+
+export function liveConsumers(ports: Ports) {
+  const roll = membership(ports)
+  const starts = startingPoints(ports.topicNameOf)
+  const { clock, refuse, warn } = ports
+  /** How many resets there had been when a connection first fetched. */
+  const fetchers = new WeakMap<Departure, number>()
+  let resets = 0
+
+  /** A fetch names no group. New consumers may have the same client id, but not the old connections. */
+  function absentSenders({ caller: { clientId, departure } }: Intercepted): [string, Member][] {
+    if (departure && !fetchers.has(departure)) fetchers.set(departure, resets)
+    if (roll.absent.size === 0) return []
+    const isNew = departure === undefined || fetchers.get(departure) === resets
+    const isNewcomer = (each: Member) => each.clientId === clientId && !each.hasReturned
+    if (isNew && [...roll.present.values()].some(isNewcomer)) return []
+    return [...roll.absent].filter(([, each]) => each.clientId === clientId && !each.isShare)
+  }
+
+  async function refuseFetch(asked: Intercepted): Promise<Answer<Api>> {
+    for (const [key, member] of absentSenders(asked)) {
+      member.refusedSinceMs ??= clock.monotonic()
+      if (clock.monotonic() - member.refusedSinceMs < RETURN_WITHIN_MS) continue
+      roll.absent.delete(key)
+      const { group } = member
+      const late = `has not joined again within ${RETURN_WITHIN_MS / 1_000} s`
+      warn(
+        `a consumer of group ${group} ran during reset() and ${late}, so it may skip or repeat records; ${remedy(group)}`,
+      )
+    }
+    const error = 'NOT_LEADER_OR_FOLLOWER'
+    const refused = await refuse(asked, { error, wanted: undefined, after: false })
+    await sleep(clock, REFUSAL_DELAY_MS)
+    // KafkaJS joins again after this error, which must not happen once it reads.
+    return absentSenders(asked).length > 0 ? refused : { ...refused, responses: [] }
+  }
+
+  function following(asked: Intercepted, node: number): Intercepted {
+    const { name } = asked.handler.api
+    const then = (look: (answer: Fields) => Fields): Intercepted => ({
+      ...asked,
+      async handle(request) {
+        const answer = await asked.handle(request)
+        return answer && look(answer as Fields)
+      },
+    })
+    if (isFetch(asked)) {
+      if (absentSenders(asked).length === 0) return asked
+      return { ...asked, handle: (request) => refuseFetch({ ...asked, request }) }
+    }
+    if (ofMembers.has(name)) return then((answer) => roll.note(asked, node, answer))
+    if (name === 'OffsetFetch' && roll.hasReturned(asked))
+      return then((answer) => starts.note(asked, answer))
+    if (name === 'ListOffsets' && starts.areWanted())
+      return then((answer) => starts.moved(asked, answer))
+    return asked
+  }
+
+  return {
+    following,
+    areThere: () => roll.present.size + roll.absent.size > 0,
+    /** Call it when the topics are new, and before clients go on. */
+    noteReset(ends: Ends): void {
+      resets++
+      starts.renew(ends)
+      const sharing = [...roll.present.values()].filter(({ isShare }) => isShare)
+      for (const group of new Set(sharing.map((each) => each.group))) {
+        warn(
+          `share group ${group} runs during reset(), and skips the records that are written before it has joined again; ${remedy(group)}`,
+        )
+      }
+      roll.forgetGroups()
+    },
+  }
+}
+
+/** The members of groups, by their connections. The coordinators also list clients that have ended. */
+function membership({ isAvailable }: Ports) {
+  const present = new Map<string, Member>()
+  /** Members from before a reset that have not joined again. */
+  const absent = new Map<string, Member>()
+  const watched = new WeakMap<Departure, Set<string>>()
+
+  function watch(departure: Departure, node: number, key: string): void {
+    const keys = watched.get(departure) ?? new Set()
+    if (keys.size < MEMBERS_MAX) keys.add(key)
+    if (watched.has(departure)) return
+    watched.set(departure, keys)
+    departure.whenOver(() => {
+      for (const each of keys) {
+        const member = present.get(each) ?? absent.get(each)
+        if (member !== undefined) member.isConnected = false
+        if (isAvailable(node)) for (const all of [present, absent]) all.delete(each)
+      }
+    })
+  }
+
+  function enter({ caller, handler }: Intercepted, node: number, key: string, group: string) {
+    const { clientId, departure } = caller
+    if (present.has(key) || departure === undefined || present.size >= MEMBERS_MAX) return
+    // Its coordinator may have moved, or its connection may have broken.
+    const isSame = ([, each]: [string, Member]) =>
+      each.group === group && each.clientId === clientId
+    const [former = key] = absent.has(key) ? [] : ([...absent].find(isSame) ?? [])
+    const hasReturned = absent.delete(former)
+    const [lost] = [...present].find((each) => isSame(each) && !each[1].isConnected) ?? []
+    if (lost !== undefined) present.delete(lost)
+    const isShare = handler.api.name === 'ShareGroupHeartbeat'
+    present.set(key, { group, clientId, isShare, isConnected: true, hasReturned })
+    watch(departure, node, key)
+  }
+
+  return {
+    present,
+    absent,
+    note(asked: Intercepted, node: number, answer: Fields): Fields {
+      const { groupId, memberEpoch = 0 } = fieldsOf(asked.request)
+      const { name } = asked.handler.api
+      const key = `${node} ${asked.caller.connectionId} ${groupId}`
+      const { errorCode } = answer
+      if (
+        name === 'LeaveGroup' ||
+        Number(memberEpoch) < 0 ||
+        errorCode === errorCodes.NOT_COORDINATOR
+      ) {
+        present.delete(key)
+        if (errorCode !== errorCodes.NOT_COORDINATOR) absent.delete(key)
+      } else if (errorCode === errorCodes.NONE) enter(asked, node, key, String(groupId))
+      else if (errorCode === errorCodes.GROUP_ID_NOT_FOUND && heartbeats.includes(name)) {
+        // Clients give up after that error, but join again after this one.
+        const wasReset = [...absent.values()].some(({ group }) => group === groupId)
+        if (wasReset) return { ...answer, errorCode: errorCodes.UNKNOWN_MEMBER_ID }
+      }
+      return answer
+    },
+    hasReturned: ({ caller }: Intercepted): boolean =>
+      [...((caller.departure && watched.get(caller.departure)) ?? [])].some(
+        (key) => present.get(key)?.hasReturned,
+      ),
+    forgetGroups(): void {
+      for (const [key, { isConnected }] of absent) if (!isConnected) absent.delete(key)
+      for (const [key, member] of present) if (absent.size < MEMBERS_MAX) absent.set(key, member)
+      present.clear()
+    },
+  }
+}
+
+/**
+ * A consumer with `auto.offset.reset=latest` would skip the records that were written before it came
+ * back. If it has found no committed offset, it gets the end that the partition had after the reset.
+ */
+function startingPoints(topicNameOf: TopicNameOf) {
+  const wanted = new Set<string>()
+  let ends: Ends = new Map()
+  const keyOf = ({ caller }: Intercepted, topic: string | undefined, partition: number) =>
+    `${caller.clientId} ${topic}-${partition}`
+
+  return {
+    areWanted: () => wanted.size > 0,
+    renew(now: Ends): void {
+      ends = now
+      wanted.clear()
+    },
+    note(asked: Intercepted, answer: Fields): Fields {
+      const { topics = [], groups = [] } = answer as Partial<Response<typeof OffsetFetch>>
+      for (const topic of [...topics, ...groups.flatMap((each) => each.topics)]) {
+        const name = topic.name || ('topicId' in topic ? topicNameOf(String(topic.topicId)) : '')
+        for (const { partitionIndex, committedOffset } of topic.partitions) {
+          if (committedOffset < 0 && wanted.size < PARTITIONS_MAX)
+            wanted.add(keyOf(asked, name, partitionIndex))
+        }
+      }
+      return answer
+    },
+    moved(asked: Intercepted, answer: Fields): Fields {
+      const request = asked.request as Request<typeof ListOffsets>
+      const ofLatest = new Set(
+        request.topics.flatMap(({ name, partitions }) =>
+          partitions
+            .filter(({ timestamp }) => timestamp === LATEST)
+            .map(({ partitionIndex }) => keyOf(asked, name, partitionIndex)),
+        ),
+      )
+      for (const { name, partitions } of (answer as Response<typeof ListOffsets>).topics) {
+        for (const each of partitions.filter(({ errorCode }) => errorCode === errorCodes.NONE)) {
+          const key = keyOf(asked, name, each.partitionIndex)
+          const end = ends.get(name)?.get(each.partitionIndex) ?? 0
+          if (wanted.delete(key) && ofLatest.has(key)) each.offset = Math.min(each.offset, end)
+        }
+      }
+      return answer
+    },
+  }
+}

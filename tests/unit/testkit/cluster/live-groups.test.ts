@@ -1,0 +1,158 @@
+/** `reset()` and `rebalance()` while the members of a group run. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { type ClusterOptions, startCluster } from '../../../../cli/package/index.ts'
+import { askCoordinator } from '../../../../runtime/client/groups.ts'
+import type { Api } from '../../../../transport/protocol/api.ts'
+import { errorName, refuse } from '../../../../transport/protocol/errors.ts'
+import { ConsumerGroupHeartbeat } from '../../../../transport/schemas/68-consumer-group-heartbeat.ts'
+import { ShareGroupHeartbeat } from '../../../../transport/schemas/76-share-group-heartbeat.ts'
+import { StreamsGroupHeartbeat } from '../../../../transport/schemas/88-streams-group-heartbeat.ts'
+import { until } from '../../../support/hang.ts'
+import { openClient } from '../../../support/patient/client.ts'
+import { rejects } from '../../../support/rejects.ts'
+import { consumer } from '../../actors/coordinators/group/consumers.ts'
+import { followAnswers } from '../../actors/coordinators/group/streams/member.ts'
+import { joining, topologyOf } from '../../actors/coordinators/group/streams/requests.ts'
+import { assertTimeout, collectingWarnings, kafkaOf } from '../support.ts'
+
+for (const fromBeginning of [true, false]) {
+  test(`a consumer reads each record once after each reset; fromBeginning is ${fromBeginning}`, async () => {
+    const topics = { orders: { records: [{ value: '0' }] } }
+    await using cluster = await startCluster({ brokers: 1, topics })
+    const app = kafkaOf(cluster).consumer({ groupId: 'billing', maxWaitTimeInMs: 20 })
+    const seen: string[] = []
+    await app.subscribe({ topic: 'orders', fromBeginning })
+    await app.run({ eachMessage: async ({ message }) => void seen.push(String(message.value)) })
+    await until(() => cluster.requests({ api: 'Fetch' }).length > 1)
+    for (const sent of ['a', 'ab', 'abc', 'abcd']) {
+      // It is between two fetches, and learns nothing of the deleted topic.
+      const idle = new Promise((resolve) => app.on(app.events.FETCH_START, resolve))
+      app.pause([{ topic: 'orders' }])
+      await idle
+      if (sent === 'abcd') cluster.node(1).kill()
+      seen.length = 0
+      await cluster.reset()
+      await cluster.produce(
+        'orders',
+        [...sent].map((value) => ({ value })),
+      )
+      app.resume([{ topic: 'orders' }])
+      await cluster.until.lag('billing', 0)
+      assert.is(seen.join(''), fromBeginning ? `0${sent}` : sent)
+    }
+    await app.disconnect()
+  })
+}
+
+test('a wait for records names the group that has skipped its input', async () => {
+  const topics = { orders: { records: [{ value: 'a book' }] }, invoices: {} }
+  await using cluster = await startCluster({ brokers: 1, topics })
+  const app = kafkaOf(cluster).consumer({ groupId: 'billing', maxWaitTimeInMs: 20 })
+  await app.subscribe({ topic: 'orders' })
+  await app.run({ eachMessage: async () => {} })
+  await until(() => cluster.requests({ api: 'Fetch' }).length > 1)
+  const cause = 'The group has started at the end of orders-0.*fromBeginning'
+  await rejects(cluster.until.lag('billing', 0, { timeoutMs: 1 }), RegExp(cause))
+  await assertTimeout(
+    (timeoutMs) => cluster.until.records('invoices', 1, { timeoutMs }),
+    RegExp(`0 records, not 1. Group billing: ${cause}`),
+  )
+  await app.disconnect()
+})
+
+async function scene(options: ClusterOptions = {}) {
+  const topics = { orders: { partitions: 2 } }
+  const cluster = await startCluster({ brokers: 1, topics, ...options })
+  const client = openClient({ bootstrapServers: cluster.brokers })
+  const sender =
+    <A extends Api>(api: A) =>
+    (body: Parameters<typeof askCoordinator<A>>[3]) =>
+      askCoordinator(client, 'g', api, body, {
+        checked(answer) {
+          const error = errorName(Object(answer).errorCode)
+          if (error.includes('COORDINATOR')) refuse(error, 'try again')
+        },
+      })
+  async function dispose() {
+    client.close()
+    await cluster.close()
+  }
+  return { cluster, sender, [Symbol.asyncDispose]: dispose }
+}
+type Scene = Awaited<ReturnType<typeof scene>>
+
+/** Each returns a function that sends a heartbeat, and tells how many partitions the member has. */
+const kinds: Record<string, (scene: Scene, id: string) => () => Promise<number>> = {
+  consumer({ sender }, id) {
+    const member = consumer(sender(ConsumerGroupHeartbeat), id, {})
+    return async () => {
+      assert.is(await (member.generationId === 0 ? member.join() : member.confirm()), 'NONE')
+      return member.partitions().length
+    }
+  },
+  share({ sender }, memberId) {
+    let [memberEpoch, count] = [0, 0]
+    return async () => {
+      const body = { groupId: 'g', memberId, memberEpoch, subscribedTopicNames: ['orders'] }
+      const answer = await sender(ShareGroupHeartbeat)({ ...body, rackId: null })
+      assert.is(errorName(answer.errorCode), 'NONE')
+      memberEpoch = answer.memberEpoch
+      count = answer.assignment?.topicPartitions.flatMap((each) => each.partitions).length ?? count
+      return count
+    }
+  },
+  streams({ sender }, id) {
+    const join = joining('g', id, topologyOf({ sourceTopics: ['orders'] }))
+    const member = followAnswers(sender(StreamsGroupHeartbeat), join)
+    return async () => {
+      assert.is(errorName((await member.beat()).errorCode), 'NONE')
+      return member.tasks.activeTasks.flatMap((each) => each.partitions).length
+    }
+  },
+}
+
+for (const [kind, member] of Object.entries(kinds)) {
+  test(`each member of a ${kind} group gives up its partition, and gets one again`, async () => {
+    await using at = await scene()
+    const members = [member(at, 'a'), member(at, 'b')]
+    const counts = async () => (await Promise.all(members.map((beat) => beat()))).join()
+    await until(async () => (await counts()) === '1,1')
+    let isOver = false
+    const rebalanced = at.cluster.rebalance('g').finally(() => {
+      isOver = true
+    })
+    await until(async () => (await counts()) === '0,0')
+    await until(async () => (await counts()) === '1,1' && isOver)
+    await rebalanced
+  })
+}
+
+test('a rebalance needs members, and leaves them their partitions after a timeout', async () => {
+  await using at = await scene()
+  await rejects(at.cluster.rebalance('g'), /group g has no members/)
+  const beat = kinds['consumer']!(at, 'a')
+  await until(async () => (await beat()) === 2)
+  await rejects(at.cluster.rebalance('g', { timeoutMs: 20 }), /has not rebalanced; it is Recon/)
+  await until(async () => (await beat()) === 2)
+  assert.is(await beat(), 2)
+})
+
+test('after a reset, a member of a consumer group is told to join again', async () => {
+  await using at = await scene()
+  const member = consumer(at.sender(ConsumerGroupHeartbeat), 'a', {})
+  await member.join()
+  await at.cluster.reset()
+  assert.is(await member.confirm(), 'UNKNOWN_MEMBER_ID')
+  assert.is(await member.join(), 'NONE')
+})
+
+test('a reset warns of a share group that runs', async () => {
+  const { log, warnings } = collectingWarnings()
+  await using at = await scene({ log })
+  await kinds['share']!(at, 'a')()
+  await at.cluster.reset()
+  assert.match(warnings.join(), /share group g runs during reset.*until\.group\('g', 'Stable'\)/)
+})
+
+test.run()
