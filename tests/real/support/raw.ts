@@ -19,7 +19,7 @@ export type RawClient = {
   closed: Promise<void>
 }
 
-export function dialRaw(address: string): Promise<RawClient> {
+export function dialRaw(address: string, clientId = 'raw'): Promise<RawClient> {
   const [host, port] = address.split(':')
   const open = new Map<number, (frame: Buffer) => void>()
   const order: number[] = []
@@ -45,7 +45,7 @@ export function dialRaw(address: string): Promise<RawClient> {
     closed,
     send<A extends Api>(api: A, version: number, request: Request<A>) {
       const id = correlationId++
-      const header = { correlationId: id, clientId: 'raw' }
+      const header = { correlationId: id, clientId }
       return new Promise<Response<A>>((resolve, reject) => {
         open.set(id, (frame) => {
           try {

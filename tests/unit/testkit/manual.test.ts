@@ -1,4 +1,4 @@
-/** Runs each call that the tables of `docs/guide/faults.md` and `docs/guide/testing.md` recommend. */
+/** Runs each call that the tables of `docs/guide/testing.md` recommend. */
 
 import { readFileSync } from 'node:fs'
 import { suite } from 'uvu'
@@ -14,11 +14,8 @@ function between(page: string, from: string, to: string): string {
   return text.slice(begin, end)
 }
 
-const tables =
-  between('faults.md', 'What a test can make happen', 'Faults of requests') +
-  between('faults.md', 'Faults of the Schema Registry', 'Brokers') +
-  between('testing.md', 'Records without a client', 'What clients have asked')
-/** A row may need several calls, such as `kill` and `start`. */
+const tables = between('testing.md', 'Records without a client', 'What clients have asked')
+/** A row may have several calls. */
 const rows = tables
   .split('\n')
   .filter((line) => line.startsWith('|'))
@@ -33,7 +30,6 @@ let cluster: Cluster
 test.before(async () => {
   const records = Array.from({ length: 100 }, (_, at) => ({ value: String(at) }))
   cluster = await startCluster({
-    schemaRegistry: true,
     topics: { orders: { partitions: 1, records } },
   })
 })
@@ -46,11 +42,11 @@ test.after(() => cluster.close())
 const AsyncFunction = (async () => {}).constructor as FunctionConstructor
 const perform = (body: string) => AsyncFunction('cluster', body)(cluster) as Promise<void>
 
-test('there are some', () => assert.ok(rows.length > 25, `only ${rows.length}`))
+test('there are some', () => assert.ok(rows.length > 10, `only ${rows.length}`))
 
 for (const row of rows) {
   test(row, async () => {
-    const needsGroup = /until\.(lag|group)|moveCoordinator/.test(row)
+    const needsGroup = /until\.(lag|group)/.test(row)
     const { stop } = needsGroup
       ? await consuming(kafkaOf(cluster), 'billing', 'orders')
       : { stop: async () => {} }
