@@ -37,7 +37,6 @@ const changes: Record<string, Step> = {
   moveLeader: (c, node) => c.moveLeader('orders', 0, node),
   moveCoordinator: (c, node) => c.moveCoordinator('billing', node),
   addBroker: (c) => c.addBroker(),
-  removeBroker: async (c, node) => c.removeController(node).then(() => c.removeBroker(node)),
   addController: (c) => c.addController(),
   removeController: (c, node) => c.removeController(node),
   setAcls: (c) => c.setAcls([{ allow: 'All', topic: '*', group: '*', transactionalId: '*' }]),
@@ -49,6 +48,11 @@ const changes: Record<string, Step> = {
     alterConfigs(own(c), { type: 'topic', name: 'orders' }, new Map([['retention.ms', '1']])),
   brokerConfig: (c, node) =>
     alterConfigs(own(c), { type: 'broker', name: `${node}` }, new Map([['log.retention.ms', '1']])),
+}
+
+/** With two brokers, the internal topics could not be created, so this follows the other changes. */
+const removals: Record<string, Step> = {
+  removeBroker: async (c, node) => c.removeController(node).then(() => c.removeBroker(node)),
 }
 
 const faults: Record<string, Step> = {
@@ -78,7 +82,7 @@ test('the model has each control that changes a cluster', () => {
   const changeNothing = /^(until\.|requests|clock\.now|node\.isRunning|(access|node|disk|records)$)/
   const names = allControls.map(({ owner, method }) => (owner ? `${owner}.${method}` : method))
   const lacking = names.filter(
-    (name) => !(name in changes || name in faults || changeNothing.test(name)),
+    (name) => !(name in { ...changes, ...removals, ...faults } || changeNothing.test(name)),
   )
   // live-groups.test.ts has the members that a rebalance needs.
   assert.equal(lacking, ['rebalance', 'reset'])
@@ -155,6 +159,7 @@ for (let seed = 1; seed <= SEEDS; seed++) {
       const isNew = JSON.stringify(await stateOf(cluster, dataDir))
       for (let round = 0; round < RESETS; round++) {
         await perform(changes, 3)
+        await perform(removals, below(3) === 0 ? 1 : 0)
         await perform(faults, 4)
         await within(after('reset()'), cluster.reset()).catch((why: Error) =>
           assert.unreachable(after(why.message)),
