@@ -57,8 +57,7 @@ export async function run([name, ...args]: string[], options: ClusterArguments):
     outcome = await child.ended
   }
   await control?.close()
-  await cluster.close()
-  files?.remove()
+  await cluster.close().finally(files?.remove)
   const { code, signal } = outcome
   process.exitCode = signal === null ? code : 128 + constants.signals[signal]
 }

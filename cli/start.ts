@@ -132,8 +132,7 @@ export async function start(
       await control?.close()
       const closing = cluster.close()
       reportWhileSlow(closing, stopping, terminal)
-      await closing
-      removeFiles()
+      await closing.finally(removeFiles)
     },
     failed: Promise.all([starting, ready]).then(([cluster]) => cluster.failed),
     outdated: options.outdated,

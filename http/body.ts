@@ -94,22 +94,30 @@ export async function readBody(
   return body
 }
 
+type BodyOptions = {
+  keepsNull?: boolean
+  /** May restore from the text what `JSON.parse` has lost. */
+  revise?(body: Record<string, unknown>, text: string): void
+}
+
 /** Fields that are null count as absent, since generated clients send them. @throws HttpError */
 export function parseBody(
   { chunks, bytes }: RawBody,
-  { keepsNull = false } = {},
+  { keepsNull = false, revise }: BodyOptions = {},
 ): Record<string, unknown> {
   if (bytes === 0) return {}
   const whole = Buffer.concat(chunks.splice(0))
   if (!isUtf8(whole))
     throw new HttpError(400, 'the body is not UTF-8; convert it, and send binary data as base64')
+  const text = whole.toString().replace(/^\uFEFF/, '')
   let parsed: unknown
   try {
-    parsed = JSON.parse(whole.toString().replace(/^\uFEFF/, ''))
+    parsed = JSON.parse(text)
   } catch (why) {
     throw new HttpError(400, `the body is no JSON object: ${why instanceof Error && why.message}`)
   }
   if (!isObject(parsed)) throw new HttpError(400, 'the body is no JSON object')
+  revise?.(parsed, text)
   if (keepsNull) return parsed
   return Object.fromEntries(Object.entries(parsed).filter(([, value]) => value !== null))
 }

@@ -33,6 +33,7 @@ const flags = new Map([
   ['ephemeral', '--ephemeral'],
   ['kafkaVersion', '--kafka-version'],
   ['console', '--console'],
+  ['unmetFaults', '--unmet-faults'],
   ['schemaRegistry', '--schema-registry'],
 ])
 

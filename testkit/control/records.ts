@@ -4,6 +4,7 @@ import * as v from 'valibot'
 import { recordsBody } from '../../http/budget.ts'
 import { HttpError } from '../../http/errors.ts'
 import { jsonRecord } from '../../runtime/client/input/json-record.ts'
+import { keepDigits } from '../../runtime/client/input/record-lines.ts'
 import {
   type RecordsOptions,
   type RecordToSend,
@@ -15,6 +16,11 @@ import { asJson, fromJson, type JsonRecord, type Subjects } from '../../runtime/
 import { read } from '../../runtime/client/reading.ts'
 import { type ReceivedRecord, rangeOf, received } from '../../runtime/client/records.ts'
 import { check, isObject, tolerating } from '../../runtime/config/shape.ts'
+import {
+  elementsOf,
+  hasRewrittenNumber,
+  membersOf,
+} from '../../runtime/schemas/common/json-tokens.ts'
 import { about } from '../common/control.ts'
 import type { Kit } from '../kit.ts'
 import { decoding } from '../schemas/serializers.ts'
@@ -44,6 +50,14 @@ export const jsonRecords = about(
   'What to write: key, value, headers, timestamp and partition, all of them optional',
   [{ key: 'a', value: '1' }],
 )
+
+/** The numbers in `records` of a body are stored as they were sent, such as Python's `20.0`. */
+export function keepNumbers({ records }: Record<string, unknown>, text: string): void {
+  if (!Array.isArray(records) || !hasRewrittenNumber(text)) return
+  const [, list = '[]'] = membersOf(text.trim()).findLast(([name]) => name === 'records') ?? []
+  for (const [at, written] of elementsOf(list).entries())
+    if (isObject(records[at])) keepDigits(records[at], membersOf(written))
+}
 
 /** A header with a list of values is stored with its name before each of them. */
 const headerNamesOf = ({ headers: all = {} }: RecordToSend): number =>

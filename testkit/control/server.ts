@@ -17,6 +17,7 @@ import type { Cluster } from '../cluster/type.ts'
 import { inputOf } from './input.ts'
 import { limits } from './limits.ts'
 import { bytesOf, isListing } from './listing.ts'
+import { keepNumbers } from './records.ts'
 import type { Context } from './route.ts'
 import { routes } from './routes.ts'
 
@@ -60,7 +61,7 @@ async function answer({ request, share }: Exchange, context: Context): Promise<B
   const { route, path } = routeFor(request.method, pathname)
   const raw = await readBody(request, route.budget, share)
   return share.inTurn(raw, async () => {
-    const input = inputOf(route, { path, query, body: parseBody(raw) })
+    const input = inputOf(route, { path, query, body: parseBody(raw, { revise: keepNumbers }) })
     const result: object = (await route.run(context, input)) ?? {}
     return isListing(result) ? bytesOf(result, share) : jsonOf(result)
   })

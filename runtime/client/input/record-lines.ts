@@ -2,6 +2,7 @@
 
 import * as v from 'valibot'
 import { pushTo } from '../../../actors/common/lists.ts'
+import { repeatedIn } from '../../../actors/controller/repeated.ts'
 import { errorMessage } from '../../../transport/error-message.ts'
 import { isUtf8 } from '../../../transport/platform/values.ts'
 import { check, isObject, name } from '../../config/shape.ts'
@@ -86,11 +87,8 @@ function headersAsTyped(written: string): unknown {
 }
 
 /** The numbers in keys, values and headers are stored as they are written. */
-function keepDigits(fields: Fields, text: string): void {
-  const seen = new Set<string>()
-  for (const [name, written] of membersOf(text)) {
-    if (seen.has(name)) throw new UserError(`${name} is given twice`)
-    seen.add(name)
+export function keepDigits(fields: Fields, members: ReturnType<typeof membersOf>): void {
+  for (const [name, written] of new Map(members)) {
     if (!hasRewrittenNumber(written)) continue
     if (name === 'headers') fields[name] = headersAsTyped(written)
     else if (name === 'keyJson' || name === 'valueJson') fields[name] = asTyped(written)
@@ -99,6 +97,14 @@ function keepDigits(fields: Fields, text: string): void {
       fields[name] = inexactNumberIn(written) === undefined ? asTyped(written) : written
     }
   }
+}
+
+/** @throws UserError if a field is given twice */
+function uniqueMembersOf(text: string) {
+  const members = membersOf(text)
+  const [twice] = repeatedIn(members.map(([name]) => name))
+  if (twice !== undefined) throw new UserError(`${twice} is given twice`)
+  return members
 }
 
 /** Most lines have only texts, and need no second look. A tombstone always gets one. */
@@ -150,7 +156,7 @@ export function recordOf(line: Buffer, target: Target): RecordToSend | undefined
   const text = line.toString().trim()
   if (text === '') return undefined
   const fields = fieldsOf(text)
-  if (!hasOnlyTexts(fields)) keepDigits(fields, text)
+  if (!hasOnlyTexts(fields)) keepDigits(fields, uniqueMembersOf(text))
   const own = 'payload' in fields ? fromKcat(fields) : fields
   check(lineShape, own)
   const record = fromJson(own, target)
