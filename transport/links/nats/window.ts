@@ -28,12 +28,23 @@ const OWN_QUEUE_MS = 40
 const GROWTH_MAX = 4
 /** So many parts in a row must be late before the window shrinks. A pause of the peer delays only one. */
 const SAMPLES = 3
+/** A part that has this share of another one's bytes takes about as long. */
+const SAME_SIZE = 0.9
 
 export type Window = ReturnType<typeof createWindow>
 
 export function createWindow(bytes = FIRST_BYTES) {
   let shortestMs = Number.POSITIVE_INFINITY
+  /** The size of the parts that `shortestMs` was measured with. */
+  let measuredBytes = 0
   const estimates: number[] = []
+
+  /** On a thin link, the short end of a message is faster. Beside it, each whole part would seem to have queued. */
+  function noteRoundTrip({ bytes: partBytes, roundTripMs }: Sample): void {
+    const size = Math.min(partBytes, WINDOW_BYTES_MIN)
+    if (SAME_SIZE * size > measuredBytes) [measuredBytes, shortestMs] = [size, roundTripMs]
+    else if (size >= SAME_SIZE * measuredBytes) shortestMs = Math.min(shortestMs, roundTripMs)
+  }
 
   function estimate({ bytes: partBytes, onTheWay, roundTripMs, gapMs }: Sample): number {
     const aimMs = Math.max(ROUND_TRIP_MS, shortestMs + OWN_QUEUE_MS)
@@ -52,7 +63,7 @@ export function createWindow(bytes = FIRST_BYTES) {
   return {
     bytes: windowBytes,
     adapt(sample: Sample): void {
-      shortestMs = Math.min(shortestMs, sample.roundTripMs)
+      noteRoundTrip(sample)
       if (estimates.push(estimate(sample)) > SAMPLES) estimates.shift()
       const next = Math.min(Math.max(...estimates), bytes + sample.bytes, WINDOW_BYTES_MAX)
       bytes = Math.max(WINDOW_BYTES_MIN, Math.floor(next))
