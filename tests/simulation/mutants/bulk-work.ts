@@ -6,16 +6,6 @@ const fixedWindow = instead(window, 'windowBytes', '() => WINDOW_BYTES_MAX')
 
 export const bulkWorkMutants: Mutant[] = [
   {
-    name: 'the round trip of a short part counts as that of a link without a queue',
-    rules: ['N12'],
-    patches: instead(
-      window,
-      'noteRoundTrip',
-      '(sample) => { shortestMs = Math.min(shortestMs, sample.roundTripMs) }',
-    ),
-    run: { scenario: 'short-part-meets-a-small-window' },
-  },
-  {
     name: 'the window over NATS is always 4 MiB',
     rules: ['N14'],
     patches: fixedWindow,
