@@ -35,7 +35,7 @@ const hashedId = (text: string): string =>
 function whyOtherId(given: string, held: string | undefined): string {
   if (held === undefined) return 'brokers with ZooKeeper choose their own'
   if (held !== hashedId(given)) return 'the volume has another one'
-  return `an earlier Samsa has formatted the volume. Write ${held} here, or a node with an empty volume cannot join`
+  return `an earlier Samsa has hashed it. Write ${held} here, or a node with an empty volume cannot join`
 }
 
 function votersOf(described: Described, flags: FormatOptions): FormatOptions {

@@ -73,6 +73,11 @@ export function dropMissingJaasFile(draft: Draft, root: string, isBitnami: boole
   const hasUsers = [...draft.left.keys()].some((name) => BITNAMI_CLIENTS.test(name))
   if (named === undefined || existsSync(named)) return false
   if (!hasJaasLine(draft) && !(isBitnami && hasUsers)) return false
+  // The file may have limited which unsigned tokens get in.
+  if (
+    [...draft.properties.values()].some((value) => value.includes('OAuthBearerUnsecuredValidator'))
+  )
+    return false
   draft.left.delete(OPTS)
   draft.warnings.push(
     `${OPTS}: ${named} is missing, so only the users of other settings can log in; mount the file there, or remove this option`,

@@ -41,6 +41,14 @@ test('a missing JAAS file only shuts out the logins that no other setting gives'
   const bitnami = `${withSasl}\n${missing}\nK_CFG_NUM_PARTITIONS=1`
   const users = '\nK_CLIENT_USERS=shop\nK_CLIENT_PASSWORDS=secret'
   assert.equal(usersAt(read(bitnami + users).node, 'SASL_PLAINTEXT'), { shop: 'secret' })
+  const several = `${bitnami + users}\nK_CFG_NODE_ID=1\nK_CFG_PROCESS_ROLES=broker\nK_CFG_CONTROLLER_QUORUM_VOTERS=2@b:9093\nK_LISTENER_SECURITY_PROTOCOL_MAP=SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_PLAINTEXT_HOST:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT\nK_INTER_BROKER_LISTENER_NAME=SASL_PLAINTEXT\nK_SASL_MECHANISM_INTER_BROKER_PROTOCOL=PLAIN\nK_INTER_BROKER_USER=shop`
+  const passwords = () =>
+    JSON.stringify([usersAt(read(several).node, 'SASL_PLAINTEXT'), read(several).warnings])
+  assert.not.match(passwords(), /bitnami/i)
+  const handler =
+    'org.apache.kafka.common.security.oauthbearer.internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler'
+  const unsigned = `K_LISTENER_NAME_SASL__PLAINTEXT_OAUTHBEARER_SASL_SERVER_CALLBACK_HANDLER_CLASS=${handler}`
+  assert.match(refusal(`${withSasl}\n${missing}\n${own}\n${unsigned}`), /^KAFKA_OPTS: cannot read/)
   // The image's well-known password must not take the place of a file that was forgotten.
   assert.match(refusal(bitnami), /^KAFKA_OPTS: cannot read/)
 })
