@@ -34,6 +34,7 @@ func StartSamsa(t testing.TB, options ...string) *Samsa {
 		t.Cleanup(sharedSamsa.Unlock)
 		samsa := &Samsa{strings.Split(os.Getenv("KAFKA_BROKERS"), ","), control, t}
 		samsa.Post("/reset", "{}")
+		t.Cleanup(samsa.checkFaults)
 		return samsa
 	}
 	start := strings.Fields("start --ephemeral --port 0 --control 0 --no-console --json --stop-at-eof")
@@ -53,11 +54,20 @@ func StartSamsa(t testing.TB, options ...string) *Samsa {
 	for lines := bufio.NewScanner(output); lines.Scan(); last = lines.Text() {
 		var event map[string]string
 		if json.Unmarshal(lines.Bytes(), &event) == nil && event["event"] == "ready" {
-			return &Samsa{strings.Split(event["bootstrap.servers"], ","), event["control"], t}
+			samsa := &Samsa{strings.Split(event["bootstrap.servers"], ","), event["control"], t}
+			t.Cleanup(samsa.checkFaults)
+			return samsa
 		}
 	}
 	t.Fatalf("samsa has not started: %s", last)
 	return nil
+}
+
+// A test whose fault has met no request has not tested it.
+func (s *Samsa) checkFaults() {
+	if unmet := s.Post("/reset", "{}")["unmetFaults"]; unmet != nil {
+		s.t.Error(unmet)
+	}
 }
 
 func (s *Samsa) Get(path string) map[string]any {

@@ -40,7 +40,9 @@ def samsa_cluster():
     if "SAMSA_CONTROL" in os.environ:
         if int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", 1)) > 1:
             pytest.fail("parallel tests would reset each other's cluster; run pytest -n without samsa run", False)
-        yield Samsa(os.environ["KAFKA_BROKERS"], os.environ["SAMSA_CONTROL"])
+        shared = Samsa(os.environ["KAFKA_BROKERS"], os.environ["SAMSA_CONTROL"])
+        shared.post("/reset")
+        yield shared
         return
     command = shutil.which(os.environ.get("SAMSA", "samsa"))
     if command is None:
@@ -58,5 +60,7 @@ def samsa_cluster():
 
 @pytest.fixture
 def samsa(samsa_cluster):
-    samsa_cluster.post("/reset")
-    return samsa_cluster
+    yield samsa_cluster
+    # A test whose fault has met no request has not tested it.
+    for unmet in samsa_cluster.post("/reset").get("unmetFaults", []):
+        pytest.fail(unmet, False)

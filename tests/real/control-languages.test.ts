@@ -9,6 +9,8 @@ type Language = {
   peers: Peer[]
   build?: string
   command: string
+  /** A script for sed that lets the fault of the example meet nothing, and keeps its assertions true. */
+  misspell?: string
   env?: NodeJS.ProcessEnv
   /** Matches the test runner's output if both tests have passed. */
   passed: RegExp
@@ -24,6 +26,7 @@ const languages: Record<string, Language> = {
   python: {
     peers: ['python-clients', 'pytest'],
     command: 'python3 -m pytest',
+    misspell: 's/"api": "Produce"/"topic": "ordrs"/; /"count"/d',
     env: { PYTHONPATH: pythonPath('python', 'pytest') },
     passed: /\b2 passed/,
   },
@@ -35,6 +38,7 @@ const languages: Record<string, Language> = {
   },
   java: {
     peers: ['javac', 'java-clients', 'junit'],
+    misspell: 's/"api": "Produce"/"topic": "ordrs"/',
     build: 'javac -d . src/test/java/*.java',
     command: `java ${java} org.junit.platform.console.ConsoleLauncher execute --select-class OrdersTest ${inParallel}`,
     env: { CLASSPATH: ['.', ...jars].join(delimiter) },
@@ -44,7 +48,9 @@ const languages: Record<string, Language> = {
 
 const test = realSuite('tests in other languages')
 
-for (const [language, { peers, build, command, env, passed }] of Object.entries(languages)) {
+for (const [language, { peers, build, command, env, passed, misspell }] of Object.entries(
+  languages,
+)) {
   if (!skipOneUnless(language, peers)) continue
   test(`the example in ${language} starts its cluster, or takes that of samsa run`, async () => {
     const run = exampleIn(language, env)
@@ -52,6 +58,14 @@ for (const [language, { peers, build, command, env, passed }] of Object.entries(
     assert.match(await run(command), passed)
     assert.match(await run(`SAMSA=missing samsa run --control -- ${command}`), passed)
     assert.match(await run(`SAMSA=missing ${command}`, 'fails'), 'npm install --global')
+    if (misspell === undefined) return
+    await run(
+      [
+        `sed -i '${misspell}' $(find . -iname '*order*' -not -name '*.class' -not -name '*.pyc' -type f)`,
+        build ?? 'true',
+      ].join(' && '),
+    )
+    assert.match(await run(command, 'fails'), 'no request met the fault')
   })
 }
 

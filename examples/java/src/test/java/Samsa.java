@@ -30,6 +30,7 @@ public final class Samsa implements BeforeEachCallback, AfterEachCallback {
 
     private static final HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private static final Semaphore turn = new Semaphore(1);
+    private static boolean isFresh = false;
     private static String brokers = System.getenv("KAFKA_BROKERS");
     private static String control = System.getenv("SAMSA_CONTROL");
     /** The cluster stops when its input is closed, so it ends with this JVM, also if that is killed. */
@@ -62,12 +63,21 @@ public final class Samsa implements BeforeEachCallback, AfterEachCallback {
     public void beforeEach(ExtensionContext context) throws InterruptedException {
         turn.acquire();
         store(context).put("hasTurn", true);
-        post("/reset", "{}");
+        if (!isFresh) post("/reset", "{}");
+        isFresh = false;
     }
 
     @Override
     public void afterEach(ExtensionContext context) {
-        if (store(context).remove("hasTurn") != null) turn.release();
+        if (store(context).remove("hasTurn") == null) return;
+        try {
+            var answer = post("/reset", "{}");
+            isFresh = true;
+            // A test whose fault has met no request has not tested it.
+            if (answer.contains("unmetFaults")) throw new AssertionError(answer);
+        } finally {
+            turn.release();
+        }
     }
 
     private static ExtensionContext.Store store(ExtensionContext context) {
