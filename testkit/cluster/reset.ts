@@ -89,6 +89,7 @@ export async function resetCluster(
   await kit.until.ready()
   // A client that is still connected may create a topic by asking for it.
   const resume = kit.pauseClients()
+  kit.consumers.beginReset()
   try {
     await restoreSecurity(kit, beginning.security)
     await renew(kit, beginning)

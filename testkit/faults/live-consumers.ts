@@ -30,9 +30,12 @@ type Ports = {
 type Member = {
   group: string
   clientId: string | null
+  memberId: unknown
   isShare: boolean
   /** False if it has lost its coordinator by a fault. It will come back on another connection. */
   isConnected: boolean
+  /** It has sent its member id since the latest reset, so it has outlived the loss of its connection. */
+  isHeard?: boolean
   /** It has joined again after the latest reset. */
   hasReturned: boolean
   refusedSinceMs?: number
@@ -64,6 +67,9 @@ export function liveConsumers(ports: Ports) {
   /** How many resets there had been when a connection first fetched. */
   const fetchers = new WeakMap<Departure, number>()
   let resets = 0
+  let resetsBegun = 0
+  /** The client ids that have got an error for a fetch since the latest reset. */
+  const told = new Set<string | null>()
 
   /** A fetch names no group. New consumers may have the same client id, but not the old connections. */
   function absentSenders({ caller: { clientId, departure } }: Intercepted): [string, Member][] {
@@ -89,8 +95,32 @@ export function liveConsumers(ports: Ports) {
     const error = 'NOT_LEADER_OR_FOLLOWER'
     const refused = await refuse(asked, { error, wanted: undefined, after: false })
     await sleep(clock, REFUSAL_DELAY_MS)
-    // KafkaJS joins again after this error, which must not happen once it reads.
-    return absentSenders(asked).length > 0 ? refused : { ...refused, responses: [] }
+    // KafkaJS joins again at each such error. Two joins at once would leave a member that never syncs.
+    const { clientId } = asked.caller
+    if (told.has(clientId) || absentSenders(asked).length === 0)
+      return { ...refused, responses: [] }
+    told.add(clientId)
+    return refused
+  }
+
+  /** A reset deletes the topics of all waiting fetches at once, and KafkaJS would join once for each error. */
+  function throughReset(asked: Intercepted): Intercepted {
+    const before = resetsBegun
+    function withoutErrors(answer: Answer<Api>): Answer<Api> {
+      if (resetsBegun === before) return answer
+      const { clientId } = asked.caller
+      const members = [...roll.present.values(), ...roll.absent.values()]
+      return members.some((each) => each.clientId === clientId)
+        ? { ...answer, responses: [] }
+        : answer
+    }
+    return {
+      ...asked,
+      handle(request) {
+        const answer = asked.handle(request)
+        return answer instanceof Promise ? answer.then(withoutErrors) : answer
+      },
+    }
   }
 
   function following(asked: Intercepted, node: number): Intercepted {
@@ -103,9 +133,11 @@ export function liveConsumers(ports: Ports) {
       },
     })
     if (isFetch(asked)) {
-      if (absentSenders(asked).length === 0) return asked
+      if (absentSenders(asked).length === 0)
+        return roll.present.size > 0 ? throughReset(asked) : asked
       return { ...asked, handle: (request) => refuseFetch({ ...asked, request }) }
     }
+    if (roll.absent.size > 0) roll.hear(fieldsOf(asked.request)['memberId'])
     if (ofMembers.has(name)) return then((answer) => roll.note(asked, node, answer))
     if (name === 'OffsetFetch' && roll.hasReturned(asked))
       return then((answer) => starts.note(asked, answer))
@@ -117,9 +149,11 @@ export function liveConsumers(ports: Ports) {
   return {
     following,
     areThere: () => roll.present.size + roll.absent.size > 0,
+    beginReset: () => void resetsBegun++,
     /** Call it when the topics are new, and before clients go on. */
     noteReset(ends: Ends): void {
       resets++
+      told.clear()
       starts.renew(ends)
       const sharing = [...roll.present.values()].filter(({ isShare }) => isShare)
       for (const group of new Set(sharing.map((each) => each.group))) {
@@ -153,18 +187,23 @@ function membership({ isAvailable }: Ports) {
     })
   }
 
-  function enter({ caller, handler }: Intercepted, node: number, key: string, group: string) {
-    const { clientId, departure } = caller
-    if (present.has(key) || departure === undefined || present.size >= MEMBERS_MAX) return
+  function enter(asked: Intercepted, node: number, key: string, group: string) {
+    const { clientId, departure } = asked.caller
+    const { memberId } = fieldsOf(asked.request)
+    const known = present.get(key)
+    if (known !== undefined) known.memberId = memberId
+    if (known !== undefined || departure === undefined || present.size >= MEMBERS_MAX) return
     // Its coordinator may have moved, or its connection may have broken.
     const isSame = ([, each]: [string, Member]) =>
       each.group === group && each.clientId === clientId
     const [former = key] = absent.has(key) ? [] : ([...absent].find(isSame) ?? [])
-    const hasReturned = absent.delete(former)
+    // A consumer that ended while its broker was down is still listed, and a new one is not its return.
+    const { isConnected = false, isHeard = false } = absent.get(former) ?? {}
+    const hasReturned = absent.delete(former) && (isConnected || isHeard)
     const [lost] = [...present].find((each) => isSame(each) && !each[1].isConnected) ?? []
     if (lost !== undefined) present.delete(lost)
-    const isShare = handler.api.name === 'ShareGroupHeartbeat'
-    present.set(key, { group, clientId, isShare, isConnected: true, hasReturned })
+    const isShare = asked.handler.api.name === 'ShareGroupHeartbeat'
+    present.set(key, { group, clientId, memberId, isShare, isConnected: true, hasReturned })
     watch(departure, node, key)
   }
 
@@ -191,6 +230,10 @@ function membership({ isAvailable }: Ports) {
       }
       return answer
     },
+    hear(memberId: unknown): void {
+      if (!memberId) return
+      for (const each of absent.values()) if (each.memberId === memberId) each.isHeard = true
+    },
     hasReturned: ({ caller }: Intercepted): boolean =>
       [...((caller.departure && watched.get(caller.departure)) ?? [])].some(
         (key) => present.get(key)?.hasReturned,
@@ -208,10 +251,19 @@ function membership({ isAvailable }: Ports) {
  * back. If it has found no committed offset, it gets the end that the partition had after the reset.
  */
 function startingPoints(topicNameOf: TopicNameOf) {
-  const wanted = new Set<string>()
+  /** For each client id and partition, the groups that have found no offset. */
+  const wanted = new Map<string, Set<unknown>>()
   let ends: Ends = new Map()
   const keyOf = ({ caller }: Intercepted, topic: string | undefined, partition: number) =>
     `${caller.clientId} ${topic}-${partition}`
+
+  /** ListOffsets names no group, and several groups may have the same client id. */
+  function takeOne(key: string): boolean {
+    const [first, ...rest] = wanted.get(key) ?? []
+    if (rest.length > 0) wanted.set(key, new Set(rest))
+    else wanted.delete(key)
+    return first !== undefined
+  }
 
   return {
     areWanted: () => wanted.size > 0,
@@ -221,11 +273,13 @@ function startingPoints(topicNameOf: TopicNameOf) {
     },
     note(asked: Intercepted, answer: Fields): Fields {
       const { topics = [], groups = [] } = answer as Partial<Response<typeof OffsetFetch>>
+      const group = groups[0]?.groupId ?? fieldsOf(asked.request)['groupId']
       for (const topic of [...topics, ...groups.flatMap((each) => each.topics)]) {
         const name = topic.name || ('topicId' in topic ? topicNameOf(String(topic.topicId)) : '')
         for (const { partitionIndex, committedOffset } of topic.partitions) {
+          const key = keyOf(asked, name, partitionIndex)
           if (committedOffset < 0 && wanted.size < PARTITIONS_MAX)
-            wanted.add(keyOf(asked, name, partitionIndex))
+            wanted.set(key, new Set(wanted.get(key)).add(group))
         }
       }
       return answer
@@ -243,7 +297,7 @@ function startingPoints(topicNameOf: TopicNameOf) {
         for (const each of partitions.filter(({ errorCode }) => errorCode === errorCodes.NONE)) {
           const key = keyOf(asked, name, each.partitionIndex)
           const end = ends.get(name)?.get(each.partitionIndex) ?? 0
-          if (wanted.delete(key) && ofLatest.has(key)) each.offset = Math.min(each.offset, end)
+          if (takeOne(key) && ofLatest.has(key)) each.offset = Math.min(each.offset, end)
         }
       }
       return answer

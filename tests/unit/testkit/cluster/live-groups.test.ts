@@ -45,6 +45,50 @@ for (const fromBeginning of [true, false]) {
   })
 }
 
+test('a consumer that fetches from several brokers joins again only once', async () => {
+  await using cluster = await startCluster({ topics: { orders: { partitions: 3 } } })
+  const app = kafkaOf(cluster).consumer({ groupId: 'billing', maxWaitTimeInMs: 20 })
+  await app.subscribe({ topic: 'orders', fromBeginning: true })
+  await app.run({ eachMessage: async () => {} })
+  for (let round = 0; round < 4; round++) {
+    await cluster.reset()
+    await cluster.produce('orders', [{ value: 'a book' }])
+    await cluster.until.lag('billing', 0)
+    const asNewcomer = cluster
+      .requests({ api: 'JoinGroup' })
+      .filter(({ fields }) => !fields['memberId'])
+    assert.ok(asNewcomer.length <= 1, 'a second member would never sync')
+  }
+  await app.disconnect()
+})
+
+test('a new consumer does not count as the return of one that ended while its broker was down', async () => {
+  await using cluster = await startCluster({ brokers: 1, topics: { orders: {} } })
+  const seen: string[] = []
+  async function started() {
+    const retry = { retries: 1, restartOnFailure: async () => false }
+    const app = kafkaOf(cluster, { retry }).consumer({
+      groupId: 'billing',
+      maxWaitTimeInMs: 20,
+      retry,
+    })
+    await app.subscribe({ topic: 'orders' })
+    await app.run({ eachMessage: async ({ message }) => void seen.push(String(message.value)) })
+    await until(() => cluster.requests({ api: 'Fetch' }).length > 1)
+    return app
+  }
+  const ended = await started()
+  cluster.node(1).kill()
+  await ended.disconnect().catch(() => {})
+  await cluster.reset()
+  await cluster.produce('orders', [{ value: 'before its start' }])
+  const app = await started()
+  await cluster.produce('orders', [{ value: 'after its start' }])
+  await until(() => seen.length > 0)
+  assert.equal(seen, ['after its start'])
+  await app.disconnect()
+})
+
 test('a wait for records names the group that has skipped its input', async () => {
   const topics = { orders: { records: [{ value: 'a book' }] }, invoices: {} }
   await using cluster = await startCluster({ brokers: 1, topics })
