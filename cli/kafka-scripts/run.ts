@@ -51,8 +51,7 @@ export async function runScript([called, ...args]: readonly string[], terminal: 
   if (called === '--help' || called === '-h') return print(...overview)
   const name = called?.replace(/\.sh$/, '') ?? ''
   if (!isScriptName(name)) {
-    const problem =
-      name === '' ? 'the name of a script is missing' : `the script ${name} is not built`
+    const problem = name === '' ? 'the name of a script is missing' : `Samsa has no script ${name}`
     throw new UserError(`${problem}; write one of ${scriptNames.join(', ')}`)
   }
   const script = await scripts[name]()

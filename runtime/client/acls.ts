@@ -17,7 +17,7 @@ function checkResult(result: { errorCode: number; errorMessage: string | null })
   if (result.errorCode === errorCodes.SECURITY_DISABLED) {
     refuse(
       'SECURITY_DISABLED',
-      'the cluster has no authorizer; set authorizer.class.name on its nodes, or run samsa start --acls',
+      'the cluster has no authorizer; set authorizer.class.name on its nodes, or run samsa start --acls --security SASL_PLAINTEXT, and pass the file of admin that it prints as --command-config',
     )
   }
   check(result.errorCode, 'ACLs', result.errorMessage)

@@ -62,7 +62,7 @@ test('each script has a help with examples, also under its name with .sh', async
     assert.match(await prints(`${name}.sh --help`), `\n  $ ${name} `)
   }
   assert.match(await prints('kafka-topics --version'), /^4\.4\.0 \(Samsa \d/)
-  await fails('kafka-dump-log', /is not built; write one of kafka-topics/)
+  await fails('kafka-dump-log', /has no script kafka-dump-log; write one of kafka-topics/)
 })
 
 test('flags may be short, joined with their value, or have their older names', async () => {
