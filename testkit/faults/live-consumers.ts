@@ -139,7 +139,7 @@ export function liveConsumers(ports: Ports) {
     }
     if (roll.absent.size > 0) roll.hear(fieldsOf(asked.request)['memberId'])
     if (ofMembers.has(name)) return then((answer) => roll.note(asked, node, answer))
-    if (name === 'OffsetFetch' && roll.hasReturned(asked))
+    if (name === 'OffsetFetch' && (roll.hasReturned(asked) || roll.isStillStarting(asked)))
       return then((answer) => starts.note(asked, answer))
     if (name === 'ListOffsets' && starts.areWanted())
       return then((answer) => starts.moved(asked, answer))
@@ -234,6 +234,13 @@ function membership({ isAvailable }: Ports) {
       if (!memberId) return
       for (const each of absent.values()) if (each.memberId === memberId) each.isHeard = true
     },
+    /** A member that had just joined before the reset asks for its offsets before it learns of that. */
+    isStillStarting({ caller, request }: Intercepted): boolean {
+      const { groupId, groups = [] } = request as Partial<Request<typeof OffsetFetch>>
+      const group = groupId || groups[0]?.groupId
+      const isSender = (each: Member) => each.group === group && each.clientId === caller.clientId
+      return [...absent.values()].some((each) => isSender(each) && each.isConnected)
+    },
     hasReturned: ({ caller }: Intercepted): boolean =>
       [...((caller.departure && watched.get(caller.departure)) ?? [])].some(
         (key) => present.get(key)?.hasReturned,
@@ -251,18 +258,18 @@ function membership({ isAvailable }: Ports) {
  * back. If it has found no committed offset, it gets the end that the partition had after the reset.
  */
 function startingPoints(topicNameOf: TopicNameOf) {
-  /** For each client id and partition, the groups that have found no offset. */
-  const wanted = new Map<string, Set<unknown>>()
+  /** For each client id and partition, how often no committed offset was found. */
+  const wanted = new Map<string, number>()
   let ends: Ends = new Map()
   const keyOf = ({ caller }: Intercepted, topic: string | undefined, partition: number) =>
     `${caller.clientId} ${topic}-${partition}`
 
-  /** ListOffsets names no group, and several groups may have the same client id. */
+  /** Several groups may have one client id, and KafkaJS asks once for each broker that it fetches from. */
   function takeOne(key: string): boolean {
-    const [first, ...rest] = wanted.get(key) ?? []
-    if (rest.length > 0) wanted.set(key, new Set(rest))
+    const count = wanted.get(key) ?? 0
+    if (count > 1) wanted.set(key, count - 1)
     else wanted.delete(key)
-    return first !== undefined
+    return count > 0
   }
 
   return {
@@ -273,13 +280,12 @@ function startingPoints(topicNameOf: TopicNameOf) {
     },
     note(asked: Intercepted, answer: Fields): Fields {
       const { topics = [], groups = [] } = answer as Partial<Response<typeof OffsetFetch>>
-      const group = groups[0]?.groupId ?? fieldsOf(asked.request)['groupId']
       for (const topic of [...topics, ...groups.flatMap((each) => each.topics)]) {
         const name = topic.name || ('topicId' in topic ? topicNameOf(String(topic.topicId)) : '')
         for (const { partitionIndex, committedOffset } of topic.partitions) {
           const key = keyOf(asked, name, partitionIndex)
           if (committedOffset < 0 && wanted.size < PARTITIONS_MAX)
-            wanted.set(key, new Set(wanted.get(key)).add(group))
+            wanted.set(key, (wanted.get(key) ?? 0) + 1)
         }
       }
       return answer

@@ -45,15 +45,21 @@ for (const fromBeginning of [true, false]) {
   })
 }
 
-test('a consumer that fetches from several brokers joins again only once', async () => {
+test('a consumer that fetches from several brokers joins again only once, and skips nothing', async () => {
   await using cluster = await startCluster({ topics: { orders: { partitions: 3 } } })
   const app = kafkaOf(cluster).consumer({ groupId: 'billing', maxWaitTimeInMs: 20 })
-  await app.subscribe({ topic: 'orders', fromBeginning: true })
-  await app.run({ eachMessage: async () => {} })
-  for (let round = 0; round < 4; round++) {
+  await app.subscribe({ topic: 'orders', fromBeginning: false })
+  let seen = 0
+  await app.run({ eachMessage: async () => void seen++ })
+  await until(() => cluster.requests({ api: 'Fetch' }).length > 3)
+  for (let round = 1; round <= 4; round++) {
     await cluster.reset()
-    await cluster.produce('orders', [{ value: 'a book' }])
+    await cluster.produce(
+      'orders',
+      [0, 1, 2].map((partition) => ({ partition, value: 'a book' })),
+    )
     await cluster.until.lag('billing', 0)
+    assert.is(seen, 3 * round)
     const asNewcomer = cluster
       .requests({ api: 'JoinGroup' })
       .filter(({ fields }) => !fields['memberId'])
