@@ -87,7 +87,10 @@ async function initContainer(): Promise<void> {
   )
   const command = `kafka-console-consumer.sh ${on} --from-beginning --max-messages 1`
   assert.match(await once({ command }), /^0 book\n/)
-  assert.match(await once({ command: 'kafka-dump-log.sh' }), /^1 .*Samsa has no script kafka-dump-log/)
+  assert.match(
+    await once({ command: 'kafka-dump-log.sh' }),
+    /^1 .*Samsa has no script kafka-dump-log/,
+  )
   const paths = scriptNames.flatMap((name) =>
     name.startsWith('kafka')
       ? [`/usr/bin/${name}`, `/opt/kafka/bin/${name}.sh`]
