@@ -70,10 +70,17 @@ test('a mistake is explained, and no file is written', () => {
     [two, /local and remote addresses/],
   ]
   for (const [own, why] of mistakes) assert.throws(() => writeNatsConfig(out, [{}, own]), why)
-  assert.throws(() => writeNatsConfig(out, [{}], { clusterId: '>' }), /--cluster-id/)
+  assert.throws(() => writeNatsConfig(out, [{}], { clusterId: ' ' }), /--cluster-id/)
   assert.throws(() => writeNatsConfig(out, [{}], { routePort: [7000] }), /has no routes/)
   assert.throws(() => writeNatsConfig(out, [{}], { caFile: 'ca.pem' }), /use no TLS/)
   assert.equal(readdirSync(out).sort(), ['1.properties', '2.properties'])
+})
+
+test('a wildcard in the cluster id does not widen the permissions', () => {
+  writeNatsConfig(out, [{}], { clusterId: '>' })
+  const text = readFileSync(join(out, '127.0.0.1-4222.conf'), 'utf8')
+  assert.match(text, 'samsa.=3e.node.1.>')
+  assert.not.match(text, 'samsa.>')
 })
 
 test('a file of the user is not replaced', () => {
