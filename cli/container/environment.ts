@@ -105,7 +105,7 @@ function takeSecurity(draft: Draft, of: { isAlone: boolean; isBitnami: boolean; 
   if (withTls.length > 0 && of.isBitnami) takeBitnamiTls(draft, withTls, of.root)
   if (withSasl.length === 0) return []
   const isMissing = dropMissingJaasFile(draft, of.root, of.isBitnami)
-  // Also a missing file keeps the image's well-known passwords out.
+  // A missing file counts, too. Otherwise the listeners would get the image's well-known passwords.
   const hasJaasFile = isMissing || takeJaasFile(draft, withSasl, of.root)
   const users = of.isBitnami ? takeBitnamiUsers(draft, withSasl, { ...of, hasJaasFile }) : []
   if (isMissing) refuseOtherLogins(draft, withSasl)

@@ -83,7 +83,7 @@ async function valueLinesIn(file: string, text: string, warn: Warn): Promise<str
   const at = lines.findIndex(whyNoJson)
   if (at < 0) return lines
   const problem = `${file}:${at + 1}: it is no JSON (${whyNoJson(lines[at] ?? '')})`
-  // Nobody means the single lines of an indented object.
+  // An indented object is broken JSON, and not one record for each line.
   if (/^\s*[{[][ \t]*[\r\n]+[ \t]/.test(text)) throw new UserError(`${problem}; correct it`)
   warn(`${problem}, so each line is stored as it is; if you mean that, name the file .txt`)
   return linesIn(text, false)

@@ -143,7 +143,7 @@ export const clusterFields = () => ({
    */
   seed: v.optional(whole(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER)),
   /**
-   * What `reset()` and `close()` do if a fault has met no request. With 'error', they reject after their work.
+   * `reset()` and `close()` warn of a fault that has met no request. With 'error', they finish and then reject.
    * @default 'warn'
    */
   unmetFaults: v.optional(oneOf('reaction', ['warn', 'error', 'ignore'])),

@@ -77,8 +77,8 @@ function truncateToLeader(ports: Ports, replica: Replica, own: Log, data: Fetche
 }
 
 /**
- * Nobody can tell whether the leader had the records before its log start. An empty log does not wait
- * for the next fetch either: if it were elected from the ELR, it would give out offsets again (P10).
+ * A follower cannot compare records that lie before the leader's log start, so it begins anew there. An
+ * empty log does so at once, too: if it were elected from the ELR first, it would reuse offsets (P10).
  */
 const liesBefore = (own: Log, leadersStart: number): boolean =>
   own.startOffset() < leadersStart && own.endOffset() <= leadersStart

@@ -13,7 +13,7 @@ import { partitionName, type ReplicaMove, type Survey, type TopicPartition } fro
 const CORDONED = 'cordoned.log.dirs'
 const NONE: readonly number[] = []
 
-const byTopic = <T extends TopicPartition>(all: readonly T[]) => [
+export const byTopic = <T extends TopicPartition>(all: readonly T[]) => [
   ...grouped(all, ({ topic }) => topic),
 ]
 

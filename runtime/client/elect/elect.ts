@@ -2,12 +2,13 @@
  * An unclean election that chooses the best log. The controller takes the first running replica, so
  * this puts the best one first, asks for the election, and restores the order.
  */
-import { grouped, portionsOf } from '../../../actors/common/lists.ts'
+import { portionsOf } from '../../../actors/common/lists.ts'
 import { errorCodes, errorName } from '../../../transport/protocol/errors.ts'
 import { ElectLeaders } from '../../../transport/schemas/43-elect-leaders.ts'
 import { AlterPartitionReassignments } from '../../../transport/schemas/45-alter-partition-reassignments.ts'
 import type { Client } from '../client.ts'
 import { partitionName, type TopicPartition } from '../drain/plan.ts'
+import { byTopic } from '../drain/requests.ts'
 import { check, noLeader } from '../failures.ts'
 import { registeredBrokers } from '../nodes.ts'
 import { CHANGED, type Election, stopOthers, type WithReplicas, withoutLeader } from './plan.ts'
@@ -69,8 +70,6 @@ async function checkLeaders(client: Client, elections: readonly Election[]) {
     }
   })
 }
-
-const byTopic = (elections: readonly Election[]) => [...grouped(elections, ({ topic }) => topic)]
 
 type Result = TopicPartition & { errorCode: number; errorMessage: string | null }
 

@@ -31,7 +31,7 @@ export type Election = WithReplicas & {
   best: Candidate | undefined
   /** Why the best replica is not elected. */
   error?: string | undefined
-  /** What else the operator must know. */
+  /** The command prints this if the election has changed the replicas or their order. */
   note?: string | undefined
 }
 
