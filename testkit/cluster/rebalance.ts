@@ -32,6 +32,7 @@ import { UserError } from '../../runtime/system/user-error.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { poll, type TimeoutOptions } from '../common/timeout.ts'
 import type { Kit } from '../kit.ts'
+import { meantGroup } from '../until/misspelt.ts'
 
 type Changing<G> = { env: Environment; shard: Shard; group: G; c: Change }
 type Step = 'revoke' | 'assign'
@@ -147,8 +148,9 @@ export async function rebalance(kit: Kit, groupId: string, options?: TimeoutOpti
   const settled = () =>
     poll({ look: () => ['Stable', 'without members'].includes(state()), why }, waiting)
   if (state() === 'without members' || !kit.image()?.topicByName(OFFSETS_TOPIC)) {
+    const groups = kit.brokers().flatMap((each) => [...each.groups.overview()])
     throw new UserError(
-      `rebalance: group ${groupId} has no members; first await cluster.until.group('${groupId}', 'Stable')`,
+      `rebalance: group ${groupId} has no members${meantGroup(groupId, groups)}; first await cluster.until.group('${groupId}', 'Stable')`,
     )
   }
   const { type } = await poll({ look: () => take(kit, groupId, 'revoke'), why }, waiting)

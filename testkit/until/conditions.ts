@@ -12,6 +12,7 @@ import { KafkaError } from '../../transport/protocol/errors.ts'
 import type { Condition } from '../common/timeout.ts'
 import type { Requests } from '../requests/requests.ts'
 import { whyLagging } from './lag.ts'
+import { meantGroup, meantTopic } from './misspelt.ts'
 
 export type ClusterView = {
   client(): Client
@@ -66,7 +67,7 @@ export function topicHasLeaders({ image }: ClusterView, name: string): Condition
     why() {
       const found = firstLeaderless()
       if (found?.elr.length) return whyLeaderless(name, found)
-      return `there is no topic ${name} with a leader for each partition`
+      return `there is no topic ${name} with a leader for each partition${meantTopic(name, image())}`
     },
   }
 }
@@ -150,7 +151,8 @@ export function groupInState(view: ClusterView, group: string, wanted: string): 
       last = state === 'Dead' && !coordinatorOf(view, group).isThere ? UNKNOWN : state
       return last === wanted
     },
-    why: () => `group ${group} is ${last}, not ${wanted}${coordinatorOf(view, group).note}`,
+    why: () =>
+      `group ${group} is ${last}, not ${wanted}${meantGroup(group, view.groups())}${coordinatorOf(view, group).note}`,
   }
 }
 
@@ -163,7 +165,8 @@ export function lagAtMost(view: ClusterView, group: string, recordsMax: number):
       last = found && !coordinatorOf(view, group).isThere ? 'has an unknown lag' : found
       return last === undefined
     },
-    why: () => `group ${group} ${last}${coordinatorOf(view, group).note}`,
+    why: () =>
+      `group ${group} ${last}${meantGroup(group, view.groups())}${coordinatorOf(view, group).note}`,
   }
 }
 

@@ -9,6 +9,7 @@ import { UserError } from '../../runtime/system/user-error.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { decoding } from '../schemas/serializers.ts'
 import type { ClusterView } from './conditions.ts'
+import { meantTopic } from './misspelt.ts'
 
 type Wanted = RecordsOptions & {
   count: number
@@ -114,6 +115,6 @@ export function followRecords(
       if (seen.matching.length < count) return undefined
       return seen.matching.sort((a, b) => a.partition - b.partition)
     },
-    why: () => described(topic, wanted, seen),
+    why: () => `${described(topic, wanted, seen)}${meantTopic(topic, image())}`,
   }
 }
