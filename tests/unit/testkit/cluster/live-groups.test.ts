@@ -2,7 +2,9 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type ClusterOptions, startCluster } from '../../../../cli/package/index.ts'
+import { offsetsToContinue } from '../../../../runtime/client/committed.ts'
 import { askCoordinator } from '../../../../runtime/client/groups.ts'
+import { offsetsOf } from '../../../../runtime/client/offsets.ts'
 import type { Api } from '../../../../transport/protocol/api.ts'
 import { errorName, refuse } from '../../../../transport/protocol/errors.ts'
 import { ConsumerGroupHeartbeat } from '../../../../transport/schemas/68-consumer-group-heartbeat.ts'
@@ -128,7 +130,7 @@ async function scene(options: ClusterOptions = {}) {
     client.close()
     await cluster.close()
   }
-  return { cluster, sender, [Symbol.asyncDispose]: dispose }
+  return { cluster, client, sender, [Symbol.asyncDispose]: dispose }
 }
 type Scene = Awaited<ReturnType<typeof scene>>
 
@@ -195,6 +197,30 @@ test('after a reset, a member of a consumer group is told to join again', async 
   await at.cluster.reset()
   assert.is(await member.confirm(), 'UNKNOWN_MEMBER_ID')
   assert.is(await member.join(), 'NONE')
+})
+
+test('a member that has just joined before a reset does not skip the records after it', async () => {
+  await using at = await scene()
+  await consumer(at.sender(ConsumerGroupHeartbeat), 'a', {}).join()
+  await at.cluster.reset()
+  await at.cluster.produce('orders', [{ value: 'a book' }], { partition: 0 })
+  const latest = async () => (await offsetsOf(at.client, 'orders', { at: 'latest' })).get(0)
+  await offsetsToContinue(at.client, 'g', { topic: 'orders', partitions: [0], isOver: () => false })
+  assert.is(await latest(), 0, 'it has no committed offset, and starts at the end')
+  assert.is(await latest(), 1)
+})
+
+test('the errors of waits suggest the topic or group that was probably meant', async () => {
+  await using at = await scene()
+  const { until: wait, rebalance } = at.cluster
+  await consumer(at.sender(ConsumerGroupHeartbeat), 'a', {}).join()
+  const soon = { timeoutMs: 1 }
+  await rejects(wait.records('ordrs', 1, soon), /no topic ordrs \(did you mean orders\?\)/)
+  await rejects(wait.topic('Orders', soon), /did you mean orders/)
+  await rejects(wait.group('gg', 'Empty', soon), /did you mean g\?/)
+  await rejects(wait.lag('gg', 0, soon), /did you mean g\?/)
+  await rejects(rebalance('gg'), /no members \(did you mean g\?\)/)
+  await rejects(wait.topic('invoices', soon), /each partition$/)
 })
 
 test('a reset warns of a share group that runs', async () => {

@@ -1,0 +1,121 @@
+/**
+ * The members of groups, by their connections, and whether each has joined again since the latest reset.
+ * The coordinators cannot tell that: a reset deletes their groups, and they also list clients that have ended.
+ */
+import type { Intercepted } from '../../actors/connection/intercept.ts'
+import type { Departure } from '../../actors/requests/departure.ts'
+import { type Fields, fieldsOf } from '../../runtime/observe/common/subjects.ts'
+import { errorCodes } from '../../transport/protocol/errors.ts'
+
+/**
+ * A member is *away* from a reset until it joins again. It is *cut off* if its connection has ended with its
+ * broker. Then it may have ended, too, so the next member with its client id may be another consumer.
+ */
+type State = 'joined' | 'returned' | 'cutOff' | 'away' | 'awayCutOff' | 'awayHeard'
+/** `heard`: it has sent its old member id. `moved`: it will find its coordinator on another connection. */
+type Event = 'joins' | 'reset' | 'brokerLost' | 'heard' | 'moved'
+
+/** Other events change nothing. In every state, a member is gone once it leaves or closes its connection. */
+const table: Record<State, Partial<Record<Event, State | 'gone'>>> = {
+  joined: { reset: 'away', brokerLost: 'cutOff', moved: 'gone' },
+  returned: { reset: 'away', brokerLost: 'cutOff', moved: 'gone' },
+  cutOff: { joins: 'joined', reset: 'awayCutOff' },
+  away: { joins: 'returned', brokerLost: 'awayCutOff' },
+  awayCutOff: { joins: 'joined', reset: 'gone', heard: 'awayHeard' },
+  awayHeard: { joins: 'returned', reset: 'awayCutOff' },
+}
+
+export type Member = {
+  /** The node, the connection and the group. */
+  key: string
+  state: State
+  group: string
+  clientId: string | null
+  memberId: unknown
+  isShare: boolean
+  refusedSinceMs?: number
+}
+
+const MEMBERS_MAX = 10_000
+
+export const isAway = ({ state }: Member): boolean => state.startsWith('away')
+
+/** @param isAvailable false if the broker is dead, frozen or cut off from clients */
+export function groupMembers(isAvailable: (node: number) => boolean) {
+  const members = new Map<string, Member>()
+  /** Each fetch asks for these, and usually there are none. */
+  const away = new Set<Member>()
+  const keysOf = new WeakMap<Departure, Set<string>>()
+
+  function remove(member: Member | undefined): void {
+    if (member === undefined) return
+    members.delete(member.key)
+    away.delete(member)
+  }
+
+  function send(member: Member | undefined, event: Event): void {
+    const next = member && table[member.state][event]
+    if (member === undefined || next === undefined) return
+    if (next === 'gone') remove(member)
+    else member.state = next
+    if (next !== 'gone' && isAway(member)) away.add(member)
+  }
+
+  function watch(departure: Departure, node: number, key: string): void {
+    const keys = keysOf.get(departure) ?? new Set()
+    if (keys.size < MEMBERS_MAX) keys.add(key)
+    if (keysOf.has(departure)) return
+    keysOf.set(departure, keys)
+    departure.whenOver(() => {
+      for (const each of keys) {
+        if (isAvailable(node)) remove(members.get(each))
+        else send(members.get(each), 'brokerLost')
+      }
+    })
+  }
+
+  function enter({ caller, request, handler }: Intercepted, node: number, key: string): void {
+    const { clientId, departure } = caller
+    const { memberId, groupId } = fieldsOf(request)
+    const known = members.get(key)
+    if (known !== undefined) known.memberId = memberId
+    if ((known !== undefined && !isAway(known)) || departure === undefined) return
+    const group = String(groupId)
+    // Its coordinator may have moved, or its connection may have broken.
+    const isAwaited = (each: Member) =>
+      each.group === group && each.clientId === clientId && table[each.state].joins !== undefined
+    const former = known ?? [...away, ...members.values()].find(isAwaited)
+    remove(former)
+    if (members.size >= MEMBERS_MAX) return
+    const state = former && table[former.state].joins === 'returned' ? 'returned' : 'joined'
+    const isShare = handler.api.name === 'ShareGroupHeartbeat'
+    members.set(key, { key, state, group, clientId, memberId, isShare })
+    watch(departure, node, key)
+  }
+
+  return {
+    all: (): Member[] => [...members.values()],
+    areThere: (): boolean => members.size > 0,
+    away: away as ReadonlySet<Member>,
+    remove,
+    /** Call it with the answer to each request of a member. */
+    note(asked: Intercepted, node: number, { errorCode }: Fields): void {
+      const { groupId, memberEpoch = 0 } = fieldsOf(asked.request)
+      const key = `${node} ${asked.caller.connectionId} ${groupId}`
+      const leaves = asked.handler.api.name === 'LeaveGroup' || Number(memberEpoch) < 0
+      if (errorCode === errorCodes.NOT_COORDINATOR) send(members.get(key), 'moved')
+      else if (leaves) remove(members.get(key))
+      else if (errorCode === errorCodes.NONE) enter(asked, node, key)
+    },
+    hear(memberId: unknown): void {
+      for (const each of away) if (memberId && each.memberId === memberId) send(each, 'heard')
+    },
+    hasReturned: ({ caller: { departure } }: Intercepted): boolean =>
+      [...((departure && keysOf.get(departure)) ?? [])].some(
+        (key) => members.get(key)?.state === 'returned',
+      ),
+    noteReset(): void {
+      for (const each of members.values()) send(each, 'reset')
+    },
+  }
+}

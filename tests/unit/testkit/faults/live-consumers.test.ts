@@ -1,0 +1,78 @@
+/** The cases of a reset under a running consumer that would take seconds in a cluster. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { Intercepted } from '../../../../actors/connection/intercept.ts'
+import { createDeparture } from '../../../../actors/requests/departure.ts'
+import { systemClock } from '../../../../runtime/system/clock.ts'
+import { liveConsumers } from '../../../../testkit/faults/live-consumers.ts'
+import type { Api } from '../../../../transport/protocol/api.ts'
+import { Fetch } from '../../../../transport/schemas/01-fetch.ts'
+import { Heartbeat } from '../../../../transport/schemas/12-heartbeat.ts'
+
+function scene() {
+  const at = { nowMs: 0, isBrokerUp: true, warnings: [] as string[] }
+  const consumers = liveConsumers({
+    clock: { ...systemClock, monotonic: () => at.nowMs },
+    refuse: async () => ({ isRefused: true }),
+    topicNameOf: () => undefined,
+    isAvailable: () => at.isBrokerUp,
+    warn: (text) => void at.warnings.push(text),
+  })
+  let connections = 0
+  function connect() {
+    const departure = createDeparture()
+    const caller = { clientId: 'billing', connectionId: connections++, departure }
+    async function send(api: Api, request: Record<string, unknown>) {
+      const asked = { request, caller, handler: { api }, handle: () => ({ errorCode: 0 }) }
+      return Object(await consumers.following(asked as never as Intercepted, 1).handle(request))
+    }
+    return {
+      join: () => send(Heartbeat, { groupId: 'billing', memberId: 'a' }),
+      mayFetch: async () => !(await send(Fetch, {})).isRefused,
+      close: departure.over,
+    }
+  }
+  return { at, connect, reset: () => consumers.noteReset(new Map()) }
+}
+
+test('a consumer that has not joined again after 10 s may fetch, and the test gets a warning', async () => {
+  const { at, connect, reset } = scene()
+  const app = connect()
+  await app.join()
+  reset()
+  assert.not.ok(await app.mayFetch())
+  at.nowMs = 9_999
+  assert.not.ok(await app.mayFetch())
+  assert.equal(at.warnings, [])
+  at.nowMs = 10_000
+  await app.mayFetch()
+  assert.ok(await app.mayFetch())
+  assert.is(at.warnings.length, 1)
+  assert.match(
+    at.warnings.join(),
+    /group billing .* within 10 s.*until\.group\('billing', 'Stable'\)/,
+  )
+})
+
+test('a consumer that has closed its connection keeps nobody waiting', async () => {
+  const { connect, reset } = scene()
+  const [app, next] = [connect(), connect()]
+  await app.join()
+  reset()
+  app.close()
+  assert.ok(await next.mayFetch())
+})
+
+test('a consumer that has lost its broker is awaited for one reset only', async () => {
+  const { at, connect, reset } = scene()
+  const [app, fetcher] = [connect(), connect()]
+  await app.join()
+  at.isBrokerUp = false
+  app.close()
+  reset()
+  assert.not.ok(await fetcher.mayFetch())
+  reset()
+  assert.ok(await fetcher.mayFetch())
+})
+
+test.run()
