@@ -147,7 +147,7 @@ ${MOCKS.map((mock) => leads(results, mockRows(results.sizes), 'samsa', mock)).jo
 
 Both mocks are compiled programs that keep one copy of each record in memory, which all their brokers share. Samsa starts Node, and then does a cluster's work:
 
-- Each follower checks each record and appends it to a log of its own, and a write with \`acks=all\` waits for that. With \`--ephemeral\`, the logs share the storage of their equal bytes.
+- Each follower checks each record and appends it to a log of its own, and a write with \`acks=all\` waits for that.
 - Three controllers elect a leader, and commit each topic and each change of a leader to the metadata log.
 - Groups and transactions keep their state in replicated topics.
 
