@@ -26,9 +26,10 @@ class Samsa:
 
     def request(self, method, path, body=None):
         data = None if body is None else json.dumps(body).encode()
+        url = f"{self.control}/{path.lstrip('/')}"
         try:
             # The cluster runs on this machine, so no proxy may get its requests.
-            with build_opener(ProxyHandler({})).open(Request(self.control + path, data, method=method)) as answer:
+            with build_opener(ProxyHandler({})).open(Request(url, data, method=method)) as answer:
                 return json.load(answer)
         except HTTPError as error:
             raise RuntimeError(f"{method} {path}: {error.read().decode()}") from None

@@ -11,6 +11,11 @@ if (skipOneUnless('pytest', ['pytest']))
     const run = exampleIn('python')
     await run('python3 -m venv .venv && .venv/bin/pip install -r requirements.txt pytest-xdist')
     assert.match(await run('.venv/bin/pytest -n 2'), '2 passed')
+    const withoutSlash = `def test_path(samsa): assert samsa.get("faults") == samsa.get("/faults")`
+    assert.match(
+      await run(`echo '${withoutSlash}' > path.py && .venv/bin/pytest path.py`),
+      '1 passed',
+    )
     const shared = await run('samsa run --control -- .venv/bin/pytest -n 2', 'fails')
     assert.match(shared, 'run pytest -n without samsa run')
   })
