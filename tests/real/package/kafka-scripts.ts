@@ -220,6 +220,9 @@ async function ownFile(): Promise<void> {
     await outcome(kafka.exec('kafka-storage', 'info')),
     /^1 .*only format and random-uuid/,
   )
+  assert.match(await outcome(kafka.exec('kafka-storage', 'r')), /^0 [\w-]{22}$/)
+  assert.match(await outcome(kafka.exec('kafka-storage', 'fo', '--help')), /^0 Usage: samsa format/)
+  assert.match(await outcome(kafka.exec('kafka-storage', 'f')), /^1 .*only format/)
   assert.match(await outcome(kafka.exec('kafka-server-start', '/missing')), /^1 samsa: .*\/missing/)
   await endOf(kafka.exec('kafka-server-stop.sh'))
   assert.is(await endOf(kafka), 0)
