@@ -72,9 +72,11 @@ async function runOneOfSeveral(described: FromEnvironment, run: Run): Promise<vo
   }
   const { runNode } = await import('./node.ts')
   const config = { ...node, warnings: node.warnings.map(reworded) }
-  await runNode(config, run.options, { outdated: run.outdated, onReady }).finally(() =>
-    stopCreating(),
-  )
+  const runUntil = (outdated = run.outdated) =>
+    runNode(config, run.options, { outdated, onReady }).finally(() => stopCreating())
+  if (described.agreedId !== undefined) return runUntil()
+  const { runUntilHashedId } = await import('./container/hashed-id.ts')
+  if ((await runUntilHashedId(node, runUntil, run.warn)) && !isStopAsked()) await runUntil()
 }
 
 /** @throws UserError, or the error that ended the node */

@@ -1,6 +1,6 @@
 /** The console of `samsa node`. It is loaded only if `console.listeners` is set. */
 import type { Logger } from '../actors/ports/logger.ts'
-import { openConsole } from '../console/console.ts'
+import { openConsole, type RunningConsole } from '../console/console.ts'
 import { consoleAddressesOf } from '../runtime/config/console.ts'
 import { metricsEndpoints } from '../runtime/metrics/endpoints.ts'
 import type { NodeParts } from '../runtime/observe/common/parts.ts'
@@ -9,16 +9,14 @@ import type { LocalRegistry } from '../runtime/schemas/common/rest.ts'
 
 /**
  * Call it in the `observe` hook of `startNode`, so that `/health` answers while the node waits for NATS.
- *
- * @returns the addresses of the console
  */
 export async function openNodeConsole(
   parts: NodeParts,
   log: Logger,
   registry: () => LocalRegistry | undefined,
-): Promise<string[]> {
+): Promise<RunningConsole> {
   const observer = observeOverLink(parts)
-  const { urls, isLocked } = await openConsole({
+  const running = await openConsole({
     addresses: consoleAddressesOf(parts.node.config),
     observer,
     node: () => parts,
@@ -28,11 +26,11 @@ export async function openNodeConsole(
     hostAdvice: (name) => `add ${name} to console.allowed.hosts`,
     warn: (text) => log.warn({}, text),
   })
-  if (isLocked) {
+  if (running.isLocked) {
     log.warn(
       {},
       'the console and /metrics need a login, but no listener for clients has SASL; set console.password',
     )
   }
-  return urls
+  return running
 }

@@ -3,6 +3,7 @@
  * TCP. It prints a line that starts with `ready` once it serves.
  */
 import pc from 'picocolors'
+import type { RunningConsole } from '../console/console.ts'
 import { nodeConfigOf } from '../runtime/config/node-file.ts'
 import type { NodeConfig } from '../runtime/config/types.ts'
 import { startNode } from '../runtime/node/node.ts'
@@ -62,7 +63,7 @@ export async function runNode(
   const inspect = await inspected(options)
   const started: NodeParts[] = []
   let leaderHasAnswered = async () => {}
-  const consoleUrls = deferred<string[] | Promise<string[]>>()
+  const opening = deferred<Promise<RunningConsole> | undefined>()
   function observe(parts: NodeParts): void {
     inspect?.(parts)
     started.push(parts)
@@ -70,11 +71,11 @@ export async function runNode(
     endWithoutLog?.(parts, fail)
     leaderHasAnswered = () => untilLeaderAnswers(parts)
     registry?.observe(parts)
-    consoleUrls.resolve(openNodeConsole?.(parts, log, () => registry?.running()) ?? [])
+    opening.resolve(openNodeConsole?.(parts, log, () => registry?.running()))
   }
-  const [running, urls] = await Promise.all([
+  const [running, nodeConsole] = await Promise.all([
     startNode({ node: config, log, observe }),
-    consoleUrls.promise,
+    opening.promise,
   ])
   const stopped = untilStopped({
     stop() {
@@ -96,7 +97,7 @@ export async function runNode(
     if (isStopAsked()) return
     const where = running.listeners.map(({ name, host, port }) => `${name}://${host}:${port}`)
     if (registryUrls) where.push(`schema.registry.url=${registryUrls.join()}`)
-    if (urls.length > 0) where.push(`console=${urls.join()}`)
+    if (nodeConsole) where.push(`console=${nodeConsole.urls.join()}`)
     console.log(`ready  node=${running.nodeId} pid=${process.pid} ${where.join(' ')}`.trimEnd())
     if (process.env['SAMSA_CONTAINER'] && options.fromEnv) {
       const { startedLine } = await import('./container/started-line.ts')
@@ -108,4 +109,6 @@ export async function runNode(
     // `failed` reports the error, or the start was interrupted by a stop.
   })
   await stopped
+  // The node may run again in this process, and then needs the port.
+  nodeConsole?.close()
 }

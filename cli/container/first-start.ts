@@ -29,13 +29,12 @@ type Described = FirstStart & { node: NodeConfig; isAlone: boolean }
 const SHARED_ID = '5L6g3nShT-eMCtK--X86sw'
 
 /** Samsa before 0.5 made this id of a text that is no uuid. */
-const hashedId = (text: string): string =>
+export const hashedId = (text: string): string =>
   createHash('sha256').update(text).digest().toString('base64url', 0, 16)
 
 function whyOtherId(given: string, held: string | undefined): string {
   if (held === undefined) return 'brokers with ZooKeeper choose their own'
-  if (held !== hashedId(given)) return 'the volume has another one'
-  return `an earlier Samsa has hashed it. Write ${held} here, or a node with an empty volume cannot join`
+  return held === hashedId(given) ? 'an earlier Samsa has hashed it' : 'the volume has another one'
 }
 
 function votersOf(described: Described, flags: FormatOptions): FormatOptions {

@@ -103,6 +103,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/runtime/advice/processes.test.ts': { seconds: 15 },
   'tests/unit/cli/admin.test.ts': { run: 'ci', node24: 'no' },
   'tests/unit/cli/completion.test.ts': { seconds: 5, node24: 'no' },
+  'tests/unit/cli/container/hashed-id.test.ts': { needs: 'waits', seconds: 15, node24: 'no' },
   'tests/unit/cli/container/zookeeper-brokers.test.ts': {
     needs: 'waits',
     seconds: 30,

@@ -102,7 +102,7 @@ export async function startControllers() {
     },
     /** It stays open until the process ends. */
     openConsole: async (id: number) =>
-      (await openNodeConsole(parts.get(id)!, log, () => undefined))[0]!,
+      (await openNodeConsole(parts.get(id)!, log, () => undefined)).urls[0]!,
     close() {
       for (const node of nodes) node.kill()
       describeMigration.answer = answer

@@ -3,7 +3,7 @@
 import { METADATA_TOPIC } from '../../../actors/metadata/topic-names.ts'
 import { FETCH_VERSION, MetadataFetch } from '../../../actors/quorum/fetch-wire.ts'
 import { TOPIC_ID } from '../../../actors/quorum/replica.ts'
-import type { Link } from '../../../transport/links/link.ts'
+import type { CallOptions, Link } from '../../../transport/links/link.ts'
 import { type Channel, openConnection } from '../../../transport/links/tcp/connection.ts'
 import { decodeResponse, type Request } from '../../../transport/protocol/api.ts'
 import { DescribeQuorum } from '../../../transport/schemas/55-describe-quorum.ts'
@@ -11,9 +11,24 @@ import type { Address } from '../../../transport/tcp/socket.ts'
 import type { LinkClock } from '../../../transport/timers.ts'
 import { completed } from '../../client/message.ts'
 
-const NO_NODE = -1
+export const NO_NODE = -1
 const DESCRIBE_VERSION = 2
 const ANSWER_BYTES_MAX = 1024 * 1024
+
+/**
+ * Every leader has a higher epoch, so a controller refuses this partition at once and names the leader.
+ * A controller of another cluster refuses the whole request.
+ *
+ * @throws LinkError
+ */
+export function fetchNothing(link: Link, to: number, options: Omit<CallOptions, 'lane'>) {
+  const partitions = [{ currentLeaderEpoch: 0, lastFetchedEpoch: 0 }]
+  const request = completed(MetadataFetch.request.struct, {
+    clusterId: link.clusterId,
+    topics: [{ topicId: TOPIC_ID, partitions }],
+  }) as Request<typeof MetadataFetch>
+  return link.call(MetadataFetch, FETCH_VERSION, to, request, { ...options, lane: 'control' })
+}
 
 /**
  * Asks by a Fetch, as Kafka's nodes do. The link takes the leader's address from the answer.
@@ -22,14 +37,7 @@ const ANSWER_BYTES_MAX = 1024 * 1024
  * @throws LinkError
  */
 export async function leaderNamedAt(link: Link, address: Address, timeoutMs: number) {
-  // Every leader has a higher epoch, so the server refuses the fetch at once and names the leader.
-  const partitions = [{ currentLeaderEpoch: 0, lastFetchedEpoch: 0 }]
-  const request = completed(MetadataFetch.request.struct, {
-    clusterId: link.clusterId,
-    topics: [{ topicId: TOPIC_ID, partitions }],
-  }) as Request<typeof MetadataFetch>
-  const options = { timeoutMs, lane: 'control', address } as const
-  const { responses } = await link.call(MetadataFetch, FETCH_VERSION, NO_NODE, request, options)
+  const { responses } = await fetchNothing(link, NO_NODE, { timeoutMs, address })
   const leaderId = responses[0]?.partitions[0]?.currentLeader.leaderId ?? NO_NODE
   return leaderId >= 0 ? [leaderId] : []
 }

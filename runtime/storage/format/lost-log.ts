@@ -19,9 +19,11 @@ export const hasMetadata = (disk: Disk, node: NodeConfig): boolean =>
   hasMetadataLog(disk, node.metadataLogDir) ||
   (disk.stat(logOf(node)) !== undefined && listSnapshots(disk, logOf(node)).length > 0)
 
+export const isPartitionFolder = (name: string): boolean =>
+  /-\d+$/.test(name) && name !== METADATA_FOLDER
+
 function hasPartitions(disk: Disk, directory: string): boolean {
-  const isOfBroker = (name: string) =>
-    name === RECOVERY_POINTS || (/-\d+$/.test(name) && name !== METADATA_FOLDER)
+  const isOfBroker = (name: string) => name === RECOVERY_POINTS || isPartitionFolder(name)
   try {
     return disk.readdir(directory).some(isOfBroker)
   } catch {

@@ -333,12 +333,15 @@ test('any text serves as the id of the cluster, and a volume keeps its own', () 
   assert.match(again.warnings.join(), /^KAFKA_KRAFT_CLUSTER_ID: .* the volume has another one/)
 })
 
-test('a volume with the hashed id of Samsa 0.4 opens, and tells what new nodes need', () => {
+test('a volume with the hashed id of Samsa 0.4 opens with a warning', () => {
   const hashed = createHash('sha256').update('my-cluster').digest().toString('base64url', 0, 16)
   formatted(`CLUSTER_ID=${hashed}`)
   const { id, warnings } = formatted('CLUSTER_ID=my-cluster')
   assert.is(id, hashed)
-  assert.match(warnings.join(), `Write ${hashed} here`)
+  assert.match(
+    warnings.join(),
+    `is ${hashed}, not my-cluster, because an earlier Samsa has hashed it`,
+  )
 })
 
 test('an error names the variable', () => {
