@@ -11,7 +11,7 @@ if (skipOneUnless('pytest', ['pytest']))
     const run = exampleIn('python')
     await run('python3 -m venv .venv && .venv/bin/pip install -r requirements.txt pytest-xdist')
     assert.match(await run('.venv/bin/pytest -n 2'), '2 passed')
-    const withoutSlash = `def test_path(samsa): assert samsa.get("faults") == samsa.get("/faults")`
+    const withoutSlash = `def test_path(samsa): assert samsa.post("reset") == samsa.post("/reset")`
     assert.match(
       await run(`echo '${withoutSlash}' > path.py && .venv/bin/pytest path.py`),
       '1 passed',
