@@ -21,8 +21,18 @@ if (skipOneUnless('pytest', ['pytest']))
   })
 
 if (skipOneUnless('go test', ['go']))
-  test('go test passes', async () => {
-    assert.match(await exampleIn('go')('go test -count 1'), /^ok/m)
+  test('go test passes, and fails if a fault has met nothing', async () => {
+    const run = exampleIn('go')
+    assert.match(await run('go test -count 1'), /^ok/m)
+
+    await run(`sed -i 's/"api": "Produce"/"topic": "ordrs"/' orders_test.go`)
+    for (const command of ['go test -count 1', 'samsa run --control -- go test -count 1']) {
+      const output = await run(command, 'fails')
+      assert.match(output, 'no request met the fault')
+      assert.equal(output.match(/--- FAIL: \w+/g), [
+        '--- FAIL: TestAnOrderIsStoredOnceAlthoughTheAnswerIsLost',
+      ])
+    }
   })
 
 if (skipOneUnless('mvn test', ['javac']))
