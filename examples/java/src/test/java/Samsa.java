@@ -20,8 +20,13 @@ import org.junit.jupiter.api.extension.*;
  * @DynamicPropertySource
  * static void kafka(DynamicPropertyRegistry properties) {
  *     properties.add("spring.kafka.bootstrap-servers", samsa::brokers);
+ *     // Otherwise a listener skips the records that are written before it has joined its group.
+ *     properties.add("spring.kafka.consumer.auto-offset-reset", () -> "earliest");
  * }
  * }</pre>
+ *
+ * Each test starts without the topics that your application has created, such as those of Spring's
+ * {@code NewTopic} beans. Name them in {@code START}.
  */
 public final class Samsa implements BeforeEachCallback, AfterEachCallback {
     // Add your options here, such as "--topic", "orders:6" or "--setup", "kafka.yaml".
