@@ -4,7 +4,7 @@
  */
 import type { Intercepted } from '../../actors/connection/intercept.ts'
 import type { Departure } from '../../actors/requests/departure.ts'
-import { type Fields, fieldsOf } from '../../runtime/observe/common/subjects.ts'
+import { fieldsOf } from '../../runtime/observe/common/subjects.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 
 /**
@@ -12,15 +12,15 @@ import { errorCodes } from '../../transport/protocol/errors.ts'
  * broker. Then it may have ended, too, so the next member with its client id may be another consumer.
  */
 type State = 'joined' | 'returned' | 'cutOff' | 'away' | 'awayCutOff' | 'awayHeard'
-/** `heard`: it has sent its old member id. `moved`: it will find its coordinator on another connection. */
-type Event = 'joins' | 'reset' | 'brokerLost' | 'heard' | 'moved'
+/** `heard`: it has sent its old member id. `moved`: it must find its coordinator again, and Java then hangs up. */
+type Event = 'joins' | 'reset' | 'hangsUp' | 'brokerLost' | 'heard' | 'moved'
 
-/** Other events change nothing. In every state, a member is gone once it leaves or closes its connection. */
+/** Other events change nothing. In every state, a member is gone once it leaves its group. */
 const table: Record<State, Partial<Record<Event, State | 'gone'>>> = {
-  joined: { reset: 'away', brokerLost: 'cutOff', moved: 'gone' },
-  returned: { reset: 'away', brokerLost: 'cutOff', moved: 'gone' },
+  joined: { reset: 'away', hangsUp: 'gone', brokerLost: 'cutOff', moved: 'gone' },
+  returned: { reset: 'away', hangsUp: 'gone', brokerLost: 'cutOff', moved: 'gone' },
   cutOff: { joins: 'joined', reset: 'awayCutOff' },
-  away: { joins: 'returned', brokerLost: 'awayCutOff' },
+  away: { joins: 'returned', hangsUp: 'gone', brokerLost: 'awayCutOff', moved: 'awayHeard' },
   awayCutOff: { joins: 'joined', reset: 'gone', heard: 'awayHeard' },
   awayHeard: { joins: 'returned', reset: 'awayCutOff' },
 }
@@ -37,6 +37,7 @@ export type Member = {
 }
 
 const MEMBERS_MAX = 10_000
+const ofCoordinator: unknown[] = [errorCodes.NOT_COORDINATOR, errorCodes.COORDINATOR_NOT_AVAILABLE]
 
 export const isAway = ({ state }: Member): boolean => state.startsWith('away')
 
@@ -67,10 +68,7 @@ export function groupMembers(isAvailable: (node: number) => boolean) {
     if (keysOf.has(departure)) return
     keysOf.set(departure, keys)
     departure.whenOver(() => {
-      for (const each of keys) {
-        if (isAvailable(node)) remove(members.get(each))
-        else send(members.get(each), 'brokerLost')
-      }
+      for (const each of keys) send(members.get(each), isAvailable(node) ? 'hangsUp' : 'brokerLost')
     })
   }
 
@@ -99,13 +97,17 @@ export function groupMembers(isAvailable: (node: number) => boolean) {
     away: away as ReadonlySet<Member>,
     remove,
     /** Call it with the answer to each request of a member. */
-    note(asked: Intercepted, node: number, { errorCode }: Fields): void {
+    note(asked: Intercepted, node: number, errorCode: unknown): void {
       const { groupId, memberEpoch = 0 } = fieldsOf(asked.request)
-      const key = `${node} ${asked.caller.connectionId} ${groupId}`
-      const leaves = asked.handler.api.name === 'LeaveGroup' || Number(memberEpoch) < 0
-      if (errorCode === errorCodes.NOT_COORDINATOR) send(members.get(key), 'moved')
-      else if (leaves) remove(members.get(key))
-      else if (errorCode === errorCodes.NONE) enter(asked, node, key)
+      const { connectionId, clientId } = asked.caller
+      const { name } = asked.handler.api
+      const key = `${node} ${connectionId} ${groupId}`
+      const isSender = (each: Member) =>
+        each.group === groupId && each.clientId === clientId && each.state === 'awayHeard'
+      if (ofCoordinator.includes(errorCode)) send(members.get(key), 'moved')
+      else if (name === 'LeaveGroup' || Number(memberEpoch) < 0)
+        remove(members.get(key) ?? [...away].find(isSender))
+      else if (errorCode === errorCodes.NONE && /Sync|Heartbeat/.test(name)) enter(asked, node, key)
     },
     hear(memberId: unknown): void {
       for (const each of away) if (memberId && each.memberId === memberId) send(each, 'heard')

@@ -10,8 +10,9 @@ import type { Clock } from '../../actors/ports/clock.ts'
 import type { Departure } from '../../actors/requests/departure.ts'
 import type { Answer } from '../../actors/requests/handler.ts'
 import { type Fields, fieldsOf, type TopicNameOf } from '../../runtime/observe/common/subjects.ts'
-import type { Api, Request } from '../../transport/protocol/api.ts'
+import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
+import type { OffsetCommit } from '../../transport/schemas/08-offset-commit.ts'
 import type { OffsetFetch } from '../../transport/schemas/09-offset-fetch.ts'
 import { sleep } from '../../transport/timers.ts'
 import { isFetch } from './fetched.ts'
@@ -106,13 +107,21 @@ export function liveConsumers(ports: Ports) {
 
   /** Clients give up after GROUP_ID_NOT_FOUND, but join again after UNKNOWN_MEMBER_ID. */
   function toMember(asked: Intercepted, node: number, answer: Fields): Fields {
-    members.note(asked, node, answer)
+    const { topics } = answer as Partial<Response<typeof OffsetCommit>>
+    // A commit has its errors at the partitions.
+    const parts = topics?.flatMap(({ partitions }) => partitions) ?? [
+      answer as { errorCode: number },
+    ]
+    members.note(asked, node, parts[0]?.errorCode)
     const { groupId } = fieldsOf(asked.request)
-    const wasReset =
-      answer['errorCode'] === errorCodes.GROUP_ID_NOT_FOUND &&
-      heartbeats.includes(asked.handler.api.name) &&
-      [...members.away].some(({ group }) => group === groupId)
-    return wasReset ? { ...answer, errorCode: errorCodes.UNKNOWN_MEMBER_ID } : answer
+    for (const each of parts) {
+      if (
+        each.errorCode === errorCodes.GROUP_ID_NOT_FOUND &&
+        [...members.away].some(({ group }) => group === groupId)
+      )
+        each.errorCode = errorCodes.UNKNOWN_MEMBER_ID
+    }
+    return answer
   }
 
   /** A member that had just joined before the reset asks for its offsets before it learns of that. */
@@ -120,7 +129,7 @@ export function liveConsumers(ports: Ports) {
     const { groupId, groups = [] } = request as Partial<Request<typeof OffsetFetch>>
     const group = groupId || groups[0]?.groupId
     const isSender = (each: Member) => each.group === group && each.clientId === caller.clientId
-    return [...members.away].some((each) => isSender(each) && each.state === 'away')
+    return [...members.away].some((each) => isSender(each) && each.state !== 'awayCutOff')
   }
 
   function following(asked: Intercepted, node: number): Intercepted {
@@ -137,7 +146,8 @@ export function liveConsumers(ports: Ports) {
       return { ...asked, handle: (request) => refuseFetch({ ...asked, request }) }
     }
     if (members.away.size > 0) members.hear(fieldsOf(asked.request)['memberId'])
-    if (ofMembers.has(name)) return then((answer) => toMember(asked, node, answer))
+    const mayBeAway = members.away.size > 0 && (name === 'JoinGroup' || name === 'OffsetCommit')
+    if (ofMembers.has(name) || mayBeAway) return then((answer) => toMember(asked, node, answer))
     if (name === 'OffsetFetch' && (members.hasReturned(asked) || isStillStarting(asked)))
       return then((answer) => starts.note(asked, answer))
     if (name === 'ListOffsets' && starts.areWanted())

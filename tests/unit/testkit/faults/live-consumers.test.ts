@@ -6,8 +6,14 @@ import { createDeparture } from '../../../../actors/requests/departure.ts'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import { liveConsumers } from '../../../../testkit/faults/live-consumers.ts'
 import type { Api } from '../../../../transport/protocol/api.ts'
+import { type ErrorName, errorCodes } from '../../../../transport/protocol/errors.ts'
 import { Fetch } from '../../../../transport/schemas/01-fetch.ts'
+import { OffsetCommit } from '../../../../transport/schemas/08-offset-commit.ts'
+import { JoinGroup } from '../../../../transport/schemas/11-join-group.ts'
 import { Heartbeat } from '../../../../transport/schemas/12-heartbeat.ts'
+import { LeaveGroup } from '../../../../transport/schemas/13-leave-group.ts'
+
+const member = { groupId: 'billing', memberId: 'a' }
 
 function scene() {
   const at = { nowMs: 0, isBrokerUp: true, warnings: [] as string[] }
@@ -22,12 +28,16 @@ function scene() {
   function connect() {
     const departure = createDeparture()
     const caller = { clientId: 'billing', connectionId: connections++, departure }
-    async function send(api: Api, request: Record<string, unknown>) {
-      const asked = { request, caller, handler: { api }, handle: () => ({ errorCode: 0 }) }
+    async function send(api: Api, request: Record<string, unknown>, error: ErrorName = 'NONE') {
+      const errorCode = errorCodes[error]
+      const answer =
+        api === OffsetCommit ? { topics: [{ partitions: [{ errorCode }] }] } : { errorCode }
+      const asked = { request, caller, handler: { api }, handle: () => answer }
       return Object(await consumers.following(asked as never as Intercepted, 1).handle(request))
     }
     return {
-      join: () => send(Heartbeat, { groupId: 'billing', memberId: 'a' }),
+      join: () => send(Heartbeat, member),
+      send: (api: Api, error?: ErrorName) => send(api, member, error),
       mayFetch: async () => !(await send(Fetch, {})).isRefused,
       close: departure.over,
     }
@@ -73,6 +83,30 @@ test('a consumer that has lost its broker is awaited for one reset only', async 
   assert.not.ok(await fetcher.mayFetch())
   reset()
   assert.ok(await fetcher.mayFetch())
+})
+
+for (const api of [Heartbeat, JoinGroup, OffsetCommit]) {
+  test(`Java's consumer is still awaited when it hangs up after NOT_COORDINATOR for ${api.name}`, async () => {
+    const { connect, reset } = scene()
+    const [app, fetcher, again] = [connect(), connect(), connect()]
+    await app.join()
+    await fetcher.mayFetch()
+    reset()
+    await app.send(api, 'NOT_COORDINATOR')
+    app.close()
+    assert.not.ok(await fetcher.mayFetch())
+    await (api === JoinGroup ? again.send(LeaveGroup) : again.join())
+    assert.ok(await fetcher.mayFetch())
+  })
+}
+
+test('a commit from before a reset is refused as that of an unknown member', async () => {
+  const { connect, reset } = scene()
+  const app = connect()
+  await app.join()
+  reset()
+  const { topics } = await app.send(OffsetCommit, 'GROUP_ID_NOT_FOUND')
+  assert.is(topics[0].partitions[0].errorCode, errorCodes.UNKNOWN_MEMBER_ID)
 })
 
 test.run()
