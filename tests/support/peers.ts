@@ -61,6 +61,7 @@ export const winePrefix = join(peersFolder, 'wine')
 
 type Installed =
   | 'avro'
+  | 'billing_go'
   | 'confluent_node'
   | 'connect'
   | 'frameworks'
@@ -132,6 +133,7 @@ const found = {
   junit: () => existsSync(clientFolder('junit')),
   'schema-clients': () =>
     (['schemas_go', 'schemas_node', 'schemas_python'] as const).map(clientFolder).every(existsSync),
+  'go-billing': () => existsSync(clientFolder('billing_go')),
   'go-control': () => existsSync(join(clientFolder('go'), 'control-of-docs')),
   'go-clients': () => existsSync(join(clientFolder('go'), 'hello-of-docs')),
 }

@@ -11,6 +11,7 @@ set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
 programs="$root/tests/real/clients/matrix"
 schema_programs="$root/tests/real/clients/schemas"
+billing_program="$root/tests/real/check/billing.go"
 clients="${KAFKA_CLIENTS:-${XDG_CACHE_HOME:-$HOME/.cache}/samsa-tests/clients}"
 mkdir -p "$clients"
 clients=$(cd "$clients" && pwd)
@@ -117,6 +118,17 @@ install_schemas_go() {
   cat "$schema_programs"/go/* > "$1/built-from"
 }
 
+# It takes the releases that install_go has chosen, so Go compiles franz-go only once.
+install_billing_go() {
+  cp "$billing_program" "$clients"/go/go.{mod,sum} "$1"
+  (
+    use_newer_go
+    cd "$1"
+    go build -o billing .
+  )
+  cp "$billing_program" "$1/built-from"
+}
+
 install_java() {
   mvn --quiet --file "$root/tests/support/peers/java-clients.xml" dependency:copy-dependencies \
     -Drelease="$2" -Dclient="$3" -DoutputDirectory="$1" "${@:4}"
@@ -137,11 +149,12 @@ install_connect() {
 # Our part of these programs may have changed since they were built.
 if ! go_sources | cmp -s - "$clients/go/built-from"; then rm -rf "$clients/go"; fi
 if ! cat "$schema_programs"/go/* | cmp -s - "$clients/schemas_go/built-from"; then rm -rf "$clients/schemas_go"; fi
+if ! cmp -s "$billing_program" "$clients/billing_go/built-from"; then rm -rf "$clients/billing_go"; fi
 
 # Its makefiles work with one job only, so the others are installed meanwhile.
 install_client confluent_node &
 for name in python kafka_python pytest java_2 java_4 junit connect go; do install_client "$name"; done
-for name in avro frameworks schemas_node schemas_python schemas_go; do install_client "$name"; done
+for name in avro frameworks schemas_node schemas_python schemas_go billing_go; do install_client "$name"; done
 wait $!
 
 # TLS and SCRAM need OpenSSL. The librdkafka of the Python client contains one that it keeps to itself, so the
