@@ -5,7 +5,7 @@
 
 import type { BrokerHost } from '../actors/apis/hosts/broker.ts'
 import { createTap, type Tap } from '../actors/common/tap.ts'
-import { blockLater, type Intercept } from '../actors/connection/intercept.ts'
+import { blockLater, type Intercept, type Intercepted } from '../actors/connection/intercept.ts'
 import type { MetadataImage } from '../actors/metadata/image.ts'
 import type { Clock } from '../actors/ports/clock.ts'
 import type { Logger } from '../actors/ports/logger.ts'
@@ -47,6 +47,8 @@ export type Kit = {
   client(): Client
   /** With the option `schemaRegistry`. It is there before the topics of the options are created. */
   registry?: LocalRegistry & { reset(): Promise<void>; close(): void }
+  /** Sees each request of a client before the faults do. Its `handle` runs if the broker carries it out. */
+  watch?: (asked: Intercepted, node: number) => Intercepted
   faults: Faults
   consumers: LiveConsumers
   /** The brokers that run. */
@@ -153,7 +155,7 @@ export function createKit({ world, timers, network, log, chance, warn, ...cluste
       return {
         ...ports.ofNode(id),
         intercept: admit(id, (asked) =>
-          intercept(consumers.following(awaitCoordinator(asked), id)),
+          intercept(consumers.following(awaitCoordinator(kit.watch?.(asked, id) ?? asked), id)),
         ),
         observe(parts) {
           observed.set(id, parts)

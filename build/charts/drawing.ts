@@ -29,7 +29,7 @@ export async function drawCharts(layOut: LayOut): Promise<Drawing[]> {
   const drawings: Drawing[] = []
   for (const chart of await allCharts()) {
     // The page shows the actors of nodes, and these two belong to no node.
-    if (!['lesson', 'player'].includes(chart.machine.id))
+    if (!['lesson', 'player', 'search'].includes(chart.machine.id))
       drawings.push(await drawingOf(chart, layOut))
   }
   return drawings

@@ -19,7 +19,7 @@ const chartIds = (): string[] =>
     .map((name) => readFileSync(new URL(name, machines), 'utf8'))
     .flatMap((text) => /createMachine\(\{.*?\bid: '(.+?)'/s.exec(text)?.[1] ?? [])
     // The test kit and the playground host these two, and a simulation has neither.
-    .filter((id) => id !== 'lesson' && id !== 'player')
+    .filter((id) => !['lesson', 'player', 'search'].includes(id))
 
 test('every chart reports its changes of state, and names what it decides about', async () => {
   const workload = ['groups', 'consumers', 'streams', 'shares', 'transactions', 'schemas'] as const

@@ -1,0 +1,134 @@
+/**
+ * The search of `samsa check`. It learns what an application does without faults, and then tries one
+ * fault after another. It reports a finding only if that happens again, and each cause once.
+ *
+ * In:  the outcomes of the runs that the chart has asked for. Each run answers with exactly one event.
+ * Out: runs of the application, and the parts of the report.
+ */
+import { and, assign, not, setup } from 'xstate'
+import { effect } from './effect.ts'
+
+export type SearchEvent =
+  | { type: 'learned'; faults: number }
+  /** The output was wrong. */
+  | { type: 'suspected'; cause: string }
+  /** The output was right, or the run tells nothing. */
+  | { type: 'cleared' }
+  /** No further run can give a verdict, or the user has ended the search. */
+  | { type: 'failed' }
+
+type Input = { timeMs: number; isReplay: boolean }
+type Context = Input & {
+  faultsLeft: number
+  isLate: boolean
+  /** The causes that were reported. */
+  causes: string[]
+  /** The cause that must show again. A replay takes any. */
+  suspect: string | null
+  repetitions: number
+}
+
+/** A bug that depends on timing does not show in every run. An application that gets on with more time was not stuck. */
+const REPETITIONS_MAX = 3
+
+export const search = setup({
+  types: { input: {} as Input, context: {} as Context, events: {} as SearchEvent },
+  guards: {
+    isReplay: ({ context }) => context.isReplay,
+    hasFaultsLeft: ({ context }) => context.faultsLeft > 0,
+    isLate: ({ context }) => context.isLate,
+    isReported: ({ context, event }) => 'cause' in event && context.causes.includes(event.cause),
+    isSuspect: ({ context: { suspect }, event }) =>
+      'cause' in event && (suspect ?? event.cause) === event.cause,
+    mayRepeat: ({ context: { repetitions, suspect } }) =>
+      suspect !== 'stuck' && repetitions < REPETITIONS_MAX,
+  },
+  delays: { timeLimit: ({ context }) => context.timeMs },
+  actions: {
+    learn: effect(),
+    takeNextFault: effect(),
+    tryFault: effect(),
+    repeatFault: effect(),
+    reportFinding: effect(),
+    reportUnrepeated: effect(),
+    unexpected: effect(),
+    countFaults: assign(({ event }) => ('faults' in event ? { faultsLeft: event.faults } : {})),
+    countTrial: assign(({ context }) => ({ faultsLeft: context.faultsLeft - 1, repetitions: 0 })),
+    countRepetition: assign({ repetitions: ({ context }) => context.repetitions + 1 }),
+    noteLateness: assign({ isLate: true }),
+    keepSuspect: assign(({ event }) => ('cause' in event ? { suspect: event.cause } : {})),
+    keepCause: assign(({ context, event }) =>
+      'cause' in event ? { causes: [...context.causes, event.cause] } : {},
+    ),
+  },
+}).createMachine({
+  id: 'search',
+  initial: 'working',
+  context: ({ input }) => ({
+    ...input,
+    faultsLeft: 0,
+    isLate: false,
+    causes: [],
+    suspect: null,
+    repetitions: 0,
+  }),
+  on: { '*': { actions: 'unexpected' } },
+  states: {
+    working: {
+      initial: 'learning',
+      after: {
+        timeLimit: { actions: 'noteLateness', description: 'A repetition is still finished.' },
+      },
+      on: { failed: 'abandoned' },
+      states: {
+        learning: {
+          description: 'Two runs without faults give the right output, and the places for faults.',
+          entry: 'learn',
+          on: { learned: { target: 'choosing', actions: 'countFaults' } },
+        },
+        choosing: {
+          always: [
+            { guard: not('hasFaultsLeft'), target: '#finished' },
+            { guard: 'isReplay', target: 'proving', actions: ['countTrial', 'takeNextFault'] },
+            { guard: 'isLate', target: '#finished' },
+            { target: 'trying', actions: ['countTrial', 'takeNextFault'] },
+          ],
+        },
+        trying: {
+          entry: 'tryFault',
+          on: {
+            cleared: 'choosing',
+            suspected: [
+              { guard: 'isReported', target: 'choosing' },
+              { target: 'proving', actions: 'keepSuspect' },
+            ],
+          },
+        },
+        proving: {
+          description: 'The application gets more time, so that a busy machine causes no finding.',
+          entry: ['countRepetition', 'repeatFault'],
+          on: {
+            suspected: [
+              { guard: 'isSuspect', target: 'choosing', actions: ['keepCause', 'reportFinding'] },
+              {
+                guard: and([not('isReported'), 'mayRepeat']),
+                target: 'proving',
+                reenter: true,
+                actions: 'keepSuspect',
+              },
+              { guard: 'isReported', target: 'choosing' },
+              { target: 'choosing', actions: 'reportUnrepeated' },
+            ],
+            cleared: [
+              { guard: 'mayRepeat', target: 'proving', reenter: true },
+              { guard: 'isReplay', target: 'choosing' },
+              { target: 'choosing', actions: 'reportUnrepeated' },
+            ],
+          },
+        },
+      },
+    },
+    finished: { id: 'finished', type: 'final' },
+    abandoned: { type: 'final' },
+  },
+})

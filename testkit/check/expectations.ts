@@ -1,0 +1,104 @@
+/** Learns from two runs without faults which output is right, and which of its fields differ anyway. */
+import { grouped } from '../../actors/common/lists.ts'
+import { UserError } from '../../runtime/system/user-error.ts'
+import { type Counts, compare, distinctIn, type Expected, lastOfEachKey } from './compare.ts'
+import { type Item, inWords, type Output, RESULT } from './items.ts'
+
+type Runs = {
+  first: Output
+  second: Output
+  initial: Output
+  /** The records that the application reads. */
+  input: readonly Item[]
+  identity: readonly string[]
+  isTable(topic: string): boolean
+}
+
+const FIELDS_SHOWN = 12
+
+const fieldsIn = (items: readonly Item[]): string[] => [
+  ...new Set(items.flatMap(({ fields }) => [...fields.keys()])),
+]
+
+/** `id` is short for `value.id`, and `key` stands for all fields of the key. */
+const isNamedBy = (field: string, name: string): boolean =>
+  [name, `value.${name}`].some((whole) => field === whole || field.startsWith(`${whole}.`))
+
+function stableFields(first: readonly Item[], second: readonly Item[]): Counts {
+  const values = (items: readonly Item[], name: string) =>
+    JSON.stringify(items.map(({ fields }) => fields.get(name)).sort())
+  const varying = new Set(
+    fieldsIn([...first, ...second]).filter((name) => values(first, name) !== values(second, name)),
+  )
+  return (name) => !varying.has(name)
+}
+
+/** Kafka keeps the order within a partition. If the input of a key lies in several, no order is right. */
+function orderedKeys(items: readonly Item[], input: readonly Item[]): Set<string> {
+  const partitionsOf = (some: readonly Item[] = []) =>
+    new Set(some.map(({ place }) => `${place?.topic} ${place?.partition}`)).size
+  const inputs = grouped(input, ({ key }) => key)
+  const hasOneSource = partitionsOf(input) <= 1
+  const ordered = [...grouped(items, ({ key }) => key)].filter(
+    ([key, some]) =>
+      partitionsOf(some) === 1 && (hasOneSource || partitionsOf(inputs.get(key)) === 1),
+  )
+  return new Set(ordered.flatMap(([key]) => key ?? []))
+}
+
+function refuse(topic: string, why: string, advice: string): never {
+  throw new UserError(`two runs without faults cannot be compared in ${topic}: ${why}. ${advice}`)
+}
+
+function expectedIn(topic: string, runs: Runs): Expected {
+  const [items = [], again = [], initial = []] = [runs.first, runs.second, runs.initial].map(
+    (output) => output.get(topic),
+  )
+  const isTable = runs.isTable(topic)
+  const [first, second] = isTable ? [lastOfEachKey(items), lastOfEachKey(again)] : [items, again]
+  if (first.length !== second.length) {
+    const advice =
+      topic === RESULT
+        ? 'Empty the database with --before'
+        : `If the application keeps files or a database, reset them with --before; or leave the topic out with --ignore ${topic}`
+    refuse(topic, `the first has ${first.length} entries, and the second ${second.length}`, advice)
+  }
+  const fields = fieldsIn(items)
+  const named: Counts = (field) => runs.identity.some((name) => isNamedBy(field, name))
+  const isNamed = fields.some(named)
+  const counts = isNamed ? named : stableFields(first, second)
+  const ordered = orderedKeys(items, runs.input)
+  const expected = { items, initial, counts, isNamed, isTable, ordered }
+  const { lost, doubled, strange, swapped, ...found } = compare(topic, expected, again)
+  const advice = `Name a field that identifies each with --identity; there are ${fields.slice(0, FIELDS_SHOWN).join(', ')}`
+  const [differing] = [...lost, ...doubled.flat(), ...strange]
+  if (differing !== undefined) refuse(topic, `only one has ${inWords(differing)}`, advice)
+  const isAlike = first.length > 1 && distinctIn(first, found.counts) === 1
+  if (!fields.some(found.counts) || (isAlike && !fields.every(found.counts)))
+    refuse(topic, 'no field both tells the entries apart and stays the same', advice)
+  // A sum that differs in each run would hide every fault.
+  const sum = fields.find((name) => !found.counts(name) && hasGrown(first, second, name))
+  if (sum !== undefined && !isNamed && (isTable || topic === RESULT))
+    refuse(topic, `${sum} has grown from the first to the second`, 'Reset the state with --before')
+  return { ...expected, counts: found.counts, ordered: swapped.length > 0 ? new Set() : ordered }
+}
+
+/** If nothing resets a database, its sums are twice as large after the second run. */
+function hasGrown(first: readonly Item[], second: readonly Item[], name: string): boolean {
+  const total = (items: readonly Item[]) =>
+    items.reduce((sum, { fields }) => sum + Number(fields.get(name) ?? 0), 0)
+  return total(first) !== 0 && total(second) === 2 * total(first)
+}
+
+/** @throws UserError if the runs differ in a way that would hide faults, or look like them */
+export function expectationsOf(runs: Runs): Map<string, Expected> {
+  const { first, second, identity } = runs
+  const fields = fieldsIn([...first.values()].flat())
+  const unknown = identity.find((name) => !fields.some((field) => isNamedBy(field, name)))
+  if (unknown !== undefined) {
+    const known = fields.slice(0, FIELDS_SHOWN).join(', ')
+    throw new UserError(`--identity ${unknown}: the output has no such field; it has ${known}`)
+  }
+  const topics = new Set([...first.keys(), ...second.keys()])
+  return new Map([...topics].map((topic) => [topic, expectedIn(topic, runs)]))
+}

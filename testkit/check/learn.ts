@@ -1,0 +1,223 @@
+/** Runs the application twice without faults, to learn what it does and how long that takes. */
+import { UserError } from '../../runtime/system/user-error.ts'
+import type { Expected } from './compare.ts'
+import { expectationsOf } from './expectations.ts'
+import { type Item, type Output, RESULT } from './items.ts'
+import { type Journal, nameOf, type Place } from './journal.ts'
+import {
+  type Bench,
+  beginRun,
+  RECORDS_MAX,
+  type Run,
+  readResult,
+  readTopics,
+  topicsIn,
+} from './run.ts'
+
+export type Baseline = {
+  name: string
+  summary: string
+  /** The records that the topics begin with, and those of them that the application reads. */
+  setup: Output
+  input: Item[]
+  expected: Map<string, Expected>
+  /** The places that both runs had. */
+  places: Place[]
+  groups: string[]
+  /** The lag at which each group ends. It is empty if the application commits no offsets. */
+  lags: Map<string, number>
+  /** How far the application fetches each partition. */
+  positions: Map<string, number>
+  gaps: Journal['gaps']
+  /** It ends by itself. */
+  isJob: boolean
+  durationMs: number
+}
+
+/** Clients commit by themselves every 5 s. */
+const quietMs = { committed: 1_000, withoutInput: 2_000, uncommitted: 6_000, silent: 20_000 }
+const SETTLE_WITHIN_MS = 60_000
+const LOOK_AGAIN_MS = 250
+
+const counted = (count: number, noun: string) => `${count} ${noun}${count === 1 ? '' : 's'}`
+
+function withOutput(text: string, { app }: Run): UserError {
+  const printed = app.lastOutput()
+  return new UserError(printed === '' ? text : `${text}. It printed:\n${printed}`)
+}
+
+async function lagsOf({ journal, lagOf }: Run): Promise<Map<string, number>> {
+  const lags = new Map<string, number>()
+  for (const group of journal.groups) {
+    const lag = await lagOf(group)
+    if (lag !== undefined) lags.set(group, lag)
+  }
+  return lags
+}
+
+async function settle(bench: Bench, run: Run, initialResult: string): Promise<void> {
+  const { journal, app, clock } = run
+  const { name } = bench.programs
+  let [lookedAtMs, result] = [0, initialResult]
+  async function isSettled(): Promise<boolean> {
+    if (!app.isRunning()) return true
+    if (Math.min(journal.quietMs(), clock.monotonic() - lookedAtMs) < LOOK_AGAIN_MS) return false
+    const before = result
+    result = await resultText(bench).catch(() => before)
+    if (result !== before) journal.noteActivity('a change of the result')
+    const lags = [...(await lagsOf(run)).values()]
+    lookedAtMs = clock.monotonic()
+    const hasWritten =
+      result !== initialResult || journal.places.some(({ api }) => api === 'Produce')
+    const hasFetched = journal.fetchedTopics.size > 0
+    const isCommitted =
+      lags.length === journal.groups.size && lags.length > 0 && !lags.some(Boolean)
+    const least = bench.wishes.quietMs ?? 0
+    const isQuiet = (ms: number) => journal.quietMs() >= Math.max(ms, least)
+    if (!hasFetched)
+      return isQuiet(
+        hasWritten && journal.groups.size === 0 ? quietMs.withoutInput : quietMs.silent,
+      )
+    return isQuiet(hasWritten && isCommitted ? quietMs.committed : quietMs.uncommitted)
+  }
+  const limitMs = SETTLE_WITHIN_MS + (bench.wishes.quietMs ?? 0)
+  if (!(await run.until(isSettled, limitMs))) {
+    throw new UserError(
+      `without faults, ${name} never settles: after ${limitMs / 1_000} s, its latest step was ${journal.lastActivity}. Give it less input, or leave out a topic that it writes all the time with --ignore`,
+    )
+  }
+  const failure = app.isRunning() ? undefined : app.failure()
+  if (failure !== undefined) throw withOutput(`without faults, ${name} ${failure}`, run)
+}
+
+const resultText = async (bench: Bench) =>
+  (await readResult(bench)).map(({ text }) => text).join('\n')
+
+async function whyNothing(bench: Bench, run: Run, setup: Output): Promise<UserError> {
+  const { programs, kit } = bench
+  const { fetchedTopics, places } = run.journal
+  const start = `without faults, ${programs.name}`
+  const hasInput = [...fetchedTopics].some((topic) => setup.has(topic))
+  if (kit.requests.find().length === 0)
+    return withOutput(`${start} sends no request. It must take its brokers from KAFKA_BROKERS`, run)
+  if (fetchedTopics.size > 0 && !hasInput) {
+    const topics = [...fetchedTopics].join(' and ')
+    return new UserError(
+      `${start} writes nothing, and ${topics} has no records. Give its input with --setup`,
+    )
+  }
+  const hasRead = places.length > 0 || run.journal.positions.size === 0
+  const diagnosis =
+    hasInput && !hasRead
+      ? 'It starts at the end of its input; let it start at the earliest offset'
+      : undefined
+  const advice =
+    diagnosis ??
+    (hasInput ? undefined : await run.diagnosis()) ??
+    (programs.result === undefined
+      ? 'If it writes to a database, print that with --result. If it needs more time, give --quiet'
+      : 'The result is the same as before its start. If it needs more time, give --quiet')
+  return withOutput(`${start} writes nothing. ${advice}`, run)
+}
+
+async function runWithoutFaults(bench: Bench, setup: Output) {
+  const run = await beginRun(bench, setup, bench.programs.name)
+  try {
+    // The application may create its database itself.
+    const initial = await readResult(bench).catch(() => [])
+    const initialResult = initial.map(({ text }) => text).join('\n')
+    const startedAtMs = run.clock.monotonic()
+    run.app.start()
+    await settle(bench, run, initialResult)
+    const durationMs = run.clock.monotonic() - startedAtMs - run.journal.quietMs()
+    const [isJob, lags] = [!run.app.isRunning(), await lagsOf(run)]
+    await run.stop('SIGKILL')
+    const output = await run.readOutput()
+    const result =
+      output
+        .get(RESULT)
+        ?.map(({ text }) => text)
+        .join('\n') ?? ''
+    for (const [topic, { length }] of output) {
+      if (length > RECORDS_MAX)
+        throw new UserError(`${topic} gets more than ${RECORDS_MAX} entries; give less input`)
+      if (topic === RESULT ? result === initialResult : length === setup.get(topic)?.length)
+        output.delete(topic)
+    }
+    return { run, output, initial, isJob, lags, durationMs }
+  } finally {
+    run.app.signal('SIGKILL')
+  }
+}
+
+function summaryOf({ name, groups, input, expected }: Omit<Baseline, 'summary'>): string {
+  const read = [...new Set(input.map(({ topic }) => topic))].join(' and ')
+  const reads =
+    input.length === 0 ? '' : `reads ${counted(input.length, 'record')} from ${read}, and `
+  const writes = [...expected].map(([topic, { items, initial }]) =>
+    topic === RESULT
+      ? `${counted(items.length, 'line')} of the result`
+      : `${counted(items.length - initial.length, 'record')} to ${topic}`,
+  )
+  return `${groups[0] === name ? 'group ' : ''}${name} ${reads}writes ${writes.join(' and ')}`
+}
+
+/** @throws UserError if no verdict is possible */
+export async function learn(bench: Bench): Promise<Baseline> {
+  const { kit, programs, wishes } = bench
+  const setup = await readTopics(bench, topicsIn(kit))
+  if ([...setup.values()].flat().length > RECORDS_MAX)
+    throw new UserError(`the setup has more than ${RECORDS_MAX} records; a dozen are enough`)
+  const first = await runWithoutFaults(bench, setup)
+  if (first.output.size === 0) throw await whyNothing(bench, first.run, setup)
+  const second = await runWithoutFaults(bench, setup)
+  const [one, { places, gaps, positions, fetchedTopics, ...other }] = [
+    first.run.journal,
+    second.run.journal,
+  ]
+  const unknown = wishes.ignore.find((topic) => !topicsIn(kit).includes(topic))
+  if (unknown !== undefined)
+    throw new UserError(
+      `--ignore ${unknown}: there is no such topic, only ${topicsIn(kit).join(', ')}`,
+    )
+  const input = [...setup].flatMap(([topic, items]) => (fetchedTopics.has(topic) ? items : []))
+  // Kafka Streams writes more or fewer of a store's updates, depending on when it flushes its cache.
+  const hasStores = topicsIn(kit).some((topic) => topic.endsWith('-changelog'))
+  const isCompacted = (name: string) =>
+    kit.image()?.configs({ type: 'topic', name }).get('cleanup.policy')?.includes('compact') ??
+    false
+  const expected = expectationsOf({
+    first: first.output,
+    second: second.output,
+    initial: new Map(setup).set(RESULT, second.initial),
+    input,
+    identity: wishes.identity,
+    isTable: (topic) => topic !== RESULT && (hasStores || isCompacted(topic)),
+  })
+  const groups = [...other.groups]
+  // A group with a new name in each run cannot be followed from one start to the next.
+  const lasting = groups.filter((group) => one.groups.has(group))
+  const inBoth = new Set(one.places.map(({ api, nth }) => `${api} ${nth}`))
+  const ends = new Map(
+    input.flatMap(({ place }) => (place ? [[nameOf(place), place.offset + 1]] : [])),
+  )
+  const baseline = {
+    name: lasting.length === 1 ? String(lasting[0]) : programs.name,
+    setup,
+    input,
+    expected,
+    places: places.filter(({ api, nth }) => inBoth.has(`${api} ${nth}`)),
+    groups: lasting,
+    lags: new Map([...second.lags].filter(([group]) => lasting.includes(group))),
+    positions: new Map(
+      [...positions].map(([name, at]) => [name, Math.min(at, ends.get(name) ?? 0)]),
+    ),
+    gaps: {
+      writeMs: Math.max(gaps.writeMs, one.gaps.writeMs),
+      commitMs: Math.max(gaps.commitMs, one.gaps.commitMs),
+    },
+    isJob: second.isJob,
+    durationMs: Math.max(first.durationMs, second.durationMs),
+  }
+  return { ...baseline, summary: summaryOf(baseline) }
+}

@@ -1,0 +1,54 @@
+/**
+ * Decides when a run with a fault is over. An application that commits after its work cannot lack output
+ * once its offsets are committed, however slow the machine is. Only `stuck` rests on time alone.
+ */
+
+export type Facts = {
+  isRunning: boolean
+  /** Its exit code was not 0. */
+  hasFailed: boolean
+  /** All output of the run without faults is there. */
+  isComplete: boolean
+  /** Its groups have come as far as without faults. Undefined if it commits no offsets. */
+  isCommitted: boolean | undefined
+  /** It has fetched all its input since its latest start. */
+  hasRead: boolean
+  /** Duplicates that come late would be a finding, or the fault still waits for its request. */
+  awaitsCommit: boolean
+  mayRestart: boolean
+  /** The fault allows it to stop working, and it has not been restarted for that. */
+  mayHalt: boolean
+  /** It has been quiet for longer than between two writes, than before a commit, and than a retry takes. */
+  isIdle: boolean
+  isPastCommit: boolean
+  isPastRetry: boolean
+  /** It has had all the time that it gets. */
+  isOverdue: boolean
+}
+
+export type Step = 'wait' | 'restart' | 'judge' | 'stuck'
+
+const hasInputLeft = ({ isCommitted, hasRead }: Facts) => !(isCommitted ?? hasRead)
+
+/** The first row that fits decides. */
+const rows: readonly [fits: (facts: Facts) => boolean, step: Step][] = [
+  // It has ended. A supervisor starts it again, unless its work is done.
+  [
+    (f) => !f.isRunning && f.isComplete && !(f.hasFailed && hasInputLeft(f) && f.mayRestart),
+    'judge',
+  ],
+  [(f) => !f.isRunning && !f.hasFailed && !hasInputLeft(f), 'judge'],
+  [(f) => !f.isRunning && f.mayRestart, 'restart'],
+  [(f) => !f.isRunning, 'stuck'],
+  // Nothing is missing, but more may come.
+  [(f) => f.isComplete && f.hasRead && f.isIdle && (f.isCommitted || !f.awaitsCommit), 'judge'],
+  [(f) => f.isComplete && ((f.hasRead && f.isPastCommit) || f.isOverdue), 'judge'],
+  [(f) => f.isComplete, 'wait'],
+  // Something is missing.
+  [(f) => f.isCommitted === true && f.isPastRetry, 'judge'],
+  [(f) => f.mayHalt && f.isPastRetry && f.isPastCommit, 'restart'],
+  [(f) => f.isOverdue && !hasInputLeft(f), 'judge'],
+  [(f) => f.isOverdue, 'stuck'],
+]
+
+export const nextStep = (facts: Facts): Step => rows.find(([fits]) => fits(facts))?.[1] ?? 'wait'

@@ -1,0 +1,188 @@
+/** One run of the application on a reset cluster: its processes, its requests and its output. */
+import { groupLag } from '../../runtime/client/lag.ts'
+import { records } from '../../runtime/client/records.ts'
+import { UserError } from '../../runtime/system/user-error.ts'
+import { sleep } from '../../transport/timers.ts'
+import type { Cluster } from '../cluster/type.ts'
+import type { Kit } from '../kit.ts'
+import { decoding } from '../schemas/serializers.ts'
+import { whyLagging } from '../until/lag.ts'
+import { type Item, itemOfRecord, itemsOfResult, type Output, RESULT } from './items.ts'
+import { nameOf, openJournal } from './journal.ts'
+import type { Instance, Programs, Wishes } from './types.ts'
+
+export type Bench = { cluster: Cluster; kit: Kit; programs: Programs; wishes: Wishes }
+
+/** Every look reads and compares all of them. */
+export const RECORDS_MAX = 10_000
+/** An application in a loop may write any number of duplicates. */
+const READ_UP_TO = 5 * RECORDS_MAX
+const LOOK_EVERY_MS = 20
+const GRACE_MS = 10_000
+/** Brokers look for expired transactions every 10 s. */
+const EXPIRY_CHECK_MS = 11_000
+
+/** Kafka Streams purges these topics, and their records contain offsets and times. */
+export const isOfStreams = (topic: string): boolean => /-(changelog|repartition)$/.test(topic)
+const isInternal = (topic: string): boolean => topic.startsWith('__') || topic === '_schemas'
+
+export const topicsIn = ({ image }: Kit): string[] =>
+  Array.from(image()?.topics() ?? [], ({ name }) => name).filter((name) => !isInternal(name))
+
+/** What a consumer with `read_committed` gets. */
+export async function readTopics({ kit }: Bench, topics: readonly string[]): Promise<Output> {
+  const output: Output = new Map()
+  for (const topic of topics) {
+    const found = await records(kit.client(), topic, {
+      isolation: 'read_committed',
+      to: READ_UP_TO,
+    })
+    await decoding(kit.registry, topic)(found)
+    if (found.length > 0)
+      output.set(
+        topic,
+        found.map((each) => itemOfRecord(topic, each)),
+      )
+  }
+  return output
+}
+
+export async function readResult({ programs }: Bench): Promise<Item[]> {
+  const lines = itemsOfResult((await programs.result?.()) ?? '')
+  if (lines.length <= READ_UP_TO) return lines
+  throw new UserError(`--result prints more than ${READ_UP_TO} lines; print a summary`)
+}
+
+export type Run = Awaited<ReturnType<typeof beginRun>>
+
+/** @param setup the records that the topics begin with */
+export async function beginRun(bench: Bench, setup: Output, name: string) {
+  const { cluster, kit, programs, wishes } = bench
+  const { clock } = kit.world
+  wishes.signal?.throwIfAborted()
+  await cluster.reset()
+  await programs.before?.()
+  const places = [...setup.values()].flat().flatMap(({ place }) => place ?? [])
+  const journal = openJournal({
+    clock,
+    topicNameOf: (id) => kit.image()?.topicById(id)?.name,
+    ends: new Map(places.map((place) => [nameOf(place), place.offset + 1])),
+    ignore: wishes.ignore,
+  })
+  kit.watch = journal.watch
+
+  /** @returns false if the time has passed first */
+  async function until(isOver: () => boolean | Promise<boolean>, mostMs: number): Promise<boolean> {
+    for (
+      const endMs = clock.monotonic() + mostMs;
+      !(await isOver());
+      await sleep(clock, LOOK_EVERY_MS)
+    ) {
+      wishes.signal?.throwIfAborted()
+      if (clock.monotonic() >= endMs) return false
+    }
+    return true
+  }
+
+  async function passTimeouts(): Promise<void> {
+    // A member that was waiting for a rebalance begins its session when that has ended.
+    for (const _ of [1, 2]) await cluster.clock.advance(journal.timeoutMs + EXPIRY_CHECK_MS)
+  }
+
+  const app = supervise(programs, journal, name)
+
+  /** Ends all instances. Then their sessions and transactions time out, as they would within minutes. */
+  async function stop(signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
+    app.signal(programs.hasSignals ? signal : 'SIGKILL')
+    await until(() => !app.isRunning(), GRACE_MS)
+    app.signal('SIGKILL')
+    cluster.clearFaults()
+    if (!(await until(() => journal.connections === 0 && !app.isRunning(), GRACE_MS))) {
+      throw new UserError(
+        `${name} was killed, but a client is still connected; run the application itself, not through Docker or a service manager, and stop other clients`,
+      )
+    }
+    await passTimeouts()
+  }
+
+  return { journal, app, clock, until, stop, passTimeouts, ...reading(bench, journal) }
+}
+
+type Journal = ReturnType<typeof openJournal>
+
+function supervise(programs: Programs, journal: Journal, name: string) {
+  const running = new Set<Instance>()
+  const toldToEnd = new WeakSet<Instance>()
+  let latest: { instance: Instance; failure?: string | undefined } | undefined
+  return {
+    /** @param isBeside another instance keeps its partitions meanwhile */
+    start(isBeside = false): Instance {
+      const instance = programs.start()
+      running.add(instance)
+      latest = { instance }
+      if (!isBeside) journal.positions.clear()
+      journal.add({ kind: 'start' })
+      journal.noteActivity('its start')
+      void instance.ended.then((failure) => {
+        running.delete(instance)
+        latest = { instance, failure }
+        const who = running.size > 0 ? 'one instance' : name
+        if (!toldToEnd.has(instance)) journal.tell(`${who} ${failure ?? 'exits with code 0'}`)
+      })
+      return instance
+    },
+    isRunning: (): boolean => running.size > 0,
+    instances: (): number => running.size,
+    /** How the latest instance has ended, unless that was with the code 0. */
+    failure: () => latest?.failure,
+    lastOutput: (): string => latest?.instance.lastOutput() ?? '',
+    signal(signal: Parameters<Instance['signal']>[0]): void {
+      for (const each of running) {
+        if (signal === 'SIGTERM' || signal === 'SIGKILL') toldToEnd.add(each)
+        each.signal(signal)
+      }
+    },
+  }
+}
+
+function reading(bench: Bench, journal: Journal) {
+  const { kit, programs, wishes } = bench
+  const isLagAtMost = async (group: string, recordsMax: number) =>
+    (await whyLagging(kit.client(), { group, recordsMax, hasTransactions: true })) === undefined
+  return {
+    isLagAtMost,
+    /** Undefined if the group has committed nothing. */
+    async lagOf(group: string): Promise<number | undefined> {
+      if (await isLagAtMost(group, 0)) return 0
+      const { partitions = [] } = (await groupLag(kit.client(), group).catch(() => undefined)) ?? {}
+      if (partitions.every(({ committed }) => committed === null)) return undefined
+      return partitions.reduce((sum, { lag }) => sum + (lag ?? 0), 0)
+    },
+    /** @param mayFail the result counts as empty if it fails, because a running application may lock its database */
+    async readOutput(mayFail = false): Promise<Output> {
+      const written = new Set(
+        journal.places.flatMap(({ api, topics }) => (api === 'Produce' ? topics : [])),
+      )
+      const isCompared = (topic: string) =>
+        written.has(topic) && !isOfStreams(topic) && !wishes.ignore.includes(topic)
+      const output = await readTopics(bench, topicsIn(kit).filter(isCompared))
+      if (programs.result === undefined) return output
+      return output.set(
+        RESULT,
+        await readResult(bench).catch((why) => (mayFail ? [] : Promise.reject(why))),
+      )
+    },
+    /** The diagnosis of the first group that has one. */
+    async diagnosis(): Promise<string | undefined> {
+      for (const group of journal.groups) {
+        const waiting = kit.until.lag(group, 0, { timeoutMs: 1 })
+        const why = await waiting.then(
+          () => undefined,
+          ({ message }: Error) => message,
+        )
+        if (why !== undefined) return why.replace(/^waited \S+ s: /, '').replace(/\.$/, '')
+      }
+      return undefined
+    },
+  }
+}
