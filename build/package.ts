@@ -86,7 +86,7 @@ const buildClients = () =>
     entries: { daily: './cli/samsa.ts', scripts: './cli/package/scripts.ts' },
     core: './runtime/client/client.ts',
     external: ['@bufbuild/protobuf', '@cfworker/json-schema'],
-    plugins: [without((importer) => importer.endsWith('samsa.ts')), clientCodecs],
+    plugins: [without((importer) => /(samsa|check[\\/]command)\.ts$/.test(importer)), clientCodecs],
   })
 
 const lazyCharts: Plugin = {
@@ -156,7 +156,7 @@ const bundled = { ...page.inputs, ...nodes, ...clients }
 const heading = 'The .cjs files in runtime/, and console/page/, contain these packages:'
 writeFileSync(join(dist, 'licenses.txt'), licensesOf(heading, bundled))
 writeFileSync(join(dist, 'console/playground.html'), playground)
-writeEntries(['UserError', 'startCluster', 'streamLogger'])
+writeEntries(['UserError', 'checkApplication', 'startCluster', 'streamLogger'])
 // Scripts name this file. Node starts the other one faster, because it is no ES module.
 writeFileSync(join(dist, 'runtime/cli/samsa.js'), "#!/usr/bin/env node\nimport './samsa.cjs'\n")
 writeTypes()

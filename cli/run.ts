@@ -12,6 +12,7 @@ import { startControlServer } from './control-server.ts'
 import { inspected } from './inspect/option.ts'
 import { launcherEnded } from './launchers.ts'
 import { type Child, type Ended, startChild } from './run/child.ts'
+import { environmentOf } from './run/environment.ts'
 
 /** @throws UserError, or the error that ended the cluster */
 export async function run([name, ...args]: string[], options: ClusterArguments): Promise<void> {
@@ -31,33 +32,21 @@ export async function run([name, ...args]: string[], options: ClusterArguments):
     await inspected(options),
     options.control !== undefined,
   )
-  const { bootstrapServers: servers, consoleUrl, consolePassword } = cluster
+  const { consoleUrl, consolePassword } = cluster
   if (consoleUrl !== undefined) {
     console.error(`console=${consoleUrl}${consolePassword ? `  password=${consolePassword}` : ''}`)
   }
   const control = await startControlServer(cluster, options)
-  const files =
-    given.security && (await import('./client-files.ts')).writeClientFiles(cluster, undefined)
+  const { env, remove } = await environmentOf(cluster, given)
   const start =
     process.platform === 'win32' ? (await import('./run/windows.ts')).startGuarded : startChild
   let outcome: Ended = { code: 0, signal: asked ?? null }
   if (asked === undefined) {
-    child = start(name, args, {
-      ...process.env,
-      // Daily commands in the child must use this cluster.
-      SAMSA_PROFILE: undefined,
-      SAMSA_COMMAND_CONFIG: undefined,
-      ...files?.env,
-      KAFKA_BROKERS: servers,
-      KAFKA_BOOTSTRAP_SERVERS: servers,
-      ...(cluster.schemaRegistryUrl && { SCHEMA_REGISTRY_URL: cluster.schemaRegistryUrl }),
-      ...(control && { SAMSA_CONTROL: control.url }),
-      ...(consoleUrl && { SAMSA_CONSOLE: consoleUrl }),
-    })
+    child = start(name, args, { ...env, ...(control && { SAMSA_CONTROL: control.url }) })
     outcome = await child.ended
   }
   await control?.close()
-  await cluster.close().finally(files?.remove)
+  await cluster.close().finally(remove)
   const { code, signal } = outcome
   process.exitCode = signal === null ? code : 128 + constants.signals[signal]
 }

@@ -3,6 +3,8 @@
 import { Command, Option } from 'commander'
 import manifest from '../package.json' with { type: 'json' }
 import { printable } from '../runtime/system/printable.ts'
+import { addCheck } from './check/command.ts'
+import { controlledClusterCommand, inspectPort, logLevel } from './cluster-command.ts'
 import { collect, count, refuseIgnoredOptions, repeatable } from './common/options.ts'
 import { addDailyCommands } from './daily/commands.ts'
 import { hintAfterErrors, reportFailure } from './failure.ts'
@@ -23,16 +25,6 @@ async function running(json: boolean, work: () => Promise<void>): Promise<void> 
     process.exit(1)
   }
 }
-
-const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent']
-
-const logLevel = () =>
-  new Option('--log-level <level>', 'what to log on standard error').choices(LOG_LEVELS)
-
-const inspectPort = () =>
-  new Option('--inspect-port <port>', 'like --inspect, on this port; 0: any free one').argParser(
-    count(0, 65_535),
-  )
 
 const fromEnv = () =>
   new Option(
@@ -61,6 +53,9 @@ A temporary cluster on free ports, with output for a script:
 A cluster that lives as long as a command:
   $ samsa run -- npm test
 
+Find where an application loses or doubles records:
+  $ samsa check --setup orders.yaml -- node billing.js
+
 Look into any Kafka cluster:
   $ samsa topics
   $ samsa consume orders --follow
@@ -73,73 +68,9 @@ One process per node over NATS:
 
 const KAFKA_PORT = 9092
 
-/** The common options of `start` and `run`. */
-const clusterCommand = (command: Command, port: number): Command =>
-  command
-    .option('-b, --brokers <n>', 'how many brokers', count(1, 100), 3)
-    .option(
-      '-c, --controllers <n>',
-      'dedicated controllers; 0: each node is broker and controller',
-      count(0, 9),
-      0,
-    )
-    .option(
-      '-p, --port <port>',
-      `port of the first broker, the others follow; 0: free ports; default: ${port}`,
-      count(0, 65_535),
-    )
-    .option('--racks <names>', 'broker.rack of each broker in turn, such as a,b,c', (text) =>
-      text.split(',').map((name) => name.trim()),
-    )
-    .option('--topic <name:partitions>', 'create this topic, such as orders:6; repeatable', collect)
-    .option(
-      '--setup <file>',
-      'create the topics, records, schemas, users and ACLs of this JSON or YAML file',
-    )
-    .option(
-      '--config <key=value>',
-      "a configuration by Kafka's name, for all nodes; repeatable",
-      collect,
-    )
-    .option(
-      '--schema-registry [port]',
-      `serve a Schema Registry with Confluent's API on this port, or on host:port; 0: a free port${port === 0 ? ', as without a value' : '; without a value: 8081, but a free port with --port'}`,
-    )
-    .option(
-      '--control [port]',
-      'let tests in any language inject faults over HTTP on this port; 0: a free port, as without a value',
-    )
-    .addOption(
-      new Option(
-        '--unmet-faults <reaction>',
-        'if a fault has met no request at a reset or at the end; without it: warn',
-      ).choices(['warn', 'error', 'ignore']),
-    )
-    .option(
-      '--allow-host <name>',
-      'accept this host name at the console, the control port and the Schema Registry, such as a Compose service; repeatable',
-      collect,
-    )
-    .option(
-      '--kafka-version <release>',
-      'offer clients the APIs of an older Kafka release, from 2.8 on, such as 3.9',
-    )
-    .option(
-      '--security <protocol>',
-      'let clients in with TLS or a password only: SSL, SASL_PLAINTEXT or SASL_SSL',
-    )
-    .option(
-      '--sasl-mechanism <name>',
-      'how clients log in: PLAIN (default), SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER',
-    )
-    .option('--acls', 'let clients do only what ACLs allow; the user admin may do everything')
-    .option('--inspect', 'show the running statecharts in the Stately inspector')
-    .addOption(inspectPort())
-    .addOption(logLevel().default('warn'))
-
 program.commandsGroup('Run a cluster in one process:')
 
-clusterCommand(program.command('start'), KAFKA_PORT)
+controlledClusterCommand(program.command('start'), KAFKA_PORT)
   .description('start a whole cluster in this process')
   .addOption(
     new Option('-d, --data <dir>', 'keep everything here').default(
@@ -208,7 +139,7 @@ For applications on this machine (port 9092) and in containers (port 19092):
     }),
   )
 
-clusterCommand(program.command('run'), 0)
+controlledClusterCommand(program.command('run'), 0)
   .description('start a cluster, run a command, and exit with its exit code')
   .argument('<command...>', 'what to run; put -- before it')
   .option('-d, --data <dir>', 'keep everything here; default: a temporary folder')
@@ -231,6 +162,8 @@ Examples:
   .action((command, options) =>
     running(false, async () => (await import('./run.ts')).run(command, options)),
   )
+
+addCheck(program, (work) => running(false, work))
 
 program
   .command('run-guard', { hidden: true })

@@ -36,7 +36,7 @@ const mayBeEmpty = ['key', 'format', 'values', 'command']
  * These commands stand in scripts, whose callers replace an option: `npm run kafka -- --port 29092`.
  * With a daily command, two values more likely mean both.
  */
-const takeLaterValue = ['start', 'run', 'node', 'raft-perf']
+const takeLaterValue = ['start', 'run', 'check', 'node', 'raft-perf']
 
 const fail = (command: Command, message: string): never => command.error(`error: ${message}`)
 
@@ -53,11 +53,15 @@ function checkValue({ command, option, text }: Given): void {
   if (command.options.some(({ long }) => long === text) && process.argv.includes(text)) {
     fail(command, `${option.long} needs a value; if that is ${text}, write ${option.long}=${text}`)
   }
-  // An option with an optional value takes the next word. In `run`, all such values are addresses.
-  if (command.name() === 'run' && option.optional && !/(^|:)\d+\/?$/.test(text.trim())) {
+  // An option with an optional value takes the next word. In `run` and `check`, all such values are addresses.
+  if (
+    /^(run|check)$/.test(command.name()) &&
+    option.optional &&
+    !/(^|:)\d+\/?$/.test(text.trim())
+  ) {
     fail(
       command,
-      `${option.long} ${text}: give a port or host:port, or put -- before the command: samsa run ${option.long} -- ${text} ...`,
+      `${option.long} ${text}: give a port or host:port, or put -- before the command: samsa ${command.name()} ${option.long} -- ${text} ...`,
     )
   }
 }

@@ -8,6 +8,7 @@ export type {
 export type { ReceivedRecord } from '../../runtime/client/records.ts'
 export { type LogLevel, streamLogger } from '../../runtime/system/logging.ts'
 export { UserError } from '../../runtime/system/user-error.ts'
+export type { CheckProgress, CheckResult, Finding } from '../../testkit/check/types.ts'
 export { startCluster } from '../../testkit/cluster/cluster.ts'
 export type { ClusterNode } from '../../testkit/cluster/member.ts'
 export type { ClusterOptions } from '../../testkit/cluster/options.ts'
@@ -18,3 +19,5 @@ export type { ClientRequest, RequestFilter } from '../../testkit/requests/reques
 export type { SchemasToRegister } from '../../testkit/schemas/options.ts'
 export type { AclRule } from '../../testkit/security/acl-rules.ts'
 export type { TopicOptions } from '../../testkit/topics/topics.ts'
+export { checkApplication } from '../check/library.ts'
+export type { CheckOptions } from '../check/options.ts'

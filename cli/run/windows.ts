@@ -24,7 +24,7 @@ function launch({ file, args, env, ...options }: Launch, base: NodeJS.ProcessEnv
   return spawn(file, args, { ...options, stdio: 'inherit', env: { ...base, ...env } })
 }
 
-function killWithChildren(child: ChildProcess): void {
+export function killWithChildren(child: ChildProcess): void {
   // The pid of a process that has ended may belong to another one.
   if (child.pid === undefined || (child.exitCode ?? child.signalCode) !== null) return
   const taskkill = join(process.env['SystemRoot'] ?? 'C:\\Windows', 'System32', 'taskkill.exe')

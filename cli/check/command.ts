@@ -1,0 +1,70 @@
+/** Declares `samsa check`. */
+import { type Command, Option } from 'commander'
+import { expectations } from '../../testkit/check/types.ts'
+import { clusterCommand, logLevel } from '../cluster-command.ts'
+import { collect } from '../common/options.ts'
+
+const NO_VERDICT = 2
+
+export function addCheck(program: Command, running: (work: () => Promise<void>) => Promise<void>) {
+  const command = program
+    .command('check')
+    .description('find the faults after which an application loses or doubles records')
+    .argument('<command...>', 'the application, which reads KAFKA_BROKERS; put -- before it')
+    .addOption(
+      new Option('--expect <guarantee>', 'with exactly-once, duplicates are findings')
+        .choices(expectations)
+        .default('at-least-once'),
+    )
+    .option(
+      '--identity <field>',
+      'compare records by this field, such as key or orderId; repeatable; default: all fields that do not change',
+      collect,
+    )
+    .option('--ignore <topic>', 'do not compare this topic; repeatable', collect)
+    .option('--before <command>', "before each run, reset the application's database or files")
+    .option(
+      '--result <command>',
+      'after each run, print lines to compare, such as the rows of a table',
+    )
+    .option('--time <duration>', 'end the search after this time, such as 5m; default: 80s')
+    .option(
+      '--quiet <duration>',
+      'the application may be silent for so long although it has work left',
+    )
+    .addOption(
+      new Option('--replay <fault>', 'play only this fault of a finding').conflicts('time'),
+    )
+    .option(
+      '--console <port>',
+      'serve the console on this port; 0: a free port. After --replay, it stays open and marks the record',
+    )
+    .option('--json', 'print one JSON object with the findings')
+  clusterCommand(command, 0)
+    .addOption(logLevel().default('silent'))
+    .passThroughOptions()
+    .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : NO_VERDICT))
+    .addHelpText(
+      'after',
+      `
+It runs the application twice without faults, and then once for each fault: it kills or pauses the
+application, loses answers, and kills leaders. It compares what a read_committed consumer gets.
+The exit code is 0 for no finding, 1 for a finding, and 2 for no verdict.
+
+The setup file holds the input:
+  topics:
+    orders:
+      partitions: 2
+      records: [{ key: o1, value: a book }, { key: o2, value: a lamp }, { key: o1, value: a pen }]
+    invoices:
+
+Examples:
+  $ samsa check --setup orders.yaml -- node billing.js
+  $ samsa check --setup orders.yaml --expect exactly-once --time 5m -- java -jar billing.jar
+  $ samsa check --setup orders.yaml --before 'rm -f shop.db' \\
+      --result 'sqlite3 shop.db "select order_id, amount from invoices"' -- python billing.py`,
+    )
+    .action((words, options) =>
+      running(async () => (await import('./run.ts')).checkCommand(words, options)),
+    )
+}

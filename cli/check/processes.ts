@@ -1,0 +1,120 @@
+/** Starts the application of `samsa check` and its shell commands, so that none of them outlives Samsa. */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { UserError } from '../../runtime/system/user-error.ts'
+import type { Instance } from '../../testkit/check/types.ts'
+import { killWithChildren } from '../run/windows.ts'
+import { launchOf } from '../run/windows-command.ts'
+
+export type Place = { env: NodeJS.ProcessEnv; cwd: string | undefined }
+
+export const hasSignals = process.platform !== 'win32'
+
+const CHARACTERS_KEPT = 4_000
+const LINES_SHOWN = 12
+const RESULT_BYTES_MAX = 16 * 1024 * 1024
+const COMMAND_WITHIN_MS = 60_000
+
+function signalGroup(child: ChildProcess, name: NodeJS.Signals): void {
+  try {
+    if (!hasSignals) killWithChildren(child)
+    else if (child.pid !== undefined) process.kill(-child.pid, name)
+  } catch {
+    // All its processes have ended.
+  }
+}
+
+/** The guard's input ends with this process, even after `kill -9`. It then kills the group. */
+function guard(child: ChildProcess): () => void {
+  const kill = () => signalGroup(child, 'SIGKILL')
+  if (!hasSignals || child.pid === undefined) {
+    process.once('exit', kill)
+    return () => void process.off('exit', kill)
+  }
+  const script = 'read line; kill -s KILL -- "-$0"'
+  const watcher = spawn('/bin/sh', ['-c', script, String(child.pid)], {
+    stdio: ['pipe', 'ignore', 'ignore'],
+    detached: true,
+  })
+  watcher.on('error', () => {})
+  return () => {
+    // A process that has closed its output may still be there.
+    kill()
+    watcher.kill('SIGKILL')
+  }
+}
+
+type Launch = { file: string; args: string[]; env?: Record<string, string>; shell?: boolean }
+
+/** Each instance is a process group, so that signals also reach what `npm` or a shell has started. */
+function start(
+  { file, args, env, ...options }: Launch,
+  place: Place,
+  onOutput?: (text: string) => void,
+): Instance {
+  const child = spawn(file, args, {
+    ...options,
+    cwd: place.cwd,
+    env: { ...place.env, ...env },
+    // Some programs end with their input, so it stays open.
+    stdio: [onOutput ? 'ignore' : 'pipe', 'pipe', 'pipe'],
+    detached: hasSignals,
+    windowsHide: true,
+  })
+  const release = guard(child)
+  let [printed, isOver] = ['', false]
+  const keep = (text: string) => {
+    printed = (printed + text).slice(-CHARACTERS_KEPT)
+  }
+  child.stdout?.setEncoding('utf8').on('data', onOutput ?? keep)
+  child.stderr?.setEncoding('utf8').on('data', keep)
+  const ended = new Promise<string | undefined>((resolve) => {
+    child.once('error', (why: NodeJS.ErrnoException) =>
+      resolve(
+        `does not start: ${why.code === 'ENOENT' ? `there is no command ${file}` : why.message}`,
+      ),
+    )
+    child.once('close', (code, signal) =>
+      resolve(
+        code === 0 ? undefined : signal === null ? `exits with code ${code}` : `ends by ${signal}`,
+      ),
+    )
+  }).finally(() => {
+    isOver = true
+    release()
+  })
+  return {
+    ended,
+    signal: (name) => void (isOver || signalGroup(child, name)),
+    lastOutput: () => printed.trimEnd().split(/\r?\n/).slice(-LINES_SHOWN).join('\n'),
+  }
+}
+
+export function startApplication([file = '', ...args]: readonly string[], place: Place): Instance {
+  try {
+    return start(hasSignals ? { file, args } : launchOf(file, args, place.env), place)
+  } catch (why) {
+    throw new UserError(`${file} does not start: ${(why as Error).message}`)
+  }
+}
+
+/** @returns its standard output. @throws UserError if it fails */
+export async function runShell(option: string, line: string, place: Place, signal?: AbortSignal) {
+  let [output, tooMuch]: [string, string | undefined] = ['', undefined]
+  function end(why: string): void {
+    tooMuch ??= why
+    instance.signal('SIGKILL')
+  }
+  const instance = start({ file: line, args: [], shell: true }, place, (text) => {
+    if (output.length < RESULT_BYTES_MAX) output += text
+    else end('prints more than 16 MiB')
+  })
+  const interrupt = () => end('is interrupted')
+  signal?.addEventListener('abort', interrupt)
+  const timer = setTimeout(end, COMMAND_WITHIN_MS, 'does not end within a minute')
+  const failure = await instance.ended
+  clearTimeout(timer)
+  signal?.removeEventListener('abort', interrupt)
+  if (failure === undefined) return output
+  const printed = instance.lastOutput()
+  throw new UserError(`${option} ${tooMuch ?? failure}${printed && `. It printed:\n${printed}`}`)
+}

@@ -1,0 +1,47 @@
+/** The text that `samsa check` prints. */
+import pc from 'picocolors'
+import { grouped } from '../../actors/common/lists.ts'
+import { printable } from '../../runtime/system/printable.ts'
+import type { CheckResult, Finding } from '../../testkit/check/types.ts'
+import { counted } from '../daily/table.ts'
+
+const FAULTS_SHOWN = 3
+
+/** A reason may end with the last lines of the application. */
+export const indented = (text: string): string => text.split('\n').map(printable).join('\n    ')
+
+export function findingText({ kind, subject, steps, advice }: Finding, again: string): string {
+  const lines = [...steps.map((step, index) => `${index + 1}. ${step}`), advice, `again: ${again}`]
+  const title = `${pc.bold(pc.red(kind.toUpperCase()))}  ${printable(subject)}`
+  return [title, ...lines.map((line) => `  ${printable(line)}`)].join('\n')
+}
+
+function some(faults: readonly string[]): string {
+  const more = faults.length - FAULTS_SHOWN
+  return `${faults.slice(0, FAULTS_SHOWN).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+}
+
+function verdictText({ verdict, reason, findings }: CheckResult, expect: string): string {
+  const why = indented(reason ?? '')
+  if (verdict === 'none') return `${pc.yellow('no verdict:')} ${why}`
+  if (verdict === 'passed') return `${pc.green('passed:')} these faults did not break ${expect}`
+  return `${why && `note: ${why}\n`}${pc.red('failed:')} ${counted(findings.length, 'finding')}`
+}
+
+export function summaryText(result: CheckResult, expect: string): string {
+  const { tried, notTried, duplicating, notes, seconds } = result
+  const skipped = [...grouped(notTried, ({ why }) => why)].map(
+    ([why, all]) => `not tried, because ${why}: ${some(all.map(({ fault }) => fault))}`,
+  )
+  const allowed = expect === 'at-least-once' ? '; --expect exactly-once fails on them' : ''
+  const lines = [
+    tried.length > 0 && `tried ${counted(tried.length, 'fault')} in ${Math.round(seconds)} s`,
+    ...skipped,
+    duplicating.length > 0 && `${duplicating.length} of them caused duplicates${allowed}`,
+    ...notes.map((note) => `note: ${note}`),
+  ]
+  return [
+    ...lines.flatMap((line) => (line ? printable(line) : [])),
+    verdictText(result, expect),
+  ].join('\n')
+}

@@ -1,0 +1,130 @@
+/** `samsa check -- COMMAND`. It exits with 0 for no finding, 1 for a finding, and 2 for no verdict. */
+import { constants } from 'node:os'
+import { printable } from '../../runtime/system/printable.ts'
+import { failureLine } from '../../runtime/system/system-errors.ts'
+import { UserError } from '../../runtime/system/user-error.ts'
+import type { CheckProgress, CheckResult, Expectation, Finding } from '../../testkit/check/types.ts'
+import type { Cluster } from '../../testkit/cluster/type.ts'
+import { deferred } from '../../testkit/common/deferred.ts'
+import { parseDuration } from '../../testkit/common/duration.ts'
+import { errorMessage } from '../../transport/error-message.ts'
+import { type ClusterArguments, clusterOptions } from '../cluster-arguments.ts'
+import { signals } from '../common/signals.ts'
+import { shellWord } from '../daily/names.ts'
+import { status } from '../daily/progress.ts'
+import { reportFailure } from '../failure.ts'
+import { launcherEnded } from '../launchers.ts'
+import { runCheck } from './check.ts'
+import { findingText, summaryText } from './report.ts'
+
+export type CheckArguments = ClusterArguments & {
+  expect: Expectation
+  identity?: string[]
+  ignore?: string[]
+  before?: string
+  result?: string
+  time?: string
+  quiet?: string
+  replay?: string
+}
+
+const exitCodes = { passed: 0, failed: 1, none: 2 }
+
+/** The user's own line, with this fault in place of the whole search. */
+function lineToReplay(command: readonly string[], fault: string): string {
+  const before = process.argv
+    .slice(3, -command.length)
+    .filter((word) => word !== '--' && word !== '--json')
+  const isOfSearch = (word = '') => /^--(time|replay)$/.test(word)
+  const kept = before.filter(
+    (word, at) => !isOfSearch(word.split('=')[0]) && !isOfSearch(before[at - 1]),
+  )
+  return ['samsa', 'check', ...kept, '--replay', fault, '--', ...command].map(shellWord).join(' ')
+}
+
+function millisecondsIn(option: string, text: string | undefined): number | undefined {
+  const ms = text === undefined ? undefined : parseDuration(text)
+  if (text === undefined || ms) return ms
+  throw new UserError(`${option} ${text}: give a duration with its unit, such as 30s or 5m`)
+}
+
+function addressOfRecords(consoleUrl: string, { kind, records }: Finding): string {
+  const [first] = records
+  if (first === undefined) return consoleUrl
+  const marks = records.map(({ partition, offset }) => `${partition}:${offset}`)
+  return `${consoleUrl}/#/topics/${first.topic}/records?${kind}=${marks}`
+}
+
+function printer(command: string[], { json, expect }: CheckArguments) {
+  const line = status(process.stderr)
+  function say(text: string): void {
+    line.end()
+    if (!json) console.log(text)
+  }
+  return {
+    onProgress(progress: CheckProgress): void {
+      if (progress.doing === 'learning') line.show('learning what it does without faults')
+      else if ('fault' in progress)
+        line.show(`${progress.doing} ${progress.fault}`, progress.done / progress.total)
+      else if (progress.doing === 'learned')
+        say(printable(`without faults: ${progress.withoutFaults}`))
+      else say(`\n${findingText(progress.finding, lineToReplay(command, progress.finding.replay))}`)
+    },
+    print(result: CheckResult): void {
+      line.end()
+      if (json) console.log(printable(JSON.stringify(result)))
+      else console.log(`${result.findings.length > 0 ? '\n' : ''}${summaryText(result, expect)}`)
+    },
+  }
+}
+
+async function search(command: string[], given: CheckArguments): Promise<number> {
+  const { expect, identity, ignore, before, result, replay } = given
+  const { onProgress, print } = printer(command, given)
+  const aborter = new AbortController()
+  const { promise: interrupted, resolve } = deferred()
+  function interrupt(signal: NodeJS.Signals): void {
+    aborter.abort(signal)
+    resolve()
+  }
+  for (const signal of signals) process.on(signal, interrupt)
+  void launcherEnded().then(() => interrupt('SIGTERM'))
+  const [time, quiet] = [
+    millisecondsIn('--time', given.time),
+    millisecondsIn('--quiet', given.quiet),
+  ]
+  const cluster = await clusterOptions({ ...given, json: false })
+  const wishes = { expect, identity, ignore, before, result, replay, time, quiet, onProgress }
+  let code = exitCodes.none
+  await runCheck(
+    { command, cluster, ...wishes, signal: aborter.signal },
+    {
+      onStarted({ consoleUrl, consolePassword: password }: Cluster) {
+        if (consoleUrl)
+          console.error(`console=${consoleUrl}${password ? `  password=${password}` : ''}`)
+      },
+      async onResult(found, { consoleUrl }) {
+        print(found)
+        const signal: NodeJS.Signals | undefined = aborter.signal.reason
+        code = signal === undefined ? exitCodes[found.verdict] : 128 + constants.signals[signal]
+        const [finding] = found.findings
+        if (replay === undefined || finding === undefined || consoleUrl === undefined) return
+        console.error(
+          `\nThe console stays open until Ctrl-C: ${addressOfRecords(consoleUrl, finding)}`,
+        )
+        await interrupted
+      },
+    },
+  )
+  return code
+}
+
+export async function checkCommand(command: string[], given: CheckArguments): Promise<void> {
+  process.exitCode = await search(command, given).catch((error: unknown) => {
+    const reason = failureLine(error) ?? errorMessage(error)
+    if (given.json)
+      console.log(printable(JSON.stringify({ verdict: 'none', reason, findings: [] })))
+    else reportFailure(error)
+    return exitCodes.none
+  })
+}
