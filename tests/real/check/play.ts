@@ -1,0 +1,32 @@
+/** Runs `samsa check` on one application of the table. */
+import { execFile } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { CheckResult } from '../../../testkit/check/types.ts'
+import type { Application } from './applications.ts'
+
+export type Played = { code: number | null; result: CheckResult }
+
+type How = {
+  /** The arguments with which Node runs the `samsa` command. */
+  samsa: string[]
+  flags?: string[]
+}
+
+export async function play(
+  { prepare, setup, expect }: Application,
+  which: 'faulty' | 'twin',
+  { samsa, flags = [] }: How,
+): Promise<Played> {
+  const folder = mkdtempSync(join(tmpdir(), 'billing-'))
+  const { env, before, result, ...commands } = await prepare(folder)
+  const ofDatabase = before && result ? ['--before', before, '--result', result] : []
+  const options = ['--json', '--setup', setup, '--expect', expect, ...ofDatabase, ...flags]
+  const args = [...samsa, 'check', ...options, '--', ...(commands[which] ?? [])]
+  return new Promise<Played>((resolve, reject) => {
+    const child = execFile(process.execPath, args, { env: { ...process.env, ...env } }, (why, out) =>
+      out.startsWith('{') ? resolve({ code: child.exitCode, result: JSON.parse(out) }) : reject(why),
+    )
+  }).finally(() => rmSync(folder, { recursive: true, force: true }))
+}
