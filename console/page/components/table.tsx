@@ -1,6 +1,6 @@
 /** A table of any length. All rows are equally high, so it renders only those that can be seen. */
 import type { ComponentChildren } from 'preact'
-import { useState } from 'preact/hooks'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Asked } from '../common/use-call.ts'
 import { Card, type CardHeader, Empty, Loaded } from './parts.tsx'
 
@@ -25,23 +25,37 @@ type Props<Row> = {
   /** Called after a click on a row, or Enter. */
   onSelect?(row: Row): void
   selectedKey?: string | number | undefined
+  /** Highlights rows that can be selected. A cell must also say why. */
+  isMarked?(row: Row): boolean
+  /** The table scrolls to this row once, as soon as it has it. */
+  revealedKey?: string | number | undefined
 }
 
 /** As in `parts.css`. */
 const ROW_PX = 36
 const HEAD_PX = 32
 const SPARE_ROWS = 10
+const ROWS_ABOVE_REVEALED = 3
 
 export function Table<Row>(props: Props<Row>) {
   const { label, columns, rows, keyOf, empty, visibleRows = 15, onSelect, selectedKey } = props
   const [topRow, setTopRow] = useState(0)
+  const { isMarked, revealedKey } = props
+  const box = useRef<HTMLElement>(null)
+  const revealed =
+    revealedKey === undefined ? -1 : rows.findIndex((row) => keyOf(row) === revealedKey)
+  useLayoutEffect(() => {
+    if (revealed < 0 || box.current === null) return
+    box.current.scrollTop = (revealed - ROWS_ABOVE_REVEALED) * ROW_PX
+    box.current.scrollIntoView({ block: 'nearest' })
+  }, [revealedKey, revealed < 0])
   if (rows.length === 0) return <Empty>{empty}</Empty>
   const first = Math.max(0, Math.min(topRow, rows.length - visibleRows) - SPARE_ROWS)
   const shown = rows.slice(first, first + visibleRows + 2 * SPARE_ROWS)
   const gap = (count: number) => count > 0 && <tr style={{ height: `${count * ROW_PX}px` }} />
   const selecting = (row: Row) =>
     onSelect && {
-      class: `selectable ${keyOf(row) === selectedKey ? 'selected' : ''}`,
+      class: `selectable ${keyOf(row) === selectedKey ? 'selected' : ''} ${isMarked?.(row) ? 'marked' : ''}`,
       tabIndex: 0,
       onClick: () => onSelect(row),
       onKeyDown(event: KeyboardEvent) {
@@ -50,6 +64,7 @@ export function Table<Row>(props: Props<Row>) {
     }
   return (
     <section
+      ref={box}
       class="table"
       aria-label={label}
       // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it

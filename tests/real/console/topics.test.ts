@@ -286,6 +286,33 @@ test('JSON is encoded by a subject and shown decoded, and leads to the changes o
   await row(page, /invoices-value.*Avro.*BACKWARD/).waitFor()
 })
 
+test('the records of a finding are marked and in view, also among thousands', async () => {
+  await cluster.createTopic('bills', { partitions: 2 })
+  const bills = Array.from({ length: 3_000 }, (_, n) => ({ value: `bill ${n}.`, partition: n % 2 }))
+  await cluster.produce('bills', bills)
+  const page = await open('/bills/records?duplicated=0:700,1:20,0:x,,1:99999')
+  const isInView = (text: string) =>
+    row(page, text).evaluateAll((rows) =>
+      rows.some((each) => {
+        const { x, y, height } = each.getBoundingClientRect()
+        return each.contains(each.ownerDocument.elementFromPoint(x + 20, y + height / 2))
+      }),
+    )
+  await page.getByText('The marked records are copies').waitFor()
+  await page.getByText('Partition 1, offset 99999 is not in this list.').waitFor()
+  await until(() => isInView('bill 1400.'), 'the first copy is in view')
+  assert.is(await row(page, 'duplicated').count(), 1)
+  await row(page, /duplicated.*bill 1400\./).waitFor()
+  await assertAccessible(page)
+  await press(page, 'Partition 1, offset 20')
+  await until(() => isInView('bill 41.'), 'the second copy is in view')
+  await row(page, /duplicated.*bill 41\./).waitFor()
+
+  const malformed = await open('/bills/records?lost=1&stuck=-1:2&reordered=%3Cb%3E:1')
+  await malformed.getByText('New records appear as they arrive.').waitFor()
+  assert.is(await malformed.getByText('The marked record').count(), 0)
+})
+
 test('the list of 1,000 topics renders only the visible ones, and is filtered', async () => {
   const client = openClient({ bootstrapServers: cluster.brokers, requestTimeoutMs: HANG_MS })
   const names = Array.from({ length: 1_000 }, (_, n) => `many-${n}`)

@@ -11,7 +11,7 @@ import type {
 } from '../../../../model/records.ts'
 import { bytes, count, counted, NOTHING, sentence } from '../../../common/format.ts'
 import { parameter, setQuery } from '../../../common/route.ts'
-import { Button, Card, Notice, Problem } from '../../../components/parts.tsx'
+import { Badge, Button, Card, Notice, Problem } from '../../../components/parts.tsx'
 import { type Column, numeric, Table } from '../../../components/table.tsx'
 import { keyOf, placeInAddress, searchInAddress } from '../common/address.ts'
 import { dateTime } from '../common/content.ts'
@@ -20,6 +20,7 @@ import { RecordDetail, Transaction } from './detail.tsx'
 import { ExportRecords } from './export.tsx'
 import { FilterBar } from './filter-bar.tsx'
 import { LayoutBar } from './layout-bar.tsx'
+import { labelOf, type Marks, MarksNotice, marksInAddress, useMarked } from './marks.tsx'
 import { type Searching, useSearch } from './searching.ts'
 
 function Mark({ format, id, place }: SchemaMark) {
@@ -76,11 +77,22 @@ function Time({ ms }: { ms: number }) {
   )
 }
 
-const columnsOf = ({ decoders, columns }: Layout): Column<ListedRecord>[] => [
+function Status({ record, label }: { record: ListedRecord; label: string | undefined }) {
+  return (
+    <>
+      {label && <Badge tone="bad">{label}</Badge>} <Transaction record={record} />
+    </>
+  )
+}
+
+const columnsOf = (
+  { decoders, columns }: Layout,
+  marks: Marks | undefined,
+): Column<ListedRecord>[] => [
   { title: 'Time', cell: ({ timestamp }) => <Time ms={timestamp} /> },
   numeric('Partition', ({ partition }) => partition),
   numeric('Offset', ({ offset }) => offset),
-  { title: 'Status', cell: (record) => <Transaction record={record} /> },
+  { title: 'Status', cell: (record) => <Status record={record} label={labelOf(marks, record)} /> },
   { title: 'Key', cell: ({ key }) => <Cell preview={key} decoder={decoders.key} ifNull="null" /> },
   ...columns.map((column, at) => ({
     title: titleOf(column),
@@ -142,14 +154,18 @@ function emptyText({ results, phase }: Searching, { filters }: Search): string {
 export function Records({ topic, isInternal }: { topic: string; isInternal: boolean }) {
   const layout = useLayout(topic)
   const search = { ...searchInAddress(topic), ...layout }
-  const isTailing = search.order === 'newest' && parameter('paused') === ''
+  const marks = marksInAddress()
+  // The tail would push the marked records out of sight, and at last out of the list.
+  const canTail = search.order === 'newest' && marks === undefined
+  const isTailing = canTail && parameter('paused') === ''
   const searching = useSearch(search, isTailing)
   const [isExporting, setExporting] = useState(false)
   const { records, warnings } = searching.results.value
   const place = placeInAddress()
+  const revealedKey = useMarked(marks, searching)
   const actions = (
     <>
-      {search.order === 'newest' && (
+      {canTail && (
         <Button isSmall onClick={() => setQuery({ paused: isTailing ? 1 : undefined })}>
           {isTailing ? 'Pause' : 'Resume'}
         </Button>
@@ -171,6 +187,7 @@ export function Records({ topic, isInternal }: { topic: string; isInternal: bool
         <FilterBar />
         <LayoutBar topic={topic} layout={layout} records={records} isInternal={isInternal} />
         <div class="topics-notices">
+          {marks && <MarksNotice marks={marks} searching={searching} />}
           <Problem error={searching.error.value} />
           {warnings.map((warning) => (
             <Notice key={warning} tone="pending">
@@ -180,11 +197,13 @@ export function Records({ topic, isInternal }: { topic: string; isInternal: bool
         </div>
         <Table
           label="Records"
-          columns={columnsOf(layout)}
+          columns={columnsOf(layout, marks)}
           rows={records}
           keyOf={keyOf}
           visibleRows={14}
           selectedKey={place && keyOf(place)}
+          isMarked={(record) => labelOf(marks, record) !== undefined}
+          revealedKey={revealedKey}
           onSelect={(record) => setQuery({ record: keyOf(record) })}
           empty={emptyText(searching, search)}
         />
