@@ -6,6 +6,8 @@
 import { constants } from 'node:os'
 import { UserError } from '../runtime/system/user-error.ts'
 import { startObservedCluster } from '../testkit/cluster/cluster.ts'
+import { kitOfCluster } from '../testkit/cluster/running.ts'
+import type { Cluster } from '../testkit/cluster/type.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
 import { signals } from './common/signals.ts'
 import { startControlServer } from './control-server.ts'
@@ -14,8 +16,19 @@ import { launcherEnded } from './launchers.ts'
 import { type Child, type Ended, startChild } from './run/child.ts'
 import { environmentOf } from './run/environment.ts'
 
+type RunArguments = ClusterArguments & { check?: boolean }
+
+/** @returns a function that tells the risks in the requests since this call */
+async function watchingRisks(cluster: Cluster): Promise<() => string> {
+  const { watchRisks } = await import('../testkit/check/risks.ts')
+  const kit = kitOfCluster(cluster)
+  const { watch, report } = watchRisks(kit.image)
+  kit.watch = watch
+  return report
+}
+
 /** @throws UserError, or the error that ended the cluster */
-export async function run([name, ...args]: string[], options: ClusterArguments): Promise<void> {
+export async function run([name, ...args]: string[], options: RunArguments): Promise<void> {
   if (!name) throw new UserError('name a command, such as samsa run -- npm test')
   let child: Child | undefined
   let asked: NodeJS.Signals | undefined
@@ -36,6 +49,7 @@ export async function run([name, ...args]: string[], options: ClusterArguments):
   if (consoleUrl !== undefined) {
     console.error(`console=${consoleUrl}${consolePassword ? `  password=${consolePassword}` : ''}`)
   }
+  const risks = options.check ? await watchingRisks(cluster) : undefined
   const control = await startControlServer(cluster, options)
   const { env, remove } = await environmentOf(cluster, given)
   const start =
@@ -47,6 +61,7 @@ export async function run([name, ...args]: string[], options: ClusterArguments):
   }
   await control?.close()
   await cluster.close().finally(remove)
+  if (risks && child) console.error(`\n${risks()}`)
   const { code, signal } = outcome
   process.exitCode = signal === null ? code : 128 + constants.signals[signal]
 }

@@ -145,6 +145,7 @@ controlledClusterCommand(program.command('run'), 0)
   .option('-d, --data <dir>', 'keep everything here; default: a temporary folder')
   .addOption(new Option('--ephemeral', 'use a temporary folder; the default').conflicts('data'))
   .option('--console <port>', 'serve the console and the metrics on this port; 0: a free port')
+  .option('--check', 'end with the risks that the requests of clients show, such as acks=1')
   .passThroughOptions()
   .addHelpText(
     'after',
@@ -156,6 +157,7 @@ With --security, it finds its login in KAFKA_SASL_USERNAME and further variables
 
 Examples:
   $ samsa run -- npm test
+  $ samsa run --check -- npm test
   $ samsa run --brokers 1 --config num.partitions=6 -- pytest -x
   $ samsa run -- sh -c 'kcat -L -b "$KAFKA_BROKERS"'`,
   )

@@ -35,6 +35,25 @@ test('the command gets the addresses and its own options, and its exit code is r
   assert.equal(temporary(), [])
 })
 
+test('with --check, the risks follow on standard error, and output and exit code stay', async () => {
+  const script = `
+    import { Kafka, logLevel } from 'kafkajs'
+    const brokers = [process.env.KAFKA_BROKERS]
+    const producer = new Kafka({ clientId: 'shop', brokers, logLevel: logLevel.NOTHING, connectionTimeout: ${HANG_MS} }).producer()
+    await producer.connect()
+    await producer.send({ topic: 'orders', acks: 1, messages: [{ value: 'o1' }] })
+    console.log('sent')
+    process.exit(7)`
+  const command = [process.execPath, '--input-type=module', '-e', script]
+  const program = samsa('--check', '--brokers', '1', '--schema-registry', '0', '--', ...command)
+  assert.is(await program.exited, 7, program.errors.join('\n'))
+  assert.equal(program.lines, ['sent'])
+  assert.match(
+    program.errors.join('\n'),
+    /shop writes to orders with acks=1.*2 risks.*samsa check/s,
+  )
+})
+
 test('with --acls, a client may do only what POST /acls has allowed', async () => {
   const script = `
     import { Kafka, logLevel } from 'kafkajs'
