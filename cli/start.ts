@@ -12,10 +12,10 @@ import type { Cluster } from '../testkit/cluster/type.ts'
 import type { ControlServer } from '../testkit/control/server.ts'
 import { described } from '../testkit/data-folder/folder.ts'
 import { ADMIN_PASSWORD } from '../testkit/security/access.ts'
-import type { ClientFiles } from './client-files.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
 import { startControlServer } from './control-server.ts'
 import { inspected } from './inspect/option.ts'
+import type { ClientFiles } from './run/client-files.ts'
 import { reportWhileSlow, startStage } from './slow-work.ts'
 import { isStopAsked, untilStopped } from './until-stopped.ts'
 
@@ -120,7 +120,7 @@ export async function start(
     const { consolePassword: password } = cluster
     if (password !== undefined) print('console', { password }, `console  password=${password}`)
     if (given.security === undefined) return
-    const { writeClientFiles } = await import('./client-files.ts')
+    const { writeClientFiles } = await import('./run/client-files.ts')
     const written = writeClientFiles(cluster, options.ephemeral ? undefined : options.data)
     removeFiles = written.remove
     printLogins(cluster, given, written, print)

@@ -4,8 +4,7 @@ import type { Cluster } from '../../testkit/cluster/type.ts'
 
 /** @returns the whole environment, and a function that removes the files that it names */
 export async function environmentOf(cluster: Cluster, { security }: ClusterOptions) {
-  const files =
-    security && (await import('../client-files.ts')).writeClientFiles(cluster, undefined)
+  const files = security && (await import('./client-files.ts')).writeClientFiles(cluster, undefined)
   const { bootstrapServers: servers, schemaRegistryUrl, consoleUrl } = cluster
   const env: NodeJS.ProcessEnv = {
     ...process.env,

@@ -3,9 +3,9 @@
  */
 import { writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { temporaryFolder } from '../runtime/system/temporary-folder.ts'
-import type { Cluster } from '../testkit/cluster/type.ts'
-import type { ClusterAccess } from '../testkit/security/access.ts'
+import { temporaryFolder } from '../../runtime/system/temporary-folder.ts'
+import type { Cluster } from '../../testkit/cluster/type.ts'
+import type { ClusterAccess } from '../../testkit/security/access.ts'
 
 export type ClientFiles = {
   kcat: string

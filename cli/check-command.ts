@@ -1,8 +1,8 @@
 /** Declares `samsa check`. */
 import { type Command, Option } from 'commander'
-import { expectations } from '../../testkit/check/types.ts'
-import { clusterCommand, logLevel } from '../cluster-command.ts'
-import { collect } from '../common/options.ts'
+import { expectations } from '../testkit/check/types.ts'
+import { clusterCommand, logLevel } from './cluster-command.ts'
+import { collect } from './common/options.ts'
 
 const NO_VERDICT = 2
 
@@ -65,6 +65,6 @@ Examples:
       --result 'sqlite3 shop.db "select order_id, amount from invoices"' -- python billing.py`,
     )
     .action((words, options) =>
-      running(async () => (await import('./run.ts')).checkCommand(words, options)),
+      running(async () => (await import('./check.ts')).checkCommand(words, options)),
     )
 }
