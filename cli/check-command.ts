@@ -1,6 +1,7 @@
 /** Declares `samsa check`. */
 import { type Command, Option } from 'commander'
-import { expectations } from '../testkit/check/types.ts'
+import { printable } from '../runtime/system/printable.ts'
+import { expectations, withoutVerdict } from '../testkit/check/types.ts'
 import { clusterCommand, logLevel } from './cluster-command.ts'
 import { collect } from './common/options.ts'
 
@@ -43,7 +44,11 @@ export function addCheck(program: Command, running: (work: () => Promise<void>) 
   clusterCommand(command, 0)
     .addOption(logLevel().default('silent'))
     .passThroughOptions()
-    .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : NO_VERDICT))
+    .exitOverride(({ exitCode, message }) => {
+      const isJson = exitCode !== 0 && process.argv.includes('--json')
+      if (isJson) console.log(printable(JSON.stringify(withoutVerdict(message))))
+      process.exit(exitCode === 0 ? 0 : NO_VERDICT)
+    })
     .addHelpText(
       'after',
       `

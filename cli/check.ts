@@ -4,6 +4,7 @@ import { printable } from '../runtime/system/printable.ts'
 import { failureLine } from '../runtime/system/system-errors.ts'
 import { UserError } from '../runtime/system/user-error.ts'
 import type { CheckProgress, CheckResult, Expectation, Finding } from '../testkit/check/types.ts'
+import { withoutVerdict } from '../testkit/check/types.ts'
 import type { Cluster } from '../testkit/cluster/type.ts'
 import { deferred } from '../testkit/common/deferred.ts'
 import { parseDuration } from '../testkit/common/duration.ts'
@@ -30,6 +31,10 @@ export type CheckArguments = ClusterArguments & {
 
 const exitCodes = { passed: 0, failed: 1, none: 2 }
 
+/** A line break would be printed as \n, which a shell reads back only within $'...'. */
+const inOneLine = (word: string): string =>
+  printable(word) === word ? shellWord(word) : `$'${printable(word.replace(/['\\]/g, '\\$&'))}'`
+
 /** The user's own line, with this fault in place of the whole search. */
 function lineToReplay(command: readonly string[], fault: string): string {
   const before = process.argv
@@ -39,13 +44,13 @@ function lineToReplay(command: readonly string[], fault: string): string {
   const kept = before.filter(
     (word, at) => !isOfSearch(word.split('=')[0]) && !isOfSearch(before[at - 1]),
   )
-  return ['samsa', 'check', ...kept, '--replay', fault, '--', ...command].map(shellWord).join(' ')
+  return ['samsa', 'check', ...kept, '--replay', fault, '--', ...command].map(inOneLine).join(' ')
 }
 
 function millisecondsIn(option: string, text: string | undefined): number | undefined {
   const ms = text === undefined ? undefined : parseDuration(text)
   if (text === undefined || ms) return ms
-  throw new UserError(`${option} ${text}: give a duration with its unit, such as 30s or 5m`)
+  throw new UserError(`${option} ${text}: give a duration above 0 with its unit, such as 30s or 5m`)
 }
 
 function addressOfRecords(consoleUrl: string, { kind, records }: Finding): string {
@@ -59,7 +64,8 @@ function printer(command: string[], { json, expect }: CheckArguments) {
   const line = status(process.stderr)
   function say(text: string): void {
     line.end()
-    if (!json) console.log(text)
+    if (json) console.error(text)
+    else console.log(text)
   }
   return {
     onProgress(progress: CheckProgress): void {
@@ -122,8 +128,7 @@ async function search(command: string[], given: CheckArguments): Promise<number>
 export async function checkCommand(command: string[], given: CheckArguments): Promise<void> {
   process.exitCode = await search(command, given).catch((error: unknown) => {
     const reason = failureLine(error) ?? errorMessage(error)
-    if (given.json)
-      console.log(printable(JSON.stringify({ verdict: 'none', reason, findings: [] })))
+    if (given.json) console.log(printable(JSON.stringify(withoutVerdict(reason))))
     else reportFailure(error)
     return exitCodes.none
   })

@@ -23,7 +23,7 @@ type Context = Input & {
   isLate: boolean
   /** The causes that were reported. */
   causes: string[]
-  /** The cause that must show again. A replay takes any. */
+  /** The cause of the finding that must show again. A replay has none. */
   suspect: string | null
   repetitions: number
 }
@@ -38,10 +38,11 @@ export const search = setup({
     hasFaultsLeft: ({ context }) => context.faultsLeft > 0,
     isLate: ({ context }) => context.isLate,
     isReported: ({ context, event }) => 'cause' in event && context.causes.includes(event.cause),
-    isSuspect: ({ context: { suspect }, event }) =>
-      'cause' in event && (suspect ?? event.cause) === event.cause,
-    mayRepeat: ({ context: { repetitions, suspect } }) =>
-      suspect !== 'stuck' && repetitions < REPETITIONS_MAX,
+    // A wrong output confirms any other, because the order of partitions may decide how a bug shows.
+    confirms: ({ context: { suspect }, event }) =>
+      'cause' in event && ((suspect ?? event.cause) === 'stuck') === (event.cause === 'stuck'),
+    mayRepeat: ({ context }) => context.repetitions < REPETITIONS_MAX,
+    wasStuck: ({ context }) => context.suspect === 'stuck',
   },
   delays: { timeLimit: ({ context }) => context.timeMs },
   actions: {
@@ -109,18 +110,13 @@ export const search = setup({
           entry: ['countRepetition', 'repeatFault'],
           on: {
             suspected: [
-              { guard: 'isSuspect', target: 'choosing', actions: ['keepCause', 'reportFinding'] },
-              {
-                guard: and([not('isReported'), 'mayRepeat']),
-                target: 'proving',
-                reenter: true,
-                actions: 'keepSuspect',
-              },
               { guard: 'isReported', target: 'choosing' },
+              { guard: 'confirms', target: 'choosing', actions: ['keepCause', 'reportFinding'] },
+              { guard: 'mayRepeat', target: 'proving', reenter: true, actions: 'keepSuspect' },
               { target: 'choosing', actions: 'reportUnrepeated' },
             ],
             cleared: [
-              { guard: 'mayRepeat', target: 'proving', reenter: true },
+              { guard: and(['mayRepeat', not('wasStuck')]), target: 'proving', reenter: true },
               { guard: 'isReplay', target: 'choosing' },
               { target: 'choosing', actions: 'reportUnrepeated' },
             ],

@@ -1,4 +1,5 @@
 /** Gives the search of `samsa check` a cluster and the user's programs. */
+import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import { check as checkShape, options } from '../../runtime/config/shape.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
@@ -6,6 +7,7 @@ import { check } from '../../testkit/check/check.ts'
 import { parseFault } from '../../testkit/check/plan.ts'
 import type { CheckResult, Programs, Wishes } from '../../testkit/check/types.ts'
 import { startObservedCluster } from '../../testkit/cluster/cluster.ts'
+import { type ClusterOptions, checkOptions } from '../../testkit/cluster/start-options.ts'
 import type { Cluster } from '../../testkit/cluster/type.ts'
 import { millisecondsOf } from '../../testkit/common/duration.ts'
 import { environmentOf } from '../run/environment.ts'
@@ -15,11 +17,37 @@ import { hasSignals, type Place, runShell, startApplication } from './processes.
 /** With a repetition that is under way then, a search of a small service ends within 90 s. */
 const DEFAULT_TIME = '80s'
 
+/** The cluster's clock jumps, and the application must not be blamed for records that expire. */
+function withoutRetention({ topics = {}, config, ...rest }: ClusterOptions): ClusterOptions {
+  const kept = Object.entries(topics).map(([name, topic]) => [
+    name,
+    { ...topic, config: { ...topic.config, 'retention.ms': -1 } },
+  ])
+  return {
+    ...rest,
+    topics: Object.fromEntries(kept),
+    config: { ...config, 'log.retention.ms': -1 },
+  }
+}
+
+/** The user's function cannot be ended, but the search need not wait for it. */
+const unlessAborted = <T>(work: T, signal?: AbortSignal) =>
+  new Promise<Awaited<T>>((resolve, reject) => {
+    const abort = () => reject(signal?.reason)
+    signal?.addEventListener('abort', abort)
+    Promise.resolve(work)
+      .then(resolve, reject)
+      .finally(() => signal?.removeEventListener('abort', abort))
+  })
+
 function programsOf({ command, before, result, signal }: CheckOptions, place: Place): Programs {
   const work = <T>(option: string, given: string | (() => T) | undefined) =>
     given === undefined
       ? undefined
-      : async () => (typeof given === 'string' ? runShell(option, given, place, signal) : given())
+      : async () =>
+          typeof given === 'string'
+            ? runShell(option, given, place, signal)
+            : unlessAborted(given(), signal)
   const printResult = work('--result', result)
   // In `node billing.js`, the second word says more.
   const script = command
@@ -64,8 +92,12 @@ export async function runCheck(given: CheckOptions, hooks: Hooks = {}): Promise<
   if (wishes.replay !== undefined) parseFault(wishes.replay)
   if (given.cluster?.dataDir !== undefined)
     throw new UserError('cluster.dataDir: a check deletes all topics before each run; leave it out')
+  if (given.cwd !== undefined && !existsSync(given.cwd))
+    throw new UserError(`cwd: there is no folder ${given.cwd}`)
   const setup = given.setup && (await (await import('../setup/setup.ts')).readSetup(given.setup))
-  const settings = { ...setup, ...given.cluster, unmetFaults: 'ignore' } as const
+  const wanted = { ...setup, ...given.cluster }
+  checkOptions(wanted)
+  const settings = { ...withoutRetention(wanted), unmetFaults: 'ignore' } as const
   const cluster = await startObservedCluster(settings, undefined)
   const { env, remove } = await environmentOf(cluster, settings)
   try {

@@ -9,6 +9,7 @@ export type Place = { env: NodeJS.ProcessEnv; cwd: string | undefined }
 
 export const hasSignals = process.platform !== 'win32'
 
+const DRAIN_MS = 200
 const CHARACTERS_KEPT = 4_000
 const LINES_SHOWN = 12
 const RESULT_BYTES_MAX = 16 * 1024 * 1024
@@ -43,6 +44,15 @@ function guard(child: ChildProcess): () => void {
   }
 }
 
+function whyNotStarted(file: string, { code, message }: NodeJS.ErrnoException): string {
+  if (code === 'EACCES') return `${file} is not executable; name its interpreter before it`
+  if (code !== 'ENOENT') return message
+  const advice = /[ =]/.test(file)
+    ? '; put sh -c before a whole line, or env before a variable'
+    : ''
+  return `there is no command ${file}${advice}`
+}
+
 type Launch = { file: string; args: string[]; env?: Record<string, string>; shell?: boolean }
 
 /** Each instance is a process group, so that signals also reach what `npm` or a shell has started. */
@@ -61,18 +71,24 @@ function start(
     windowsHide: true,
   })
   const release = guard(child)
-  let [printed, isOver] = ['', false]
+  let [printed, isOver, isAsked] = ['', false, false]
+  let drained: NodeJS.Timeout | undefined
+  /** A daemon has a group of its own, and may keep the pipes open. */
+  function endAll(): void {
+    signalGroup(child, 'SIGKILL')
+    const destroy = () => [child.stdout, child.stderr].map((each) => each?.destroy())
+    // Output that is still in the pipes is read between the timer and the next turn.
+    drained ??= setTimeout(() => setImmediate(destroy), DRAIN_MS)
+  }
+  // After SIGTERM, a shell ends at once, while the program that it has started may still flush.
+  child.once('exit', (code) => (onOutput !== undefined || (code !== 0 && !isAsked)) && endAll())
   const keep = (text: string) => {
     printed = (printed + text).slice(-CHARACTERS_KEPT)
   }
   child.stdout?.setEncoding('utf8').on('data', onOutput ?? keep)
   child.stderr?.setEncoding('utf8').on('data', keep)
   const ended = new Promise<string | undefined>((resolve) => {
-    child.once('error', (why: NodeJS.ErrnoException) =>
-      resolve(
-        `does not start: ${why.code === 'ENOENT' ? `there is no command ${file}` : why.message}`,
-      ),
-    )
+    child.once('error', (why) => resolve(`does not start: ${whyNotStarted(file, why)}`))
     child.once('close', (code, signal) =>
       resolve(
         code === 0 ? undefined : signal === null ? `exits with code ${code}` : `ends by ${signal}`,
@@ -80,11 +96,17 @@ function start(
     )
   }).finally(() => {
     isOver = true
+    clearTimeout(drained)
     release()
   })
   return {
     ended,
-    signal: (name) => void (isOver || signalGroup(child, name)),
+    signal(name) {
+      if (isOver) return
+      isAsked ||= name === 'SIGTERM'
+      if (name === 'SIGKILL') endAll()
+      else signalGroup(child, name)
+    },
     lastOutput: () => printed.trimEnd().split(/\r?\n/).slice(-LINES_SHOWN).join('\n'),
   }
 }

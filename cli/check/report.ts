@@ -33,9 +33,10 @@ export function summaryText(result: CheckResult, expect: string): string {
   const skipped = [...grouped(notTried, ({ why }) => why)].map(
     ([why, all]) => `not tried, because ${why}: ${some(all.map(({ fault }) => fault))}`,
   )
-  const allowed = expect === 'at-least-once' ? '; --expect exactly-once fails on them' : ''
+  const allowed = expect === 'at-least-once' ? ', which fail only with --expect exactly-once' : ''
   const lines = [
-    tried.length > 0 && `tried ${counted(tried.length, 'fault')} in ${Math.round(seconds)} s`,
+    tried.length > 0 &&
+      `tried ${tried.length} of ${counted(tried.length + notTried.length, 'fault')} in ${Math.round(seconds)} s`,
     ...skipped,
     duplicating.length > 0 && `${duplicating.length} of them caused duplicates${allowed}`,
     ...notes.map((note) => `note: ${note}`),

@@ -13,12 +13,17 @@ export type Expected = {
   /** The items that were there before the application started. */
   initial: Item[]
   counts: Counts
-  /** The user has named the fields that count. */
-  isNamed: boolean
+  /** False for a field that the user has named, or whose values come from the input. */
+  mayChange: Counts
   /** Only the last record of each key counts. */
   isTable: boolean
-  /** The keys whose records must keep their order. */
-  ordered: ReadonlySet<string>
+  /**
+   * If a number of the input is negative, a wrong sum does not show its cause. It still breaks
+   * exactly-once, and a duplicate is the usual reason.
+   */
+  sums: 'grow' | 'mustBeExact' | 'unclear'
+  /** Each list must keep its order. */
+  sequences: Item[][]
 }
 
 export type Difference = {
@@ -97,96 +102,112 @@ function withoutChangedFields(
 
 const numberIn = ({ fields }: Item, name: string): number => Number(fields.get(name) || Number.NaN)
 
-/** In a table or a result, any other change may be a wrong sum. */
-function isTimeOrRowNumber(items: readonly Item[], name: string): boolean {
-  const numbers = items.map((item) => numberIn(item, name)).sort((a, b) => a - b)
+/** Times in numbers lie close together. */
+const TIME_SPREAD = 1.001
+
+function isTime(items: readonly Item[], name: string): boolean {
+  const numbers = items.map((item) => numberIn(item, name))
+  const [first = 0] = numbers
+  const isNear = (each: number) => each >= 1e9 && Math.max(each / first, first / each) < TIME_SPREAD
+  const isDate = ({ fields }: Item) => /\d\d:\d\d|\d{4}-\d\d/.test(fields.get(name) ?? '')
+  return numbers.every(isNear) || items.every(isDate)
+}
+
+/** A database skips numbers after a rollback, and gives new ones to duplicates. */
+function isRowNumber(wanted: readonly Item[], found: readonly Item[], name: string): boolean {
+  const numbers = wanted.map((item) => numberIn(item, name)).sort((a, b) => a - b)
   const [least = 0] = numbers
-  const isTime = ({ fields }: Item) => /\d\d:\d\d|\d{4}-\d\d|^\d{10}/.test(fields.get(name) ?? '')
-  const isRow = items.length > 1 && numbers.every((each, index) => each === least + index)
-  return items.every(isTime) || isRow
+  return (
+    /^value\.(1|_?id)$/.test(name) &&
+    numbers.length > 1 &&
+    numbers.every((each, index) => each === least + index) &&
+    new Set(found.map((item) => numberIn(item, name))).size === found.length
+  )
 }
 
 /** The order of additions changes the last digits of a sum. */
 const ROUNDING = 1e-9
 
 /** A sum that has gone beyond the right one has counted something twice. One that falls short has missed something. */
-function withSums(difference: Difference, initial: readonly Item[]): Difference {
+function withSums(
+  difference: Difference,
+  initial: readonly Item[],
+  sums: Expected['sums'],
+): Difference {
   const { counts } = difference
-  const lost = [...difference.lost]
+  const labelOf = (item: Item) =>
+    `${item.key} ${identityOf(item, (name) => counts(name) && Number.isNaN(numberIn(item, name)))}`
+  const [missing, starts] = [grouped(difference.lost, labelOf), grouped(initial, labelOf)]
   const [doubled, strange] = [[...difference.doubled], [] as Item[]]
-  const differOnlyInSums = (a: Item, b: Item) =>
-    a.key === b.key &&
-    differingFields(a, b, counts).every(
-      (name) => !Number.isNaN(numberIn(a, name) + numberIn(b, name)),
-    )
+  const lost = new Map(difference.lost.map((item) => [item, item]))
   for (const odd of difference.strange) {
     // Rows that have nothing but numbers could belong to each other in many ways.
-    const [right, other] = lost.filter((each) => differOnlyInSums(each, odd))
-    const [sum] = right ? differingFields(right, odd, counts) : []
-    if (right === undefined || other !== undefined || sum === undefined) {
-      strange.push(odd)
-      continue
-    }
-    const start = initial.find((each) => differOnlyInSums(each, right))
-    const [wanted, from] = [numberIn(right, sum), start ? numberIn(start, sum) : 0]
-    const share = (numberIn(odd, sum) - from) / (wanted - from)
-    if (share < 1 - ROUNDING) continue
-    lost.splice(lost.indexOf(right), 1)
-    if (share > 1 + ROUNDING)
-      doubled.push([{ ...odd, text: `${odd.text} instead of ${right.text}` }])
+    const [right = odd, other] = missing.get(labelOf(odd)) ?? []
+    const [start] = starts.get(labelOf(odd)) ?? []
+    const shares = differingFields(right, odd, counts).map((name) => {
+      const from = start ? numberIn(start, name) : 0
+      return (numberIn(odd, name) - from) / (numberIn(right, name) - from)
+    })
+    const all = (fits: (share: number) => boolean) => right !== odd && !other && shares.every(fits)
+    const isExact = all((share) => Math.abs(share - 1) <= ROUNDING)
+    const wrong = { ...odd, text: `${odd.text} instead of ${right.text}`, isSum: true }
+    if (isExact || (sums !== 'unclear' && all((share) => share > 1 || sums === 'mustBeExact'))) {
+      lost.delete(right)
+      if (!isExact) doubled.push([wrong])
+    } else if (sums === 'grow' && all((share) => share < 1)) lost.set(right, wrong)
+    else strange.push(odd)
   }
-  return { ...difference, lost, doubled, strange }
+  return { ...difference, lost: [...lost.values()], doubled, strange }
 }
 
 /** Compares states: the rows of a result, or the last record of each key. */
 function compareStates(expected: Expected, all: readonly Item[]): Difference {
-  const { items, initial, counts, isTable, isNamed } = expected
+  const { items, initial, counts, isTable, sums } = expected
   const [wanted, found] = isTable ? [lastOfEachKey(items), lastOfEachKey(all)] : [items, all]
-  const plain = matched(wanted, found, counts)
+  // Any other change may be a wrong sum.
   const mayChange = (name: string) =>
-    !isNamed &&
-    isTimeOrRowNumber(wanted, name) &&
-    (!isTable || isTimeOrRowNumber(wanted.slice(0, 1), name))
-  const changed = withoutChangedFields(wanted, found, plain, mayChange)
-  const earlier = byIdentity([...initial, ...items], changed.counts)
-  const written = byIdentity(all, changed.counts)
+    isTime([...wanted, ...found], name) || (!isTable && isRowNumber(wanted, found, name))
+  const changed = withoutChangedFields(wanted, found, matched(wanted, found, counts), mayChange)
+  const isAmong = (some: readonly Item[]) => {
+    const known = byIdentity(some, changed.counts)
+    return (item: Item) => known.has(identityOf(item, changed.counts))
+  }
+  const [isEarlier, wasWritten] = [isAmong([...initial, ...items]), isAmong(isTable ? all : [])]
   // An earlier state is no new item. It has either stayed, or replaced the right one.
-  const strange = changed.strange.filter((item) => !earlier.has(identityOf(item, changed.counts)))
-  const stale = (right: Item) =>
-    isTable && written.has(identityOf(right, changed.counts))
-      ? found.find((each) => each.key === right.key && !strange.includes(each))
-      : undefined
-  const doubled = [
-    ...changed.doubled,
-    ...changed.lost.flatMap((each) => stale(each) ?? []).map((each) => [each]),
-  ]
-  const lost = changed.lost.filter((each) => stale(each) === undefined)
-  return withSums(
-    { ...changed, lost, doubled, strange },
-    isTable ? lastOfEachKey(initial) : initial,
-  )
+  const stale = new Map(changed.strange.filter(isEarlier).map((each) => [each.key, each]))
+  const replacing = (right: Item) => (wasWritten(right) ? stale.get(right.key) : undefined)
+  const difference = {
+    ...changed,
+    lost: changed.lost.filter((each) => replacing(each) === undefined),
+    doubled: [
+      ...changed.doubled,
+      ...changed.lost.flatMap((each) => replacing(each) ?? []).map((each) => [each]),
+    ],
+    strange: changed.strange.filter((each) => !isEarlier(each)),
+  }
+  return withSums(difference, isTable ? lastOfEachKey(initial) : initial, sums)
 }
 
 /** Duplicates may come at any time, so only the first copy of each record has a place in the order. */
-function swappedIn({ items, ordered }: Expected, found: readonly Item[], counts: Counts): Item[][] {
-  const ranks = new Map([...byIdentity(items, counts).keys()].map((each, rank) => [each, rank]))
-  const latest = new Map<string, { rank: number; item: Item }>()
-  const swapped: Item[][] = []
-  for (const [identity, [item]] of byIdentity(found, counts)) {
-    const rank = ranks.get(identity)
-    if (item?.key == null || rank === undefined || !ordered.has(item.key)) continue
-    const before = latest.get(item.key)
-    if (before === undefined || before.rank < rank) latest.set(item.key, { rank, item })
-    else if (before.item.place?.partition === item.place?.partition)
-      swapped.push([before.item, item])
-  }
-  return swapped
+function swappedIn({ sequences }: Expected, found: readonly Item[], counts: Counts): Item[][] {
+  const copies = byIdentity(found, counts)
+  return sequences.flatMap((sequence) => {
+    const firsts = [...byIdentity(sequence, counts).keys()].flatMap(
+      (each) => copies.get(each)?.[0] ?? [],
+    )
+    return firsts.flatMap((item, index) => {
+      const [here, next] = [item.place, firsts[index + 1]]
+      const isSwapped =
+        here && next?.place?.partition === here.partition && next.place.offset < here.offset
+      return isSwapped ? [[next, item]] : []
+    })
+  })
 }
 
 export function compare(topic: string, expected: Expected, found: readonly Item[]): Difference {
   if (expected.isTable || topic === RESULT) return compareStates(expected, found)
-  const { items, counts, isNamed } = expected
+  const { items, counts, mayChange } = expected
   const plain = matched(items, found, counts)
-  const difference = withoutChangedFields(items, found, plain, () => !isNamed)
+  const difference = withoutChangedFields(items, found, plain, mayChange)
   return { ...difference, swapped: swappedIn(expected, found, difference.counts) }
 }

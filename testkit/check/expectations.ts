@@ -2,7 +2,8 @@
 import { grouped } from '../../actors/common/lists.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { type Counts, compare, distinctIn, type Expected, lastOfEachKey } from './compare.ts'
-import { type Item, inWords, type Output, RESULT } from './items.ts'
+import { type Item, inWords, type Output, RESULT, type Sources } from './items.ts'
+import type { Expectation, RecordPlace } from './types.ts'
 
 type Runs = {
   first: Output
@@ -10,7 +11,9 @@ type Runs = {
   initial: Output
   /** The records that the application reads. */
   input: readonly Item[]
+  sources: Sources
   identity: readonly string[]
+  expect: Expectation
   isTable(topic: string): boolean
 }
 
@@ -33,17 +36,23 @@ function stableFields(first: readonly Item[], second: readonly Item[]): Counts {
   return (name) => !varying.has(name)
 }
 
-/** Kafka keeps the order within a partition. If the input of a key lies in several, no order is right. */
-function orderedKeys(items: readonly Item[], input: readonly Item[]): Set<string> {
-  const partitionsOf = (some: readonly Item[] = []) =>
-    new Set(some.map(({ place }) => `${place?.topic} ${place?.partition}`)).size
-  const inputs = grouped(input, ({ key }) => key)
-  const hasOneSource = partitionsOf(input) <= 1
-  const ordered = [...grouped(items, ({ key }) => key)].filter(
-    ([key, some]) =>
-      partitionsOf(some) === 1 && (hasOneSource || partitionsOf(inputs.get(key)) === 1),
+/** Kafka keeps the order within a partition. Records whose inputs lie in different ones have no right order. */
+function sequencesOf(items: readonly Item[], { input, sources }: Runs): Item[][] {
+  const partitionOf = (place?: RecordPlace) => place && `${place.topic} ${place.partition}`
+  const hasOneSource = new Set(input.map(({ place }) => partitionOf(place))).size <= 1
+  const originOf = (item: Item) => (hasOneSource ? '' : partitionOf(sources.of(item)))
+  const known = items.filter((item) => item.key !== null && originOf(item) !== undefined)
+  return [
+    ...grouped(known, (item) => `${originOf(item)} ${item.place?.partition} ${item.key}`).values(),
+  ]
+}
+
+function sumsOf({ input, expect }: Runs): Expected['sums'] {
+  const hasNegative = input.some(({ fields }) =>
+    [...fields.values()].some((each) => Number(each) < 0),
   )
-  return new Set(ordered.flatMap(([key]) => key ?? []))
+  if (!hasNegative) return 'grow'
+  return expect === 'exactly-once' ? 'mustBeExact' : 'unclear'
 }
 
 function refuse(topic: string, why: string, advice: string): never {
@@ -67,8 +76,18 @@ function expectedIn(topic: string, runs: Runs): Expected {
   const named: Counts = (field) => runs.identity.some((name) => isNamedBy(field, name))
   const isNamed = fields.some(named)
   const counts = isNamed ? named : stableFields(first, second)
-  const ordered = orderedKeys(items, runs.input)
-  const expected = { items, initial, counts, isNamed, isTable, ordered }
+  const copied = new Set(
+    fields.filter((name) => items.every((each) => runs.sources.has(each.fields.get(name)))),
+  )
+  const expected = {
+    items,
+    initial,
+    counts,
+    mayChange: (name: string) => !isNamed && !copied.has(name),
+    isTable,
+    sums: sumsOf(runs),
+    sequences: sequencesOf(items, runs),
+  }
   const { lost, doubled, strange, swapped, ...found } = compare(topic, expected, again)
   const advice = `Name a field that identifies each with --identity; there are ${fields.slice(0, FIELDS_SHOWN).join(', ')}`
   const [differing] = [...lost, ...doubled.flat(), ...strange]
@@ -80,7 +99,7 @@ function expectedIn(topic: string, runs: Runs): Expected {
   const sum = fields.find((name) => !found.counts(name) && hasGrown(first, second, name))
   if (sum !== undefined && !isNamed && (isTable || topic === RESULT))
     refuse(topic, `${sum} has grown from the first to the second`, 'Reset the state with --before')
-  return { ...expected, counts: found.counts, ordered: swapped.length > 0 ? new Set() : ordered }
+  return { ...expected, counts: found.counts, ...(swapped.length > 0 && { sequences: [] }) }
 }
 
 /** If nothing resets a database, its sums are twice as large after the second run. */

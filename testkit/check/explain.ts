@@ -1,6 +1,6 @@
 /** Names the probable cause of a wrong output, and tells the steps that led to it. */
 import type { FaultName } from './faults.ts'
-import { type Item, inWords, RESULT, sourceOf } from './items.ts'
+import { type Item, inWords, RESULT } from './items.ts'
 import { type Event, type Journal, nameOf } from './journal.ts'
 import type { Baseline } from './learn.ts'
 import type { Planned } from './plan.ts'
@@ -25,6 +25,7 @@ type Facts = Journal['producer'] & {
   kind: Finding['kind']
   fault: FaultName
   isLine: boolean
+  isSum: boolean
   isJob: boolean
   /** The input's offset was committed before the fault struck. */
   wasCommitted: boolean
@@ -48,6 +49,13 @@ const causes: readonly {
     cause: 'acks',
     fits: (f) => !f.hasAllAcks && f.fault === 'kill-leader',
     advice: 'Set acks=all, so that a write is acknowledged only when the followers have it.',
+  },
+  {
+    kind: 'lost',
+    cause: 'lost-state',
+    fits: (f) => f.isSum && !f.isLine && f.hasReadAgain,
+    advice:
+      'Restore totals that are kept in memory after each start or rebalance, and commit an offset only after its work is done.',
   },
   {
     kind: 'lost',
@@ -163,7 +171,15 @@ function commitOf(events: readonly Event[], source: RecordPlace | undefined) {
   if (source !== undefined)
     return commits.find((each) => nameOf(each) === nameOf(source) && each.offset > source.offset)
   const struck = events.findIndex(({ kind }) => kind === 'struck')
-  return commits.findLast((each) => events.indexOf(each) < struck) ?? commits[0]
+  return events.slice(0, struck).findLast((each) => each.kind === 'commit') ?? commits[0]
+}
+
+/** The application starts again at the offset of that one. */
+function lastBeforeRestart(events: readonly Event[], commit: Of<'commit'> | undefined) {
+  const later = commit ? events.slice(events.indexOf(commit)) : []
+  const restart = later.findIndex(({ kind }) => kind === 'start')
+  const commits = later.slice(0, Math.max(1, restart)).filter((each) => each.kind === 'commit')
+  return commits.findLast((each) => commit && nameOf(each) === nameOf(commit))
 }
 
 /** The write whose batch contains this record. */
@@ -178,9 +194,10 @@ function stepsOf(
   { events, baseline: { name } }: Evidence,
   source?: RecordPlace,
 ): string[] {
-  const commit = kind === 'lost' ? commitOf(events, source) : undefined
+  const commit = kind === 'lost' ? lastBeforeRestart(events, commitOf(events, source)) : undefined
   const partition = source ?? commit
   const stored = kind === 'lost' || kind === 'stuck' ? [] : items.slice(0, 2)
+  const writes = stored.map(({ place }) => place && writeOf(events, place))
   let isStruck = false
   const steps = events.flatMap((event) => {
     isStruck ||= event.kind === 'struck'
@@ -193,7 +210,7 @@ function stepsOf(
     )
       return `${name} starts again at offset ${event.offset} of ${nameOf(event)}`
     return stored.flatMap((item, index) => {
-      if (item.place === undefined || writeOf(events, item.place) !== event) return []
+      if (item.place === undefined || writes[index] !== event) return []
       const what =
         kind === 'reordered' ? ['the later record', 'the earlier record'] : ['it', 'it again']
       return `the broker stores ${what[index]} at offset ${item.place.offset} of ${nameOf(item.place)}`
@@ -206,7 +223,7 @@ export function explain(wrong: Wrong, evidence: Evidence): Finding {
   const { kind, items, diagnosis, printed } = wrong
   const { events, baseline, fault, known } = evidence
   const item = items.at(kind === 'reordered' ? -1 : 0)
-  const source = item && sourceOf(item, baseline.input)?.place
+  const source = item && baseline.sources.of(item)
   const struck = events.findIndex((each) => each.kind === 'struck')
   const commit = commitOf(events, source)
   const restarts = events.filter((each) => each.kind === 'start').length - 1
@@ -215,6 +232,7 @@ export function explain(wrong: Wrong, evidence: Evidence): Finding {
     kind,
     fault: fault.name,
     isLine: item?.topic === RESULT,
+    isSum: item?.isSum === true,
     isJob: baseline.isJob,
     wasCommitted: source
       ? commit !== undefined && events.indexOf(commit) < struck
@@ -222,7 +240,7 @@ export function explain(wrong: Wrong, evidence: Evidence): Finding {
     hasReadAgain:
       baseline.input.length > 0 &&
       (restarts > 0 || events.some((each) => each.kind === 'read' && each.isAgain)),
-    commitsOffsets: baseline.lags.size > 0,
+    commitsOffsets: baseline.progress.size > 0,
     commitsOutside: events.some((each) => each.kind === 'commit' && !each.isTransactional),
   }
   const { cause, advice } = causes.find((each) => each.kind === kind && each.fits(facts)) ?? stuck

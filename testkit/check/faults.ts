@@ -30,7 +30,10 @@ type Kind = {
   prepare?(bench: Bench, baseline: Baseline, place: Place): Promise<void>
   /** An application may stop working without losing anything. It is then restarted, as an operator would. */
   mayHalt?: true
-  play(stage: Stage): Promise<void>
+  /** A client may still hold a record that it will send again. */
+  causesRetry?: true
+  /** @returns why the fault had no effect, if so */
+  play(stage: Stage): Promise<string | undefined> | Promise<void>
 }
 
 const BRIEFLY_MS = 150
@@ -39,6 +42,9 @@ const LATE_MS = 1_500
 const OUTLAST_JOB_MS = 3_000
 const COMMIT_WITHIN_MS = 7_000
 const START_WITHIN_MS = 30_000
+
+const CANNOT_RUN_TWICE =
+  'a second instance does not run beside the first; a fixed port or a locked folder may prevent that'
 
 const retriableError = (api: PlaceApi): ErrorName =>
   /Commit|Txn/.test(api) ? 'COORDINATOR_LOAD_IN_PROGRESS' : 'NOT_LEADER_OR_FOLLOWER'
@@ -100,14 +106,23 @@ const kinds = {
     },
   },
   'lost-answer': {
+    causesRetry: true,
     effect: () => ({ after: true, disconnect: 'after' }),
     async play(stage) {
       await awaitDone(stage)
-      stage.strike(`the connection breaks before the answer to ${stage.request} arrives`)
+      const { run, place, strike, release, request, wishes } = stage
+      strike(`the connection breaks before the answer to ${request} arrives`)
+      release()
+      // The output is complete already, so nothing else would wait for the retry.
+      const isRetried = () =>
+        run.journal.places.some(({ api, nth }) => api === place.api && nth > place.nth)
+      if (place.api === 'Produce' && wishes.expect === 'exactly-once')
+        await run.until(() => isRetried() || !run.app.isRunning(), COMMIT_WITHIN_MS)
     },
   },
   // Later requests queue up behind it, and are carried out before it is sent again.
   error: {
+    causesRetry: true,
     effect: (api) => ({ error: retriableError(api) }),
     async play({ quiet, strike, request, place, run, baseline }) {
       await quiet(baseline.isJob ? OUTLAST_JOB_MS : BRIEFLY_MS, () => !run.app.isRunning())
@@ -157,9 +172,11 @@ const kinds = {
       strike(`a second instance joins while ${request} waits`)
       run.app.start(true)
       await run.until(() => members() > before || isAlone(), START_WITHIN_MS)
+      const hasJoined = members() > before
       release()
       await run.until(() => !isRebalancing(stage) || isAlone(), COMMIT_WITHIN_MS)
       run.journal.noteActivity('a rebalance')
+      return hasJoined ? undefined : CANNOT_RUN_TWICE
     },
   },
   zombie: {
@@ -177,13 +194,16 @@ const kinds = {
       run.journal.tell('a second instance takes its partitions')
       run.app.start()
       await stage.finishWork()
+      const hasJoined = run.app.instances() > 1 || run.journal.positions.size > 0
       run.journal.tell('the first instance goes on')
       run.app.signal('SIGCONT')
       release()
       await stage.quiet(3 * BRIEFLY_MS + 2 * baseline.gaps.writeMs)
+      return hasJoined ? undefined : CANNOT_RUN_TWICE
     },
   },
   'kill-leader': {
+    causesRetry: true,
     whyNot: needsReplicas,
     // If the coordinator died too, the application would repeat its work, and hide the loss.
     async prepare(bench, { groups }, { node }) {

@@ -1,5 +1,6 @@
 /** Takes records and the lines of a result apart into fields, because some fields differ in each run. */
 import { isUtf8 } from 'node:buffer'
+import { pushTo } from '../../actors/common/lists.ts'
 import type { ReceivedRecord } from '../../runtime/client/records.ts'
 import { contentOf, mayBeLong, type Part } from '../../runtime/client/wire-format.ts'
 import type { RecordPlace } from './types.ts'
@@ -15,6 +16,8 @@ export type Item = {
   fields: Map<string, string>
   text: string
   place?: RecordPlace
+  /** It is there, but with a wrong sum. */
+  isSum?: boolean
 }
 
 /** The items of each topic: one partition after the other, in the order of their offsets. */
@@ -97,17 +100,27 @@ const shortened = (text: string): string =>
   text.length > CHARACTERS_SHOWN ? `${text.slice(0, CHARACTERS_SHOWN)}...` : text
 
 export function inWords({ topic, key, text }: Item): string {
-  if (topic === RESULT) return `the line ${shortened(text)} of the result`
+  if (topic === RESULT) return `the line of the result: ${shortened(text)}`
   return `the record ${key === null ? '' : `with the key ${shortened(key)} `}in ${topic}: ${shortened(text)}`
 }
 
-/** The input that an item was probably made from: the one with which it shares values that no other input has. */
-export function sourceOf(item: Item, input: readonly Item[]): Item | undefined {
-  const votes = new Map<Item, number>()
-  for (const value of new Set(item.fields.values())) {
-    const [only, other] = input.filter(({ fields }) => [...fields.values()].includes(value))
-    if (only !== undefined && other === undefined) votes.set(only, (votes.get(only) ?? 0) + 1)
+export type Sources = ReturnType<typeof sourcesIn>
+
+export function sourcesIn(input: readonly Item[]) {
+  const owners = new Map<string, Item[]>()
+  for (const item of input)
+    for (const value of new Set(item.fields.values())) pushTo(owners, value, item)
+  return {
+    has: (value: string | undefined): boolean => value !== undefined && owners.has(value),
+    /** The input that an item was probably made from: the one with which it shares values that no other has. */
+    of(item: Item): RecordPlace | undefined {
+      const votes = new Map<Item, number>()
+      for (const value of new Set(item.fields.values())) {
+        const [only, other] = owners.get(value) ?? []
+        if (only !== undefined && other === undefined) votes.set(only, (votes.get(only) ?? 0) + 1)
+      }
+      const [first, second] = [...votes].sort(([, a], [, b]) => b - a)
+      return first?.[1] === second?.[1] ? undefined : first?.[0].place
+    },
   }
-  const [first, second] = [...votes].sort(([, a], [, b]) => b - a)
-  return first?.[1] === second?.[1] ? undefined : first?.[0]
 }

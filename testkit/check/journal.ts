@@ -71,6 +71,8 @@ export function openJournal(ports: Ports) {
     if (departure !== undefined && !connections.has(departure)) {
       connections.add(departure)
       journal.connections++
+      if (journal.isStarting) journal.noteActivity('its first request')
+      journal.isStarting = false
       departure.whenOver(() => journal.connections--)
     }
     const { name } = asked.handler.api
@@ -107,6 +109,8 @@ function emptyJournal(clock: Clock) {
     /** The place of the request that has just arrived, if it is one. */
     current: undefined as Place | undefined,
     connections: 0,
+    /** No new connection has come since the latest start. */
+    isStarting: false,
     groups: new Set<string>(),
     fetchedTopics: new Set<string>(),
     /** The next offset of each input partition, since the latest start. */

@@ -51,16 +51,16 @@ export async function judge(
   const [[lost], [doubled], [swapped]] = [all('lost'), all('doubled'), all('swapped')]
   const minds = bench.wishes.expect === 'exactly-once'
 
-  const [strange] = differences.flatMap((each) =>
-    minds || each.lost.length > 0 ? each.strange : [],
+  const [strange] = differences.flatMap((each) => (each.lost.length > 0 ? each.strange : []))
+  const added = [...output].flatMap(([topic, items]) =>
+    baseline.expected.has(topic) ? [] : items.slice(baseline.setup.get(topic)?.length),
   )
-  const elsewhere = [...output].filter(([topic]) => !baseline.expected.has(topic))
-  const setAside = elsewhere.flatMap(([topic, items]) =>
-    items.slice(baseline.setup.get(topic)?.length),
-  )
+  const setAside = [...all('strange'), ...added]
   if (lost !== undefined && isStuck)
     return found({ kind: 'stuck', items: [lost], diagnosis, printed })
-  if (lost !== undefined && strange === undefined) {
+  if (lost !== undefined && strange !== undefined)
+    return { type: 'unclear', why: `it writes ${inWords(strange)}, but not ${inWords(lost)}` }
+  if (lost !== undefined) {
     if (setAside.length < all('lost').length) return found({ kind: 'lost', items: [lost] })
     const note = `after an error, records go to ${setAside[0]?.topic} instead, and do not count as lost`
     return { type: 'right', hasDuplicates: doubled !== undefined, note }
@@ -76,10 +76,10 @@ export async function judge(
     fault.name === 'final-error' ||
     (/error|sigterm/.test(fault.name) && journal.producer.isIdempotent)
   if (swapped !== undefined && !mayReorder) return found({ kind: 'reordered', items: swapped })
-  if (strange !== undefined) {
-    const instead = lost === undefined ? '' : `, but not ${inWords(lost)}`
-    return { type: 'unclear', why: `it writes ${inWords(strange)}${instead}` }
-  }
+  // It may be a running total that has counted something twice.
+  const [surplus] = all('strange')
+  if (surplus !== undefined && minds)
+    return { type: 'unclear', why: `it also writes ${inWords(surplus)}` }
   const note = 'it reads no input from Kafka, so duplicates after a restart were allowed'
   return { type: 'right', hasDuplicates: doubled !== undefined, ...(minds && doubled && { note }) }
 }

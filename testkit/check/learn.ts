@@ -2,11 +2,13 @@
 import { UserError } from '../../runtime/system/user-error.ts'
 import type { Expected } from './compare.ts'
 import { expectationsOf } from './expectations.ts'
-import { type Item, type Output, RESULT } from './items.ts'
+import { type Item, type Output, RESULT, type Sources, sourcesIn } from './items.ts'
 import { type Journal, nameOf, type Place } from './journal.ts'
 import {
   type Bench,
   beginRun,
+  isOfStreams,
+  type Progress,
   RECORDS_MAX,
   type Run,
   readResult,
@@ -20,12 +22,13 @@ export type Baseline = {
   /** The records that the topics begin with, and those of them that the application reads. */
   setup: Output
   input: Item[]
+  sources: Sources
   expected: Map<string, Expected>
   /** The places that both runs had. */
   places: Place[]
   groups: string[]
-  /** The lag at which each group ends. It is empty if the application commits no offsets. */
-  lags: Map<string, number>
+  /** How far each group comes. It is empty if the application commits no offsets. */
+  progress: Map<string, Progress>
   /** How far the application fetches each partition. */
   positions: Map<string, number>
   gaps: Journal['gaps']
@@ -35,7 +38,13 @@ export type Baseline = {
 }
 
 /** Clients commit by themselves every 5 s. */
-const quietMs = { committed: 1_000, withoutInput: 2_000, uncommitted: 6_000, silent: 20_000 }
+const quietMs = {
+  committed: 1_000,
+  withoutInput: 2_000,
+  uncommitted: 6_000,
+  joining: 10_000,
+  starting: 30_000,
+}
 const SETTLE_WITHIN_MS = 60_000
 const LOOK_AGAIN_MS = 250
 
@@ -46,13 +55,13 @@ function withOutput(text: string, { app }: Run): UserError {
   return new UserError(printed === '' ? text : `${text}. It printed:\n${printed}`)
 }
 
-async function lagsOf({ journal, lagOf }: Run): Promise<Map<string, number>> {
-  const lags = new Map<string, number>()
+async function progressOfAll({ journal, progressOf }: Run): Promise<Map<string, Progress>> {
+  const all = new Map<string, Progress>()
   for (const group of journal.groups) {
-    const lag = await lagOf(group)
-    if (lag !== undefined) lags.set(group, lag)
+    const progress = await progressOf(group)
+    if (progress !== undefined) all.set(group, progress)
   }
-  return lags
+  return all
 }
 
 async function settle(bench: Bench, run: Run, initialResult: string): Promise<void> {
@@ -65,7 +74,7 @@ async function settle(bench: Bench, run: Run, initialResult: string): Promise<vo
     const before = result
     result = await resultText(bench).catch(() => before)
     if (result !== before) journal.noteActivity('a change of the result')
-    const lags = [...(await lagsOf(run)).values()]
+    const lags = [...(await progressOfAll(run)).values()].map(({ lag }) => lag)
     lookedAtMs = clock.monotonic()
     const hasWritten =
       result !== initialResult || journal.places.some(({ api }) => api === 'Produce')
@@ -76,7 +85,11 @@ async function settle(bench: Bench, run: Run, initialResult: string): Promise<vo
     const isQuiet = (ms: number) => journal.quietMs() >= Math.max(ms, least)
     if (!hasFetched)
       return isQuiet(
-        hasWritten && journal.groups.size === 0 ? quietMs.withoutInput : quietMs.silent,
+        hasWritten && journal.groups.size === 0
+          ? quietMs.withoutInput
+          : journal.isStarting
+            ? quietMs.starting
+            : quietMs.joining,
       )
     return isQuiet(hasWritten && isCommitted ? quietMs.committed : quietMs.uncommitted)
   }
@@ -93,31 +106,46 @@ async function settle(bench: Bench, run: Run, initialResult: string): Promise<vo
 const resultText = async (bench: Bench) =>
   (await readResult(bench)).map(({ text }) => text).join('\n')
 
-async function whyNothing(bench: Bench, run: Run, setup: Output): Promise<UserError> {
-  const { programs, kit } = bench
-  const { fetchedTopics, places } = run.journal
-  const start = `without faults, ${programs.name}`
-  const hasInput = [...fetchedTopics].some((topic) => setup.has(topic))
-  if (kit.requests.find().length === 0)
-    return withOutput(`${start} sends no request. It must take its brokers from KAFKA_BROKERS`, run)
-  if (fetchedTopics.size > 0 && !hasInput) {
-    const topics = [...fetchedTopics].join(' and ')
-    return new UserError(
-      `${start} writes nothing, and ${topics} has no records. Give its input with --setup`,
+/** The records of the setup that the application has got. A share group has no positions. */
+function inputOf({ fetchedTopics, places, positions }: Journal, setup: Output): Item[] {
+  const read = new Set(places.flatMap(({ api, topics }) => (api === 'Fetch' ? topics : [])))
+  const topics = positions.size === 0 ? fetchedTopics : read
+  return [...setup].flatMap(([topic, items]) => (topics.has(topic) ? items : []))
+}
+
+/** @throws UserError if a pass would mean nothing */
+async function checkFirstRun(
+  { programs, kit }: Bench,
+  { run, output }: { run: Run; output: Output },
+  setup: Output,
+) {
+  const { fetchedTopics } = run.journal
+  const refusal = (why: string) => withOutput(`without faults, ${programs.name} ${why}`, run)
+  const fetched = [...fetchedTopics].filter((topic) => setup.has(topic))
+  const slowly = 'If it needs more time, give --quiet'
+  const requests = kit.requests.find()
+  if (requests.length === 0)
+    throw refusal('sends no request. It must take its brokers from KAFKA_BROKERS')
+  if (fetched.length > 0 && inputOf(run.journal, setup).length === 0)
+    throw refusal(
+      `starts at the end of ${fetched.join(' and ')}. Let it start at the earliest offset`,
+    )
+  if (fetched.length === 0 && output.size === 0) {
+    const asked = [...new Set(requests.flatMap(({ topics }) => topics))].join(' and ') || 'no topic'
+    const given = [...setup.keys()].join(' and ')
+    const advice = given ? `The setup has records only in ${given}` : 'Give its input with --setup'
+    const diagnosis =
+      asked.split(' and ').some((topic) => setup.has(topic)) && (await run.diagnosis())
+    throw refusal(
+      `asks for ${asked}, and gets no input${diagnosis ? `: ${diagnosis}` : `. ${advice}`}`,
     )
   }
-  const hasRead = places.length > 0 || run.journal.positions.size === 0
-  const diagnosis =
-    hasInput && !hasRead
-      ? 'It starts at the end of its input; let it start at the earliest offset'
-      : undefined
-  const advice =
-    diagnosis ??
-    (hasInput ? undefined : await run.diagnosis()) ??
-    (programs.result === undefined
-      ? 'If it writes to a database, print that with --result. If it needs more time, give --quiet'
-      : 'The result is the same as before its start. If it needs more time, give --quiet')
-  return withOutput(`${start} writes nothing. ${advice}`, run)
+  if (programs.result !== undefined && !output.has(RESULT))
+    throw refusal(
+      `does not change what --result prints. Let --before empty the database. ${slowly}`,
+    )
+  if (output.size === 0)
+    throw refusal(`writes nothing. If it writes to a database, print that with --result. ${slowly}`)
 }
 
 async function runWithoutFaults(bench: Bench, setup: Output) {
@@ -130,7 +158,7 @@ async function runWithoutFaults(bench: Bench, setup: Output) {
     run.app.start()
     await settle(bench, run, initialResult)
     const durationMs = run.clock.monotonic() - startedAtMs - run.journal.quietMs()
-    const [isJob, lags] = [!run.app.isRunning(), await lagsOf(run)]
+    const [isJob, progress] = [!run.app.isRunning(), await progressOfAll(run)]
     await run.stop('SIGKILL')
     const output = await run.readOutput()
     const result =
@@ -144,7 +172,7 @@ async function runWithoutFaults(bench: Bench, setup: Output) {
       if (topic === RESULT ? result === initialResult : length === setup.get(topic)?.length)
         output.delete(topic)
     }
-    return { run, output, initial, isJob, lags, durationMs }
+    return { run, output, initial, isJob, progress, durationMs }
   } finally {
     run.app.signal('SIGKILL')
   }
@@ -169,20 +197,20 @@ export async function learn(bench: Bench): Promise<Baseline> {
   if ([...setup.values()].flat().length > RECORDS_MAX)
     throw new UserError(`the setup has more than ${RECORDS_MAX} records; a dozen are enough`)
   const first = await runWithoutFaults(bench, setup)
-  if (first.output.size === 0) throw await whyNothing(bench, first.run, setup)
+  await checkFirstRun(bench, first, setup)
   const second = await runWithoutFaults(bench, setup)
-  const [one, { places, gaps, positions, fetchedTopics, ...other }] = [
-    first.run.journal,
-    second.run.journal,
-  ]
+  const [one, { places, gaps, positions, ...other }] = [first.run.journal, second.run.journal]
   const unknown = wishes.ignore.find((topic) => !topicsIn(kit).includes(topic))
   if (unknown !== undefined)
     throw new UserError(
       `--ignore ${unknown}: there is no such topic, only ${topicsIn(kit).join(', ')}`,
     )
-  const input = [...setup].flatMap(([topic, items]) => (fetchedTopics.has(topic) ? items : []))
+  const input = inputOf(second.run.journal, setup)
+  const sources = sourcesIn(input)
   // Kafka Streams writes more or fewer of a store's updates, depending on when it flushes its cache.
-  const hasStores = topicsIn(kit).some((topic) => topic.endsWith('-changelog'))
+  const hasStores = topicsIn(kit).some(
+    (topic) => topic.endsWith('-changelog') && isOfStreams(topic, other.groups),
+  )
   const isCompacted = (name: string) =>
     kit.image()?.configs({ type: 'topic', name }).get('cleanup.policy')?.includes('compact') ??
     false
@@ -191,7 +219,9 @@ export async function learn(bench: Bench): Promise<Baseline> {
     second: second.output,
     initial: new Map(setup).set(RESULT, second.initial),
     input,
+    sources,
     identity: wishes.identity,
+    expect: wishes.expect,
     isTable: (topic) => topic !== RESULT && (hasStores || isCompacted(topic)),
   })
   const groups = [...other.groups]
@@ -205,10 +235,11 @@ export async function learn(bench: Bench): Promise<Baseline> {
     name: lasting.length === 1 ? String(lasting[0]) : programs.name,
     setup,
     input,
+    sources,
     expected,
     places: places.filter(({ api, nth }) => inBoth.has(`${api} ${nth}`)),
     groups: lasting,
-    lags: new Map([...second.lags].filter(([group]) => lasting.includes(group))),
+    progress: new Map([...second.progress].filter(([group]) => lasting.includes(group))),
     positions: new Map(
       [...positions].map(([name, at]) => [name, Math.min(at, ends.get(name) ?? 0)]),
     ),

@@ -5,6 +5,10 @@
 
 export type Facts = {
   isRunning: boolean
+  /** It has not connected since its latest start. */
+  isStarting: boolean
+  /** It has no input, so only its end tells that its work is done. */
+  mustEnd: boolean
   /** Its exit code was not 0. */
   hasFailed: boolean
   /** All output of the run without faults is there. */
@@ -40,6 +44,7 @@ const rows: readonly [fits: (facts: Facts) => boolean, step: Step][] = [
   [(f) => !f.isRunning && !f.hasFailed && !hasInputLeft(f), 'judge'],
   [(f) => !f.isRunning && f.mayRestart, 'restart'],
   [(f) => !f.isRunning, 'stuck'],
+  [(f) => (f.isStarting || f.mustEnd) && !f.isOverdue, 'wait'],
   // Nothing is missing, but more may come.
   [(f) => f.isComplete && f.hasRead && f.isIdle && (f.isCommitted || !f.awaitsCommit), 'judge'],
   [(f) => f.isComplete && ((f.hasRead && f.isPastCommit) || f.isOverdue), 'judge'],

@@ -89,7 +89,7 @@ export function parseFault(id: string): { name: FaultName; api: PlaceApi; nth: n
   const name = names.find((each) => each === named)
   if (name === undefined) throw new UserError(`--replay ${noSuch(named, 'fault', names)}`)
   const api = placeApis.find((each) => each === called)
-  if (api === undefined) throw new UserError(`--replay ${noSuch(called, 'place', placeApis)}`)
+  if (api === undefined) throw new UserError(`--replay ${noSuch(called, 'request', placeApis)}`)
   return { name, api, nth: Number(nth) }
 }
 

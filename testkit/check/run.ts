@@ -13,6 +13,9 @@ import type { Instance, Programs, Wishes } from './types.ts'
 
 export type Bench = { cluster: Cluster; kit: Kit; programs: Programs; wishes: Wishes }
 
+/** How far a group has come: the topics with committed offsets, and the records that are left. */
+export type Progress = { topics: string[]; lag: number }
+
 /** Every look reads and compares all of them. */
 export const RECORDS_MAX = 10_000
 /** An application in a loop may write any number of duplicates. */
@@ -23,7 +26,8 @@ const GRACE_MS = 10_000
 const EXPIRY_CHECK_MS = 11_000
 
 /** Kafka Streams purges these topics, and their records contain offsets and times. */
-export const isOfStreams = (topic: string): boolean => /-(changelog|repartition)$/.test(topic)
+export const isOfStreams = (topic: string, groups: ReadonlySet<string>): boolean =>
+  /-(changelog|repartition)$/.test(topic) && [...groups].some((id) => topic.startsWith(`${id}-`))
 const isInternal = (topic: string): boolean => topic.startsWith('__') || topic === '_schemas'
 
 export const topicsIn = ({ image }: Kit): string[] =>
@@ -123,8 +127,10 @@ function supervise(programs: Programs, journal: Journal, name: string) {
       if (!isBeside) journal.positions.clear()
       journal.add({ kind: 'start' })
       journal.noteActivity('its start')
+      journal.isStarting = true
       void instance.ended.then((failure) => {
         running.delete(instance)
+        journal.isStarting = false
         latest = { instance, failure }
         const who = running.size > 0 ? 'one instance' : name
         if (!toldToEnd.has(instance)) journal.tell(`${who} ${failure ?? 'exits with code 0'}`)
@@ -149,14 +155,22 @@ function reading(bench: Bench, journal: Journal) {
   const { kit, programs, wishes } = bench
   const isLagAtMost = async (group: string, recordsMax: number) =>
     (await whyLagging(kit.client(), { group, recordsMax, hasTransactions: true })) === undefined
+  async function committedOf(group: string) {
+    const { partitions = [] } = (await groupLag(kit.client(), group).catch(() => undefined)) ?? {}
+    const topics = partitions.flatMap(({ topic, committed }) => (committed ? topic : []))
+    return { topics, lag: partitions.reduce((sum, { lag }) => sum + (lag ?? 0), 0) }
+  }
   return {
-    isLagAtMost,
     /** Undefined if the group has committed nothing. */
-    async lagOf(group: string): Promise<number | undefined> {
-      if (await isLagAtMost(group, 0)) return 0
-      const { partitions = [] } = (await groupLag(kit.client(), group).catch(() => undefined)) ?? {}
-      if (partitions.every(({ committed }) => committed === null)) return undefined
-      return partitions.reduce((sum, { lag }) => sum + (lag ?? 0), 0)
+    async progressOf(group: string): Promise<Progress | undefined> {
+      const { topics, lag } = await committedOf(group)
+      if (topics.length === 0) return undefined
+      return { topics, lag: (await isLagAtMost(group, 0)) ? 0 : lag }
+    },
+    /** The lag of a group without members leaves out the topics that it has not begun. */
+    async hasReached(group: string, wanted: Progress): Promise<boolean> {
+      const { topics } = await committedOf(group)
+      return wanted.topics.every((each) => topics.includes(each)) && isLagAtMost(group, wanted.lag)
     },
     /** @param mayFail the result counts as empty if it fails, because a running application may lock its database */
     async readOutput(mayFail = false): Promise<Output> {
@@ -164,7 +178,7 @@ function reading(bench: Bench, journal: Journal) {
         journal.places.flatMap(({ api, topics }) => (api === 'Produce' ? topics : [])),
       )
       const isCompared = (topic: string) =>
-        written.has(topic) && !isOfStreams(topic) && !wishes.ignore.includes(topic)
+        written.has(topic) && !isOfStreams(topic, journal.groups) && !wishes.ignore.includes(topic)
       const output = await readTopics(bench, topicsIn(kit).filter(isCompared))
       if (programs.result === undefined) return output
       return output.set(

@@ -54,6 +54,8 @@ export function startSearch<Fault extends { id: string }>(
   let faults: Fault[] = []
   let taken = 0
   let suspected: Finding | undefined
+  /** The latest suspicion of this fault, unless a loss was seen before the application got stuck. */
+  let worst: Finding | undefined
   let error: unknown
 
   function inBackground(work: () => Promise<void>): void {
@@ -80,6 +82,7 @@ export function startSearch<Fault extends { id: string }>(
     noteOutcome(report, fault.id, outcome)
     if (outcome.type !== 'wrong') return actor.send({ type: 'cleared' })
     suspected = outcome.finding
+    if (doing === 'trying' || suspected.kind !== 'stuck') worst = suspected
     actor.send({ type: 'suspected', cause: suspected.cause })
   }
 
@@ -95,7 +98,8 @@ export function startSearch<Fault extends { id: string }>(
         report.findings.push(finding)
         onProgress({ doing: 'found', finding })
       },
-      reportUnrepeated: () => noteUnrepeated(report, present(suspected, 'it was suspected first')),
+      reportUnrepeated: () =>
+        noteUnrepeated(report, present(worst ?? suspected, 'it was suspected first')),
       unexpected: ({ event }) =>
         invariant(false, 'X1: the chart of a search handles each event', event),
     },

@@ -23,6 +23,8 @@ export const TIME_WAS_OVER = 'the time was over; --time gives more'
 const RESTARTS_MAX = 5
 const IDLE_MS = 100
 const RETRY_MS = 1_000
+/** After a failed write, franz-go waits 5 s before it looks for the leader. */
+const BACKOFF_MS = 7_000
 /** Clients back off for some seconds. A repetition also outlasts their request timeout of 30 s. */
 const silenceMs = { first: 8_000, repeated: 35_000 }
 /** KafkaJS repeats a request in vain for half a minute, and then recovers. */
@@ -35,7 +37,7 @@ const LOOK_AGAIN_MS = 250
 /** Reading the output costs more than the other facts, so it waits for a pause of the application. */
 function looking(run: Run, { baseline }: Trial) {
   const { journal, clock, app } = run
-  const seen = { isComplete: false, isCommitted: baseline.lags.size > 0 ? false : undefined }
+  const seen = { isComplete: false, isCommitted: baseline.progress.size > 0 ? false : undefined }
   let last = { atMs: 0, activities: -1 }
   return async function look() {
     const sinceMs = clock.monotonic() - last.atMs
@@ -43,8 +45,8 @@ function looking(run: Run, { baseline }: Trial) {
     if (app.isRunning() && !isNew && sinceMs < LOOK_AGAIN_MS) return seen
     const { activities } = journal
     // The offsets come first: all output that they cover is stored by then.
-    const lags = await Promise.all([...baseline.lags].map((each) => run.isLagAtMost(...each)))
-    if (lags.length > 0) seen.isCommitted = lags.every(Boolean)
+    const reached = await Promise.all([...baseline.progress].map((each) => run.hasReached(...each)))
+    if (reached.length > 0) seen.isCommitted = reached.every(Boolean)
     seen.isComplete = isComplete(differencesOf(baseline, await run.readOutput(true)))
     last = { atMs: clock.monotonic(), activities }
     return seen
@@ -62,6 +64,7 @@ function deciding(bench: Bench, run: Run, trial: Trial) {
     (isRepetition ? repeated : known.includes('stuck') ? REBALANCE_MS : first) +
     3 * baseline.durationMs +
     leastMs
+  const backoffMs = faultKinds[trial.fault.name].causesRetry ? BACKOFF_MS : 0
   const isCutOff = () => !isRepetition && trial.isLate()
   const hasStruck = () => journal.events.some(({ kind }) => kind === 'struck')
   const look = looking(run, trial)
@@ -86,12 +89,14 @@ function deciding(bench: Bench, run: Run, trial: Trial) {
         isRunning,
         hasFailed: app.failure() !== undefined,
         hasRead,
+        isStarting: journal.isStarting,
+        mustEnd: baseline.isJob && baseline.input.length === 0,
         awaitsCommit: bench.wishes.expect === 'exactly-once' || !hasStruck(),
         mayRestart: restarts < RESTARTS_MAX,
         mayHalt: mayHalt && (journal.positions.size > 0 || baseline.positions.size === 0),
         isIdle: quietMs >= IDLE_MS + (seen.isCommitted ? 0 : writeMs),
         isPastCommit: quietMs >= 3 * IDLE_MS + 1.3 * Math.max(writeMs, commitMs),
-        isPastRetry: quietMs >= Math.max(leastMs, factor * (RETRY_MS + 2 * writeMs)),
+        isPastRetry: quietMs >= Math.max(leastMs, backoffMs, factor * (RETRY_MS + 2 * writeMs)),
         isOverdue: quietMs >= limitOf(silenceMs) || clock.monotonic() >= endMs,
       })
       if (step === 'wait' && quietMs >= REBALANCE_MS && isRebalancing(bench)) {
@@ -163,12 +168,13 @@ export async function tryFault(bench: Bench, trial: Trial): Promise<Outcome> {
         ),
       finishWork: () => decide(true, () => app.instances() < 2),
     }
-    await kind.play(stage)
+    const why = await kind.play(stage)
     held.release()
     journal.noteActivity('the end of the fault')
     const step = await supervise(kind.mayHalt === true && baseline.input.length > 0)
     if (step === 'wait') return late
-    return await judge(bench, run, trial, step === 'stuck')
+    const outcome = await judge(bench, run, trial, step === 'stuck')
+    return outcome.type === 'right' && why !== undefined ? { type: 'notTried', why } : outcome
   } finally {
     app.signal('SIGKILL')
   }

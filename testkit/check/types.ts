@@ -74,3 +74,15 @@ export type Wishes = {
   signal: AbortSignal | undefined
   onProgress(progress: CheckProgress): void
 }
+
+/** The result of a check that has not begun. */
+export const withoutVerdict = (reason: string): CheckResult => ({
+  verdict: 'none',
+  reason,
+  findings: [],
+  tried: [],
+  notTried: [],
+  duplicating: [],
+  notes: [],
+  seconds: 0,
+})

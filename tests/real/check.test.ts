@@ -34,7 +34,7 @@ const further = [
 for (const [name, fault = '', cause] of repeats ? [...sample, ...further] : sample) {
   const application = applications.find((each) => each.name === name)!
   const title = `${fault} shows ${cause} in ${name}, and nothing in its twin`
-  if (skipOneUnless(title, application.peers)) continue
+  if (!skipOneUnless(title, application.peers)) continue
   test(title, async () => {
     const how = { samsa, flags: ['--replay', fault] }
     const [twin, faulty] = await Promise.all([

@@ -12,12 +12,14 @@ type How = {
   /** The arguments with which Node runs the `samsa` command. */
   samsa: string[]
   flags?: string[]
+  /** Ends the search at a finding of this kind. */
+  until?: string | undefined
 }
 
 export async function play(
   { prepare, setup, expect }: Application,
   which: 'faulty' | 'twin',
-  { samsa, flags = [] }: How,
+  { samsa, flags = [], until }: How,
 ): Promise<Played> {
   const folder = mkdtempSync(join(tmpdir(), 'billing-'))
   const { env, before, result, ...commands } = await prepare(folder)
@@ -25,8 +27,18 @@ export async function play(
   const options = ['--json', '--setup', setup, '--expect', expect, ...ofDatabase, ...flags]
   const args = [...samsa, 'check', ...options, '--', ...(commands[which] ?? [])]
   return new Promise<Played>((resolve, reject) => {
-    const child = execFile(process.execPath, args, { env: { ...process.env, ...env } }, (why, out) =>
-      out.startsWith('{') ? resolve({ code: child.exitCode, result: JSON.parse(out) }) : reject(why),
+    const child = execFile(
+      process.execPath,
+      args,
+      { env: { ...process.env, ...env } },
+      (why, out) =>
+        out.startsWith('{')
+          ? resolve({ code: child.exitCode, result: JSON.parse(out) })
+          : reject(why),
+    )
+    child.stderr?.on(
+      'data',
+      (text) => until && text.includes(until.toUpperCase()) && child.kill('SIGINT'),
     )
   }).finally(() => rmSync(folder, { recursive: true, force: true }))
 }

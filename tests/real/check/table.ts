@@ -1,5 +1,5 @@
 /**
- * Runs the whole default search on each faulty application and each twin. Every bug must be found, and no
+ * Runs the default search on each faulty application and each twin. Every bug must be found, and no
  * twin may get a finding. Several searches at once make the machine busy. Run `npm run build` first.
  *
  *   npx tsx tests/real/check/table.ts [--runs 10] [--jobs 6] [--only faulty|twin] [words of a name]
@@ -43,10 +43,15 @@ let failed = 0
 async function work(): Promise<void> {
   for (let row = queue.shift(); row !== undefined; row = queue.shift()) {
     const { application, which } = row
-    const { result } = await play(application, which, { samsa })
+    const { result } = await play(application, which, {
+      samsa,
+      until: which === 'faulty' ? application.kind : undefined,
+    })
     const { verdict, findings, tried, seconds, reason = '' } = result
     const isRight =
-      which === 'twin' ? verdict === 'passed' : findings.some(({ kind }) => kind === application.kind)
+      which === 'twin'
+        ? verdict === 'passed'
+        : findings.some(({ kind }) => kind === application.kind)
     if (!isRight) failed++
     const found = findings.map(({ cause, replay }) => `${cause} by ${replay}`).join(', ')
     const outcome = `${verdict} after ${tried?.length} faults in ${seconds} s ${found}${reason}`
