@@ -2,7 +2,7 @@
  * Runs the default search on each faulty application and each twin. Every bug must be found, and no
  * twin may get a finding. Several searches at once make the machine busy. Run `npm run build` first.
  *
- *   npx tsx tests/real/check/table.ts [--runs 10] [--jobs 6] [--only faulty|twin] [words of a name]
+ *   npx tsx tests/real/check/table.ts [--runs 10] [--jobs 6] [--only faulty|twin] [--time 10m] [words of a name]
  */
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -15,6 +15,7 @@ const { values, positionals } = parseArgs({
     runs: { type: 'string', default: '1' },
     jobs: { type: 'string', default: '4' },
     only: { type: 'string' },
+    time: { type: 'string' },
   },
   allowPositionals: true,
 })
@@ -45,6 +46,7 @@ async function work(): Promise<void> {
     const { application, which } = row
     const { result } = await play(application, which, {
       samsa,
+      flags: values.time === undefined ? [] : ['--time', values.time],
       until: which === 'faulty' ? application.kind : undefined,
     })
     const { verdict, findings, tried, seconds, reason = '' } = result
@@ -54,7 +56,7 @@ async function work(): Promise<void> {
         : findings.some(({ kind }) => kind === application.kind)
     if (!isRight) failed++
     const found = findings.map(({ cause, replay }) => `${cause} by ${replay}`).join(', ')
-    const outcome = `${verdict} after ${tried?.length} faults in ${seconds} s ${found}${reason}`
+    const outcome = `${verdict} after ${tried?.length} faults in ${seconds} s ${found || reason}`
     console.log(`${isRight ? 'ok  ' : 'FAIL'} ${application.name} (${which}): ${outcome}`)
     if (!isRight) console.log(JSON.stringify(findings))
   }
