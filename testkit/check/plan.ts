@@ -49,6 +49,9 @@ const slow: readonly Row[] = [
   ['move-coordinator', 'TxnOffsetCommit'],
 ]
 
+/** The application ends by itself after the others, which takes seconds. The first request would show nothing new. */
+const isQuick = ([name]: Row): boolean => name !== 'final-error' && name !== 'sigterm'
+
 const planned = (name: FaultName, place: Place): Planned => ({
   id: `${name}:${place.api}:${place.nth}`,
   name,
@@ -72,7 +75,7 @@ export function plan(places: readonly Place[]): Planned[] {
     )
   const all = [
     round(likely, 0.5),
-    round(likely, 0),
+    round(likely.filter(isQuick), 0),
     round(others, 0.5),
     round(likely, 1),
     round(slow, 0.5),
