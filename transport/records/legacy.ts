@@ -10,7 +10,7 @@
  * a batch has them. A compressed message is a wrapper: its value holds other messages, and its
  * offset is that of the last one.
  */
-import xxh32 from 'lz4js/xxh32.js'
+import { xxHash32 } from 'js-xxhash'
 import { refuse } from '../protocol/errors.ts'
 import { type Compression, decompress, UNPACKED_BYTES_MAX } from './compression.ts'
 import type { RecordEntry } from './entry.ts'
@@ -142,7 +142,7 @@ function withRightChecksum(frame: Buffer): Buffer {
   const end = (frame[LZ4_FLAGS] ?? 0) & LZ4_CONTENT_SIZE ? 14 : 6
   if (frame.length <= end) return frame
   const copy = Buffer.from(frame)
-  copy[end] = xxh32.hash(0, copy, LZ4_FLAGS, end - LZ4_FLAGS) >> 8
+  copy[end] = xxHash32(copy.subarray(LZ4_FLAGS, end)) >> 8
   return copy
 }
 

@@ -5,10 +5,9 @@
  *         no checksum except the header's, like Kafka's own. Compressed bytes come from clients, so
  *         each step is checked against the available input and the size of a block.
  */
-import xxh32 from 'lz4js/xxh32.js'
-import { roomFor } from '../message-memory.ts'
+import { xxHash32 } from 'js-xxhash'
 import { refuse } from '../protocol/errors.ts'
-import { takeEarlier, takeLiterals, uint16 } from './unpacking.ts'
+import { copy, copyFew, unpacked, viewWithRoom } from './unpacking.ts'
 
 const MAGIC = 0x184d2204
 const VERSION = 0x40
@@ -41,7 +40,7 @@ const LEVEL_MAX = 13
 
 const corrupt = (what: string): never => refuse('CORRUPT_MESSAGE', `lz4: ${what}`)
 const hash = (bytes: Buffer, start: number, end: number): number =>
-  xxh32.hash(0, bytes, start, end - start) >>> 0
+  xxHash32(bytes.subarray(start, end))
 
 /**
  * @param level except for 9, the search tries 2^(level-1) earlier positions for the longest match
@@ -179,22 +178,14 @@ function putLength(out: Buffer, at: number, length: number): number {
  * @throws KafkaError CORRUPT_MESSAGE if it is not a frame that Kafka accepts, or exceeds `maxBytes`
  * unpacked
  */
-export function decompressLz4(packed: Buffer, maxBytes: number): Buffer {
-  try {
-    const total = unpackFrame(packed, maxBytes)
-    const plain = roomFor(total)
-    scratch.copy(plain, 0, 0, total)
-    return plain
-  } finally {
-    if (scratch.length > SCRATCH_KEPT_BYTES) scratch = Buffer.alloc(0)
-  }
-}
+export const decompressLz4 = (packed: Buffer, maxBytes: number): Buffer =>
+  unpacked(packed, (start) => unpackFrame(packed, start, maxBytes))
 
-/** Unpacks all blocks into the scratch memory. @returns the number of bytes */
-function unpackFrame(packed: Buffer, maxBytes: number): number {
+/** @returns the end of the output */
+function unpackFrame(packed: Buffer, start: number, maxBytes: number): number {
   const { at: first, blockBytes, flags } = readHeader(packed)
   const trailer = flags & BLOCK_CHECKSUM ? 4 : 0
-  let total = 0
+  let to = start
   let at = first
   for (;;) {
     if (at + 4 > packed.length) corrupt('the frame has no end')
@@ -207,31 +198,16 @@ function unpackFrame(packed: Buffer, maxBytes: number): number {
     if (trailer > 0 && packed.readUInt32LE(end) !== hash(packed, at, end)) {
       corrupt('a block has a wrong checksum')
     }
-    const room = roomBehind(total, word >= PLAIN ? length : Math.min(blockBytes, maxBytes))
-    total += word >= PLAIN ? packed.copy(room, 0, at, end) : unpackBlock(packed, at, end, room)
-    if (total > maxBytes) corrupt(`the records have more than ${maxBytes} bytes`)
+    const room = word >= PLAIN ? length : Math.min(blockBytes, maxBytes)
+    const view = viewWithRoom(to, room)
+    if (word >= PLAIN) copy(view, at, to, length)
+    to = word >= PLAIN ? to + length : unpackBlock(view, at, end, to, to + room)
+    if (to - start > maxBytes) corrupt(`the records have more than ${maxBytes} bytes`)
     at = end + trailer
   }
   const left = packed.length - at
   if (left !== (flags & CONTENT_CHECKSUM ? 4 : 0)) corrupt(`${left} bytes follow the last block`)
-  return total
-}
-
-/**
- * Scratch memory for unpacked blocks. Clients may announce blocks of 4 MiB for any content, so
- * reuse it instead of allocating that much for each batch.
- */
-let scratch = Buffer.alloc(0)
-const SCRATCH_KEPT_BYTES = 8 * 1024 * 1024
-
-/** Returns this much scratch memory behind the bytes that are in use. */
-function roomBehind(used: number, bytes: number): Buffer {
-  if (scratch.length < used + bytes) {
-    const larger = Buffer.allocUnsafeSlow(Math.max(used + bytes, 2 * used))
-    scratch.copy(larger, 0, 0, used)
-    scratch = larger
-  }
-  return scratch.subarray(used, used + bytes)
+  return to
 }
 
 function readHeader(packed: Buffer): { at: number; blockBytes: number; flags: number } {
@@ -249,53 +225,55 @@ function readHeader(packed: Buffer): { at: number; blockBytes: number; flags: nu
   return { at: end + 1, blockBytes, flags }
 }
 
-/**
- * Unpacks `packed[start, end)`. Each position is checked once, and then read by index, because the
- * methods of Buffer take longer.
- *
- * @returns the number of bytes written
- */
-function unpackBlock(packed: Buffer, start: number, end: number, out: Buffer): number {
-  let at = start
-  let to = 0
+/** Unpacks the bytes from `from` to `end`. @returns the end of the output, which is at most `limit` */
+function unpackBlock(
+  view: DataView,
+  from: number,
+  end: number,
+  start: number,
+  limit: number,
+): number {
+  // V8 is much faster if it knows that these are integers.
+  let at = from | 0
+  let to = start | 0
   while (at < end) {
-    const token = packed[at++]!
+    const token = view.getUint8(at++)
     let literals = token >> 4
     if (literals === LENGTH_GOES_ON) {
-      literals = longLength(packed, at, end)
+      literals = longLength(view, at, end)
       at += bytesOfLength(literals)
     }
-    if (literals > end - at || literals > out.length - to) corrupt('literals exceed their block')
-    takeLiterals(packed, at, out, to, literals)
+    if (literals > end - at || literals > limit - to) corrupt('literals exceed their block')
+    copyFew(view, at, to, literals)
     at += literals
     to += literals
     if (at === end) break
     if (end - at < 2) corrupt('a match is cut off')
-    const distance = uint16(packed, at)
+    const distance = view.getUint16(at, true)
     at += 2
     let length = (token & 15) + MATCH_MIN
     if (length === LENGTH_GOES_ON + MATCH_MIN) {
-      const more = longLength(packed, at, end)
+      const more = longLength(view, at, end)
       at += bytesOfLength(more)
       length = more + MATCH_MIN
     }
-    if (distance === 0 || distance > to || length > out.length - to)
+    if (distance === 0 || distance > to - start || length > limit - to)
       corrupt('a match exceeds its block')
-    takeEarlier(out, to, distance, length)
+    copy(view, to - distance, to, length)
     to += length
   }
   return to
 }
 
 /** Reads a length that does not fit into four bits: each byte of 255 is followed by another one. */
-function longLength(packed: Buffer, from: number, end: number): number {
+function longLength(view: DataView, from: number, end: number): number {
   let length = LENGTH_GOES_ON
   for (let at = from; at < end; at++) {
-    const byte = packed.readUInt8(at)
+    const byte = view.getUint8(at)
     length += byte
     if (byte !== 255) return length
   }
   return corrupt('a length is cut off')
 }
 
-const bytesOfLength = (length: number): number => Math.floor((length - LENGTH_GOES_ON) / 255) + 1
+const bytesOfLength = (length: number): number => (((length - LENGTH_GOES_ON) / 255) | 0) + 1

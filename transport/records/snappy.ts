@@ -5,10 +5,9 @@
  *         we write have blocks of 32 KiB, like Kafka's own. Compressed bytes come from clients, so
  *         each step is checked against the available input and the announced size.
  */
-import snappy from 'snappyjs'
-import { roomFor } from '../message-memory.ts'
+import { snappyCompressor } from 'hysnappy'
 import { refuse } from '../protocol/errors.ts'
-import { takeEarlier, takeLiterals, uint16 } from './unpacking.ts'
+import { copy, unpacked, viewWithRoom } from './unpacking.ts'
 
 const FRAME_MAGIC = Buffer.from([0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0])
 /** The magic bytes, and two int32: the version and the lowest compatible version. */
@@ -18,16 +17,23 @@ const BLOCK_BYTES = 32 * 1024
 /** Three bytes can repeat 64 earlier bytes, so a block grows at most by this factor. */
 const EXPANSION_MAX = 22
 
+const LITERAL = 0
+const SHORT_COPY = 1
+const FAR_COPY = 3
+
 const corrupt = (what: string): never => refuse('CORRUPT_MESSAGE', `snappy: ${what}`)
+
+let compressBlock: ((plain: Uint8Array) => Uint8Array) | undefined
 
 export function compressSnappy(plain: Buffer): Buffer {
   const header = Buffer.alloc(FRAME_HEADER_BYTES)
   FRAME_MAGIC.copy(header)
   header.writeInt32BE(FRAME_VERSION, 8)
   header.writeInt32BE(FRAME_VERSION, 12)
-  const chunks: Buffer[] = [header]
+  const chunks: Uint8Array[] = [header]
+  compressBlock ??= snappyCompressor()
   for (let at = 0; at < plain.length; at += BLOCK_BYTES) {
-    const block = snappy.compress(plain.subarray(at, at + BLOCK_BYTES))
+    const block = compressBlock(plain.subarray(at, at + BLOCK_BYTES))
     const length = Buffer.allocUnsafe(4)
     length.writeInt32BE(block.length)
     chunks.push(length, block)
@@ -41,17 +47,14 @@ export function decompressSnappy(packed: Buffer, maxBytes: number): Buffer {
   const blocks = isFramed ? framedBlocks(packed) : [blockAt(packed, 0, packed.length)]
   const total = blocks.reduce((sum, { size }) => sum + size, 0)
   if (total > maxBytes) corrupt(`the records have ${total} bytes, the limit is ${maxBytes}`)
-  const plain = roomFor(total)
-  let to = 0
-  for (const { packed: bytes, size } of blocks) {
-    unpackBlock(bytes, plain.subarray(to, to + size))
-    to += size
-  }
-  return plain
+  return unpacked(packed, (start) => {
+    const view = viewWithRoom(start, total)
+    return blocks.reduce((to, block) => unpackBlock(view, block, to), start)
+  })
 }
 
-/** The elements of a block, and its announced unpacked size. */
-type Block = { packed: Buffer; size: number }
+/** The positions of a block's elements, and its announced unpacked size. */
+type Block = { from: number; end: number; size: number }
 
 function framedBlocks(packed: Buffer): Block[] {
   const blocks: Block[] = []
@@ -71,49 +74,47 @@ function blockAt(bytes: Buffer, from: number, end: number): Block {
   const [size, start] = plainSize(block)
   if (size > block.length * EXPANSION_MAX)
     corrupt(`${block.length} bytes cannot hold the announced ${size}`)
-  return { packed: block.subarray(start), size }
+  return { from: from + start, end, size }
 }
 
-/**
- * Each position is checked once, and then read by index, because the methods of Buffer take longer.
- */
-function unpackBlock(packed: Buffer, out: Buffer): void {
-  const size = out.length
-  let from = 0
-  let to = 0
-  while (from < packed.length) {
-    const tag = packed[from++]!
-    if ((tag & 3) === 0) {
-      let length = (tag >> 2) + 1
+/** Reads beyond the block's end are harmless, and are refused before they are used. @returns the end of the output */
+function unpackBlock(view: DataView, { from, end, size }: Block, start: number): number {
+  // V8 is much faster if it knows that these are integers.
+  const limit = (start + size) | 0
+  let at = from | 0
+  let to = start | 0
+  while (at < end) {
+    const tag = view.getUint8(at++)
+    const kind = tag & 3
+    let length = (tag >> 2) + 1
+    let source = at
+    if (kind === LITERAL) {
       if (length > 60) {
         const width = length - 60
-        if (width > packed.length - from) corrupt('a literal is cut off')
-        length = packed.readUIntLE(from, width) + 1
-        from += width
+        length = ((view.getInt32(at, true) & (-1 >>> (32 - 8 * width))) + 1) | 0
+        at += width
       }
-      if (length > packed.length - from || length > size - to)
+      if (length <= 0 || length > end - at || length > limit - to)
         corrupt('a literal exceeds its block')
-      takeLiterals(packed, from, out, to, length)
-      from += length
-      to += length
-      continue
+      source = at
+      at += length
+    } else {
+      let distance = view.getUint16(at, true)
+      if (kind === SHORT_COPY) {
+        length = ((tag >> 2) & 7) + 4
+        distance = (distance & 0xff) | ((tag >> 5) << 8)
+      } else if (kind === FAR_COPY) distance = view.getInt32(at, true)
+      at += kind === FAR_COPY ? 4 : kind
+      if (at > end || distance <= 0 || distance > to - start || length > limit - to)
+        corrupt('a copy exceeds its block')
+      source = to - distance
     }
-    const width = (tag & 3) === 3 ? 4 : tag & 3
-    if (width > packed.length - from) corrupt('a copy is cut off')
-    const low = lowBits(packed, from, width)
-    from += width
-    const length = width === 1 ? ((tag >> 2) & 7) + 4 : (tag >> 2) + 1
-    const distance = width === 1 ? low | ((tag >> 5) << 8) : low
-    if (distance === 0 || distance > to || length > size - to) corrupt('a copy exceeds its block')
-    takeEarlier(out, to, distance, length)
+    copy(view, source, to, length)
     to += length
   }
-  if (to !== size) corrupt(`a block has ${to} bytes, but announces ${size}`)
+  if (to !== limit) corrupt(`a block has ${to - start} bytes, but announces ${size}`)
+  return to
 }
-
-/** Reads the bytes of a copy's distance. The caller has checked that they exist. */
-const lowBits = (packed: Buffer, at: number, width: number): number =>
-  width === 1 ? packed[at]! : width === 2 ? uint16(packed, at) : packed.readUInt32LE(at)
 
 /** @returns the announced unpacked size of a block, and the position of its elements */
 function plainSize(packed: Buffer): [size: number, start: number] {

@@ -1,35 +1,89 @@
 /**
- * Shared by LZ4 and Snappy: copies literals, and repeats earlier output.
+ * The memory in which LZ4 and Snappy unpack: a copy of the packed bytes, and the output behind it.
  *
- * These functions run for each few bytes of compressed records. The callers check that input and
- * output are large enough, so nothing is checked here again.
+ * With one view for both, and spare bytes after each, every copy can move whole words without a look at
+ * its end. That takes half the time of exact copies.
  */
+import { roomFor } from '../message-memory.ts'
 
+const WORD = 4
+/** Most copies are shorter. A copy may read and write this much too far. */
+const STEP = 4 * WORD
 /** Up to this many bytes, a loop is faster than a native copy. */
-const LOOP_MAX = 32
-/** The same for a copy that overlaps itself. */
-const FILL_FROM = 256
+const LOOP_MAX = 256
+/** Clients may announce blocks of 4 MiB for any content, so the memory is kept for the next batch. */
+const KEPT_BYTES = 8 * 1024 * 1024
 
-/** Reads two bytes, the lower one first. `Buffer.readUInt16LE` takes longer. */
-export const uint16 = (packed: Buffer, at: number): number => packed[at]! | (packed[at + 1]! << 8)
+let memory = Buffer.alloc(0)
+let view = new DataView(memory.buffer, 0, 0)
 
-export function takeLiterals(
-  packed: Buffer,
-  at: number,
-  out: Buffer,
-  to: number,
-  length: number,
-): void {
-  if (length > LOOP_MAX) packed.copy(out, to, at, at + length)
-  else for (let i = 0; i < length; i++) out[to + i] = packed[at + i]!
+function replaceMemory(bytes: number, keptBytes: number): void {
+  const next = Buffer.allocUnsafeSlow(bytes)
+  memory.copy(next, 0, 0, keptBytes)
+  memory = next
+  view = new DataView(next.buffer, 0, bytes)
+}
+
+/** @returns the view, which has room for so many bytes after `used` */
+export function viewWithRoom(used: number, bytes: number): DataView {
+  if (memory.length < used + bytes + STEP)
+    replaceMemory(Math.max(used + bytes + STEP, 2 * used), used)
+  return view
+}
+
+/** @param unpack gets the position at which the output begins, and returns its end */
+export function unpacked(packed: Buffer, unpack: (start: number) => number): Buffer {
+  const start = packed.length + STEP
+  viewWithRoom(0, start)
+  memory.set(packed)
+  try {
+    const end = unpack(start)
+    const plain = roomFor(end - start)
+    memory.copy(plain, 0, start, end)
+    return plain
+  } finally {
+    if (memory.length > KEPT_BYTES) replaceMemory(0, 0)
+  }
 }
 
 /**
- * @param distance back from `to`; an overlapping copy repeats the bytes that it has just written
+ * Copies literals or earlier output. A copy that overlaps itself repeats the bytes that it has just written.
+ * It runs for each few bytes, so only the caller checks the positions.
  */
-export function takeEarlier(out: Buffer, to: number, distance: number, length: number): void {
-  const from = to - distance
-  if (length > LOOP_MAX && length <= distance) out.copyWithin(to, from, from + length)
-  else if (length > FILL_FROM) out.fill(out.subarray(from, to), to, to + length)
-  else for (let i = 0; i < length; i++) out[to + i] = out[from + i]!
+export function copy(within: DataView, from: number, to: number, length: number): void {
+  if (length > LOOP_MAX || to - from < WORD) {
+    copyExactly(from, to, length)
+    return
+  }
+  let i = 0
+  do {
+    within.setInt32(to + i, within.getInt32(from + i, true), true)
+    within.setInt32(to + i + 4, within.getInt32(from + i + 4, true), true)
+    within.setInt32(to + i + 8, within.getInt32(from + i + 8, true), true)
+    within.setInt32(to + i + 12, within.getInt32(from + i + 12, true), true)
+    i += STEP
+  } while (i < length)
 }
+
+/** The same for bytes that do not overlap, and are usually very few. */
+export function copyFew(within: DataView, from: number, to: number, length: number): void {
+  if (length > 2 * WORD) copy(within, from, to, length)
+  else {
+    within.setInt32(to, within.getInt32(from, true), true)
+    within.setInt32(to + 4, within.getInt32(from + 4, true), true)
+  }
+}
+
+function copyExactly(from: number, to: number, length: number): void {
+  if (length <= LOOP_MAX) for (let i = 0; i < length; i++) memory[to + i] = memory[from + i]!
+  else if (from + length <= to) memory.copyWithin(to, from, from + length)
+  else memory.fill(memory.subarray(from, to), to, to + length)
+}
+
+const CHUNK_BYTES_MIN = 1024
+const CHUNK_BYTES_MAX = 1024 * 1024
+const CHUNK_RATIO_MAX = 64
+
+/** Node's zlib writes chunks of 16 KiB and then joins them, unless the first is large enough. The guess comes from a client. */
+export const chunkFor = (packed: Buffer, guess: number): number =>
+  Math.max(CHUNK_BYTES_MIN, Math.min(guess, CHUNK_RATIO_MAX * packed.length, CHUNK_BYTES_MAX))

@@ -11,6 +11,7 @@ import * as zlib from 'node:zlib'
 import { joined } from '../joined.ts'
 import { roomFor } from '../message-memory.ts'
 import { KafkaError, refuse } from '../protocol/errors.ts'
+import { chunkFor } from './unpacking.ts'
 
 type Zstd = {
   compress(plain: Buffer, level: number): Buffer
@@ -21,7 +22,10 @@ type Zstd = {
 /** Functions of newer versions of node:zlib that the installed types lack. */
 type WithZstd = {
   zstdCompressSync?: (plain: Buffer, options: { params: Record<number, number> }) => Buffer
-  zstdDecompressSync?: (packed: Buffer, options: { maxOutputLength: number }) => Buffer
+  zstdDecompressSync?: (
+    packed: Buffer,
+    options: { chunkSize: number; maxOutputLength: number },
+  ) => Buffer
 }
 
 /** The exports of the WebAssembly module. Addresses and sizes are numbers. */
@@ -51,6 +55,8 @@ const LEVEL = 3
 const LEVEL_PARAMETER = 100
 /** ZSTD_error_dstSize_tooSmall. The library returns it as a negative number. */
 const ROOM_TOO_SMALL = -70
+/** Few batches shrink more. */
+const USUAL_RATIO = 8
 const FIRST_ROOM_BYTES = 64 * 1024
 /** Node makes a new context for each frame. Clients send one frame, but a batch has room for 100,000. */
 const FRAMES_MAX = 16
@@ -69,7 +75,8 @@ export function nodeZstd(): Zstd | undefined {
         if (parts.length === FRAMES_MAX) return wasmZstd().decompress(packed, maxBytes)
         end = frameEnd(packed, at)
         const frame = packed.subarray(at, end)
-        const plain = zstdDecompressSync(frame, { maxOutputLength: Math.max(1, left) })
+        const chunkSize = chunkFor(frame, (announcedSize(frame) ?? USUAL_RATIO * frame.length) + 1)
+        const plain = zstdDecompressSync(frame, { chunkSize, maxOutputLength: Math.max(1, left) })
         left -= plain.length
         if (left < 0) throw new RangeError(`the records have more than ${maxBytes} bytes`)
         parts.push(plain)
@@ -92,7 +99,7 @@ export function wasmZstd(): Zstd {
       )
     },
     decompress(packed, maxBytes) {
-      for (let room = Math.max(FIRST_ROOM_BYTES, 8 * packed.length); ; room *= 4) {
+      for (let room = Math.max(FIRST_ROOM_BYTES, USUAL_RATIO * packed.length); ; room *= 4) {
         const bounded = Math.min(room, maxBytes)
         const plain = work(wasm, packed, bounded, (to, from) => {
           const size = wasm._ZSTD_decompress(to, bounded, from, packed.length)

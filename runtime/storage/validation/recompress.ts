@@ -29,7 +29,6 @@ import {
   UNPACKED_BYTES_MAX,
 } from '../../../transport/records/compression.ts'
 import { scanRecords } from '../../../transport/records/scan.ts'
-import { takeLiterals } from '../../../transport/records/unpacking.ts'
 import {
   type Cursor,
   readVarint,
@@ -113,11 +112,19 @@ function numbered(b: Buffer, at: number, plain: Buffer): Buffer {
     const frontEnd = cursor.at
     readVarint(cursor)
     to = writeVarint(out, to, frontEnd - front + varintSize(delta) + end - cursor.at)
-    takeLiterals(plain, front, out, to, frontEnd - front)
+    copyBytes(plain, front, out, to, frontEnd - front)
     to = writeVarint(out, to + frontEnd - front, delta)
-    takeLiterals(plain, cursor.at, out, to, end - cursor.at)
+    copyBytes(plain, cursor.at, out, to, end - cursor.at)
     to += end - cursor.at
     cursor.at = end
   }
   return out.subarray(0, to)
+}
+
+/** Up to this many bytes, a loop is faster than a native copy. */
+const LOOP_MAX = 32
+
+function copyBytes(source: Buffer, from: number, out: Buffer, to: number, length: number): void {
+  if (length > LOOP_MAX) source.copy(out, to, from, from + length)
+  else for (let i = 0; i < length; i++) out[to + i] = source[from + i]!
 }
