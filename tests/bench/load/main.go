@@ -28,6 +28,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"slices"
 	"strings"
@@ -145,22 +146,27 @@ func writer() *kgo.Client {
 	)
 }
 
-// value compresses to about half: words of sixteen letters, every other one random.
-func value() []byte {
-	bytes := make([]byte, *size)
-	state := uint64(88172645463325252)
-	for i := range bytes {
-		if i/16%2 == 0 {
-			bytes[i] = "abcdefghijklmnop"[i%16]
-			continue
+// values are orders in JSON, cut to the size. They are always the same, and no batch has one twice.
+func values(count int) [][]byte {
+	words := strings.Fields("book lamp chair table paper pencil garden window coffee river mountain silver orange market")
+	random := rand.New(rand.NewPCG(1, 2))
+	word := func() string { return words[random.IntN(len(words))] }
+	all := make([][]byte, count)
+	for i := range all {
+		order := fmt.Appendf(nil, `{"id":"%012x","customer":"%s%d","items":[`, random.Int64N(1<<48), word(), random.IntN(10_000))
+		for len(order) < *size {
+			order = fmt.Appendf(order, `{"sku":"SKU-%d","name":"%s %s","cents":%d,"quantity":%d},`,
+				random.IntN(100_000), word(), word(), random.IntN(100_000), 1+random.IntN(9))
 		}
-		state ^= state << 13
-		state ^= state >> 7
-		state ^= state << 17
-		bytes[i] = byte(33 + state%90)
+		all[i] = order[:*size]
 	}
-	return bytes
+	return all
 }
+
+func value() []byte { return values(1)[0] }
+
+// Together, the values of a producer are larger than any batch is before its compression.
+const variedBytes = 2 << 20
 
 type latencies struct {
 	lock sync.Mutex
@@ -220,7 +226,7 @@ const timedOneIn = 100
 func produce(ctx context.Context) answer {
 	var failed failures
 	var seen latencies
-	content := value()
+	contents := values(min(*records, 1+variedBytes/max(100, *size)))
 	began := time.Now()
 	var all sync.WaitGroup
 	for p := range *producers {
@@ -233,7 +239,7 @@ func produce(ctx context.Context) answer {
 					time.Sleep(time.Until(began.Add(time.Duration(float64(i) / float64(*rate) * 1e9))))
 				}
 				sent := time.Now()
-				writes.Produce(ctx, kgo.SliceRecord(content), func(_ *kgo.Record, err error) {
+				writes.Produce(ctx, kgo.SliceRecord(contents[i%len(contents)]), func(_ *kgo.Record, err error) {
 					if err != nil {
 						failed.add(err)
 					} else if isTimed {
