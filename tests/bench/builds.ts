@@ -3,8 +3,9 @@
  * side and get short loads in turn, so that a machine whose speed drifts treats them alike. Run
  * `npm run build` in both folders first.
  *
- *   npx tsx tests/bench/builds.ts <folder of the other build> [embedded | console | processes] [starts]
+ *   npx tsx tests/bench/builds.ts <folder of the other build | relay> [embedded | console | processes] [starts] [loads]
  *
+ * The loads are `usual`, `replication` or `codecs`. The relay is the least that replication over NATS can cost.
  * With `console`, this build is embedded and has its console on, as `samsa start` has, but no page is open.
  */
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
@@ -15,20 +16,22 @@ import { cpuSeconds } from './gauge.ts'
 import { buildLoad, buildNatsServer } from './go-programs.ts'
 import { load } from './load.ts'
 import { median } from './statistics.ts'
+import { startRelay } from './systems/relay.ts'
 import { cliOf } from './systems/samsa-command.ts'
 import { embeddedOf } from './systems/samsa-embedded.ts'
 import { processesOf } from './systems/samsa-processes.ts'
 import type { Cluster } from './systems/system.ts'
 
-const [other, form = 'embedded', starts = '3'] = process.argv.slice(2)
-if (other === undefined || !existsSync(join(other, 'dist'))) {
-  console.error('usage: builds.ts <folder with a dist/> [embedded | console | processes] [starts]')
-  process.exit(1)
-}
+const [
+  other,
+  form = 'embedded',
+  starts = '3',
+  chosen = other === 'relay' ? 'replication' : 'usual',
+] = process.argv.slice(2)
 
 const warmUps = 3
 const pairsPerStart = 8
-const loads = [
+const usual = [
   { title: 'records a second', command: 'produce', of: 'perSecond', flags: { n: 600_000, s: 100 } },
   {
     title: 'records read a second',
@@ -49,23 +52,63 @@ const loads = [
     of: 'p50',
     flags: { n: 10_000, s: 100, producers: 1 },
   },
-].map((each) => ({ ...each, ratios: [] as number[], cpuRatios: [] as number[] }))
+]
+const writing = (title: string, of: string, flags: object) => ({
+  title,
+  command: 'produce',
+  of,
+  flags,
+})
+const sets: Record<string, ReturnType<typeof writing>[]> = {
+  usual,
+  replication: [
+    writing('records of 1 KiB a second', 'perSecond', { n: 100_000, s: 1_024 }),
+    // At a higher rate, a busy machine puts several records into a batch.
+    writing('median of single records', 'p50', { n: 1_000, s: 100, rate: 400, linger: 0 }),
+  ],
+  codecs: ['snappy', 'lz4', 'gzip', 'zstd'].map((codec) =>
+    writing(`records a second with ${codec}`, 'perSecond', { n: 50_000, s: 1_024, codec }),
+  ),
+}
+const loads = (sets[chosen] ?? []).map((each) => ({
+  ...each,
+  ratios: [] as number[],
+  cpuRatios: [] as number[],
+}))
+const isRelay = other === 'relay'
+const canCompare = isRelay
+  ? form === 'processes' && chosen !== 'usual'
+  : existsSync(join(other ?? '', 'dist'))
+if (other === undefined || !canCompare || loads.length === 0) {
+  console.error(
+    'usage: builds.ts <folder with a dist/> [embedded | console | processes] [starts] [usual | replication | codecs]',
+  )
+  console.error('       builds.ts relay processes [starts] [replication | codecs]')
+  process.exit(1)
+}
 type Load = (typeof loads)[number]
 
 let topics = 0
-async function measure({ bootstrap, pids }: Cluster, { command, of, flags }: Load) {
+/** The relay has all topics already. */
+type Side = Pick<Cluster, 'bootstrap' | 'pids'> & { hasAllTopics?: true }
+
+async function measure({ bootstrap, pids, hasAllTopics }: Side, { command, of, flags }: Load) {
   const t = `load-${topics++}`
-  await load(bootstrap, 'create', { t, p: command === 'echo' ? 1 : 6 })
+  if (!hasAllTopics) await load(bootstrap, 'create', { t, p: command === 'echo' ? 1 : 6 })
   if (command === 'consume') await load(bootstrap, 'produce', { ...(flags as object), t })
   const before = cpuSeconds(pids())
   const answer = await load(bootstrap, command, { ...(flags as object), t })
   const cpu = cpuSeconds(pids()) - before
-  await load(bootstrap, 'delete', { t })
+  if (!hasAllTopics) await load(bootstrap, 'delete', { t })
   return { value: answer[of] ?? Number.NaN, cpu }
 }
 
-async function compare(ours: Cluster, theirs: Cluster) {
-  await Promise.all([ours, theirs].map(({ bootstrap }) => load(bootstrap, 'first', { t: 'first' })))
+async function compare(ours: Side, theirs: Side) {
+  await Promise.all(
+    [ours, theirs]
+      .filter((each) => !each.hasAllTopics)
+      .map(({ bootstrap }) => load(bootstrap, 'first', { t: 'first' })),
+  )
   for (let pair = -warmUps; pair < pairsPerStart; pair++) {
     for (const each of loads) {
       const early = pair % 2 === 0 ? await measure(theirs, each) : undefined
@@ -87,7 +130,9 @@ for (let start = 1; start <= Number(starts); start++) {
   const folder = mkdtempSync(join(tmpdir(), 'samsa-builds-'))
   const config = { 'log.segment.delete.delay.ms': '0' }
   const ours = await ownSystem.create(join(folder, 'ours'), config)
-  const theirs = await systemOf(resolve(other)).create(join(folder, 'theirs'), config)
+  const theirs = isRelay
+    ? { ...(await startRelay(join(folder, 'theirs'))), hasAllTopics: true as const }
+    : await systemOf(resolve(other)).create(join(folder, 'theirs'), config)
   await compare(ours, theirs).finally(async () => {
     await Promise.all([ours.close(), theirs.close()])
     rmSync(folder, { recursive: true })

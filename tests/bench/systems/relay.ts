@@ -1,0 +1,42 @@
+/** Three nodes of `relay-node.ts` and a NATS server. Samsa over NATS cannot need less CPU time than they do. */
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { build } from 'esbuild'
+import { root } from '../../real/support/processes.ts'
+import { freePorts } from '../../support/ports.ts'
+import { builtFolder } from '../go-programs.ts'
+import { createMembers, endMember } from './members.ts'
+import { startNats } from './samsa-processes.ts'
+import type { Cluster } from './system.ts'
+
+/** The nodes dial only once, and the followers must listen before the first record. */
+const START_MS = 1_000
+
+export async function startRelay(
+  folder: string,
+): Promise<Pick<Cluster, 'bootstrap' | 'pids' | 'close'>> {
+  mkdirSync(folder, { recursive: true })
+  const program = join(builtFolder, 'relay-node.mjs')
+  const entryPoints = [join(root, 'tests/bench/systems/relay-node.ts')]
+  await build({
+    entryPoints,
+    outfile: program,
+    bundle: true,
+    packages: 'external',
+    platform: 'node',
+    format: 'esm',
+  })
+  const [natsPort = 0, ...ports] = await freePorts(4)
+  const nats = startNats(natsPort, folder)
+  await sleep(START_MS)
+  const argsOf = (id: number) => [program, id, natsPort, folder, ...ports].map(String)
+  const members = createMembers(process.execPath, argsOf, folder)
+  members.startAll()
+  await sleep(START_MS)
+  return {
+    bootstrap: ports.map((port) => `127.0.0.1:${port}`).join(),
+    pids: () => [...members.pids(), nats.child.pid!],
+    close: async () => void (await Promise.all([members.killAll(), endMember(nats, 'SIGKILL')])),
+  }
+}
