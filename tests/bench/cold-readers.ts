@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../real/support/processes.ts'
-import { inFolder } from './compare.ts'
 import { load } from './load.ts'
+import { inScope } from './scope.ts'
 import { cliOf } from './systems/samsa-command.ts'
 import { processesOf } from './systems/samsa-processes.ts'
 import { plainTable, short } from './table.ts'
@@ -42,7 +42,7 @@ export async function measureColdReaders({ scale, isJson, told }: Plan, build = 
   const rows: string[][] = []
   for (const link of ['NATS', 'TCP']) {
     told(`over ${link}`)
-    const measures = await inFolder(async (folder) => {
+    const measures = await inScope(async ({ folder }) => {
       const slow = join(folder, 'slow')
       process.env['SLOW_DISK_SWITCH'] = slow
       const cluster = await processesOf(cliOf(build), link === 'TCP' ? 'tcp' : 'processes').create(

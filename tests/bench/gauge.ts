@@ -1,5 +1,7 @@
-/** CPU and memory of processes, from Linux's /proc. */
+/** Measures time, CPU and memory, and keeps one run from disturbing the next. It needs Linux's /proc. */
+import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
+import { freemem } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { procStat } from '../support/proc-stat.ts'
 
@@ -25,6 +27,27 @@ export const peakMb = (pids: readonly number[]): number => statusMb(pids, 'VmHWM
 
 export function forgetPeak(pids: readonly number[]): void {
   for (const pid of pids) writeFileSync(`/proc/${pid}/clear_refs`, '5')
+}
+
+export async function secondsOf(work: () => Promise<unknown>): Promise<number> {
+  const beganAt = performance.now()
+  await work()
+  return (performance.now() - beganAt) / 1e3
+}
+
+/** Write dirty pages of one run back, since they would slow the next one. */
+export const writeBack = () => void spawnSync('sync')
+
+/** More than any run writes to files in memory. */
+const TOUCHED_BYTES = 3 * 2 ** 30
+
+/**
+ * The host of a virtual machine may reclaim free memory and return each page on its first use,
+ * which makes writing to files five times as slow. So use the memory once before a run.
+ */
+export function touchMemory(scale: number): void {
+  const bytes = Math.floor(Math.min(TOUCHED_BYTES * scale, freemem() / 2))
+  spawnSync(process.execPath, ['-e', `Buffer.alloc(${bytes}, 1)`])
 }
 
 const statusMb = (pids: readonly number[], field: string): number =>

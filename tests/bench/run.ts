@@ -9,22 +9,18 @@ import { root } from '../real/support/processes.ts'
 import { hasChanges } from '../support/commit.ts'
 import { kafkaLibs, kafkaVersion } from '../support/peers.ts'
 import { COLD_READERS, measureColdReaders } from './cold-readers.ts'
-import { type Comparison, compare, type WarmClusters, withClusters } from './compare.ts'
-import { sumOf, watched } from './fences.ts'
+import { compare } from './compare.ts'
 import { buildKfake, buildLoad, buildNatsServer, natsServer } from './go-programs.ts'
-import { measureHeadline, trialNames } from './headline/headline.ts'
+import { measureHeadline, trials } from './headline/headline.ts'
 import { buildLibrdkafkaMock, librdkafkaFolder } from './headline/programs.ts'
 import { publish, RESULTS_FILE, readResults } from './headline/publish.ts'
 import { sizedWorkloads } from './scale/catalogue.ts'
 import { measureSizes } from './scale/sizes.ts'
-import { kafka } from './systems/kafka.ts'
 import { samsaEmbedded } from './systems/samsa-embedded.ts'
 import { samsaOverTcp, samsaProcesses } from './systems/samsa-processes.ts'
-import type { Form } from './systems/system.ts'
-import { fencesLine, terminalTable } from './table.ts'
 import { measureThinLinks, THIN_LINK } from './thin-link/catch-up.ts'
 import { workloads } from './workloads/catalogue.ts'
-import type { Heat, Workload } from './workloads/workload.ts'
+import { type Heat, isOf, type Workload } from './workloads/workload.ts'
 
 type Options = {
   headline?: true
@@ -57,6 +53,8 @@ function sizes(text: string, before: number[] = []): number[] {
   if (!/^\d+$/.test(text)) throw new InvalidArgumentError('a whole number is wanted, such as 10000')
   return [...before, Number(text)]
 }
+
+const trialNames = trials.map(({ name }) => name)
 
 const program = new Command('npm run bench --')
   .description(
@@ -134,6 +132,7 @@ function refuse(why: string): never {
 }
 
 const say = (line: string) => console.error(pc.dim(line))
+const output = { isJson: options.json === true, told: say }
 
 function workloadOf(given: string): Workload {
   const [name, suffix] = given.split(':')
@@ -148,8 +147,6 @@ function workloadOf(given: string): Workload {
     )
   return { ...workload, forms: [form] }
 }
-
-const isOf = ({ forms }: Workload, form: Form) => forms === undefined || forms.includes(form)
 
 const quickOnes = ['produce-100', 'rate-4000', 'start-fresh']
 const heats = options.heat ?? (options.quick ? 'warm' : 'both')
@@ -204,6 +201,16 @@ async function prepare(needs: { kafka: boolean; nats: boolean; mocks?: true }): 
 // End all started processes and delete the folders.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(130))
 
+/** @param schedule resolves with whether every run succeeded */
+async function exitAfter(schedule: Promise<boolean>): Promise<never> {
+  // The load of a run that has failed may fail later, when nobody waits for it.
+  process.on('unhandledRejection', (why) => say(`after a failed run: ${why}`))
+  const isComplete = await schedule
+  // A pipe may not have taken the whole output yet.
+  await new Promise((resolve) => process.stdout.write('', resolve))
+  process.exit(isComplete ? 0 : 1)
+}
+
 function refuseOthers(
   option: keyof Options,
   allowed: (keyof Options)[],
@@ -227,7 +234,7 @@ if (options.pages !== undefined) {
 
 if (options.headline) {
   refuseOthers('headline', ['quick', 'workload', 'json'])
-  const { quick, json, workload: names } = options
+  const { quick, workload: names } = options
   const unknown = names?.find((name) => !trialNames.includes(name))
   if (unknown) refuse(`--headline has no workload ${unknown}: it has ${trialNames.join(', ')}`)
   if (!quick && names === undefined) {
@@ -237,11 +244,7 @@ if (options.headline) {
   need('cc', ['--version'], 'A C compiler')
   if (!existsSync(librdkafkaFolder)) refuseWithout('librdkafka')
   await prepare({ kafka: true, nats: true, mocks: true })
-  const plan = { isQuick: quick === true, names, isJson: json === true, told: say }
-  const isComplete = await measureHeadline(plan)
-  // A pipe may not have taken the whole page yet.
-  await new Promise((resolve) => process.stdout.write('', resolve))
-  process.exit(isComplete ? 0 : 1)
+  await exitAfter(measureHeadline({ isQuick: quick === true, names, ...output }))
 }
 
 /** Prepares a workload that compares NATS with the TCP link. @returns whether it was chosen */
@@ -254,7 +257,7 @@ async function preparesAlone(name: string, allowed: (keyof Options)[]): Promise<
 }
 
 if (await preparesAlone(COLD_READERS, [])) {
-  await measureColdReaders({ scale: options.scale, isJson: options.json === true, told: say })
+  await measureColdReaders({ scale: options.scale, ...output })
   process.exit(0)
 }
 
@@ -262,10 +265,10 @@ if (await preparesAlone(THIN_LINK, ['mbit', 'limit'])) {
   const installed = ['nats-server', '/usr/sbin/nats-server'].find(
     (name) => spawnSync(name, ['-v']).status === 0,
   )
-  const { mbit, scale, limit, json } = options
+  const { mbit, scale, limit } = options
   const natsServers = installed ? [installed, natsServer] : [natsServer]
   const rates = mbit ? [mbit] : [2, 20, 100]
-  await measureThinLinks({ natsServers, rates, scale, limit, isJson: json === true, told: say })
+  await measureThinLinks({ natsServers, rates, scale, limit, ...output })
   process.exit(0)
 }
 if (options.mbit) refuse(`--mbit belongs to --workload ${THIN_LINK}: omit it`)
@@ -285,15 +288,8 @@ if (sized !== undefined) {
   )
   if (systems.length === 0) refuse(`${sized.name} measures only Samsa: omit --only`)
   await prepare({ kafka: systems.includes('Kafka'), nats: sized.needsNats })
-  const { sizes = sized.sizes, limit, scale, json } = options
-  await measureSizes(sized, {
-    systems,
-    sizes,
-    limit,
-    scale,
-    isJson: json === true,
-    told: say,
-  })
+  const { sizes = sized.sizes, limit, scale } = options
+  await measureSizes(sized, { systems, sizes, limit, scale, ...output })
   process.exit(0)
 }
 if (options.sizes ?? options.only)
@@ -301,56 +297,14 @@ if (options.sizes ?? options.only)
 
 const picked = chosen()
 await prepare({ kafka: true, nats: forms.includes(samsaProcesses) })
-const session: Record<string, string> = options.session
-  ? { 'broker.session.timeout.ms': String(options.session) }
-  : {}
-const ours = forms.map((form) => watched(form, session))
-const theirs = watched(kafka, session)
-const plan = {
-  theirs: theirs.system,
-  pairs: options.quick ? Math.min(3, options.pairs) : options.pairs,
-  scale: options.scale,
-  isHour: options.hour === true,
-  told: say,
-}
-
-const compared: Comparison[] = []
-
-async function compareOn({ workload, heat }: Task, shared?: WarmClusters): Promise<void> {
-  const suited = ours.map(({ system }) => system).filter(({ form }) => isOf(workload, form))
-  if (suited.length === 0) return
-  const given = { ...plan, ours: suited, ...(shared ? { shared } : {}) }
-  const comparisons = await compare(workload, heat, given)
-  for (const comparison of comparisons) {
-    compared.push(comparison)
-    if (options.json) console.log(JSON.stringify(comparison))
-  }
-}
-
-type Task = { workload: Workload; heat: Heat }
-
-function* tasks(): Generator<Task> {
-  const wanted: Heat[] = heats === 'both' ? ['cold', 'warm'] : [heats]
-  for (const workload of picked) {
-    for (const heat of workload.kind === 'system' ? wanted.slice(-1) : wanted) {
-      if (workload.kind === 'system' || workload.heats.includes(heat)) yield { workload, heat }
-    }
-  }
-}
-
-/** Whether the workload may use a cluster that stays warm for the next one with the same properties. */
-const mayShare = ({ workload, heat }: Task): boolean =>
-  workload.kind === 'cluster' && heat === 'warm' && (options.shared === true || !workload.endsNodes)
-
-const propertiesOf = ({ workload }: Task) => workload.kind === 'cluster' && workload.properties
-
-const sharing = [...tasks()].filter(mayShare)
-for (const properties of new Set(sharing.map(propertiesOf))) {
-  await withClusters(async (shared) => {
-    for (const task of sharing) if (propertiesOf(task) === properties) await compareOn(task, shared)
-  })
-}
-for (const task of tasks()) if (!mayShare(task)) await compareOn(task)
-const fences = { ours: sumOf(ours.map((one) => one.fences())), theirs: theirs.fences() }
-if (options.json) console.log(JSON.stringify({ fences }))
-else console.log(`${terminalTable(compared)}\n${fencesLine(fences)}`)
+await exitAfter(
+  compare(picked, {
+    ours: forms,
+    config: options.session ? { 'broker.session.timeout.ms': String(options.session) } : {},
+    heats: heats === 'both' ? ['cold', 'warm'] : [heats],
+    pairs: options.quick ? Math.min(3, options.pairs) : options.pairs,
+    size: { scale: options.scale, isHour: options.hour === true },
+    isShared: options.shared === true,
+    ...output,
+  }),
+)

@@ -2,10 +2,9 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { onLinux } from '../support/platform.ts'
-import type { Comparison } from './compare.ts'
 import { cpuSeconds, peakMb, residentMb } from './gauge.ts'
 import { median, ratioOf } from './statistics.ts'
-import { rowsOf } from './table.ts'
+import { type Comparison, rowsOf } from './table.ts'
 
 const comparison: Comparison = {
   workload: 'produce-100',

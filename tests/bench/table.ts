@@ -1,9 +1,18 @@
 /** Shows comparisons as a table: the medians, and the ratio with its bounds. */
 import Table from 'cli-table3'
-import type { Comparison } from './compare.ts'
 import type { Fences } from './fences.ts'
 import { median, ratioOf } from './statistics.ts'
-import { figures } from './workloads/workload.ts'
+import type { Form } from './systems/system.ts'
+import { figures, type Heat, type Measures } from './workloads/workload.ts'
+
+export type Comparison = {
+  workload: string
+  title: string
+  form: Form
+  heat: Heat | 'own'
+  theirs: Measures[]
+  ours: Measures[]
+}
 
 const head = ['workload', '', 'figure', 'Kafka', 'Samsa', 'pairs', 'ratio (min – max)']
 
@@ -42,6 +51,11 @@ export type BothFences = Record<'ours' | 'theirs', Fences>
 export const fencesLine = ({ ours, theirs }: BothFences): string =>
   `False fences in all runs: Samsa ${ours.false}, Kafka ${theirs.false} ` +
   `(stopped or killed brokers that were fenced: ${ours.wanted} and ${theirs.wanted}).`
+
+export const words = (measures: Measures): string =>
+  Object.entries(measures)
+    .map(([name, value]) => `${name} ${Number(value.toPrecision(3))}`)
+    .join(', ')
 
 export const short = (value: number): string =>
   value >= 1_000 ? Math.round(value).toLocaleString('en') : String(Number(value.toPrecision(3)))

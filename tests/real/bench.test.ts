@@ -3,10 +3,9 @@
  */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Comparison } from '../bench/compare.ts'
 import { partitionsWorkload } from '../bench/scale/partitions.ts'
 import type { SizedResult } from '../bench/scale/sized.ts'
-import type { BothFences } from '../bench/table.ts'
+import type { BothFences, Comparison } from '../bench/table.ts'
 import { bundle } from '../support/bundles.ts'
 import { HANG_MS } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'

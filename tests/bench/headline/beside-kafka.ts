@@ -1,27 +1,25 @@
 /** The trials beside Apache Kafka. Most are workloads that `--workload` also runs. */
-import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Runs, runsOf, touchMemory, warmUp, writeBack } from '../compare.ts'
-import { residentMb } from '../gauge.ts'
+import { FULL_SIZE, runnerOn, started, warmClusters } from '../clusters.ts'
+import { residentMb, secondsOf, writeBack } from '../gauge.ts'
 import { load } from '../load.ts'
 import { TOPIC_PARTITIONS } from '../scale/sized.ts'
 import { quiet } from '../scale/steps.ts'
+import type { Contender, Trial } from '../schedule.ts'
+import type { Scope } from '../scope.ts'
 import { kafka } from '../systems/kafka.ts'
 import { samsaCommand } from '../systems/samsa-command.ts'
 import { samsaProcesses } from '../systems/samsa-processes.ts'
-import type { Cluster, System } from '../systems/system.ts'
+import type { System } from '../systems/system.ts'
 import { readSmall } from '../workloads/consume.ts'
 import { killLeader } from '../workloads/control.ts'
 import { javaProduce } from '../workloads/java-clients.ts'
 import { memoryUnderLoad } from '../workloads/mixed.ts'
 import { atRate, produceSmall } from '../workloads/produce.ts'
-import type { Measures, OnCluster } from '../workloads/workload.ts'
+import type { OnCluster } from '../workloads/workload.ts'
 import { SINGLE_RATE } from './beside-mocks.ts'
 import { needCodeCache } from './programs.ts'
-import type { Contender, Sizes, TrialName } from './results.ts'
-import type { Scope, Trial } from './schedule.ts'
-
-type Told = (line: string) => void
+import type { Sizes } from './results.ts'
 
 const ALL = ['kafka', 'samsa', 'nats'] as const
 
@@ -30,22 +28,6 @@ const CODE_CACHE_MS = 6_000
 
 const systemOf = (contender: Contender, options = {}): System =>
   contender === 'kafka' ? kafka : contender === 'nats' ? samsaProcesses : samsaCommand(options)
-
-let clusters = 0
-
-/** Resolves when a client has written a record. */
-async function started(system: System, scope: Scope): Promise<Cluster> {
-  const cluster = await system.create(join(scope.folder, `cluster-${clusters++}`))
-  scope.defer(cluster.close)
-  await load(cluster.bootstrap, 'first', { t: 'first' })
-  return cluster
-}
-
-async function secondsOf(work: () => Promise<unknown>): Promise<number> {
-  const beganAt = performance.now()
-  await work()
-  return (performance.now() - beganAt) / 1e3
-}
 
 const start: Trial = {
   name: 'start',
@@ -66,52 +48,28 @@ const start: Trial = {
   },
 }
 
-/** Gives each run the name of a new topic. */
-function nextOf(runs: Runs, name: TrialName): () => Promise<Measures> {
-  let count = 0
-  return () => runs.next(`${name}-${count++}`)
-}
+const atScale = (workload: OnCluster, scale: number): OnCluster => ({
+  ...workload,
+  measure: (bench) => workload.measure({ ...bench, scale }),
+})
+
+const ofAll = (
+  name: string,
+  rounds: number,
+  seconds: Trial['seconds'],
+  prepare: Trial['prepare'],
+): Trial => ({ name, contenders: ALL, rounds, seconds, prepare })
 
 /** These share one cluster of each contender, which the first of them warms. */
-function warmTrials({ scale, singleRecords }: Sizes, told: Told): Trial[] {
-  const running = new Map<Contender, Cluster>()
-  type Load = { workload: OnCluster; unmeasured: number; scale?: number }
-  const warm = (trial: Pick<Trial, 'name' | 'rounds' | 'seconds'>, given: Load): Trial => ({
-    ...trial,
-    contenders: ALL,
-    async prepare(contender, session) {
-      const system = systemOf(contender)
-      const cluster = running.get(contender) ?? (await started(system, session))
-      if (!running.has(contender) && scale === 1) await warmUp(system, cluster, told)
-      running.set(contender, cluster)
-      const size = { scale: given.scale ?? scale, isHour: false }
-      const next = nextOf(runsOf(given.workload, cluster, size), trial.name)
-      for (let round = 0; round < given.unmeasured; round++) await next()
-      return () => {
-        writeBack()
-        if (given.workload.onlyReads !== true) touchMemory(scale)
-        return next()
-      }
-    },
-  })
+function warmTrials({ scale, singleRecords }: Sizes): Trial[] {
+  const warm = warmClusters({ systemOf, size: { scale, isHour: false } })
+  // The workload's full size is ten seconds.
+  const single = atScale(atRate(SINGLE_RATE), singleRecords / SINGLE_RATE / 10)
   return [
-    warm(
-      { name: 'writes', rounds: 5, seconds: { prepare: 450, round: 32 } },
-      { workload: produceSmall, unmeasured: 0 },
-    ),
-    warm(
-      { name: 'java-writes', rounds: 3, seconds: { prepare: 40, round: 48 } },
-      { workload: javaProduce, unmeasured: 1 },
-    ),
-    warm(
-      { name: 'single', rounds: 5, seconds: { prepare: 65, round: 22 } },
-      // The workload's full size is ten seconds.
-      { workload: atRate(SINGLE_RATE), unmeasured: 4, scale: singleRecords / SINGLE_RATE / 10 },
-    ),
-    warm(
-      { name: 'reads', rounds: 5, seconds: { prepare: 45, round: 7 } },
-      { workload: readSmall, unmeasured: 4 },
-    ),
+    ofAll('writes', 5, { prepare: 450, round: 32 }, warm(produceSmall, 0)),
+    ofAll('java-writes', 3, { prepare: 40, round: 48 }, warm(javaProduce, 1)),
+    ofAll('single', 5, { prepare: 65, round: 22 }, warm(single, 4)),
+    ofAll('reads', 5, { prepare: 45, round: 7 }, warm(readSmall, 4)),
   ]
 }
 
@@ -121,8 +79,8 @@ const failover = ({ scale }: Sizes): Trial => ({
   rounds: 3,
   seconds: { prepare: 35, round: 70 },
   async prepare(contender, session) {
-    const cluster = await started(systemOf(contender, { hasControl: true }), session)
-    return nextOf(runsOf(killLeader, cluster, { scale, isHour: false }), 'failover')
+    const run = runnerOn(await started(systemOf(contender, { hasControl: true }), session))
+    return () => run(killLeader, { scale, isHour: false })
   },
 })
 
@@ -133,8 +91,7 @@ const memory = ({ loadSeconds }: Sizes): Trial => ({
   seconds: { prepare: 0, round: 35 + 2 * loadSeconds },
   prepare: async (contender) => async (scope) => {
     const cluster = await started(systemOf(contender), scope)
-    const runs = runsOf(memoryUnderLoad(loadSeconds), cluster, { scale: 1, isHour: false })
-    return runs.next('memory')
+    return runnerOn(cluster)(memoryUnderLoad(loadSeconds), FULL_SIZE)
   },
 })
 
@@ -180,8 +137,8 @@ const mostPartitions = (sizes: Sizes): Trial => ({
   },
 })
 
-export const sessionsBesideKafka = (sizes: Sizes, told: Told): Trial[][] => [
+export const sessionsBesideKafka = (sizes: Sizes): Trial[][] => [
   [start],
-  warmTrials(sizes, told),
+  warmTrials(sizes),
   ...[failover, memory, partitions, mostPartitions].map((trialOf) => [trialOf(sizes)]),
 ]

@@ -1,13 +1,13 @@
 /** The trials beside the mocks. Each run gets a new server, because tests meet servers that are cold. */
-import { touchMemory, writeBack } from '../compare.ts'
-import { cpuSeconds, peakMb, residentMb } from '../gauge.ts'
+import { cpuSeconds, peakMb, residentMb, touchMemory, writeBack } from '../gauge.ts'
 import { load } from '../load.ts'
+import type { Contender, Trial } from '../schedule.ts'
+import type { Scope } from '../scope.ts'
 import { median } from '../statistics.ts'
 import type { Measures } from '../workloads/workload.ts'
 import { kafkaJsTest, TEST_PARTITIONS } from './kafkajs-test.ts'
 import { needCodeCache, removeCodeCache, type Server, startServer } from './programs.ts'
-import { type Contender, MOCKS, type Sizes } from './results.ts'
-import type { Scope, Trial } from './schedule.ts'
+import { MOCKS, type Sizes } from './results.ts'
 
 export const SINGLE_RATE = 2_000
 

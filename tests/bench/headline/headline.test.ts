@@ -5,11 +5,13 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { root } from '../../real/support/processes.ts'
 import { HANG_MS, NEVER_MS } from '../../support/hang.ts'
-import { inFolder } from '../compare.ts'
+import { runSchedule, type Schedule, type Trial } from '../schedule.ts'
+import { inScope } from '../scope.ts'
+import { trials } from './headline.ts'
 import { pageOf } from './page.ts'
 import { pagesOf, publish, RESULTS_FILE, readResults } from './publish.ts'
 import type { Results } from './results.ts'
-import { runSchedule, type Schedule, type Trial } from './schedule.ts'
+import { kafkaRows, mockRows, startRows } from './rows.ts'
 import { withSpeed } from './speed.ts'
 
 const resultsOf = (runs: Results['runs'], failures: Results['failures'] = []): Results => ({
@@ -87,7 +89,7 @@ test('both pages say that a mock is ahead, but not where it is level', () => {
 })
 
 test('a run replaces all files of older runs, and its results can be read again', () =>
-  inFolder(async (folder) => {
+  inScope(async ({ folder }) => {
     mkdirSync(join(folder, 'docs/benchmark'), { recursive: true })
     writeFileSync(join(folder, 'docs/benchmark/old.svg'), '')
     publish(folder, results)
@@ -102,6 +104,12 @@ test('the README and the benchmark’s page follow from the stored results', () 
     assert.ok(read(path) === text, `${path} is outdated: npm run bench -- --pages`)
 })
 
+test('each row shows a figure of a trial', () => {
+  const rows = [...mockRows(results.sizes), ...startRows, ...kafkaRows(results.sizes)]
+  const unknown = rows.filter(({ source }) => !trials.some(({ name }) => name === source[0]))
+  assert.equal(unknown, [])
+})
+
 async function scheduled(prepare: Trial['prepare'], limits: Partial<Schedule> = {}) {
   const seconds = { prepare: 0, round: 1 }
   const trial: Trial = {
@@ -113,11 +121,8 @@ async function scheduled(prepare: Trial['prepare'], limits: Partial<Schedule> = 
   }
   const outcome = resultsOf({})
   const patient = { budgetSeconds: NEVER_MS / 1_000, limitSeconds: HANG_MS / 1_000 }
-  await runSchedule(
-    { sessions: [[trial]], ...patient, told() {}, changed() {}, ...limits },
-    outcome,
-  )
-  return { runs: outcome.runs.start!, failures: outcome.failures.map(({ why }) => why) }
+  await runSchedule({ sessions: [[trial]], ...patient, told() {}, ...limits }, outcome)
+  return { runs: outcome.runs['start']!, failures: outcome.failures.map(({ why }) => why) }
 }
 
 test('the contenders take turns, and a failed run ends its servers and costs only itself', async () => {
@@ -156,8 +161,8 @@ test('a trial keeps its rounds as long as later trials can save the time', async
   const outcome = resultsOf({})
   const sessions = [[trialOf('writes', 3)], [trialOf('memory', 20)]]
   const limits = { budgetSeconds: 3_600, limitSeconds: HANG_MS / 1_000 }
-  await runSchedule({ sessions, ...limits, told() {}, changed() {} }, outcome)
-  assert.is(outcome.runs.writes?.samsa?.length, 3)
+  await runSchedule({ sessions, ...limits, told() {} }, outcome)
+  assert.is(outcome.runs['writes']?.samsa?.length, 3)
 })
 
 test.run()

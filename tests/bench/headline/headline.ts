@@ -3,12 +3,12 @@ import { mkdtempSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { root } from '../../real/support/processes.ts'
+import { runSchedule, type Trial } from '../schedule.ts'
 import { sessionsBesideKafka } from './beside-kafka.ts'
 import { trialsBesideMocks } from './beside-mocks.ts'
 import { pageOf } from './page.ts'
 import { publish, RESULTS_FILE, writeResults } from './publish.ts'
 import type { Results, Sizes } from './results.ts'
-import { runSchedule, type Trial } from './schedule.ts'
 import { describeSetUp } from './set-up.ts'
 
 const FULL: Sizes = {
@@ -33,14 +33,12 @@ const QUICK: Sizes = {
 const BUDGET_SECONDS = 55 * 60
 const LIMIT_SECONDS = 6 * 60
 
-const sessionsOf = (sizes: Sizes, told: Plan['told']): Trial[][] => [
+const sessionsOf = (sizes: Sizes): Trial[][] => [
   trialsBesideMocks(sizes),
-  ...sessionsBesideKafka(sizes, told),
+  ...sessionsBesideKafka(sizes),
 ]
 
-export const trialNames: string[] = sessionsOf(FULL, () => {}).flatMap((trials) =>
-  trials.map(({ name }) => name),
-)
+export const trials: readonly Trial[] = sessionsOf(FULL).flat()
 
 type Plan = {
   isQuick: boolean
@@ -61,8 +59,8 @@ const builtAt = () => statSync(join(root, 'dist/sources.txt'), { throwIfNoEntry:
 /** @returns whether every run succeeded */
 export async function measureHeadline({ isQuick, names, isJson, told }: Plan): Promise<boolean> {
   const sizes = isQuick ? QUICK : FULL
-  const sessions = sessionsOf(sizes, told).map((trials) =>
-    trials
+  const sessions = sessionsOf(sizes).map((session) =>
+    session
       .filter(({ name }) => names?.includes(name) ?? true)
       .map((trial) => (isQuick ? once(trial) : trial)),
   )
@@ -74,8 +72,6 @@ export async function measureHeadline({ isQuick, names, isJson, told }: Plan): P
     results.minutes = Math.round((performance.now() - beganAt) / 6_000) / 10
     writeResults(scratch, results)
   }
-  // The load of a run that has failed may fail later, when nobody waits for it.
-  process.on('unhandledRejection', (why) => told(`after a failed run: ${why}`))
   const limits = { budgetSeconds: BUDGET_SECONDS, limitSeconds: LIMIT_SECONDS }
   await runSchedule({ sessions, ...limits, told, changed }, results)
 
@@ -85,6 +81,5 @@ export async function measureHeadline({ isQuick, names, isJson, told }: Plan): P
   publish(into, results)
   console.log(isJson ? JSON.stringify(results) : pageOf(results))
   told(`written: README.md and docs/benchmark in ${into}`)
-  if (results.failures.length > 0) told(`runs that failed: ${results.failures.length}`)
   return isOneBuild && results.failures.length === 0
 }

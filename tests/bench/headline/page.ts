@@ -1,5 +1,6 @@
 /** Writes the benchmark's page. Every figure and every verdict in it follows from the results. */
-import { CONTENDERS, type Contender, MOCKS, medianOf, pairsOf, type Results } from './results.ts'
+import { CONTENDERS, type Contender } from '../schedule.ts'
+import { MOCKS, medianOf, pairsOf, type Results } from './results.ts'
 import {
   count,
   kafkaRows,

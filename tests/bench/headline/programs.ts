@@ -5,9 +5,9 @@ import { stripVTControlCharacters } from 'node:util'
 import { root, run, start } from '../../real/support/processes.ts'
 import { clientFolder } from '../../support/peers.ts'
 import { builtFolder, kfake } from '../go-programs.ts'
+import type { Contender } from '../schedule.ts'
+import type { Scope } from '../scope.ts'
 import { cliOf } from '../systems/samsa-command.ts'
-import type { Contender } from './results.ts'
-import type { Scope } from './schedule.ts'
 
 export const librdkafkaMock = join(builtFolder, 'librdkafka-mock')
 
@@ -62,7 +62,7 @@ export async function startServer(contender: Contender, scope: Scope, topics?: T
   const program = start(command, args, { env: { TMPDIR: scope.folder } })
   scope.defer(() => {
     program.child.kill('SIGKILL')
-    return program.exited
+    return program.exited.catch(() => {})
   })
   const line = await program.line(/^ready/)
   const startMs = performance.now() - beganAt

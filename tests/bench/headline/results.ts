@@ -1,35 +1,8 @@
 /** The results of one headline run, as `results.json` holds them, and the figures that follow from them. */
+import type { Contender, Outcome } from '../schedule.ts'
 import { median, type Ratio, ratioOf } from '../statistics.ts'
-import type { Measures } from '../workloads/workload.ts'
-
-export const CONTENDERS = {
-  samsa: 'Samsa',
-  oneReplica: 'Samsa with one replica',
-  nats: 'Samsa over NATS',
-  library: 'Samsa’s library',
-  node: 'Node alone',
-  kafka: 'Kafka',
-  kfake: 'kfake',
-  librdkafka: 'librdkafka’s mock',
-}
-export type Contender = keyof typeof CONTENDERS
 
 export const MOCKS = ['kfake', 'librdkafka'] as const
-
-export type TrialName =
-  | 'mock-start'
-  | 'mock-test'
-  | 'mock-bulk'
-  | 'mock-single'
-  | 'start'
-  | 'writes'
-  | 'java-writes'
-  | 'single'
-  | 'reads'
-  | 'failover'
-  | 'memory'
-  | 'partitions'
-  | 'most-partitions'
 
 export type Sizes = {
   /** The part of its full size that each load has. */
@@ -51,15 +24,10 @@ export type SetUp = {
   sizes: Sizes
 }
 
-export type Results = SetUp & {
-  minutes: number
-  /** Runs with the same index belong to one round. A run that failed is null. */
-  runs: Partial<Record<TrialName, Partial<Record<Contender, (Measures | null)[]>>>>
-  failures: { trial: TrialName; contender: Contender; why: string }[]
-}
+export type Results = SetUp & Outcome & { minutes: number }
 
 /** A figure of a trial, such as `['mock-bulk', 'writes']`. */
-export type Source = readonly [trial: TrialName, figure: string]
+export type Source = readonly [trial: string, figure: string]
 
 const valuesOf = ({ runs }: Results, [trial, figure]: Source, contender: Contender) =>
   (runs[trial]?.[contender] ?? []).map((measures) => measures?.[figure])

@@ -1,5 +1,6 @@
 /** The figures that the page shows, and how it writes them. */
-import { type Contender, pairsOf, type Results, type Sizes, type Source } from './results.ts'
+import type { Contender } from '../schedule.ts'
+import { pairsOf, type Results, type Sizes, type Source } from './results.ts'
 
 export type Row = {
   title: string

@@ -1,6 +1,8 @@
 /** Writes the README's section "Speed": some rows of the benchmark's page, with the same digits. */
+
+import { CONTENDERS } from '../schedule.ts'
 import { figure, GENERATED, table } from './page.ts'
-import { CONTENDERS, pairsOf, type Results } from './results.ts'
+import { pairsOf, type Results } from './results.ts'
 import { kafkaRows, leadOf, mockRows, type Row } from './rows.ts'
 
 const OTHERS = ['kafka', 'kfake'] as const

@@ -1,6 +1,7 @@
 /** Runs a workload at each of its sizes, shows the progress, and prints the results. */
 import { endScenario } from '../../real/support/processes.ts'
-import { inFolder, writeBack } from '../compare.ts'
+import { writeBack } from '../gauge.ts'
+import { inScope } from '../scope.ts'
 import type { System } from '../systems/system.ts'
 import { plainTable } from '../table.ts'
 import { columnTitle, failuresOf, gridOf } from './grid.ts'
@@ -38,7 +39,7 @@ const measureSize = (
   size: Pick<SizedResult, 'system' | 'partitions'>,
   { limit, scale, told }: Plan,
 ): Promise<SizedResult> =>
-  inFolder(async (folder) => {
+  inScope(async ({ folder }) => {
     writeBack()
     const steps = createSteps({
       folder,

@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { isKnown } from '../../../runtime/system/processes.ts'
-import { words } from '../compare.ts'
 import { coresBusy } from '../gauge.ts'
+import { words } from '../table.ts'
 import type { Measures } from '../workloads/workload.ts'
 
 export type Steps = {

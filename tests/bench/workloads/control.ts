@@ -4,12 +4,12 @@
  * The gaps after kill -9 compare our probe with Kafka's timeouts, since both systems run with their
  * defaults.
  */
-import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { coresBusy, residentMb } from '../gauge.ts'
+import { started } from '../clusters.ts'
+import { coresBusy, residentMb, secondsOf } from '../gauge.ts'
 import { load } from '../load.ts'
 import type { Cluster } from '../systems/system.ts'
-import type { Measures, OnCluster, OnSystem, Workload } from './workload.ts'
+import type { OnCluster, OnSystem, Workload } from './workload.ts'
 
 /**
  * Waits until the servers have finished background work. Both systems answer once a topic is
@@ -39,77 +39,30 @@ const thousand: OnCluster = {
   },
 }
 
-/** The seconds from `beganAt` until a client has written a record. */
-async function untilWritten(cluster: Cluster, beganAt: number): Promise<number> {
-  await load(cluster.bootstrap, 'first', { t: 'first' })
-  return (performance.now() - beganAt) / 1e3
+const startFresh: OnSystem = {
+  kind: 'system',
+  name: 'start-fresh',
+  title: 'start three nodes, format included, until a client has written',
+  measure: async (given) => ({ time: await secondsOf(() => started(given.system, given)) }),
 }
 
-const starting = (name: string, title: string, measure: OnSystem['measure']): OnSystem => ({
+const startAfter = (end: 'stopAll' | 'killAll', name: string, ended: string): OnSystem => ({
   kind: 'system',
   name,
-  title,
-  measure,
+  title: `start three nodes that ${ended} with 2 GB of data, until a client has written`,
+  async measure({ system, scale, ...scope }) {
+    const cluster = await started(system, scope)
+    const n = Math.max(1_000, Math.round(650_000 * scale))
+    await load(cluster.bootstrap, 'create', { t: 'data', p: 6 })
+    await load(cluster.bootstrap, 'produce', { t: 'data', n, s: 1_024 })
+    await cluster[end]()
+    const time = await secondsOf(async () => {
+      await cluster.start()
+      await load(cluster.bootstrap, 'first', { t: 'first' })
+    })
+    return { time }
+  },
 })
-
-async function withCluster(
-  { system, folder }: Parameters<OnSystem['measure']>[0],
-  work: (cluster: Cluster, beganAt: number) => Promise<Measures>,
-): Promise<Measures> {
-  const beganAt = performance.now()
-  const cluster = await system.create(join(folder, 'nodes'))
-  try {
-    return await work(cluster, beganAt)
-  } finally {
-    await cluster.close()
-  }
-}
-
-const startFresh = starting(
-  'start-fresh',
-  'start three nodes, format included, until a client has written',
-  (given) =>
-    withCluster(given, async (cluster, beganAt) => ({
-      time: await untilWritten(cluster, beganAt),
-    })),
-)
-
-const fill = (cluster: Cluster, scale: number) =>
-  load(cluster.bootstrap, 'create', { t: 'data', p: 6 }).then(() =>
-    load(cluster.bootstrap, 'produce', {
-      t: 'data',
-      n: Math.max(1_000, Math.round(650_000 * scale)),
-      s: 1_024,
-    }),
-  )
-
-const startAfterStop = starting(
-  'start-2gb',
-  'start three nodes that stopped with 2 GB of data, until a client has written',
-  (given) =>
-    withCluster(given, async (cluster, beganAt) => {
-      await untilWritten(cluster, beganAt)
-      await fill(cluster, given.scale)
-      await cluster.stopAll()
-      const again = performance.now()
-      await cluster.start()
-      return { time: await untilWritten(cluster, again) }
-    }),
-)
-
-const startAfterKill = starting(
-  'start-after-kill',
-  'start three nodes that were killed with 2 GB of data, until a client has written',
-  (given) =>
-    withCluster(given, async (cluster, beganAt) => {
-      await untilWritten(cluster, beganAt)
-      await fill(cluster, given.scale)
-      await cluster.killAll()
-      const again = performance.now()
-      await cluster.start()
-      return { time: await untilWritten(cluster, again) }
-    }),
-)
 
 /**
  * Interrupts a node three seconds after the start of a load, and measures the longest gap in it.
@@ -176,23 +129,19 @@ const atRest: OnSystem = {
   kind: 'system',
   name: 'rest',
   title: 'at rest, after a topic was made and a record written',
-  measure: (given) =>
-    withCluster(given, async (cluster, beganAt) => {
-      await untilWritten(cluster, beganAt)
-      await sleep(10_000 * given.scale)
-      const cores = await coresBusy(cluster.pids(), Math.max(2, 30 * given.scale))
-      return {
-        memory: residentMb(cluster.pids()),
-        load: cores * 100,
-      }
-    }),
+  async measure({ system, scale, ...scope }) {
+    const cluster = await started(system, scope)
+    await sleep(10_000 * scale)
+    const cores = await coresBusy(cluster.pids(), Math.max(2, 30 * scale))
+    return { memory: residentMb(cluster.pids()), load: cores * 100 }
+  },
 }
 
 export const controlWorkloads: Workload[] = [
   thousand,
   startFresh,
-  startAfterStop,
-  startAfterKill,
+  startAfter('stopAll', 'start-2gb', 'stopped'),
+  startAfter('killAll', 'start-after-kill', 'were killed'),
   killLeader,
   stopLeader,
   killController,

@@ -1,4 +1,5 @@
 /** A workload: the work, and the figures that it measures. */
+import type { Scope } from '../scope.ts'
 import type { Cluster, Form, System } from '../systems/system.ts'
 
 /** Figures by name. Except for `throughput`, smaller is better. */
@@ -73,7 +74,9 @@ export type OnCluster = Common & {
 /** Starts and ends its own clusters. */
 export type OnSystem = Common & {
   kind: 'system'
-  measure(start: { system: System; folder: string; scale: number }): Promise<Measures>
+  measure(start: Scope & { system: System; scale: number }): Promise<Measures>
 }
 
 export type Workload = OnCluster | OnSystem
+
+export const isOf = ({ forms }: Workload, form: Form): boolean => forms?.includes(form) ?? true

@@ -1,41 +1,58 @@
 /**
- * Runs trials in rounds, in each of which every contender has one run. It keeps to the hour, and a
+ * Runs trials in rounds, in each of which every contender has one run. It keeps to a budget, and a
  * run that fails or hangs costs only its own figures.
  */
-import { endScenario } from '../../real/support/processes.ts'
-import { inFolder, words } from '../compare.ts'
-import type { Measures } from '../workloads/workload.ts'
-import { CONTENDERS, type Contender, type Results, type TrialName } from './results.ts'
+import { endScenario } from '../real/support/processes.ts'
+import { inScope, type Scope } from './scope.ts'
+import { words } from './table.ts'
+import type { Measures } from './workloads/workload.ts'
 
-/** A folder, and the servers that must end before it is deleted. */
-export type Scope = { folder: string; defer(end: () => Promise<unknown>): void }
+export const CONTENDERS = {
+  samsa: 'Samsa',
+  oneReplica: 'Samsa with one replica',
+  nats: 'Samsa over NATS',
+  tcp: 'Samsa over TCP',
+  library: 'Samsa’s library',
+  node: 'Node alone',
+  kafka: 'Kafka',
+  kfake: 'kfake',
+  librdkafka: 'librdkafka’s mock',
+}
+export type Contender = keyof typeof CONTENDERS
+
+/** Runs with the same index belong to one round. A run that failed is null. */
+type Runs = Partial<Record<Contender, (Measures | null)[]>>
+
+export type Outcome = {
+  runs: Partial<Record<string, Runs>>
+  failures: { trial: string; contender: Contender; why: string }[]
+}
 
 /** @param scope ends with this run */
 export type Run = (scope: Scope) => Promise<Measures>
 
 export type Trial = {
-  name: TrialName
+  name: string
   contenders: readonly Contender[]
   rounds: number
-  /** Estimates for all contenders together, on two slow cores. */
+  /** Estimates for all contenders together, on two slow cores. Both are 0 if there are none. */
   seconds: { prepare: number; round: number }
   /** Does all that is not measured. @param session ends after the last trial of the same session */
-  prepare(contender: Contender, session: Scope): Promise<Run>
+  prepare(contender: Contender, session: Scope, tell: (what: string) => void): Promise<Run>
+  ended?(runs: Runs): void
 }
 
 export type Schedule = {
   /** The trials of a session may share servers. */
   sessions: readonly (readonly Trial[])[]
   /** If the estimate exceeds this, trials end after their second round. The last ones do so first. */
-  budgetSeconds: number
+  budgetSeconds?: number
   /** A run that takes longer fails. A preparation may take twice as long, since it warms a JVM. */
-  limitSeconds: number
+  limitSeconds?: number
   told(line: string): void
   /** Called after each run. */
-  changed(): void
+  changed?(): void
 }
-
-type Outcome = Pick<Results, 'runs' | 'failures'>
 
 const ROUNDS_MIN = 2
 /** A contender that has failed this often leaves the trial. */
@@ -45,15 +62,22 @@ export async function runSchedule(schedule: Schedule, outcome: Outcome): Promise
   const progress = progressOf(schedule.sessions.flat())
   for (const trials of schedule.sessions) {
     await inScope(async (session) => {
-      for (const trial of trials) await runTrial(trial, session, { schedule, outcome, progress })
+      for (const trial of trials) {
+        const runs = await runTrial(trial, session, { schedule, outcome, progress })
+        trial.ended?.(runs)
+      }
     })
   }
+  if (outcome.failures.length > 0) schedule.told(`runs that failed: ${outcome.failures.length}`)
 }
 
 type Running = { schedule: Schedule; outcome: Outcome; progress: ReturnType<typeof progressOf> }
 
 async function runTrial(trial: Trial, session: Scope, { schedule, outcome, progress }: Running) {
   const { name, contenders, rounds, seconds } = trial
+  const { budgetSeconds = Infinity, limitSeconds = Infinity } = schedule
+  const runs: Runs = {}
+  outcome.runs[name] = runs
   const tell = (what: string) => schedule.told(`${progress.text()}  ${name} ${what}`)
   const failuresOf = (contender: Contender) =>
     outcome.failures.filter((each) => each.trial === name && each.contender === contender).length
@@ -73,16 +97,17 @@ async function runTrial(trial: Trial, session: Scope, { schedule, outcome, progr
   const entries = []
   for (const contender of contenders) {
     if (seconds.prepare > 0) tell(`prepares ${CONTENDERS[contender]}`)
-    const prepare = () => limited(2 * schedule.limitSeconds, trial.prepare(contender, session))
+    const prepare = () => limited(2 * limitSeconds, trial.prepare(contender, session, tell))
     const measured: (Measures | null)[] = []
-    outcome.runs[name] = { ...outcome.runs[name], [contender]: measured }
+    runs[contender] = measured
     entries.push({ contender, measured, run: await attempt(contender, prepare) })
     progress.done(seconds.prepare / contenders.length)
   }
   for (let round = 0; round < rounds; round++) {
-    if (round >= ROUNDS_MIN && progress.leastSeconds(trial) > schedule.budgetSeconds) {
+    if (round >= ROUNDS_MIN && progress.leastSeconds(trial) > budgetSeconds) {
       tell(`ends after ${round} rounds, to keep to the hour`)
-      return progress.skip((rounds - round) * seconds.round)
+      progress.skip((rounds - round) * seconds.round)
+      break
     }
     // Each round begins with another contender, so that none always runs first.
     const first = round % entries.length
@@ -93,28 +118,18 @@ async function runTrial(trial: Trial, session: Scope, { schedule, outcome, progr
       const isOut = run === null || failuresOf(contender) >= FAILURES_MAX
       const measures = isOut
         ? null
-        : await attempt(contender, () =>
-            inScope((scope) => limited(schedule.limitSeconds, run(scope))),
-          )
+        : await attempt(contender, () => inScope((scope) => limited(limitSeconds, run(scope))))
       measured.push(measures)
       progress.done(seconds.round / contenders.length)
       if (measures) tell(`${round + 1}/${rounds} ${CONTENDERS[contender]}: ${words(measures)}`)
-      schedule.changed()
+      schedule.changed?.()
     }
   }
+  return runs
 }
 
-const inScope = <T>(work: (scope: Scope) => Promise<T>): Promise<T> =>
-  inFolder(async (folder) => {
-    const ends: (() => Promise<unknown>)[] = []
-    try {
-      return await work({ folder, defer: (end) => void ends.push(end) })
-    } finally {
-      await Promise.allSettled(ends.map((end) => end()))
-    }
-  })
-
 function limited<T>(seconds: number, work: Promise<T>): Promise<T> {
+  if (seconds === Infinity) return work
   let timer: NodeJS.Timeout | undefined
   const late = new Promise<never>((_, reject) => {
     timer = setTimeout(() => reject(new Error(`it took more than ${seconds} s`)), seconds * 1_000)
@@ -129,12 +144,12 @@ const shortly = (text: string): string =>
 /** The first runs say little about the machine, so the estimates count as this much evidence. */
 const TRUSTED_SECONDS = 600
 
+export const estimateOf = (trials: readonly Trial[]): number =>
+  trials.reduce((sum, { seconds, rounds }) => sum + seconds.prepare + rounds * seconds.round, 0)
+
 function progressOf(trials: readonly Trial[]) {
   const beganAt = performance.now()
-  let left = trials.reduce(
-    (sum, { seconds, rounds }) => sum + seconds.prepare + rounds * seconds.round,
-    0,
-  )
+  let left = estimateOf(trials)
   let done = 0
   const passed = () => (performance.now() - beganAt) / 1_000
   const pace = () => (passed() + TRUSTED_SECONDS) / (done + TRUSTED_SECONDS)
@@ -156,6 +171,7 @@ function progressOf(trials: readonly Trial[]) {
     },
     /** The whole run, if this trial has all its rounds, and later ones have the fewest. */
     leastSeconds: (trial: Trial) => passed() + (left - savedAfter(trial)) * pace(),
-    text: () => `[${minutes(passed())} min, about ${minutes(left * pace())} left]`,
+    text: () =>
+      `[${minutes(passed())} min${left > 0 ? `, about ${minutes(left * pace())} left` : ''}]`,
   }
 }

@@ -1,0 +1,21 @@
+/** A temporary folder and the servers in it. Neither outlasts its work, even after Ctrl-C. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+/** `defer` names a server that must end before the folder is deleted. */
+export type Scope = { folder: string; defer(end: () => Promise<unknown>): void }
+
+export async function inScope<T>(work: (scope: Scope) => Promise<T>): Promise<T> {
+  const folder = mkdtempSync(join(tmpdir(), 'samsa-bench-'))
+  const ends: (() => Promise<unknown>)[] = []
+  const remove = () => rmSync(folder, { recursive: true, force: true })
+  process.on('exit', remove)
+  try {
+    return await work({ folder, defer: (end) => void ends.push(end) })
+  } finally {
+    await Promise.all(ends.map((end) => end()))
+    process.off('exit', remove)
+    remove()
+  }
+}
