@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { FULL_SIZE, runnerOn, started, warmClusters } from '../clusters.ts'
 import { residentMb, secondsOf, writeBack } from '../gauge.ts'
+import { natsServer } from '../go-programs.ts'
 import { load } from '../load.ts'
 import { TOPIC_PARTITIONS } from '../scale/sized.ts'
 import { quiet } from '../scale/steps.ts'
@@ -11,15 +12,16 @@ import { kafka } from '../systems/kafka.ts'
 import { samsaCommand } from '../systems/samsa-command.ts'
 import { samsaProcesses } from '../systems/samsa-processes.ts'
 import type { System } from '../systems/system.ts'
+import { catchUp } from '../thin-link/catch-up.ts'
 import { readSmall } from '../workloads/consume.ts'
 import { killLeader } from '../workloads/control.ts'
 import { javaProduce } from '../workloads/java-clients.ts'
 import { memoryUnderLoad } from '../workloads/mixed.ts'
-import { atRate, produceSmall } from '../workloads/produce.ts'
+import { atRate, produceLz4, produceOverTls, produceSmall } from '../workloads/produce.ts'
 import type { OnCluster } from '../workloads/workload.ts'
 import { SINGLE_RATE } from './beside-mocks.ts'
 import { needCodeCache } from './programs.ts'
-import type { Sizes } from './results.ts'
+import { type Sizes, THIN_MBIT } from './results.ts'
 
 const ALL = ['kafka', 'samsa', 'nats'] as const
 
@@ -60,6 +62,9 @@ const ofAll = (
   prepare: Trial['prepare'],
 ): Trial => ({ name, contenders: ALL, rounds, seconds, prepare })
 
+/** At half their size, the loads of 1 KiB have about as many bytes as the one of 100 B. */
+const KIB_PART = 0.5
+
 /** These share one cluster of each contender, which the first of them warms. */
 function warmTrials({ scale, singleRecords }: Sizes): Trial[] {
   const warm = warmClusters({ systemOf, size: { scale, isHour: false } })
@@ -70,8 +75,39 @@ function warmTrials({ scale, singleRecords }: Sizes): Trial[] {
     ofAll('java-writes', 3, { prepare: 40, round: 48 }, warm(javaProduce, 1)),
     ofAll('single', 5, { prepare: 65, round: 22 }, warm(single, 4)),
     ofAll('reads', 5, { prepare: 45, round: 7 }, warm(readSmall, 4)),
+    ofAll(
+      'lz4-writes',
+      3,
+      { prepare: 30, round: 20 },
+      warm(atScale(produceLz4, scale * KIB_PART), 2),
+    ),
   ]
 }
+
+/** `samsa start` offers either TLS or plain text, so this trial warms clusters of its own. */
+function tlsWrites({ scale }: Sizes): Trial {
+  const firstLoad = atScale(produceOverTls, scale * KIB_PART)
+  const warm = warmClusters({ systemOf, size: { scale, isHour: false }, firstLoad })
+  return ofAll('tls-writes', 3, { prepare: 220, round: 20 }, warm(firstLoad, 0))
+}
+
+const CATCH_UP_SECONDS_MAX = 180
+
+const thinLink = ({ scale }: Sizes): Trial => ({
+  name: 'thin-link',
+  contenders: ['kafka', 'nats'],
+  rounds: 2,
+  seconds: { prepare: 0, round: 140 },
+  prepare: async (contender) => async (scope) => {
+    writeBack()
+    const setup = contender === 'kafka' ? contender : { natsServer }
+    const size = { mbit: THIN_MBIT, scale, limit: CATCH_UP_SECONDS_MAX }
+    // The results cannot hold the latency of writes, which is infinite if they fail.
+    const { p99: _, ...measures } = await catchUp(scope, setup, size)
+    if (measures.copied < 100) throw new Error(`it did not catch up in ${size.limit} s`)
+    return measures
+  },
+})
 
 const failover = ({ scale }: Sizes): Trial => ({
   name: 'failover',
@@ -87,7 +123,7 @@ const failover = ({ scale }: Sizes): Trial => ({
 const memory = ({ loadSeconds }: Sizes): Trial => ({
   name: 'memory',
   contenders: ['kafka', 'samsa'],
-  rounds: 3,
+  rounds: 2,
   seconds: { prepare: 0, round: 35 + 2 * loadSeconds },
   prepare: async (contender) => async (scope) => {
     const cluster = await started(systemOf(contender), scope)
@@ -113,7 +149,7 @@ async function fill(contender: Contender, scope: Scope, partitions: number) {
 const partitions = (sizes: Sizes): Trial => ({
   name: 'partitions',
   contenders: ['kafka', 'samsa'],
-  rounds: 3,
+  rounds: 2,
   seconds: { prepare: 0, round: 90 },
   prepare: async (contender) => async (scope) => {
     const { create, memory } = await fill(contender, scope, sizes.partitions)
@@ -140,5 +176,7 @@ const mostPartitions = (sizes: Sizes): Trial => ({
 export const sessionsBesideKafka = (sizes: Sizes): Trial[][] => [
   [start],
   warmTrials(sizes),
-  ...[failover, memory, partitions, mostPartitions].map((trialOf) => [trialOf(sizes)]),
+  ...[tlsWrites, failover, thinLink, memory, partitions, mostPartitions].map((trialOf) => [
+    trialOf(sizes),
+  ]),
 ]

@@ -123,7 +123,7 @@ export function trialsBesideMocks(sizes: Sizes): Trial[] {
     {
       name: 'mock-single',
       contenders: ['samsa', 'oneReplica', ...MOCKS],
-      rounds: 5,
+      rounds: 3,
       seconds: { prepare: 3, round: 23 },
       prepare: cached(single),
     },

@@ -5,9 +5,9 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { root } from '../../real/support/processes.ts'
 import { HANG_MS, NEVER_MS } from '../../support/hang.ts'
-import { runSchedule, type Schedule, type Trial } from '../schedule.ts'
+import { estimateOf, runSchedule, type Schedule, type Trial } from '../schedule.ts'
 import { inScope } from '../scope.ts'
-import { trials } from './headline.ts'
+import { BUDGET_SECONDS, trials } from './headline.ts'
 import { pageOf } from './page.ts'
 import { pagesOf, publish, RESULTS_FILE, readResults } from './publish.ts'
 import type { Results } from './results.ts'
@@ -102,6 +102,19 @@ test('the README and the benchmark’s page follow from the stored results', () 
   const file = join(root, RESULTS_FILE)
   for (const [path, text] of Object.entries(pagesOf(readResults(file))))
     assert.ok(read(path) === text, `${path} is outdated: npm run bench -- --pages`)
+})
+
+test('the page has the rows and the method of a trial only if the results have that trial', () => {
+  assert.not.match(pageOf(results), /lz4|TLS|catch-up/)
+  const page = pageOf(
+    resultsOf({ 'thin-link': { kafka: each('time', 40), nats: each('time', 30) } }),
+  )
+  assert.match(page, '20 Mbit/s | 40 s | has no links | 30 s | – | 0.75 (1 pair) |')
+  assert.match(page, '\n- For the catch-up, ')
+})
+
+test('by their estimates, all trials fit into the hour with all their rounds', () => {
+  assert.ok(estimateOf(trials) <= BUDGET_SECONDS, `${estimateOf(trials)} s`)
 })
 
 test('each row shows a figure of a trial', () => {

@@ -30,7 +30,7 @@ const QUICK: Sizes = {
   mostPartitions: 5_000,
 }
 
-const BUDGET_SECONDS = 55 * 60
+export const BUDGET_SECONDS = 55 * 60
 const LIMIT_SECONDS = 6 * 60
 
 const sessionsOf = (sizes: Sizes): Trial[][] => [

@@ -1,5 +1,6 @@
 /** Writes the benchmark's page. Every figure and every verdict in it follows from the results. */
 import { CONTENDERS, type Contender } from '../schedule.ts'
+import { BACKLOG_SECONDS, ROUND_TRIP_MS } from '../thin-link/catch-up.ts'
 import { MOCKS, medianOf, pairsOf, type Results } from './results.ts'
 import {
   count,
@@ -61,11 +62,13 @@ const startTable = (results: Results): string =>
 const kafkaTable = (results: Results): string =>
   table(
     ['', 'Kafka', 'Samsa', 'Samsa over NATS', 'Samsa ÷ Kafka', 'over NATS ÷ Kafka'],
-    kafkaRows(results.sizes).map((row) => [
-      row.title,
-      ...(['kafka', 'samsa', 'nats'] as const).map((each) => figure(results, row, each)),
-      ...(['samsa', 'nats'] as const).map((form) => ratio(results, row, form, 'kafka')),
-    ]),
+    kafkaRows(results.sizes)
+      .filter(({ source }) => source[0] in results.runs)
+      .map((row) => [
+        row.title,
+        ...(['kafka', 'samsa', 'nats'] as const).map((each) => figure(results, row, each)),
+        ...(['samsa', 'nats'] as const).map((form) => ratio(results, row, form, 'kafka')),
+      ]),
   )
 
 /** Counts the figures in which the other one is ahead of a form of Samsa. Names them, or the rest if that is shorter. */
@@ -163,6 +166,19 @@ The first start after an installation has no code cache of V8, and writes one. A
 The starts in the two tables above use the cache of such a first start. For the other figures beside the mocks, a process that ran the KafkaJS tests has written it.
 \`startCluster()\` includes the start of Node and the import, and has no console.`
 
+/** The methods of the trials that older results lack. */
+const NOTES = {
+  'lz4-writes': `With lz4, franz-go writes 250,000 varied JSON records of 1 KiB to the warm clusters.`,
+  'tls-writes': `Over TLS, it writes 250,000 such records uncompressed, to clusters that this load has warmed. All use AES-128-GCM, and only for clients.`,
+  'thin-link': `For the catch-up, proxies limit what each node receives from the others, with a round trip of ${ROUND_TRIP_MS} ms. Over NATS, each node has its own server.
+  A broker of a new cluster returns to 600 idle partitions and a backlog for which the link needs ${BACKLOG_SECONDS} s. The time counts once 1 % of that has crossed the link.`,
+}
+
+const notesOf = ({ runs }: Results): string =>
+  Object.entries(NOTES)
+    .map(([trial, note]) => (trial in runs ? `\n- ${note}` : ''))
+    .join('')
+
 const besideKafka = (results: Results): string => `## Beside Apache Kafka
 
 Samsa runs as \`samsa start\`, with its console and a data folder. Its three nodes share one process, so they replicate without sockets.
@@ -179,7 +195,7 @@ ${kafkaTable(results)}
 - Both systems detect a killed leader with their defaults. Kafka waits for a timeout, while Samsa notices that the node has ended. If a machine goes silent, Samsa waits for the same timeout.
   In one process, the [control port](../reference/control-api.md) kills the node.
 - The 40 clients are 20 producers with 4,000 records a second together, and 20 consumers in four groups. Each run has a new cluster, and the figure is the mean of the last third of the load.
-- Partitions come in topics of 1,000 on a new cluster, and 1 % of them get a record. Their creation lasts until the nodes use less than half a core.
+- Partitions come in topics of 1,000 on a new cluster, and 1 % of them get a record. Their creation lasts until the nodes use less than half a core.${notesOf(results)}
 
 ### Where Kafka is ahead
 

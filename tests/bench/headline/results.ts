@@ -4,6 +4,9 @@ import { median, type Ratio, ratioOf } from '../statistics.ts'
 
 export const MOCKS = ['kfake', 'librdkafka'] as const
 
+/** The rate of the thin link. */
+export const THIN_MBIT = 20
+
 export type Sizes = {
   /** The part of its full size that each load has. */
   scale: number

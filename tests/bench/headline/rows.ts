@@ -1,6 +1,6 @@
 /** The figures that the page shows, and how it writes them. */
 import type { Contender } from '../schedule.ts'
-import { pairsOf, type Results, type Sizes, type Source } from './results.ts'
+import { pairsOf, type Results, type Sizes, type Source, THIN_MBIT } from './results.ts'
 
 export type Row = {
   title: string
@@ -64,11 +64,18 @@ export const kafkaRows = ({ loadSeconds, partitions }: Sizes): Row[] => [
   row('rate of writes from franz-go', ['writes', 'throughput'], 'thousand/s', inReadme),
   row('CPU time for each of these writes', ['writes', 'cpu'], 'µs'),
   row('rate of writes from Java’s producer', ['java-writes', 'throughput'], 'thousand/s'),
+  row('rate of writes with lz4', ['lz4-writes', 'throughput'], 'thousand/s'),
+  row('CPU time for a write with lz4', ['lz4-writes', 'cpu'], 'µs'),
+  row('rate of writes over TLS', ['tls-writes', 'throughput'], 'thousand/s'),
+  row('CPU time for a write over TLS', ['tls-writes', 'cpu'], 'µs'),
   row('rate of reads', ['reads', 'throughput'], 'thousand/s'),
   row('CPU time for each of these reads', ['reads', 'cpu'], 'µs'),
   row('CPU time for a single record', ['single', 'cpu'], 'µs'),
   row('median latency of a single record', ['single', 'p50'], 'ms'),
   row('pause in writes after a leader is killed', ['failover', 'gap'], 's', inReadme),
+  row(`catch-up of a broker at ${THIN_MBIT} Mbit/s`, ['thin-link', 'time'], 's', {
+    absent: { samsa: 'has no links' },
+  }),
   row(`memory after ${loadSeconds} s with 40 clients`, ['memory', 'memory'], 'MB', inReadme),
   row(`creation of ${count(partitions)} partitions`, ['partitions', 'create'], 's'),
   row(`memory with ${count(partitions)} partitions`, ['partitions', 'memory'], 'MB'),

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { run } from '../../real/support/processes.ts'
 import { kafkaLibs } from '../../support/peers.ts'
 import { createMembers } from './members.ts'
-import { writeNodeFiles } from './node-files.ts'
+import { type NodeFiles, writeNodeFiles } from './node-files.ts'
 import { type Cluster, clusterId, nodeIds, type System } from './system.ts'
 
 const classPath = ['-cp', `${kafkaLibs}/*`]
@@ -18,18 +18,22 @@ const options = [
 
 /** The command lines for formatting and running. */
 export async function kafkaCommands(folder: string, extra: Record<string, string> = {}) {
-  const { files, bootstrap, controllers } = await writeNodeFiles(folder, {
+  const nodeFiles = await writeNodeFiles(folder, {
     'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL',
     'inter.broker.listener.name': 'PLAINTEXT',
     ...extra,
   })
+  return { ...kafkaCommandsOf(nodeFiles), bootstrap: nodeFiles.bootstrap }
+}
+
+export function kafkaCommandsOf({ files, controllers }: Omit<NodeFiles, 'bootstrap'>) {
   const voters = controllers.map((at, index) => `${nodeIds[index]}@${at}:${directoryId()}`)
   const format = files.map((file) => [
     ...['java', ...classPath, 'kafka.tools.StorageTool', 'format', '-t', clusterId],
     ...['--initial-controllers', voters.join(','), '-c', file],
   ])
   const server = files.map((file) => ['java', ...options, ...classPath, 'kafka.Kafka', file])
-  return { format, server, bootstrap }
+  return { format, server }
 }
 
 export const kafka: System = {

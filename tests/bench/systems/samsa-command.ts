@@ -5,6 +5,7 @@ import { root } from '../../real/support/processes.ts'
 import { freePortRun } from './free-port-run.ts'
 import { endMember, startMember } from './members.ts'
 import { type Cluster, nodeIds, properties, type System } from './system.ts'
+import { bootstrapOf, usesTls } from './tls.ts'
 
 /** @param build the folder that contains `dist` */
 export function cliOf(build: string): string {
@@ -23,6 +24,7 @@ export const samsaCommand = ({ hasControl = false } = {}): System => ({
     const args = [
       ...[cliOf(root), 'start', '--data', join(folder, 'data'), '--port', String(first)],
       ...(hasControl ? ['--control', String(control)] : []),
+      ...(usesTls(extra) ? ['--security', 'SSL'] : []),
       ...Object.entries({ ...properties, ...extra }).flatMap((pair) => [
         '--config',
         pair.join('='),
@@ -39,7 +41,10 @@ export const samsaCommand = ({ hasControl = false } = {}): System => ({
     }
     const killAll = () => endMember(member, 'SIGKILL')
     return {
-      bootstrap: nodeIds.map((_, index) => `127.0.0.1:${first + index}`).join(),
+      bootstrap: bootstrapOf(
+        nodeIds.map((_, index) => `127.0.0.1:${first + index}`),
+        extra,
+      ),
       pids: () => [member.child.pid!],
       async start() {
         member = begin()

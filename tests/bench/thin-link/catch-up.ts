@@ -18,9 +18,9 @@ import { plainTable, short, words } from '../table.ts'
 import { type Setup, startSite } from './site.ts'
 
 export const THIN_LINK = 'thin-link'
-const ROUND_TRIP_MS = 30
+export const ROUND_TRIP_MS = 30
 /** The line needs this long for the backlog. */
-const BACKLOG_SECONDS = 32
+export const BACKLOG_SECONDS = 32
 const RECORD_BYTES = 50_000
 const partitions = [...Array(12).keys()]
 
@@ -31,6 +31,7 @@ const figures = {
   elections: 'elections',
   fencings: 'fencings',
   p99: 'p99 of writes, ms',
+  time: 'last 99 %, s',
 }
 
 type Size = { mbit: number; scale: number; limit: number }
@@ -88,7 +89,10 @@ export async function catchUp(
   const beganAt = performance.now()
   const seconds = () => (performance.now() - beganAt) / 1_000
   const writes: Promise<number>[] = []
+  // A JVM still starts for seconds after its first traffic, so `time` begins with the records.
+  let flowsSince = 0
   for (; storedAt(away) < backlog && seconds() < limit; await sleep(100)) {
+    if (sent() < backlog / 100) flowsSince = seconds()
     const at = performance.now()
     const written = produce(client, 'writes', [{ value: 'a', partition: writes.length % 2 }])
     writes.push(
@@ -98,6 +102,7 @@ export async function catchUp(
       ),
     )
   }
+  const time = seconds() - flowsSince
   return {
     copied: (100 * storedAt(away)) / backlog,
     rate: (100 * storedAt(away)) / seconds() / bytesPerSecond,
@@ -105,6 +110,7 @@ export async function catchUp(
     elections: site.quorum().leaderEpoch - before.leaderEpoch,
     fencings: fencingsIn(folder).filter(({ atMs }) => atMs > before.atMs).length,
     p99: (await Promise.all(writes)).sort((a, b) => a - b)[Math.floor(writes.length * 0.99)] ?? 0,
+    time,
   } satisfies Record<keyof typeof figures, number>
 }
 
@@ -122,7 +128,9 @@ export async function measureThinLinks({ natsServers, rates, isJson, told, ...si
       const version = natsServer && (await run(natsServer, ['-v']))[0]?.split(' v').at(-1)
       const link = version ? `NATS ${version}` : 'TCP'
       told(`${link}, ${mbit} Mbit/s`)
-      const measures = await inScope((scope) => catchUp(scope, { natsServer }, { ...size, mbit }))
+      const measures = await inScope((scope) =>
+        catchUp(scope, natsServer ? { natsServer } : 'tcp', { ...size, mbit }),
+      )
       told(`  ${words(measures)}`)
       if (isJson) console.log(JSON.stringify({ workload: THIN_LINK, link, mbit, measures }))
       rows.push([link, String(mbit), ...Object.values(measures).map(short)])

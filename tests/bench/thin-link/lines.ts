@@ -8,6 +8,8 @@ import { nodeIds } from '../systems/system.ts'
 
 const QUEUE_MS = 50
 const PACKET_MS = 5
+/** The name in a caller's first message. A Kafka broker calls its controller with its bare id. */
+const CALLER = /(?:samsa-node-|raft-client-|broker-|^.{12}\0.)(\d)/s
 
 export function createLines() {
   const lines = new Map(nodeIds.map((id) => [id, { freeAt: 0, bytes: 0 }]))
@@ -33,7 +35,7 @@ export function createLines() {
   }
 
   return {
-    /** Leads a port to a listener of a node. A caller must name itself as `samsa-node-<id>`. */
+    /** Leads a port to a listener of a node. */
     proxy(nodeId: number, port: number, target: number): void {
       const server = createServer({ noDelay: true }, (caller) => {
         const callee = connect({ host: '127.0.0.1', port: target, noDelay: true })
@@ -41,7 +43,7 @@ export function createLines() {
         ends.add(end)
         let callerId = 0
         carry(caller, callee, (chunk) => {
-          callerId ||= Number(/samsa-node-(\d)/.exec(chunk.toString('latin1'))?.[1])
+          callerId ||= Number(CALLER.exec(chunk.toString('latin1'))?.[1])
           return nodeId
         }).then(end, end)
         carry(callee, caller, () => callerId).then(end, end)

@@ -3,17 +3,14 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root, run } from '../../real/support/processes.ts'
 import { freePorts } from '../../support/ports.ts'
+import { kafkaCommandsOf } from '../systems/kafka.ts'
 import { createMembers, endMember, startMember } from '../systems/members.ts'
 import { cliOf } from '../systems/samsa-command.ts'
 import { clusterId, nodeIds, properties } from '../systems/system.ts'
 import { createLines } from './lines.ts'
 
-export type Setup = {
-  /** The program of the NATS servers. Without one, the nodes use TCP. */
-  natsServer: string | undefined
-  /** The folder of the build that a node starts with. */
-  buildOf?: (nodeId: number) => string
-}
+/** Kafka, or Samsa over TCP, or Samsa with this program as its NATS servers. */
+export type Setup = 'kafka' | 'tcp' | { natsServer: string }
 
 const proxied = ['broker', 'controller', 'route'] as const
 const uses = [
@@ -55,29 +52,42 @@ const serverFile = (id: number, at: At): string => `
     routes: [${othersOf(id).map((other) => `"nats-route://${at('route proxy', other)}"`)}]
   }`
 
-export async function startSite(folder: string, { natsServer, buildOf = () => root }: Setup) {
+function samsaCommandsOf(files: string[]) {
+  const samsa = [process.execPath, cliOf(root)]
+  return {
+    format: [[...samsa, 'format', '-t', clusterId, ...files.flatMap((file) => ['-c', file])]],
+    server: files.map((file) => [...samsa, 'node', file]),
+  }
+}
+
+export async function startSite(folder: string, setup: Setup) {
+  const natsServer = typeof setup === 'object' && setup.natsServer
   const ports = await freePorts(uses.length * nodeIds.length)
   const port = (...[use, id]: Parameters<At>) => ports[uses.indexOf(use) * nodeIds.length + id - 1]!
   const at: At = (use, id) => `127.0.0.1:${port(use, id)}`
   const path = (name: string) => join(folder, name)
   for (const id of nodeIds) {
-    const link = natsServer ? { 'nats.servers': at('nats', id) } : { 'inter.node.link': 'tcp' }
+    const link = natsServer
+      ? { 'nats.servers': at('nats', id) }
+      : setup === 'tcp' && { 'inter.node.link': 'tcp' }
     writeFileSync(
       path(`${id}.properties`),
       nodeFile(id, at, { ...link, 'log.dirs': path(`data-${id}`) }),
     )
     writeFileSync(path(`${id}.conf`), serverFile(id, at))
   }
-  const files = nodeIds.flatMap((id) => ['-c', path(`${id}.properties`)])
-  await run(process.execPath, [cliOf(buildOf(1)), 'format', '-t', clusterId, ...files])
+  const files = nodeIds.map((id) => path(`${id}.properties`))
+  const controllers = nodeIds.map((id) => at('controller proxy', id))
+  const { format, server } =
+    setup === 'kafka' ? kafkaCommandsOf({ files, controllers }) : samsaCommandsOf(files)
+  await Promise.all(format.map(([program, ...args]) => run(program!, args)))
   const lines = createLines()
   for (const id of nodeIds)
     for (const use of proxied) lines.proxy(id, port(`${use} proxy`, id), port(use, id))
   const servers = nodeIds.flatMap((id) =>
     natsServer ? startMember(natsServer, ['-c', path(`${id}.conf`)], path(`nats-${id}.log`)) : [],
   )
-  const argsOf = (id: number) => [cliOf(buildOf(id)), 'node', path(`${id}.properties`)]
-  const nodes = createMembers(process.execPath, argsOf, folder)
+  const nodes = createMembers(server[0]![0]!, (id) => server[id - 1]!.slice(1), folder)
   nodes.startAll()
   return {
     nodes,

@@ -68,6 +68,22 @@ export const produceSmall = asFast({
   flags: { s: 100 },
 })
 
+export const produceOverTls = asFast({
+  name: 'produce-1k-tls',
+  title: 'produce 1 KiB over TLS, batches of 64 KiB',
+  records: 500_000,
+  flags: { s: 1_024 },
+  heats: ['warm'],
+  properties: withTls,
+})
+
+export const produceLz4 = asFast({
+  name: 'produce-1k-lz4',
+  title: 'produce 1 KiB, lz4',
+  records: 500_000,
+  flags: { s: 1_024, codec: 'lz4' },
+})
+
 export const produceWorkloads: OnCluster[] = [
   produceSmall,
   asFast({
@@ -76,26 +92,14 @@ export const produceWorkloads: OnCluster[] = [
     records: 500_000,
     flags: { s: 1_024 },
   }),
-  asFast({
-    name: 'produce-1k-tls',
-    title: 'produce 1 KiB over TLS, batches of 64 KiB',
-    records: 500_000,
-    flags: { s: 1_024 },
-    heats: ['warm'],
-    properties: withTls,
-  }),
+  produceOverTls,
   asFast({
     name: 'produce-10k',
     title: 'produce 10 KiB',
     records: 50_000,
     flags: { s: 10_240 },
   }),
-  asFast({
-    name: 'produce-1k-lz4',
-    title: 'produce 1 KiB, lz4',
-    records: 500_000,
-    flags: { s: 1_024, codec: 'lz4' },
-  }),
+  produceLz4,
   asFast({
     name: 'produce-1k-zstd',
     title: 'produce 1 KiB, zstd',
