@@ -89,6 +89,10 @@ if (skipUnless('java', 'kafka-jars', 'go', 'nats-server')) {
   })
 
   if (isAll) {
+    test('nodes over NATS take writes over TLS', async () => {
+      assert.equal(await compared(['produce-1k-tls'], [], quickJvms()), { 'produce-1k-tls': fast })
+    })
+
     test('the controllers alone yield their figures', async () => {
       const args = [
         '--workload',

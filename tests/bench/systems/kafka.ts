@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { run } from '../../real/support/processes.ts'
 import { kafkaLibs } from '../../support/peers.ts'
 import { createMembers } from './members.ts'
-import { type NodeFiles, writeNodeFiles } from './node-files.ts'
+import { type NodeFiles, plainBetweenNodes, writeNodeFiles } from './node-files.ts'
 import { type Cluster, clusterId, nodeIds, type System } from './system.ts'
 
 const classPath = ['-cp', `${kafkaLibs}/*`]
@@ -18,11 +18,7 @@ const options = [
 
 /** The command lines for formatting and running. */
 export async function kafkaCommands(folder: string, extra: Record<string, string> = {}) {
-  const nodeFiles = await writeNodeFiles(folder, {
-    'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL',
-    'inter.broker.listener.name': 'PLAINTEXT',
-    ...extra,
-  })
+  const nodeFiles = await writeNodeFiles(folder, { ...plainBetweenNodes, ...extra })
   return { ...kafkaCommandsOf(nodeFiles), bootstrap: nodeFiles.bootstrap }
 }
 

@@ -8,6 +8,11 @@ import { bootstrapOf, usesTls } from './tls.ts'
 
 export type NodeFiles = { files: string[]; bootstrap: string; controllers: string[] }
 
+export const plainBetweenNodes = {
+  'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL',
+  'inter.broker.listener.name': 'PLAINTEXT',
+}
+
 export async function writeNodeFiles(
   folder: string,
   extra: Record<string, string> = {},
@@ -28,6 +33,7 @@ export async function writeNodeFiles(
       'controller.listener.names': 'CONTROLLER',
       'controller.quorum.bootstrap.servers': controllers.join(','),
       'log.dirs': join(folder, `data-${id}`),
+      ...(secured && plainBetweenNodes),
       ...properties,
       ...extra,
     }
