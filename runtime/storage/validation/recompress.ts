@@ -126,5 +126,5 @@ const LOOP_MAX = 32
 
 function copyBytes(source: Buffer, from: number, out: Buffer, to: number, length: number): void {
   if (length > LOOP_MAX) source.copy(out, to, from, from + length)
-  else for (let i = 0; i < length; i++) out[to + i] = source[from + i]!
+  else for (let i = 0; i < length; i++) out[to + i] = source[from + i] ?? 0
 }
