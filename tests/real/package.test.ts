@@ -191,7 +191,10 @@ test('a process that loads the library in both ways has one instance of it', asy
      console.log(charts.quorum.id, require('samsa/machines/quorum').quorum.id)`,
   )
   const lines = await project.node('both.mjs')
-  assert.equal(lines, ['UserError,startCluster,streamLogger true', 'quorum quorum'])
+  assert.equal(lines, [
+    'UserError,checkApplication,startCluster,streamLogger true',
+    'quorum quorum',
+  ])
 })
 
 const program = `
