@@ -202,8 +202,11 @@ function noteProgress(ports: Ports, session: FetchSession, named: FetchEntry[]) 
   if (session.replicaId < 0) return errors
   for (const entry of named) {
     const position = currentPosition(ports, entry, { leaderOnly: true })
-    if (position.kind !== 'readable') continue
-    const error = ports.followerFetched(position.replica, entry)
+    // It may become readable while the fetch waits for the disk. The follower must then name it again.
+    const error =
+      position.kind === 'readable'
+        ? ports.followerFetched(position.replica, entry)
+        : 'NOT_LEADER_OR_FOLLOWER'
     if (error !== 'NONE') errors.set(entry, error)
   }
   return errors
@@ -260,7 +263,7 @@ function collect(
   let opened = 0
   for (const entry of entries) {
     const position = currentPosition(ports, entry, options)
-    const refusal = errors.get(entry)
+    const refusal = position.kind === 'readable' ? errors.get(entry) : undefined
     const isClosed = position.kind === 'readable' && !position.log.isOpen()
     const fetched =
       refusal === undefined ? readPartition(entry, position, reading) : nothingOf(entry, refusal)

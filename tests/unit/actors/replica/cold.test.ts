@@ -67,6 +67,35 @@ test('a follower that lags in one partition gets new records of another at once'
   assert.equal(await withRecords(ask(sessionId, 2)), ['orders', 'news'])
 })
 
+test('a follower must name a partition again if its leadership has begun during the read', async () => {
+  await using rig = await startBrokers([1, 2])
+  rig.createTopic('orders')
+  const news = rig.createTopic('news')
+  await rig.clock.advance(50)
+  await produced(rig, 1, batchOf(['old']))
+  rig.node(2).kill()
+  const release = holdReads(logAt(rig, 1))
+  const topics = ['orders', 'news'].map((topic, currentLeaderEpoch) => ({
+    topic,
+    partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000, currentLeaderEpoch }],
+  }))
+  const limits = { maxWaitMs: 0, minBytes: 1, maxBytes: 1_000 }
+  const fetching = rig.ask(1, fetch, Fetch, 12, {
+    replicaId: 2,
+    sessionEpoch: 0,
+    topics,
+    ...limits,
+  })
+  rig.apply(partitionChange(news, 0, { leader: 1 }))
+  await rig.clock.advance(50)
+  release()
+  // The leader has not noted its position, so it could never join the ISR of a partition without records.
+  const errors = (await fetching)!.responses.map(({ partitions }) =>
+    errorName(partitions[0]!.errorCode),
+  )
+  assert.equal(errors, ['NONE', 'NOT_LEADER_OR_FOLLOWER'])
+})
+
 test('a consumer gets its other partitions while the reads of one hang', async () => {
   await using rig = await startBrokers([1, 2])
   rig.createTopic('orders')
