@@ -24,6 +24,17 @@ export const slowDiskMutants: Mutant[] = [
     run: { scenario: 'log-changes-during-a-cold-read' },
   },
   {
+    name: 'a fetch gets no error for a partition whose position was not noted',
+    rules: ['L2'],
+    patches: instead(
+      'actors/replica/reading/fetch.ts',
+      'noteProgress',
+      `(ports, session, named) =>
+        original(ports, session, named.filter((entry) => currentPosition(ports, entry, { leaderOnly: true }).kind === 'readable'))`,
+    ),
+    run: { scenario: 'leadership-begins-during-a-cold-read' },
+  },
+  {
     name: 'a follower truncates although its directory failed during the prefetch',
     rules: ['X1'],
     patches: instead(
