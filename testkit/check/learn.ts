@@ -1,4 +1,5 @@
 /** Runs the application twice without faults, to learn what it does and how long that takes. */
+import { counted } from '../../runtime/observe/model/words.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import type { Expected } from './compare.ts'
 import { expectationsOf } from './expectations.ts'
@@ -47,8 +48,6 @@ const quietMs = {
 }
 const SETTLE_WITHIN_MS = 60_000
 const LOOK_AGAIN_MS = 250
-
-const counted = (count: number, noun: string) => `${count} ${noun}${count === 1 ? '' : 's'}`
 
 function withOutput(text: string, { app }: Run): UserError {
   const printed = app.lastOutput()
@@ -181,11 +180,11 @@ async function runWithoutFaults(bench: Bench, setup: Output) {
 function summaryOf({ name, groups, input, expected }: Omit<Baseline, 'summary'>): string {
   const read = [...new Set(input.map(({ topic }) => topic))].join(' and ')
   const reads =
-    input.length === 0 ? '' : `reads ${counted(input.length, 'record')} from ${read}, and `
+    input.length === 0 ? '' : `reads ${counted(input.length, 'record', String)} from ${read}, and `
   const writes = [...expected].map(([topic, { items, initial }]) =>
     topic === RESULT
-      ? `${counted(items.length, 'line')} of the result`
-      : `${counted(items.length - initial.length, 'record')} to ${topic}`,
+      ? `${counted(items.length, 'line', String)} of the result`
+      : `${counted(items.length - initial.length, 'record', String)} to ${topic}`,
   )
   return `${groups[0] === name ? 'group ' : ''}${name} ${reads}writes ${writes.join(' and ')}`
 }

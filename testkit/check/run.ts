@@ -8,7 +8,7 @@ import type { Kit } from '../kit.ts'
 import { decoding } from '../schemas/serializers.ts'
 import { whyLagging } from '../until/lag.ts'
 import { type Item, itemOfRecord, itemsOfResult, type Output, RESULT } from './items.ts'
-import { nameOf, openJournal } from './journal.ts'
+import { type Journal, nameOf, openJournal } from './journal.ts'
 import type { Instance, Programs, Wishes } from './types.ts'
 
 export type Bench = { cluster: Cluster; kit: Kit; programs: Programs; wishes: Wishes }
@@ -33,7 +33,7 @@ const isInternal = (topic: string): boolean => topic.startsWith('__') || topic =
 export const topicsIn = ({ image }: Kit): string[] =>
   Array.from(image()?.topics() ?? [], ({ name }) => name).filter((name) => !isInternal(name))
 
-/** What a consumer with `read_committed` gets. */
+/** Reads the topics as a consumer with `read_committed` does. */
 export async function readTopics({ kit }: Bench, topics: readonly string[]): Promise<Output> {
   const output: Output = new Map()
   for (const topic of topics) {
@@ -111,8 +111,6 @@ export async function beginRun(bench: Bench, setup: Output, name: string) {
 
   return { journal, app, clock, until, stop, passTimeouts, ...reading(bench, journal) }
 }
-
-type Journal = ReturnType<typeof openJournal>
 
 function supervise(programs: Programs, journal: Journal, name: string) {
   const running = new Set<Instance>()
