@@ -1,4 +1,4 @@
-/** What `samsa check` is asked, what it needs of the operating system, and what it answers. */
+/** Defines the options of `samsa check`, its ports to the operating system, and its report. */
 
 export const expectations = ['at-least-once', 'exactly-once'] as const
 export type Expectation = (typeof expectations)[number]
@@ -11,7 +11,7 @@ export type Finding = {
   cause: string
   /** Such as `the record with the key o2 in invoices`. */
   subject: string
-  /** What happened, in order. */
+  /** Lists the events that led to the finding, in order. */
   steps: string[]
   advice: string
   /** The value of the option `replay` that plays it again. */
@@ -25,14 +25,14 @@ export type CheckResult = {
   verdict: 'passed' | 'failed' | 'none'
   reason?: string | undefined
   findings: Finding[]
-  /** What the application does without faults. */
+  /** Describes the application's run without faults. */
   withoutFaults?: string
   /** The faults that the application has met. */
   tried: string[]
   notTried: { fault: string; why: string }[]
   /** The faults that caused duplicates which were allowed. */
   duplicating: string[]
-  /** What else limits the verdict. */
+  /** Names further limits of the verdict. */
   notes: string[]
   seconds: number
 }

@@ -22,7 +22,7 @@ export type Commands = {
 export type Application = {
   name: string
   client: 'KafkaJS' | 'confluent-kafka' | 'franz-go' | 'Java' | 'Kafka Streams'
-  /** What must be installed, for `skipOneUnless`. */
+  /** The test needs these clients installed. It passes them to `skipOneUnless`. */
   peers: Peer[]
   /** The finding that the faulty application must get. */
   kind?: 'lost' | 'duplicated' | 'reordered'
