@@ -29,6 +29,10 @@ export async function allCharts(): Promise<Chart[]> {
   return charts
 }
 
+/** The console and the manual draw only the charts that run in a node. */
+export const nodeCharts = async (): Promise<Chart[]> =>
+  (await allCharts()).filter(({ machine }) => !['lesson', 'player', 'search'].includes(machine.id))
+
 export const titleOf = ({ file }: Chart): string => file.replace(/\.ts$/, '')
 
 export const sourceOf = ({ file }: Chart): string =>

@@ -75,7 +75,8 @@ function levelOf(level: AnyStateNode, prefix: string): Drawn {
     if (box === START) continue
     const isInside = box !== ANY_STATE && box.parent === level
     const name = box === ANY_STATE ? 'any state' : box.key
-    lines.push(`state "${isInside ? captionOf(box, arrows) : name}" as ${idOf(box)}`)
+    const caption = isInside ? captionOf(box, arrows) : name
+    lines.push(caption === idOf(box) ? caption : `state "${caption}" as ${idOf(box)}`)
     if (!isInside) dashed.push(idOf(box))
   }
   const between = arrows.filter(({ from, to }) => from !== to)

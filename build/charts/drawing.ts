@@ -3,12 +3,12 @@ import type { AnyStateNode } from 'xstate'
 import type { Drawing, View } from '../../console/model/drawing.ts'
 import { guardOf } from './arrows.ts'
 import {
-  allCharts,
   alternativesOf,
   type Chart,
   childrenOf,
   eventOf,
   implementationName,
+  nodeCharts,
   sourceOf,
   statesFrom,
   summaryOf,
@@ -27,11 +27,7 @@ const isLarge = (state: AnyStateNode): boolean => statesFrom(state).length - 1 >
 
 export async function drawCharts(layOut: LayOut): Promise<Drawing[]> {
   const drawings: Drawing[] = []
-  for (const chart of await allCharts()) {
-    // The page shows the actors of nodes, and these two belong to no node.
-    if (!['lesson', 'player', 'search'].includes(chart.machine.id))
-      drawings.push(await drawingOf(chart, layOut))
-  }
+  for (const chart of await nodeCharts()) drawings.push(await drawingOf(chart, layOut))
   return drawings
 }
 

@@ -1,5 +1,5 @@
 /** The generated part of `docs/internals/charts.md`. The text before and after it is written by hand. */
-import { allCharts, type Chart, summaryOf, titleOf } from './charts.ts'
+import { type Chart, nodeCharts, summaryOf, titleOf } from './charts.ts'
 import { diagramsOf } from './diagram.ts'
 
 export const pageFile = new URL('../../docs/internals/charts.md', import.meta.url)
@@ -15,15 +15,14 @@ export async function withCurrentCharts(page: string): Promise<string> {
       `docs/internals/charts.md must have these two lines, in this order:\n${BEGIN}\n${END}`,
     )
   }
-  const charts = await allCharts()
+  const charts = await nodeCharts()
   const contents = charts.map(titleOf).map((name) => `[${name}](#${name.replaceAll('/', '')})`)
   const parts = [BEGIN, contents.join(' · '), ...charts.flatMap(sectionOf)]
   return `${page.slice(0, begin)}${parts.join('\n\n')}\n\n${page.slice(end)}`
 }
 
 function sectionOf(chart: Chart): string[] {
-  const { file, machine } = chart
-  const all = diagramsOf(machine)
+  const all = diagramsOf(chart.machine)
   const diagrams = all.flatMap((diagram) => {
     const alike = all.filter(({ mermaid }) => mermaid === diagram.mermaid)
     if (alike[0] !== diagram) return []
@@ -34,6 +33,5 @@ function sectionOf(chart: Chart): string[] {
       diagram.notes.join(' '),
     ].filter(Boolean)
   })
-  const source = `Source: \`machines/${file}\`.`
-  return [`### ${titleOf(chart)}`, `${summaryOf(chart)} ${source}`, ...diagrams]
+  return [`### ${titleOf(chart)}`, summaryOf(chart), ...diagrams]
 }
