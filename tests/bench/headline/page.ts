@@ -139,31 +139,20 @@ ${mockTable(results)}
 - Samsa's topics have three replicas, unless a row says one.
 - Samsa writes its logs to temporary files, whose page cache does not count as its memory. kfake keeps all records in its process, where they count.
 
-librdkafka's mock does less than the other two in these runs:
-
-- It has no CreateTopics. Its topics exist from its start, so it runs only the rest of the KafkaJS test.
-- It delays a group's first rebalance by three seconds. The benchmark turns that delay off.
-- It keeps only the last 5 MB of each partition. So it drops most of the written records, and they cannot be read.
+librdkafka's mock has no CreateTopics, so its topics exist from its start. It keeps only the last 5 MB of each partition. The benchmark turns off its delay of a group's first rebalance.
 
 ### Where a mock is ahead
 
 ${MOCKS.map((mock) => leads(results, mockRows(results.sizes), 'samsa', mock)).join('\n')}
 
-Both mocks are compiled programs that keep one copy of each record in memory, which all their brokers share. Samsa starts Node, and then does a cluster's work:
-
-- Each follower checks each record and appends it to a log of its own, and a write with \`acks=all\` waits for that.
-- Three controllers elect a leader, and commit each topic and each change of a leader to the metadata log.
-- Groups and transactions keep their state in replicated topics.
-
-So a test can [kill a broker, cut a link or fill a disk](../guide/faults.md), and sees the elections, shrinking ISRs and truncations that Kafka would show.
-If your tests need none of that, and only the figures above count, use a mock.
+Both mocks are compiled programs whose brokers share one copy of each record in memory. Samsa starts Node, elects leaders, and replicates records, metadata and the state of groups.
+So a [fault](../guide/faults.md) causes the elections, shrinking ISRs and truncations that Kafka would show. If your tests need none of that, use a mock.
 
 ### The command and the library
 
 ${startTable(results)}
 
-The first start after an installation has no code cache of V8, and writes one. All other runs of Samsa on this page have the cache.
-The starts in the two tables above use the cache of such a first start. For the other figures beside the mocks, a process that ran the KafkaJS tests has written it.
+All runs but the first start have the [code cache](../guide/testing.md#the-code-cache). The starts in these two tables use the cache of a first start, and the other runs beside the mocks use that of the KafkaJS tests.
 \`startCluster()\` includes the start of Node and the import, and has no console.`
 
 /** The methods of the trials that older results lack. */
@@ -212,13 +201,13 @@ export const pageOf = (results: Results): string => `# Benchmark
 
 ${GENERATED}
 
-This page compares Samsa with two mocks and with Apache Kafka. All figures come from one run of \`npm run bench -- --headline\`, which takes up to an hour.
+All figures come from one run of \`npm run bench -- --headline\`, which takes up to an hour.
 It needs Linux, Java 17, Maven, Go, a C compiler and librdkafka, which \`tests/support/peers/install.sh\` installs. [results.json](results.json) has every single measurement.
 
 ${setUp(results)}
 
 The systems take turns, and the two runs of one round form a *pair*. A figure is the median of its runs. A ratio is the median of the ratios of the pairs,
-with the lowest and the highest in parentheses, so it can differ from the ratio of the figures. More is better for a rate, and less for all other figures.
+with the lowest and the highest in parentheses, so it can differ from the ratio of the figures.
 A system is *ahead* if it is better by more than ${LEVEL_PERCENT} %. CPU time and resident memory include all processes of the servers, but not the clients or the page cache.
 No browser has Samsa's console open, which would slow the cluster down.
 
