@@ -22,6 +22,7 @@ import {
   refuseOtherLogins,
   takeBitnamiUsers,
   takeJaasFile,
+  takeUsersOfBrokers,
   zooKeeperLogin,
 } from './logins.ts'
 import { forgive, likelyMistakes } from './mistakes.ts'
@@ -38,6 +39,7 @@ import {
   draftOf,
   type Environment,
   entriesOf,
+  fileText,
   inVariables,
   offer,
   take,
@@ -81,7 +83,7 @@ export type Surroundings = {
 const mountedFiles = ['mnt/shared', 'bitnami/kafka', 'opt/bitnami/kafka', 'opt/kafka'].map(
   (folder) => `${folder}/config/server.properties`,
 )
-const ofBitnami = /^KAFKA_(CFG_|(CLIENT|BROKER)_(USER|PASSWORD)|TLS_)/
+const ofBitnami = /^KAFKA_(CFG_|(CLIENT|BROKER)_(USER|PASSWORD)|TLS_|KRAFT_BOOTSTRAP_SCRAM_)/
 const clusterIds = ['CLUSTER_ID', 'KAFKA_KRAFT_CLUSTER_ID', 'KAFKA_CLUSTER_ID']
 
 /** A team moves the variables of its registry service here. The login of that service cannot be kept. */
@@ -103,13 +105,23 @@ function takeSecurity(draft: Draft, of: { isAlone: boolean; isBitnami: boolean; 
   const withSasl = listeners.filter(({ protocol }) => protocol.startsWith('SASL'))
   if (usesTls(draft)) takeSecretFiles(draft, of.root)
   if (withTls.length > 0 && of.isBitnami) takeBitnamiTls(draft, withTls, of.root)
-  if (withSasl.length === 0) return []
+  if (withSasl.length === 0) return takeUsersOfBrokers(draft, false)
   const isMissing = dropMissingJaasFile(draft, of.root, of.isBitnami)
   // A missing file counts, too. Otherwise the listeners would get the image's well-known passwords.
   const hasJaasFile = isMissing || takeJaasFile(draft, withSasl, of.root)
   const users = of.isBitnami ? takeBitnamiUsers(draft, withSasl, { ...of, hasJaasFile }) : []
   if (isMissing) refuseOtherLogins(draft, withSasl)
-  return users
+  return [...users, ...takeUsersOfBrokers(draft, true)]
+}
+
+/** Bitnami's chart writes them into a file. Only a first start needs it, so it may be missing. */
+function takeInitialControllers(draft: Draft): string | undefined {
+  const FILE = 'KAFKA_INITIAL_CONTROLLERS_FILE'
+  const given = take(draft, 'KAFKA_INITIAL_CONTROLLERS')
+  const path = draft.left.get(FILE)
+  if (given !== undefined || path === undefined || !existsSync(path)) return given
+  draft.left.delete(FILE)
+  return fileText(FILE, path).trim()
 }
 
 /** Bitnami's older images refuse listeners without security if they are told to. */
@@ -188,7 +200,7 @@ export function readEnvironment(
   if (hasAddedController) secureController(draft)
   const clusterIdVariable = clusterIds.find((variable) => draft.left.has(variable))
   const [clusterId] = clusterIds.flatMap((variable) => take(draft, variable) ?? [])
-  const initialControllers = take(draft, 'KAFKA_INITIAL_CONTROLLERS')
+  const initialControllers = takeInitialControllers(draft)
   const topics = takeTopics(draft, isAlone)
   const { properties } = draft
   const hosts = entriesOf(properties.get('advertised.listeners')).map((each) =>

@@ -163,6 +163,32 @@ function loginOf(mechanism: string, users: User[], own: User | undefined): Login
   return { name: moduleOf(mechanism), options }
 }
 
+/**
+ * Only a controller can store the first SCRAM users. So Bitnami's chart also names the brokers' users to
+ * a node that is no broker.
+ */
+export function takeUsersOfBrokers(
+  draft: Draft,
+  hasSasl: boolean,
+): [mechanism: string, user: User][] {
+  const { left, properties } = draft
+  const VARIABLE = 'KAFKA_KRAFT_BOOTSTRAP_SCRAM_USERS'
+  if (!/^(true|yes|1)$/i.test(left.get(VARIABLE) ?? '')) return []
+  const isBroker = properties.get('process.roles')?.includes('broker')
+  if (hasSasl || !isBroker) left.delete(VARIABLE)
+  if (isBroker) return []
+  const clients = takeClients(draft, true)
+  const brokers = takeAccount(draft, 'INTER_BROKER', clients, true)
+  const by = (setting: string, users: User[]) =>
+    entriesOf(properties.get(setting))
+      .filter((mechanism) => mechanism.startsWith('SCRAM'))
+      .flatMap((mechanism) => users.map((user): [string, User] => [mechanism, user]))
+  return [
+    ...by('sasl.enabled.mechanisms', clients),
+    ...by('sasl.mechanism.inter.broker.protocol', brokers),
+  ]
+}
+
 /** @returns the users for `--add-scram`, by mechanism */
 export function takeBitnamiUsers(
   draft: Draft,
