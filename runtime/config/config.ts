@@ -32,14 +32,14 @@ import { checkCordoned, folderOf, logDirsOf } from './log-dirs.ts'
 import { refuseKeyIn } from './pem.ts'
 import { resolveReferences } from './providers.ts'
 import { checkRegistry } from './registry.ts'
-import { closestName, isRemoved } from './spelling.ts'
+import { closestName, isCompanion, isRemoved } from './spelling.ts'
 import type { NatsSettings, NodeConfig, Properties, StaticVoter } from './types.ts'
 import { checkZooKeeper } from './zookeeper.ts'
 
 /** One warning for each name that neither Kafka nor Samsa knows. */
 function unknownNames(properties: Properties): string[] {
   return [...properties.keys()]
-    .filter((name) => !isKnown(name))
+    .filter((name) => !isKnown(name) && !isCompanion(name, properties))
     .map((name) => {
       if (isRemoved(name)) return `${name}: Kafka 4 has removed it; remove this line`
       const close = closestName(name)
@@ -52,7 +52,7 @@ function withoutEffect(properties: Properties): string[] {
   const changed = [...properties].flatMap(([name, text]) => {
     const definition = brokerConfigDefinition(name)
     if (definition === undefined) return name.startsWith('listener.name.') ? name : []
-    return text.trim() === (definition.defaultValue ?? '') ? [] : name
+    return ['', definition.defaultValue].includes(text.trim()) ? [] : name
   })
   const names = notBuiltAmong(changed)
   return names.length === 0 ? [] : [`no effect yet: ${names.join(', ')}`]

@@ -26,6 +26,19 @@ const removed = [
 
 export const isRemoved = (name: string): boolean => removed.includes(name)
 
+/** Prefixes of names that Helm charts write for other programs, each with the configuration that it accompanies. */
+const companions = Object.entries({
+  // The class of a plug-in has a warning of its own.
+  'cruise.control.metrics.': 'metric.reporters',
+  'prometheus.metrics.reporter.': 'metric.reporters',
+  'client.quota.callback.static.': 'client.quota.callback.class',
+  // Bitnami's folder for log4j. Alone, it is more likely a misspelt folder for the data.
+  'logs.dir.': 'log.dir',
+})
+
+export const isCompanion = (name: string, properties: ReadonlyMap<string, string>): boolean =>
+  companions.some(([prefix, of]) => `${name}.`.startsWith(prefix) && properties.has(of))
+
 /**
  * Also accepts names from the environment of a container: KAFKA_NUM_PARTITIONS, KAFKA_CFG_NODE_ID.
  */

@@ -107,6 +107,20 @@ test('one warning names all changed configurations that have no effect', () => {
   assert.equal(warnings(`${node}confluent.license=x\n`), [], 'Kafka ignores those of vendors')
 })
 
+test('lines that charts write for plug-ins and for log4j are not called unknown', () => {
+  const node = 'process.roles=broker\nnode.id=1\n'
+  assert.equal(warnings(`${node}log.dir=/data\nlogs.dir=/logs\nmetric.reporters=`), [])
+  assert.match(warnings(`${node}logs.dir=/data`).join(), 'did you mean log.dir?')
+  const plugIns = `${node}metric.reporters=io.example.Reporter
+    cruise.control.metrics.topic=load
+    prometheus.metrics.reporter.listener.enable=true
+    client.quota.callback.class=io.example.Quotas
+    client.quota.callback.static.produce=1000`
+  assert.equal(warnings(plugIns), [
+    'no effect yet: metric.reporters (metrics), client.quota.callback.class (quota plug-ins)',
+  ])
+})
+
 /** The settings of Kafka's own files and containers, by their names in a property file. */
 const sizes = `
 offsets.topic.replication.factor=1
