@@ -27,16 +27,21 @@ const FORM = 'key=value, such as num.partitions=6'
 type Run = { options: NodeOptions; warn(text: string): void; outdated?: Promise<unknown> }
 
 /** A broker may start twice in one process, so each text is logged once. */
-function warnerOf({ logLevel: level, json }: NodeOptions): Run['warn'] {
+function writerOf({ logLevel: level, json }: NodeOptions, kind: 'info' | 'warn'): Run['warn'] {
   const log = streamLogger(process.stderr, { level, ...(json && { json }) })
   const told = new Set<string>()
   return (text) => {
-    if (!told.has(text)) log.warn({}, text)
+    if (!told.has(text)) log[kind]({}, text)
     told.add(text)
   }
 }
 
-function prepare(described: FromEnvironment, { warn }: Run, features: string[] = []): void {
+function prepare(
+  described: FromEnvironment,
+  { options, warn }: Run,
+  features: string[] = [],
+): void {
+  described.notes.forEach(writerOf(options, 'info'))
   for (const warning of described.warnings) warn(warning)
   formatVolume(described, features, warn)
 }
@@ -85,7 +90,7 @@ export async function nodeFromEnv(file: string | undefined, options: NodeOptions
   const env = withCommandsRun(process.env)
   const described = readEnvironment(env, { file, overrides, isOneOfSeveral: true })
   refuseForOneNode()
-  await runOneOfSeveral(described, { options, warn: warnerOf(options) }).catch((why) =>
+  await runOneOfSeveral(described, { options, warn: writerOf(options, 'warn') }).catch((why) =>
     Promise.reject(named(described, why)),
   )
 }
@@ -164,7 +169,7 @@ export async function startFromEnv(
   const file = options.setup ?? process.env['SAMSA_SETUP']
   const setup = file ? await setupIn(file) : undefined
   const env = withCommandsRun(process.env)
-  const warn = warnerOf(options)
+  const warn = writerOf(options, 'warn')
   function read(membership?: Membership): FromEnvironment {
     const allowedHosts = options.allowHost ?? []
     const known = { ...(setup && { setup }), ...(membership && { membership }) }

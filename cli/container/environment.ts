@@ -60,6 +60,8 @@ export type FromEnvironment = FirstStart & {
   zooKeeper: NamedZooKeeper | undefined
   /** They are not among those of `node`. */
   warnings: string[]
+  /** For the log, although nobody needs to act on them. */
+  notes: string[]
   /** Replaces the names of configurations in a message by their variables. */
   reworded(text: string): string
 }
@@ -216,11 +218,7 @@ export function readEnvironment(
   const node = checkedNode(draft, isAlone)
   checkPlaintext(draft, node)
   if (hasAddedController) checkScramBetween(node, scramUsers)
-  const warnings = [
-    ...draft.warnings,
-    ...likelyMistakes(draft),
-    ...unusedVariables(draft, node, hasTls),
-  ]
+  const unused = unusedVariables(draft, node, hasTls)
   const firstStart = {
     clusterId,
     clusterIdVariable,
@@ -228,16 +226,16 @@ export function readEnvironment(
     initialControllers,
     scramUsers,
   }
-  const reworded = (text: string) => inVariables(draft, text)
   return {
     ...firstStart,
-    reworded,
+    reworded: (text) => inVariables(draft, text),
     node,
     properties,
     isAlone,
     addresses,
     topics,
     zooKeeper,
-    warnings,
+    warnings: [...draft.warnings, ...likelyMistakes(draft), ...unused.warnings],
+    notes: unused.notes,
   }
 }

@@ -12,6 +12,7 @@ import { misconfigured } from '../../runtime/config/config-error.ts'
 import { closestName, isMisspelt } from '../../runtime/config/spelling.ts'
 import type { NodeConfig } from '../../runtime/config/types.ts'
 import { asksForIpv4 } from '../../runtime/system/ipv4-only.ts'
+import { isHarmlessProperty, isHarmlessVariable } from './harmless.ts'
 import { securedListeners } from './layout.ts'
 import { configNameOf, type Draft, entriesOf, offer, offerSecurity, textOf } from './variables.ts'
 
@@ -103,14 +104,14 @@ function correctionOf(variable: string): string | undefined {
 /**
  * A value may be a password, so only names are shown.
  *
- * @returns one line for the variables without effect, and one for those among them that ask for security
+ * @returns a line each for the unused variables that are harmless, that ask for security, and for the rest
  * @throws ConfigError if a misspelt variable asks for security
  */
 export function unusedVariables(
   draft: Draft,
   { listeners, authorizer }: NodeConfig,
   hasTls: boolean,
-): string[] {
+): { warnings: string[]; notes: string[] } {
   const { left, sources } = draft
   const hasSasl = securedListeners(draft).some(({ protocol }) => protocol.startsWith('SASL'))
   function isIdle(name: string): boolean {
@@ -119,24 +120,35 @@ export function unusedVariables(
     if (general.startsWith('sasl.')) return !hasSasl
     return authorizerDefinitions.has(name) ? !authorizer : effectOf(name).effect !== 'works'
   }
-  const idle = [...sources].filter(([name]) => isIdle(name)).map(([, variable]) => variable)
-  const unused = [...new Set([...left.keys(), ...idle])].sort()
+  const idle = [...sources].filter(([name]) => isIdle(name))
+  const unread = [...left].filter(([variable, value]) => !asksForIpv4(variable, value))
+  const all = [
+    ...new Set([...unread.map(([variable]) => variable), ...idle.map(([, source]) => source)]),
+  ].sort()
+  const matters = (variable: string) =>
+    unread.some(([each, value]) => each === variable && !isHarmlessVariable(variable, value)) ||
+    idle.some(([name, source]) => source === variable && !isHarmlessProperty(draft, name))
+  const unused = all.filter(matters)
+  const harmless = all.filter((variable) => !matters(variable))
   const ofSecurity = unused.filter(asksForSecurity)
   const others = unused.flatMap((variable) => {
     const meant = left.has(variable) ? correctionOf(variable) : undefined
     if (meant !== undefined && asksForSecurity(meant)) {
       misconfigured(`${variable}: there is no such configuration; did you mean ${meant}?`)
     }
-    if (asksForSecurity(variable) || asksForIpv4(variable, left.get(variable))) return []
+    if (asksForSecurity(variable)) return []
     return meant === undefined ? variable : `${variable} (did you mean ${meant}?)`
   })
   const protocols = [...listeners.protocols].map(([name, protocol]) => `${name}:${protocol}`)
-  return [
-    ...(others.length > 0 ? [`these variables have no effect here: ${others.join(', ')}`] : []),
-    ...(ofSecurity.length > 0
-      ? [
-          `these variables ask for security, but protect nothing: ${ofSecurity.join(', ')}. The listeners are ${protocols.join()}, and PLAINTEXT lets everybody in`,
-        ]
-      : []),
-  ]
+  const isOpen = [...listeners.protocols.values()].includes('PLAINTEXT')
+  const ofListeners = `. The listeners are ${protocols.join()}${isOpen ? ', and PLAINTEXT lets everybody in' : ''}`
+  const line = (text: string, names: string[], end = '') =>
+    names.length > 0 ? [`${text}: ${names.join(', ')}${end}`] : []
+  return {
+    warnings: [
+      ...line('these variables have no effect here', others),
+      ...line('these variables ask for security, but protect nothing', ofSecurity, ofListeners),
+    ],
+    notes: line('these settings are not needed here', harmless),
+  }
 }

@@ -78,7 +78,7 @@ async function oneContainer(): Promise<void> {
 async function existingService(): Promise<void> {
   const { kafka: service } = servicesOf(blockOf('yaml'))
   const kafka = await healthy(up('kafka', { ...service, read_only: true }))
-  assert.match(kafka.errors[0]!, 'no effect here: KAFKA_JMX_PORT"')
+  assert.not.match(kafka.errors.join(), 'no effect')
   await app('echo book | kcat -P -b kafka:29092 -t orders -p 5')
   assert.is(await status('http://kafka:8081/subjects'), '200')
   assert.is(await status('http://kafka:9404/metrics', { auth: 'any:choose-your-own' }), '200')

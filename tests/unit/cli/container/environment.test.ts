@@ -97,7 +97,7 @@ test('a volume that holds a cluster in a folder below is not formatted', () => {
 })
 
 test('a KRaft node keeps its listeners, and one line names the variables without effect', () => {
-  const { node, isAlone, warnings } = read(`
+  const { node, isAlone, warnings, notes } = read(`
     K_NODE_ID=1
     K_PROCESS_ROLES=broker,controller
     K_CONTROLLER_QUORUM_VOTERS=1@broker:29093
@@ -118,9 +118,12 @@ test('a KRaft node keeps its listeners, and one line names the variables without
   assert.equal(
     [...warnings, ...node.warnings],
     [
-      'these variables have no effect here: JMX_PORT, KAFKA_CONFLUENT_LICENSE, KAFKA_HEAP_OPTS, KAFKA_METRIC_REPORTERS, KAFKA_NUM_IO_THREADS, KAFKA_NUM_PARTITONS (did you mean KAFKA_NUM_PARTITIONS?)',
+      'these variables have no effect here: KAFKA_METRIC_REPORTERS, KAFKA_NUM_PARTITONS (did you mean KAFKA_NUM_PARTITIONS?)',
     ],
   )
+  assert.equal(notes, [
+    'these settings are not needed here: JMX_PORT, KAFKA_CONFLUENT_LICENSE, KAFKA_HEAP_OPTS, KAFKA_NUM_IO_THREADS',
+  ])
 })
 
 test('the variables of Kubernetes do no harm', () => {

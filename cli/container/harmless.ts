@@ -1,0 +1,46 @@
+/** Tells which settings without effect need no warning. Helm charts and Compose files have many of them. */
+import { authorizerDefinitions, nodeConfigDefinition } from '../../actors/config/definitions.ts'
+import { effectOf } from '../../actors/config/effects.ts'
+import { ofOneListener } from '../../runtime/config/config.ts'
+import { securedListeners } from './layout.ts'
+import { configNameOf, type Draft } from './variables.ts'
+
+/** These match `name=value`, where the name is spelt like that of a configuration. */
+const ofImages = [
+  /^(jmx|(tools\.)?log4j)\./,
+  // Java's options may also name a JAAS file, or restrict TLS.
+  /^((heap|jvm\.performance|gc\.log)\.)?opts=(?!.*(security|auth|sasl|ssl|tls))/is,
+  /^confluent\.(license|support|metrics|telemetry|balancer)\b/,
+  /^metric\.reporters=[\w.]+\.ConfluentMetricsReporter$/,
+  /^(volume\.dir=|enable\.kraft=(true|yes)$)/,
+  /^zookeeper\.(\w+\.timeout\.ms=|protocol=PLAINTEXT$)/,
+]
+
+/** The default leaves a missing feature off. */
+const isOff = (name: string, value: string): boolean =>
+  effectOf(name).effect === 'not built' && value === nodeConfigDefinition(name)?.defaultValue
+
+/** @param variable one that no reader has taken */
+export function isHarmlessVariable(variable: string, value: string): boolean {
+  const name = configNameOf(variable)
+  return isOff(name, value) || ofImages.some((pattern) => pattern.test(`${name}=${value}`))
+}
+
+/** @param name a configuration that has no effect on this node */
+export function isHarmlessProperty(draft: Draft, name: string): boolean {
+  const { properties, sources } = draft
+  const value = properties.get(name) ?? ''
+  if (['', 'none'].includes(value) || isOff(name, value)) return true
+  // Without an authorizer there are no ACLs, so the node does as this setting says.
+  if (authorizerDefinitions.has(name))
+    return properties.get('allow.everyone.if.no.acl.found') === 'true'
+  if (!/^(ssl|sasl)\./.test(name.replace(ofOneListener, '')))
+    return effectOf(name).effect === 'fixed'
+  // Helm charts also write the brokers' security into the file of a controller that has its own.
+  const isInFile = sources.get(name)?.endsWith(`: ${name}`) ?? false
+  return (
+    isInFile &&
+    properties.get('process.roles') === 'controller' &&
+    securedListeners(draft).length > 0
+  )
+}
