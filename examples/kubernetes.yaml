@@ -31,8 +31,6 @@ spec:
   replicas: 3
   # One node alone never becomes ready, because it has no majority.
   podManagementPolicy: Parallel
-  # A ready broker may still be catching up, so a rolling update gives it time.
-  minReadySeconds: 60
   selector: { matchLabels: { app: samsa } }
   template:
     metadata: { labels: { app: samsa } }
@@ -68,16 +66,22 @@ spec:
             # The root of a volume may have lost+found.
             - { name: KAFKA_LOG_DIRS, value: /var/lib/kafka/data/logs }
             - { name: KAFKA_CONSOLE_LISTENERS, value: 'http://:9404' }
+            # The console refuses host names that it does not know, also those of the Service.
+            - { name: KAFKA_CONSOLE_ALLOWED_HOSTS, value: 'samsa,samsa.$(NAMESPACE),$(DOMAIN),$(DOMAIN).cluster.local' }
             - name: KAFKA_CONSOLE_PASSWORD
               valueFrom: { secretKeyRef: { name: samsa, key: console-password } }
             # With your NATS servers in KAFKA_NATS_SERVERS, the nodes use those instead of TCP.
+            # Clusters that share these servers each need their own CLUSTER_ID from their first start.
           ports:
             - { name: kafka, containerPort: 9092 }
             - { name: console, containerPort: 9404 }
           # After a crash, a node first checks its logs.
           startupProbe: { httpGet: { path: /health, port: 9404 }, periodSeconds: 5, failureThreshold: 360 }
           livenessProbe: { httpGet: { path: /health, port: 9404 }, timeoutSeconds: 5, failureThreshold: 6 }
-          readinessProbe: { httpGet: { path: /ready, port: 9404 }, timeoutSeconds: 5, periodSeconds: 5 }
+          # A broker gets about a minute to catch up before the next pod is updated or evicted. Evictions
+          # ignore minReadySeconds, and with Parallel so do the updates of many Kubernetes releases.
+          readinessProbe:
+            { httpGet: { path: /ready, port: 9404 }, timeoutSeconds: 5, periodSeconds: 5, successThreshold: 12 }
           resources: { requests: { cpu: 500m, memory: 512Mi } }
           volumeMounts: [{ name: data, mountPath: /var/lib/kafka/data }]
   volumeClaimTemplates:

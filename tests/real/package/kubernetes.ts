@@ -39,6 +39,9 @@ async function startPod(name: string, index: number) {
     const ask = () => app(`curl -sf --noproxy '*' http://${hostOf(name).address}:${port}${path}`)
     await eventually(probe, ask, Boolean)
   }
+  await app(
+    `curl -sf --noproxy '*' -H 'Host: samsa:9404' http://${hostOf(name).address}:9404/health`,
+  )
   return pod
 }
 
