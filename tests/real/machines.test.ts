@@ -2,7 +2,7 @@
  * Runs what `samsa init` writes on hosts of their own, with the commands of docs/operate/setup.md. This
  * test stands in for systemd: it runs the commands of the units, as root.
  */
-import { appendFileSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { temporaryFolder } from '../support/folders.ts'
@@ -10,7 +10,7 @@ import { eventually, HANG_MS } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { samsaFile } from '../support/samsa.ts'
 import { isEarly } from './support/fences.ts'
-import { createHosts, type Host, type Hosts, hasHosts } from './support/hosts.ts'
+import { createHosts, type Host, type Hosts, hasHosts, unitSetting } from './support/hosts.ts'
 import { type Program, root, run, start } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
@@ -37,10 +37,8 @@ const atDesk = (script: string) =>
     env: { PATH: `${folder}:${process.env['PATH']}` },
   })
 
-function commandOf(at: number, unit: string, key = 'ExecStart'): string {
-  const path = join(hostAt(at).folder('/etc/samsa'), '../systemd/system', `${unit}.service`)
-  return new RegExp(`^${key}=[-+]*(.*)`, 'm').exec(readFileSync(path, 'utf8'))![1]!
-}
+const commandOf = (at: number, unit: string, key = 'ExecStart') =>
+  unitSetting(hostAt(at), unit, key)
 
 async function install(at: number, option = ''): Promise<void> {
   const host = hostAt(at)
@@ -74,12 +72,6 @@ test.before(async () => {
   script('setpriv', 'shift 9; exec "$@"')
   script('systemctl', '[ "$1" != is-active ]')
   machines = createHosts(names, folder)
-  for (const host of machines.hosts) {
-    const etc = join(host.folder('/etc/samsa'), '..')
-    mkdirSync(join(etc, 'systemd/system'), { recursive: true })
-    appendFileSync(join(etc, 'group'), 'root:x:0:\n')
-    cpSync('/etc/login.defs', join(etc, 'login.defs'))
-  }
   assert.is(blocks.length, 5)
   await atDesk(create)
   await Promise.all([0, 1, 2].map((at) => install(at, '--new-cluster')))

@@ -15,7 +15,7 @@ import org.apache.kafka.streams.kstream.Consumed;
 
 /**
  * Writes numbers to the topic `numbers` with acks=all, and lets one group of each named type read them:
- * java -cp LIBS Load.java CLIENT_PROPERTIES STATE_FOLDER TYPE...
+ * java -Dround.ms=200 -cp LIBS Load.java CLIENT_PROPERTIES STATE_FOLDER TYPE...
  *
  * Classic, consumer and streams groups copy the numbers in transactions, to a topic with the name of
  * their type. The share group accepts them. All print their progress. When standard input closes, the
@@ -25,6 +25,8 @@ public final class Load {
     private static final String NUMBERS = "numbers";
     private static final int PARTITIONS = 3;
     private static final Duration POLL = Duration.ofMillis(200);
+    /** The pause between two transactions of a group. 20 numbers are written in that time. */
+    private static final int ROUND_MS = Integer.getInteger("round.ms");
     private static final Duration CATCH_UP = Duration.ofMinutes(3);
 
     private static final Map<String, AtomicLong> progress = new ConcurrentHashMap<>();
@@ -88,8 +90,8 @@ public final class Load {
     }
 
     private static void write(Thread input) throws InterruptedException {
-        try (var producer = producer("acks=all", "delivery.timeout.ms=600000", "max.block.ms=600000", "linger.ms=50")) {
-            for (long next = 0; input.isAlive(); next++, Thread.sleep(10)) {
+        try (var producer = producer("acks=all", "delivery.timeout.ms=600000", "max.block.ms=600000", "linger.ms=" + ROUND_MS / 4)) {
+            for (long next = 0; input.isAlive(); next++, Thread.sleep(ROUND_MS / 20)) {
                 long number = next;
                 producer.send(new ProducerRecord<>(NUMBERS, (int) (number % PARTITIONS), number, number), (at, failure) -> {
                     if (failure != null) System.err.println(number + " is not acknowledged: " + failure);
@@ -108,7 +110,7 @@ public final class Load {
             try {
                 producer.initTransactions();
                 rewind(consumer);
-                for (int round = 1; ; round++, Thread.sleep(200)) transact(type, consumer, producer, round % 5 != 0);
+                for (int round = 1; ; round++, Thread.sleep(ROUND_MS)) transact(type, consumer, producer, round % 5 != 0);
             } catch (KafkaException | IllegalStateException failure) {
                 System.err.println(type + " starts a new producer: " + failure);
                 producer.close(Duration.ZERO);
@@ -148,7 +150,7 @@ public final class Load {
             .to("streams");
         var streams = new KafkaStreams(builder.build(), config(
             "application.id=streams", "group.protocol=streams", "processing.guarantee=exactly_once_v2",
-            "commit.interval.ms=500", "transaction.timeout.ms=60000", "state.dir=" + stateFolder));
+            "commit.interval.ms=" + ROUND_MS * 5 / 2, "transaction.timeout.ms=60000", "state.dir=" + stateFolder));
         streams.setUncaughtExceptionHandler(failure -> {
             System.err.println("streams starts a new thread: " + failure);
             return StreamThreadExceptionResponse.REPLACE_THREAD;
@@ -160,7 +162,7 @@ public final class Load {
         var member = new KafkaShareConsumer<>(config("group.id=share"), new LongDeserializer(), new LongDeserializer());
         Set<Long> accepted = new HashSet<>();
         member.subscribe(List.of(NUMBERS));
-        for (; ; Thread.sleep(200)) {
+        for (; ; Thread.sleep(ROUND_MS)) {
             try {
                 var records = member.poll(POLL);
                 for (var record : records) {

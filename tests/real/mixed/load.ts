@@ -48,12 +48,12 @@ export async function prepareLoad(nodes: Target, client: Client): Promise<boolea
     const fromStart = new Map([['share.auto.offset.reset', 'earliest']])
     await alterConfigs(client, { type: 'group', name: 'share' }, fromStart)
   }
-  const topics = ['numbers', ...types].map((topic) => ({ topic }))
+  const topics = ['numbers', ...types].map((topic) => ({ topic, partitions: 3 }))
   const outcomes = await createTopics(client, topics)
   return outcomes.every(({ failure }) => !failure || failure.code === 'TOPIC_ALREADY_EXISTS')
 }
 
-export function startLoad(nodes: Target) {
+export function startLoad(nodes: Target, roundMs = 200) {
   const { folder, security } = nodes
   const types = typesOf(nodes)
   const file = join(folder, 'load.properties')
@@ -66,6 +66,7 @@ export function startLoad(nodes: Target) {
   })
   const program = start('java', [
     ...SMALL_MEMORY,
+    `-Dround.ms=${roundMs}`,
     ...jvmArgs(clientFolder('java_4'), join(root, 'tests/real/mixed/Load.java')),
     ...[file, join(folder, 'streams'), ...types],
   ])

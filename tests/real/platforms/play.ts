@@ -29,14 +29,14 @@ function npm(cwd: string, ...args: string[]): Promise<string[]> {
 }
 
 /** @returns the path of the `.tgz` file */
-export async function pack(): Promise<string> {
-  if (!isBuildCurrent(root)) await npm(root, 'run', 'build')
+export async function pack(sources = root): Promise<string> {
+  if (!isBuildCurrent(sources)) await npm(sources, 'run', 'build')
   // npm 10 runs `prepare` despite --ignore-scripts, which would build again. So a copy is packed.
   const copy = temporaryFolder()
-  const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+  const manifest = JSON.parse(readFileSync(join(sources, 'package.json'), 'utf8'))
   writeFileSync(join(copy, 'package.json'), JSON.stringify({ ...manifest, scripts: {} }))
   for (const name of manifest.files.filter((each: string) => !each.startsWith('!'))) {
-    cpSync(join(root, name), join(copy, name), { recursive: true })
+    cpSync(join(sources, name), join(copy, name), { recursive: true })
   }
   return join(copy, (await npm(copy, 'pack')).at(-1)!)
 }

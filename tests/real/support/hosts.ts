@@ -3,8 +3,16 @@
  * its own `/etc` and `/var/lib`. They need root and Linux. The test that creates them must also
  * remove them and everything that runs there.
  */
-import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { execFileSync, spawnSync } from 'node:child_process'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { last, type Program, run, start } from './processes.ts'
@@ -17,17 +25,29 @@ export type Host = {
   run(script: string): Promise<string[]>
   /** Drops everything that this host sends to that one. @returns ends that */
   lose(to: Host): () => void
+  /** Drops everything to and from this host. @returns ends that */
+  unplug(): () => void
+  /** Limits its link in both directions. @returns ends that */
+  throttle(megabits: number): () => void
   readonly address: string
 }
 
-export type Hosts = { hosts: Host[]; remove(): void }
+export type Hosts = {
+  hosts: Host[]
+  /** Connects this process to the hosts. It must have its own namespaces for the network and for mounts. */
+  enter(): void
+  remove(): void
+}
 
 const prefix = 'samsa-test-'
 const ip = (...args: string[]) => spawnSync('ip', args, { encoding: 'utf8' })
 
-function must(...args: string[]): void {
-  const { status, stderr } = ip(...args)
-  if (status !== 0) throw new Error(`ip ${args.join(' ')}: ${stderr}`)
+const must = (...args: string[]) => void execFileSync('ip', args, { stdio: 'pipe' })
+
+/** Reads a setting from a unit that is installed on the host. It is empty if the unit lacks it. */
+export function unitSetting(host: Host, unit: string, key: string): string {
+  const path = join(host.folder('/etc/samsa'), '../systemd/system', `${unit}.service`)
+  return new RegExp(`^${key}=[-+]*(.*)`, 'm').exec(readFileSync(path, 'utf8'))?.[1] ?? ''
 }
 
 /** Ends all processes in a namespace. Its interfaces are removed with it. */
@@ -67,18 +87,64 @@ export function hasHosts(): boolean {
   return works
 }
 
+const hub = `${prefix}${process.pid}-hub`
+const spaceOf = (at: number) => `${prefix}${process.pid}-${at}`
+const addressOf = (at: number) => `10.77.0.${at + 1}`
+
+function connect(at: number): void {
+  const [space, port] = [spaceOf(at), `port${at}`]
+  must('-n', hub, 'link', 'add', port, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', space)
+  must('-n', hub, 'link', 'set', port, 'master', 'bridge', 'up')
+  must('-n', space, 'address', 'add', `${addressOf(at)}/24`, 'dev', 'eth0')
+  for (const link of ['lo', 'eth0']) must('-n', space, 'link', 'set', link, 'up')
+}
+
+function linkFaults(at: number): Pick<Host, 'lose' | 'unplug' | 'throttle'> {
+  const [space, port] = [spaceOf(at), `port${at}`]
+  function queue(verb: string, ...kind: string[]): void {
+    execFileSync('tc', ['-n', space, 'qdisc', verb, 'dev', 'eth0', 'root', ...kind])
+    execFileSync('tc', ['-n', hub, 'qdisc', verb, 'dev', port, 'root', ...kind])
+  }
+  return {
+    lose(to) {
+      // A link-layer address on the bridge that no host has.
+      const nobody = ['lladdr', '02:00:00:00:00:01', 'nud', 'permanent']
+      must('-n', space, 'neigh', 'replace', to.address, 'dev', 'eth0', ...nobody)
+      return () => must('-n', space, 'neigh', 'del', to.address, 'dev', 'eth0')
+    },
+    unplug() {
+      must('-n', hub, 'link', 'set', port, 'nomaster')
+      return () => must('-n', hub, 'link', 'set', port, 'master', 'bridge')
+    },
+    throttle(megabits) {
+      queue('add', 'tbf', 'rate', `${megabits}mbit`, 'burst', '16k', 'latency', '100ms')
+      return () => queue('del')
+    },
+  }
+}
+
+/** Writes what name lookups and `useradd` need. */
+function writeEtc(etc: string, names: string[]): void {
+  const known = names.map((name, at) => `${addressOf(at)} ${name}\n`).join('')
+  mkdirSync(join(etc, 'systemd/system'), { recursive: true })
+  writeFileSync(join(etc, 'hosts'), `127.0.0.1 localhost\n${known}`)
+  writeFileSync(join(etc, 'nsswitch.conf'), 'hosts: files\n')
+  writeFileSync(join(etc, 'passwd'), 'root:x:0:0:root:/root:/bin/sh\n')
+  writeFileSync(join(etc, 'group'), 'root:x:0:\n')
+  cpSync('/etc/login.defs', join(etc, 'login.defs'))
+}
+
 /**
  * @param names names of the hosts
  * @param path the first entry in the PATH of their processes
+ * @param kept a folder for their files, which the caller removes
  */
-export function createHosts(names: string[], path: string): Hosts {
+export function createHosts(names: string[], path: string, kept?: string): Hosts {
   removeLeftovers()
-  const folder = mkdtempSync(join(tmpdir(), 'samsa-hosts-'))
-  const hub = `${prefix}${process.pid}-hub`
-  const spaceOf = (at: number) => `${prefix}${process.pid}-${at}`
+  const folder = kept ?? mkdtempSync(join(tmpdir(), 'samsa-hosts-'))
   const remove = () => {
     for (const name of [...names.map((_, at) => spaceOf(at)), hub]) removeNamespace(name)
-    rmSync(folder, { recursive: true, force: true })
+    if (kept === undefined) rmSync(folder, { recursive: true, force: true })
     process.off('exit', remove)
   }
   process.on('exit', remove)
@@ -86,27 +152,16 @@ export function createHosts(names: string[], path: string): Hosts {
   must('netns', 'add', hub)
   must('-n', hub, 'link', 'add', 'bridge', 'type', 'bridge')
   must('-n', hub, 'link', 'set', 'bridge', 'up')
-  const addressOf = (at: number) => `10.77.0.${at + 1}`
-  const known = names.map((name, at) => `${addressOf(at)} ${name}\n`).join('')
 
   const hosts = names.map((_, at): Host => {
-    const [space, port] = [spaceOf(at), `port${at}`]
-    must('netns', 'add', space)
-    must(
-      ...['-n', hub, 'link', 'add', port, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', space],
-    )
-    must('-n', hub, 'link', 'set', port, 'master', 'bridge', 'up')
-    must('-n', space, 'address', 'add', `${addressOf(at)}/24`, 'dev', 'eth0')
-    for (const link of ['lo', 'eth0']) must('-n', space, 'link', 'set', link, 'up')
-
+    must('netns', 'add', spaceOf(at))
+    connect(at)
     const [etc, lib] = [join(folder, `${at}/etc`), join(folder, `${at}/lib`)]
     for (const own of [join(etc, 'samsa'), join(lib, 'samsa')]) mkdirSync(own, { recursive: true })
-    writeFileSync(join(etc, 'hosts'), `127.0.0.1 localhost\n${known}`)
-    writeFileSync(join(etc, 'nsswitch.conf'), 'hosts: files\n')
-    writeFileSync(join(etc, 'passwd'), 'root:x:0:0:root:/root:/bin/sh\n')
+    writeEtc(etc, names)
     const inside = (script: string) => [
-      ...['netns', 'exec', space, 'sh', '-eu', '-c'],
-      'mount --bind "$1" /etc; mount --bind "$2" /var/lib; exec sh -eu -c "$3"',
+      ...['netns', 'exec', spaceOf(at), 'sh', '-eu', '-c'],
+      'mount --bind "$1" /etc; mount --rbind "$2" /var/lib; exec sh -eu -c "$3"',
       ...['sh', etc, lib, script],
     ]
     // Processes on the hosts must not trust the additional certificates of this machine.
@@ -116,13 +171,15 @@ export function createHosts(names: string[], path: string): Hosts {
       folder: (of) => (of === '/etc/samsa' ? join(etc, 'samsa') : join(lib, 'samsa')),
       start: (script) => last(start('ip', inside(`exec ${script.trim()}`), { env })),
       run: (script) => run('ip', inside(script), { env }),
-      lose(to) {
-        // A link-layer address on the bridge that no host has.
-        const nobody = ['lladdr', '02:00:00:00:00:01', 'nud', 'permanent']
-        must('-n', space, 'neigh', 'replace', to.address, 'dev', 'eth0', ...nobody)
-        return () => must('-n', space, 'neigh', 'del', to.address, 'dev', 'eth0')
-      },
+      ...linkFaults(at),
     }
   })
-  return { hosts, remove }
+
+  function enter(): void {
+    must('netns', 'attach', spaceOf(names.length), String(process.pid))
+    connect(names.length)
+    for (const file of ['hosts', 'nsswitch.conf'])
+      execFileSync('mount', ['--bind', join(folder, '0/etc', file), join('/etc', file)])
+  }
+  return { hosts, enter, remove }
 }

@@ -1,0 +1,145 @@
+/** Holds the history of the clients against itself, and against the logs at the end. */
+import { grouped } from '../../../actors/common/lists.ts'
+import { type History, isPromised, type Read, type Write } from './history.ts'
+import { cleanupOf, latestByKey, type Stored } from './replicas.ts'
+
+export type Finding = { kind: string; text: string }
+
+/** The kind of the one finding that is no fault of the cluster. */
+export const RESENT = 'sent again after a delivery timeout'
+/** Another thread of the client may report the timeout a little after the record's answer. */
+const REPORT_MS = 1_000
+
+type Partition = { name: string; writes: Write[]; reads: Read[]; log: Stored[] }
+type Check = (partition: Partition, history: History) => Generator<[kind: string, text: string]>
+
+const committedIn = (log: Stored[]) => log.filter(({ state }) => state === 'committed')
+
+/** Each place at which a producer, a consumer or the log has a record. */
+const sightings = ({ writes, reads, log }: Partition) => [
+  ...writes.flatMap(({ id, offset }) => (offset === undefined ? [] : [{ id, offset }])),
+  ...reads,
+  ...log.map(({ value = '', offset, state }) => ({
+    id: state === 'control' ? `the marker ${offset}` : value,
+    offset,
+  })),
+]
+
+const twoValues: Check = function* (partition) {
+  for (const [offset, all] of grouped(sightings(partition), (each) => each.offset)) {
+    const ids = new Set(all.map(({ id }) => id))
+    if (ids.size > 1) yield ['offset with two values', `${offset} has ${[...ids].join(' and ')}`]
+  }
+}
+
+const lost: Check = function* ({ name, writes, reads, log }) {
+  const kept = new Set(committedIn(log).map(({ value }) => value))
+  const readAt = new Map(reads.map(({ id, offset }) => [id, offset]))
+  const latest = latestByKey(log)
+  const cleanup = cleanupOf(name)
+  for (const write of writes) {
+    const { id, key, offset = readAt.get(id) ?? -1 } = write
+    const mustStay = isPromised(write) || (!write.transaction && readAt.has(id))
+    if (!mustStay || kept.has(id)) continue
+    const successor = { none: undefined, compact: latest.get(key), delete: log[0] }[cleanup]
+    if (!successor || successor.offset <= offset) yield ['lost', `${id} was at offset ${offset}`]
+  }
+}
+
+/**
+ * After a delivery timeout, a producer raises its epoch and sends its other open records again, so no
+ * broker can recognize them. Any other duplicate counts, also if a wrong answer caused the new epoch.
+ */
+const duplicated: Check = function* (partition, { writes }) {
+  const producers = new Map(partition.log.map(({ offset, producer }) => [offset, producer]))
+  const expired = [...writes.values()].filter(
+    (each) => each.answer === 'expired' && !each.transaction,
+  )
+  for (const [id, all] of grouped(sightings(partition), (each) => each.id)) {
+    const offsets = [...new Set(all.map(({ offset }) => offset))]
+    const write = writes.get(id)
+    if (offsets.length === 1 || write === undefined) continue
+    const { client, sentAt, answeredAt = Infinity, transaction } = write
+    const metTimeout = expired.some(
+      (each) =>
+        each.client === client &&
+        each.answeredAt! >= sentAt &&
+        each.answeredAt! <= answeredAt + REPORT_MS,
+    )
+    // Compaction may have removed a copy.
+    const known = offsets.flatMap((offset) => producers.get(offset) ?? [])
+    const isResent = !transaction && metTimeout && new Set(known).size === known.length
+    yield [isResent ? RESENT : 'duplicated', `${id} of ${client} is at ${offsets.join(' and ')}`]
+  }
+}
+
+const reordered: Check = function* ({ writes, reads }) {
+  const placed = writes.flatMap(({ offset, ...write }) =>
+    offset === undefined ? [] : [{ ...write, offset }],
+  )
+  const sequences = [
+    ...grouped(
+      placed,
+      ({ client, transaction }) => `${client} wrote${transaction ? ' in transactions' : ''}`,
+    ),
+    ...grouped(reads, ({ client, assignment }) => `${client} read in assignment ${assignment}`),
+  ]
+  for (const [who, all] of sequences) {
+    for (const [at, { offset }] of all.entries()) {
+      const before = all[at - 1]?.offset ?? -1
+      if (offset <= before) yield ['reordered', `${who}: offset ${offset} after ${before}`]
+    }
+  }
+}
+
+const wronglyVisible: Check = function* ({ writes, reads, log }) {
+  const sent = new Map(writes.map((write) => [write.id, write]))
+  const states = new Map(log.map(({ value, state }) => [value, state]))
+  const visible = [...reads.map(({ id }) => id), ...committedIn(log).map(({ value = '' }) => value)]
+  for (const id of new Set(visible)) {
+    const write = sent.get(id)
+    const isCommitted = (states.get(id) ?? 'committed') === 'committed'
+    if (write === undefined) yield ['never written', JSON.stringify(id)]
+    else if (write.transaction?.commits === false || !isCommitted)
+      yield ['aborted read', `${id} of ${write.client}`]
+  }
+}
+
+/** The late reader is a group of its own, and each group must get all that the log has kept. */
+const skipped: Check = function* ({ reads, log }) {
+  for (const [group, all] of grouped(reads, ({ client }) =>
+    client === 'late' ? 'the late reader' : 'the group',
+  )) {
+    const offsets = new Set(all.map(({ offset }) => offset))
+    const last = all.reduce((most, { offset }) => Math.max(most, offset), -1)
+    for (const { offset } of committedIn(log)) {
+      if (offset < last && !offsets.has(offset))
+        yield ['skipped', `${group} did not get offset ${offset}`]
+    }
+  }
+}
+
+/** Also a transaction whose end its client has not learnt must count as a whole, or not at all. */
+function* torn({ writes, reads }: History, logs: Map<string, Stored[]>): Generator<Finding> {
+  const stored = [...logs.values()].flatMap(committedIn).map(({ value }) => value)
+  const visible = new Set([...stored, ...reads.map(({ id }) => id)])
+  for (const { id, partition, transaction } of writes.values()) {
+    const other = transaction?.commits && transaction.writes.find((each) => visible.has(each.id))
+    if (other && !visible.has(id) && cleanupOf(partition) === 'none')
+      yield { kind: 'torn transaction', text: `${other.id} is committed, and ${id} is not` }
+  }
+}
+
+/** @param logs the log of each partition's leader at the end */
+export function anomaliesOf(history: History, logs: Map<string, Stored[]>): Finding[] {
+  const findings = [...torn(history, logs)]
+  const reads = grouped(history.reads, ({ partition }) => partition)
+  for (const [name, writes] of grouped(history.writes.values(), ({ partition }) => partition)) {
+    const partition = { name, writes, reads: reads.get(name) ?? [], log: logs.get(name) ?? [] }
+    for (const check of [twoValues, lost, duplicated, reordered, wronglyVisible, skipped]) {
+      for (const [kind, text] of check(partition, history))
+        findings.push({ kind, text: `${name}: ${text}` })
+    }
+  }
+  return findings
+}

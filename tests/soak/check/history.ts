@@ -1,0 +1,102 @@
+/** What the clients were told, and what they answered. `clients/programs.ts` describes the lines. */
+
+export type Transaction = { commits: boolean; hasEnded: boolean; writes: Write[] }
+
+export type Write = {
+  id: string
+  client: string
+  /** With its topic, as in `events-0`. */
+  partition: string
+  key: string
+  sentAt: number
+  transaction: Transaction | undefined
+  answeredAt?: number
+  answer?: 'acknowledged' | 'expired' | 'failed'
+  /** librdkafka does not know the offset of every acknowledged record. */
+  offset?: number
+}
+
+export type Read = {
+  id: string
+  client: string
+  partition: string
+  offset: number
+  /** How many rebalances the client had seen. Each may set it back to the committed offsets. */
+  assignment: number
+}
+
+export type History = ReturnType<typeof createHistory>
+
+/** Whether the client was promised that this record stays. */
+export const isPromised = ({ answer, transaction }: Write): boolean =>
+  transaction ? transaction.commits && transaction.hasEnded : answer === 'acknowledged'
+
+const addTo = (counts: Map<string, number>, key: string, more: number) =>
+  counts.set(key, (counts.get(key) ?? 0) + more)
+
+export function createHistory() {
+  const writes = new Map<string, Write>()
+  const reads: Read[] = []
+  const transactions = new Map<string, Transaction>()
+  const assignments = new Map<string, number>()
+  const open = new Map<string, number>()
+  const successes = new Map<string, number>()
+
+  function begin(sentAt: number, client: string, records: string[], transaction?: Transaction) {
+    if (transaction) transactions.set(client, transaction)
+    for (const record of records) {
+      const [topic, index, key = '', id = ''] = record.split(',')
+      const write = { id, client, partition: `${topic}-${index}`, key, sentAt, transaction }
+      writes.set(id, write)
+      if (transaction) transaction.writes.push(write)
+      else addTo(open, `${client} ${write.partition}`, 1)
+    }
+  }
+
+  function answer(time: number, write: Write, word: NonNullable<Write['answer']>, offset: number) {
+    write.answer = word
+    write.answeredAt = time
+    if (offset >= 0) write.offset = offset
+    if (write.transaction) return
+    const writer = `${write.client} ${write.partition}`
+    addTo(open, writer, -1)
+    if (word === 'acknowledged') successes.set(writer, write.sentAt)
+  }
+
+  function end(client: string, hasEnded: boolean): void {
+    const transaction = transactions.get(client)!
+    transactions.delete(client)
+    transaction.hasEnded = hasEnded
+    if (hasEnded) successes.set(`${client} transaction`, transaction.writes[0]!.sentAt)
+  }
+
+  function add(time: number, client: string, line: string): void {
+    const [word, ...rest] = line.split(' ')
+    const [id = '', offset, partition = ''] = rest
+    if (word === 'send') begin(time, client, rest)
+    else if (word === 'commit' || word === 'abort')
+      begin(time, client, rest, { commits: word === 'commit', hasEnded: false, writes: [] })
+    else if (word === 'acknowledged' || word === 'expired' || word === 'failed')
+      answer(time, writes.get(id)!, word, Number(offset))
+    else if (word === 'ended' || word === 'unknown') end(client, word === 'ended')
+    else if (word === 'assigned') addTo(assignments, client, 1)
+    else if (word === 'read') {
+      const assignment = assignments.get(client) ?? 0
+      reads.push({ id, client, partition, offset: Number(offset), assignment })
+    }
+  }
+
+  return {
+    writes,
+    reads,
+    add,
+    openWrites: (client: string, partition: string) => open.get(`${client} ${partition}`) ?? 0,
+    isInTransaction: (client: string) => transactions.has(client),
+    isAnswered: () => transactions.size === 0 && [...open.values()].every((count) => count === 0),
+    /**
+     * @param writer a client, and a partition or the word `transaction`
+     * @returns when its last successful write was sent
+     */
+    lastSuccess: (writer: string) => successes.get(writer) ?? 0,
+  }
+}

@@ -1,0 +1,69 @@
+/**
+ * Starts the clients. Each has an idempotent producer, a transactional one, and a member of a group that
+ * reads committed records. Its arguments are the transactional id, the group and the topics.
+ *
+ * It takes these lines, in which a record is `TOPIC,PARTITION,KEY,ID,BYTES_OF_PADDING`:
+ * - `send RECORD`
+ * - `commit RECORD…` and `abort RECORD…` are whole transactions.
+ *
+ * It prints these:
+ * - `acknowledged ID OFFSET`, `expired ID WHY` after its delivery timeout, or `failed ID WHY`
+ * - `ended` if the transaction has ended as it should, and otherwise `unknown WHY`
+ * - `assigned` after a rebalance, and `read ID OFFSET TOPIC-PARTITION`
+ */
+import { spawn } from 'node:child_process'
+import { openSync } from 'node:fs'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { SMALL_MEMORY } from '../../real/mixed/nodes.ts'
+import { PASSWORD, writeProperties } from '../../real/mixed/properties.ts'
+import { root } from '../../real/support/processes.ts'
+import { jvmArgs } from '../../support/jvm.ts'
+import { clientFolder } from '../../support/peers.ts'
+import { BROKERS } from '../site/site.ts'
+
+export const LIBRARIES = ['java', 'librdkafka', 'franz-go'] as const
+export type Library = (typeof LIBRARIES)[number]
+
+export const sourceOf = (name: string) => join(root, 'tests/soak/clients', name)
+const caFileIn = (folder: string) => join(folder, 'cluster/ca.pem')
+
+/** With the default timeouts, a client alone would need over 15 s to give up a dead connection. */
+export const javaProperties = (folder: string) => ({
+  'bootstrap.servers': BROKERS,
+  'security.protocol': 'SASL_SSL',
+  'ssl.truststore.type': 'PEM',
+  'ssl.truststore.location': caFileIn(folder),
+  'sasl.mechanism': 'SCRAM-SHA-512',
+  'sasl.jaas.config': `org.apache.kafka.common.security.scram.ScramLoginModule required username="load" password="${PASSWORD}";`,
+  'request.timeout.ms': 10_000,
+  'socket.connection.setup.timeout.ms': 5_000,
+  'socket.connection.setup.timeout.max.ms': 5_000,
+})
+
+const commands: Record<Library, (folder: string) => string[]> = {
+  java: () => [
+    ...['java', ...SMALL_MEMORY],
+    ...jvmArgs(clientFolder('java_4'), sourceOf('SoakClient.java')),
+  ],
+  librdkafka: () => ['python3', sourceOf('client.py')],
+  'franz-go': (folder) => [join(folder, 'bin/franz-go')],
+}
+
+export type Member = { name: string; library: Library; group: string; topics: string[] }
+
+export function startProgram(folder: string, member: Member, onLine: (line: string) => void) {
+  const { name, library, group, topics } = member
+  const JAVA_PROPERTIES = join(folder, `${name}.properties`)
+  if (library === 'java') writeProperties(JAVA_PROPERTIES, javaProperties(folder))
+  const PYTHONPATH = join(clientFolder('python'), 'packages')
+  const CA_FILE = caFileIn(folder)
+  const [command, ...args] = commands[library](folder)
+  const child = spawn(command!, [...args, name, group, topics.join()], {
+    env: { ...process.env, BROKERS, PASSWORD, CA_FILE, JAVA_PROPERTIES, PYTHONPATH },
+    stdio: ['pipe', 'pipe', openSync(join(folder, `${name}.log`), 'a')],
+  })
+  child.stdin!.on('error', () => {})
+  createInterface(child.stdout!).on('line', onLine)
+  return child
+}

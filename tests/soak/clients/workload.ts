@@ -1,0 +1,108 @@
+/** Tells the clients what to write, and notes all commands and answers in the history. */
+import type { ChildProcess } from 'node:child_process'
+import { createWriteStream } from 'node:fs'
+import { join } from 'node:path'
+import { createHistory } from '../check/history.ts'
+import { LIBRARIES, type Member, startProgram } from './programs.ts'
+
+export type Workload = ReturnType<typeof startWorkload>
+
+const MIB = 1024 * 1024
+export const PARTITIONS = 3
+/** The settings of each topic. Only `events` keeps all its records. */
+export const TOPICS = {
+  events: {},
+  state: {
+    'cleanup.policy': 'compact',
+    'segment.ms': '20000',
+    'min.cleanable.dirty.ratio': '0.1',
+  },
+  bulk: {
+    'segment.bytes': `${16 * MIB}`,
+    'retention.bytes': `${64 * MIB}`,
+    'file.delete.delay.ms': '5000',
+  },
+}
+export const BULK_RECORD_BYTES = 200_000
+/** The load leaves half of two cores free, so that a recovery does not wait for the CPU. */
+const TICK_MS = 250
+const TICKS_PER_TRANSACTION = 4
+/** Like an application with a full buffer, a client pauses at so many open writes to a partition. */
+const OPEN_WRITES_MAX = 50
+const KEYS = 25
+
+export function startWorkload(folder: string, fail: (why: string) => void) {
+  const history = createHistory()
+  const file = createWriteStream(join(folder, 'history.log'))
+  const children = new Map<string, ChildProcess>()
+  let lastId = 0
+
+  function note(client: string, line: string): void {
+    const now = new Date()
+    file.write(`${now.toISOString()} ${client} ${line}\n`)
+    history.add(now.getTime(), client, line)
+  }
+
+  function start(member: Member): void {
+    const { name } = member
+    const child = startProgram(folder, member, (line) => note(name, line))
+    child.on('exit', () => child.killed || fail(`the client ${name} has ended; see ${name}.log`))
+    children.set(name, child)
+  }
+
+  function tell(client: string, ...words: string[]): void {
+    note(client, words.join(' '))
+    children.get(client)!.stdin!.write(`${words.join(' ')}\n`)
+  }
+
+  const record = (topic: string, turn: number, padding = 100) =>
+    [topic, turn % PARTITIONS, `key${turn % KEYS}`, ++lastId, padding].join()
+
+  function send(client: string, topic: string, turn: number, padding?: number): void {
+    if (history.openWrites(client, `${topic}-${turn % PARTITIONS}`) < OPEN_WRITES_MAX)
+      tell(client, 'send', record(topic, turn, padding))
+  }
+
+  function tick(turn: number): void {
+    send('bulk', 'bulk', turn, BULK_RECORD_BYTES)
+    for (const client of LIBRARIES) {
+      send(client, 'events', turn)
+      if (turn % 2 === 0) send(client, 'state', turn)
+      if (turn % TICKS_PER_TRANSACTION !== 0 || history.isInTransaction(client)) continue
+      const records = [record('events', turn), record('events', turn + 1), record('state', turn)]
+      tell(client, turn % 7 < 2 ? 'abort' : 'commit', ...records)
+    }
+  }
+
+  const topics = ['events', 'state']
+  for (const library of LIBRARIES) start({ name: library, library, group: 'readers', topics })
+  start({ name: 'bulk', library: 'franz-go', group: 'bulk', topics: ['bulk'] })
+  let turn = 0
+  const timer = setInterval(() => tick(turn++), TICK_MS)
+
+  const partitions = (topic: string) =>
+    Array.from({ length: PARTITIONS }, (_, at) => `${topic}-${at}`)
+  const writers = [
+    ...LIBRARIES.flatMap((client) =>
+      [...topics.flatMap(partitions), 'transaction'].map((what) => `${client} ${what}`),
+    ),
+    ...partitions('bulk').map((what) => `bulk ${what}`),
+  ]
+
+  return {
+    history,
+    /** The clients and partitions for which no write has both begun and succeeded since that time. */
+    stalledSince: (time: number) => writers.filter((writer) => history.lastSuccess(writer) < time),
+    stopWriting: () => clearInterval(timer),
+    /** Only a late reader meets compacted segments, and indexes that a recovery has rebuilt. */
+    startLateReader: () => start({ name: 'late', library: 'franz-go', group: 'late', topics }),
+    async close(): Promise<void> {
+      clearInterval(timer)
+      for (const child of children.values()) {
+        child.kill('SIGKILL')
+        child.stdout!.destroy()
+      }
+      await new Promise((resolve) => file.end(resolve))
+    },
+  }
+}

@@ -1,0 +1,66 @@
+/** Builds and installs all that a run needs, while it still has the network. */
+import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { buildNatsServer, natsServer } from '../bench/go-programs.ts'
+import { pack } from '../real/platforms/play.ts'
+import { root, run } from '../real/support/processes.ts'
+import { changed } from '../simulation/mutants/change.ts'
+import type { Mutant } from '../simulation/mutants/mutant.ts'
+import { temporaryFolder } from '../support/folders.ts'
+import { sourceOf } from './clients/programs.ts'
+
+/** Version 0.4. */
+const RELEASED = 'bf294933'
+const QUIET = ['--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error']
+
+async function checkOut(commit: string): Promise<string> {
+  const copy = temporaryFolder()
+  await run('git', ['archive', '--output', join(copy, 'sources.tar'), commit])
+  await run('tar', ['-xf', 'sources.tar'], { cwd: copy })
+  return copy
+}
+
+async function packReleased(): Promise<string> {
+  const kept = join(root, `.cache/soak/${RELEASED}.tgz`)
+  if (existsSync(kept)) return kept
+  const cwd = await checkOut(RELEASED)
+  await run('npm', ['ci', '--ignore-scripts', ...QUIET], { cwd })
+  cpSync(await pack(cwd), kept)
+  return kept
+}
+
+/** Packs the last commit, with a mutant of the simulation in it. */
+async function packWith({ name, patches }: Mutant): Promise<string> {
+  const copy = await checkOut('HEAD')
+  symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'))
+  const variables = `const plantedMutant = ${JSON.stringify(name)}, reportMistake = console.error\n`
+  for (const file of new Set(patches.map((patch) => patch.file))) {
+    const own = patches
+      .filter((patch) => patch.file === file)
+      .map((patch) => ({ ...patch, mutant: name }))
+    writeFileSync(
+      join(copy, file),
+      variables + changed(readFileSync(join(copy, file), 'utf8'), own),
+    )
+  }
+  return pack(copy)
+}
+
+type Wanted = { bug?: Mutant | undefined; natsServer?: string | undefined; upgrades: boolean }
+
+export async function installPrograms(folder: string, wanted: Wanted): Promise<void> {
+  const install = (version: string, file: string) =>
+    run('npm', ['install', '--global', '--prefix', join(folder, version), ...QUIET, file])
+  await install('current', await (wanted.bug ? packWith(wanted.bug) : pack()))
+  if (wanted.upgrades) await install('released', await packReleased())
+
+  const bin = join(folder, 'bin')
+  mkdirSync(bin)
+  if (!wanted.natsServer) await buildNatsServer()
+  // The user of the services may be unable to read the originals.
+  cpSync(wanted.natsServer ?? natsServer, join(bin, 'nats-server'), { dereference: true })
+  cpSync(process.execPath, join(bin, 'node'))
+  writeFileSync(join(bin, 'systemctl'), '#!/bin/sh\n[ "$1" != is-active ]\n', { mode: 0o755 })
+  const ofBenchmark = { cwd: join(root, 'tests/bench/load') }
+  await run('go', ['build', '-o', join(bin, 'franz-go'), sourceOf('client.go')], ofBenchmark)
+}

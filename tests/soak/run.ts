@@ -1,0 +1,89 @@
+/** `npm run soak`: installs the programs, and runs `play.ts` in namespaces that end with it. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { chmodSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Command, Option } from 'commander'
+import { count } from '../../cli/common/options.ts'
+import { hasHosts } from '../real/support/hosts.ts'
+import { root } from '../real/support/processes.ts'
+import { describeCommit } from '../support/commit.ts'
+import { eventually } from '../support/hang.ts'
+import { skipUnless } from '../support/peers.ts'
+import { faults } from './faults.ts'
+import { installPrograms } from './packages.ts'
+import type { Plan } from './report.ts'
+import { removeCgroup } from './site/disk.ts'
+
+/** Mutants of the simulation, by what the checker should find. */
+const BUGS: Record<string, string> = {
+  lost: 'the high watermark does not wait for all followers',
+  duplicated: 'a retried batch is stored again',
+  aborted: 'the last stable offset does not wait for the marker',
+}
+
+const program = new Command('npm run soak --')
+  .description(
+    'Runs the cluster of samsa init under load and faults, and checks what its clients have seen.',
+  )
+  .option('--minutes <number>', 'how long faults are drawn', count(1, 360), 60)
+  .option('--seed <number>', 'decides the faults', count(0, 2 ** 30), 1)
+  .addOption(new Option('--faults <names...>', 'draw only these').choices(Object.keys(faults)))
+  .option('--no-upgrades', 'leave out the upgrades from 0.4, and the rollback')
+  .addOption(
+    new Option('--bug <kind>', 'plant a bug in the last commit; the run should fail').choices(
+      Object.keys(BUGS),
+    ),
+  )
+  .option('--nats-server <file>', 'default: the release that the benchmark builds')
+  .option('--json', 'print the result as JSON')
+  .addHelpText(
+    'after',
+    `
+It needs root on Linux, 10 GB in the temporary folder, and the programs of tests/support/peers/install.sh.
+docs/operate/soak.md has the method. For a first look:
+  $ npm run soak -- --minutes 3 --no-upgrades`,
+  )
+  .parse()
+const options = program.opts()
+if (options['natsServer'] && !existsSync(options['natsServer']))
+  program.error(`error: ${options['natsServer']} does not exist`)
+process.env['PATH'] += ':/usr/sbin'
+if (!hasHosts() || !skipUnless('go', 'java', 'java-clients', 'python-clients')) process.exit(2)
+
+const folder = mkdtempSync(join(tmpdir(), 'samsa-soak-'))
+chmodSync(folder, 0o755)
+const { minutes, seed, upgrades, natsServer, json = false } = options
+const names = options['faults'] ?? Object.keys(faults)
+const { mutants } = options['bug'] ? await import('../simulation/mutants/catalogue.ts') : {}
+const bug = mutants?.find(({ name }) => name === BUGS[options['bug']])
+if (options['bug'] && !bug)
+  program.error(`error: the simulation lacks the mutant of ${options['bug']}`)
+const commit = describeCommit() + (bug ? `, where ${bug.name}` : '')
+console.error(`Building and installing the programs in ${folder}`)
+await installPrograms(folder, { bug, natsServer, upgrades })
+
+const plan: Plan = { folder, commit, minutes, seed, names, upgrades, json }
+const isolated = ['unshare', '--net', '--mount', '--pid', '--mount-proc', '--kill-child']
+const play = [
+  process.execPath,
+  '--import',
+  'tsx/esm',
+  join(root, 'tests/soak/play.ts'),
+  JSON.stringify(plan),
+]
+const child = spawn('setpriv', ['--pdeathsig', 'KILL', ...isolated, ...play], { stdio: 'inherit' })
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => child.kill('SIGKILL'))
+const [code] = await once(child, 'exit')
+
+await eventually(
+  'all nodes end',
+  async () => removeCgroup(folder),
+  () => true,
+)
+const kept = code === 1 ? /\.(log|json|svg|img)$/ : /\.(log|json|svg)$/
+for (const name of readdirSync(folder).filter((each) => !kept.test(each)))
+  rmSync(join(folder, name), { recursive: true })
+console.error(`The logs and results are in ${folder}`)
+process.exit(code ?? 130)
