@@ -301,6 +301,16 @@ export const edgeMutants: Mutant[] = [
     run: { scenario: 'route-split' },
   },
   {
+    name: 'the search for a dead node delays the move from a broken route',
+    rules: ['N7'],
+    patches: instead(
+      'transport/links/nats/route-watch.ts',
+      'isWorthSearching',
+      '(peer, now) => original({ ...peer, isMissed: true }, now)',
+    ),
+    run: { scenario: 'route-splits-after-a-death' },
+  },
+  {
     name: 'a controller does not register again after another process took its place',
     rules: ['N6'],
     patches: instead('actors/controller/register-self.ts', 'isUpToDate', "() => state !== 'idle'"),

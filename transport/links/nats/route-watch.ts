@@ -47,6 +47,8 @@ type Peer = {
   heardAt: number
   /** When the peer got a request that it has not answered yet; undefined if there is none. */
   askedAt: number | undefined
+  /** A search has not reached it, and it was not heard since. */
+  isMissed?: boolean
 }
 
 const TICK_MS = 500
@@ -57,7 +59,7 @@ const PROBE_TIMEOUT_MS = 1_000
  * records can take longer; then the probe shows that the peer is alive.
  */
 const UNANSWERED_MS = 1_000
-/** The pause after a search that did not help. It doubles each time. */
+/** The pause after a search that did not help. It doubles each time, for the peers that stay missing. */
 const FIRST_PAUSE_MS = 2_000
 const LONGEST_PAUSE_MS = 60_000
 /**
@@ -93,6 +95,7 @@ export function watchRoutes(ports: Ports) {
   let isSearching = false
   let failedSearches = 0
   let nextSearchAt = 0
+  let nextRepeatAt = 0
   const home = watchHome({ ...ports, isUp: () => timer !== undefined && isUp() })
   const firstPeers = findFirstPeers(ports, peers)
 
@@ -112,24 +115,42 @@ export function watchRoutes(ports: Ports) {
     const known = [...peers.values()].filter(({ heardAt }) => now - heardAt < FORGOTTEN_MS)
     if (servers.current() !== HOME) void home.check(known.map(({ endpoint }) => endpoint))
     else home.noteReturn()
-    if (now < nextSearchAt) return
-    if (known.every(({ askedAt = now }) => now - askedAt < UNANSWERED_MS)) {
-      failedSearches = 0
-      return
-    }
+    if (now < nextSearchAt || !known.some((peer) => isWorthSearching(peer, now))) return
     isSearching = true
     void search(known.map(({ endpoint }) => endpoint)).then((outcome) => {
       isSearching = false
       const pauseMs = Math.min(FIRST_PAUSE_MS * 2 ** failedSearches, LONGEST_PAUSE_MS)
-      nextSearchAt = clock.monotonic() + (outcome === 'moved' ? SETTLE_MS : pauseMs)
+      nextSearchAt = clock.monotonic() + (outcome === 'moved' ? SETTLE_MS : FIRST_PAUSE_MS)
+      nextRepeatAt = outcome === 'failed' ? clock.monotonic() + pauseMs : nextSearchAt
       failedSearches = outcome === 'failed' ? failedSearches + 1 : 0
     })
+  }
+
+  function isWorthSearching({ askedAt, isMissed }: Peer, now: number): boolean {
+    return now - (askedAt ?? now) >= UNANSWERED_MS && (!isMissed || now >= nextRepeatAt)
+  }
+
+  function noteMissed(endpoint: Endpoint): void {
+    const peer = peers.get(endpoint.nodeId)
+    if (peer?.endpoint !== endpoint) return
+    if (peer.isMissed) for (const server of others()) void findSuccessor(peer, server)
+    else failedSearches = 0
+    peer.isMissed = true
+  }
+
+  /** A peer may have restarted behind the broken route. Probes ask only for its former process. */
+  async function findSuccessor(peer: Peer, server: number): Promise<void> {
+    const { nodeId, incarnationId } = peer.endpoint
+    const endpoint = await ports.find(nodeId, PROBE_TIMEOUT_MS, server)
+    if (endpoint && endpoint.incarnationId !== incarnationId && peers.get(nodeId) === peer)
+      peers.set(nodeId, { endpoint, heardAt: clock.monotonic(), askedAt: peer.askedAt })
   }
 
   async function search(known: readonly Endpoint[]): Promise<'all reachable' | 'moved' | 'failed'> {
     const from = servers.current()
     const here = await reachableOf(known)
     if (here.length === known.length) return 'all reachable'
+    for (const peer of known) if (!here.includes(peer)) noteMissed(peer)
     const there = await Promise.all(
       others().map(async (server) => ({ server, reachable: await reachableOf(known, server) })),
     )
@@ -176,6 +197,7 @@ export function watchRoutes(ports: Ports) {
       if (peer?.endpoint.incarnationId === from.incarnationId) {
         peer.heardAt = at
         peer.askedAt = undefined
+        peer.isMissed = false
       } else if (from.nodeId !== self.nodeId && (peer !== undefined || peers.size < PEERS_MAX)) {
         peers.set(from.nodeId, { endpoint: from, heardAt: at, askedAt: undefined })
       }
@@ -207,7 +229,7 @@ function findFirstPeers({ clock, find }: Ports, peers: Map<number, Peer>) {
     const endpoint = await find(nodeId, PROBE_TIMEOUT_MS, server)
     if (endpoint === undefined || !isAlone || peers.size >= PEERS_MAX) return
     const now = clock.monotonic()
-    peers.set(nodeId, { endpoint, heardAt: now, askedAt: peers.get(nodeId)?.askedAt ?? now })
+    peers.set(nodeId, { askedAt: now, ...peers.get(nodeId), endpoint, heardAt: now })
   }
 
   return {

@@ -20,6 +20,10 @@ type World = {
   /** The nodes have not heard each other yet. */
   isStart?: boolean
   logged?: string[]
+  /** The routes break only after this time. */
+  breaksAtMs?: number
+  /** This node has just restarted, so the others know only its former process. */
+  restarted?: number
 }
 
 const everyRoute: [number, number][] = [
@@ -33,12 +37,14 @@ const everyRoute: [number, number][] = [
  * @returns the moves in order
  */
 async function play(world: World): Promise<string[]> {
-  const { at, broken, dead = [], tied = [], isStart, logged } = world
+  const { at, broken, dead = [], tied = [], isStart, logged, breaksAtMs = 0, restarted } = world
   const clock = fakeClock()
   const moves: string[] = []
+  const breaksAt = clock.monotonic() + breaksAtMs
   const names = ['a', 'b', 'c']
   const endpoint = (nodeId: number) => ({ nodeId, incarnationId: `${nodeId}` })
   const isRoute = (one: number, other: number) =>
+    clock.monotonic() < breaksAt ||
     !broken.some((pair) => pair.includes(one) && pair.includes(other) && one !== other)
   const reaches = (from: number, node: number) => !dead.includes(node) && isRoute(from, at[node]!)
   const watches = at.map((_, self) => {
@@ -57,16 +63,19 @@ async function play(world: World): Promise<string[]> {
       isUp: () => true,
       connectProbesTo() {},
       canProbeAt: () => true,
-      probe: async ({ nodeId }, _, server = at[self]!) =>
-        reaches(server, nodeId) ? 'alive' : 'noResponders',
+      probe: async ({ nodeId, incarnationId }, _, server = at[self]!) =>
+        reaches(server, nodeId) && incarnationId !== 'former' ? 'alive' : 'noResponders',
       find: async (nodeId, _, server) => (reaches(server, nodeId) ? endpoint(nodeId) : undefined),
       log: (what) => logged?.push(what),
     })
-    if (!isStart) for (const peer of at.keys()) watch.heard(endpoint(peer), clock.monotonic())
+    for (const nodeId of isStart || self === restarted ? [] : at.keys()) {
+      const known = nodeId === restarted ? { nodeId, incarnationId: 'former' } : endpoint(nodeId)
+      watch.heard(known, clock.monotonic())
+    }
     watch.start()
     return watch
   })
-  for (let ms = 0; ms < 30_000; ms += 100) {
+  for (let ms = 0; ms < breaksAtMs + 30_000; ms += 100) {
     for (const [self, watch] of watches.entries()) {
       for (const peer of at.keys()) {
         if (peer === self || dead.includes(self)) continue
@@ -105,6 +114,15 @@ test('if the group that should move cannot, the other group moves', async () => 
 test('no node moves because of a dead node, or of a broken route that no node needs', async () => {
   assert.equal(await play({ at: [0, 1, 1], broken: [], dead: [0] }), [])
   assert.equal(await play({ at: [0, 0, 2], broken: [[0, 1]] }), [])
+})
+
+test('the search for a node that has long been dead does not delay the next move', async () => {
+  const moves = await play({ at: [0, 1, 1, 2], broken: [[0, 1]], dead: [3], breaksAtMs: 70_000 })
+  assert.equal(moves, ['0 to b'])
+})
+
+test('a node that restarts behind a broken route is found, although it hears a third one', async () => {
+  assert.equal(await play({ at: [0, 1, 2], broken: [[0, 2]], restarted: 0 }), ['2 to a'])
 })
 
 test('a node that starts at a server without routes finds the others', async () => {
