@@ -83,6 +83,8 @@ export function registerSelf(of: {
       if (isUpToDate(now)) return
       // Wait for the bootstrap records, or for an upgrade of an old cluster.
       if (metadataVersion(image) < REGISTERS_CONTROLLERS) return
+      // Before its own registration, a node that catches up meets those of its former processes.
+      const wasReplaced = shown === incarnationId
       shown = now
       if (state === 'idle') ask().catch(of.halt)
       else {
@@ -91,7 +93,7 @@ export function registerSelf(of: {
           now === undefined
             ? 'this controller was unregistered; it registers again'
             : 'another process registered as this controller'
-        log.warn({ controllerId, incarnationId: now }, why)
+        if (wasReplaced) log.warn({ controllerId, incarnationId: now }, why)
         state = 'asking'
         timer = clock.setTimeout(() => ask().catch(of.halt), RETRY_MS)
       }

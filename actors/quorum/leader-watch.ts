@@ -47,7 +47,7 @@ export function watchLeader(replica: Replica, prober: Prober): LeaderWatch {
           if (leads === undefined || leads.endpoint.incarnationId !== incarnationId) return
           replica.logger.warn(
             { leaderId: nodeId, incarnationId },
-            'the process of the metadata quorum leader has ended',
+            'the leader of the metadata quorum has ended, or is cut off',
           )
           reportGone(leads)
         },

@@ -26,7 +26,8 @@ export async function renewedHandshakes(
     try {
       return tlsHandshakes(
         settings,
-        (address, why) => log.warn({ address, why }, 'connection closed: no TLS handshake'),
+        (address, why, level) =>
+          log[level]({ address, why }, 'connection closed: no TLS handshake'),
         nameOfSubject,
       )
     } catch (why) {

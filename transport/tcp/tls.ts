@@ -127,7 +127,7 @@ export function certifiedNameOf(
 /** @throws Error if OpenSSL cannot use the settings, such as a key with another password */
 export function tlsHandshakes(
   settings: TlsSettings,
-  failed: (address: string, why: string) => void,
+  failed: (address: string, why: string, level: 'info' | 'warn') => void,
   nameOfSubject: NameOfSubject = (subject) => subject,
 ): Handshakes {
   const waiting = new Map<string, Secured>()
@@ -141,15 +141,17 @@ export function tlsHandshakes(
     try {
       certifiedName = certifiedNameOf(socket, nameOfSubject)
     } catch (error) {
-      failed(addressOf(socket), errorMessage(error))
+      failed(addressOf(socket), errorMessage(error), 'warn')
       socket.destroy()
       return
     }
     secured?.(socket, certifiedName)
   })
-  server.on('tlsClientError', (error: Error & { reason?: string }, socket) => {
+  server.on('tlsClientError', (error: NodeJS.ErrnoException & { reason?: string }, socket) => {
     const why = socket.authorizationError ? refusalOf(socket) : (error.reason ?? error.message)
-    if (!isPortCheck(socket)) failed(addressOf(socket), why)
+    // librdkafka drops its other connections once a broker has answered, also during a handshake.
+    const hasLeft = !socket.authorizationError && ['ECONNRESET', 'EPIPE'].includes(error.code ?? '')
+    if (!isPortCheck(socket)) failed(addressOf(socket), why, hasLeft ? 'info' : 'warn')
     socket.destroy()
   })
   return {

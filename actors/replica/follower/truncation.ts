@@ -161,7 +161,9 @@ function truncateTo(log: Logger, replica: Replica, own: Log, offset: number): vo
 function beginAnew(log: Logger, replica: Replica, own: Log, start: number): void {
   const { topic, partition: index } = replica
   const fields = { topic, partition: index, start, end: own.endOffset() }
-  log.warn(fields, "log emptied, because it does not overlap with the leader's")
+  // Each new replica of a log whose oldest records are deleted comes here.
+  if (own.endOffset() === own.startOffset()) log.info(fields, "log begins at the leader's start")
+  else log.warn(fields, "log emptied, because it does not overlap with the leader's")
   own.truncateFullyAndStartAt(start)
   replica.highWatermark = start
   wakeAllFetches(replica)

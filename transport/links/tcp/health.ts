@@ -30,6 +30,7 @@ export function createHealth(address: string, ports: HealthPorts) {
   let last: { why: LinkError; retryAt: number } | undefined
   /** Since the last answer to a request. */
   let failures = 0
+  let failingSince = 0
   const logged = new Set<string>()
   let loggedSince = Number.NEGATIVE_INFINITY
   let isLoggedAsFailing = false
@@ -42,8 +43,9 @@ export function createHealth(address: string, ports: HealthPorts) {
       logged.clear()
       loggedSince = clock.monotonic()
     }
-    if (logged.has(message) || logged.size >= LOGGED_MAX) return false
-    logged.add(message)
+    const line = `${level} ${message}`
+    if (logged.has(line) || logged.size >= LOGGED_MAX) return false
+    logged.add(line)
     log[level]({}, message)
     return true
   }
@@ -51,11 +53,14 @@ export function createHealth(address: string, ports: HealthPorts) {
   return {
     report,
     failed(why: LinkError): void {
+      // Several connections may fail together, so only an attempt after the backoff counts as another.
+      const isRepeated = failures > 0 && clock.monotonic() - failingSince >= BACKOFF_MS
+      if (failures === 0) failingSince = clock.monotonic()
       const waitMs = grown(BACKOFF_MS, BACKOFF_MS_MAX) * (1 + JITTER * (2 * random.next() - 1))
       last = { why, retryAt: clock.monotonic() + waitMs }
       failures++
-      // A refused connection is normal while the other node starts.
-      const level = why.failure === 'noResponders' ? 'info' : 'warn'
+      // A refused connection is normal while the other node starts, and one reset while it stops.
+      const level = why.failure === 'noResponders' || !isRepeated ? 'info' : 'warn'
       if (report(level, `cannot reach ${why.message}`)) isLoggedAsFailing = true
     },
     connected(): void {

@@ -158,7 +158,8 @@ export async function serve(
     ...changed,
   }
   const handshakes =
-    tls && tlsHandshakes(tls, (address, why) => log.warn({ address, why }, 'no TLS handshake'))
+    tls &&
+    tlsHandshakes(tls, (address, why, level) => log[level]({ address, why }, 'no TLS handshake'))
   const listener = tcpListener(
     { host: '127.0.0.1', port: 0, clock, log, limits: () => limits, handshakes, receiving },
     connections.accept,

@@ -94,10 +94,11 @@ test('a client without TLS is cut off, with a reason in the log', async () => {
   assert.is(await client.next(), 'closed')
   await until(() => served.lines.length > 0 && served.listener.connections() === 0)
   assert.match(JSON.stringify(served.lines), 'no TLS handshake')
+  assert.is(served.lines[0]?.level, 'warn')
   await served.close()
 })
 
-test('a check of the port is not logged, but a handshake that breaks off is', async () => {
+test('a check of the port is not logged, and a client that leaves its handshake is no warning', async () => {
   const served = await serve({}, { tls: { ...tls, clientAuth: 'none' } })
   async function visit(leave: (socket: Socket) => void): Promise<number> {
     const socket = connectTcp(served.port, '127.0.0.1').resume()
@@ -112,6 +113,7 @@ test('a check of the port is not logged, but a handshake that breaks off is', as
   assert.is(await visit((socket) => socket.resetAndDestroy()), 0)
   await visit((socket) => socket.end(Buffer.from([0x16, 3, 1])))
   await until(() => served.lines.length === 1)
+  assert.is(served.lines[0]?.level, 'info')
   await served.close()
 })
 

@@ -9,6 +9,7 @@ import { createImage } from '../../../../actors/metadata/create-image.ts'
 import { silentLogger } from '../../../../runtime/system/logging.ts'
 import { ControllerRegistration } from '../../../../transport/schemas/70-controller-registration.ts'
 import { fakeClock } from '../../../support/clock.ts'
+import { type LogLine, loggedTo } from '../../../support/logger.ts'
 import { active, incarnation } from './world.ts'
 
 const delta = {
@@ -30,11 +31,11 @@ const registration = {
 
 type Ports = Parameters<typeof registerSelf>[0]
 
-const registering = (clock: Ports['clock'], call: Ports['channel']['call']) =>
+const registering = (clock: Ports['clock'], call: Ports['channel']['call'], log = silentLogger) =>
   registerSelf({
     halt: () => assert.unreachable(),
     clock,
-    log: silentLogger,
+    log,
     registration,
     channel: { call },
   })
@@ -83,6 +84,23 @@ test('a controller registers again when another process has replaced its registr
   self.onMetadata(it.committed(), delta)
   await clock.advance(10_000)
   assert.is(clock.pendingTimers(), 0)
+})
+
+test('a controller warns of a process that registers after it, and not of its former ones', async () => {
+  const it = await active()
+  const clock = fakeClock()
+  const lines: LogLine[] = []
+  const self = registering(clock, async () => ({ errorCode: 0 }) as never, loggedTo(lines))
+  async function warningsAfter(...processes: string[]) {
+    for (const name of processes) {
+      await it.ask(ControllerRegistration, { ...registration, incarnationId: incarnation(name) })
+      self.onMetadata(it.committed(), delta)
+      await clock.advance(1_000)
+    }
+    return lines.filter(({ level }) => level === 'warn').length
+  }
+  assert.is(await warningsAfter('first', 'second', 'two'), 0)
+  assert.is(await warningsAfter('other'), 1)
 })
 
 test('a stopped controller sends no more registrations', async () => {

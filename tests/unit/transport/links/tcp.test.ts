@@ -136,7 +136,7 @@ test('a refused login sends nothing, and is logged once a minute with advice', a
   const line = 'warn: cannot reach peer:9093: user node: wrong; check the password'
   assert.equal(
     logged.map(({ level, message }) => `${level}: ${message}`),
-    [line, line],
+    [line.replace('warn', 'info'), line, line],
   )
   assert.equal(arrived, [])
 })
@@ -152,6 +152,19 @@ test('a listener that hangs up at the first request, or refuses the user, is log
   await clock.settled()
   assert.match(logged[0]!.message, 'may expect TLS or SASL; check the protocol')
   assert.match(logged.at(-1)!.message, /user to super.users .* inter.node.link=nats, restart/)
+})
+
+test('only a repeated failure is a warning, because a stopping node also hangs up', async () => {
+  const { send, logged, arrived, clock } = tcpRig()
+  for (const levels of [['info'], ['info', 'warn'], ['info', 'warn']]) {
+    await send(Vote)
+    arrived.at(-1)!.hangUp()
+    await clock.advance(500)
+    assert.equal(
+      logged.map(({ level }) => level),
+      levels,
+    )
+  }
 })
 
 test('connections are replaced before their session ends, and closed when they are idle', async () => {
