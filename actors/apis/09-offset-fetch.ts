@@ -7,7 +7,7 @@
  * - Topics that are unknown or forbidden come last, as in Kafka.
  * - If the request names no topics, it gets all of them; from v10 on only those that still exist.
  * - With `requireStable`, partitions whose offset is in an open transaction get UNSTABLE_OFFSET_COMMIT
- *   (KIP-447).
+ *   (KIP-447). Unlike in Kafka, a coordinator also makes sure that it has no successor (T8).
  */
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes, KafkaError } from '../../transport/protocol/errors.ts'
@@ -15,7 +15,7 @@ import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { OffsetFetch } from '../../transport/schemas/09-offset-fetch.ts'
 import type { FetchedOffset } from '../coordinators/group/commit-offsets.ts'
 import { isOfTopic } from '../coordinators/group/common/offsets.ts'
-import { andThen, answerEach } from '../requests/budget.ts'
+import { andThen, answerEach, type Later } from '../requests/budget.ts'
 import { handler } from '../requests/handler.ts'
 import { demand, may, maySee, type Requester } from '../security/authorizer/rights.ts'
 import type { BrokerHost } from './hosts/broker.ts'
@@ -38,7 +38,7 @@ export const offsetFetch = handler<typeof OffsetFetch, BrokerHost>(
     const { apiVersion } = caller
     const how = { caller, apiVersion, requireStable: request.requireStable }
     if (apiVersion < SEVERAL_GROUPS_SINCE) {
-      return answerOfOne(fetch(host, onlyGroup(request), how), apiVersion)
+      return andThen(fetch(host, onlyGroup(request), how), (one) => answerOfOne(one, apiVersion))
     }
     return andThen(
       answerEach(caller, request.groups, (group) => fetch(host, group, how)),
@@ -62,7 +62,7 @@ const onlyGroup = ({ groupId, topics }: Fetch): Group => ({
 
 type FetchContext = { caller: Requester; apiVersion: number; requireStable: boolean }
 
-function fetch(host: BrokerHost, group: Group, how: FetchContext): AnswerGroup {
+function fetch(host: BrokerHost, group: Group, how: FetchContext): Later<AnswerGroup> {
   try {
     demand(how.caller, 'Group:Describe', group.groupId)
     host.groups.checkFetcher(group)
@@ -70,12 +70,20 @@ function fetch(host: BrokerHost, group: Group, how: FetchContext): AnswerGroup {
       group.topics === null
         ? fetchAll(host, group.groupId, how)
         : fetchSome(host, { groupId: group.groupId, wanted: group.topics }, how)
-    return { groupId: group.groupId, topics, errorCode: errorCodes.NONE }
+    const fetched = { groupId: group.groupId, topics, errorCode: errorCodes.NONE }
+    if (!how.requireStable || !topics.some(tellsOffsets)) return fetched
+    // Of the errors of a write, only this one makes all clients look for the coordinator again.
+    return andThen(host.groups.confirmOffsets(group.groupId), (isConfirmed) =>
+      isConfirmed ? fetched : failed(group, 'NOT_COORDINATOR'),
+    )
   } catch (error) {
     if (error instanceof KafkaError) return failed(group, error.code)
     throw error
   }
 }
+
+const tellsOffsets = ({ partitions }: Topic): boolean =>
+  partitions.some(({ errorCode }) => errorCode === errorCodes.NONE)
 
 function fetchSome(
   host: BrokerHost,

@@ -20,7 +20,7 @@ import { topicHashes } from './common/topic-hashes.ts'
 import { createKinds } from './kinds.ts'
 import { groupShards } from './loading.ts'
 import { deleteGroup, deleteOffsets, removeExpired, removeTopics } from './remove-offsets.ts'
-import { commitInTransaction, endTransaction } from './transactional-offsets.ts'
+import { commitInTransaction, confirmOffsets, endTransaction } from './transactional-offsets.ts'
 import type { GroupCoordinator, GroupOverview } from './types.ts'
 
 /** How often to look whether a partition is loaded by now. */
@@ -104,6 +104,7 @@ export function createGroupCoordinator(ports: CoordinatorPorts): GroupCoordinato
       commitOffsets(env, shardFor(request.groupId), request, apiVersion),
     checkFetcher: (fetcher) => checkFetcher(env, shardFor(fetcher.groupId), fetcher),
     fetchOffsets: (groupId, wanted) => fetchOffsets(shardFor(groupId), groupId, wanted),
+    confirmOffsets: (groupId) => confirmOffsets(shardFor(groupId), groupId),
     commitInTransaction: (request) => commitInTransaction(env, shardFor(request.groupId), request),
     async endTransaction(partition, of) {
       // A load that is under way may have read the log before the marker came. A later one reads the marker.

@@ -2,7 +2,7 @@
  * Offsets that a producer commits in a transaction, for the groups of one partition (KIP-98, KIP-447). They are
  * in the log at once, and take effect when the transaction is committed (T8).
  */
-import { type ErrorName, refuse } from '../../../transport/protocol/errors.ts'
+import { type ErrorName, KafkaError, refuse } from '../../../transport/protocol/errors.ts'
 import type { VerificationGuard } from '../../ports/partition-log.ts'
 import type { EndedTransaction } from '../base/shard.ts'
 import { ensureGroup, entriesOf, offsetRulesOf, taken } from './commit-offsets.ts'
@@ -11,7 +11,7 @@ import { TXN_GROUP_ERRORS_SINCE } from './common/member-epochs.ts'
 import type { CommitRequest } from './common/offsets.ts'
 import type { PendingOffset } from './common/pending-offsets.ts'
 import type { Shard } from './common/shard.ts'
-import { offsetRecord } from './offset-records.ts'
+import { offsetRecord, offsetTombstone } from './offset-records.ts'
 
 export type TransactionalCommit = CommitRequest & {
   apiVersion: number
@@ -72,4 +72,27 @@ export function endTransaction(
   for (const { groupId, key, value, order } of ended) {
     shard.offsets.settle(groupId, key, value, order)
   }
+}
+
+/** No topic has this name, so its tombstone changes nothing, here or in Kafka. */
+const NO_PARTITION = { topic: '', partition: 0 }
+
+/**
+ * Whether no other coordinator had taken over when the caller read the group's offsets (T8).
+ *
+ * A broker that is cut off or was frozen does not know of its successor. A consumer would get old offsets
+ * from it, while its producer commits at the successor, and so process records twice. Only a committed
+ * write rules that out. Groups without transactions expect repeats, and do not pay for it.
+ */
+export function confirmOffsets(shard: Shard, groupId: string): boolean | Promise<boolean> {
+  if (!shard.offsets.isTransactional(groupId) && !shard.pending.hasGroup(groupId)) return true
+  return new Promise((resolve) => {
+    const records = [offsetTombstone(groupId, NO_PARTITION)]
+    try {
+      shard.log.write({ records, done: (error) => resolve(error === 'NONE') })
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error
+      resolve(false)
+    }
+  })
 }

@@ -56,6 +56,8 @@ export type GroupCoordinator = {
   checkFetcher(fetcher: Fetcher): void
   /** @param wanted null: all offsets of the group */
   fetchOffsets(groupId: string, wanted: (OffsetKey & { topicId: string })[] | null): FetchedOffset[]
+  /** Whether the offsets that were just fetched may count as stable. */
+  confirmOffsets(groupId: string): boolean | Promise<boolean>
   /**
    * A transaction has ended, and its marker is committed in this partition of `__consumer_offsets`.
    * Its offsets take effect, or are dropped. Resolves when that is so.

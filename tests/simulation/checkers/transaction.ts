@@ -266,11 +266,12 @@ export function checkTransactions(cluster: SimCluster, logs: Logs): TransactionC
       )
     },
     fetchingOffsets(transactionalId, at) {
-      // As in Kafka, a former coordinator answers until it learns of its successor. It misses later commits.
-      const isCurrent = coordinatorOf(transactionalId) === at
-      const committed = of(transactionalId).filter(
-        ({ outcome, coordinator }) => outcome === 'committed' && (isCurrent || coordinator === at),
-      )
+      // A former coordinator that has seen no commit of the group does not know that it uses transactions.
+      const all = of(transactionalId).filter(({ outcome }) => outcome === 'committed')
+      const mustKnow =
+        coordinatorOf(transactionalId) === at ||
+        all.some(({ coordinator, least }) => coordinator === at && least.size > 0)
+      const committed = mustKnow ? all : []
       const leasts = committed.map(({ least }) => new Map(least))
       return (partition, offset) => {
         const least = Math.max(-1, ...leasts.map((each) => each.get(partition) ?? -1))

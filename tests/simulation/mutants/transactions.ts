@@ -128,6 +128,16 @@ export const transactionMutants: Mutant[] = [
     run: { scenario: 'aborted-index-lost' },
   },
   {
+    name: 'a former coordinator tells stable offsets',
+    rules: ['T8'],
+    patches: instead(
+      'actors/coordinators/group/transactional-offsets.ts',
+      'confirmOffsets',
+      '() => true',
+    ),
+    run: { scenario: 'offsets-at-a-former-coordinator' },
+  },
+  {
     name: 'a late EndTxn ends the next transaction',
     rules: ['T4'],
     patches: instead(

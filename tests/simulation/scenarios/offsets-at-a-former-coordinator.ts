@@ -9,7 +9,7 @@ const patienceMs = 120_000
 export const scenario: Scenario = {
   lesson:
     'T8 (seed 1225191374): a group coordinator is cut off from the other nodes, and a transaction commits an offset at ' +
-    'its successor. As in Kafka, the former coordinator still answers OffsetFetch, with the last offset that it stored.',
+    'its successor. The former coordinator must not tell its last offset, or a consumer would process records twice.',
   script: quietScript(64, { controllers: 1 }),
   async play(harness) {
     const { transactions } = harness.checker
@@ -35,9 +35,8 @@ export const scenario: Scenario = {
     async function offsetAt(address: string) {
       const answered = transactions.fetchingOffsets(id, address)
       const asking = ask.offsets(address, id, 'first', [0])
-      const offset =
-        (await harness.within(10_000, 'offsets are fetched', asking)).offsets.get(0) ?? -1
-      answered(0, offset)
+      const offset = (await harness.within(10_000, 'offsets are fetched', asking)).offsets.get(0)
+      if (offset !== undefined) answered(0, offset)
       return offset
     }
 
@@ -51,6 +50,6 @@ export const scenario: Scenario = {
     await harness.within(patienceMs, 'the second offset is committed', commit(2))
 
     const offsets = [await offsetAt(former.address), await offsetAt(coordinator().address)]
-    harness.require(offsets.join() === '1,2', 'each coordinator has its last offset', { offsets })
+    harness.require(offsets.join() === ',2', 'only the successor answers', { offsets })
   },
 }

@@ -47,6 +47,8 @@ export type Offsets = {
   takeOrder(): number
   /** Adds the offset of a committed transaction, unless a later one is known. */
   settle(groupId: string, key: OffsetKey, value: CommittedOffset, order: number): void
+  /** Whether a transaction has committed offsets of this group. */
+  isTransactional(groupId: string): boolean
 }
 
 /**
@@ -57,6 +59,7 @@ export const isOfTopic = (offset: { topicId: string }, topicId: string): boolean
 
 export function offsets(): Offsets {
   const byGroup = new Map<string, Map<string, Map<number, Cell>>>()
+  const transactional = new Set<string>()
   let lastOrder = 0
 
   const find = (groupId: string, { topic, partition }: OffsetKey) =>
@@ -85,7 +88,9 @@ export function offsets(): Offsets {
     if (topics === undefined || partitions?.get(partition) !== cell) return
     partitions.delete(partition)
     if (partitions.size === 0) topics.delete(topic)
-    if (topics.size === 0) byGroup.delete(groupId)
+    if (topics.size > 0) return
+    byGroup.delete(groupId)
+    transactional.delete(groupId)
   }
 
   function* all(groupId: string, side: 'appended' | 'committed', topics?: ReadonlySet<string>) {
@@ -124,6 +129,7 @@ export function offsets(): Offsets {
     takeOrder: () => ++lastOrder,
     settle(groupId, key, value, order) {
       const cell = cellFor(groupId, key)
+      transactional.add(groupId)
       if (cell.committedOrder > order) return
       // Readers get this value until a later one is committed.
       cell.committed = value
@@ -136,6 +142,7 @@ export function offsets(): Offsets {
     allCommitted: (groupId) => all(groupId, 'committed'),
     appended: (groupId, key) => find(groupId, key)?.appended ?? null,
     allAppended: (groupId, topics) => all(groupId, 'appended', topics),
+    isTransactional: (groupId) => transactional.has(groupId),
     groups: () => byGroup.keys(),
   }
 }
