@@ -51,9 +51,10 @@ test('an offset has one value for producers, consumers and the log', () => {
   assert.equal(kindsIn('send @a', 'x'), ['never written'])
 })
 
-test('a duplicate is excused only by a new epoch and a delivery timeout while it was open', () => {
+test('a duplicate is excused only by a new epoch, for which the client had a reason meanwhile', () => {
   const timeout = 'send @a; send @b; expired a; acknowledged b 1'
   assert.equal(kindsIn(timeout, 'b b+'), [RESENT])
+  assert.equal(kindsIn('send @b; overtaken; acknowledged b 1', 'b b+'), [RESENT])
   assert.equal(kindsIn(timeout, 'b b'), ['duplicated'])
   assert.equal(kindsIn('send @b; acknowledged b 1', 'b b+'), ['duplicated'])
   assert.equal(kindsIn('send @a; expired a; send @b; acknowledged b 1', 'b b+'), ['duplicated'])

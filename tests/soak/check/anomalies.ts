@@ -6,8 +6,8 @@ import { cleanupOf, latestByKey, type Stored } from './replicas.ts'
 export type Finding = { kind: string; text: string }
 
 /** The kind of the one finding that is no fault of the cluster. */
-export const RESENT = 'sent again after a delivery timeout'
-/** Another thread of the client may report the timeout a little after the record's answer. */
+export const RESENT = 'sent again with a new epoch'
+/** Another thread of the client may report its reason a little after the record's answer. */
 const REPORT_MS = 1_000
 
 type Partition = { name: string; writes: Write[]; reads: Read[]; log: Stored[] }
@@ -48,27 +48,23 @@ const lost: Check = function* ({ name, writes, reads, log }) {
 
 /**
  * After a delivery timeout, a producer raises its epoch and sends its other open records again, so no
- * broker can recognize them. Any other duplicate counts, also if a wrong answer caused the new epoch.
+ * broker can recognize them. librdkafka also does so if a batch overtakes one that has failed.
+ * Any other duplicate counts, also if a wrong answer caused the new epoch.
  */
-const duplicated: Check = function* (partition, { writes }) {
+const duplicated: Check = function* (partition, { writes, resets }) {
   const producers = new Map(partition.log.map(({ offset, producer }) => [offset, producer]))
-  const expired = [...writes.values()].filter(
-    (each) => each.answer === 'expired' && !each.transaction,
-  )
   for (const [id, all] of grouped(sightings(partition), (each) => each.id)) {
     const offsets = [...new Set(all.map(({ offset }) => offset))]
     const write = writes.get(id)
     if (offsets.length === 1 || write === undefined) continue
     const { client, sentAt, answeredAt = Infinity, transaction } = write
-    const metTimeout = expired.some(
+    const metReset = resets.some(
       (each) =>
-        each.client === client &&
-        each.answeredAt! >= sentAt &&
-        each.answeredAt! <= answeredAt + REPORT_MS,
+        each.client === client && each.time >= sentAt && each.time <= answeredAt + REPORT_MS,
     )
     // Compaction may have removed a copy.
     const known = offsets.flatMap((offset) => producers.get(offset) ?? [])
-    const isResent = !transaction && metTimeout && new Set(known).size === known.length
+    const isResent = !transaction && metReset && new Set(known).size === known.length
     yield [isResent ? RESENT : 'duplicated', `${id} of ${client} is at ${offsets.join(' and ')}`]
   }
 }

@@ -37,6 +37,8 @@ const addTo = (counts: Map<string, number>, key: string, more: number) =>
 export function createHistory() {
   const writes = new Map<string, Write>()
   const reads: Read[] = []
+  /** When an idempotent producer had a reason of its own to raise its epoch. */
+  const resets: { client: string; time: number }[] = []
   const transactions = new Map<string, Transaction>()
   const assignments = new Map<string, number>()
   const open = new Map<string, number>()
@@ -60,6 +62,7 @@ export function createHistory() {
     if (write.transaction) return
     const writer = `${write.client} ${write.partition}`
     addTo(open, writer, -1)
+    if (word === 'expired') resets.push({ client: write.client, time })
     if (word === 'acknowledged') successes.set(writer, write.sentAt)
   }
 
@@ -79,6 +82,7 @@ export function createHistory() {
     else if (word === 'acknowledged' || word === 'expired' || word === 'failed')
       answer(time, writes.get(id)!, word, Number(offset))
     else if (word === 'ended' || word === 'unknown') end(client, word === 'ended')
+    else if (word === 'overtaken') resets.push({ client, time })
     else if (word === 'assigned') addTo(assignments, client, 1)
     else if (word === 'read') {
       const assignment = assignments.get(client) ?? 0
@@ -89,6 +93,7 @@ export function createHistory() {
   return {
     writes,
     reads,
+    resets,
     add,
     openWrites: (client: string, partition: string) => open.get(`${client} ${partition}`) ?? 0,
     isInTransaction: (client: string) => transactions.has(client),

@@ -1,4 +1,5 @@
 """The librdkafka client of the soak test. programs.ts describes its arguments, commands and answers."""
+import logging
 import os
 import queue
 import sys
@@ -34,6 +35,15 @@ def delivered(failure, record):
         say("acknowledged", record_id, -1 if record.offset() is None else record.offset())
     else:
         say("expired" if failure.code() == KafkaError._MSG_TIMED_OUT else "failed", record_id, failure)
+
+
+class EpochWatch(logging.Handler):
+    def emit(self, entry):
+        text = entry.getMessage()
+        if entry.levelno > logging.DEBUG or text.startswith(("DRAIN", "ERRSEQ")):
+            print(entry.created, text, file=sys.stderr)
+        if "epoch bump" in text and text.endswith("skipped sequence numbers"):
+            say("overtaken")
 
 
 def send(producer, records):
@@ -83,8 +93,10 @@ def end(failure):
 
 
 threading.excepthook = end
+log = logging.Logger(name)
+log.addHandler(EpochWatch())
 # Some faults outlast this timeout. librdkafka then raises its epoch, and may write records twice.
-idempotent = Producer({**producing, "delivery.timeout.ms": 15000, "compression.type": "zstd"})
+idempotent = Producer({**producing, "delivery.timeout.ms": 15000, "compression.type": "zstd", "debug": "eos", "logger": log})
 for work in (transact, consume, report):
     threading.Thread(target=work, daemon=True).start()
 for line in sys.stdin:

@@ -8,6 +8,7 @@
  *
  * It prints these:
  * - `acknowledged ID OFFSET`, `expired ID WHY` after its delivery timeout, or `failed ID WHY`
+ * - `overtaken` if librdkafka raises its epoch, because a batch has failed while the next was under way
  * - `ended` if the transaction has ended as it should, and otherwise `unknown WHY`
  * - `assigned` after a rebalance, and `read ID OFFSET TOPIC-PARTITION`
  */
