@@ -72,9 +72,8 @@ function fetch(host: BrokerHost, group: Group, how: FetchContext): Later<AnswerG
         : fetchSome(host, { groupId: group.groupId, wanted: group.topics }, how)
     const fetched = { groupId: group.groupId, topics, errorCode: errorCodes.NONE }
     if (!how.requireStable || !topics.some(tellsOffsets)) return fetched
-    // Of the errors of a write, only this one makes all clients look for the coordinator again.
     return andThen(host.groups.confirmOffsets(group.groupId), (isConfirmed) =>
-      isConfirmed ? fetched : failed(group, 'NOT_COORDINATOR'),
+      isConfirmed ? fetched : { ...fetched, topics: topics.map(unstable) },
     )
   } catch (error) {
     if (error instanceof KafkaError) return failed(group, error.code)
@@ -84,6 +83,14 @@ function fetch(host: BrokerHost, group: Group, how: FetchContext): Later<AnswerG
 
 const tellsOffsets = ({ partitions }: Topic): boolean =>
   partitions.some(({ errorCode }) => errorCode === errorCodes.NONE)
+
+/** All clients ask again after this error. After NOT_COORDINATOR, librdkafka waits for its next rebalance. */
+const unstable = (topic: Topic): Topic => ({
+  ...topic,
+  partitions: topic.partitions.map((each) =>
+    each.errorCode === errorCodes.NONE ? none(each.partitionIndex, 'UNSTABLE_OFFSET_COMMIT') : each,
+  ),
+})
 
 function fetchSome(
   host: BrokerHost,

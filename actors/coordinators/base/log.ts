@@ -6,7 +6,7 @@
  * committed (G5). As in Kafka, the coordinator appends without waiting for followers (acks=1) and then
  * watches the high watermark, so a write that timed out still counts if it is committed later.
  */
-import { type ErrorName, refuse } from '../../../transport/protocol/errors.ts'
+import { type ErrorName, KafkaError, refuse } from '../../../transport/protocol/errors.ts'
 import type { Compression } from '../../../transport/records/compression.ts'
 import { encodeBatch } from '../../../transport/records/records.ts'
 import { invariant } from '../../common/invariant.ts'
@@ -82,6 +82,22 @@ export function coordinatorError(error: ErrorName): ErrorName {
       return error
   }
 }
+
+/**
+ * Whether no other broker had taken over at the time of the call. A broker that is cut off or was frozen
+ * does not know of its successor, and only a committed write rules that out.
+ *
+ * @param tombstone for a key that never has a value, so that it changes nothing, here or in Kafka
+ */
+export const isStillCoordinator = (log: CoordinatorLog, tombstone: KeyValue): Promise<boolean> =>
+  new Promise((resolve) => {
+    try {
+      log.write({ records: [tombstone], done: (error) => resolve(error === 'NONE') })
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error
+      resolve(false)
+    }
+  })
 
 type Ports = {
   clock: Clock

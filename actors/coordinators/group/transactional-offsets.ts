@@ -2,8 +2,9 @@
  * Offsets that a producer commits in a transaction, for the groups of one partition (KIP-98, KIP-447). They are
  * in the log at once, and take effect when the transaction is committed (T8).
  */
-import { type ErrorName, KafkaError, refuse } from '../../../transport/protocol/errors.ts'
+import { type ErrorName, refuse } from '../../../transport/protocol/errors.ts'
 import type { VerificationGuard } from '../../ports/partition-log.ts'
+import { isStillCoordinator } from '../base/log.ts'
 import type { EndedTransaction } from '../base/shard.ts'
 import { ensureGroup, entriesOf, offsetRulesOf, taken } from './commit-offsets.ts'
 import type { Environment } from './common/environment.ts'
@@ -74,25 +75,11 @@ export function endTransaction(
   }
 }
 
-/** No topic has this name, so its tombstone changes nothing, here or in Kafka. */
-const NO_PARTITION = { topic: '', partition: 0 }
-
 /**
- * Whether no other coordinator had taken over when the caller read the group's offsets (T8).
- *
- * A broker that is cut off or was frozen does not know of its successor. A consumer would get old offsets
- * from it, while its producer commits at the successor, and so process records twice. Only a committed
- * write rules that out. Groups without transactions expect repeats, and do not pay for it.
+ * A consumer that gets old offsets from a former coordinator, while its producer commits at the new one,
+ * processes records twice (T8). Groups without transactions expect repeats, and do not pay for this check.
  */
 export function confirmOffsets(shard: Shard, groupId: string): boolean | Promise<boolean> {
   if (!shard.offsets.isTransactional(groupId) && !shard.pending.hasGroup(groupId)) return true
-  return new Promise((resolve) => {
-    const records = [offsetTombstone(groupId, NO_PARTITION)]
-    try {
-      shard.log.write({ records, done: (error) => resolve(error === 'NONE') })
-    } catch (error) {
-      if (!(error instanceof KafkaError)) throw error
-      resolve(false)
-    }
-  })
+  return isStillCoordinator(shard.log, offsetTombstone(groupId, { topic: '', partition: 0 }))
 }

@@ -146,7 +146,10 @@ export function createMarkers({ clock, log, image, write, halt }: MarkerPorts) {
       else if (final.has(error)) {
         const { transactionalId } = sending.job.outcome
         const fields = { transactionalId, ...partition, error }
-        log.warn(fields, 'a partition refuses the marker of a transaction for good')
+        log.info(
+          fields,
+          'a partition refuses a marker, because it knows a newer producer or coordinator',
+        )
         return
       } else failed.push(partition)
     }

@@ -15,9 +15,11 @@ import {
   type Transaction,
 } from '../../../machines/transaction-rules.ts'
 import { type ErrorName, refuse } from '../../../transport/protocol/errors.ts'
+import { isStillCoordinator } from '../base/log.ts'
 import { type Entry, type EntryScope, isStoring, newEntry } from './entry.ts'
 import { type Environment, shardOf, stored, whenFree, withProducerId } from './environment.ts'
 import { each, has, noPartitions, partitionsOf } from './partitions.ts'
+import { transactionTombstone } from './records.ts'
 import type { Ending, InitProducer, Joining } from './types.ts'
 
 const producerOf = ({ producerId, producerEpoch }: Producer): Producer => ({
@@ -112,6 +114,12 @@ export async function verifyPartitions(
   return whenFree(env, transactionalId, async (scope) => judged(scope.entry))
 }
 
+/** If the epoch stays the same, the request may also end a later transaction that only a successor knows (T1). */
+async function confirmRepeat({ shard, entry }: EntryScope): Promise<void> {
+  if (!(await isStillCoordinator(shard.log, transactionTombstone(''))))
+    refuse('COORDINATOR_NOT_AVAILABLE', `${entry.transactionalId} may have another coordinator`)
+}
+
 /** @returns the producer as it begins its next transaction */
 export function endTransaction(
   env: Environment,
@@ -122,7 +130,10 @@ export function endTransaction(
     const { transaction, partitions } = scope.entry
     const how = { isCommit, version, newProducerId, nowMs: env.clock.now() }
     const outcome = ended(transaction, producer, how)
-    if (typeof outcome === 'object' && 'repeated' in outcome) return producerOf(transaction)
+    if (typeof outcome === 'object' && 'repeated' in outcome) {
+      if (!raisesEpoch(version)) await confirmRepeat(scope)
+      return producerOf(transaction)
+    }
     const next = granted(outcome, transactionalId)
     await stored(env, scope, isCommit ? 'committing' : 'aborting', next, partitions)
     return nextProducer(next)

@@ -138,6 +138,16 @@ export const transactionMutants: Mutant[] = [
     run: { scenario: 'offsets-at-a-former-coordinator' },
   },
   {
+    name: 'a former coordinator takes a commit for a repeat',
+    rules: ['T1'],
+    patches: instead(
+      'actors/coordinators/transaction/requests.ts',
+      'confirmRepeat',
+      'async () => {}',
+    ),
+    run: { scenario: 'commit-at-a-former-coordinator' },
+  },
+  {
     name: 'a late EndTxn ends the next transaction',
     rules: ['T4'],
     patches: instead(

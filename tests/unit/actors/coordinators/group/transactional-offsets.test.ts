@@ -237,9 +237,26 @@ test('a committed transaction counts while a later commit is not replicated', as
   log.prompt = false
   const later = commit(broker, [{ partition: 0, offset: 12 }])
   await broker.groups.endTransaction(0, marked)
-  assert.equal(await fetched(broker), [9, -1])
+  assert.equal(await fetched(broker, false), [9, -1])
+  const stable = fetched(broker)
+  await on.clock.advance(0)
+  log.prompt = true
   log.commit()
+  assert.equal(await stable, [9, -1])
   assert.equal([await later, await fetched(broker)], [['NONE'], [12, -1]])
+})
+
+test('a coordinator without followers tells stable offsets only of a group without transactions', async () => {
+  const { broker, world: on } = await coordinated()
+  await commit(broker, [{ partition: 0, offset: 5 }])
+  await pend(on, broker, 9, { groupId: 'exact' })
+  await end(on, broker, true)
+  on.logs[0]!.prompt = false
+  assert.equal(await fetched(broker), [5, -1])
+  assert.equal(await fetched(broker, false, 'exact'), [9, -1])
+  const stable = fetched(broker, true, 'exact')
+  await on.clock.advance(5_000)
+  assert.equal(await stable, ['UNSTABLE_OFFSET_COMMIT', 'UNSTABLE_OFFSET_COMMIT'])
 })
 
 test('an offset is refused if its topic was deleted during the verification', async () => {
