@@ -305,8 +305,8 @@ export const edgeMutants: Mutant[] = [
     rules: ['N7'],
     patches: instead(
       'transport/links/nats/route-watch.ts',
-      'isWorthSearching',
-      '(peer, now) => original({ ...peer, isMissed: true }, now)',
+      'isDue',
+      '() => original({ isMissed: true })',
     ),
     run: { scenario: 'route-splits-after-a-death' },
   },

@@ -6,8 +6,8 @@
  * continue to serve their own nodes, but nodes of one no longer hear nodes of the other. So if a
  * peer does not answer, this node also probes it through the other servers in its list. A peer that
  * answers there is alive. If the node would reach more peers at another server, it moves there. If
- * both groups have the same size, the one with the lowest node id stays, so that the two do not
- * swap places.
+ * both groups have the same size, the one with the lowest node id that the other lacks stays, so that
+ * the two do not swap places.
  *
  * A starting node knows no peers. If it hears none, it looks at the other servers for those it has asked.
  *
@@ -115,20 +115,20 @@ export function watchRoutes(ports: Ports) {
     const known = [...peers.values()].filter(({ heardAt }) => now - heardAt < FORGOTTEN_MS)
     if (servers.current() !== HOME) void home.check(known.map(({ endpoint }) => endpoint))
     else home.noteReturn()
-    if (now < nextSearchAt || !known.some((peer) => isWorthSearching(peer, now))) return
+    const silent = known.filter(({ askedAt = now }) => now - askedAt >= UNANSWERED_MS)
+    if (now < nextSearchAt || !silent.some(isDue)) return
     isSearching = true
     void search(known.map(({ endpoint }) => endpoint)).then((outcome) => {
       isSearching = false
       const pauseMs = Math.min(FIRST_PAUSE_MS * 2 ** failedSearches, LONGEST_PAUSE_MS)
       nextSearchAt = clock.monotonic() + (outcome === 'moved' ? SETTLE_MS : FIRST_PAUSE_MS)
+      if (outcome === 'no news') return
       nextRepeatAt = outcome === 'failed' ? clock.monotonic() + pauseMs : nextSearchAt
       failedSearches = outcome === 'failed' ? failedSearches + 1 : 0
     })
   }
 
-  function isWorthSearching({ askedAt, isMissed }: Peer, now: number): boolean {
-    return now - (askedAt ?? now) >= UNANSWERED_MS && (!isMissed || now >= nextRepeatAt)
-  }
+  const isDue = (peer: Peer | undefined) => !peer?.isMissed || clock.monotonic() >= nextRepeatAt
 
   function noteMissed(endpoint: Endpoint): void {
     const peer = peers.get(endpoint.nodeId)
@@ -146,11 +146,12 @@ export function watchRoutes(ports: Ports) {
       peers.set(nodeId, { endpoint, heardAt: clock.monotonic(), askedAt: peer.askedAt })
   }
 
-  async function search(known: readonly Endpoint[]): Promise<'all reachable' | 'moved' | 'failed'> {
+  async function search(known: readonly Endpoint[]): Promise<'no news' | 'moved' | 'failed'> {
     const from = servers.current()
     const here = await reachableOf(known)
-    if (here.length === known.length) return 'all reachable'
-    for (const peer of known) if (!here.includes(peer)) noteMissed(peer)
+    const missed = known.filter((peer) => !here.includes(peer))
+    if (!missed.some(({ nodeId }) => isDue(peers.get(nodeId)))) return 'no news'
+    for (const peer of missed) noteMissed(peer)
     const there = await Promise.all(
       others().map(async (server) => ({ server, reachable: await reachableOf(known, server) })),
     )
@@ -309,10 +310,10 @@ const bestOf = (all: Reachable[]): Reachable | undefined =>
     undefined,
   )
 
-const lowest = (group: readonly Endpoint[]): number =>
-  Math.min(...group.map(({ nodeId }) => nodeId))
+const lowestOnlyIn = (group: readonly Endpoint[], other: readonly Endpoint[]): number =>
+  Math.min(...group.filter((each) => !other.includes(each)).map(({ nodeId }) => nodeId))
 
 function isBetter(group: readonly Endpoint[], than: readonly Endpoint[]): boolean {
   if (group.length !== than.length) return group.length > than.length
-  return lowest(group) < lowest(than)
+  return lowestOnlyIn(group, than) < lowestOnlyIn(than, group)
 }

@@ -24,6 +24,7 @@ type World = {
   breaksAtMs?: number
   /** This node has just restarted, so the others know only its former process. */
   restarted?: number
+  forMs?: number
 }
 
 const everyRoute: [number, number][] = [
@@ -75,7 +76,7 @@ async function play(world: World): Promise<string[]> {
     watch.start()
     return watch
   })
-  for (let ms = 0; ms < breaksAtMs + 30_000; ms += 100) {
+  for (let ms = 0; ms < breaksAtMs + (world.forMs ?? 30_000); ms += 100) {
     for (const [self, watch] of watches.entries()) {
       for (const peer of at.keys()) {
         if (peer === self || dead.includes(self)) continue
@@ -114,6 +115,13 @@ test('if the group that should move cannot, the other group moves', async () => 
 test('no node moves because of a dead node, or of a broken route that no node needs', async () => {
   assert.equal(await play({ at: [0, 1, 1], broken: [], dead: [0] }), [])
   assert.equal(await play({ at: [0, 0, 2], broken: [[0, 1]] }), [])
+})
+
+test('whichever route of three machines breaks, one node moves within seconds', async () => {
+  for (const route of everyRoute) {
+    const world = { at: [0, 1, 2], broken: [route], forMs: 3_000 }
+    assert.equal([(await play(world)).length, everybodyHears(world)], [1, true], `${route}`)
+  }
 })
 
 test('the search for a node that has long been dead does not delay the next move', async () => {
