@@ -13,6 +13,11 @@ const SLICE_MS = 0.5
 /** If other work takes long turns, the slices grow with them. Otherwise the tasks would pile up. */
 const SHARE_OF_PAUSE = 1 / 4
 const SLICE_MS_MAX = 5
+/** After a failover, the retries of clients fill the event loop until the tasks are done. */
+const BUSY_SLICE_MS_MAX = 50
+
+/** The time of all slices in this process. It does not count as busy, or they would lengthen each other. */
+let slicedMs = 0
 
 /**
  * @param halt called with exceptions of later turns; the caller gets those of the first turn
@@ -30,15 +35,19 @@ export function inSlices(clock: Clock, halt: (why: unknown) => void, stepsMax = 
       if (task.next().done) tasks.shift()
       if (++steps >= stepsMax || clock.monotonic() - began >= sliceMs) break
     }
+    slicedMs += Math.round(clock.monotonic() - began)
     if (tasks.length > 0) runLater()
   }
 
   function runLater(): void {
     const pausedAt = clock.monotonic()
+    const slicedBefore = slicedMs
     turn ??= clock.setTimeout(() => {
-      const earnedMs = (clock.monotonic() - pausedAt) * SHARE_OF_PAUSE
+      const pauseMs = clock.monotonic() - pausedAt
+      const busyMs = pauseMs - (slicedMs - slicedBefore)
+      const usualMs = Math.min(SLICE_MS + pauseMs * SHARE_OF_PAUSE, SLICE_MS_MAX)
       try {
-        run(Math.min(SLICE_MS + earnedMs, SLICE_MS_MAX))
+        run(Math.max(usualMs, Math.min(busyMs * SHARE_OF_PAUSE, BUSY_SLICE_MS_MAX)))
       } catch (error) {
         halt(error)
       }
