@@ -39,8 +39,10 @@ export function createAdvance({ clock, config, image, halt, progress }: Ports) {
     )
   }
 
+  /** Kafka also waits for a replica with a backlog, so writes stop while a broker catches up after a restart. */
   function isAboutToJoin(replica: Replica, follower: Follower, end: number, now: number) {
     return (
+      follower.keepsUp &&
       isEligible(follower, image().brokers().get(follower.id)) &&
       isStored(image(), replica, follower) &&
       isCaughtUp(follower, end, now, lagMsMax(config))

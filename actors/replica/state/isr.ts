@@ -21,6 +21,8 @@ export type Follower = {
   lastFetchLeaderEnd: number
   /** The last time at which it had everything that the leader had. */
   lastCaughtUpMs: number
+  /** Its last fetch has reached what the leader had at the fetch before. */
+  keepsUp: boolean
   /** Its fetch session. A fetch that does not name this partition still means "nothing new". */
   session: { lastFetchMs: number } | undefined
 }
@@ -37,6 +39,7 @@ export const newFollower = (id: number, inIsr: boolean, nowMs: number): Follower
   lastFetchMs: -1,
   lastFetchLeaderEnd: -1,
   lastCaughtUpMs: inIsr ? nowMs : Number.NEGATIVE_INFINITY,
+  keepsUp: false,
   session: undefined,
 })
 
@@ -47,8 +50,9 @@ export function noteFetch(
   leaderEnd: number,
   nowMs: number,
 ): void {
+  follower.keepsUp = fetch.offset >= follower.lastFetchLeaderEnd
   if (fetch.offset >= leaderEnd) follower.lastCaughtUpMs = nowMs
-  else if (fetch.offset >= follower.lastFetchLeaderEnd && follower.lastFetchMs >= 0) {
+  else if (follower.keepsUp && follower.lastFetchMs >= 0) {
     follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, follower.lastFetchMs)
   }
   follower.logEndOffset = fetch.offset

@@ -217,6 +217,7 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
         !broker.inControlledShutdown &&
         logEndOffset >= 0 &&
         brokerEpoch === broker.epoch &&
+        follower.keepsUp &&
         now - lastCaughtUpMs < lagMsMax - 1_000 &&
         broker.logDirs.includes(state?.directories[state.replicas.indexOf(id)] ?? '')
       must(

@@ -63,6 +63,16 @@ export const replicaMutants: Mutant[] = [
     run: { scenario: 'two-join-at-once' },
   },
   {
+    name: 'the high watermark waits for a replica with a backlog',
+    rules: ['P8'],
+    patches: instead(
+      'actors/replica/leader/advance.ts',
+      'isAboutToJoin',
+      '(replica, follower, ...rest) => original(replica, { ...follower, keepsUp: true }, ...rest)',
+    ),
+    run: { scenario: 'writes-pass-a-replica-that-catches-up' },
+  },
+  {
     name: 'the leader epoch of a fetch is not checked',
     rules: ['P13', 'P4', 'P5'],
     patches: instead('actors/replica/reading/read.ts', 'compareLeaderEpochs', "() => 'NONE'"),
