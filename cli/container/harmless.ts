@@ -8,8 +8,8 @@ import { configNameOf, type Draft } from './variables.ts'
 /** These match `name=value`, where the name is spelt like that of a configuration. */
 const ofImages = [
   /^(jmx|(tools\.)?log4j)\./,
-  // Java's options may also name a JAAS file, or restrict TLS.
-  /^((heap|jvm\.performance|gc\.log)\.)?opts=(?!.*(security|auth|sasl|ssl|tls))/is,
+  // Java's options may also name a JAAS file, restrict TLS, or load an agent that serves metrics.
+  /^((heap|jvm\.performance|gc\.log)\.)?opts=(?!.*(security|auth|sasl|ssl|tls|javaagent))/is,
   /^confluent\.(license|support|metrics|telemetry|balancer)\b/,
   /^metric\.reporters=[\w.]+\.ConfluentMetricsReporter$/,
   /^(volume\.dir=|enable\.kraft=(true|yes)$)/,
