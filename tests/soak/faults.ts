@@ -1,6 +1,7 @@
 /** What happens to the machines. A fault is healed when its function returns. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { saveReplicas } from './check/audit.ts'
 import type { Service } from './site/service.ts'
 import type { Machine, Site, Version } from './site/site.ts'
 
@@ -66,19 +67,11 @@ async function slowDisk(scene: Scene) {
   await scene.machine.disk.limit(0, 0)
 }
 
-async function fillDisk({ machine, hold, wait }: Scene) {
+async function fillDisk({ machine, hold }: Scene) {
   machine.mayEnd = true
   await machine.disk.fill()
   await hold()
   machine.disk.free()
-  // A process that has met the full disk may still be on its way out. The next one has no excuse.
-  const last = machine.node.program()
-  const freedAt = Date.now()
-  await wait(
-    'the node ends or goes on',
-    () => !last || machine.node.program() !== last || Date.now() > freedAt + 3_000,
-  )
-  machine.mayEnd = false
 }
 
 async function joinWithNewDisk({ wait }: Scene, machine: Machine) {
@@ -91,7 +84,9 @@ async function joinWithNewDisk({ wait }: Scene, machine: Machine) {
 
 async function replaceDisk(scene: Scene) {
   const { id, node, run } = scene.machine
+  await saveReplicas(scene.site, scene.machine)
   await node.kill()
+  await scene.hold()
   await joinWithNewDisk(scene, scene.machine)
   await run(`samsa nodes remove-controller ${id}; samsa nodes add-controller ${id}`)
 }
@@ -112,6 +107,7 @@ async function addOrDrainBroker(scene: Scene) {
   const { site, machine } = scene
   const { guest, members } = site
   if (members.has(guest)) {
+    await saveReplicas(site, guest)
     await machine.run(`samsa nodes drain ${guest.id} --throttle 20MB`)
     members.delete(guest)
     await guest.node.stop()

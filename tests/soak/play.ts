@@ -1,5 +1,7 @@
 /** One run of the soak test. `run.ts` starts it as the first process of new namespaces. */
 import { readdirSync } from 'node:fs'
+import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../../actors/metadata/topic-names.ts'
+import { alterConfigs } from '../../runtime/client/configs.ts'
 import { createTopics } from '../../runtime/client/topics.ts'
 import { errorMessage } from '../../transport/error-message.ts'
 import { isInSync } from '../real/mixed/cluster.ts'
@@ -17,7 +19,7 @@ import { createSite, type Version } from './site/site.ts'
 
 const WAIT_SECONDS = 180
 const COPY_EVERY_MS = 2_000
-const CALM_MS = 2_000
+const CALM_MS = 1_000
 
 if (process.pid !== 1) throw new Error('this program changes mounts; start it with npm run soak')
 const plan: Plan = JSON.parse(process.argv[2]!)
@@ -102,6 +104,24 @@ async function untilAllWrite(since: number): Promise<string> {
   return stalled[0] ?? ''
 }
 
+async function untilAllRead(since: number, copied: Record<string, number>): Promise<void> {
+  const stalled = () => [
+    ...workload.unreadSince(since),
+    ...Object.keys(copied).filter((group) => copying.progress()[group] === copied[group]),
+  ]
+  await wait(
+    () => `these are read again: ${stalled().join(', ')}`,
+    () => stalled().length === 0,
+  )
+}
+
+function findWarningsSince(time: number): void {
+  for (const line of [...members].flatMap(({ logLines }) => logLines())) {
+    if (/^{"level":[456]0/.test(line) && JSON.parse(line).time >= time)
+      find('warning without a fault', line)
+  }
+}
+
 async function step(
   title: string,
   kinds: Step['kinds'],
@@ -111,6 +131,7 @@ async function step(
   const from = Date.now()
   await play()
   const healedAt = Date.now()
+  const copied = copying.progress()
   const last = await untilAllWrite(healedAt)
   const writesAfterMs = Date.now() - healedAt
   await untilHealthy()
@@ -118,6 +139,8 @@ async function step(
   observed.steps.push({ title, kinds, from, healedAt, writesAfterMs, inSyncAfterMs })
   const [writes, inSync] = [writesAfterMs, inSyncAfterMs].map((ms) => (ms / 1_000).toFixed(1))
   say(`    all write after ${writes} s (last: ${last}), and are in sync after ${inSync} s`)
+  await untilAllRead(healedAt, copied)
+  for (const machine of members) machine.mayEnd = false
   await sleep(CALM_MS)
 }
 
@@ -144,7 +167,11 @@ async function playSchedule(): Promise<void> {
   const end = Date.now() + plan.minutes * 60_000
   for (const drawn of schedule(plan.seed, plan.names)) {
     if (Date.now() >= end) return
-    const title = drawn.map(({ name, id, seconds }) => `${name} ${id} (${seconds} s)`).join(' and ')
+    const title = drawn
+      .map(({ name, id, seconds }) =>
+        faults[name]!.area === 'operator' ? name : `${name} ${id} (${seconds} s)`,
+      )
+      .join(' and ')
     const kinds = drawn.map(({ name }) => ({ name, area: faults[name]!.area }))
     const left = Math.ceil((end - Date.now()) / 60_000)
     await step(`${title}; ${left} min left`, kinds, () => Promise.all(drawn.map(playDrawn)))
@@ -177,7 +204,10 @@ async function finishReading(): Promise<void> {
 const stuck = (why: unknown) => find('stuck', errorMessage(why))
 try {
   await untilAllWrite(Date.now())
-  await wait('all groups work', () => Object.values(copying.progress()).every((count) => count > 0))
+  await untilAllRead(Date.now(), copying.progress())
+  for (const name of [OFFSETS_TOPIC, TRANSACTION_TOPIC])
+    await alterConfigs(admin, { type: 'topic', name }, new Map([['segment.ms', '60000']]))
+  if (!plan.upgrades) findWarningsSince(0)
   await roll('upgrade', 'current')
   await playSchedule()
   await step('kill-all', [{ name: 'kill-all', area: 'node' }], killAll)
@@ -186,12 +216,14 @@ try {
 } catch (why) {
   stuck(why)
 }
+const calmSince = Date.now()
 await Promise.all([
   finishReading().catch(stuck),
   copying
     .audit()
     .catch((why) => find('not exactly once', JSON.stringify(why.actual) ?? errorMessage(why))),
 ])
+findWarningsSince(calmSince)
 await workload.close()
 say('Checking the history and the replicas')
 const anomalies = await auditLogs(site, workload.history).catch(stuck)

@@ -25,7 +25,7 @@ type Sample = { megabytes: number; descriptors: number }
 export type Observed = { steps: Step[]; samples: Sample[]; findings: Finding[] }
 
 const WRITES_WITHIN_MS = 15_000
-const GROWTH_MAX = 1.2
+const GROWTH_MAX = 1.1
 /** In a shorter run, the second quarter still belongs to the warm-up. */
 const FLAT_FROM_MINUTES = 30
 const EXAMPLES = 3
@@ -36,7 +36,7 @@ function quartersOf(samples: Sample[], key: keyof Sample): number[] {
   return [...quarters.values()].map((all) => median(all.map(([, sample]) => sample[key])))
 }
 
-export function* missedLimits(minutes: number, { steps, samples }: Observed): Generator<Finding> {
+function* missedLimits(minutes: number, { steps, samples }: Observed): Generator<Finding> {
   for (const { title, writesAfterMs } of steps) {
     if (writesAfterMs > WRITES_WITHIN_MS)
       yield { kind: 'late writes', text: `${writesAfterMs} ms after ${title}` }

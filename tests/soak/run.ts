@@ -54,6 +54,12 @@ if (!hasHosts() || !skipUnless('go', 'java', 'java-clients', 'python-clients')) 
 
 const folder = mkdtempSync(join(tmpdir(), 'samsa-soak-'))
 chmodSync(folder, 0o755)
+process.on('exit', (code) => {
+  const kept = code === 1 ? /\.(log|json|svg|img)$/ : /\.(log|json|svg)$/
+  for (const name of readdirSync(folder).filter((each) => !kept.test(each)))
+    rmSync(join(folder, name), { recursive: true })
+  console.error(`The logs and results are in ${folder}`)
+})
 const { minutes, seed, upgrades, natsServer, json = false } = options
 const names = options['faults'] ?? Object.keys(faults)
 const { mutants } = options['bug'] ? await import('../simulation/mutants/catalogue.ts') : {}
@@ -74,7 +80,8 @@ const play = [
   JSON.stringify(plan),
 ]
 const child = spawn('setpriv', ['--pdeathsig', 'KILL', ...isolated, ...play], { stdio: 'inherit' })
-for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => child.kill('SIGKILL'))
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
+  process.on(signal, () => child.kill('SIGKILL'))
 const [code] = await once(child, 'exit')
 
 await eventually(
@@ -82,8 +89,4 @@ await eventually(
   async () => removeCgroup(folder),
   () => true,
 )
-const kept = code === 1 ? /\.(log|json|svg|img)$/ : /\.(log|json|svg)$/
-for (const name of readdirSync(folder).filter((each) => !kept.test(each)))
-  rmSync(join(folder, name), { recursive: true })
-console.error(`The logs and results are in ${folder}`)
 process.exit(code ?? 130)

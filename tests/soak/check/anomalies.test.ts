@@ -4,13 +4,13 @@ import { anomaliesOf, RESENT } from './anomalies.ts'
 import { createHistory } from './history.ts'
 import { differenceOf, type Stored } from './replicas.ts'
 
-/** A word is the value at its offset, and `-` a gap. `!` marks an aborted record, and `+` a new epoch. */
+/** A word is the value at its offset, and `-` a gap. `!` marks an aborted record, `?` an open one, and `+` a new epoch. */
 const logOf = (words: string): Stored[] =>
   words
     .split(' ')
     .map((word, offset): Stored => {
       const producer = word.includes('+') ? '7/1' : '7/0'
-      const state = word.includes('!') ? 'aborted' : 'committed'
+      const state = word.includes('!') ? 'aborted' : word.includes('?') ? 'open' : 'committed'
       return { offset, leaderEpoch: 0, producer, key: 'key', value: word[0], state }
     })
     .filter(({ value }) => value !== '-')
@@ -35,13 +35,16 @@ test('a record that was acknowledged or read must stay, and one that failed need
   assert.equal(kindsIn(both, 'a'), ['lost'])
   assert.equal(kindsIn('send @a; failed a', '-'), [])
   assert.equal(kindsIn('send @a; failed a; read a 0', '-'), ['lost'])
+  assert.equal(kindsIn('commit @a; unknown; read a 0', '-'), ['lost'])
   assert.equal(kindsIn('commit @a; ended', 'a!'), ['lost'])
 })
 
 test('compaction and retention may remove only older records', () => {
   assert.equal(kindsIn(both, '- b'), ['lost'])
+  assert.equal(kindsIn(both, '- b', 'bulk'), ['lost'])
+  assert.equal(kindsIn(both.replace('b 1', 'b -1'), 'a', 'state'), ['lost'])
   for (const topic of ['state', 'bulk']) {
-    assert.equal(kindsIn(both, '- b', topic), [])
+    assert.equal(kindsIn(`${both}; read a 0`, '- b', topic), [])
     assert.equal(kindsIn(both, 'a', topic), ['lost'])
   }
 })
@@ -67,6 +70,9 @@ test('records keep their order, and only a rebalance sets a consumer back', () =
   assert.equal(kindsIn(`${both}; read a 0; read a 0`, 'a b'), ['reordered'])
   assert.equal(kindsIn(`${both}; read a 0; assigned; read a 0`, 'a b'), [])
   assert.equal(kindsIn(`${both}; read b 1`, 'a b'), ['skipped'])
+  const jump = `${both}; send @c; read a 0; read c 2; assigned; read b 1`
+  assert.equal(kindsIn(jump, 'a b c'), ['skipped'])
+  assert.equal(kindsIn(both.replace(/\d/g, '-1'), 'b a'), ['reordered'])
 })
 
 test('nobody sees an aborted record, or half of a transaction', () => {
@@ -74,7 +80,9 @@ test('nobody sees an aborted record, or half of a transaction', () => {
   assert.equal(kindsIn('abort @a; ended', 'a'), ['aborted read'])
   assert.equal(kindsIn('commit @a; unknown; read a 0', 'a!'), ['aborted read'])
   for (const log of ['a b', 'a! b!']) assert.equal(kindsIn('commit @a @b; unknown', log), [])
-  assert.equal(kindsIn('commit @a @b; unknown', 'a b!'), ['torn transaction'])
+  for (const topic of ['events', 'state'])
+    assert.equal(kindsIn('commit @a @b; unknown', 'a b!', topic), ['torn transaction'])
+  assert.equal(kindsIn('abort @a; ended', 'a?'), ['hanging transaction'])
 })
 
 test('replicas may differ only in what one has cleaned up, and above the high watermark', () => {

@@ -15,6 +15,10 @@ type Check = (partition: Partition, history: History) => Generator<[kind: string
 
 const committedIn = (log: Stored[]) => log.filter(({ state }) => state === 'committed')
 
+const writerOf = ({ client, transaction }: Write) =>
+  `${client}${transaction ? ' in transactions' : ''}`
+const readerOf = ({ client, assignment }: Read) => `${client} in assignment ${assignment}`
+
 /** Each place at which a producer, a consumer or the log has a record. */
 const sightings = ({ writes, reads, log }: Partition) => [
   ...writes.flatMap(({ id, offset }) => (offset === undefined ? [] : [{ id, offset }])),
@@ -33,16 +37,22 @@ const twoValues: Check = function* (partition) {
 }
 
 const lost: Check = function* ({ name, writes, reads, log }) {
-  const kept = new Set(committedIn(log).map(({ value }) => value))
-  const readAt = new Map(reads.map(({ id, offset }) => [id, offset]))
+  const states = new Map(log.map(({ value, state }) => [value, state]))
+  const read = new Set(reads.map(({ id }) => id))
   const latest = latestByKey(log)
   const cleanup = cleanupOf(name)
+  /** librdkafka may not know an offset. The record then lies behind the one before it. */
+  const before = new Map<string, number>()
   for (const write of writes) {
-    const { id, key, offset = readAt.get(id) ?? -1 } = write
-    const mustStay = isPromised(write) || (!write.transaction && readAt.has(id))
-    if (!mustStay || kept.has(id)) continue
-    const successor = { none: undefined, compact: latest.get(key), delete: log[0] }[cleanup]
-    if (!successor || successor.offset <= offset) yield ['lost', `${id} was at offset ${offset}`]
+    const { id, key, offset = (before.get(writerOf(write)) ?? -1) + 1 } = write
+    if (isPromised(write)) before.set(writerOf(write), offset)
+    const mustStay = isPromised(write) || (read.has(id) && !states.has(id))
+    if (!mustStay || states.get(id) === 'committed') continue
+    // Once retention has removed a record, only its consumer can tell that it was there.
+    const first = read.has(id) ? log[0] : undefined
+    const successor = { none: undefined, compact: latest.get(key), delete: first }[cleanup]
+    if (states.has(id) || !successor || successor.offset <= offset)
+      yield ['lost', `${id} was at offset ${offset}`]
   }
 }
 
@@ -71,15 +81,9 @@ const duplicated: Check = function* (partition, { writes, resets }) {
 
 const reordered: Check = function* ({ writes, reads }) {
   const placed = writes.flatMap(({ offset, ...write }) =>
-    offset === undefined ? [] : [{ ...write, offset }],
+    offset === undefined || write.answer !== 'acknowledged' ? [] : [{ ...write, offset }],
   )
-  const sequences = [
-    ...grouped(
-      placed,
-      ({ client, transaction }) => `${client} wrote${transaction ? ' in transactions' : ''}`,
-    ),
-    ...grouped(reads, ({ client, assignment }) => `${client} read in assignment ${assignment}`),
-  ]
+  const sequences = [...grouped(placed, writerOf), ...grouped(reads, readerOf)]
   for (const [who, all] of sequences) {
     for (const [at, { offset }] of all.entries()) {
       const before = all[at - 1]?.offset ?? -1
@@ -101,28 +105,36 @@ const wronglyVisible: Check = function* ({ writes, reads, log }) {
   }
 }
 
-/** The late reader is a group of its own, and each group must get all that the log has kept. */
+/** A group must get all that the log has kept, and so must each member from its first record on. */
 const skipped: Check = function* ({ reads, log }) {
-  for (const [group, all] of grouped(reads, ({ client }) =>
+  const groups = grouped(reads, ({ client }): string =>
     client === 'late' ? 'the late reader' : 'the group',
-  )) {
+  )
+  const committed = committedIn(log)
+  for (const [who, all] of [...groups, ...grouped(reads, readerOf)]) {
     const offsets = new Set(all.map(({ offset }) => offset))
+    const first = groups.has(who) ? 0 : all[0]!.offset
     const last = all.reduce((most, { offset }) => Math.max(most, offset), -1)
-    for (const { offset } of committedIn(log)) {
-      if (offset < last && !offsets.has(offset))
-        yield ['skipped', `${group} did not get offset ${offset}`]
+    for (const { offset } of committed) {
+      if (offset >= first && offset < last && !offsets.has(offset))
+        yield ['skipped', `${who} did not get offset ${offset}`]
     }
   }
 }
 
 /** Also a transaction whose end its client has not learnt must count as a whole, or not at all. */
 function* torn({ writes, reads }: History, logs: Map<string, Stored[]>): Generator<Finding> {
-  const stored = [...logs.values()].flatMap(committedIn).map(({ value }) => value)
-  const visible = new Set([...stored, ...reads.map(({ id }) => id)])
-  for (const { id, partition, transaction } of writes.values()) {
-    const other = transaction?.commits && transaction.writes.find((each) => visible.has(each.id))
-    if (other && !visible.has(id) && cleanupOf(partition) === 'none')
+  const states = new Map([...logs.values()].flat().map(({ value, state }) => [value, state]))
+  const read = new Set(reads.map(({ id }) => id))
+  const isVisible = ({ id }: Write) => read.has(id) || states.get(id) === 'committed'
+  for (const write of writes.values()) {
+    const { id, partition, transaction } = write
+    const other = transaction?.commits && transaction.writes.find(isVisible)
+    const mayBeCompacted = cleanupOf(partition) === 'compact' && !states.has(id)
+    if (other && !isVisible(write) && !mayBeCompacted)
       yield { kind: 'torn transaction', text: `${other.id} is committed, and ${id} is not` }
+    if (transaction?.hasEnded && states.get(id) === 'open')
+      yield { kind: 'hanging transaction', text: `${id} has no marker` }
   }
 }
 
@@ -132,6 +144,11 @@ export function anomaliesOf(history: History, logs: Map<string, Stored[]>): Find
   const reads = grouped(history.reads, ({ partition }) => partition)
   for (const [name, writes] of grouped(history.writes.values(), ({ partition }) => partition)) {
     const partition = { name, writes, reads: reads.get(name) ?? [], log: logs.get(name) ?? [] }
+    const seenAt = new Map(sightings(partition).map(({ id, offset }) => [id, offset]))
+    partition.writes = writes.map((write) => ({
+      ...write,
+      offset: write.offset ?? seenAt.get(write.id),
+    }))
     for (const check of [twoValues, lost, duplicated, reordered, wronglyVisible, skipped]) {
       for (const [kind, text] of check(partition, history))
         findings.push({ kind, text: `${name}: ${text}` })

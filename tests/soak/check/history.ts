@@ -13,7 +13,7 @@ export type Write = {
   answeredAt?: number
   answer?: 'acknowledged' | 'expired' | 'failed'
   /** librdkafka does not know the offset of every acknowledged record. */
-  offset?: number
+  offset?: number | undefined
 }
 
 export type Read = {
@@ -87,6 +87,7 @@ export function createHistory() {
     else if (word === 'read') {
       const assignment = assignments.get(client) ?? 0
       reads.push({ id, client, partition, offset: Number(offset), assignment })
+      successes.set(`reader ${partition}`, writes.get(id)?.sentAt ?? 0)
     }
   }
 
@@ -99,7 +100,7 @@ export function createHistory() {
     isInTransaction: (client: string) => transactions.has(client),
     isAnswered: () => transactions.size === 0 && [...open.values()].every((count) => count === 0),
     /**
-     * @param writer a client, and a partition or the word `transaction`
+     * @param writer a client or the word `reader`, and a partition or the word `transaction`
      * @returns when its last successful write was sent
      */
     lastSuccess: (writer: string) => successes.get(writer) ?? 0,

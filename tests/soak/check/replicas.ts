@@ -72,16 +72,25 @@ const shown = ({ leaderEpoch, producer, key, value }: Stored) =>
  * @param end the high watermark before the nodes stopped
  * @returns the first difference
  */
-export function differenceOf(replicas: Map<number, Stored[]>, cleanup: Cleanup, end: number) {
+export function differenceOf(
+  replicas: Map<number | string, Stored[]>,
+  cleanup: Cleanup,
+  end: number,
+) {
   for (const [id, log] of replicas) {
+    const reach = (log.at(-1)?.offset ?? -1) + 1
+    if (cleanup === 'none' && !(reach >= end))
+      return `broker ${id} ends at ${reach}, and not at ${end}`
     const latest = latestByKey(log)
     for (const [otherId, other] of replicas) {
       if (otherId === id) continue
       const byOffset = new Map(other.map((each) => [each.offset, each]))
+      const theirs = latestByKey(other)
       const isNeeded = (record: Stored) => {
+        const { key, value, offset } = record
         if (cleanup === 'compact')
-          return latest.get(record.key) === record && record.value !== undefined
-        return cleanup === 'none' || record.offset >= Math.min(other[0]?.offset ?? end, end - 1)
+          return latest.get(key) === record && (value ?? theirs.get(key)?.value) !== undefined
+        return cleanup === 'none' || offset >= Math.min(other[0]?.offset ?? end, end - 1)
       }
       for (const record of log.filter(({ offset }) => offset < end)) {
         const twin = byOffset.get(record.offset)

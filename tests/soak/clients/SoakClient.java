@@ -23,7 +23,7 @@ public final class SoakClient {
         });
         client = Utils.loadProps(System.getenv("JAVA_PROPERTIES"));
         new Thread(() -> consume(args[1], List.of(args[2].split(",")))).start();
-        var producer = producer("compression.type=lz4", "delivery.timeout.ms=30000");
+        var producer = producer("compression.type=lz4");
         var transactions = Executors.newSingleThreadExecutor();
         var input = new BufferedReader(new InputStreamReader(System.in));
         for (String line; (line = input.readLine()) != null; ) {

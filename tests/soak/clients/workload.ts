@@ -93,6 +93,11 @@ export function startWorkload(folder: string, fail: (why: string) => void) {
     history,
     /** The clients and partitions for which no write has both begun and succeeded since that time. */
     stalledSince: (time: number) => writers.filter((writer) => history.lastSuccess(writer) < time),
+    /** The partitions in which no group has read a record from after that time. */
+    unreadSince: (time: number) =>
+      Object.keys(TOPICS)
+        .flatMap(partitions)
+        .filter((name) => history.lastSuccess(`reader ${name}`) < time),
     stopWriting: () => clearInterval(timer),
     /** Only a late reader meets compacted segments, and indexes that a recovery has rebuilt. */
     startLateReader: () => start({ name: 'late', library: 'franz-go', group: 'late', topics }),

@@ -65,7 +65,8 @@ export async function createDisk(folder: string, id: number, path: string) {
     free: () => rmSync(ballast),
     async cutPower(): Promise<void> {
       // On any other file system, the call would stop the disk of the real machine.
-      await run('findmnt', ['--mountpoint', path, '--types', 'ext4'])
+      const [device = ''] = await run('losetup', ['--associated', image, '-n', '-O', 'NAME'])
+      await run('findmnt', ['--mountpoint', path, '--source', device])
       await run('python3', ['-c', SHUT_DOWN, path])
       await run('umount', [path])
       await mount()

@@ -2,7 +2,7 @@
  * The machines of the soak test, with what `samsa init` writes. This process must have namespaces of its
  * own for the network and for mounts.
  */
-import { appendFileSync, mkdirSync, rmSync, symlinkSync } from 'node:fs'
+import { appendFileSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { openClient } from '../../../runtime/client/client.ts'
 import { readClientFile } from '../../../runtime/client/client-file.ts'
@@ -22,13 +22,11 @@ export const BROKERS = VOTERS.map((id) => `${nameOf(id)}:9092`).join()
 const PROGRAMS = '/usr/local/sbin'
 /** Each machine has its own `/var/lib`, and so its own version. */
 const INSTALLED = 'installed-samsa'
-/** With the defaults, a run would see few deletions, snapshots and compactions of internal topics. */
+/** With the defaults, a run would see few deletions, preferred elections and snapshots. */
 const SHORT_INTERVALS = `
 log.retention.check.interval.ms=10000
 leader.imbalance.check.interval.seconds=30
 metadata.log.max.record.bytes.between.snapshots=200000
-offsets.topic.segment.bytes=1048576
-transaction.state.log.segment.bytes=1048576
 `
 
 async function createMachine(
@@ -39,6 +37,8 @@ async function createMachine(
 ) {
   const name = nameOf(id)
   const disk = await createDisk(folder, id, host.folder('/var/lib/samsa'))
+  const logFile = join(folder, `node${id}.log`)
+  const logLines = () => readFileSync(logFile, 'utf8').trimEnd().split('\n')
   const machine = {
     id,
     name,
@@ -46,11 +46,13 @@ async function createMachine(
     disk,
     /** As in Kafka, a node ends when its only disk is full. */
     mayEnd: false,
+    logLines,
     node: createService(host, 'samsa', {
-      logFile: join(folder, `node${id}.log`),
+      logFile,
       onStart: disk.admit,
       onFailure(how): void {
-        if (!machine.mayEnd) report(`node ${id} ${how}`)
+        const why = logLines().at(-1) ?? ''
+        if (!machine.mayEnd || !why.includes('ENOSPC')) report(`node ${id} ${how}: ${why}`)
       },
     }),
     nats: createService(host, 'samsa-nats', {
@@ -103,6 +105,7 @@ export async function createSite(folder: string, report: (failure: string) => vo
   await Promise.all(voters.map((machine) => machine.install('--new-cluster')))
   const { security } = readClientFile(join(folder, 'cluster/admin.properties'))
   const admin = openClient({ bootstrapServers: BROKERS, requestTimeoutMs: 5_000, ...security })
+  const discarded: { id: number; name: string; path: string; end: number }[] = []
   /** `members` are the machines whose nodes should run. */
-  return { voters, guest: all.at(-1)!, members: new Set(voters), admin, init }
+  return { voters, guest: all.at(-1)!, members: new Set(voters), admin, init, folder, discarded }
 }
