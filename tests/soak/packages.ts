@@ -5,13 +5,29 @@ import { buildNatsServer, natsServer } from '../bench/go-programs.ts'
 import { pack } from '../real/platforms/play.ts'
 import { root, run } from '../real/support/processes.ts'
 import { changed } from '../simulation/mutants/change.ts'
-import type { Mutant } from '../simulation/mutants/mutant.ts'
+import { type Change, instead } from '../simulation/mutants/mutant.ts'
 import { temporaryFolder } from '../support/folders.ts'
 import { sourceOf } from './clients/programs.ts'
 
 /** Version 0.4. */
 const RELEASED = 'bf294933'
 const QUIET = ['--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error']
+
+const producers = 'runtime/storage/producers/state.ts'
+/** By what the checker should find. */
+export const BUGS: Record<string, Change[]> = {
+  // The high watermark waits for no follower.
+  lost: instead('actors/replica/leader/advance.ts', 'counted', '() => []'),
+  duplicated: [
+    ...instead(producers, 'findDuplicate', '() => undefined'),
+    ...instead(producers, 'isNextSequence', '(sequence, last) => sequence <= last + 1'),
+  ],
+  aborted: instead(
+    'runtime/storage/log/transactions.ts',
+    'lastStableOffset',
+    '(_, highWatermark) => highWatermark',
+  ),
+}
 
 async function checkOut(commit: string): Promise<string> {
   const copy = temporaryFolder()
@@ -29,8 +45,9 @@ async function packReleased(): Promise<string> {
   return kept
 }
 
-/** Packs the last commit, with a mutant of the simulation in it. */
-async function packWith({ name, patches }: Mutant): Promise<string> {
+/** Packs the last commit, with a bug that is planted like a mutant of the simulation. */
+async function packWith(name: string): Promise<string> {
+  const patches = BUGS[name]!
   const copy = await checkOut('HEAD')
   symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'))
   const variables = `const plantedMutant = ${JSON.stringify(name)}, reportMistake = console.error\n`
@@ -46,7 +63,7 @@ async function packWith({ name, patches }: Mutant): Promise<string> {
   return pack(copy)
 }
 
-type Wanted = { bug?: Mutant | undefined; natsServer?: string | undefined; upgrades: boolean }
+type Wanted = { bug?: string | undefined; natsServer?: string | undefined; upgrades: boolean }
 
 export async function installPrograms(folder: string, wanted: Wanted): Promise<void> {
   const install = (version: string, file: string) =>

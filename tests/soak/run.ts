@@ -12,16 +12,9 @@ import { describeCommit } from '../support/commit.ts'
 import { eventually } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { faults } from './faults.ts'
-import { installPrograms } from './packages.ts'
+import { BUGS, installPrograms } from './packages.ts'
 import type { Plan } from './report.ts'
 import { removeCgroup } from './site/disk.ts'
-
-/** Mutants of the simulation, by what the checker should find. */
-const BUGS: Record<string, string> = {
-  lost: 'the high watermark does not wait for all followers',
-  duplicated: 'a retried batch is stored again',
-  aborted: 'the last stable offset does not wait for the marker',
-}
 
 const program = new Command('npm run soak --')
   .description(
@@ -60,13 +53,9 @@ process.on('exit', (code) => {
     rmSync(join(folder, name), { recursive: true })
   console.error(`The logs and results are in ${folder}`)
 })
-const { minutes, seed, upgrades, natsServer, json = false } = options
+const { minutes, seed, upgrades, bug, natsServer, json = false } = options
 const names = options['faults'] ?? Object.keys(faults)
-const { mutants } = options['bug'] ? await import('../simulation/mutants/catalogue.ts') : {}
-const bug = mutants?.find(({ name }) => name === BUGS[options['bug']])
-if (options['bug'] && !bug)
-  program.error(`error: the simulation lacks the mutant of ${options['bug']}`)
-const commit = describeCommit() + (bug ? `, where ${bug.name}` : '')
+const commit = describeCommit() + (bug ? ` with the bug ${bug}` : '')
 console.error(`Building and installing the programs in ${folder}`)
 await installPrograms(folder, { bug, natsServer, upgrades })
 
