@@ -19,6 +19,7 @@ import { createSite, type Version } from './site/site.ts'
 
 const WAIT_SECONDS = 180
 const COPY_EVERY_MS = 2_000
+const CLIENT_ENDED = 'client ended'
 const CALM_MS = 1_000
 
 if (process.pid !== 1) throw new Error('this program changes mounts; start it with npm run soak')
@@ -39,6 +40,8 @@ async function wait(
 ) {
   let last = ''
   for (const end = Date.now() + WAIT_SECONDS * 1_000; Date.now() < end; await sleep(everyMs)) {
+    if (observed.findings.some(({ kind }) => kind === CLIENT_ENDED))
+      throw new Error('the run ends early, because a client is missing')
     try {
       if (await isSo()) return
     } catch (why) {
@@ -86,7 +89,7 @@ await createTopics(
   admin,
   Object.entries(TOPICS).map(([topic, config]) => ({ topic, partitions: PARTITIONS, config })),
 )
-const workload = startWorkload(folder, (text) => find('process ended', text))
+const workload = startWorkload(folder, (text) => find(CLIENT_ENDED, text))
 const copying = startLoad(ofMixed, COPY_EVERY_MS)
 
 /** @returns the writer that was last */
