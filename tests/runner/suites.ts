@@ -171,6 +171,15 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/transport/links/nats-tls.test.ts': { seconds: 5 },
   'tests/unit/transport/protocol/specs.test.ts': { run: 'ci' },
 
+  // It repeats check/anomalies.test.ts on real clusters.
+  'tests/soak/bugs.test.ts': {
+    run: 'all',
+    needs: 'alone',
+    seconds: 540,
+    isPooled: false,
+    usesNpm: true,
+  },
+
   'tests/real/': { seconds: 20, isPooled: false },
   // It repeats bench.test.ts with further workloads.
   'tests/real/bench-rows.test.ts': { run: 'all', seconds: 90 },

@@ -81,7 +81,7 @@ export function report(plan: Plan, observed: Observed, history: History): boolea
     examples: all.slice(0, EXAMPLES).map(({ text }) => text),
   }))
   const hasPassed = findings.length === 0
-  const result = { hasPassed, figures, findings }
+  const result = { hasPassed, folder: plan.folder, figures, findings }
   writeFileSync(join(plan.folder, 'result.json'), JSON.stringify({ ...result, steps, samples }))
   if (steps.length > 0) writeFileSync(join(plan.folder, 'latency.svg'), plot(writes, steps))
 
