@@ -119,7 +119,12 @@ export function openSnapshot(
     read(position, maxBytes) {
       const length = Math.max(0, Math.min(maxBytes, found.sizeBytes - position))
       const bytes = Buffer.allocUnsafeSlow(length)
-      return bytes.subarray(0, disk.read(files.fd(file), bytes, 0, length, position))
+      try {
+        return bytes.subarray(0, disk.read(files.fd(file), bytes, 0, length, position))
+      } finally {
+        // Nobody closes a reader, and an open file would keep the space of a deleted snapshot.
+        files.close(file)
+      }
     },
   }
 }

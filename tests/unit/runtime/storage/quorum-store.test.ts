@@ -202,6 +202,22 @@ test('a snapshot exists once it is frozen, and a crash leaves no incomplete one'
   again.abandon()
 })
 
+if (process.platform === 'linux') {
+  test('the readers of a snapshot keep no descriptors', async () => {
+    await using bench = temporaryStorage()
+    await bench.start()
+    const store = await openQuorumStore({ directories: bench.directories(), clock: bench.clock })
+    const id = { offset: 100, epoch: 3 }
+    const writer = store.createSnapshot(id)
+    writer.append(batchOf(['whole']))
+    writer.freeze()
+    const before = readdirSync('/proc/self/fd').length
+    for (let times = 0; times < 3; times++) store.openSnapshot(id)!.read(0, 100)
+    assert.ok(readdirSync('/proc/self/fd').length <= before)
+    store.abandon()
+  })
+}
+
 test('a large snapshot is checked to its end', async () => {
   await using bench = temporaryStorage()
   const { clock, crash, directories, start } = bench
