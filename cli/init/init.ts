@@ -56,6 +56,7 @@ function siteAfter(before: Site | undefined, hosts: string[], options: Options):
   }
   const known = before.machines.map(({ host }) => host).join(' ')
   if (hosts.length > 0 && hosts.join(' ') !== known) {
+    if (renew) throw new UserError('--renew applies to all machines; name none')
     throw new UserError(
       `${out} has the cluster of ${known}; name only new machines, with --add, or choose another --out`,
     )
@@ -133,7 +134,15 @@ function nextSteps(site: Site, before: Site | undefined, { out }: Options): stri
     const how = directoryId === undefined ? ' --join' : ' --new-cluster'
     return `  on ${host}: sh ${host}/install.sh${isNew ? how : ''}`
   })
+  const removed = before?.machines.filter(({ nodeId }) =>
+    site.machines.every((each) => each.nodeId !== nodeId),
+  )
   return [
+    ...(removed ?? []).flatMap(({ host, nodeId }) => [
+      `${host} is removed from these files. Unless you have done so, take it out of the cluster first:`,
+      `  samsa nodes drain ${nodeId}, and the steps that it prints`,
+      `  on ${host}: systemctl disable --now samsa samsa-nats`,
+    ]),
     `Copy each machine's folder from ${out} to it, and run as root, in this order:`,
     ...steps,
     'Then, on any of them: samsa nodes --command-config /etc/samsa/admin.properties',

@@ -73,13 +73,34 @@ SERVICE_PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin
 PATH=$PATH:$SERVICE_PATH
 as_service() { setpriv --reuid samsa --regid samsa --clear-groups env -C / PATH=$SERVICE_PATH "$@" >/dev/null; }
 fail() { echo "install.sh: $1" >&2; exit 1; }
+has_address() { node -e 'net.createServer().listen(0, process.argv[1], process.exit)' "$1" 2>/dev/null; }
+
+if [ -e /etc/samsa/formatted ]; then
+  [ "$(cat /etc/samsa/formatted)" = '${site.clusterId} ${machine.nodeId}' ] ||
+    fail 'this machine has another node; use the folder of that one. To discard it, run systemctl stop samsa samsa-nats, remove /etc/samsa, and empty /var/lib/samsa'
+elif ! has_address ${machine.host}; then
+  # Behind NAT, a machine has none of these addresses.
+  for host in ${site.machines.map(({ host }) => host).join(' ')}; do
+    if has_address $host; then fail "this is the folder of ${machine.host}; use that of $host here"; fi
+  done
+fi
 
 case "$*" in
   --new-cluster)
     ${founding(site, machine)}
     ;;
-  --join) set -- --no-initial-controllers --ignore-formatted ;;
-  '') [ -e /etc/samsa/formatted ] || fail 'give --new-cluster, or --join if the cluster has run' ;;
+  --join)
+    if [ ! -e /etc/samsa/formatted ] && timeout 20 samsa nodes --command-config admin.properties 2>&1 | grep -q 'start the cluster'; then
+      fail 'no broker answers; start the cluster first. If it has never run, each of its first machines needs --new-cluster'
+    fi
+    set -- --no-initial-controllers --ignore-formatted
+    ;;
+  '')
+    [ -e /etc/samsa/formatted ] || fail 'give --new-cluster, or --join if the cluster has run'
+    if grep -qx log.dirs=/var/lib/samsa node.properties && [ ! -e /var/lib/samsa/meta.properties ]; then
+      fail '/var/lib/samsa is not formatted; mount its disk, or give --join for a new one'
+    fi
+    ;;
   *) fail 'give --new-cluster at the first start, --join for a new machine or disk, or no option to update the files' ;;
 esac
 
@@ -90,17 +111,20 @@ done
 if systemctl is-active --quiet nats-server; then
   fail 'the service nats-server has the ports; if nothing needs it, run systemctl disable --now nats-server'
 fi
-if [ -e /etc/samsa/formatted ] && [ "$(cat /etc/samsa/formatted)" != '${site.clusterId} ${machine.nodeId}' ]; then
-  fail 'this machine has another node; use the folder of that one, or remove /etc/samsa and the data'
+if [ $# -gt 0 ] && systemctl is-active --quiet samsa; then
+  fail 'a node runs here; give no option to update its files, or first run systemctl stop samsa'
 fi
 
 id samsa >/dev/null 2>&1 || useradd --system --user-group --home-dir /var/lib/samsa samsa
 install -d -g samsa -m 750 /etc/samsa
 install -d -o samsa -g samsa -m 750 /var/lib/samsa
 # A file that differs stays as a backup, with a ~ behind its name.
-install -C -b -g samsa -m 640 node.properties nats.conf node.pem ca.pem /etc/samsa
-install -C -b -m 600 admin.properties /etc/samsa
-install -C -b -m 644 samsa.service samsa-nats.service /etc/systemd/system
+install -v -C -b -g samsa -m 640 nats.conf node.pem ca.pem /etc/samsa
+# Without a cluster id, this command only reads the file.
+said=$(samsa format --config node.properties 2>&1) || case $said in *'--cluster-id is missing'*) ;; *) fail "$said" ;; esac
+install -v -C -b -g samsa -m 640 node.properties /etc/samsa
+install -v -C -b -m 600 admin.properties /etc/samsa
+install -v -C -b -m 644 samsa.service samsa-nats.service /etc/systemd/system
 as_service samsa --version || fail "the user samsa cannot run samsa; install it and Node for all users, in $SERVICE_PATH"
 as_service nats-server -t -c /etc/samsa/nats.conf || fail 'the user samsa cannot run nats-server with /etc/samsa/nats.conf'
 

@@ -74,10 +74,26 @@ test.before(async () => {
   machines = createHosts(names, folder)
   assert.is(blocks.length, 5)
   await atDesk(create)
-  await Promise.all([0, 1, 2].map((at) => install(at, '--new-cluster')))
-  await Promise.all(nodes.map((node) => node.line(/^ready/)))
 })
 test.after(() => machines.remove())
+
+test('the first machines start, after a wrong folder, a wrong option and a wrong setting', async () => {
+  await install(0, '--new-cluster')
+  const ofThird = (at: number) =>
+    hostAt(at).run(`sh ${site}/${names[2]}/install.sh --new-cluster`).catch(String)
+  assert.match(String(await ofThird(0)), 'has another node')
+  assert.match(String(await ofThird(1)), `use that of ${names[1]}`)
+  assert.match(String(await install(1, '--join').catch(String)), 'needs --new-cluster')
+  await Promise.all([1, 2].map((at) => install(at, '--new-cluster')))
+  await Promise.all(nodes.map((node) => node.line(/^ready/)))
+
+  const file = join(site, names[0]!, 'node.properties')
+  const good = readFileSync(file, 'utf8')
+  writeFileSync(file, `${good}log.retention.hours=5d\n`)
+  assert.match(String(await install(0).catch(String)), 'Invalid value 5d')
+  assert.is(readFileSync(join(hostAt(0).folder('/etc/samsa'), 'node.properties'), 'utf8'), good)
+  writeFileSync(file, good)
+})
 
 test('an application logs in over TLS, and no node warns meanwhile', async () => {
   // The machines start one after the other, so the first ones may have warned of that.
@@ -137,6 +153,7 @@ test('a node with a new disk can only join, and warns of a certificate that expi
   await nodes[2]!.stop()
   rmSync(hostAt(2).folder('/var/lib/samsa'), { recursive: true })
   assert.match(String(await install(2, '--new-cluster').catch(String)), 'use --join')
+  assert.match(String(await install(2).catch(String)), 'mount its disk')
   rmSync(hostAt(2).folder('/etc/samsa'), { recursive: true })
   assert.match(String(await install(2, '--new-cluster').catch(String)), 'knows this node')
   await install(2, '--join')

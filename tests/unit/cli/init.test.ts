@@ -67,7 +67,7 @@ test('a new machine becomes known to all NATS servers, and edits stay', async ()
 
 test('a removed machine loses its NATS user, and its id is not used again', async () => {
   await succeeded(init(`${HOSTS} d.example`))
-  await succeeded(init('--remove d.example'))
+  assert.match((await succeeded(init('--remove d.example'))).join(), /drain 4.*systemctl disable/)
   assert.not.match(read('a.example/nats.conf') + read('targets.json'), /node4|d\.example/)
   assert.match(await refused(init('--remove a.example')), 'three machines must remain')
   assert.match(await refused(init('--add d.example')), 'delete it first')
@@ -88,6 +88,7 @@ test('mistakes are refused before a file is written', async () => {
   }
   await succeeded(init(HOSTS))
   assert.match(await refused(init('x y z')), 'with --add')
+  assert.match(await refused(init('--renew a.example')), 'name none')
   writeFileSync(join(out, 'cluster.json'), read('cluster.json').slice(0, 300))
   assert.match(await refused(init('--renew')), 'is damaged')
   rmSync(join(out, 'cluster.json'))
