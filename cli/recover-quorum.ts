@@ -152,4 +152,7 @@ function warnOfLosses({ source, lost }: Recovery): void {
     say(`Partitions that ${consequences[risk]}: ${count}, of ${listed([...topics])}`)
   }
   if (found.size === 0) say('By this metadata, each partition keeps a replica that was in sync.')
+  const kept = [...source.image.brokers().keys()].filter((id) => !lost.includes(id))
+  if (kept.length > 1)
+    say(`This counts on the data of brokers ${listed(kept)}. Add each lost one to --lost.`)
 }

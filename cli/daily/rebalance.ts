@@ -20,6 +20,7 @@ function brokersTable({ survey, moves }: DrainPlan): string {
       RACK: ([, { rack }]) => rack,
       REPLICAS: ([id]) => change((replicas) => replicas.includes(id)),
       'PREFERRED LEADER': ([id]) => change(([first]) => first === id),
+      'LEADS NOW': ([id]) => survey.partitions.filter(({ leader }) => leader === id).length,
     },
   )
 }
@@ -29,6 +30,12 @@ export const rebalance = (options: Options): Promise<void> =>
     const plan = await prepareRebalance(client)
     for (const id of unusableBrokers(plan.survey))
       warn(`broker ${id} is down or cordoned, so the partitions with a replica on it do not move`)
+    for (const [id, { isCordoned }] of plan.survey.brokers) {
+      if (isCordoned)
+        warn(
+          `broker ${id} gets no replicas until you run: samsa configs broker ${id} --delete cordoned.log.dirs`,
+        )
+    }
     if (options.throttle !== undefined && plan.moves.some(({ earlier }) => earlier))
       warn('some moves are under way already; --throttle replaces their throttles')
     if (!options.json) console.log(brokersTable(plan))

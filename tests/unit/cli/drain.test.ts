@@ -85,7 +85,7 @@ test('a rebalance fills an empty broker, continues after Ctrl-C, and leaves no t
   for (let batch = 0; batch < 36; batch++)
     await cluster.produce('orders', [{ partition: batch % 6, value: 'x'.repeat(100_000) }])
   const planned = await succeeded(samsa('nodes rebalance --dry-run'))
-  assert.match(planned.join('\n'), /3 +- +0 -> 4 +0 -> 2\n[\s\S]*with 2.4 MB/)
+  assert.match(planned.join('\n'), /3 +- +0 -> 4 +0 -> 2 +0\n[\s\S]*with 2.4 MB/)
 
   const words = `nodes rebalance --throttle 1kB -b ${cluster.bootstrapServers}`.split(' ')
   const first = start(process.execPath, [samsaFile, ...words])
@@ -115,6 +115,11 @@ test('a rebalance fills an empty broker, continues after Ctrl-C, and leaves no t
   assert.is((await cluster.records('orders')).length, 36)
   const [again = ''] = await succeeded(samsa('nodes rebalance --json'))
   assert.equal(JSON.parse(again), { partitions: 0, bytes: 0, elected: 0 })
+  await succeeded(samsa('nodes drain 3'))
+  assert.match(
+    (await samsa('nodes rebalance')).errors.join(),
+    'broker 3 --delete cordoned.log.dirs',
+  )
 })
 
 test('an interrupted drain is continued, and removes only its own throttles', async () => {
