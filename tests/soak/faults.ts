@@ -121,7 +121,10 @@ async function addOrDrainBroker(scene: Scene) {
   }
   await joinWithNewDisk(scene, guest)
   members.add(guest)
-  await machine.run('samsa nodes rebalance --throttle 20MB')
+  // The cordon of an earlier drain belongs to the id, and outlasts the disk.
+  await machine.run(`samsa configs broker ${guest.id} --delete cordoned.log.dirs`)
+  const [result = ''] = await machine.run('samsa nodes rebalance --throttle 20MB --json')
+  if (JSON.parse(result).bytes === 0) throw new Error('the new broker has got no records')
 }
 
 export const faults: Record<string, Fault> = {

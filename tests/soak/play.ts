@@ -1,5 +1,4 @@
 /** One run of the soak test. `run.ts` starts it as the first process of new namespaces. */
-import { readdirSync } from 'node:fs'
 import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../../actors/metadata/topic-names.ts'
 import { alterConfigs } from '../../runtime/client/configs.ts'
 import { createTopics } from '../../runtime/client/topics.ts'
@@ -7,7 +6,6 @@ import { errorMessage } from '../../transport/error-message.ts'
 import { isInSync } from '../real/mixed/cluster.ts'
 import { prepareLoad, startLoad } from '../real/mixed/load.ts'
 import { PASSWORD } from '../real/mixed/properties.ts'
-import { residentBytes } from '../real/support/processes.ts'
 import { sleep } from '../support/hang.ts'
 import { auditLogs, unreadPartitions } from './check/audit.ts'
 import { javaProperties } from './clients/programs.ts'
@@ -15,6 +13,7 @@ import { PARTITIONS, startWorkload, TOPICS } from './clients/workload.ts'
 import { changeVersion, faults } from './faults.ts'
 import { type Observed, type Plan, report, type Step } from './report.ts'
 import { type Drawn, lastingNodeOf, schedule } from './schedule.ts'
+import { sampleOf } from './site/sample.ts'
 import { createSite, type Version } from './site/site.ts'
 
 const WAIT_SECONDS = 180
@@ -178,10 +177,8 @@ async function playSchedule(): Promise<void> {
     const kinds = drawn.map(({ name }) => ({ name, area: faults[name]!.area }))
     const left = Math.ceil((end - Date.now()) / 60_000)
     await step(`${title}; ${left} min left`, kinds, () => Promise.all(drawn.map(playDrawn)))
-    const lasting = machineOf(lastingNodeOf(plan.seed)).node.program()
-    if (lasting === undefined) continue
-    const descriptors = readdirSync(`/proc/${lasting.child.pid}/fd`).length
-    observed.samples.push({ megabytes: Math.round(residentBytes(lasting) / 1e6), descriptors })
+    const lasting = machineOf(lastingNodeOf(plan.seed))
+    if (lasting.node.program()) observed.samples.push(await sampleOf(lasting))
   }
 }
 

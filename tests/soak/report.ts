@@ -7,6 +7,7 @@ import { type Finding, RESENT } from './check/anomalies.ts'
 import { type History, isPromised } from './check/history.ts'
 import { BULK_RECORD_BYTES } from './clients/workload.ts'
 import { type Mark, plot } from './plot.ts'
+import type { Sample } from './site/sample.ts'
 
 export type Plan = {
   folder: string
@@ -20,8 +21,6 @@ export type Plan = {
 }
 
 export type Step = Mark & { title: string; writesAfterMs: number; inSyncAfterMs: number }
-/** Of the node that lasts, after each step. */
-type Sample = { megabytes: number; descriptors: number }
 export type Observed = { steps: Step[]; samples: Sample[]; findings: Finding[] }
 
 const WRITES_WITHIN_MS = 15_000
@@ -41,7 +40,7 @@ function* missedLimits(minutes: number, { steps, samples }: Observed): Generator
     if (writesAfterMs > WRITES_WITHIN_MS)
       yield { kind: 'late writes', text: `${writesAfterMs} ms after ${title}` }
   }
-  for (const key of ['megabytes', 'descriptors'] as const) {
+  for (const key of ['megabytes', 'descriptors', 'otherDescriptors'] as const) {
     const [, early = 0, , late = 0] = quartersOf(samples, key)
     if (minutes >= FLAT_FROM_MINUTES && late > early * GROWTH_MAX)
       yield { kind: 'growth', text: `from ${early} to ${late} ${key}` }
@@ -74,6 +73,7 @@ export function report(plan: Plan, observed: Observed, history: History): boolea
     'seconds until all write, at most': Math.max(0, ...seconds),
     'megabytes of one node, by quarter': quartersOf(samples, 'megabytes'),
     'descriptors of one node, by quarter': quartersOf(samples, 'descriptors'),
+    'those without its files and clients': quartersOf(samples, 'otherDescriptors'),
   }
   const findings = [...kinds].map(([kind, all]) => ({
     kind,

@@ -25,11 +25,11 @@ const program = new Command('npm run soak --')
   .addOption(new Option('--faults <names...>', 'draw only these').choices(Object.keys(faults)))
   .option('--no-upgrades', 'leave out the upgrades from 0.4, and the rollback')
   .addOption(
-    new Option('--bug <kind>', 'plant a bug in the last commit; the run should fail').choices(
+    new Option('--bug <kind>', 'run a copy of the last commit with this bug').choices(
       Object.keys(BUGS),
     ),
   )
-  .option('--nats-server <file>', 'default: the release that the benchmark builds')
+  .option('--nats-server <file>', 'default: the release in tests/bench/load/go.mod')
   .option('--json', 'print the result as JSON')
   .addHelpText(
     'after',
