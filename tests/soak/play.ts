@@ -19,6 +19,7 @@ import { createSite, type Version } from './site/site.ts'
 const WAIT_SECONDS = 180
 const COPY_EVERY_MS = 2_000
 const CLIENT_ENDED = 'client ended'
+const LOG_SOCKETS_MS = 7_000
 const CALM_MS = 1_000
 
 if (process.pid !== 1) throw new Error('this program changes mounts; start it with npm run soak')
@@ -124,6 +125,12 @@ function findWarningsSince(time: number): void {
   }
 }
 
+/** TCP may still wait to send lost packets again, which no other log shows. */
+async function logSockets(): Promise<void> {
+  for (const { id, host } of members)
+    await host.run(`(date; ss -tino) >>'${folder}/sockets${id}.log'`)
+}
+
 async function step(
   title: string,
   kinds: Step['kinds'],
@@ -134,7 +141,9 @@ async function step(
   await play()
   const healedAt = Date.now()
   const copied = copying.progress()
+  const late = setTimeout(logSockets, LOG_SOCKETS_MS)
   const last = await untilAllWrite(healedAt)
+  clearTimeout(late)
   const writesAfterMs = Date.now() - healedAt
   await untilHealthy()
   const inSyncAfterMs = Date.now() - healedAt
