@@ -97,6 +97,8 @@ function connect(at: number): void {
   must('-n', hub, 'link', 'set', port, 'master', 'bridge', 'up')
   must('-n', space, 'address', 'add', `${addressOf(at)}/24`, 'dev', 'eth0')
   for (const link of ['lo', 'eth0']) must('-n', space, 'link', 'set', link, 'up')
+  // This is Linux's default. BBR keeps the rate of a thin link for up to 10 s after it has become fast.
+  must('-n', space, 'route', 'replace', '10.77.0.0/24', 'dev', 'eth0', 'congctl', 'cubic')
 }
 
 function linkFaults(at: number): Pick<Host, 'lose' | 'unplug' | 'throttle'> {
