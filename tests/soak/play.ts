@@ -20,6 +20,11 @@ const WAIT_SECONDS = 180
 const COPY_EVERY_MS = 2_000
 const CLIENT_ENDED = 'client ended'
 const LOG_SOCKETS_MS = 7_000
+/** The markers of transactions stay for a day. At the usual ratio, ever more segments would wait behind them. */
+const COMPACT_OFTEN = new Map([
+  ['segment.ms', '60000'],
+  ['min.cleanable.dirty.ratio', '0.01'],
+])
 const CALM_MS = 1_000
 
 if (process.pid !== 1) throw new Error('this program changes mounts; start it with npm run soak')
@@ -215,7 +220,7 @@ try {
   await untilAllWrite(Date.now())
   await untilAllRead(Date.now(), copying.progress())
   for (const name of [OFFSETS_TOPIC, TRANSACTION_TOPIC])
-    await alterConfigs(admin, { type: 'topic', name }, new Map([['segment.ms', '60000']]))
+    await alterConfigs(admin, { type: 'topic', name }, COMPACT_OFTEN)
   if (!plan.upgrades) findWarningsSince(0)
   await roll('upgrade', 'current')
   await playSchedule()

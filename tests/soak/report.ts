@@ -29,10 +29,11 @@ const GROWTH_MAX = 1.1
 const FLAT_FROM_MINUTES = 30
 const EXAMPLES = 3
 
-/** The median of each quarter of the run. */
+/** The median of each quarter. A node has fewer files beside a fourth broker, so all descriptors count at their peak. */
 function quartersOf(samples: Sample[], key: keyof Sample): number[] {
   const quarters = grouped(samples.entries(), ([at]) => Math.floor((4 * at) / samples.length))
-  return [...quarters.values()].map((all) => median(all.map(([, sample]) => sample[key])))
+  const of = key === 'descriptors' ? (all: number[]) => Math.max(...all) : median
+  return [...quarters.values()].map((all) => of(all.map(([, sample]) => sample[key])))
 }
 
 function* missedLimits(minutes: number, { steps, samples }: Observed): Generator<Finding> {
@@ -72,7 +73,7 @@ export function report(plan: Plan, observed: Observed, history: History): boolea
     'seconds until all write, median': median(seconds),
     'seconds until all write, at most': Math.max(0, ...seconds),
     'megabytes of one node, by quarter': quartersOf(samples, 'megabytes'),
-    'descriptors of one node, by quarter': quartersOf(samples, 'descriptors'),
+    'peak of its descriptors, by quarter': quartersOf(samples, 'descriptors'),
     'those without its files and clients': quartersOf(samples, 'otherDescriptors'),
   }
   const findings = [...kinds].map(([kind, all]) => ({
