@@ -45,6 +45,7 @@ export function plot(writes: Write[], marks: Mark[]): string {
   const height = laneOf(AREAS.length) + 25
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${LEFT + WIDTH + 25} ${height}" font-family="sans-serif" font-size="12">`,
+    '<title>Latency of writes</title>',
     '<rect width="100%" height="100%" fill="white"/>',
     label(
       LEFT,
