@@ -237,7 +237,7 @@ await Promise.all([
     .audit()
     .catch((why) => find('not exactly once', JSON.stringify(why.actual) ?? errorMessage(why))),
 ])
-findWarningsSince(calmSince)
+if (!observed.findings.some(({ kind }) => kind === 'stuck')) findWarningsSince(calmSince)
 await workload.close()
 say('Checking the history and the replicas')
 const anomalies = await auditLogs(site, workload.history).catch(stuck)

@@ -190,7 +190,11 @@ public final class Load {
             while (!delivered.containsAll(acknowledged) && System.nanoTime() < deadline) Thread.sleep(100);
             result.put("share", findings(delivered, deliveredAgain));
         }
-        for (String topic : topics) result.put(topic, auditTopic(topic, deadline));
+        for (String topic : topics) {
+            // A loss in an earlier topic uses up the time. All numbers of this one would then seem lost.
+            long soonest = System.nanoTime() + Duration.ofSeconds(10).toNanos();
+            result.put(topic, auditTopic(topic, Math.max(deadline, soonest)));
+        }
         return Map.of("acknowledged", acknowledged.size(), "findings", json(result));
     }
 
