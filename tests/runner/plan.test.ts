@@ -29,7 +29,9 @@ test('CI has every suite but the known repetitions', () => {
   for (const file of files)
     assert.ok(
       inCi.includes(file) ||
-        /simulation.*seeds|bench-rows|damaged-logs|example-projects|earlier-manuals/.test(file),
+        /simulation.*seeds|bench-rows|soak\/bugs|damaged-logs|example-projects|earlier-manuals/.test(
+          file,
+        ),
       file,
     )
 })
