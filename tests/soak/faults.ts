@@ -1,4 +1,4 @@
-/** What happens to the machines. A fault is healed when its function returns. */
+/** Causes the faults of the machines. A fault is healed when its function returns. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { saveReplicas } from './check/audit.ts'

@@ -39,7 +39,7 @@ export function createAdvance({ clock, config, image, halt, progress }: Ports) {
     )
   }
 
-  /** Kafka also waits for a replica with a backlog, so writes stop while a broker catches up after a restart. */
+  /** Unlike in Kafka, a replica with a backlog does not count. Writes would stop until it has caught up. */
   function isAboutToJoin(replica: Replica, follower: Follower, end: number, now: number) {
     return (
       follower.keepsUp &&

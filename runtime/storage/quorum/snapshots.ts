@@ -122,7 +122,7 @@ export function openSnapshot(
       try {
         return bytes.subarray(0, disk.read(files.fd(file), bytes, 0, length, position))
       } finally {
-        // Nobody closes a reader, and an open file would keep the space of a deleted snapshot.
+        // Callers never close the reader, and an open file would keep the space of a deleted snapshot.
         files.close(file)
       }
     },

@@ -1,4 +1,4 @@
-/** What the clients were told, and what they answered. `clients/programs.ts` describes the lines. */
+/** Keeps the commands to the clients, and their answers. `clients/programs.ts` describes the lines. */
 
 export type Transaction = { commits: boolean; hasEnded: boolean; writes: Write[] }
 

@@ -58,7 +58,7 @@ export function readLog(folder: string): Stored[] {
   return log
 }
 
-/** What compaction must keep: the last committed record of each key. */
+/** Compaction must keep the last committed record of each key. */
 export const latestByKey = (log: Stored[]): Map<string, Stored> =>
   new Map(log.filter(({ state }) => state === 'committed').map((each) => [each.key, each]))
 
