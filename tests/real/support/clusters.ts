@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { until } from '../../support/hang.ts'
 import { freePorts } from '../../support/ports.ts'
 import { samsaArgs } from '../../support/samsa.ts'
-import { last, type Program, run, start } from './processes.ts'
+import { endProgramsIn, last, type Program, run, start } from './processes.ts'
 
 /** Runs `samsa start` on free ports. */
 export async function startEmbedded(...args: string[]) {
@@ -146,6 +146,7 @@ export async function startProcesses(
     async close() {
       await Promise.all(nodes.map((node) => node.kill()))
       await nats?.stop()
+      await endProgramsIn(folder)
       rmSync(folder, { recursive: true, force: true })
     },
   }

@@ -33,8 +33,14 @@ export function last(program: Program): Program {
 }
 
 /** Ends all programs that the current test has left running. */
-export async function endScenario(): Promise<void> {
-  const left = [...running].filter((child) => !lasting.has(child))
+export const endScenario = (): Promise<void> => endAll((child) => !lasting.has(child))
+
+/** Ends the programs whose arguments name this folder. It cannot be removed while they write to it. */
+export const endProgramsIn = (folder: string): Promise<void> =>
+  endAll(({ spawnargs }) => spawnargs.some((word) => word.includes(folder)))
+
+async function endAll(isMeant: (child: ChildProcess) => boolean): Promise<void> {
+  const left = [...running].filter(isMeant)
   const ended = left.map((child) => new Promise((resolve) => child.once('close', resolve)))
   for (const child of left) child.kill('SIGKILL')
   // Their children may hold the output open for ever. The runner ends those with the suite.
