@@ -13,7 +13,11 @@ const SLICE_MS = 0.5
 /** If other work takes long turns, the slices grow with them. Otherwise the tasks would pile up. */
 const SHARE_OF_PAUSE = 1 / 4
 const SLICE_MS_MAX = 5
-/** After a failover, the retries of clients fill the event loop until the tasks are done. */
+/**
+ * After a failover, the retries of clients fill the event loop until the tasks are done. So a slice gets
+ * as much time as other work has taken beyond this.
+ */
+const BUSY_FROM_MS = 15
 const BUSY_SLICE_MS_MAX = 50
 
 /** The time of all slices in this process. It does not count as busy, or they would lengthen each other. */
@@ -47,7 +51,7 @@ export function inSlices(clock: Clock, halt: (why: unknown) => void, stepsMax = 
       const busyMs = pauseMs - (slicedMs - slicedBefore)
       const usualMs = Math.min(SLICE_MS + pauseMs * SHARE_OF_PAUSE, SLICE_MS_MAX)
       try {
-        run(Math.max(usualMs, Math.min(busyMs * SHARE_OF_PAUSE, BUSY_SLICE_MS_MAX)))
+        run(Math.max(usualMs, Math.min(busyMs - BUSY_FROM_MS, BUSY_SLICE_MS_MAX)))
       } catch (error) {
         halt(error)
       }

@@ -25,10 +25,9 @@ async function slicedMs(nodes: number, otherWorkMs: number): Promise<number> {
 }
 
 test('new leaderships keep their share of a busy event loop, up to a limit', async () => {
-  assert.equal(
-    [await slicedMs(1, 0), await slicedMs(1, 100), await slicedMs(1, 5_000)],
-    [1, 25, 50],
-  )
+  const found = []
+  for (const otherWorkMs of [0, 20, 60, 5_000]) found.push(await slicedMs(1, otherWorkMs))
+  assert.equal(found, [1, 5, 45, 50])
 })
 
 test('the slices of many nodes in one process do not drive each other up', async () => {
