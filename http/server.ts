@@ -105,7 +105,9 @@ async function secureServer({ name, tls, warn }: ServerOptions): Promise<Server>
   const read = (): TlsSettings => tls?.() ?? { clientAuth: 'none' }
   const first = read()
   const { contextOf, trustWithoutRoots } = await import('../transport/tcp/tls.ts')
-  const server = (await import('node:https')).createServer({ rejectUnauthorized: false })
+  const https = await import('node:https')
+  // Without a trust store at this point, Node would parse all its root certificates.
+  const server = https.createServer({ ...contextOf(first), rejectUnauthorized: false })
   function renew(settings: TlsSettings): void {
     server.setSecureContext(contextOf(settings))
     trustWithoutRoots(server, settings)
