@@ -27,6 +27,9 @@ StartLimitIntervalSec=0
 # Root may have formatted, restored or recovered the folder.
 ExecStartPre=-+/bin/chown -R --from=root samsa:samsa /var/lib/samsa/
 ExecStart=/usr/bin/env samsa node /etc/samsa/node.properties
+# The node starts faster with its compiled code.
+CacheDirectory=samsa
+Environment=SAMSA_CACHE_DIR=/var/cache/samsa
 KillMode=mixed
 TimeoutStartSec=infinity
 TimeoutStopSec=180

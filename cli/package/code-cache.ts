@@ -3,8 +3,8 @@
  * in which the library is imported and a cluster starts. Node has such a cache since version 22, but only
  * for all modules of a process, and that is the user's decision.
  *
- * The cache lies beside the bundle: a user who can write there can also change the bundle itself. If it is
- * missing, damaged or cannot be written, a file is compiled as usual.
+ * By default, the cache lies beside the bundle: a user who can write there can also change the bundle itself.
+ * If it is missing, damaged or cannot be written, a file is compiled as usual.
  */
 import {
   mkdirSync,
@@ -75,11 +75,16 @@ export const loadInSandbox = (entry: string): unknown =>
     globalThis.eval(`${wrapped(sourceOf(file))}\n//# sourceURL=${pathToFileURL(file)}`),
   )
 
-/** @param use names a separate cache, for a use of the bundle that runs other functions */
-export function loadCached(entry: string, use: string): Loaded {
+/**
+ * @param use names a separate cache, for a use of the bundle that runs other functions
+ * @param elsewhere a folder for a user who cannot write beside the bundle
+ */
+export function loadCached(entry: string, use: string, elsewhere?: string): Loaded {
+  // An upgrade does not empty that folder. So each build has its own cache there, and the oldest ones go.
+  const build = elsewhere ? [sourceOf(entry)] : []
   // V8 refuses code that was compiled with other flags. The code does not depend on the processor.
-  const flags = crc32?.([...process.execArgv, process.env['NODE_OPTIONS']].join())
-  const caches = join(dirname(entry), 'code-cache', use)
+  const flags = crc32?.([...process.execArgv, process.env['NODE_OPTIONS'], ...build].join())
+  const caches = join(elsewhere || dirname(entry), 'code-cache', use)
   const folder = join(caches, `${process.version}-${process.arch}-${flags}`)
   const toKeep: Compiled[] = []
 

@@ -19,9 +19,9 @@ const nameOf = (word = '') => /^[a-z_][a-z_-]*/.exec(word)?.[0] ?? 'help'
 function load(file: string, use: string): unknown {
   // With --preserve-symlinks-main, this file has the name of its link in node_modules/.bin.
   const entry = join(realpathSync(__filename), '..', file)
-  const { exports, isCached, keep } = loadCached(entry, use)
+  const { exports, isCached, keep } = loadCached(entry, use, process.env['SAMSA_CACHE_DIR'])
   // Only a command that did real work fills its cache.
-  if (args.some((word) => /^--?(h|help|version)$/.test(word))) return exports
+  if (args.some((word) => /^--?(h|help|version|validate)$/.test(word))) return exports
   process.once('exit', (code) => void (code === 0 && keep()))
   setTimeout(() => isCached() || keep(), KEEP_AFTER_MS).unref()
   return exports

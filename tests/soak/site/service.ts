@@ -19,9 +19,9 @@ export function createService(host: Host, unit: string, { logFile, onStart, onFa
   function start(): void {
     const user = `setpriv --reuid ${setting('User')} --regid ${setting('Group')} --clear-groups`
     const command = `${user} env -C / ${setting('Environment')} ${setting('ExecStart')}`
-    const started = host.start(
-      `sh -c '${setting('ExecStartPre')}\nexec ${command}' 2>>'${logFile}'`,
-    )
+    const cache = `install -d -o ${setting('User')} /var/lib/cache/${setting('CacheDirectory')}; mount --bind /var/lib/cache /var/cache`
+    const lines = [setting('CacheDirectory') && cache, setting('ExecStartPre'), `exec ${command}`]
+    const started = host.start(`sh -c '${lines.join('\n')}' 2>>'${logFile}'`)
     program = started
     onStart?.(started.child.pid!)
     void started.exited.then((code) => {

@@ -109,6 +109,18 @@ test('a package that cannot be written to works without a cache', () => {
   assert.is(load().isCached(), false)
 })
 
+test('such a package can have its cache elsewhere, where upgrades leave at most eight', () => {
+  writeFileSync(join(folder, 'code-cache'), 'not a folder')
+  const elsewhere = temporaryFolder()
+  for (let version = 0; version < 10; version++) {
+    write(`exports.answer = () => ${version}`)
+    loadCached(file(), 'test', elsewhere).keep()
+    const again = loadCached(file(), 'test', elsewhere)
+    assert.equal([again.isCached(), answerOf(again)], [true, version])
+  }
+  assert.is(readdirSync(join(elsewhere, 'code-cache/test')).length, 8)
+})
+
 test('the caches of many versions of Node do not pile up', () => {
   for (let n = 0; n < 20; n++)
     mkdirSync(join(folder, `code-cache/test/v20.${n}`), { recursive: true })
