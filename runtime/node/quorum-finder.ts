@@ -11,6 +11,7 @@ import { rethrowIfBroken } from '../../actors/common/invariant.ts'
 import type { NodePorts } from '../../actors/node-ports.ts'
 import type { Link } from '../../transport/links/link.ts'
 import type { Address } from '../../transport/tcp/socket.ts'
+import { ConfigError } from '../config/config-error.ts'
 
 const ATTEMPT_MS = 2_000
 const RETRY_MS = 200
@@ -69,7 +70,9 @@ export function findQuorum(servers: string[], ports: Ports): QuorumFinder {
     } catch (err) {
       rethrowIfBroken(err)
       if (attempts > 1) return
-      log.info({ server, err }, 'this controller does not answer yet; trying again')
+      if (err instanceof ConfigError && link.inboxes !== undefined)
+        log.info({ server, why: err.message }, 'looking for the quorum only over NATS')
+      else log.info({ server, err }, 'this controller does not answer yet; trying again')
     }
   }
 
