@@ -63,7 +63,12 @@ async function packWith(name: string): Promise<string> {
   return pack(copy)
 }
 
-type Wanted = { bug?: string | undefined; natsServer?: string | undefined; upgrades: boolean }
+type Wanted = {
+  bug?: string | undefined
+  natsServer?: string | undefined
+  node: string
+  upgrades: boolean
+}
 
 export async function installPrograms(folder: string, wanted: Wanted): Promise<void> {
   const install = (version: string, file: string) =>
@@ -76,7 +81,7 @@ export async function installPrograms(folder: string, wanted: Wanted): Promise<v
   if (!wanted.natsServer) await buildNatsServer()
   // The user of the services may be unable to read the originals.
   cpSync(wanted.natsServer ?? natsServer, join(bin, 'nats-server'), { dereference: true })
-  cpSync(process.execPath, join(bin, 'node'))
+  cpSync(wanted.node, join(bin, 'node'), { dereference: true })
   writeFileSync(join(bin, 'systemctl'), '#!/bin/sh\n[ "$1" != is-active ]\n', { mode: 0o755 })
   const ofBenchmark = { cwd: join(root, 'tests/bench/load') }
   await run('go', ['build', '-o', join(bin, 'franz-go'), sourceOf('client.go')], ofBenchmark)

@@ -10,7 +10,7 @@ import { hasHosts } from '../real/support/hosts.ts'
 import { root } from '../real/support/processes.ts'
 import { describeCommit } from '../support/commit.ts'
 import { eventually } from '../support/hang.ts'
-import { skipUnless } from '../support/peers.ts'
+import { node24, skipUnless } from '../support/peers.ts'
 import { faults } from './faults.ts'
 import { BUGS, installPrograms } from './packages.ts'
 import type { Plan } from './report.ts'
@@ -30,6 +30,7 @@ const program = new Command('npm run soak --')
     ),
   )
   .option('--nats-server <file>', 'default: the release in tests/bench/load/go.mod')
+  .option('--node <file>', 'the Node that runs Samsa', node24)
   .option('--json', 'print the result as JSON')
   .addHelpText(
     'after',
@@ -40,10 +41,10 @@ docs/operate/soak.md has the method. For a first look:
   )
   .parse()
 const options = program.opts()
-if (options['natsServer'] && !existsSync(options['natsServer']))
-  program.error(`error: ${options['natsServer']} does not exist`)
 process.env['PATH'] += ':/usr/sbin'
 if (!hasHosts() || !skipUnless('go', 'java', 'java-clients', 'python-clients')) process.exit(2)
+for (const file of [options['natsServer'], options['node']])
+  if (file && !existsSync(file)) program.error(`error: ${file} does not exist`)
 
 const folder = mkdtempSync(join(tmpdir(), 'samsa-soak-'))
 chmodSync(folder, 0o755)
@@ -53,11 +54,11 @@ process.on('exit', (code) => {
     rmSync(join(folder, name), { recursive: true })
   console.error(`The logs and results are in ${folder}`)
 })
-const { minutes, seed, upgrades, bug, natsServer, json = false } = options
+const { minutes, seed, upgrades, bug, natsServer, node, json = false } = options
 const names = options['faults'] ?? Object.keys(faults)
 const commit = describeCommit() + (bug ? ` with the bug ${bug}` : '')
 console.error(`Building and installing the programs in ${folder}`)
-await installPrograms(folder, { bug, natsServer, upgrades })
+await installPrograms(folder, { bug, natsServer, node, upgrades })
 
 const plan: Plan = { folder, commit, minutes, seed, names, upgrades, json }
 const isolated = ['unshare', '--net', '--mount', '--pid', '--mount-proc', '--kill-child']
