@@ -88,6 +88,26 @@ const ALONE_MS = 5_000
 /** A node that knows no voters asks thousands of ids, the low ones first. */
 const WANTED_MAX = 256
 
+type Outcome = 'no news' | 'moved' | 'failed'
+type Pauses = {
+  /** Until a search for a peer that has just become silent. */
+  nextMs: number
+  /** Until a search for the peers that were missed before. Without it, their time stays. */
+  repeatMs?: number
+  failures: number
+}
+
+/** By the outcome of a search. A dead peer must not delay the search for a route that breaks later. */
+const PAUSES: Record<Outcome, (failures: number) => Pauses> = {
+  'no news': (failures) => ({ nextMs: FIRST_PAUSE_MS, failures }),
+  moved: () => ({ nextMs: SETTLE_MS, repeatMs: SETTLE_MS, failures: 0 }),
+  failed: (failures) => ({
+    nextMs: FIRST_PAUSE_MS,
+    repeatMs: Math.min(FIRST_PAUSE_MS * 2 ** failures, LONGEST_PAUSE_MS),
+    failures: failures + 1,
+  }),
+}
+
 export function watchRoutes(ports: Ports) {
   const { self, clock, servers, isUp, probe, log } = ports
   const peers = new Map<number, Peer>()
@@ -118,14 +138,15 @@ export function watchRoutes(ports: Ports) {
     const silent = known.filter(({ askedAt = now }) => now - askedAt >= UNANSWERED_MS)
     if (now < nextSearchAt || !silent.some(isDue)) return
     isSearching = true
-    void search(known.map(({ endpoint }) => endpoint)).then((outcome) => {
-      isSearching = false
-      const pauseMs = Math.min(FIRST_PAUSE_MS * 2 ** failedSearches, LONGEST_PAUSE_MS)
-      nextSearchAt = clock.monotonic() + (outcome === 'moved' ? SETTLE_MS : FIRST_PAUSE_MS)
-      if (outcome === 'no news') return
-      nextRepeatAt = outcome === 'failed' ? clock.monotonic() + pauseMs : nextSearchAt
-      failedSearches = outcome === 'failed' ? failedSearches + 1 : 0
-    })
+    void search(known.map(({ endpoint }) => endpoint)).then(pauseAfter)
+  }
+
+  function pauseAfter(outcome: Outcome): void {
+    const { nextMs, repeatMs, failures } = PAUSES[outcome](failedSearches)
+    isSearching = false
+    failedSearches = failures
+    nextSearchAt = clock.monotonic() + nextMs
+    if (repeatMs !== undefined) nextRepeatAt = clock.monotonic() + repeatMs
   }
 
   const isDue = (peer: Peer | undefined) => !peer?.isMissed || clock.monotonic() >= nextRepeatAt
@@ -146,7 +167,7 @@ export function watchRoutes(ports: Ports) {
       peers.set(nodeId, { endpoint, heardAt: clock.monotonic(), askedAt: peer.askedAt })
   }
 
-  async function search(known: readonly Endpoint[]): Promise<'no news' | 'moved' | 'failed'> {
+  async function search(known: readonly Endpoint[]): Promise<Outcome> {
     const from = servers.current()
     const here = await reachableOf(known)
     const missed = known.filter((peer) => !here.includes(peer))
