@@ -92,12 +92,9 @@ function summary(
   const are = dryRun ? 'would be' : 'are'
   const line = `${did} controller ${node} with directory ${directoryId}; the voters ${are} ${voters.join(', ')}`
   const { length } = voters
-  return length % 2 === 1
-    ? [line]
-    : [
-        line,
-        `A quorum of ${length} survives no more failures than a quorum of ${length - 1}; prefer an odd number.`,
-      ]
+  if (length === 1) return [line, 'A single voter survives no failure; prefer three.']
+  const ofEven = `A quorum of ${length} survives no more failures than a quorum of ${length - 1}; prefer an odd number.`
+  return length % 2 === 1 ? [line] : [line, ofEven]
 }
 
 const newcomerOf = async (client: Client, controller: string): Promise<Described> =>
