@@ -25,6 +25,7 @@ export type NodeOptions = InspectArguments & {
   json?: boolean
   formatWith?: string[]
   fromEnv?: boolean
+  validate?: boolean
 }
 
 /** @throws UserError, or the error that ended the node */
@@ -54,6 +55,7 @@ export async function runNode(
   })
   if (options.formatWith !== undefined) await formatOnce(config, options.formatWith)
   for (const warning of config.warnings) log.warn({}, warning)
+  if (options.validate) return
   checkFormatted(config)
   const endWithoutLog = watchLostLog(config, log)
   const { promise: lacksLog, resolve: fail } = deferred<Error>()

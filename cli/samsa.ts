@@ -189,6 +189,12 @@ program
     collect,
   )
   .addOption(fromEnv().conflicts('formatWith'))
+  .addOption(
+    new Option(
+      '--validate',
+      'print the errors and warnings of the file, and start nothing',
+    ).conflicts(['fromEnv', 'formatWith', 'inspect']),
+  )
   .option('--json', 'log JSON at a terminal, too')
   .option('--inspect', 'show the running statecharts in the Stately inspector')
   .addOption(inspectPort())

@@ -70,6 +70,7 @@ export const firstUser = ({ passwords }: Site): string =>
 /** The unit never formats: on an empty disk, a node with its first directory id could vote twice. */
 export const installScript = (site: Site, machine: Machine): string => `#!/bin/sh
 # Installs node ${machine.nodeId} and its NATS server on ${machine.host}. Run it there as root.
+if grep -q "$(printf '\\r')" "$0"; then echo 'install.sh: the files have line ends of Windows; run dos2unix on all of them' >&2; exit 1; fi # This comment takes the CR.
 set -eu
 cd "$(dirname "$0")"
 SERVICE_PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin
@@ -123,8 +124,7 @@ install -d -g samsa -m 750 /etc/samsa
 install -d -o samsa -g samsa -m 750 /var/lib/samsa
 # A file that differs stays as a backup, with a ~ behind its name.
 install -v -C -b -g samsa -m 640 nats.conf node.pem ca.pem /etc/samsa
-# Without a cluster id, this command only reads the file.
-said=$(samsa format --config node.properties 2>&1) || case $said in *'--cluster-id is missing'*) ;; *) fail "$said" ;; esac
+samsa node --validate node.properties
 install -v -C -b -g samsa -m 640 node.properties /etc/samsa
 install -v -C -b -m 600 admin.properties /etc/samsa
 install -v -C -b -m 644 samsa.service samsa-nats.service /etc/systemd/system

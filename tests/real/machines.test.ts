@@ -92,7 +92,12 @@ test('the first machines start, after a wrong folder, a wrong option and a wrong
   writeFileSync(file, `${good}log.retention.hours=5d\n`)
   assert.match(String(await install(0).catch(String)), 'Invalid value 5d')
   assert.is(readFileSync(join(hostAt(0).folder('/etc/samsa'), 'node.properties'), 'utf8'), good)
+  writeFileSync(file, `${good}log.retention.huors=5\n`)
+  assert.match((await hostAt(0).run(`samsa node --validate ${file} 2>&1`)).join(), 'huors')
   writeFileSync(file, good)
+
+  const fromWindows = `sed 's/$/\\r/' ${site}/${names[0]}/install.sh >/var/lib/install.sh; sh /var/lib/install.sh`
+  assert.match(String(await hostAt(0).run(fromWindows).catch(String)), 'dos2unix')
 })
 
 test('an application logs in over TLS, and no node warns meanwhile', async () => {
