@@ -314,6 +314,14 @@ export async function comeToRest(
     () => dirty().length === 0,
     () => ({ dirty: dirty() }),
   )
+  const leaked = () => cluster.nodes.flatMap(({ disk }) => disk.leaked())
+  await until(
+    'S29',
+    'no deleted file stays open',
+    bounds.restMs,
+    () => leaked().length === 0,
+    () => ({ leaked: leaked() }),
+  )
 }
 
 /** Stops all nodes, and checks that the files on their disks are complete. */

@@ -311,6 +311,32 @@ export const edgeMutants: Mutant[] = [
     run: { scenario: 'route-splits-after-a-death' },
   },
   {
+    name: 'nobody moves if two NATS servers without a route both reach the lowest node',
+    rules: ['N7'],
+    patches: instead(
+      'transport/links/nats/route-watch.ts',
+      'lowestOnlyIn',
+      '(group) => original(group, [])',
+    ),
+    run: { scenario: 'one-of-three-routes-breaks' },
+  },
+  {
+    name: 'a node that restarts behind a broken route is not found',
+    rules: ['N7'],
+    patches: instead('transport/links/nats/route-watch.ts', 'findSuccessor', 'async () => {}'),
+    run: { scenario: 'one-of-three-routes-breaks' },
+  },
+  {
+    name: 'the reader of a metadata snapshot keeps its descriptor',
+    rules: ['S29'],
+    patches: instead(
+      'runtime/storage/quorum/snapshots.ts',
+      'openSnapshot',
+      '(files, ...rest) => original({ ...files, close() {} }, ...rest)',
+    ),
+    run: { scenario: 'snapshots-come-and-go' },
+  },
+  {
     name: 'a controller does not register again after another process took its place',
     rules: ['N6'],
     patches: instead('actors/controller/register-self.ts', 'isUpToDate', "() => state !== 'idle'"),

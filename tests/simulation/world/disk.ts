@@ -93,6 +93,8 @@ export type SimDisk = Disk & {
   wipe(path?: string): void
   pendingChanges(): number
   openFiles(): number
+  /** The former paths of deleted files that are still open. */
+  leaked(): string[]
 }
 
 export class DiskError extends Error {
@@ -440,6 +442,7 @@ export function createDisk(machine: Machine, random: SeededRandom, speed?: DiskS
       parent.pending = []
     },
     openFiles: () => open.size,
+    leaked: () => [...open.values()].flatMap(({ file, path }) => (find(path) === file ? [] : path)),
     pendingChanges() {
       let changes = root.pending.length
       for (const [, file] of walk(root, '')) changes += file.pending.length

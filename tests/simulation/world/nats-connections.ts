@@ -76,7 +76,9 @@ export function createConnections(ports: Ports) {
   const { shape, scheduler, random, network, publicationOf, send } = ports
   const peers = new Set<Peer>()
   const subjects = indexSubjects<Subscription, Peer>(peers)
+  const count = shape.servers ?? servers
   const between = createServers({
+    count,
     scheduler,
     random,
     network,
@@ -204,15 +206,15 @@ export function createConnections(ports: Ports) {
   function dialerOf(options: LinkOptions): Dialer {
     const { self, machine } = options
     const client = { ...options, unsent: new Map(), publishing: new Map(), wasRefused: false }
-    const own = serverBeside(shape, network().line, self.nodeId) ?? self.nodeId % servers
-    const hosts = Array.from({ length: servers }, (_, index) => `server-${index}`)
+    const own = serverBeside(shape, network().line, self.nodeId) ?? self.nodeId % count
+    const hosts = Array.from({ length: count }, (_, index) => `server-${index}`)
     const lookups = createLookups(machine, async (host) => {
       await sleep(machine, network().lookupMs + stallMs())
       if (fails()) throw new Error('the name server has failed')
       return hosts.indexOf(host)
     })
     return {
-      servers: parseAddresses(hosts.map((_, at) => hosts[(own + at) % servers]!)),
+      servers: parseAddresses(hosts.map((_, at) => hosts[(own + at) % count]!)),
       lookUp: ({ host }) => lookups.lookUp(host),
       dial: ({ host }, state) => dial(client, state, lookups.found(host)!),
     }

@@ -25,6 +25,8 @@ import type { Scheduler } from './scheduler.ts'
 
 export type NatsShape = {
   maxPayload: number
+  /** If absent, two. */
+  servers?: number
   /** If absent, the newest. */
   version?: NatsVersion
   /**

@@ -55,10 +55,8 @@ export type SimNetwork = Paths & {
   /** One of the servers stops. Its nodes reconnect to another one. */
   loseServer(index: number): void
   restoreServer(index: number): void
-  /**
-   * Breaks the route between the servers, so that a message reaches only nodes at the same server.
-   */
-  split(isSplit: boolean): void
+  /** Breaks the route between two servers. As in NATS, a third one does not forward their messages. */
+  split(isSplit: boolean, between?: readonly [number, number]): void
   /** The server closes the connections of this node and drops the messages that wait for it. */
   expel(nodeId: number): void
   /** Called for each request that arrives. Throws if a rule is broken. */

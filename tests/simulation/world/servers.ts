@@ -26,6 +26,7 @@ export type Connected = {
 export const notConnected = { isConnected: false, server: 0, losses: 0, deafUntil: 0 }
 
 type Ports<C extends Connected> = {
+  count?: number
   scheduler: Scheduler
   random: SeededRandom
   network(): Pick<SimNetwork, 'gapMsMax' | 'isRevoked'>
@@ -44,10 +45,10 @@ const noticeMsMax = 500
 const noticeClosedMsMax = 20
 
 export function createServers<C extends Connected>(ports: Ports<C>) {
-  const { scheduler, random, network, clients, disconnect, enterLater } = ports
-  const running = new Set(Array.from({ length: servers }, (_, index) => index))
+  const { count = servers, scheduler, random, network, clients, disconnect, enterLater } = ports
+  const running = new Set(Array.from({ length: count }, (_, index) => index))
   const lameDucks = new Set<number>()
-  let isSplit = false
+  let broken: readonly number[] = []
   let routeLosses = 0
 
   return {
@@ -66,7 +67,9 @@ export function createServers<C extends Connected>(ports: Ports<C>) {
     hears: (client: Connected, from: Connected): boolean =>
       client.isConnected &&
       client.deafUntil <= scheduler.now() &&
-      !(isSplit && client.server !== from.server) &&
+      (client.server === from.server ||
+        !broken.includes(client.server) ||
+        !broken.includes(from.server)) &&
       !network().isRevoked(client.nodeId),
     faults: {
       serverDown() {
@@ -75,7 +78,7 @@ export function createServers<C extends Connected>(ports: Ports<C>) {
         for (const client of clients()) disconnect(client, noticeMsMax)
       },
       serverUp() {
-        for (let index = 0; index < servers; index++) running.add(index)
+        for (let index = 0; index < count; index++) running.add(index)
         for (const client of clients()) enterLater(client)
       },
       lameDuck(index) {
@@ -93,9 +96,9 @@ export function createServers<C extends Connected>(ports: Ports<C>) {
         running.add(index)
         for (const client of clients()) if (!client.isConnected) enterLater(client)
       },
-      split(now) {
+      split(isSplit, between = [0, 1]) {
         routeLosses++
-        isSplit = now
+        broken = isSplit ? between : []
       },
       expel(nodeId) {
         for (const client of clients()) if (client.nodeId === nodeId) disconnect(client, 0)
