@@ -38,7 +38,7 @@ export const offsetFetch = handler<typeof OffsetFetch, BrokerHost>(
     const { apiVersion } = caller
     const how = { caller, apiVersion, requireStable: request.requireStable }
     if (apiVersion < SEVERAL_GROUPS_SINCE) {
-      return andThen(fetch(host, onlyGroup(request), how), (one) => answerOfOne(one, apiVersion))
+      return andThen(fetch(host, onlyGroup(request), how), answerOfOne)
     }
     return andThen(
       answerEach(caller, request.groups, (group) => fetch(host, group, how)),
@@ -47,7 +47,7 @@ export const offsetFetch = handler<typeof OffsetFetch, BrokerHost>(
   },
   (request, error) => {
     if (request.groups.length === 0) {
-      return answerOfOne(failed(onlyGroup(request), error), TOP_LEVEL_ERROR_SINCE)
+      return answerOfOne(failed(onlyGroup(request), error))
     }
     return answer(request.groups.map((group) => failed(group, error)))
   },
@@ -73,24 +73,29 @@ function fetch(host: BrokerHost, group: Group, how: FetchContext): Later<AnswerG
     const fetched = { groupId: group.groupId, topics, errorCode: errorCodes.NONE }
     if (!how.requireStable || !topics.some(tellsOffsets)) return fetched
     return andThen(host.groups.confirmOffsets(group.groupId), (isConfirmed) =>
-      isConfirmed ? fetched : { ...fetched, topics: topics.map(unstable) },
+      isConfirmed ? fetched : askElsewhere(group),
     )
   } catch (error) {
-    if (error instanceof KafkaError) return failed(group, error.code)
-    throw error
+    if (!(error instanceof KafkaError)) throw error
+    if (how.requireStable && error.code === 'NOT_COORDINATOR') return askElsewhere(group)
+    // Version 1 has no other place for the error than the partitions.
+    return failed(
+      group,
+      error.code,
+      how.apiVersion < TOP_LEVEL_ERROR_SINCE ? error.code : undefined,
+    )
   }
 }
 
 const tellsOffsets = ({ partitions }: Topic): boolean =>
   partitions.some(({ errorCode }) => errorCode === errorCodes.NONE)
 
-/** All clients ask again after this error. After NOT_COORDINATOR, librdkafka waits for its next rebalance. */
-const unstable = (topic: Topic): Topic => ({
-  ...topic,
-  partitions: topic.partitions.map((each) =>
-    each.errorCode === errorCodes.NONE ? none(each.partitionIndex, 'UNSTABLE_OFFSET_COMMIT') : each,
-  ),
-})
+/**
+ * After the error of the group, clients look for the coordinator. But librdkafka asks for the offsets again
+ * only after this error of a partition, and would otherwise read nothing until its next rebalance.
+ */
+const askElsewhere = (group: Group): AnswerGroup =>
+  failed(group, 'NOT_COORDINATOR', 'UNSTABLE_OFFSET_COMMIT')
 
 function fetchSome(
   host: BrokerHost,
@@ -175,30 +180,32 @@ const none = (partitionIndex: number, error: ErrorName): Topic['partitions'][num
   errorCode: errorCodes[error],
 })
 
-/** The topics are sent only in v1, which has no other place for the error. */
-const failed = ({ groupId, topics }: Group, error: ErrorName): AnswerGroup => ({
-  groupId,
-  topics: (topics ?? []).map(({ name, topicId, partitionIndexes }) => ({
-    name,
-    topicId,
-    partitions: partitionIndexes.map((partition) => none(partition, error)),
-  })),
-  errorCode: errorCodes[error],
-})
+/** @param ofPartitions without it, the answer has no topics */
+function failed(
+  { groupId, topics }: Group,
+  error: ErrorName,
+  ofPartitions?: ErrorName,
+): AnswerGroup {
+  const refused =
+    ofPartitions &&
+    topics?.map(({ name, topicId, partitionIndexes }) => ({
+      name,
+      topicId,
+      partitions: partitionIndexes.map((partition) => none(partition, ofPartitions)),
+    }))
+  return { groupId, topics: refused ?? [], errorCode: errorCodes[error] }
+}
 
 const answer = (groups: AnswerGroup[]): Answer => ({
   throttleTimeMs: 0,
   topics: [],
   errorCode: errorCodes.NONE,
-  groups: groups.map((group) => (group.errorCode === 0 ? group : { ...group, topics: [] })),
+  groups,
 })
 
-function answerOfOne({ topics, errorCode }: AnswerGroup, apiVersion: number): Answer {
-  const hasTopLevelError = apiVersion >= TOP_LEVEL_ERROR_SINCE && errorCode !== errorCodes.NONE
-  return {
-    throttleTimeMs: 0,
-    topics: hasTopLevelError ? [] : topics.map(({ name, partitions }) => ({ name, partitions })),
-    errorCode,
-    groups: [],
-  }
-}
+const answerOfOne = ({ topics, errorCode }: AnswerGroup): Answer => ({
+  throttleTimeMs: 0,
+  topics: topics.map(({ name, partitions }) => ({ name, partitions })),
+  errorCode,
+  groups: [],
+})

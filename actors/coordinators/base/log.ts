@@ -44,6 +44,8 @@ export type CoordinatorLog = {
   write(write: Write): void
   /** The number of writes so far, by which callers see whether something was written meanwhile. */
   writes(): number
+  /** Whether a write has timed out, and is still not committed. */
+  isStalled(): boolean
   /** Calls back once, when the newest write is committed or has failed. */
   whenNewestDone(done: (error: ErrorName) => void): void
   /**
@@ -91,6 +93,8 @@ export function coordinatorError(error: ErrorName): ErrorName {
  */
 export const isStillCoordinator = (log: CoordinatorLog, tombstone: KeyValue): Promise<boolean> =>
   new Promise((resolve) => {
+    // Otherwise the retries of clients would pile up tombstones, and leave no room for real writes.
+    if (log.isStalled()) return resolve(false)
     try {
       log.write({ records: [tombstone], done: (error) => resolve(error === 'NONE') })
     } catch (error) {
@@ -182,6 +186,7 @@ export function coordinatorLog(of: TopicPartition, ports: Ports): CoordinatorLog
       awaitCommit({ records: [], done }, newestOffset)
     },
     writes: () => count,
+    isStalled: () => uncommitted > pending.size,
     whenNewestDone(done) {
       if (newest === undefined || !pending.has(newest)) done('NONE')
       else newest.waiting.push(done)

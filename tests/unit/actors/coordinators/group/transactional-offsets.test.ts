@@ -259,6 +259,37 @@ test('a coordinator without followers tells stable offsets only of a group witho
   assert.equal(await stable, ['UNSTABLE_OFFSET_COMMIT', 'UNSTABLE_OFFSET_COMMIT'])
 })
 
+test('retries at such a coordinator append nothing, and succeed once the followers are back', async () => {
+  const { broker, world: on } = await coordinated()
+  await pend(on, broker, 9)
+  await end(on, broker, true)
+  const log = on.logs[0]!
+  log.prompt = false
+  const before = mark(on, true, P + 1).markerOffset
+  for (let retries = 0; retries < 5; retries++)
+    await Promise.all([fetched(broker), on.clock.advance(6_000)])
+  assert.is(mark(on, true, P + 1).markerOffset - before - 1, 1)
+  log.prompt = true
+  log.commit()
+  assert.equal(await fetched(broker), [9, -1])
+})
+
+test('a former coordinator gives librdkafka a reason to look elsewhere, and one to ask again', async () => {
+  const { broker, world: on } = await coordinated()
+  await another(on)
+  await broker.hear()
+  async function errors(requireStable: boolean) {
+    const { errorCode, topics } = await broker.ask(offsetFetch, OffsetFetch, 7, {
+      groupId: 'g',
+      topics: [{ name: 'orders', partitionIndexes: [0] }],
+      requireStable,
+    })
+    return [errorCode, ...topics.map(({ partitions }) => partitions[0]!.errorCode)].map(errorName)
+  }
+  assert.equal(await errors(true), ['NOT_COORDINATOR', 'UNSTABLE_OFFSET_COMMIT'])
+  assert.equal(await errors(false), ['NOT_COORDINATOR'])
+})
+
 test('an offset is refused if its topic was deleted during the verification', async () => {
   const { broker, world: on } = await coordinated()
   const topicId = on.topics.get('orders')!.id
