@@ -16,7 +16,7 @@ import {
   SnapshotHeaderRecord,
   VotersRecord,
 } from '../schemas/records/control.ts'
-import { isControl } from './batch.ts'
+import { BATCH_HEADER_BYTES, batchSize, codecIn, isControl, recordCount } from './batch.ts'
 import { records } from './records.ts'
 
 /** `version` is the version in which the record is written. */
@@ -92,12 +92,36 @@ export function decodeControlRecord(
   return { type, ...decodeRecord(contents[type], version(value), value) } as ControlRecord
 }
 
+type Marker = Extract<ControlRecord, { coordinatorEpoch: number }>
+
+/** The record of a marker as every Kafka writes it. Only the type and the coordinator's epoch vary. */
+const USUAL = { head: [0x20, 0, 0, 0, 0x08, 0, 0, 0], type: 8, value: 9, epoch: 12, headers: 16 }
+/** The length of the value as a varint, and version 0. */
+const USUAL_VALUE = 0x0c_0000
+
+/** Reads a control batch without a decoder, because a recovery may meet millions. @returns undefined for any other form */
+export function usualMarker(b: Buffer, at: number): Marker | undefined {
+  const record = at + BATCH_HEADER_BYTES
+  const type = b[record + USUAL.type]
+  const isUsual =
+    batchSize(b, at) === BATCH_HEADER_BYTES + USUAL.headers + 1 &&
+    b[record + USUAL.headers] === 0 &&
+    recordCount(b, at) === 1 &&
+    codecIn(b, at) === 'none' &&
+    USUAL.head.every((byte, index) => b[record + index] === byte) &&
+    (type === numbers.abort || type === numbers.commit) &&
+    b.readUIntBE(record + USUAL.value, 3) === USUAL_VALUE
+  if (!isUsual) return undefined
+  const coordinatorEpoch = b.readInt32BE(record + USUAL.epoch)
+  return { type: type === numbers.abort ? 'abort' : 'commit', coordinatorEpoch }
+}
+
 /**
  * Whether this is a control batch with another record than a marker, for example of a newer Kafka.
  * It ends no transaction, and compaction keeps it (S16).
  */
 export function isOtherControl(b: Buffer, at: number): boolean {
-  if (!isControl(b, at)) return false
+  if (!isControl(b, at) || usualMarker(b, at)) return false
   try {
     const [first] = records(b, at)
     if (first === undefined) return false // a marker that compaction has emptied

@@ -36,10 +36,10 @@ export function dropProducerSnapshots(log: LogState, isUnwanted: (offset: number
   return offsets.filter((offset) => !isUnwanted(offset))
 }
 
-export function loadProducers(log: LogState): Producers {
-  const { offset, producers, isFound } = newestSnapshot(log, log.endOffset)
-  log.producerChanges = []
-  replay(log, producers, offset)
+/** @param known the producers at the log end, if a recovery has just read them from the active segment */
+export function loadProducers(log: LogState, known?: Producers): Producers {
+  const { offset, producers: stored, isFound } = newestSnapshot(log, log.endOffset)
+  const producers = known ?? replay(log, stored, offset)
   // The snapshot at the end is damaged, and closing the log would not replace it.
   const isReadAtEnd = isFound && offset === log.endOffset
   if (!isReadAtEnd && producerSnapshotOffsets(log).includes(log.endOffset)) {
@@ -71,7 +71,8 @@ export function newestSnapshot(
   return { offset: begin, producers: new Map(), isFound: false }
 }
 
-function replay(log: LogState, producers: Producers, from: number) {
+function replay(log: LogState, producers: Producers, from: number): Producers {
+  log.producerChanges = []
   const first = Math.max(0, segmentIndexAt(log, from))
   for (const segment of log.segments.slice(first)) {
     if (segment.baseOffset > from) {
@@ -84,4 +85,5 @@ function replay(log: LogState, producers: Producers, from: number) {
       return true
     })
   }
+  return producers
 }

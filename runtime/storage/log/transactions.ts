@@ -44,9 +44,12 @@ export function noteTransactional(log: LogState, b: Buffer, at: number) {
 /**
  * Finds the aborted transactions of these segments. Their first records may be in earlier segments, so
  * the walk to each begins at the nearest snapshot of the producers.
+ *
+ * @returns the offset at which the last walk began, if it knew all producers there
  */
-export function rebuildAborted(log: LogState, segments: readonly Segment[]) {
+export function rebuildAborted(log: LogState, segments: readonly Segment[]): number | undefined {
   let from = 0
+  let knowsAll = false
   /** The place of the next segment to read. */
   let at = -1
   for (const wanted of segments) {
@@ -55,7 +58,9 @@ export function rebuildAborted(log: LogState, segments: readonly Segment[]) {
     if (snapshot !== undefined && segmentIndexAt(log, snapshot.offset) > at) {
       from = snapshot.offset
       at = segmentIndexAt(log, from)
+      knowsAll = snapshot.isFound || from === 0
       log.producers = snapshot.producers
+      log.producerChanges = []
       log.transactions = { open: openIn(log.producers), ended: [] }
     }
     if (wanted.aborted !== undefined) clearEntries(wanted.aborted)
@@ -67,6 +72,7 @@ export function rebuildAborted(log: LogState, segments: readonly Segment[]) {
       })
     }
   }
+  return knowsAll ? from : undefined
 }
 
 /**

@@ -21,7 +21,11 @@ import {
   producerEpoch,
   producerId,
 } from '../../../transport/records/batch.ts'
-import { decodeControlRecord, isOtherControl } from '../../../transport/records/control.ts'
+import {
+  decodeControlRecord,
+  isOtherControl,
+  usualMarker,
+} from '../../../transport/records/control.ts'
 import { records } from '../../../transport/records/records.ts'
 
 const BATCHES_KEPT = 5
@@ -242,6 +246,8 @@ function nextEntry(before: ProducerEntry | undefined, id: number, epoch: number)
 
 /** The batch is already stored, so an unreadable marker changes nothing. */
 function markerIn(b: Buffer, at: number): { type: string; coordinatorEpoch: number } | undefined {
+  const usual = usualMarker(b, at)
+  if (usual) return usual
   try {
     for (const { key, value } of records(b, at)) {
       const marker = decodeControlRecord(key, value)

@@ -47,6 +47,7 @@ import { emptyTail } from '../log/tail-cache.ts'
 import { rebuildAborted, restoreTransactions } from '../log/transactions.ts'
 import { cutOverlap, truncateFullyAndStartAt } from '../log/truncate.ts'
 import { findPosition, isOwnOf } from '../log/walk.ts'
+import type { Producers } from '../producers/state.ts'
 import { lastIndexedOffset } from '../segment/offset-index.ts'
 import { READS_MAX } from '../segment/read-batches.ts'
 import {
@@ -102,10 +103,10 @@ export type Loaded = { log: LogState; isForeign: boolean }
 
 export async function loadLog(origin: LogOrigin, left: LogAsLeft, pause: Pause): Promise<Loaded> {
   const quick = left.isClean ? trustAll(origin, left) : undefined
-  const { log, isKafkas } = quick
-    ? { log: quick, isKafkas: false }
+  const { log, isKafkas, producers } = quick
+    ? { log: quick, isKafkas: false, producers: undefined }
     : await verify(origin, left, pause)
-  complete(log)
+  complete(log, producers)
   if (log.truncation !== undefined) await syncTruncation(log)
   return { log, isForeign: left.isClean ? !left.hasOwnMarker : isKafkas }
 }
@@ -120,12 +121,12 @@ export function reopenLog(origin: LogOrigin, left: LogAsLeft): LogState | undefi
   return complete(log)
 }
 
-function complete(log: LogState): LogState {
+function complete(log: LogState, producers?: Producers): LogState {
   truncateEpochsFromEnd(log.epochs, log.endOffset)
   completeEpochs(log)
   truncateEpochsFromStart(log.epochs, firstSegment(log).baseOffset)
   checkEpochs(log)
-  log.producers = loadProducers(log)
+  log.producers = loadProducers(log, producers)
   restoreTransactions(log)
   const unknown = log.segments.slice(0, -1).filter(({ checksum }) => checksum === undefined)
   writeChecksums(log, unknown)
@@ -212,13 +213,15 @@ async function verifyFrom(origin: LogOrigin, left: LogAsLeft, from: number, paus
   // An index may be newer than its segment, and name transactions whose records got lost.
   const recovered = log.segments.slice(firstUnflushed)
   const isIndexed = recovered.some(({ aborted }) => aborted !== undefined)
-  if (log.transactions !== undefined || isIndexed) rebuildAborted(log, recovered)
+  const readFrom = rebuildAborted(log, log.transactions !== undefined || isIndexed ? recovered : [])
   settle(log, left.recoveryPoint, heldEnd)
   // A recovery that begins at the first segment finds all epochs itself.
   if (firstUnflushed > 0 && (!epochsKnown || lacksEpochs(log, trusted))) rebuildEpochs(log)
   // Raise the recovery point above the gap: the next start may find no sign of its cause.
   if (hasForeignGap) await flush(log)
-  return { log, isKafkas }
+  // After a walk from an earlier segment, the snapshots between the segments are still missing.
+  const producers = readFrom === activeSegment(log).baseOffset ? log.producers : undefined
+  return { log, isKafkas, producers }
 }
 
 /** @returns whether the epoch table could be read */

@@ -8,6 +8,9 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { endMarker } from '../../../../actors/coordinators/transaction/end-marker.ts'
 import type { LogState } from '../../../../runtime/storage/log/state.ts'
+import { layout } from '../../../../transport/records/batch.ts'
+import { decodeControlRecord, usualMarker } from '../../../../transport/records/control.ts'
+import { records } from '../../../../transport/records/records.ts'
 import { seededRandom } from '../../../simulation/world/random.ts'
 import { limits } from './compacted.ts'
 import { simulatedStorage } from './simulated-storage.ts'
@@ -84,6 +87,40 @@ test('after power cuts, the index names exactly the aborted transactions whose r
         write.restart()
       }
       compare(log, batchesIn(log), chance, `seed ${seed}, step ${step}, ${dice}`)
+    }
+  }
+})
+
+test('after a kill, a log knows the same producers, and a truncation brings back the earlier ones', async () => {
+  await using bench = temporaryStorage()
+  let log = (await bench.start()).create(of, topicId, logConfig)
+  const producers = () => structuredClone((log as unknown as { form: LogState }).form.producers)
+  const write = writer()
+  write.data(log, 1)
+  write.data(log, 2)
+  const earlier = producers()
+  write.end(log, 1, 'abort')
+  write.data(log, 3)
+  const latest = producers()
+  bench.crash()
+  log = logIn(await bench.start())
+  assert.equal(producers(), latest)
+  log.truncateTo(2)
+  assert.equal(producers(), earlier)
+})
+
+test('the short way to read a marker agrees with the decoder, whichever byte differs', () => {
+  const of = { producerId: 1, producerEpoch: 2, transactionResult: true, coordinatorEpoch: 70_000 }
+  assert.equal(usualMarker(endMarker(of, nowMs), 0), { type: 'commit', coordinatorEpoch: 70_000 })
+  for (let at = layout.recordCount; at < endMarker(of, nowMs).length; at++) {
+    for (const byte of [0, 1, 2, 0x80, 0xff]) {
+      const changed = endMarker(of, nowMs).fill(byte, at, at + 1)
+      const marker = usualMarker(changed, 0)
+      if (marker === undefined) continue
+      const decoded = [...records(changed, 0)].map(({ key, value }) =>
+        decodeControlRecord(key, value),
+      )
+      assert.equal([marker], decoded, `${byte} at ${at}`)
     }
   }
 })
