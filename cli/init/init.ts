@@ -13,6 +13,7 @@ import { textOf, writeSecret } from '../nats-config/command.ts'
 import { serverConfigs } from '../nats-config/servers.ts'
 import { blockText } from '../nats-config/syntax.ts'
 import { adminProperties, nodeProperties, prometheusTargets } from './configs.ts'
+import { type Edits, editNotes, editsIn, withEdits } from './edits.ts'
 import { firstUser, installScript, NATS_UNIT, NODE_UNIT } from './services.ts'
 import {
   type Machine,
@@ -58,7 +59,7 @@ function siteAfter(before: Site | undefined, hosts: string[], options: Options):
   if (hosts.length > 0 && hosts.join(' ') !== known) {
     if (renew) throw new UserError('--renew applies to all machines; name none')
     throw new UserError(
-      `${out} has the cluster of ${known}; name only new machines, with --add, or choose another --out`,
+      `${out} has the cluster of ${known}; name only new machines, with --add, or choose another --out. To correct a name before anything is installed, delete the folder`,
     )
   }
   return before
@@ -80,7 +81,11 @@ function natsPartOf(file: string, { machines }: Site): NodeConfig {
 }
 
 /** @returns the paths of the files that have changed */
-function writeFiles(site: Site, { out, renew, days = 365 }: Options): string[] {
+function writeFiles(
+  site: Site,
+  { out, renew, days = 365 }: Options,
+  edits: Edits | undefined,
+): string[] {
   const written: string[] = []
   function replace(name: string, text: string): void {
     const path = join(out, name)
@@ -106,7 +111,8 @@ function writeFiles(site: Site, { out, renew, days = 365 }: Options): string[] {
     const writeCertificate = renew ? replace : create
     writeCertificate(`${host}/node.pem`, key + certificate)
     create(`${host}/ca.pem`, site.authority.certificate)
-    create(`${host}/node.properties`, nodeProperties(site, machine))
+    const properties = nodeProperties(site, machine)
+    create(`${host}/node.properties`, edits ? withEdits(properties, edits) : properties)
     create(`${host}/admin.properties`, adminProperties(site))
     create(`${host}/samsa.service`, NODE_UNIT)
     create(`${host}/samsa-nats.service`, NATS_UNIT)
@@ -156,7 +162,12 @@ export function init(hosts: string[], options: Options): void {
   const before = existsSync(path) ? readSite(path) : undefined
   const named = hosts.map((host) => host.toLowerCase())
   const site = siteAfter(before, named, options)
-  const written = writeFiles(site, options)
+  const lacksFile = site.machines.some(
+    ({ host }) => !existsSync(join(options.out, host, 'node.properties')),
+  )
+  const edits = before && lacksFile ? editsIn(options.out, before) : undefined
+  const written = writeFiles(site, options, edits)
+  for (const note of edits ? editNotes(edits) : []) console.error(printable(note))
   const machines = site.machines.map((machine) => ({
     host: machine.host,
     nodeId: machine.nodeId,

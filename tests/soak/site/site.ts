@@ -97,11 +97,11 @@ export async function createSite(folder: string, report: (failure: string) => vo
       '--out',
       join(folder, 'cluster'),
     ])
-    for (const name of names)
-      appendFileSync(join(folder, 'cluster', name, 'node.properties'), SHORT_INTERVALS)
   }
 
   await init([], voters)
+  for (const { name } of voters)
+    appendFileSync(join(folder, 'cluster', name, 'node.properties'), SHORT_INTERVALS)
   await Promise.all(voters.map((machine) => machine.install('--new-cluster')))
   const { security } = readClientFile(join(folder, 'cluster/admin.properties'))
   const admin = openClient({ bootstrapServers: BROKERS, requestTimeoutMs: 5_000, ...security })

@@ -11,6 +11,7 @@ import {
 } from 'node:fs'
 import { basename, join } from 'node:path'
 import * as assert from 'uvu/assert'
+import { readProperties } from '../../../runtime/config/properties.ts'
 import { realSuite } from '../../real/support/real-suite.ts'
 import { temporaryFolder } from '../../support/folders.ts'
 import { refused, samsaOn, succeeded } from './support/daily.ts'
@@ -63,6 +64,28 @@ test('a new machine becomes known to all NATS servers, and edits stay', async ()
   if (process.platform === 'win32') return
   for (const name of readdirSync(out, { recursive: true, encoding: 'utf8' }))
     assert.is(statSync(join(out, name)).mode & 0o077, 0, name)
+})
+
+test('a new machine gets the edits that all others share, and the rest are named', async () => {
+  await succeeded(init(HOSTS))
+  for (const host of HOSTS.toLowerCase().split(' ')) {
+    const edited = read(`${host}/node.properties`)
+      .replace('=User:admin', '=User:admin;\\\n  User:ops')
+      .replace(/^min.insync.*/m, '')
+    const text = `${edited}log.retention.ms = -1\nbroker.rack=${host}\n`
+    writeFileSync(join(out, host, 'node.properties'), text.replaceAll('\n', '\r\n'))
+  }
+  assert.match(
+    String((await init('--add d.example')).errors),
+    /log.retention.ms.*differ in broker.rack\./s,
+  )
+  const values = readProperties(join(out, 'd.example/node.properties'))
+  assert.equal(
+    ['node.id', 'log.retention.ms', 'super.users', 'min.insync.replicas', 'broker.rack'].map(
+      (name) => values.get(name),
+    ),
+    ['4', '-1', 'User:admin;User:ops', undefined, undefined],
+  )
 })
 
 test('a removed machine loses its NATS user, and its id is not used again', async () => {

@@ -1,0 +1,70 @@
+/** Gives a new machine the edits of the others. With a shorter retention, for example, it would delete their records. */
+
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { propertiesOf, readPropertyLines } from '../../runtime/config/properties.ts'
+import { nodeProperties } from './configs.ts'
+import type { Site } from './site.ts'
+
+/** The values as they are written, by name; undefined for a line that was deleted. */
+type Lines = Map<string, string | undefined>
+
+export type Edits = {
+  shared: Lines
+  /** The names of the edits on which the machines differ. */
+  differing: string[]
+}
+
+/** They change with the machines of the cluster, also without an edit. */
+const ADDRESS_LISTS = ['nats.servers', 'controller.quorum.bootstrap.servers']
+
+/** If the machines share one of these, a file was copied by mistake. */
+const OF_ONE_MACHINE = [
+  'node.id',
+  'advertised.listeners',
+  'nats.user',
+  'nats.password',
+  'console.allowed.hosts',
+]
+
+const linesOf = (properties: { name: string; written: string }[]): Lines =>
+  new Map(properties.map(({ name, written }) => [name, written]))
+
+/** @throws ConfigError */
+export function editsIn(out: string, site: Site): Edits {
+  const edited = new Set<string>()
+  const files = site.machines.flatMap((machine) => {
+    const path = join(out, machine.host, 'node.properties')
+    if (!existsSync(path)) return []
+    const now = linesOf(readPropertyLines(path).properties)
+    const first = linesOf(propertiesOf(nodeProperties(site, machine), path))
+    for (const name of [...now.keys(), ...first.keys()])
+      if (now.get(name) !== first.get(name) && !ADDRESS_LISTS.includes(name)) edited.add(name)
+    return [now]
+  })
+  const edits: Edits = { shared: new Map(), differing: [] }
+  for (const name of edited) {
+    const [value, ...others] = new Set(files.map((lines) => lines.get(name)))
+    if (others.length === 0 && !OF_ONE_MACHINE.includes(name)) edits.shared.set(name, value)
+    else edits.differing.push(name)
+  }
+  return edits
+}
+
+export function withEdits(text: string, { shared }: Edits): string {
+  if (shared.size === 0) return text
+  const kept = text.split('\n').filter((line) => !shared.has(line.replace(/=.*/, '')))
+  const added = [...shared].flatMap(([name, value]) =>
+    value === undefined ? [] : `${name}=${value}`,
+  )
+  return [...kept, '# As on the other machines.', ...added, ''].join('\n')
+}
+
+export function editNotes({ shared, differing }: Edits): string[] {
+  return [
+    shared.size > 0 &&
+      `The new node.properties has your edits of ${[...shared.keys()].join(', ')}.`,
+    differing.length > 0 &&
+      `The other machines differ in ${differing.join(', ')}. Check that in the new node.properties first.`,
+  ].filter((note) => note !== false)
+}
