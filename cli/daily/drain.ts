@@ -5,12 +5,19 @@ import { registeredBrokers } from '../../runtime/client/nodes.ts'
 import { describeQuorum } from '../../runtime/client/quorum.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { leaderlessText, type Options, runShown, showPlan, workText } from './moves.ts'
+import { shellWord } from './names.ts'
 import { lines } from './table.ts'
+import type { Target } from './target.ts'
 import { show, withClient } from './with-client.ts'
 
 type Drained = Awaited<ReturnType<typeof drainBrokers>>
 
-async function nextSteps(client: Client, brokers: number[], { cordoned, running }: Drained) {
+async function nextSteps(
+  client: Client,
+  brokers: number[],
+  { cordoned, running }: Drained,
+  { options, file }: Target,
+) {
   const [quorum, metadata, registered = brokers] = await Promise.all([
     describeQuorum(client),
     client.metadata([]),
@@ -18,12 +25,18 @@ async function nextSteps(client: Client, brokers: number[], { cordoned, running 
   ])
   const other = metadata.brokers.find(({ nodeId }) => !brokers.includes(nodeId))
   const server = other === undefined ? 'HOST:PORT' : `${other.host}:${other.port}`
+  const { profile, commandConfig } = options
+  const named = profile ? ['--profile', profile] : []
+  if (commandConfig) named.push('--command-config', commandConfig)
+  // The drained broker will be down. But this option would turn off a profile or SAMSA_COMMAND_CONFIG.
+  if (file === undefined || commandConfig) named.push('--bootstrap-server', server)
+  const samsa = (command: string) => ['samsa', command, ...named.map(shellWord)].join(' ')
   return brokers.flatMap((id) => {
     const isRegistered = registered.includes(id)
     const steps = [
-      quorum?.voters.some((voter) => voter.id === id) && `samsa nodes remove-controller ${id}`,
+      quorum?.voters.some((voter) => voter.id === id) && samsa(`nodes remove-controller ${id}`),
       running.includes(id) && 'stop it',
-      quorum && isRegistered && `samsa nodes unregister ${id} --bootstrap-server ${server}`,
+      quorum && isRegistered && samsa(`nodes unregister ${id}`),
     ].filter((step) => typeof step === 'string')
     const removal =
       steps.length > 0 ? [`To remove broker ${id}:`, ...steps.map((step) => `  ${step}`)] : []
@@ -33,7 +46,7 @@ async function nextSteps(client: Client, brokers: number[], { cordoned, running 
       ...(cordoned.includes(id)
         ? [
             `It is cordoned. To let it get replicas again:`,
-            `  samsa configs broker ${id} --delete cordoned.log.dirs`,
+            `  ${samsa(`configs broker ${id} --delete cordoned.log.dirs`)}`,
           ]
         : [`It is not cordoned, so new topics may get replicas on it while it is registered.`]),
     ]
@@ -41,7 +54,7 @@ async function nextSteps(client: Client, brokers: number[], { cordoned, running 
 }
 
 export const drain = (ids: number[], options: Options): Promise<void> =>
-  withClient(options, async (client) => {
+  withClient(options, async (client, _, target) => {
     const brokers = [...new Set(ids)]
     const plan = await prepareDrain(client, brokers)
     if (options.dryRun) return showPlan(plan, options)
@@ -52,7 +65,7 @@ export const drain = (ids: number[], options: Options): Promise<void> =>
     const work = workText(drained)
     if (drained.leaderless.length > 0)
       throw new UserError(`${work}, but ${leaderlessText(drained)}`)
-    const steps = options.json ? [] : await nextSteps(client, brokers, drained)
+    const steps = options.json ? [] : await nextSteps(client, brokers, drained, target)
     const empty =
       brokers.length === 1 ? `broker ${brokers[0]} is` : `brokers ${brokers.join(', ')} are`
     show(options, { brokers, partitions: moved, bytes, cordoned }, () =>

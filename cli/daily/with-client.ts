@@ -43,7 +43,10 @@ function loginAdvice(message: string, { options, file, profile }: Target): strin
     ? `the file that samsa profiles show ${profile.name} names`
     : 'the client file'
   if (message.includes('UNSUPPORTED_SASL_MECHANISM')) return `change sasl.mechanism in ${place}`
-  const isOfRun = profile === undefined && options.commandConfig === undefined
+  const isOfRun =
+    process.env['SAMSA_ADMIN_CONFIG'] &&
+    profile === undefined &&
+    options.commandConfig === undefined
   const isDenied = isOfRun && message.includes('AUTHORIZATION_FAILED')
   return isDenied ? 'to act as admin, add --command-config "$SAMSA_ADMIN_CONFIG"' : undefined
 }

@@ -64,7 +64,7 @@ test('a broker is emptied in portions, by racks, with internal topics, and can b
   assert.match(await refused(samsa('topics create wide -r 4')), 'cordoned')
   const [again] = await succeeded(samsa('nodes drain 4 --json'))
   assert.equal(JSON.parse(again ?? ''), { brokers: [4], partitions: 0, bytes: 0, cordoned: [4] })
-  await succeeded(samsa((said.at(-1) ?? '').replace('  samsa ', '')))
+  await succeeded(samsa((said.at(-1) ?? '').replace(/ {2}samsa | --bootstrap-server.*/g, '')))
   await eventually(
     'the cordon is gone',
     () => samsa('topics create wide -r 4'),

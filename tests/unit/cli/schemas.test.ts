@@ -161,7 +161,9 @@ test('a registry with logins says how to log in, and no error tells the password
   const tls = saved('tls.properties', 'security.protocol=SSL')
   await refused(`topics --command-config ${tls}`, /may speak no TLS$/, secured)
   const env = { KAFKA_BROKERS: secured.bootstrapServers, SAMSA_COMMAND_CONFIG: file }
-  assert.match(String((await inProcess('users', env)).errors), /"\$SAMSA_ADMIN_CONFIG"$/)
+  assert.not.match(String((await inProcess('users', env)).errors), 'SAMSA_ADMIN_CONFIG')
+  const ofRun = { ...env, SAMSA_ADMIN_CONFIG: 'admin.properties' }
+  assert.match(String((await inProcess('users', ofRun)).errors), /"\$SAMSA_ADMIN_CONFIG"$/)
   const { errors } = await samsa(`schemas --command-config ${file}`, secured)
   const [, advice = ''] = /needs a login; add (.*)$/.exec(String(errors)) ?? []
   const as = (password: string) =>
