@@ -192,7 +192,7 @@ program
   .addOption(
     new Option(
       '--validate',
-      'print the errors and warnings of the file, and start nothing',
+      'only check the file and its certificates; ports and log directories are not opened',
     ).conflicts(['fromEnv', 'formatWith', 'inspect']),
   )
   .option('--json', 'log JSON at a terminal, too')

@@ -125,6 +125,9 @@ install -d -o samsa -g samsa -m 750 /var/lib/samsa
 # A file that differs stays as a backup, with a ~ behind its name.
 install -v -C -b -g samsa -m 640 nats.conf node.pem ca.pem /etc/samsa
 samsa node --validate node.properties
+if grep '^node\\.id *=' node.properties | grep -qvw ${machine.nodeId}; then
+  fail 'node.properties is that of another machine; delete it in the folder of the cluster, and run samsa init again without hosts'
+fi
 install -v -C -b -g samsa -m 640 node.properties /etc/samsa
 install -v -C -b -m 600 admin.properties /etc/samsa
 install -v -C -b -m 644 samsa.service samsa-nats.service /etc/systemd/system

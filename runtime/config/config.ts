@@ -282,6 +282,8 @@ function assembled(properties: Properties): NodeConfig {
   checkConsole(config)
   orMisconfigured(() => checkBrokerRules(config))
   warnings.push(...wrongOrder(config), ...ofReplicaSelector(config), ...withoutEffect(properties))
+  if (/,\s*User:/.test(config.text('super.users') ?? ''))
+    warnings.push('super.users: a comma is part of a name; separate users with a semicolon')
   return {
     config,
     properties: numbered,

@@ -89,11 +89,22 @@ test('the first machines start, after a wrong folder, a wrong option and a wrong
 
   const file = join(site, names[0]!, 'node.properties')
   const good = readFileSync(file, 'utf8')
-  writeFileSync(file, `${good}log.retention.hours=5d\n`)
-  assert.match(String(await install(0).catch(String)), 'Invalid value 5d')
+  for (const [line, why] of Object.entries({
+    'log.retention.hours=5d': 'Invalid value 5d',
+    'sasl.enabled.mechanisms=SCRAM-SHA512': 'is not offered',
+    'nats.tls.ca.file=/etc/samsa/c.pem': 'nats.tls.ca.file: ENOENT',
+    'console.listeners=https://0.0.0.0:9092': 'has port 9092',
+    'node.id=3': 'that of another machine',
+  })) {
+    writeFileSync(file, `${good}${line}\n`)
+    assert.match(String(await install(0).catch(String)), why)
+  }
   assert.is(readFileSync(join(hostAt(0).folder('/etc/samsa'), 'node.properties'), 'utf8'), good)
-  writeFileSync(file, `${good}log.retention.huors=5\n`)
-  assert.match((await hostAt(0).run(`samsa node --validate ${file} 2>&1`)).join(), 'huors')
+  writeFileSync(file, `${good}log.retention.huors=5\nsuper.users=User:a,User:b\n`)
+  assert.match(
+    (await hostAt(0).run(`samsa node --validate ${file} 2>&1`)).join(),
+    /huors.*semicolon/,
+  )
   writeFileSync(file, good)
 
   const fromWindows = `sed 's/$/\\r/' ${site}/${names[0]}/install.sh >/var/lib/install.sh; sh /var/lib/install.sh`
@@ -196,6 +207,13 @@ test('a fourth machine joins, and gets its share of the replicas', async () => {
   await nodes[3]!.line(/^ready/)
   assert.match((await hostAt(3).run(ADMIN + rebalance)).join('\n'), /^ +4 +- +0 -> [1-9]/m)
   await assertServes()
+})
+
+test('it leaves again with the steps that its drain prints', async () => {
+  const steps = await hostAt(0).run(`${ADMIN}samsa nodes drain 4`)
+  await nodes[3]!.stop()
+  const said = await hostAt(0).run(ADMIN + steps.find((step) => step.includes('unregister')))
+  assert.match(said.join(), 'unregistered broker 4')
 })
 
 if (skipUnless('nats-server', 'openssl', 'kcat', 'prometheus', 'systemd-analyze') && hasHosts())
