@@ -15,7 +15,7 @@ import {
   snapshotName,
   writeProducerSnapshot,
 } from './producer-snapshot.ts'
-import { firstSegment, type LogState, segmentIndexAt } from './state.ts'
+import { activeSegment, firstSegment, type LogState, segmentIndexAt } from './state.ts'
 import { findPosition, walkLog } from './walk.ts'
 
 /** Offsets of the producer snapshots in a log's folder, in rising order. */
@@ -36,10 +36,12 @@ export function dropProducerSnapshots(log: LogState, isUnwanted: (offset: number
   return offsets.filter((offset) => !isUnwanted(offset))
 }
 
-/** @param known the producers at the log end, if a recovery has just read them from the active segment */
-export function loadProducers(log: LogState, known?: Producers): Producers {
+/** @param readFrom a recovery has just built `log.producers`, from the snapshot at this offset to the log end */
+export function loadProducers(log: LogState, readFrom?: number): Producers {
   const { offset, producers: stored, isFound } = newestSnapshot(log, log.endOffset)
-  const producers = known ?? replay(log, stored, offset)
+  // A newer snapshot may know more producers, and a replay of several segments also writes snapshots.
+  const isSameWalk = offset === readFrom && offset === activeSegment(log).baseOffset
+  const producers = isSameWalk ? log.producers : replay(log, stored, offset)
   // The snapshot at the end is damaged, and closing the log would not replace it.
   const isReadAtEnd = isFound && offset === log.endOffset
   if (!isReadAtEnd && producerSnapshotOffsets(log).includes(log.endOffset)) {

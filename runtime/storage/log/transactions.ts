@@ -45,11 +45,10 @@ export function noteTransactional(log: LogState, b: Buffer, at: number) {
  * Finds the aborted transactions of these segments. Their first records may be in earlier segments, so
  * the walk to each begins at the nearest snapshot of the producers.
  *
- * @returns the offset at which the last walk began, if it knew all producers there
+ * @returns the offset at which the last walk began; undefined if there was none
  */
 export function rebuildAborted(log: LogState, segments: readonly Segment[]): number | undefined {
   let from = 0
-  let knowsAll = false
   /** The place of the next segment to read. */
   let at = -1
   for (const wanted of segments) {
@@ -58,7 +57,6 @@ export function rebuildAborted(log: LogState, segments: readonly Segment[]): num
     if (snapshot !== undefined && segmentIndexAt(log, snapshot.offset) > at) {
       from = snapshot.offset
       at = segmentIndexAt(log, from)
-      knowsAll = snapshot.isFound || from === 0
       log.producers = snapshot.producers
       log.producerChanges = []
       log.transactions = { open: openIn(log.producers), ended: [] }
@@ -72,7 +70,7 @@ export function rebuildAborted(log: LogState, segments: readonly Segment[]): num
       })
     }
   }
-  return knowsAll ? from : undefined
+  return segments.length > 0 ? from : undefined
 }
 
 /**

@@ -47,7 +47,6 @@ import { emptyTail } from '../log/tail-cache.ts'
 import { rebuildAborted, restoreTransactions } from '../log/transactions.ts'
 import { cutOverlap, truncateFullyAndStartAt } from '../log/truncate.ts'
 import { findPosition, isOwnOf } from '../log/walk.ts'
-import type { Producers } from '../producers/state.ts'
 import { lastIndexedOffset } from '../segment/offset-index.ts'
 import { READS_MAX } from '../segment/read-batches.ts'
 import {
@@ -103,10 +102,10 @@ export type Loaded = { log: LogState; isForeign: boolean }
 
 export async function loadLog(origin: LogOrigin, left: LogAsLeft, pause: Pause): Promise<Loaded> {
   const quick = left.isClean ? trustAll(origin, left) : undefined
-  const { log, isKafkas, producers } = quick
-    ? { log: quick, isKafkas: false, producers: undefined }
+  const { log, isKafkas, readFrom } = quick
+    ? { log: quick, isKafkas: false, readFrom: undefined }
     : await verify(origin, left, pause)
-  complete(log, producers)
+  complete(log, readFrom)
   if (log.truncation !== undefined) await syncTruncation(log)
   return { log, isForeign: left.isClean ? !left.hasOwnMarker : isKafkas }
 }
@@ -121,12 +120,12 @@ export function reopenLog(origin: LogOrigin, left: LogAsLeft): LogState | undefi
   return complete(log)
 }
 
-function complete(log: LogState, producers?: Producers): LogState {
+function complete(log: LogState, readFrom?: number): LogState {
   truncateEpochsFromEnd(log.epochs, log.endOffset)
   completeEpochs(log)
   truncateEpochsFromStart(log.epochs, firstSegment(log).baseOffset)
   checkEpochs(log)
-  log.producers = loadProducers(log, producers)
+  log.producers = loadProducers(log, readFrom)
   restoreTransactions(log)
   const unknown = log.segments.slice(0, -1).filter(({ checksum }) => checksum === undefined)
   writeChecksums(log, unknown)
@@ -219,9 +218,7 @@ async function verifyFrom(origin: LogOrigin, left: LogAsLeft, from: number, paus
   if (firstUnflushed > 0 && (!epochsKnown || lacksEpochs(log, trusted))) rebuildEpochs(log)
   // Raise the recovery point above the gap: the next start may find no sign of its cause.
   if (hasForeignGap) await flush(log)
-  // After a walk from an earlier segment, the snapshots between the segments are still missing.
-  const producers = readFrom === activeSegment(log).baseOffset ? log.producers : undefined
-  return { log, isKafkas, producers }
+  return { log, isKafkas, readFrom }
 }
 
 /** @returns whether the epoch table could be read */

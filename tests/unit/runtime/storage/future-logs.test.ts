@@ -103,6 +103,25 @@ test('records that are deleted during a move stay deleted, and their producer st
   assert.is(append(moved, sent()).duplicate, true)
 })
 
+test('a transaction whose records were deleted before a move is still open after a power cut', async () => {
+  const { storage, store, log, target, restart } = await begin()
+  const sent = (producerId: number) =>
+    batchOf(['a'], { producerId, producerEpoch: 0, baseSequence: 0, isTransactional: true })
+  append(log, sent(7))
+  for (let count = 0; count < 14; count++) append(log, batchOf(['c', 'd']))
+  append(log, sent(8))
+  log.advanceStartOffset(20)
+  store.createFuture(of, target, false)
+  copyAll(log)
+  assert.ok(log.future!.replace())
+  await storage.cutPower()
+  const moved = (await restart(target)).get(of)!
+  assert.equal(
+    [moved.lastStableOffset(moved.endOffset()), append(moved, sent(7)).duplicate],
+    [20, true],
+  )
+})
+
 test('the copy follows retention, also if retention overtakes it', async () => {
   const { store, log, target } = await begin({ retentionBytes: 300 })
   const future = store.createFuture(of, target, false)
