@@ -45,9 +45,9 @@ export const offsetFetch = handler<typeof OffsetFetch, BrokerHost>(
       answer,
     )
   },
-  (request, error) => {
+  (request, error, _, { apiVersion }) => {
     if (request.groups.length === 0) {
-      return answerOfOne(failed(onlyGroup(request), error))
+      return answerOfOne(failedIn(apiVersion, onlyGroup(request), error))
     }
     return answer(request.groups.map((group) => failed(group, error)))
   },
@@ -78,12 +78,7 @@ function fetch(host: BrokerHost, group: Group, how: FetchContext): Later<AnswerG
   } catch (error) {
     if (!(error instanceof KafkaError)) throw error
     if (how.requireStable && error.code === 'NOT_COORDINATOR') return askElsewhere(group)
-    // Version 1 has no other place for the error than the partitions.
-    return failed(
-      group,
-      error.code,
-      how.apiVersion < TOP_LEVEL_ERROR_SINCE ? error.code : undefined,
-    )
+    return failedIn(how.apiVersion, group, error.code)
   }
 }
 
@@ -179,6 +174,10 @@ const none = (partitionIndex: number, error: ErrorName): Topic['partitions'][num
   metadata: '',
   errorCode: errorCodes[error],
 })
+
+/** Version 1 has no other place for the error than the partitions. */
+const failedIn = (apiVersion: number, group: Group, error: ErrorName): AnswerGroup =>
+  failed(group, error, apiVersion < TOP_LEVEL_ERROR_SINCE ? error : undefined)
 
 /** @param ofPartitions without it, the answer has no topics */
 function failed(

@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert'
 import { offsetFetch } from '../../../../../actors/apis/09-offset-fetch.ts'
 import { offsetDelete } from '../../../../../actors/apis/47-offset-delete.ts'
 import { endMarker } from '../../../../../actors/coordinators/transaction/end-marker.ts'
+import { ownCaller } from '../../../../../actors/requests/node-caller.ts'
 import { type ErrorName, errorName, KafkaError } from '../../../../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../../../../transport/protocol/schema.ts'
 import { OffsetFetch } from '../../../../../transport/schemas/09-offset-fetch.ts'
@@ -288,6 +289,15 @@ test('a former coordinator gives librdkafka a reason to look elsewhere, and one 
   }
   assert.equal(await errors(true), ['NOT_COORDINATOR', 'UNSTABLE_OFFSET_COMMIT'])
   assert.equal(await errors(false), ['NOT_COORDINATOR'])
+})
+
+test('a refused fetch of version 1 has the error in its partitions', () => {
+  const request = { groupId: 'g', topics: [{ name: 'orders', partitionIndexes: [0] }], groups: [] }
+  const answer = offsetFetch.refuse(request, 'NOT_COORDINATOR', null, {
+    ...ownCaller(1, 0),
+    apiVersion: 1,
+  })
+  assert.match(JSON.stringify(answer), /"partitionIndex":0,[^}]*"errorCode":16/)
 })
 
 test('an offset is refused if its topic was deleted during the verification', async () => {
