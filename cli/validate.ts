@@ -1,5 +1,6 @@
 /** `samsa node --validate`: finds the mistakes that a node would meet only during its start. */
 import { createSecureContext } from 'node:tls'
+import { httpTlsOf } from '../http/server.ts'
 import { misconfigured } from '../runtime/config/config-error.ts'
 import { consoleAddressesOf } from '../runtime/config/console.ts'
 import { securityOf } from '../runtime/config/listener-security.ts'
@@ -8,27 +9,35 @@ import type { NodeConfig } from '../runtime/config/types.ts'
 import { errorMessage } from '../transport/error-message.ts'
 import { contextOf } from '../transport/tcp/tls.ts'
 
-function attempt(subject: string, work: () => unknown): void {
+function attempt<T>(subject: string, work: () => T): T {
   try {
-    work()
+    return work()
   } catch (why) {
-    misconfigured(`${subject}: ${errorMessage(why)}`)
+    return misconfigured(`${subject}: ${errorMessage(why)}`)
   }
+}
+
+function checkNatsFiles({ config }: NodeConfig): void {
+  const [ca, cert, key] = (['ca', 'cert', 'key'] as const).map((part) => {
+    const name = `nats.tls.${part}.file` as const
+    const file = config.text(name)
+    return file ? attempt(name, () => readPem(file)) : undefined
+  })
+  attempt('nats.tls.key.file must have the key of nats.tls.cert.file', () =>
+    createSecureContext({ ca, cert, key }),
+  )
 }
 
 /** It opens no port and no log directory, because the node may run. @throws ConfigError */
 export function validate(node: NodeConfig): void {
+  const consoles = consoleAddressesOf(node.config)
   for (const { name, host, port } of [...node.listeners.broker, ...node.listeners.controller]) {
     const { tls } = securityOf(node, name)
     if (tls) attempt(`the stores of ${name}`, () => createSecureContext(contextOf(tls)))
-    if (
-      port > 0 &&
-      consoleAddressesOf(node.config).some((own) => own.port === port && own.host === host)
-    )
+    if (port > 0 && consoles.some((own) => own.port === port && own.host === host))
       misconfigured(`console.listeners: ${name} has port ${port}; choose another one`)
   }
-  for (const name of ['nats.tls.ca.file', 'nats.tls.cert.file', 'nats.tls.key.file']) {
-    const file = node.config.text(name)
-    if (file && node.links.nats) attempt(name, () => readPem(file))
-  }
+  if (consoles.some(({ isTls }) => isTls))
+    attempt('the console', () => createSecureContext(contextOf(httpTlsOf(node.config, 'CONSOLE'))))
+  if (node.links.nats) checkNatsFiles(node)
 }

@@ -44,8 +44,9 @@ export function editsIn(out: string, site: Site): Edits {
   })
   const edits: Edits = { shared: new Map(), differing: [] }
   for (const name of edited) {
-    const [value, ...others] = new Set(files.map((lines) => lines.get(name)))
-    if (others.length === 0 && !OF_ONE_MACHINE.includes(name)) edits.shared.set(name, value)
+    const value = files[0]?.get(name)
+    const isShared = files.every((lines) => lines.get(name)?.trim() === value?.trim())
+    if (isShared && !OF_ONE_MACHINE.includes(name)) edits.shared.set(name, value)
     else edits.differing.push(name)
   }
   return edits

@@ -124,7 +124,8 @@ install -d -g samsa -m 750 /etc/samsa
 install -d -o samsa -g samsa -m 750 /var/lib/samsa
 # A file that differs stays as a backup, with a ~ behind its name.
 install -v -C -b -g samsa -m 640 nats.conf node.pem ca.pem /etc/samsa
-samsa node --validate node.properties
+samsa node --validate node.properties ||
+  fail 'node.properties is not installed, but the certificates are. Correct the mistake, and run this again before the node restarts'
 if grep '^node\\.id *=' node.properties | grep -qvw ${machine.nodeId}; then
   fail 'node.properties is that of another machine; delete it in the folder of the cluster, and run samsa init again without hosts'
 fi

@@ -94,6 +94,7 @@ test('the first machines start, after a wrong folder, a wrong option and a wrong
     'sasl.enabled.mechanisms=SCRAM-SHA512': 'is not offered',
     'nats.tls.ca.file=/etc/samsa/c.pem': 'nats.tls.ca.file: ENOENT',
     'console.listeners=https://0.0.0.0:9092': 'has port 9092',
+    'nats.tls.key.file=/etc/samsa/ca.pem': 'must have the key',
     'node.id=3': 'that of another machine',
   })) {
     writeFileSync(file, `${good}${line}\n`)

@@ -72,7 +72,7 @@ test('a new machine gets the edits that all others share, and the rest are named
     const edited = read(`${host}/node.properties`)
       .replace('=User:admin', '=User:admin;\\\n  User:ops')
       .replace(/^min.insync.*/m, '')
-    const text = `${edited}log.retention.ms = -1\nbroker.rack=${host}\n`
+    const text = `${edited}log.retention.ms = -1${host === 'b.example' ? ' ' : ''}\nbroker.rack=${host}\n`
     writeFileSync(join(out, host, 'node.properties'), text.replaceAll('\n', '\r\n'))
   }
   assert.match(
