@@ -21,7 +21,7 @@ function partsOf(seed: number): string[] {
     ...Object.keys(workload),
     ...workload.topics.map(({ name }) => `topic ${name}`),
     ...workload.groups.map(({ id }) => `group ${id}`),
-    shape.link ?? (shape.nats ? 'nats' : 'simulated link'),
+    shape.link ?? (shape.nats ? `${shape.nats.servers ?? 2} NATS servers` : 'simulated link'),
     shape.platform ?? 'linux',
   ]
 }
