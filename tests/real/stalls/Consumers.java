@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
+import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
@@ -130,6 +131,11 @@ public final class Consumers {
             var window = JoinWindows.ofTimeDifferenceWithNoGrace(Duration.ofMinutes(1));
             first.join(builder.<String, String>stream(topics.get(1)), String::concat, window);
         }
-        new KafkaStreams(builder.build(), config).start();
+        var streams = new KafkaStreams(builder.build(), config);
+        // Streams gives up if its topology is not ready. The member must stay until the test has looked at it.
+        streams.setUncaughtExceptionHandler(why -> {
+            while (true) LockSupport.park();
+        });
+        streams.start();
     }
 }
