@@ -1,7 +1,7 @@
 /**
  * File handles. They are opened when they are needed. If there are too many, the least recently
  * used are closed, so thousands of idle logs have none open. A file whose sync is running stays
- * open.
+ * open. The owner of a file closes it when it is deleted (S29).
  */
 import type { Disk } from '../../system/disk/disk.ts'
 
