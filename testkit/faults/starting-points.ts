@@ -40,9 +40,9 @@ export function startingPoints(topicNameOf: TopicNameOf) {
       const { topics = [], groups = [] } = answer as Partial<Response<typeof OffsetFetch>>
       for (const topic of [...topics, ...groups.flatMap((each) => each.topics)]) {
         const name = topic.name || ('topicId' in topic ? topicNameOf(String(topic.topicId)) : '')
-        for (const { partitionIndex, committedOffset } of topic.partitions) {
+        for (const { partitionIndex, committedOffset, errorCode } of topic.partitions) {
           const key = keyOf(asked, name, partitionIndex)
-          if (committedOffset < 0 && wanted.size < PARTITIONS_MAX)
+          if (errorCode === errorCodes.NONE && committedOffset < 0 && wanted.size < PARTITIONS_MAX)
             wanted.set(key, (wanted.get(key) ?? 0) + 1)
         }
       }

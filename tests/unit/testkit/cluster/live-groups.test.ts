@@ -5,8 +5,9 @@ import { type ClusterOptions, startCluster } from '../../../../cli/package/index
 import { offsetsToContinue } from '../../../../runtime/client/committed.ts'
 import { askCoordinator } from '../../../../runtime/client/groups.ts'
 import { offsetsOf } from '../../../../runtime/client/offsets.ts'
+import { startingPoints } from '../../../../testkit/faults/starting-points.ts'
 import type { Api } from '../../../../transport/protocol/api.ts'
-import { errorName, refuse } from '../../../../transport/protocol/errors.ts'
+import { errorCodes, errorName, refuse } from '../../../../transport/protocol/errors.ts'
 import { ConsumerGroupHeartbeat } from '../../../../transport/schemas/68-consumer-group-heartbeat.ts'
 import { ShareGroupHeartbeat } from '../../../../transport/schemas/76-share-group-heartbeat.ts'
 import { StreamsGroupHeartbeat } from '../../../../transport/schemas/88-streams-group-heartbeat.ts'
@@ -208,6 +209,21 @@ test('a member that has just joined before a reset does not skip the records aft
   await offsetsToContinue(at.client, 'g', { topic: 'orders', partitions: [0], isOver: () => false })
   assert.is(await latest(), 0, 'it has no committed offset, and starts at the end')
   assert.is(await latest(), 1)
+})
+
+test('a refused fetch of offsets does not count as one that has found none', () => {
+  const starts = startingPoints(() => 'orders')
+  const isWantedAfter = (errorCode: number) => {
+    const partitions = [{ partitionIndex: 0, committedOffset: -1, errorCode }]
+    starts.note(Object({ caller: { clientId: 'app' } }), {
+      topics: [{ name: 'orders', partitions }],
+    })
+    return starts.areWanted()
+  }
+  assert.equal([errorCodes.UNSTABLE_OFFSET_COMMIT, errorCodes.NONE].map(isWantedAfter), [
+    false,
+    true,
+  ])
 })
 
 test('the errors of waits suggest the topic or group that was probably meant', async () => {
