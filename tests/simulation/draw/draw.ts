@@ -110,9 +110,9 @@ function drawHistory(options: DrawOptions): Script {
   if (options.direct) shape.link = 'direct'
   else if (options.tcp ?? (mayBeTcp && random.fork('tcp').chance(1 / 3))) shape.link = 'tcp'
   else if (maxPayload > 0) shape.nats = { maxPayload }
-  if (shape.nats && options.nats === undefined && random.fork('third server').chance(0.5))
-    shape.nats.servers = 3
   else if (mayBeTcp && random.fork('direct').chance(0.5)) shape.link = 'direct'
+  if (shape.nats && seededRandom(seed).fork('third server').chance(0.5) && !options.mix)
+    shape.nats.servers = 3
   const platform =
     options.platform ??
     (options.mix === undefined ? drawPlatform(random.fork('platform')) : 'linux')
