@@ -44,13 +44,18 @@ export async function checkClusterId(zk: ZooKeeper, clusterId: string): Promise<
 /**
  * Tries the copy without writing it, while the old controller is still in charge.
  *
- * @returns the brokers that have replicas
+ * @returns the brokers that have replicas, and those with a replica outside the ISR
  * @throws MigrationError if the copy would fail
  */
 export async function tryCopy(
   records: AsyncIterable<MetadataRecord[]>,
   level: number,
-): Promise<Set<number>> {
-  const image = await checkRecords(records, level)
-  return new Set([...image.distinctStates()].flatMap(({ replicas }) => replicas))
+): Promise<{ assigned: Set<number>; outOfSync: Set<number> }> {
+  const states = [...(await checkRecords(records, level)).distinctStates()]
+  return {
+    assigned: new Set(states.flatMap(({ replicas }) => replicas)),
+    outOfSync: new Set(
+      states.flatMap(({ replicas, isr }) => replicas.filter((id) => !isr.includes(id))),
+    ),
+  }
 }

@@ -44,6 +44,8 @@ export type Attempt = {
   seen?: Set<number>
   /** The brokers that had replicas in the last trial, and when that was. */
   trial?: { assigned: Set<number>; atMs: number }
+  /** Since then, no broker has been missing. */
+  completeAtMs?: number
   writer?: ZkWriter
   oldBrokers?: OldBrokers
 }
@@ -52,6 +54,11 @@ export type Step = (attempt: Attempt) => Promise<MigrationEvent | undefined>
 
 /** An operator may move the replicas of a missing broker, so the trial is repeated. */
 const TRIAL_LIFE_MS = 30_000
+/**
+ * A broker of Kafka 3.9 drops its open AlterPartition when it learns of a KRaft controller, and then sends no
+ * other until it restarts. The last broker to restart causes many of them, so it gets this long to join its ISRs.
+ */
+const CATCH_UP_MS = 60_000
 /** The old brokers catch up in rounds, so there are some even if the log stands still. */
 const IDLE_ROUND_MS = 500
 
@@ -71,7 +78,7 @@ export const checkBrokers: Step = async (attempt) => {
   let areReady = false
   try {
     await checkProtection(zk, ports.zooKeeper.settings)
-    areReady = await mayCopy(attempt)
+    areReady = await mayCopy(attempt, isHeld ? 0 : CATCH_UP_MS)
   } finally {
     // A copy has ended with its session or its controller. The cluster must not wait without a controller.
     if (isHeld && !areReady) await giveBack(attempt)
@@ -96,22 +103,27 @@ async function giveBack(attempt: Attempt): Promise<void> {
   delete attempt.writer
 }
 
-async function mayCopy(attempt: Attempt): Promise<boolean> {
+async function mayCopy(attempt: Attempt, catchUpMs: number): Promise<boolean> {
   const { zk, mirror, ports } = attempt
   async function checkBrokers() {
     const running = await runningBrokers(zk)
     attempt.seen = new Set([...(attempt.seen ?? []), ...running])
     const missing = missingBrokers(mirror.image(), running, attempt.trial?.assigned ?? attempt.seen)
     attempt.report.missingBrokers(missing)
+    if (missing.length > 0) delete attempt.completeAtMs
     const runningAreReady = running.length > 0 && !missing.some((id) => running.includes(id))
-    return { runningAreReady, areReady: runningAreReady && missing.length === 0 }
+    return { running, runningAreReady, areReady: runningAreReady && missing.length === 0 }
   }
   const isOutdated = ports.clock.monotonic() - (attempt.trial?.atMs ?? -Infinity) > TRIAL_LIFE_MS
   const { runningAreReady, areReady } = await checkBrokers()
   if (!areReady && !(runningAreReady && isOutdated)) return false
-  const assigned = await tryCopy(recordsOf(attempt), metadataVersion(mirror.image()))
-  attempt.trial = { assigned, atMs: ports.clock.monotonic() }
-  return (await checkBrokers()).areReady
+  const { assigned, outOfSync } = await tryCopy(recordsOf(attempt), metadataVersion(mirror.image()))
+  const atMs = ports.clock.monotonic()
+  attempt.trial = { assigned, atMs }
+  const now = await checkBrokers()
+  if (!now.areReady) return false
+  attempt.completeAtMs ??= atMs
+  return !now.running.some((id) => outOfSync.has(id)) || atMs - attempt.completeAtMs >= catchUpMs
 }
 
 export const claim: Step = async (attempt) => {

@@ -45,7 +45,7 @@ function whileWaiting(facts: Facts): Advice {
   }
   return {
     summary: 'The controller checks the brokers and the znodes. ZooKeeper is still in charge.',
-    next: 'Wait. The copy begins by itself once the brokers run and have registered.',
+    next: 'Wait. The copy begins by itself once the brokers run and have registered. Replicas first get a minute to catch up.',
   }
 }
 

@@ -123,7 +123,11 @@ export const migrationMutants: Mutant[] = [
   {
     name: 'the role is claimed without a trial of the copy',
     rules: ['scenario: the old controller stays in charge'],
-    patches: instead('actors/migration/readiness.ts', 'tryCopy', 'async () => new Set()'),
+    patches: instead(
+      'actors/migration/readiness.ts',
+      'tryCopy',
+      'async () => ({ assigned: new Set(), outOfSync: new Set() })',
+    ),
     run: { scenario: 'migration-unreadable-znode' },
   },
   {

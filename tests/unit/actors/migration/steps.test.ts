@@ -9,10 +9,11 @@ import { active, countingRandom } from '../controller/world.ts'
 
 type Znodes = ConstructorParameters<typeof Tree>[0]
 
-/** Broker 1 runs and has registered. */
-async function waiting(znodes: Znodes) {
+/** The brokers have registered, and broker 1 runs. */
+async function waiting(znodes: Znodes, brokers = [1]) {
   const it = await active({ 'zookeeper.metadata.migration.enable': 'true' })
-  await it.beat(1, (await it.register(1, { isMigratingZkBroker: true })).epoch)
+  for (const id of brokers)
+    await it.beat(id, (await it.register(id, { isMigratingZkBroker: true })).epoch)
   const mirror = createMirror()
   for (const batch of it.quorum.batches) mirror.handleCommit(batch)
   const tree = new Tree({
@@ -45,7 +46,7 @@ async function waiting(znodes: Znodes) {
       driveOldBrokers: () => assert.unreachable() as never,
     },
   })
-  return { zk, attemptIn }
+  return { zk, attemptIn, clock: it.clock }
 }
 
 /** A former controller has claimed ZooKeeper, and has died before the end of its copy. */
@@ -83,6 +84,53 @@ test('a broker stays missing while it restarts, so that the operator does not st
   await zk.multi([{ type: 'delete', path: '/brokers/ids/2', version: -1 }])
   await checkBrokers(attempt)
   assert.equal(reports.at(-1), [2, 3])
+})
+
+const STATE = '/brokers/topics/t/partitions/0/state'
+const stateWith = (isr: number[]) => ({
+  version: 1,
+  controller_epoch: 1,
+  leader: 1,
+  leader_epoch: 0,
+  isr,
+})
+
+/** Broker 2 is not in the ISR. */
+async function beforeJoin(znodes: Znodes = { '/brokers/ids/2': '' }) {
+  const topic = { version: 3, topic_id: 'QBhgz_bXQYqPl8sH6w2x6g', partitions: { 0: [1, 2] } }
+  const it = await waiting(
+    { '/brokers/topics/t': topic, [STATE]: stateWith([1]), ...znodes },
+    [1, 2],
+  )
+  const attempt = it.attemptIn(1)
+  const mayCopy = async () =>
+    JSON.stringify(await checkBrokers(attempt)).includes('"areReady":true')
+  return { ...it, mayCopy }
+}
+
+test('the old controller stays in charge until the last broker has joined its ISRs', async () => {
+  const { zk, mayCopy } = await beforeJoin()
+  assert.is(await mayCopy(), false)
+  const data = Buffer.from(JSON.stringify(stateWith([1, 2])))
+  await zk.multi([{ type: 'set', path: STATE, data, version: -1 }])
+  assert.is(await mayCopy(), true)
+})
+
+test('a replica that does not catch up delays the copy by a minute', async () => {
+  const { clock, mayCopy } = await beforeJoin()
+  assert.is(await mayCopy(), false)
+  await clock.advance(60_000)
+  assert.is(await mayCopy(), true)
+})
+
+test('the copy does not wait for the replicas of a stopped broker', async () => {
+  assert.is(await (await beforeJoin({})).mayCopy(), true)
+})
+
+test('the copy does not wait for an ISR once the old controller is gone', async () => {
+  const { attemptIn } = await beforeJoin()
+  await claim(attemptIn(1))
+  assert.equal(await checkBrokers(attemptIn(2)), { type: 'brokersChecked', areReady: true })
 })
 
 test.run()
