@@ -57,10 +57,7 @@ export type LogConfig = {
   producerIdExpirationMs: number // the broker's producer.id.expiration.ms
 }
 
-/**
- * The result of an append. For a duplicate of one of a producer's last five batches, the offsets
- * are those of the original.
- */
+/** The result of an append. For a duplicate, the offsets are those of the original. */
 export type Appended = {
   baseOffset: number
   lastOffset: number

@@ -3,7 +3,7 @@
  *
  * The format is Kafka's, version 1: int16 version, CRC-32C of the rest, count, entries. Kafka keeps
  * one batch per producer, so after a restart it does not recognise a retry of an earlier batch.
- * Samsa writes an entry for each of the last five batches, oldest first, so that such a retry gets
+ * Samsa writes an entry for each batch that it remembers, oldest first, so that such a retry gets
  * its original offset (I1). Kafka can read the file: it uses the last entry of each producer.
  */
 import { crc32c } from '../../../transport/records/crc32c.ts'
@@ -21,7 +21,7 @@ const COUNT_BYTES = 4
 const ENTRY_BYTES = 46
 const NONE = -1
 
-const noBatch: ProducerBatch = {
+const noBatch: Omit<ProducerBatch, 'leaderEpoch'> = {
   lastSequence: NONE,
   lastOffset: NONE,
   offsetDelta: 0,
@@ -131,6 +131,7 @@ function takeRow(
       lastOffset,
       offsetDelta: bytes.readInt32BE(at + 22),
       timestamp: entry.lastTimestamp,
+      leaderEpoch: NONE,
     })
   }
   producers.set(entry.producerId, entry)

@@ -9,6 +9,7 @@ import { nextOffset, storedOffset } from '../../../transport/records/batch.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { keepUnreadable, MalformedFileError } from '../files/small-files.ts'
 import { expireProducers, type Producers, updateProducers } from '../producers/state.ts'
+import { epochAt } from './leader-epochs.ts'
 import {
   readProducerSnapshot,
   SNAPSHOT_SUFFIX,
@@ -64,6 +65,9 @@ export function newestSnapshot(
   for (const offset of usable.reverse()) {
     try {
       const producers = readProducerSnapshot(log.directory.disk, log.path, offset)
+      // Kafka's format has no room for leader epochs.
+      for (const { batches } of producers.values())
+        for (const batch of batches) batch.leaderEpoch = epochAt(log.epochs, batch.lastOffset) ?? -1
       return { offset, producers, isFound: true }
     } catch (error) {
       if (!(error instanceof MalformedFileError)) throw error

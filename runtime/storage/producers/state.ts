@@ -1,5 +1,5 @@
 /**
- * The idempotent producers of one log: epoch, the last five batches, open transaction.
+ * The idempotent producers of one log: epoch, the batches that may come again, open transaction.
  *
  * Source: KIP-98, KIP-360; Kafka's ProducerStateManager of 4.3.0.
  *
@@ -18,6 +18,7 @@ import {
   lastOffsetDelta,
   lastSequence,
   maxTimestamp,
+  partitionLeaderEpoch,
   producerEpoch,
   producerId,
 } from '../../../transport/records/batch.ts'
@@ -28,7 +29,9 @@ import {
 } from '../../../transport/records/control.ts'
 import { records } from '../../../transport/records/records.ts'
 
-const BATCHES_KEPT = 5
+const IN_FLIGHT_MAX = 5
+/** For the current leader and the two before it. */
+const BATCHES_KEPT = 3 * IN_FLIGHT_MAX
 const CHANGES_KEPT = 32
 const NONE = -1
 const LAST_SEQUENCE = 0x7fff_ffff
@@ -39,6 +42,7 @@ export type ProducerBatch = {
   lastOffset: number
   offsetDelta: number
   timestamp: number
+  leaderEpoch: number
 }
 
 export type ProducerEntry = {
@@ -205,6 +209,7 @@ export function updateProducers(
     lastOffset: lastOffset(b, at),
     offsetDelta: lastOffsetDelta(b, at),
     timestamp: maxTimestamp(b, at),
+    leaderEpoch: partitionLeaderEpoch(b, at),
   })
   if (isTransactional(b, at)) entry.currentTxnFirstOffset ??= baseOffset(b, at)
   return undefined
@@ -225,10 +230,16 @@ function applyMarker(
   return { firstOffset, markerOffset, isAborted: marker?.type === 'abort' }
 }
 
-/** A producer has at most five requests in flight, and may send each of them again (I1, O6). */
+/**
+ * A producer has at most five requests in flight to a broker, and may send each of them again (I1, O6).
+ * Java's goes on at the next leader while the former one still owes answers. So the last five batches of
+ * former leaders stay, too. Kafka forgets them, and the producer then stalls or doubles their records.
+ */
 function remember(batches: ProducerBatch[], batch: ProducerBatch): ProducerBatch[] {
   // This leaves the earlier entry as it was. `push` would reserve room for more, and `concat` is slow.
-  return batches.toSpliced(batches.length, 0, batch).slice(-BATCHES_KEPT)
+  const all = batches.toSpliced(batches.length, 0, batch)
+  const isSixthAtLeader = batches.at(-IN_FLIGHT_MAX)?.leaderEpoch === batch.leaderEpoch
+  return isSixthAtLeader ? all.toSpliced(-IN_FLIGHT_MAX - 1, 1) : all.slice(-BATCHES_KEPT)
 }
 
 function nextEntry(before: ProducerEntry | undefined, id: number, epoch: number): ProducerEntry {

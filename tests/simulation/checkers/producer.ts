@@ -1,7 +1,7 @@
 /**
  * The rules of idempotent producers: I1 to I5, and P17, checked with the batches on each disk. The
  * sequence numbers of a producer have no gaps in a log, and a retry of one of its last five batches
- * is recognised.
+ * at a leader is recognised.
  */
 import { OFFSETS_TOPIC } from '../../../actors/metadata/topic-names.ts'
 import type { Replica } from '../../../actors/replica/state/replica.ts'
@@ -11,7 +11,7 @@ import { type Entry, entryIn, type Logs, type LogView, viewUsed } from './logs.t
 import { METADATA } from './quorum.ts'
 import { must } from './violation.ts'
 
-type Batch = { sequence: number; base: number; last: number }
+type Batch = { sequence: number; base: number; last: number; leaderEpoch: number }
 type Kept = {
   epoch: number
   lastSequence: number
@@ -60,6 +60,7 @@ export type ProducerChecker = {
 }
 
 const batchesKept = 5
+const leadersKept = 3
 const sequences = 2 ** 31
 /** The default of `producer.id.expiration.ms`. */
 export const expirationMs = 86_400_000
@@ -99,8 +100,10 @@ export function checkProducers(
       return
     }
     const lastSequence = (sequence + last - base) % sequences
-    batches.push({ sequence, base, last })
-    if (batches.length > batchesKept) batches.shift()
+    batches.push({ sequence, base, last, leaderEpoch: entry.epoch })
+    const ofLeader = batches.filter(({ leaderEpoch }) => leaderEpoch === entry.epoch)
+    if (ofLeader.length > batchesKept) batches.splice(batches.indexOf(ofLeader[0]!), 1)
+    if (batches.length > leadersKept * batchesKept) batches.shift()
     kept.set(producerId, { epoch, lastSequence, batches, expiresAt, coordinatorEpoch })
   }
 
@@ -247,7 +250,7 @@ export function checkProducers(
         must(
           find()?.base !== before.base,
           'I1',
-          'a retry of one of the last five batches gets the offset of the first',
+          'a retry of one of the last five batches at a leader gets the offset of the first',
           () => ({ nodeId, topic, partition, producerId, sequence, before }),
         )
       }

@@ -245,6 +245,16 @@ export const replicaMutants: Mutant[] = [
     run: { scenario: 'retry-after-leader-kill' },
   },
   {
+    name: "a former leader's last batches are forgotten",
+    rules: ['I1'],
+    patches: instead(
+      'runtime/storage/producers/state.ts',
+      'remember',
+      '(batches, batch) => original(batches, batch).slice(-5)',
+    ),
+    run: { scenario: 'retry-after-later-batches' },
+  },
+  {
     name: 'a retried batch is stored again',
     rules: ['I1', 'O6'],
     patches: [

@@ -57,6 +57,24 @@ test('a retry of any of the last five batches gets its original offset', async (
   check((await bench.start(small)).get(of)!)
 })
 
+test('the last five batches of two former leaders are recognised behind any number of others', async () => {
+  await using bench = temporaryStorage()
+  const log = (await bench.start()).create(of, topicId, { ...logConfig, ...small })
+  for (let i = 0; i < 40; i++) append(log, from(i, 0, 1), Math.floor(i / 10))
+  const check = (which: Log) => {
+    for (let i = 0; i < 40; i++) {
+      const retry = () => append(which, from(i, 0, 1), 3)
+      if (i >= 10 && i % 10 >= 5) assert.is(retry().baseOffset, i)
+      else assert.throws(retry, refusal('OUT_OF_ORDER_SEQUENCE_NUMBER'), `batch ${i}`)
+    }
+  }
+  check(log)
+  bench.crash()
+  check((await bench.start(small)).get(of)!)
+  await bench.stop()
+  check((await bench.start(small)).get(of)!)
+})
+
 test('a truncation reverts the state of producers without reading the whole segment', async () => {
   let bytesRead = 0
   const disk = withFaults(nodeDisk, {
