@@ -31,9 +31,6 @@ export type History = ReturnType<typeof createHistory>
 export const isPromised = ({ answer, transaction }: Write): boolean =>
   transaction ? transaction.commits && transaction.hasEnded : answer === 'acknowledged'
 
-const addTo = (counts: Map<string, number>, key: string, more: number) =>
-  counts.set(key, (counts.get(key) ?? 0) + more)
-
 export function createHistory() {
   const writes = new Map<string, Write>()
   const reads: Read[] = []
@@ -41,7 +38,8 @@ export function createHistory() {
   const resets: { client: string; time: number }[] = []
   const transactions = new Map<string, Transaction>()
   const assignments = new Map<string, number>()
-  const open = new Map<string, number>()
+  /** The writes without an answer, oldest first. */
+  const open = new Map<string, Set<Write>>()
   const successes = new Map<string, number>()
 
   function begin(sentAt: number, client: string, records: string[], transaction?: Transaction) {
@@ -50,8 +48,9 @@ export function createHistory() {
       const [topic, index, key = '', id = ''] = record.split(',')
       const write = { id, client, partition: `${topic}-${index}`, key, sentAt, transaction }
       writes.set(id, write)
+      const writer = `${client} ${write.partition}`
       if (transaction) transaction.writes.push(write)
-      else addTo(open, `${client} ${write.partition}`, 1)
+      else open.set(writer, (open.get(writer) ?? new Set<Write>()).add(write))
     }
   }
 
@@ -61,7 +60,7 @@ export function createHistory() {
     if (offset >= 0) write.offset = offset
     if (write.transaction) return
     const writer = `${write.client} ${write.partition}`
-    addTo(open, writer, -1)
+    open.get(writer)!.delete(write)
     if (word === 'expired') resets.push({ client: write.client, time })
     if (word === 'acknowledged') successes.set(writer, write.sentAt)
   }
@@ -83,7 +82,7 @@ export function createHistory() {
       answer(time, writes.get(id)!, word, Number(offset))
     else if (word === 'ended' || word === 'unknown') end(client, word === 'ended')
     else if (word === 'overtaken') resets.push({ client, time })
-    else if (word === 'assigned') addTo(assignments, client, 1)
+    else if (word === 'assigned') assignments.set(client, (assignments.get(client) ?? 0) + 1)
     else if (word === 'read') {
       const assignment = assignments.get(client) ?? 0
       reads.push({ id, client, partition, offset: Number(offset), assignment })
@@ -96,9 +95,12 @@ export function createHistory() {
     reads,
     resets,
     add,
-    openWrites: (client: string, partition: string) => open.get(`${client} ${partition}`) ?? 0,
+    openWrites: (client: string, partition: string) =>
+      open.get(`${client} ${partition}`)?.size ?? 0,
+    /** @returns when its oldest write without an answer was sent */
+    waitsSince: (writer: string) => [...(open.get(writer) ?? [])][0]?.sentAt ?? Infinity,
     isInTransaction: (client: string) => transactions.has(client),
-    isAnswered: () => transactions.size === 0 && [...open.values()].every((count) => count === 0),
+    isAnswered: () => transactions.size === 0 && [...open.values()].every(({ size }) => size === 0),
     /**
      * @param writer a client or the word `reader`, and a partition or the word `transaction`
      * @returns when its last successful write was sent

@@ -91,8 +91,11 @@ export function startWorkload(folder: string, fail: (why: string) => void) {
 
   return {
     history,
-    /** The clients and partitions for which no write has both begun and succeeded since that time. */
-    stalledSince: (time: number) => writers.filter((writer) => history.lastSuccess(writer) < time),
+    /** The clients and partitions that have written no record from after that time, or still wait for an older one. */
+    stalledSince: (time: number) =>
+      writers.filter(
+        (writer) => Math.min(history.lastSuccess(writer), history.waitsSince(writer)) < time,
+      ),
     /** The partitions in which no group has read a record from after that time. */
     unreadSince: (time: number) =>
       Object.keys(TOPICS)
