@@ -7,6 +7,7 @@ import { isInSync } from '../real/mixed/cluster.ts'
 import { prepareLoad, startLoad } from '../real/mixed/load.ts'
 import { PASSWORD } from '../real/mixed/properties.ts'
 import { sleep } from '../support/hang.ts'
+import { loggingJvmArgs } from '../support/jvm.ts'
 import { auditLogs, unreadPartitions } from './check/audit.ts'
 import { javaProperties } from './clients/programs.ts'
 import { PARTITIONS, startWorkload, TOPICS } from './clients/workload.ts'
@@ -95,7 +96,7 @@ await createTopics(
   Object.entries(TOPICS).map(([topic, config]) => ({ topic, partitions: PARTITIONS, config })),
 )
 const workload = startWorkload(folder, (text) => find(CLIENT_ENDED, text))
-const copying = startLoad(ofMixed, COPY_EVERY_MS)
+const copying = startLoad(ofMixed, COPY_EVERY_MS, loggingJvmArgs)
 
 /** @returns the writer that was last */
 async function untilAllWrite(since: number): Promise<string> {

@@ -53,7 +53,7 @@ export async function prepareLoad(nodes: Target, client: Client): Promise<boolea
   return outcomes.every(({ failure }) => !failure || failure.code === 'TOPIC_ALREADY_EXISTS')
 }
 
-export function startLoad(nodes: Target, roundMs = 200) {
+export function startLoad(nodes: Target, roundMs = 200, argsOf = jvmArgs) {
   const { folder, security } = nodes
   const types = typesOf(nodes)
   const file = join(folder, 'load.properties')
@@ -67,7 +67,7 @@ export function startLoad(nodes: Target, roundMs = 200) {
   const program = start('java', [
     ...SMALL_MEMORY,
     `-Dround.ms=${roundMs}`,
-    ...jvmArgs(clientFolder('java_4'), join(root, 'tests/real/mixed/Load.java')),
+    ...argsOf(clientFolder('java_4'), join(root, 'tests/real/mixed/Load.java')),
     ...[file, join(folder, 'streams'), ...types],
   ])
   program.child.stderr?.on('data', (text) => appendFileSync(join(folder, 'load.log'), text))

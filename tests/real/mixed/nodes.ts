@@ -3,7 +3,7 @@
 import { appendFileSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
-import { archiveArgs } from '../../support/jvm.ts'
+import { archiveArgs, loggerArgs, loggerJar } from '../../support/jvm.ts'
 import { kafkaLibs, olderKafkaLibs, QUICK_JVM } from '../../support/peers.ts'
 import { freePorts } from '../../support/ports.ts'
 import { samsaArgs } from '../../support/samsa.ts'
@@ -34,19 +34,11 @@ export const SMALL_MEMORY = ['-Xmx320m', '-Xss512k']
 export const SMALL_JVM = [...SMALL_MEMORY, ...QUICK_JVM]
 
 export function kafkaArgs(release: Release, ...args: string[]): string[] {
-  const logger = join(olderKafkaLibs, 'slf4j-simple-1.7.36.jar')
   const [classPath, archive] =
     release === '3.9'
       ? [join(olderKafkaLibs, '*'), join(olderKafkaLibs, 'classes.jsa')]
-      : [logger + delimiter + join(kafkaLibs, '*'), join(kafkaLibs, 'with-logger.jsa')]
-  return [
-    ...SMALL_JVM,
-    ...archiveArgs(archive),
-    `-Dorg.slf4j.simpleLogger.defaultLogLevel=${process.env['KAFKA_LOG_LEVEL'] ?? 'warn'}`,
-    '-Dorg.slf4j.simpleLogger.showDateTime=true',
-    '-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.SSS',
-    ...['-cp', classPath, ...args],
-  ]
+      : [loggerJar + delimiter + join(kafkaLibs, '*'), join(kafkaLibs, 'with-logger.jsa')]
+  return [...SMALL_JVM, ...archiveArgs(archive), ...loggerArgs, ...['-cp', classPath, ...args]]
 }
 
 /** Runs nodes, and keeps the output of each in the folder. */

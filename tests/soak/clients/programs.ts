@@ -19,7 +19,7 @@ import { createInterface } from 'node:readline'
 import { SMALL_MEMORY } from '../../real/mixed/nodes.ts'
 import { PASSWORD, writeProperties } from '../../real/mixed/properties.ts'
 import { root } from '../../real/support/processes.ts'
-import { jvmArgs } from '../../support/jvm.ts'
+import { loggingJvmArgs } from '../../support/jvm.ts'
 import { clientFolder } from '../../support/peers.ts'
 import { BROKERS } from '../site/site.ts'
 
@@ -45,7 +45,7 @@ export const javaProperties = (folder: string) => ({
 const commands: Record<Library, (folder: string) => string[]> = {
   java: () => [
     ...['java', ...SMALL_MEMORY],
-    ...jvmArgs(clientFolder('java_4'), sourceOf('SoakClient.java')),
+    ...loggingJvmArgs(clientFolder('java_4'), sourceOf('SoakClient.java')),
   ],
   librdkafka: () => ['python3', sourceOf('client.py')],
   'franz-go': (folder) => [join(folder, 'bin/franz-go')],

@@ -17,6 +17,8 @@ export async function sampleOf({ node, host }: Machine) {
   return {
     megabytes: Math.round(residentBytes(program) / 1e6),
     descriptors: targets.length,
+    files: new Set(files).size,
+    clients: clients.length,
     // Segments and clients come and go, and would hide a slow leak.
     otherDescriptors: targets.length - new Set(files).size - clients.length,
   }
