@@ -105,6 +105,8 @@ test('a user finds out why a consumer stands still, rewinds its group, and delet
     await assertAccessible(page)
     await consumer.disconnect()
     await reset.click()
+    // The page may show the new offsets while the dialog is still open, and takes no keys until it closes.
+    await dialog.waitFor({ state: 'detached' })
     await diagnosis.getByText('Records wait in orders-0').waitFor()
 
     await page.getByRole('button', { name: 'Delete…' }).press('Enter')

@@ -61,9 +61,21 @@ test('a user logs in, sees only what the ACLs allow, and logs out', async () => 
 async function openAs(user: string, password: string, path: string) {
   const page = await browser.open(`${cluster.consoleUrl}/#/${path}`)
   await logIn(page, user, password)
+  const press = (name: string) => page.getByRole('button', { name, exact: true }).press('Enter')
+  /** A list may show the change while the dialog is still open, and takes no keys until it closes. */
+  async function submit(name: string) {
+    await press(name)
+    await page.locator('dialog').waitFor({ state: 'detached' })
+  }
   return {
     page,
-    press: (name: string) => page.getByRole('button', { name, exact: true }).press('Enter'),
+    press,
+    submit,
+    /** The question takes the focus a frame after it appears, and could get the button's Enter. */
+    async confirm(name: string) {
+      await page.locator('dialog div[tabindex="-1"]:focus').waitFor()
+      await submit(name)
+    },
     follow: (name: string) => page.getByRole('link', { name, exact: true }).first().press('Enter'),
     fill: (label: string, text: string) => page.getByLabel(label, { exact: true }).fill(text),
     row: (hasText: string | RegExp) => page.locator('tbody tr').filter({ hasText }),
@@ -77,7 +89,7 @@ test('a new user gets rights and a quota, and is warned before locking themselve
   await admin.fill('Name', name)
   for (const label of ['Password', 'Password again']) await admin.fill(label, 'ada-secret')
   await assertAccessible(admin.page)
-  await admin.press('Add')
+  await admin.submit('Add')
   await admin.row(name).getByRole('link', { name: 'ACLs' }).press('Enter')
   await admin.press('Add ACLs')
   await admin.fill('Topic', ' ')
@@ -85,23 +97,24 @@ test('a new user gets rights and a quota, and is warned before locking themselve
   await admin.press('Add')
   await admin.page.locator('input[name=Topic]:invalid').waitFor()
   await admin.fill('Topic', 'orders-*')
-  await admin.press('Add')
+  await admin.submit('Add')
   await admin.row(/User:<b>ada.*orders- prefix.*Read, Describe/).waitFor()
   await admin.press('Add ACLs')
   await admin.page.getByLabel('Rights', { exact: true }).selectOption('Allow operations')
   await admin.page.getByLabel('Resource', { exact: true }).selectOption('Cluster')
   await admin.page.getByLabel('All', { exact: true }).press('Space')
-  await admin.press('Add')
+  await admin.submit('Add')
   await admin.row(/Cluster.*All/).waitFor()
 
-  const { page, press, follow, fill, row } = await openAs(name, 'ada-secret', 'access/quotas')
+  const ada = await openAs(name, 'ada-secret', 'access/quotas')
+  const { page, press, submit, confirm, follow, fill, row } = ada
   await press('Add quotas')
   await fill('User', 'client')
   await fill('producer_byte_rate', '10MB')
-  await press('Save')
+  await submit('Save')
   await row(/User client.*10MB\/s/).press('Enter')
   await press('Delete…')
-  await press('Delete the quotas')
+  await confirm('Delete the quotas')
   await page.getByText('There are no quotas').waitFor()
 
   await follow('ACLs')
@@ -109,7 +122,7 @@ test('a new user gets rights and a quota, and is warned before locking themselve
   await press('Delete…')
   await page.getByText('This locks you out').waitFor()
   await assertAccessible(page)
-  await press('Delete the ACLs')
+  await confirm('Delete the ACLs')
   await page
     .getByRole('alert')
     .getByText(/needs DESCRIBE/)
@@ -117,18 +130,22 @@ test('a new user gets rights and a quota, and is warned before locking themselve
 })
 
 test("a broker's value is changed and removed, and a secret stays hidden", async () => {
-  const { page, press, fill, row } = await openAs('admin', 'admin-secret', 'brokers?q=jaas')
+  const { page, press, confirm, fill, row } = await openAs(
+    'admin',
+    'admin-secret',
+    'brokers?q=jaas',
+  )
   await row(/plain.sasl.jaas.config.*hidden.*file.*read-only/).waitFor()
   await fill('Filter configurations', 'log.retention.ms')
   await row('log.retention.ms').press('Enter')
   await fill('Value', '86400000')
   await page.keyboard.press('Enter')
   await page.getByText('can delete records for good').waitFor()
-  await press('Change')
+  await confirm('Change')
   await row(/86400000 \(24 h\).*this broker/).press('Enter')
   await assertAccessible(page)
   await press('Remove…')
-  await press('Remove')
+  await confirm('Remove')
   await row(/log.retention.ms.*default/).waitFor()
 })
 
