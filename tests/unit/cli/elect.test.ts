@@ -6,6 +6,7 @@ import {
   planElections,
   withoutLeader as withoutLeaderIn,
 } from '../../../runtime/client/elect/plan.ts'
+import { Metadata } from '../../../transport/schemas/03-metadata.ts'
 import { DeleteRecords } from '../../../transport/schemas/21-delete-records.ts'
 import { AlterPartitionReassignments } from '../../../transport/schemas/45-alter-partition-reassignments.ts'
 import { realSuite } from '../../real/support/real-suite.ts'
@@ -24,9 +25,11 @@ async function withoutLeader() {
     await cluster.produce('orders', [{ value }])
     await cluster.node(id).stop()
   }
+  await untilBrokersAgree(cluster)
   const samsa = (line: string) => samsaOn(cluster.bootstrapServers)(line.split(' '))
   const start = async (...ids: number[]) => {
     for (const id of ids) await cluster.node(id).start()
+    await untilBrokersAgree(cluster)
   }
   return Object.assign(cluster, { samsa, startBrokers: start })
 }
@@ -35,6 +38,19 @@ async function withoutLeader() {
 function clientOf({ bootstrapServers }: Cluster) {
   const client = openClient({ bootstrapServers: bootstrapServers.split(',').at(-1)! })
   return { client, [Symbol.dispose]: client.close }
+}
+
+/** A start or a stop does not wait until the other brokers know of it, and the command asks any of them. */
+async function untilBrokersAgree(cluster: Cluster): Promise<void> {
+  using at = clientOf(cluster)
+  const running = [1, 2, 3, 4].filter((id) => cluster.node(id).isRunning())
+  for (const node of running) {
+    await eventually(
+      `broker ${node} lists the brokers ${running}`,
+      () => at.client.request(Metadata, { topics: [] }, { node }),
+      ({ brokers }) => `${brokers.map(({ nodeId }) => nodeId).sort()}` === `${running}`,
+    )
+  }
 }
 
 test('it shows the logs, and elects the best one only with --execute', async () => {
@@ -106,6 +122,7 @@ test('if the replicas cannot be reordered, it elects no worse log, and its advic
   assert.is(code, 1)
   assert.match(lines.at(-1)!, refusal)
   await cluster.node(2).stop()
+  await untilBrokersAgree(cluster)
   await succeeded(cluster.samsa('elect --execute'))
   await cluster.until.leader('orders', 0, { is: 3 })
 })
@@ -120,6 +137,7 @@ for (const [change, running, meanwhile] of [
     using at = clientOf(cluster)
     const planned = await planElections(at.client, withoutLeaderIn(await at.client.metadata()))
     await meanwhile(cluster)
+    await untilBrokersAgree(cluster)
     await elect(at.client, planned)
     assert.match(planned[0]!.error!, 'it has changed meanwhile')
   })
@@ -180,6 +198,7 @@ test('a log whose older epochs were deleted beats a short one of the same epoch'
   await write('acknowledged')
   for (const id of [3, 1]) await cluster.node(id).stop()
   for (const id of [2, 3]) await cluster.node(id).start()
+  await untilBrokersAgree(cluster)
   await succeeded(samsaOn(cluster.bootstrapServers)(['elect', '--execute']))
   assert.equal(
     (await cluster.records('orders')).map(({ value }) => String(value)),
