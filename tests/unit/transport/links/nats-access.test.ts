@@ -268,7 +268,7 @@ if (hasNatsServer()) {
     await one.connect()
     server.configure(users.replace('first', 'changed'))
     server.reload()
-    await until(() => !one.isUp())
+    await until(() => !one.isUp() && troubles.length > 0)
     await sleep(2_000)
     const refusal = `NATS at ${server.url} refuses us: Authorization Violation; retrying`
     assert.equal(troubles, [refusal])
@@ -290,7 +290,7 @@ if (hasNatsServer()) {
       server.configure(users.replace('first', 'changed'))
       server.reload()
     }
-    await until(() => !one.isUp())
+    await until(() => !one.isUp() && troubles.length > 0)
     await sleep(4_000)
     assert.is(troubles.length, 1, troubles.join('\n'))
     assert.match(troubles[0]!, 'refuses us: Authorization Violation; retrying')
