@@ -30,7 +30,7 @@ import {
 import { records } from '../../../transport/records/records.ts'
 
 const IN_FLIGHT_MAX = 5
-/** For the current leader and the two before it. */
+/** For the current leader epoch and the two before it. */
 const BATCHES_KEPT = 3 * IN_FLIGHT_MAX
 const CHANGES_KEPT = 32
 const NONE = -1
@@ -238,8 +238,13 @@ function applyMarker(
 function remember(batches: ProducerBatch[], batch: ProducerBatch): ProducerBatch[] {
   // This leaves the earlier entry as it was. `push` would reserve room for more, and `concat` is slow.
   const all = batches.toSpliced(batches.length, 0, batch)
-  const isSixthAtLeader = batches.at(-IN_FLIGHT_MAX)?.leaderEpoch === batch.leaderEpoch
-  return isSixthAtLeader ? all.toSpliced(-IN_FLIGHT_MAX - 1, 1) : all.slice(-BATCHES_KEPT)
+  // Sequences wrap around, and a new batch must not look like one of the round before.
+  const isOfFormerLeader = ({ leaderEpoch, lastSequence }: ProducerBatch) =>
+    leaderEpoch !== batch.leaderEpoch &&
+    ((batch.lastSequence - lastSequence) & LAST_SEQUENCE) < LAST_SEQUENCE / 2
+  return all
+    .filter((kept, at) => at >= all.length - IN_FLIGHT_MAX || isOfFormerLeader(kept))
+    .slice(-BATCHES_KEPT)
 }
 
 function nextEntry(before: ProducerEntry | undefined, id: number, epoch: number): ProducerEntry {

@@ -9,7 +9,9 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { endMarker } from '../../../../actors/coordinators/transaction/end-marker.ts'
 import type { Log } from '../../../../actors/ports/partition-log.ts'
+import { findDuplicate, updateProducers } from '../../../../runtime/storage/producers/state.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
+import { setPartitionLeaderEpoch } from '../../../../transport/records/batch.ts'
 import { withFaults } from '../../../support/disk.ts'
 import { sleep } from '../../../support/hang.ts'
 import { forgetfulDisk } from './forgetful-disk.ts'
@@ -73,6 +75,24 @@ test('the last five batches of two former leaders are recognised behind any numb
   check((await bench.start(small)).get(of)!)
   await bench.stop()
   check((await bench.start(small)).get(of)!)
+})
+
+test("a former leader's batches are forgotten before their sequences come round again", () => {
+  const producers = new Map()
+  for (const [at, sequence] of [
+    0,
+    1,
+    2 ** 29,
+    2 ** 30,
+    2 ** 31 - 3,
+    2 ** 31 - 2,
+    2 ** 31 - 1,
+  ].entries()) {
+    const batch = from(sequence, 0, 1)
+    setPartitionLeaderEpoch(batch, 0, Math.min(at, 1))
+    updateProducers(producers, [], batch, 0)
+  }
+  assert.is(findDuplicate(producers, from(0, 0, 1), 0), undefined)
 })
 
 test('a truncation reverts the state of producers without reading the whole segment', async () => {
