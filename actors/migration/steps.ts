@@ -44,8 +44,8 @@ export type Attempt = {
   seen?: Set<number>
   /** The brokers that had replicas in the last trial, and when that was. */
   trial?: { assigned: Set<number>; atMs: number }
-  /** Since then, no broker has been missing. */
-  completeAtMs?: number
+  /** No broker is missing, but replicas catch up. */
+  catchUp?: { untilMs: number; nextTrialMs: number }
   writer?: ZkWriter
   oldBrokers?: OldBrokers
 }
@@ -78,7 +78,7 @@ export const checkBrokers: Step = async (attempt) => {
   let areReady = false
   try {
     await checkProtection(zk, ports.zooKeeper.settings)
-    areReady = await mayCopy(attempt, isHeld ? 0 : CATCH_UP_MS)
+    areReady = await mayCopy(attempt, isHeld)
   } finally {
     // A copy has ended with its session or its controller. The cluster must not wait without a controller.
     if (isHeld && !areReady) await giveBack(attempt)
@@ -103,27 +103,43 @@ async function giveBack(attempt: Attempt): Promise<void> {
   delete attempt.writer
 }
 
-async function mayCopy(attempt: Attempt, catchUpMs: number): Promise<boolean> {
+async function mayCopy(attempt: Attempt, isHeld: boolean): Promise<boolean> {
   const { zk, mirror, ports } = attempt
   async function checkBrokers() {
     const running = await runningBrokers(zk)
     attempt.seen = new Set([...(attempt.seen ?? []), ...running])
     const missing = missingBrokers(mirror.image(), running, attempt.trial?.assigned ?? attempt.seen)
     attempt.report.missingBrokers(missing)
-    if (missing.length > 0) delete attempt.completeAtMs
+    if (missing.length > 0) delete attempt.catchUp
     const runningAreReady = running.length > 0 && !missing.some((id) => running.includes(id))
     return { running, runningAreReady, areReady: runningAreReady && missing.length === 0 }
   }
   const isOutdated = ports.clock.monotonic() - (attempt.trial?.atMs ?? -Infinity) > TRIAL_LIFE_MS
   const { runningAreReady, areReady } = await checkBrokers()
   if (!areReady && !(runningAreReady && isOutdated)) return false
+  const begunMs = ports.clock.monotonic()
+  if (begunMs < (attempt.catchUp?.nextTrialMs ?? begunMs)) return false
   const { assigned, outOfSync } = await tryCopy(recordsOf(attempt), metadataVersion(mirror.image()))
-  const atMs = ports.clock.monotonic()
-  attempt.trial = { assigned, atMs }
+  attempt.trial = { assigned, atMs: ports.clock.monotonic() }
   const now = await checkBrokers()
-  if (!now.areReady) return false
-  attempt.completeAtMs ??= atMs
-  return !now.running.some((id) => outOfSync.has(id)) || atMs - attempt.completeAtMs >= catchUpMs
+  const behind = now.running.filter((id) => outOfSync.has(id))
+  return now.areReady && (isHeld || behind.length === 0 || !waitsFor(attempt, behind, begunMs))
+}
+
+/** @returns whether the replicas of these brokers still get time to catch up */
+function waitsFor(attempt: Attempt, brokers: number[], trialBegunMs: number): boolean {
+  const { clock, log } = attempt.ports
+  const now = clock.monotonic()
+  if (!attempt.catchUp) log.info({ brokers }, 'the migration waits for replicas to catch up')
+  const untilMs = attempt.catchUp?.untilMs ?? now + CATCH_UP_MS
+  // A trial reads all znodes, so ZooKeeper gets a rest of the same length.
+  attempt.catchUp = { untilMs, nextTrialMs: now + (now - trialBegunMs) }
+  if (now < untilMs) return true
+  log.warn(
+    { brokers },
+    'the copy begins although replicas are out of sync; if they stay so, restart their leaders',
+  )
+  return false
 }
 
 export const claim: Step = async (attempt) => {
