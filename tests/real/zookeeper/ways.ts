@@ -76,6 +76,10 @@ export async function wayBack(cluster: Migrating): Promise<void> {
   await cluster.removeControllers()
   await cluster.shell('delete', '/controller')
   await cluster.shell('delete', '/migration')
+  // A broker that stops before it knows the new controller waits five minutes for the quorum.
+  await cluster.wait('a broker is the controller', async () =>
+    BROKERS.includes(await cluster.active()),
+  )
   for (const id of BROKERS) await cluster.restart(id, 'zookeeper', 'kafka')
   tenants.push(await addTenant(cluster, 'after'))
   await checkTenants(cluster, tenants)
