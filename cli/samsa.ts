@@ -193,7 +193,7 @@ program
     new Option(
       '--validate',
       'only check the file and its certificates; ports and log directories are not opened',
-    ).conflicts(['fromEnv', 'formatWith', 'inspect']),
+    ).conflicts(['fromEnv', 'formatWith', 'inspect', 'inspectPort']),
   )
   .option('--json', 'log JSON at a terminal, too')
   .option('--inspect', 'show the running statecharts in the Stately inspector')

@@ -5,6 +5,7 @@ import { misconfigured } from '../runtime/config/config-error.ts'
 import { consoleAddressesOf } from '../runtime/config/console.ts'
 import { securityOf } from '../runtime/config/listener-security.ts'
 import { readPem } from '../runtime/config/pem.ts'
+import { registryAddressesOf } from '../runtime/config/registry.ts'
 import type { NodeConfig } from '../runtime/config/types.ts'
 import { errorMessage } from '../transport/error-message.ts'
 import { contextOf } from '../transport/tcp/tls.ts'
@@ -30,14 +31,24 @@ function checkNatsFiles({ config }: NodeConfig): void {
 
 /** It opens no port and no log directory, because the node may run. @throws ConfigError */
 export function validate(node: NodeConfig): void {
-  const consoles = consoleAddressesOf(node.config)
-  for (const { name, host, port } of [...node.listeners.broker, ...node.listeners.controller]) {
+  const listeners = [...node.listeners.broker, ...node.listeners.controller]
+  for (const { name } of listeners) {
     const { tls } = securityOf(node, name)
     if (tls) attempt(`the stores of ${name}`, () => createSecureContext(contextOf(tls)))
-    if (port > 0 && consoles.some((own) => own.port === port && own.host === host))
-      misconfigured(`console.listeners: ${name} has port ${port}; choose another one`)
   }
-  if (consoles.some(({ isTls }) => isTls))
-    attempt('the console', () => createSecureContext(contextOf(httpTlsOf(node.config, 'CONSOLE'))))
+  const taken = new Map(listeners.map(({ name, host, port }) => [`${host}:${port}`, name]))
+  for (const [name, setting, addresses] of [
+    ['CONSOLE', 'console.listeners', consoleAddressesOf(node.config)],
+    ['SCHEMA_REGISTRY', 'schema.registry.listeners', registryAddressesOf(node)],
+  ] as const) {
+    for (const { host, port, isTls } of addresses) {
+      const owner = taken.get(`${host}:${port}`)
+      if (port > 0 && owner)
+        misconfigured(`${setting}: ${owner} has port ${port}; choose another one`)
+      taken.set(`${host}:${port}`, setting)
+      if (isTls)
+        attempt(setting, () => createSecureContext(contextOf(httpTlsOf(node.config, name))))
+    }
+  }
   if (node.links.nats) checkNatsFiles(node)
 }

@@ -89,12 +89,17 @@ test('the first machines start, after a wrong folder, a wrong option and a wrong
 
   const file = join(site, names[0]!, 'node.properties')
   const good = readFileSync(file, 'utf8')
+  const registry = `sasl.mechanism.inter.broker.protocol=SCRAM-SHA-512
+listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="a" password="b";
+schema.registry.listeners=https://0.0.0.0`
   for (const [line, why] of Object.entries({
     'log.retention.hours=5d': 'Invalid value 5d',
     'sasl.enabled.mechanisms=SCRAM-SHA512': 'is not offered',
     'nats.tls.ca.file=/etc/samsa/c.pem': 'nats.tls.ca.file: ENOENT',
     'console.listeners=https://0.0.0.0:9092': 'has port 9092',
     'nats.tls.key.file=/etc/samsa/ca.pem': 'must have the key',
+    [`${registry}:9404`]: 'console.listeners has port 9404',
+    [`${registry}:8081\nlistener.name.schema_registry.ssl.keystore.location=/no.pem`]: '/no.pem',
     'node.id=3': 'that of another machine',
   })) {
     writeFileSync(file, `${good}${line}\n`)
