@@ -122,15 +122,6 @@ test('the cleaner meets a damaged segment', () =>
     await configure('topic', 'damaged', 'cleanup.policy', 'compact')
   }))
 
-test("the quorum's leader is killed again and again", () =>
-  assertFires('SamsaFrequentElections', async () => {
-    for (let times = 0; times < 6; times++) {
-      const leader = cluster.node(await activeController())
-      leader.kill()
-      await leader.start()
-    }
-  }))
-
 test('the link of a follower breaks again and again', () =>
   assertFires('SamsaIsrFlaps', async () => {
     const active = await activeController()
@@ -147,6 +138,16 @@ test('the link of a follower breaks again and again', () =>
       cluster.network.cut([leader, follower])
       await cluster.produce('flaps', [{ value: 'a book' }])
       cluster.heal()
+    }
+  }))
+
+// Restarts reset the counter of shrinks, which could fire the alert above before its test.
+test("the quorum's leader is killed again and again", () =>
+  assertFires('SamsaFrequentElections', async () => {
+    for (let times = 0; times < 6; times++) {
+      const leader = cluster.node(await activeController())
+      leader.kill()
+      await leader.start()
     }
   }))
 
