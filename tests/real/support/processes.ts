@@ -1,7 +1,7 @@
 /** Child processes of tests: they are started, read line by line, and always ended. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
-import { setTimeout as delay } from 'node:timers/promises'
+import { setTimeout as delay, setImmediate as turn } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { HANG_MS, hangError, within } from '../../support/hang.ts'
 
@@ -11,7 +11,10 @@ export type Program = {
   child: ChildProcess
   lines: string[]
   errors: string[]
-  /** Resolves with the first line of standard output that matches, including earlier lines. */
+  /**
+   * Resolves with the first line of standard output that matches, including earlier lines. By then,
+   * `errors` has what the program wrote before that line.
+   */
   line(pattern: RegExp): Promise<string>
   exited: Promise<number | null>
   /** Sends SIGTERM, and waits for the end. */
@@ -78,7 +81,7 @@ export function start(command: string, args: string[], options: Options = {}): P
     lines,
     errors,
     exited,
-    line(pattern) {
+    async line(pattern) {
       const what = () => `${pattern} from ${shown(program)}`
       const found = new Promise<string>((resolve, reject) => {
         const look = () => {
@@ -92,7 +95,11 @@ export function start(command: string, args: string[], options: Options = {}): P
         waiting.add(look)
         look()
       })
-      return within(what, found)
+      const line = await within(what, found)
+      // The two pipes are read in any order. Between two turns, the event loop polls both again.
+      await turn()
+      await turn()
+      return line
     },
     stop() {
       child.kill('SIGTERM')
