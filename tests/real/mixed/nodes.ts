@@ -7,7 +7,7 @@ import { archiveArgs, loggerArgs, loggerJar } from '../../support/jvm.ts'
 import { kafkaLibs, olderKafkaLibs, QUICK_JVM } from '../../support/peers.ts'
 import { freePorts } from '../../support/ports.ts'
 import { samsaArgs } from '../../support/samsa.ts'
-import { endOf, type Program, run, start } from '../support/processes.ts'
+import { endOf, endProgramsIn, type Program, run, start } from '../support/processes.ts'
 import {
   createSecurity,
   PASSWORD,
@@ -78,7 +78,10 @@ export function processesIn(folder: string, release: Release, jvm: string[] = []
     },
     async close(keepsFolder: boolean): Promise<void> {
       await Promise.all([...running.keys()].map((id) => end(id, 'SIGKILL')))
-      if (!keepsFolder) rmSync(folder, { recursive: true, force: true })
+      if (keepsFolder) return
+      // The load keeps its state and its log here, too.
+      await endProgramsIn(folder)
+      rmSync(folder, { recursive: true, force: true })
     },
   }
 }
