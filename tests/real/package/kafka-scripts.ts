@@ -39,6 +39,8 @@ async function onlyAScript(): Promise<void> {
   assert.is(await tools.end('SIGTERM'), 143)
   const mounted = up('kafka1', { command: 'pwd', volumes: ['scripts:/home/appuser'] })
   assert.is(await mounted.line(/^\//), '/home/appuser')
+  // Otherwise it may end just when the next test looks up its process to kill it.
+  await endOf(mounted)
 }
 
 async function healthChecks(): Promise<void> {
