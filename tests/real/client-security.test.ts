@@ -9,6 +9,7 @@ import { securityOf } from '../../runtime/client/security.ts'
 import { parseProperties } from '../../runtime/config/properties.ts'
 import { AlterUserScramCredentials } from '../../transport/schemas/51-alter-user-scram-credentials.ts'
 import { type Authority, createAuthority } from '../support/certificates.ts'
+import { eventually } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { freePorts } from '../support/ports.ts'
 import { samsaOn } from '../unit/cli/support/daily.ts'
@@ -82,6 +83,14 @@ if (skipUnless('java', 'kafka-jars', 'openssl')) {
     const client = openClient({ bootstrapServers: `127.0.0.1:${kafka.port}` })
     await addUser(client)
     client.close()
+    // The controller confirms a credential before the broker has it.
+    for (const { mechanism } of scrams) {
+      await eventually(
+        `the broker knows the user of ${mechanism}`,
+        () => asked(saslPort, login('SASL_PLAINTEXT', mechanism)),
+        (answer) => !answer.includes('Authentication failed'),
+      )
+    }
   })
   test.after(async () => {
     await kafka?.stop()

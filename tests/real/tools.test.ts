@@ -7,9 +7,11 @@ import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { eventually } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
+import { inSync } from './support/cluster-state.ts'
 import { combined, type ProcessCluster, startProcesses } from './support/clusters.ts'
 import { java, kafkaTool, kcatWrite, topics } from './support/kafka-tools.ts'
 import { realSuite } from './support/real-suite.ts'
+import { replayed } from './support/replayed.ts'
 
 const test = realSuite('Kafka’s tools')
 let cluster: ProcessCluster
@@ -50,6 +52,7 @@ test.before(async () => {
     'metadata.log.max.record.bytes.between.snapshots': '2000',
   })
   for (const node of cluster.nodes) await node.program!.line(/^ready/)
+  await replayed(cluster.bootstrap)
 })
 test.after(() => cluster?.close())
 
@@ -57,11 +60,14 @@ if (skipUnless('java', 'kafka-jars', 'nats-server', 'kcat')) {
   test('tools create, alter, list, describe and delete topics', async () => {
     const create = ['--create', '--partitions', '2', '--replication-factor', '3']
     says(await topics(cluster.bootstrap, ...create, '--topic', 'tools'), /Created topic tools/)
+    await replayed(cluster.bootstrap)
     const twice = await refused(topics(cluster.bootstrap, ...create, '--topic', 'tools'))
     assert.match(twice, /Topic 'tools' already exists/)
     await topics(cluster.bootstrap, '--alter', '--topic', 'tools', '--partitions', '3')
     await topics(cluster.bootstrap, ...create, '--topic', 'gone', '--config', 'retention.ms=1000')
+    await replayed(cluster.bootstrap)
     await topics(cluster.bootstrap, '--delete', '--topic', 'gone')
+    await replayed(cluster.bootstrap)
     const listed = await topics(cluster.bootstrap, '--list')
     assert.ok(listed.includes('tools') && !listed.includes('gone'), listed.join())
     const described = await topics(cluster.bootstrap, '--describe', '--topic', 'tools')
@@ -77,10 +83,12 @@ if (skipUnless('java', 'kafka-jars', 'nats-server', 'kcat')) {
       '--add-config',
       'retention.ms=86400000,cleanup.policy=[compact,delete]',
     )
+    await replayed(cluster.bootstrap)
     const shown = await configs('--describe', ...topic)
     says(shown, /retention\.ms=86400000 .*DYNAMIC_TOPIC_CONFIG:retention\.ms=86400000/)
     says(shown, /cleanup\.policy=compact,delete/)
     await configs('--alter', ...topic, '--delete-config', 'retention.ms,cleanup.policy')
+    await replayed(cluster.bootstrap)
     assert.not.match((await configs('--describe', ...topic)).join('\n'), 'retention.ms=')
 
     const wrong = configs('--alter', ...topic, '--add-config', 'retention.ms=soon')
@@ -101,6 +109,7 @@ if (skipUnless('java', 'kafka-jars', 'nats-server', 'kcat')) {
       '--add-config',
       'log.cleaner.threads=2',
     )
+    await replayed(cluster.bootstrap)
     says(await configs('--describe', ...brokers, '--entity-default'), /log\.retention\.ms=7200000/)
     says(await configs('--describe', ...brokers, '--entity-name', '2'), /log\.cleaner\.threads=2/)
     const all = await configs('--describe', '--all', ...brokers, '--entity-name', '1')
@@ -173,16 +182,20 @@ if (skipUnless('java', 'kafka-jars', 'nats-server', 'kcat')) {
     await cluster.node(1).stop()
     cluster.node(1).start()
     await cluster.node(1).program!.line(/^ready/)
+    await replayed(cluster.bootstrap)
     await eventually(
       'every ISR is full',
       () => topics(cluster.bootstrap, '--describe', '--topic', 'tools'),
       (lines) => lines.filter((line) => /Isr: \d,\d,\d/.test(line)).length === 3,
     )
+    // The election covers this topic, too, and fails if a preferred replica is not in sync.
+    await inSync(cluster.bootstrap, '__consumer_offsets', 3)
     const elected = await tool(
       'LeaderElectionCommand',
       ...['--election-type', 'preferred', '--all-topic-partitions'],
     )
     says(elected, /Successfully completed leader election|Valid replica already elected/)
+    await replayed(cluster.bootstrap)
     const described = await topics(cluster.bootstrap, '--describe', '--topic', 'tools')
     for (const line of described.filter((text) => text.includes('Partition:'))) {
       assert.match(line, /Leader: (\d)\s+Replicas: \1,/)
@@ -203,6 +216,7 @@ if (skipUnless('java', 'kafka-jars', 'nats-server', 'kcat')) {
       () => tool('reassign.ReassignPartitionsCommand', ...reassign, '--verify'),
       (lines) => lines.some((line) => /Reassignment of partition tools-0 is completed/.test(line)),
     )
+    await replayed(cluster.bootstrap)
     const partition0 = (await topics(cluster.bootstrap, '--describe', '--topic', 'tools')).find(
       (line) => line.includes('Partition: 0'),
     )
@@ -225,6 +239,7 @@ if (skipUnless('java', 'kafka-jars', 'nats-server', 'kcat')) {
 
   test('Kafka’s verifiable clients write and read', async () => {
     await topics(cluster.bootstrap, '--create', '--topic', 'verified', '--partitions', '2')
+    await replayed(cluster.bootstrap)
     const at = ['--bootstrap-server', cluster.bootstrap, '--topic', 'verified']
     const written = await java(`${tools}.VerifiableProducer`, [
       ...at,

@@ -13,6 +13,7 @@ import { javaClient } from './clients/suite.ts'
 import { featuresCommand, java } from './support/kafka-tools.ts'
 import { root, run } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
+import { replayed } from './support/replayed.ts'
 
 const test = realSuite('upgrades')
 
@@ -60,6 +61,7 @@ if (skipUnless('javac', 'java-clients', 'kafka-jars')) {
     const told = await features(...featuresCommand())
     assert.match(told, 'metadata.version was upgraded to 33')
     assert.match(told, 'transaction.version was upgraded to 2')
+    await replayed(cluster.bootstrapServers)
     const after = await features('describe')
     assert.match(after, /metadata\.version.*FinalizedVersionLevel: 4\.4-IV2/)
     assert.match(after, /transaction\.version.*FinalizedVersionLevel: 2/)

@@ -1,7 +1,7 @@
 /** The scenarios that every client of the matrix plays, each with its own topics. */
 import * as assert from 'uvu/assert'
 import type { Cluster } from '../../../cli/package/index.ts'
-import { eventually, sleep } from '../../support/hang.ts'
+import { eventually, sleep, until } from '../../support/hang.ts'
 import type { Client, Codec, Commands, Produced, Seen } from './client.ts'
 import { storedCodecs } from './stored-codecs.ts'
 
@@ -26,8 +26,11 @@ async function createTopic({ client, prefix }: Stage, name: string, partitions =
 
 async function listsTopics(stage: Stage) {
   const topic = await createTopic(stage, 'listed')
-  const { topics } = await stage.client.ask('topics', {})
-  assert.ok(topics.includes(topic), `${topic} is among ${topics}`)
+  // The client may ask a broker that has not replayed the topic yet.
+  await until(
+    async () => (await stage.client.ask('topics', {})).topics.includes(topic),
+    `${topic} is listed`,
+  )
 }
 
 /** The values are long enough that every client compresses them. */
