@@ -15,6 +15,7 @@ import { activeController, type Watch, watchFences } from './support/fences.ts'
 import { assertNothingLost, longestGap, startProducer } from './support/history.ts'
 import { topics } from './support/kafka-tools.ts'
 import { realSuite } from './support/real-suite.ts'
+import { replayed } from './support/replayed.ts'
 
 const suite = realSuite('outages over NATS')
 let cluster: ProcessCluster
@@ -143,13 +144,18 @@ if (skipUnless('nats-server', 'kcat', 'java', 'kafka-jars', 'python-librdkafka')
     const producer = await producing('stopped-leader', 1, 300)
     const leader = await leaderOf(cluster.bootstrap, 'stopped-leader')
     const wasActive = activeController(watch).id === leader
-    const before = watch.fences().get(leader) ?? 0
+    // `watch.fences` counts a registration once, and an earlier pause may have fenced this one.
+    const fences = () =>
+      watch
+        .told('broker registration changed')
+        .filter(({ brokerId, fenced }) => brokerId === leader && fenced === 1).length
+    const before = fences()
     const early = [...watch.earlyFences()]
     signal(leader, 'SIGSTOP')
     const stoppedAt = performance.now()
     await eventually(
       'it is fenced',
-      async () => watch.fences().get(leader) ?? 0,
+      async () => fences(),
       (count) => count > before,
     )
     const tookMs = Math.round(performance.now() - stoppedAt)
@@ -180,6 +186,7 @@ if (skipUnless('nats-server', 'kcat', 'java', 'kafka-jars', 'python-librdkafka')
     watch = watchFences(cluster)
     await create('outage', 3)
     await inSync(cluster.bootstrap, 'outage', 3)
+    await replayed(cluster.bootstrap)
     const leaders = async () =>
       (await partitionsOf(cluster.bootstrap, 'outage')).map(({ leader }) => leader)
     const before = {
