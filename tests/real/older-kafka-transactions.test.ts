@@ -9,7 +9,7 @@ import { errorName } from '../../transport/protocol/errors.ts'
 import { batches, isEmpty } from '../../transport/records/batch.ts'
 import { FindCoordinator } from '../../transport/schemas/10-find-coordinator.ts'
 import { InitProducerId } from '../../transport/schemas/22-init-producer-id.ts'
-import { eventually, until } from '../support/hang.ts'
+import { eventually } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { CLUSTER_ID, kafkaArgs } from './mixed/nodes.ts'
 import { combined, startProcesses } from './support/clusters.ts'
@@ -72,7 +72,12 @@ if (skipUnless('nats-server', 'java', 'older-kafka')) {
       await node.stop()
       node.start()
       await startProducers(bootstrap, 120)
-      await until(() => !hasRecordsInFirstSegment(join(data, '__transaction_state-0')))
+      // The cleaner may rename the segment between the listing and the read.
+      await eventually(
+        'the first segment is compacted',
+        async () => hasRecordsInFirstSegment(join(data, '__transaction_state-0')),
+        (hasRecords) => !hasRecords,
+      )
       await node.stop()
 
       start('java', kafkaArgs('3.9', 'kafka.Kafka', node.file))
