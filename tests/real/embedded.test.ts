@@ -94,7 +94,15 @@ if (skipUnless('java', 'kafka-jars')) {
     const written = lines(100_000)
     await java(
       'org.apache.kafka.tools.ConsoleProducer',
-      ['--bootstrap-server', cluster.bootstrap, '--topic', 'console'],
+      // By default, it drops records after four waits of 1.5 s, and still exits with 0.
+      [
+        '--bootstrap-server',
+        cluster.bootstrap,
+        '--topic',
+        'console',
+        '--request-timeout-ms',
+        '60000',
+      ],
       { input: `${written.join('\n')}\n` },
     )
     const read = await java('org.apache.kafka.tools.consumer.ConsoleConsumer', [
