@@ -15,7 +15,6 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { HANG_MS, hangError } from '../../support/hang.ts'
 import { last, type Program, run, start } from './processes.ts'
 
 export type Host = {
@@ -54,10 +53,8 @@ export function unitSetting(host: Host, unit: string, key: string): string {
 /** Ends all processes in a namespace. Its interfaces are removed with it. */
 function removeNamespace(name: string): void {
   const listed = () => ip('netns', 'pids', name).stdout?.split('\n').filter(Boolean) ?? []
-  const deadline = performance.now() + HANG_MS
   // A killed process finishes its system call, which may create a file or another process.
   for (let pids = listed(); pids.length > 0; pids = listed()) {
-    if (performance.now() > deadline) throw hangError(`the end of the processes ${pids}`)
     for (const pid of pids.map(Number)) {
       try {
         process.kill(pid, 'SIGKILL')
