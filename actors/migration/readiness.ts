@@ -54,8 +54,11 @@ export async function tryCopy(
   const states = [...(await checkRecords(records, level)).distinctStates()]
   return {
     assigned: new Set(states.flatMap(({ replicas }) => replicas)),
+    // A reassignment may take hours, so its new replicas do not count.
     outOfSync: new Set(
-      states.flatMap(({ replicas, isr }) => replicas.filter((id) => !isr.includes(id))),
+      states.flatMap(({ replicas, isr, addingReplicas }) =>
+        replicas.filter((id) => !isr.includes(id) && !addingReplicas.includes(id)),
+      ),
     ),
   }
 }
