@@ -11,7 +11,7 @@ import { type Entry, entryIn, type Logs, type LogView, viewUsed } from './logs.t
 import { METADATA } from './quorum.ts'
 import { must } from './violation.ts'
 
-type Batch = { sequence: number; base: number; last: number; leaderEpoch: number }
+type Batch = Pick<Entry, 'sequence' | 'base' | 'last' | 'epoch'>
 type Kept = {
   epoch: number
   lastSequence: number
@@ -65,6 +65,12 @@ const sequences = 2 ** 31
 /** The default of `producer.id.expiration.ms`. */
 export const expirationMs = 86_400_000
 
+/** The batches of a producer that a log must know once it has stored the next one (I1). */
+export function remembered<T extends Batch>(before: T[], next: T): T[] {
+  const answered = before.filter(({ epoch }) => epoch === next.epoch).at(-batchesKept)
+  return [...before, next].filter((each) => each !== answered).slice(-leadersKept * batchesKept)
+}
+
 export function checkProducers(
   cluster: SimCluster,
   logs: Logs,
@@ -100,11 +106,8 @@ export function checkProducers(
       return
     }
     const lastSequence = (sequence + last - base) % sequences
-    batches.push({ sequence, base, last, leaderEpoch: entry.epoch })
-    const ofLeader = batches.filter(({ leaderEpoch }) => leaderEpoch === entry.epoch)
-    if (ofLeader.length > batchesKept) batches.splice(batches.indexOf(ofLeader[0]!), 1)
-    if (batches.length > leadersKept * batchesKept) batches.shift()
-    kept.set(producerId, { epoch, lastSequence, batches, expiresAt, coordinatorEpoch })
+    const now = remembered(batches, { sequence, base, last, epoch: entry.epoch })
+    kept.set(producerId, { epoch, lastSequence, batches: now, expiresAt, coordinatorEpoch })
   }
 
   const mayBeExpired = ({ nodeId }: LogView, { expiresAt }: Kept): boolean =>
