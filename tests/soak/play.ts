@@ -10,7 +10,7 @@ import { sleep } from '../support/hang.ts'
 import { loggingJvmArgs } from '../support/jvm.ts'
 import { auditLogs, unreadPartitions } from './check/audit.ts'
 import { javaProperties } from './clients/programs.ts'
-import { PARTITIONS, startWorkload, TOPICS } from './clients/workload.ts'
+import { DIRTY_RATIO, PARTITIONS, startWorkload, TOPICS } from './clients/workload.ts'
 import { changeVersion, faults } from './faults.ts'
 import { type Observed, type Plan, report, type Step } from './report.ts'
 import { type Drawn, lastingNodeOf, schedule } from './schedule.ts'
@@ -21,10 +21,9 @@ const WAIT_SECONDS = 180
 const COPY_EVERY_MS = 2_000
 const CLIENT_ENDED = 'client ended'
 const LOG_SOCKETS_MS = 7_000
-/** The markers of transactions stay for a day. At the usual ratio, ever more segments would wait behind them. */
 const COMPACT_OFTEN = new Map([
   ['segment.ms', '60000'],
-  ['min.cleanable.dirty.ratio', '0.01'],
+  ['min.cleanable.dirty.ratio', DIRTY_RATIO],
 ])
 const CALM_MS = 1_000
 

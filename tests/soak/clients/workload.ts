@@ -9,13 +9,15 @@ export type Workload = ReturnType<typeof startWorkload>
 
 const MIB = 1024 * 1024
 export const PARTITIONS = 3
+/** The markers of transactions stay for a day. At the usual ratio, ever more segments would wait behind them. */
+export const DIRTY_RATIO = '0.01'
 /** The settings of each topic. Only `events` keeps all its records. */
 export const TOPICS = {
   events: {},
   state: {
     'cleanup.policy': 'compact',
     'segment.ms': '20000',
-    'min.cleanable.dirty.ratio': '0.1',
+    'min.cleanable.dirty.ratio': DIRTY_RATIO,
   },
   bulk: {
     'segment.bytes': `${16 * MIB}`,
