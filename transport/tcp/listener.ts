@@ -76,6 +76,11 @@ export function tcpListener(options: ListenerOptions, accept: Accept): Listener 
 
   /** Asks before the TLS handshake, which is the expensive part of a new connection. */
   function arrive(accepted: NetSocket): void {
+    // The peer has already reset it, as the checks of some load balancers do.
+    if (accepted.remoteAddress === undefined) {
+      accepted.destroy()
+      return
+    }
     if (options.admission === undefined || leavesNoFiles(accepted)) {
       admit(accepted)
       return
@@ -91,8 +96,7 @@ export function tcpListener(options: ListenerOptions, accept: Accept): Listener 
     const address = printedAddress(accepted.remoteAddress)
     const { connectionsMax, connectionsPerIpMax, requestBytesMax } = limits()
     const fromIp = perIp.get(address) ?? 0
-    const isOneTooMany =
-      address === '' || rows.size >= connectionsMax || fromIp >= connectionsPerIpMax(address)
+    const isOneTooMany = rows.size >= connectionsMax || fromIp >= connectionsPerIpMax(address)
     if (isOneTooMany || leavesNoFiles(accepted)) {
       const why = isOneTooMany
         ? 'too many connections: refusing this one (max.connections, max.connections.per.ip)'

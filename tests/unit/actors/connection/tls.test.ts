@@ -1,5 +1,6 @@
 /** Encrypted connections: who gets in, and that the limits of the listener hold before the handshake, too. */
 
+import { execFileSync } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { connect as connectTcp, type Socket } from 'node:net'
@@ -114,6 +115,17 @@ test('a check of the port is not logged, and a client that leaves its handshake 
   await visit((socket) => socket.end(Buffer.from([0x16, 3, 1])))
   await until(() => served.lines.length === 1)
   assert.is(served.lines[0]?.level, 'info')
+  await served.close()
+})
+
+test('a check that resets its connection before it is accepted is not logged', async () => {
+  const served = await serve({}, { tls: { ...tls, clientAuth: 'none' } })
+  const check = `const socket = net.connect(${served.port}, '127.0.0.1', () => socket.resetAndDestroy())`
+  // This process accepts nothing while it waits for the other one.
+  execFileSync(process.execPath, ['-e', check])
+  await served.client()
+  await until(() => served.listener.connections() === 1)
+  assert.equal(served.lines, [])
   await served.close()
 })
 
