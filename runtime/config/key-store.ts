@@ -41,6 +41,8 @@ export function keyIn(store: Store, keyPassword: KeyPassword): OwnKey {
   const passphrase = keyPassword.value ?? store.password ?? ''
   if (store.type === 'PEM') {
     const text = textOf(store)
+    if (!text.includes('PRIVATE KEY-----'))
+      misconfigured(`${names.location}: ${path} has no private key`)
     return { key: text, cert: text, passphrase }
   }
   const refuse = (): never =>

@@ -98,7 +98,7 @@ ssl.keystore.password=\${file:${at('secrets')}:store}\n`
     [`${files}ssl.key.password=guess`, 'ssl.key.password'],
     [files, 'ssl.key.password: set it'],
     [`${ssl}ssl.key.location=${at('key')}`, 'a key and its certificate belong together'],
-    [`${ssl}ssl.keystore.location=${at('ca')}`, "check the client's key"],
+    [`${ssl}ssl.keystore.location=${at('ca')}`, 'has no private key'],
     [
       'security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=a.M required',
       ':3: sasl.jaas.config: end it',

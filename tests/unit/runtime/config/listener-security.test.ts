@@ -15,7 +15,7 @@ import { type LogLine, loggedTo } from '../../../support/logger.ts'
 const test = suite('security of listeners')
 const folder = temporaryFolder()
 const file = join(folder, 'store')
-writeFileSync(file, 'a store')
+writeFileSync(file, '-----END PRIVATE KEY-----')
 
 function security(protocol: string, lines: string[]) {
   const node = ['process.roles=broker', 'node.id=1', 'log.dirs=/d', `listeners=${protocol}://:9092`]
@@ -39,7 +39,7 @@ test('a configuration of the listener comes before that of the node', () => {
     'ssl.enabled.protocols=TLSv1.3',
   ])
   assert.equal(mechanisms, plainWith({ a: '1', b: '2' }))
-  assert.is(String(tls?.key), 'a store')
+  assert.is(String(tls?.key), '-----END PRIVATE KEY-----')
   assert.is(tls?.minVersion, 'TLSv1.3')
 })
 
