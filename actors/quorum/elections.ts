@@ -17,6 +17,8 @@ import { FETCH_VERSION, fetchRequest, MetadataFetch } from './fetch-wire.ts'
 import { type Replica, voters } from './replica.ts'
 import type { ReplicaKey } from './types.ts'
 
+const AFTER_NEW_DISK = 'a node with a new disk has no vote; samsa nodes tells how to give it one'
+
 export type Elections = {
   sendPreVotes(context: QuorumContext): void
   sendVoteRequests(context: QuorumContext): void
@@ -200,7 +202,8 @@ export function createElections(replica: Replica): Elections {
     const asked = `${api} ${to}`
     if (error === 'FENCED_LEADER_EPOCH' || error === lastErrors.get(asked)) return
     lastErrors.set(asked, error)
-    if (error !== 'NONE') logger.warn({ api, to, error }, 'a voter refused a request')
+    const advice = error === 'INVALID_VOTER_KEY' ? { advice: AFTER_NEW_DISK } : {}
+    if (error !== 'NONE') logger.warn({ api, to, error, ...advice }, 'a voter refused a request')
   }
 
   async function askVote(voter: ReplicaKey, epoch: number, preVote: boolean): Promise<boolean> {

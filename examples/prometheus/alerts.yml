@@ -88,6 +88,17 @@ groups:
           summary: The cluster has {{ $value }} active controllers.
           description: Without one, no leader is elected and no topic changes. A majority of the voters must run and reach each other.
 
+      - alert: SamsaVoterMissing
+        # A voter that has never fetched from this leader has no series, so count the others.
+        expr: |
+          count without (replica, voter) (samsa_quorum_replica_last_fetch_age_seconds{job="samsa", voter="true"} < 30)
+          < kafka_server_raftmetrics_number_of_voters{job="samsa"}
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Only {{ $value }} voters take part in the metadata quorum.
+          description: A voter is down, is cut off, or has lost its vote with its disk. Run samsa nodes to see which.
+
       - alert: SamsaOfflinePartitions
         # Each controller reports the whole cluster.
         expr: max(kafka_controller_kafkacontroller_offlinepartitionscount{job="samsa"}) > 0
