@@ -71,7 +71,7 @@ export function findQuorum(servers: string[], ports: Ports): QuorumFinder {
       rethrowIfBroken(err)
       if (attempts > 1) return
       if (err instanceof ConfigError && link.inboxes !== undefined)
-        log.info({ server, why: err.message }, 'looking for the quorum only over NATS')
+        log.debug({ server, why: err.message }, 'looking for the quorum only over NATS')
       else log.info({ server, err }, 'this controller does not answer yet; trying again')
     }
   }
