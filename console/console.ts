@@ -2,8 +2,9 @@
 
 import { authenticates, mechanismsOf } from '../http/access/brokers.ts'
 import type { LoginPorts } from '../http/access/logins.ts'
-import { type Exchange, httpTlsOf } from '../http/server.ts'
+import type { Exchange } from '../http/server.ts'
 import { hostNamesOf } from '../runtime/config/console.ts'
+import { httpTlsOf } from '../runtime/config/https.ts'
 import type { NodeParts } from '../runtime/observe/common/parts.ts'
 import { systemRandom } from '../runtime/system/random.ts'
 import type { TlsSettings } from '../transport/tcp/tls.ts'

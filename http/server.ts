@@ -5,10 +5,7 @@
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import type { LayeredConfig } from '../actors/config/config.ts'
 import type { HttpAddress } from '../runtime/config/console.ts'
-import { ownCertificate } from '../runtime/config/listener-security.ts'
-import { protocolsAndSuites, settingsOf } from '../runtime/config/listener-settings.ts'
 import { backgroundClock } from '../runtime/system/clock.ts'
 import { prefersIpv4Stack } from '../runtime/system/ipv4-only.ts'
 import { renewalOf } from '../runtime/system/renewal.ts'
@@ -93,12 +90,6 @@ function urlOf({ isTls, host }: HttpAddress, { address, family, port }: AddressI
   const isAny = address === '0.0.0.0' || address === '::'
   const shown = isAny ? '127.0.0.1' : family === 'IPv6' && host.includes(':') ? `[${host}]` : host
   return `${isTls ? 'https' : 'http'}://${shown}:${port}`
-}
-
-/** `listener.name.<listener>.ssl.*` gives a server its own certificate. Otherwise it has the node's. */
-export function httpTlsOf(config: LayeredConfig, listener: string) {
-  const settings = settingsOf(config, listener)
-  return { ...ownCertificate(settings), ...protocolsAndSuites(settings.of) }
 }
 
 async function secureServer({ name, tls, warn }: ServerOptions): Promise<Server> {

@@ -2,8 +2,9 @@
 import { hostname } from 'node:os'
 import type { BrokerPorts } from '../http/access/brokers.ts'
 import { checkOrigin } from '../http/hosts.ts'
-import { type Exchange, httpTlsOf, openServer } from '../http/server.ts'
+import { type Exchange, openServer } from '../http/server.ts'
 import { type HttpAddress, hostNamesOf } from '../runtime/config/console.ts'
+import { httpTlsOf } from '../runtime/config/https.ts'
 import type { ListenerSecurity } from '../runtime/config/listener-security.ts'
 import type {
   LocalRegistry,

@@ -41,8 +41,8 @@ export type BoundListener = {
   /** Where the socket listens, with the port that the operating system chose. */
   bound: Address
   connections: { count(): number; queued(): Queued }
-  /** Why it could not use the key store or the trust store of this configuration. */
-  tlsProblem(config: LayeredConfig): string | undefined
+  /** What a new connection gets, as PEM. Undefined without TLS. */
+  certificates(): string | undefined
   /** Serves waiting and future clients. */
   open(): void
   /** Lets clients learn that this broker no longer leads anything, for at most `ms`. */
@@ -150,11 +150,8 @@ async function bind<Host>(
     ports
   const { listeners } = ports.node
   const { protocol, mechanisms, tls, nameOfSubject } = securityOf({ config, listeners }, name)
-  const readTls = (from = config) =>
-    present(
-      securityOf({ config: from, listeners }, name).tls,
-      'the protocol of a listener never changes',
-    )
+  const readTls = () =>
+    present(securityOf({ config, listeners }, name).tls, 'the protocol of a listener never changes')
   const { meters, admission } = ports.quotasOf(name)
   const connections = hostConnections({
     ...role,
@@ -173,7 +170,7 @@ async function bind<Host>(
     ...(intercept && { intercept }),
     sasl: mechanisms && (await saslListener(mechanisms, ports)),
   })
-  const handshakes = tls && (await renewedHandshakes(readTls, ports, nameOfSubject))
+  const handshakes = tls && (await renewedHandshakes(name, readTls, ports, nameOfSubject))
   const acceptor = openLater(connections.accept)
   const listener = ports.openListener(
     {
@@ -207,7 +204,7 @@ async function bind<Host>(
     },
     bound: { host, port: at.port },
     connections,
-    tlsProblem: (changed) => handshakes?.problemWith(() => readTls(changed)),
+    certificates: () => handshakes?.certificates(),
     open: acceptor.open,
     drainClients: connections.drainClients,
     async drain(ms) {

@@ -28,6 +28,7 @@ import {
 import { createIpLimits, type IpLimits } from './ip-limits.ts'
 import { type BoundListener, openListeners } from './listeners.ts'
 import { type NodeMetadata, openMetadata } from './metadata.ts'
+import { storeCheckOf } from './store-check.ts'
 
 export type NodeOptions = BaseOptions & {
   /** Gets the parts of the node after they are created and before they start. */
@@ -150,6 +151,8 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
   }
   observe?.(parts)
   if (options.link === undefined) serveOthers(parts)
+  const storeCheck = broker && storeCheckOf(node)
+  if (storeCheck) broker.host.tlsProblem = await storeCheck
   const ipLimits = await followIpLimits(base, metadata)
   listeners = await openListeners({
     node,
@@ -186,12 +189,6 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
     for (const { destroy } of listeners) destroy()
   })
   if (lifecycle.isOver()) throw await lifecycle.failed
-  if (broker)
-    broker.host.tlsProblem = (changed, named) =>
-      listeners
-        .filter(({ name }) => named.includes(name.toLowerCase()))
-        .map((each) => each.tlsProblem(changed))
-        .find(Boolean)
   if (controller) joinControllers(base, metadata, { controller: controller.controller, listeners })
   // Over NATS, this waits for the server as long as necessary: a node may start before it.
   await lifecycle.unlessHalted(link.connect())

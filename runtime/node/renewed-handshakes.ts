@@ -10,54 +10,57 @@ import type { Handshakes, NameOfSubject, TlsSettings } from '../../transport/tcp
 import { misconfigured } from '../config/config-error.ts'
 import { renewalOf } from '../system/renewal.ts'
 
+/** @throws ConfigError in place of OpenSSL's error */
+export function usingStores<T>(work: () => T): T {
+  try {
+    return work()
+  } catch (why) {
+    return misconfigured(
+      `ssl.keystore.location: its key, its password or ssl.cipher.suites cannot be used: ${errorMessage(why)}`,
+    )
+  }
+}
+
 /**
  * @param read the settings as they are now
  * @throws ConfigError if they cannot be used
  */
 export async function renewedHandshakes(
+  listener: string,
   read: () => TlsSettings,
   { clock, log }: { clock: Clock; log: Logger },
   nameOfSubject?: NameOfSubject,
-): Promise<Handshakes & { problemWith(other: () => TlsSettings): string | undefined }> {
+): Promise<Handshakes & { certificates(): string }> {
   const { tlsHandshakes } = await import('../../transport/tcp/tls.ts')
-  const first = read()
+  let used = read()
+  const handshakes = usingStores(() =>
+    tlsHandshakes(
+      used,
+      (address, why, level) => log[level]({ address, why }, 'connection closed: no TLS handshake'),
+      nameOfSubject,
+    ),
+  )
 
-  function begin(settings: TlsSettings): Handshakes {
-    try {
-      return tlsHandshakes(
-        settings,
-        (address, why, level) =>
-          log[level]({ address, why }, 'connection closed: no TLS handshake'),
-        nameOfSubject,
-      )
-    } catch (why) {
-      return misconfigured(
-        `ssl.keystore.location: its key, its password or ssl.cipher.suites cannot be used: ${errorMessage(why)}`,
-      )
-    }
-  }
-  const handshakes = begin(first)
-
-  const look = renewalOf(first, {
+  const look = renewalOf(used, {
     clock,
     read,
     renew(settings) {
       handshakes.renew(settings)
-      log.info({}, 'new connections get the new certificate')
+      used = settings
+      log.info({ listener }, 'new connections get the new certificate')
     },
     failed: (why) =>
-      log.error({ why: errorMessage(why) }, 'new certificate cannot be used; the old one stays'),
+      log.error(
+        { listener, why: errorMessage(why) },
+        'new certificate cannot be used; the old one stays',
+      ),
   })
 
   return {
     ...handshakes,
-    problemWith(other) {
-      try {
-        begin(other())
-        return undefined
-      } catch (why) {
-        return errorMessage(why)
-      }
+    certificates() {
+      look()
+      return String(used.cert)
     },
     begin(accepted, secured) {
       look()

@@ -26,9 +26,12 @@ function mountSmallDisk(): boolean {
   return status === 0
 }
 
-function writeCertificate(days: number): void {
+function writeCertificate(days: number, otherKey?: string): void {
   const own = { host: 'localhost', key: newKey(), days, nowMs: Date.now() }
-  writeFileSync(keyStore, own.key + machineCertificate(siteAuthority('test', own.nowMs), own))
+  writeFileSync(
+    keyStore,
+    (otherKey ?? own.key) + machineCertificate(siteAuthority('test', own.nowMs), own),
+  )
 }
 
 async function assertFires(alert: string, cause: () => unknown): Promise<void> {
@@ -78,6 +81,7 @@ test.before(async () => {
   })
   const alerts = readExample('alerts.yml')
     .replace('> 3600000', '> 3000')
+    .replace('< 30)', '< 5)')
     .replaceAll('[5m]', '[10s]')
   prometheus = await startPrometheus(cluster, alerts)
   await prometheus.untilTrue('count(samsa_node_info) == 3')
@@ -99,6 +103,15 @@ test("each query of Grafana's dashboard has data", async () => {
 
 test('a certificate has ten days left', () =>
   assertFires('SamsaCertificateExpires', () => writeCertificate(10)))
+
+test('that alert lasts while the listener cannot use the renewed file', async () => {
+  const expiry = 'samsa_certificate_expiry_timestamp_seconds{instance="node-1"}'
+  writeCertificate(365, newKey())
+  await prometheus.untilTrue(`timestamp(${expiry}) > ${Date.now() / 1_000 + 2}`)
+  await prometheus.untilTrue(`${expiry} - time() < 11 * 86400`)
+  writeCertificate(365)
+  await prometheus.untilTrue('absent(ALERTS{alertname="SamsaCertificateExpires"})')
+})
 
 test('another program fills the disk', async () => {
   const { bavail, bsize } = statfsSync(disk)
@@ -150,6 +163,14 @@ test("the quorum's leader is killed again and again", () =>
       await leader.start()
     }
   }))
+
+test('a voter runs, but does not fetch', async () => {
+  const voter = ((await activeController()) % 3) + 1
+  const others = [1, 2, 3].filter((id) => id !== voter)
+  await assertFires('SamsaVoterMissing', () => cluster.network.partition([[voter], others]))
+  cluster.heal()
+  await cluster.until.ready()
+})
 
 test('the cleaner is throttled to a standstill', () =>
   assertFires('SamsaCleanerStuck', async () => {

@@ -171,6 +171,21 @@ test('renewed certificates are used without a restart', async () => {
   await assertServes()
 })
 
+test('a mistyped key store is refused, also for the console', async () => {
+  const set = (listener: string, file: string) =>
+    hostAt(0).run(
+      `${ADMIN}samsa configs broker 2 listener.name.${listener}.ssl.keystore.location=${file}`,
+    )
+  for (const listener of ['sasl_ssl', 'console']) {
+    assert.match(String(await set(listener, '/no.pem').catch(String)), 'cannot read /no.pem')
+    assert.match(
+      String(await set(listener, '/etc/samsa/ca.pem').catch(String)),
+      'has no private key',
+    )
+    await set(listener, '/etc/samsa/node.pem')
+  }
+})
+
 test('a node with a new disk can only join, and warns of a certificate that expires soon', async () => {
   await nodes[2]!.stop()
   rmSync(hostAt(2).folder('/var/lib/samsa'), { recursive: true })
@@ -180,9 +195,15 @@ test('a node with a new disk can only join, and warns of a certificate that expi
   assert.match(String(await install(2, '--new-cluster').catch(String)), 'knows this node')
   await install(2, '--join')
   await nodes[2]!.line(/^ready/)
+  await eventually(
+    'a warning of the lost vote',
+    async () => warnings().join(),
+    (text) => text.includes('samsa nodes tells'),
+  )
   await hostAt(2).run(`${ADMIN}samsa nodes remove-controller 3; samsa nodes add-controller 3`)
   await assertServes()
-  assert.match(warnings().join(), /"use":"nats".*a certificate expires soon/)
+  for (const use of ['SASL_SSL', 'CONSOLE', 'nats'])
+    assert.match(warnings().join('\n'), new RegExp(`"use":"${use}".*a certificate expires soon`))
 })
 
 test('the cluster survives a broken connection between two machines', async () => {

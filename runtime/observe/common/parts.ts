@@ -61,6 +61,7 @@ export type NodeParts = {
     advertised: Address
     bound: Address
     connections: { count(): number; queued(): Queued }
+    certificates(): string | undefined
   }[]
   transitions: Transitions
   /** The requests of clients, with their answers. */
