@@ -71,11 +71,6 @@ async function openAs(user: string, password: string, path: string) {
     page,
     press,
     submit,
-    /** The question takes the focus a frame after it appears, and could get the button's Enter. */
-    async confirm(name: string) {
-      await page.locator('dialog div[tabindex="-1"]:focus').waitFor()
-      await submit(name)
-    },
     follow: (name: string) => page.getByRole('link', { name, exact: true }).first().press('Enter'),
     fill: (label: string, text: string) => page.getByLabel(label, { exact: true }).fill(text),
     row: (hasText: string | RegExp) => page.locator('tbody tr').filter({ hasText }),
@@ -107,14 +102,14 @@ test('a new user gets rights and a quota, and is warned before locking themselve
   await admin.row(/Cluster.*All/).waitFor()
 
   const ada = await openAs(name, 'ada-secret', 'access/quotas')
-  const { page, press, submit, confirm, follow, fill, row } = ada
+  const { page, press, submit, follow, fill, row } = ada
   await press('Add quotas')
   await fill('User', 'client')
   await fill('producer_byte_rate', '10MB')
   await submit('Save')
   await row(/User client.*10MB\/s/).press('Enter')
   await press('Delete…')
-  await confirm('Delete the quotas')
+  await submit('Delete the quotas')
   await page.getByText('There are no quotas').waitFor()
 
   await follow('ACLs')
@@ -122,7 +117,7 @@ test('a new user gets rights and a quota, and is warned before locking themselve
   await press('Delete…')
   await page.getByText('This locks you out').waitFor()
   await assertAccessible(page)
-  await confirm('Delete the ACLs')
+  await submit('Delete the ACLs')
   await page
     .getByRole('alert')
     .getByText(/needs DESCRIBE/)
@@ -130,22 +125,18 @@ test('a new user gets rights and a quota, and is warned before locking themselve
 })
 
 test("a broker's value is changed and removed, and a secret stays hidden", async () => {
-  const { page, press, confirm, fill, row } = await openAs(
-    'admin',
-    'admin-secret',
-    'brokers?q=jaas',
-  )
+  const { page, press, submit, fill, row } = await openAs('admin', 'admin-secret', 'brokers?q=jaas')
   await row(/plain.sasl.jaas.config.*hidden.*file.*read-only/).waitFor()
   await fill('Filter configurations', 'log.retention.ms')
   await row('log.retention.ms').press('Enter')
   await fill('Value', '86400000')
   await page.keyboard.press('Enter')
   await page.getByText('can delete records for good').waitFor()
-  await confirm('Change')
+  await submit('Change')
   await row(/86400000 \(24 h\).*this broker/).press('Enter')
   await assertAccessible(page)
   await press('Remove…')
-  await confirm('Remove')
+  await submit('Remove')
   await row(/log.retention.ms.*default/).waitFor()
 })
 

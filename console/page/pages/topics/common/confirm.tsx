@@ -1,6 +1,6 @@
 /** The second step of a dialog, which asks before it changes something. */
 import type { ComponentChildren } from 'preact'
-import { useEffect, useRef } from 'preact/hooks'
+import { useLayoutEffect, useRef } from 'preact/hooks'
 import { useAction } from '../../../common/use-call.ts'
 import { Button, Notice } from '../../../components/parts.tsx'
 import { Form } from './parts.tsx'
@@ -18,7 +18,7 @@ export function Confirm({ submit, warnings, work, onBack, children }: Props) {
   const action = useAction(work)
   const question = useRef<HTMLDivElement>(null)
   // The text gets the focus, so that a second Enter does not confirm it unread.
-  useEffect(() => question.current?.focus(), [])
+  useLayoutEffect(() => question.current?.focus(), [])
   return (
     <Form
       submit={submit}
