@@ -148,6 +148,7 @@ function nextSteps(site: Site, before: Site | undefined, { out }: Options): stri
       `${host} is removed from these files. Unless you have done so, take it out of the cluster first:`,
       `  samsa nodes drain ${nodeId}, and the steps that it prints`,
       `  on ${host}: systemctl disable --now samsa samsa-nats`,
+      `  here: delete ${join(out, host)}, which has its key`,
     ]),
     `Copy each machine's folder from ${out} to it, and run as root, in this order:`,
     ...steps,

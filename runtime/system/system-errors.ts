@@ -23,7 +23,7 @@ const SPACE = 'free some space, then start again'
 
 /** Errors of files: the words that the system has for them, and what to do. */
 const fileErrors: Record<string, [words: string, remedy: () => string]> = {
-  EACCES: ['Permission denied', () => `run as its owner, ${ANOTHER_FOLDER}`],
+  EACCES: ['Permission denied', () => `run as its owner, give it to this user, ${ANOTHER_FOLDER}`],
   EPERM: ['Operation not permitted', () => `${HOLDER}, or run as its owner`],
   EBUSY: ['Resource busy or locked', () => HOLDER],
   EROFS: ['Read-only file system', () => `make it writable, ${ANOTHER_FOLDER}`],

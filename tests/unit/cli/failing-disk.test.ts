@@ -35,7 +35,10 @@ test('for a folder without write permission, the message says how to correct it'
   const plain = process.getuid?.() === 0 ? ['setpriv', '--bounding-set=-dac_override'] : []
   const line = await lastWords(within('true', ...plain, ...samsa(data, 1)))
   assert.match(line, `${data}`)
-  assert.match(line, 'Permission denied (EACCES); run as its owner, or choose another folder')
+  assert.match(
+    line,
+    'Permission denied (EACCES); run as its owner, give it to this user, or choose another folder',
+  )
 })
 
 /** Runs the command with its own file system, which no other process sees. */
