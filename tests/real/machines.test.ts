@@ -201,6 +201,13 @@ test('a node with a new disk can only join, and warns of a certificate that expi
     (text) => text.includes('samsa nodes tells'),
   )
   await hostAt(2).run(`${ADMIN}samsa nodes remove-controller 3; samsa nodes add-controller 3`)
+  const urls = names.slice(0, 3).map((name) => `https://${name}:9404/metrics`)
+  const scrape = `cd ${site}; curl -s --noproxy '*' --cacert ca.pem -u ":$(cat console-password)" ${urls.join(' ')}`
+  await eventually(
+    'the metrics count it as a voter',
+    () => hostAt(0).run(`${scrape} | grep ^samsa_quorum_replica`),
+    (lines) => lines.join().includes('replica="3",voter="true"'),
+  )
   await assertServes()
   for (const use of ['SASL_SSL', 'CONSOLE', 'nats'])
     assert.match(warnings().join('\n'), new RegExp(`"use":"${use}".*a certificate expires soon`))

@@ -24,8 +24,12 @@ const ofFollower = (
 ) =>
   ofQuorum(name, help, (_, node) =>
     samplesOf(
-      // A node that came back with a new disk is listed twice for a while. Its later entry counts.
-      new Map(replicasOf(node).map((replica) => [replica.id, replica])).values(),
+      // A node that came back with a new disk is listed twice for a while. Its last fetch counts.
+      new Map(
+        replicasOf(node)
+          .toSorted((a, b) => a.lastFetchMs - b.lastFetchMs)
+          .map((replica) => [replica.id, replica]),
+      ).values(),
       ({ id, isVoter }) => labels({ replica: id, voter: isVoter }),
       (replica) => read(replica, node),
     ),
