@@ -1,8 +1,8 @@
 /** `samsa node --validate`: finds the mistakes that a node would meet only during its start. */
 import { createSecureContext } from 'node:tls'
+import { httpTlsOf } from '../http/server.ts'
 import { misconfigured } from '../runtime/config/config-error.ts'
 import { consoleAddressesOf } from '../runtime/config/console.ts'
-import { httpTlsOf } from '../runtime/config/https.ts'
 import { securityOf } from '../runtime/config/listener-security.ts'
 import { readPem } from '../runtime/config/pem.ts'
 import { registryAddressesOf } from '../runtime/config/registry.ts'

@@ -2,9 +2,8 @@
 
 import { authenticates, mechanismsOf } from '../http/access/brokers.ts'
 import type { LoginPorts } from '../http/access/logins.ts'
-import type { Exchange } from '../http/server.ts'
+import { type Exchange, httpTlsOf } from '../http/server.ts'
 import { hostNamesOf } from '../runtime/config/console.ts'
-import { httpTlsOf } from '../runtime/config/https.ts'
 import type { NodeParts } from '../runtime/observe/common/parts.ts'
 import { systemRandom } from '../runtime/system/random.ts'
 import type { TlsSettings } from '../transport/tcp/tls.ts'
@@ -51,8 +50,12 @@ export async function openConsole(ports: ConsolePorts): Promise<RunningConsole> 
     await routes.serve(exchange)
   }
   const allowedHosts = hostNamesOf('console.allowed.hosts', config.list('console.allowed.hosts'))
-  const tls = (): TlsSettings => ({ ...httpTlsOf(node().config, 'CONSOLE'), clientAuth: 'none' })
+  const tls = (from = node().config): TlsSettings => ({
+    ...httpTlsOf(from, 'CONSOLE'),
+    clientAuth: 'none',
+  })
   const listening = await listenHttp({ ...ports, allowedHosts, tls, serve })
+  if (listening.renewal) node().renewals.set('CONSOLE', listening.renewal)
   const hasNoLogin = password === undefined && mechanismsOf(node()).length === 0
   const needsLogin = listening.isExposed || authenticates(node())
   const makesPassword = isEmbedded && hasNoLogin && (needsLogin || authorizer !== undefined)

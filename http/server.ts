@@ -5,12 +5,14 @@
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import type { LayeredConfig } from '../actors/config/config.ts'
 import type { HttpAddress } from '../runtime/config/console.ts'
+import { ownCertificate } from '../runtime/config/listener-security.ts'
+import { protocolsAndSuites, settingsOf } from '../runtime/config/listener-settings.ts'
 import { backgroundClock } from '../runtime/system/clock.ts'
 import { prefersIpv4Stack } from '../runtime/system/ipv4-only.ts'
-import { renewalOf } from '../runtime/system/renewal.ts'
+import { type Renewal, renewalOf } from '../runtime/system/renewal.ts'
 import { UserError } from '../runtime/system/user-error.ts'
-import { errorMessage } from '../transport/error-message.ts'
 import { hostToBind, isPortOfIpv6 } from '../transport/tcp/ip.ts'
 import type { TlsSettings } from '../transport/tcp/tls.ts'
 import { type Share, sharedBudget } from './budget.ts'
@@ -45,7 +47,7 @@ export type ServerOptions = {
   /** Replaces the usual message for an address that cannot be opened. */
   bindError?(cause: NodeJS.ErrnoException): Error
   /** Called only for an address with TLS, and again for later connections. The caller checks the certificates of clients. */
-  tls?(): TlsSettings
+  tls?(changed?: LayeredConfig): TlsSettings
   warn?(text: string): void
   serve(exchange: Exchange): void | Promise<void>
   /** Answers if `serve` throws before it has sent anything. Absent: the connection is closed. */
@@ -57,6 +59,8 @@ export type Listening = {
   /** The IP address and the port that each listener is bound to. */
   bound: AddressInfo[]
   isExposed: boolean
+  /** Absent: no address has TLS. */
+  renewal?: Renewal
   /** Also ends the open connections. */
   close(): Promise<void>
 }
@@ -92,10 +96,20 @@ function urlOf({ isTls, host }: HttpAddress, { address, family, port }: AddressI
   return `${isTls ? 'https' : 'http'}://${shown}:${port}`
 }
 
-async function secureServer({ name, tls, warn }: ServerOptions): Promise<Server> {
-  const read = (): TlsSettings => tls?.() ?? { clientAuth: 'none' }
+/** `listener.name.<listener>.ssl.*` gives a server its own certificate. Otherwise it has the node's. */
+export function httpTlsOf(config: LayeredConfig, listener: string) {
+  const settings = settingsOf(config, listener)
+  return { ...ownCertificate(settings), ...protocolsAndSuites(settings.of) }
+}
+
+async function secureServer({ name, tls, warn }: ServerOptions) {
+  const read = (changed?: LayeredConfig): TlsSettings => tls?.(changed) ?? { clientAuth: 'none' }
   const first = read()
-  const { contextOf, trustWithoutRoots } = await import('../transport/tcp/tls.ts')
+  const {
+    checkStores: check,
+    contextOf,
+    trustWithoutRoots,
+  } = await import('../transport/tcp/tls.ts')
   const https = await import('node:https')
   // Without a trust store at this point, Node would parse all its root certificates.
   const server = https.createServer({ ...contextOf(first), rejectUnauthorized: false })
@@ -106,10 +120,9 @@ async function secureServer({ name, tls, warn }: ServerOptions): Promise<Server>
     Object.assign(server, { requestCert: settings.clientAuth !== 'none' })
   }
   renew(first)
-  const failed = (why: unknown) =>
-    warn?.(`${name} keeps its old certificates: ${errorMessage(why)}`)
-  const look = renewalOf(first, { clock: backgroundClock, read, renew, failed })
-  return server.prependListener('connection', look)
+  const failed = (why: string) => warn?.(`${name} keeps its old certificates: ${why}`)
+  const renewal = renewalOf(first, { clock: backgroundClock, read, check, renew, failed })
+  return { server: server.prependListener('connection', renewal.beforeHandshake), renewal }
 }
 
 async function answer(exchange: Exchange, { serve, refuse }: ServerOptions): Promise<void> {
@@ -155,7 +168,9 @@ export async function openServer(options: ServerOptions): Promise<Listening> {
 
   try {
     for (const address of addresses) {
-      const server = address.isTls ? await secureServer(options) : createServer()
+      const secure = address.isTls ? await secureServer(options) : undefined
+      if (secure) listening.renewal = secure.renewal
+      const server = secure?.server ?? createServer()
       servers.push(server)
       if (!options.keepsProcessAlive) server.unref().on('connection', (socket) => socket.unref())
       server.maxConnections = options.connectionsMax

@@ -2,9 +2,8 @@
 import { hostname } from 'node:os'
 import type { BrokerPorts } from '../http/access/brokers.ts'
 import { checkOrigin } from '../http/hosts.ts'
-import { type Exchange, openServer } from '../http/server.ts'
+import { type Exchange, httpTlsOf, openServer } from '../http/server.ts'
 import { type HttpAddress, hostNamesOf } from '../runtime/config/console.ts'
-import { httpTlsOf } from '../runtime/config/https.ts'
 import type { ListenerSecurity } from '../runtime/config/listener-security.ts'
 import type {
   LocalRegistry,
@@ -50,11 +49,10 @@ function guardsOf({ addresses, brokers }: OpenPorts) {
     hostAdvice: (name) =>
       `add ${name} to console.allowed.hosts${brokers.isEmbedded ? ` (--allow-host ${name})` : ''}`,
   })
-  function tls(): TlsSettings {
-    const node = brokers.node()
-    certifying = certifyingListener(node)
+  function tls(from = brokers.node().config): TlsSettings {
+    certifying = certifyingListener(brokers.node())
     return {
-      ...httpTlsOf(node.config, 'SCHEMA_REGISTRY'),
+      ...httpTlsOf(from, 'SCHEMA_REGISTRY'),
       ca: certifying?.tls?.ca,
       // A client without a certificate may have a password, or gets an answer that says why not.
       clientAuth: certifying === undefined ? 'none' : 'requested',
@@ -98,6 +96,7 @@ export async function openRegistry(ports: OpenPorts): Promise<RunningRegistry> {
     registry.close()
     throw why
   })
+  if (listening.renewal) ports.brokers.node().renewals.set('SCHEMA_REGISTRY', listening.renewal)
   const { broker, protocols } = ports.brokers.node().node.listeners
   const isEncrypted = broker.some(({ name }) => protocols.get(name) === 'SASL_SSL')
   if (listening.isExposed && isEncrypted && addresses.every(({ isTls }) => !isTls)) {

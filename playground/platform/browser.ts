@@ -67,8 +67,6 @@ export const subnetRoutes: typeof subnet.subnetRoutes = () => (_, accept) => acc
 export const ownName = lacking('host name')
 export const advertisedHost: typeof names.advertisedHost = async (host) => host || ownName()
 
-export const ownCertificate: typeof security.ownCertificate = lacking('TLS')
-
 export const securityOf: typeof security.securityOf = ({ listeners }, listener) => {
   const protocol = listeners.protocols.get(listener) ?? 'PLAINTEXT'
   return protocol === 'PLAINTEXT' ? { protocol } : lacking('TLS or SASL')()

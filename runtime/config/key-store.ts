@@ -43,6 +43,8 @@ export function keyIn(store: Store, keyPassword: KeyPassword): OwnKey {
     const text = textOf(store)
     if (!text.includes('PRIVATE KEY-----'))
       misconfigured(`${names.location}: ${path} has no private key`)
+    if (!text.includes('CERTIFICATE-----'))
+      misconfigured(`${names.location}: ${path} has no certificate`)
     return { key: text, cert: text, passphrase }
   }
   const refuse = (): never =>

@@ -6,6 +6,7 @@ import type { Endpoint } from '../../transport/links/link.ts'
 import type { NodeConfig } from '../config/types.ts'
 import { checkFormatted } from '../storage/format/check-formatted.ts'
 import { openDirectories } from '../storage/store/directories.ts'
+import type { Renewals } from '../system/renewal.ts'
 import { warnOfHangingSyncs } from './hanging-syncs.ts'
 import { killableClock, killableDisk } from './killable.ts'
 import { createNodeLifecycle } from './lifecycle.ts'
@@ -53,8 +54,10 @@ export async function openBase(options: BaseOptions) {
   const self: Endpoint = { nodeId: node.nodeId, incarnationId: random.uuid() }
   let known: KnownCluster | undefined
   const transitions = createTransitions({ node: node.nodeId, clock, log, inspect: options.inspect })
+  const renewals: Renewals = new Map()
   const link = await linkOf({
     ...options,
+    renewals,
     transitions,
     self,
     clock,
@@ -83,6 +86,7 @@ export async function openBase(options: BaseOptions) {
     directories,
     self,
     link,
+    renewals,
     messages,
     halt: lifecycle.halt,
     nodesInProcess,

@@ -24,6 +24,7 @@ import { securityOf } from '../config/listener-security.ts'
 import { type SecurityProtocol, securityProtocols } from '../config/listeners.ts'
 import type { NodeConfig } from '../config/types.ts'
 import { advertisedHost, ownName } from '../system/own-name.ts'
+import type { Renewals } from '../system/renewal.ts'
 import type { IpLimits } from './ip-limits.ts'
 import { type ListenerQuotas, listenerQuotas } from './listener-quotas.ts'
 import { renewedHandshakes } from './renewed-handshakes.ts'
@@ -41,8 +42,6 @@ export type BoundListener = {
   /** Where the socket listens, with the port that the operating system chose. */
   bound: Address
   connections: { count(): number; queued(): Queued }
-  /** What a new connection gets, as PEM. Undefined without TLS. */
-  certificates(): string | undefined
   /** Serves waiting and future clients. */
   open(): void
   /** Lets clients learn that this broker no longer leads anything, for at most `ms`. */
@@ -57,6 +56,7 @@ export type ListenerPorts<BrokerHost, ControllerHost> = ScramPorts & {
   openListener: World['openListener']
   config: LayeredConfig
   ipLimits: IpLimits
+  renewals?: Renewals
   quotas: QuotaPorts['quotas']
   obstacles?: QuotaPorts['obstacles']
   charged?: QuotaPorts['charged']
@@ -130,6 +130,7 @@ async function bind<Host>(
     | 'node'
     | 'openListener'
     | 'random'
+    | 'renewals'
     | 'requests'
     | 'served'
     | 'onRequest'
@@ -150,8 +151,11 @@ async function bind<Host>(
     ports
   const { listeners } = ports.node
   const { protocol, mechanisms, tls, nameOfSubject } = securityOf({ config, listeners }, name)
-  const readTls = () =>
-    present(securityOf({ config, listeners }, name).tls, 'the protocol of a listener never changes')
+  const readTls = (from = config) =>
+    present(
+      securityOf({ config: from, listeners }, name).tls,
+      'the protocol of a listener never changes',
+    )
   const { meters, admission } = ports.quotasOf(name)
   const connections = hostConnections({
     ...role,
@@ -204,8 +208,11 @@ async function bind<Host>(
     },
     bound: { host, port: at.port },
     connections,
-    certificates: () => handshakes?.certificates(),
-    open: acceptor.open,
+    open() {
+      // The listener was bound before the node knew its dynamic configuration.
+      ports.renewals?.get(name)?.look()
+      acceptor.open()
+    },
     drainClients: connections.drainClients,
     async drain(ms) {
       listener.stopAccepting()

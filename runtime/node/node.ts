@@ -28,7 +28,6 @@ import {
 import { createIpLimits, type IpLimits } from './ip-limits.ts'
 import { type BoundListener, openListeners } from './listeners.ts'
 import { type NodeMetadata, openMetadata } from './metadata.ts'
-import { storeCheckOf } from './store-check.ts'
 
 export type NodeOptions = BaseOptions & {
   /** Gets the parts of the node after they are created and before they start. */
@@ -106,7 +105,7 @@ function spaceAt({ disk }: NodeBase, directory: string) {
 
 async function startParts(base: NodeBase, options: NodeOptions): Promise<RunningNode> {
   const { observe, intercept, offer } = options
-  const { node, lifecycle, link, loggers, clock, halt } = base
+  const { node, lifecycle, link, loggers, clock, halt, renewals } = base
   let listeners: BoundListener[] = []
   const canMigrate = migrates(node) && !migrationLacks(node)
   const migrationCode = canMigrate ? (options.migrationCode ?? (await loadMigration())) : undefined
@@ -140,6 +139,7 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
     migration: controller?.host.migration,
     authorizer: authorizer ?? controller?.host.authorizer,
     listeners: () => listeners,
+    renewals,
     transitions: base.transitions,
     served: createTap(base.log),
     obstacles,
@@ -151,8 +151,12 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
   }
   observe?.(parts)
   if (options.link === undefined) serveOthers(parts)
-  const storeCheck = broker && storeCheckOf(node)
-  if (storeCheck) broker.host.tlsProblem = await storeCheck
+  if (broker)
+    broker.host.tlsProblem = (changed, named) =>
+      [...renewals]
+        .filter(([name]) => named.includes(name.toLowerCase()))
+        .map(([, renewal]) => renewal.problemWith(changed))
+        .find(Boolean)
   const ipLimits = await followIpLimits(base, metadata)
   listeners = await openListeners({
     node,
@@ -160,6 +164,7 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
     config,
     halt,
     ipLimits,
+    renewals,
     openListener: base.openListener,
     transitions: base.transitions,
     served: parts.served,

@@ -1,6 +1,8 @@
-/** Lets a server use the certificates that replace its files, or that an administrator names while it runs. */
+/** Follows the key store and the trust store of a listener, whose files or locations may change while it runs. */
 
+import type { LayeredConfig } from '../../actors/config/config.ts'
 import type { Clock } from '../../actors/ports/clock.ts'
+import { errorMessage } from '../../transport/error-message.ts'
 import { isDeepStrictEqual } from '../../transport/platform/values.ts'
 
 /** Reading the files for each of many connections would hold up the others. */
@@ -8,27 +10,67 @@ const LOOK_EVERY_MS = 1_000
 
 type Ports<Settings> = {
   clock: Clock
-  read(): Settings
+  /** @param changed a configuration that is not yet in force */
+  read(changed?: LayeredConfig): Settings
+  /** @throws if no connection could use them */
+  check(settings: Settings): void
   renew(settings: Settings): void
-  /** `read` or `renew` has thrown, so the old settings stay. */
-  failed(why: unknown): void
+  /** The old settings stay. It is called once for each reason in a row. */
+  failed(why: string): void
 }
 
-/** @returns a function to call before each handshake */
-export function renewalOf<Settings>(first: Settings, ports: Ports<Settings>): () => void {
-  const { clock, read, renew, failed } = ports
+export type Renewal = {
+  beforeHandshake(): void
+  /** Reads the files at once. */
+  look(): void
+  /** What a new connection gets, as PEM. */
+  certificates(): string
+  problemWith(changed: LayeredConfig): string | undefined
+}
+
+/** Those of a node, by the name in `listener.name.<name>`, in upper case. */
+export type Renewals = Map<string, Renewal>
+
+export function renewalOf<Settings extends { cert?: unknown }>(
+  first: Settings,
+  ports: Ports<Settings>,
+): Renewal {
+  const { clock, read, check, renew, failed } = ports
   let current = first
   let lookedAt = clock.monotonic()
-  return () => {
-    if (clock.monotonic() - lookedAt < LOOK_EVERY_MS) return
+  let lastProblem: string | undefined
+
+  function look(): void {
     lookedAt = clock.monotonic()
-    try {
+    const problem = problemOf(() => {
       const now = read()
       if (isDeepStrictEqual(now, current)) return
+      check(now)
       renew(now)
       current = now
-    } catch (why) {
-      failed(why)
-    }
+    })
+    if (problem !== undefined && problem !== lastProblem) failed(problem)
+    lastProblem = problem
+  }
+
+  return {
+    look,
+    beforeHandshake() {
+      if (clock.monotonic() - lookedAt >= LOOK_EVERY_MS) look()
+    },
+    certificates() {
+      look()
+      return String(current.cert ?? '')
+    },
+    problemWith: (changed) => problemOf(() => check(read(changed))),
+  }
+}
+
+function problemOf(work: () => void): string | undefined {
+  try {
+    work()
+    return undefined
+  } catch (why) {
+    return errorMessage(why)
   }
 }

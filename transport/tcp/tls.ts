@@ -3,8 +3,10 @@
  * not listen on a port.
  */
 
+import { createPrivateKey, X509Certificate } from 'node:crypto'
 import type { Socket } from 'node:net'
 import {
+  createSecureContext,
   createServer,
   type SecureContextOptions,
   type Server,
@@ -60,6 +62,22 @@ export function contextOf({
   // If the list has no suite of TLS 1.3, OpenSSL would offer all of them.
   const hasNewest = names.some((name) => name.startsWith('TLS_'))
   return { ...settings, ciphers: names.join(':'), ...(!hasNewest && { maxVersion: 'TLSv1.2' }) }
+}
+
+/** @throws Error if no handshake could succeed with these settings */
+export function checkStores(settings: Omit<TlsSettings, 'clientAuth'>): void {
+  const { key, cert, passphrase } = settings
+  try {
+    createSecureContext(contextOf(settings))
+  } catch (why) {
+    throw new Error(
+      `the key, its password or ssl.cipher.suites cannot be used: ${errorMessage(why)}`,
+    )
+  }
+  if (typeof key !== 'string' || typeof cert !== 'string') return
+  // OpenSSL compares a key only with a certificate of the same algorithm.
+  if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey({ key, passphrase })))
+    throw new Error('the key does not belong to the certificate')
 }
 
 const clientAuthOf = ({ clientAuth }: TlsSettings) => ({

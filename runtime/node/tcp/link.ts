@@ -16,6 +16,7 @@ import {
   type NodeChannel,
 } from '../../config/node-channels.ts'
 import type { NodeConfig } from '../../config/types.ts'
+import type { Renewals } from '../../system/renewal.ts'
 import { createAddresses } from './addresses.ts'
 import { leaderNamedAt, votersNamedAt } from './bootstrap.ts'
 import { renewedDial } from './tls.ts'
@@ -29,20 +30,24 @@ export type TcpPorts = NodePorts<'clusterId' | 'clock' | 'random' | 'log'> & {
   node: NodeConfig
   self: Endpoint
   dial: Dial
+  renewals?: Renewals
   known(): KnownCluster | undefined
   onHandlerError(api: string, error: unknown): void
 }
 
-type ChannelPorts = Pick<TcpPorts, 'node' | 'clock' | 'log' | 'random' | 'dial' | 'known'>
+type ChannelPorts = Pick<
+  TcpPorts,
+  'node' | 'clock' | 'log' | 'random' | 'dial' | 'known' | 'renewals'
+>
 
 export function channelOf(
   { listener, protocol, login }: NodeChannel,
   ports: ChannelPorts,
 ): Channel {
-  const { node, clock, log, random, known } = ports
+  const { node, random, known } = ports
   const config = () => known()?.config ?? node.config
   return {
-    dial: protocol.endsWith('SSL') ? renewedDial(listener, { config, clock, log }) : ports.dial,
+    dial: protocol.endsWith('SSL') ? renewedDial(listener, { ...ports, config }) : ports.dial,
     login: login && loginOf(login, random),
     advice: {
       address: `check that a node runs there, and advertises this address for ${listener}`,

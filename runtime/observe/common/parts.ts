@@ -19,6 +19,7 @@ import type { Endpoint, Link } from '../../../transport/links/link.ts'
 import type { Address } from '../../../transport/tcp/socket.ts'
 import type { NodeConfig } from '../../config/types.ts'
 import type { DiskSpace } from '../../system/disk/disk.ts'
+import type { Renewals } from '../../system/renewal.ts'
 import type { Journal } from './journal.ts'
 
 /** A request at the moment when an injected fault hits it. */
@@ -61,8 +62,8 @@ export type NodeParts = {
     advertised: Address
     bound: Address
     connections: { count(): number; queued(): Queued }
-    certificates(): string | undefined
   }[]
+  renewals: Renewals
   transitions: Transitions
   /** The requests of clients, with their answers. */
   served: Tap<Served>

@@ -15,7 +15,8 @@ import { type LogLine, loggedTo } from '../../../support/logger.ts'
 const test = suite('security of listeners')
 const folder = temporaryFolder()
 const file = join(folder, 'store')
-writeFileSync(file, '-----END PRIVATE KEY-----')
+const STORE = 'PRIVATE KEY----- CERTIFICATE-----'
+writeFileSync(file, STORE)
 
 function security(protocol: string, lines: string[]) {
   const node = ['process.roles=broker', 'node.id=1', 'log.dirs=/d', `listeners=${protocol}://:9092`]
@@ -39,7 +40,7 @@ test('a configuration of the listener comes before that of the node', () => {
     'ssl.enabled.protocols=TLSv1.3',
   ])
   assert.equal(mechanisms, plainWith({ a: '1', b: '2' }))
-  assert.is(String(tls?.key), '-----END PRIVATE KEY-----')
+  assert.is(String(tls?.key), STORE)
   assert.is(tls?.minVersion, 'TLSv1.3')
 })
 
