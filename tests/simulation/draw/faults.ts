@@ -62,7 +62,12 @@ export function drawFaults(name: MixedName, draw: FaultDraw): Timed<Fault>[] {
         return drawCuts(name, draw).map((fault) => ({ at, ...fault }))
       default:
         return isOfLinks(name)
-          ? drawLinkFault(name, { at, node: () => drawNode(draw), random: draw.random })
+          ? drawLinkFault(name, {
+              at,
+              node: () => drawNode(draw),
+              random: draw.random,
+              servers: draw.shape.nats?.servers,
+            })
           : [{ at, ...drawFault(name, draw) }]
     }
   })

@@ -2,7 +2,7 @@
 
 import type { SeededRandom } from '../world/random.ts'
 import type { Fault, Target, Timed } from '../world/script.ts'
-import { servers } from '../world/servers.ts'
+import { servers as usualServers } from '../world/servers.ts'
 import { round } from './times.ts'
 
 export const linkFaultNames = [
@@ -16,10 +16,15 @@ export const linkFaultNames = [
 ] as const
 export type LinkFaultName = (typeof linkFaultNames)[number]
 
-type LinkDraw = { at: number; node: () => Target; random: SeededRandom }
+type LinkDraw = {
+  at: number
+  node: () => Target
+  random: SeededRandom
+  servers: number | undefined
+}
 
 export function drawLinkFault(name: LinkFaultName, draw: LinkDraw): Timed<Fault>[] {
-  const { at, node, random } = draw
+  const { at, node, random, servers = usualServers } = draw
   const between = (least: number, most: number) => round(random.between(least, most))
   const shortOrLong = () => (random.chance(0.5) ? between(50, 2_000) : between(2_000, 15_000))
   switch (name) {
