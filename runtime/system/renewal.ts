@@ -15,7 +15,7 @@ type Ports<Settings> = {
   /** @throws if no connection could use them */
   check(settings: Settings): void
   renew(settings: Settings): void
-  /** The old settings stay. It is called once for each reason in a row. */
+  /** The old settings stay. A problem that lasts is reported once. */
   failed(why: string): void
 }
 
@@ -23,7 +23,7 @@ export type Renewal = {
   beforeHandshake(): void
   /** Reads the files at once. */
   look(): void
-  /** What a new connection gets, as PEM. */
+  /** Reads the files, and returns the certificates that new connections get, as PEM. */
   certificates(): string
   problemWith(changed: LayeredConfig): string | undefined
 }
