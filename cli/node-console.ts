@@ -20,6 +20,7 @@ export async function openNodeConsole(
     addresses: consoleAddressesOf(parts.node.config),
     observer,
     node: () => parts,
+    eachNode: (visit) => visit(parts),
     isEmbedded: false,
     registry,
     endpointAt: metricsEndpoints({ observer }),

@@ -65,6 +65,7 @@ function openAt(parts: NodeParts, log: Logger): Promise<RunningRegistry> {
   return openRegistry({
     client,
     brokers,
+    eachNode: (visit) => visit(parts),
     log,
     transitions,
     halt,

@@ -4,7 +4,7 @@ import { authenticates, mechanismsOf } from '../http/access/brokers.ts'
 import type { LoginPorts } from '../http/access/logins.ts'
 import { type Exchange, httpTlsOf } from '../http/server.ts'
 import { hostNamesOf } from '../runtime/config/console.ts'
-import type { NodeParts } from '../runtime/observe/common/parts.ts'
+import type { EachNode, NodeParts } from '../runtime/observe/common/parts.ts'
 import { systemRandom } from '../runtime/system/random.ts'
 import type { TlsSettings } from '../transport/tcp/tls.ts'
 import type { RoutePorts, routesOf } from './routes.ts'
@@ -14,6 +14,7 @@ type ConsolePorts = RoutePorts &
   Pick<HttpPorts, 'addresses' | 'hostAdvice'> & {
     /** The node of this process that has the newest metadata. It may have ended. */
     node(): NodeParts
+    eachNode: EachNode
     /** An embedded cluster makes up a password if it needs one. */
     isEmbedded: boolean
   }
@@ -55,7 +56,8 @@ export async function openConsole(ports: ConsolePorts): Promise<RunningConsole> 
     clientAuth: 'none',
   })
   const listening = await listenHttp({ ...ports, allowedHosts, tls, serve })
-  if (listening.renewal) node().renewals.set('CONSOLE', listening.renewal)
+  const { renewal } = listening
+  if (renewal) ports.eachNode(({ renewals }) => renewals.set('CONSOLE', renewal))
   const hasNoLogin = password === undefined && mechanismsOf(node()).length === 0
   const needsLogin = listening.isExposed || authenticates(node())
   const makesPassword = isEmbedded && hasNoLogin && (needsLogin || authorizer !== undefined)

@@ -1,10 +1,12 @@
 /** Opens a Schema Registry with its HTTP listeners, for a node or for an embedded cluster. */
 import { hostname } from 'node:os'
+import type { LayeredConfig } from '../actors/config/config.ts'
 import type { BrokerPorts } from '../http/access/brokers.ts'
 import { checkOrigin } from '../http/hosts.ts'
 import { type Exchange, httpTlsOf, openServer } from '../http/server.ts'
 import { type HttpAddress, hostNamesOf } from '../runtime/config/console.ts'
 import type { ListenerSecurity } from '../runtime/config/listener-security.ts'
+import type { EachNode } from '../runtime/observe/common/parts.ts'
 import type {
   LocalRegistry,
   RegistryAnswer,
@@ -24,6 +26,7 @@ export type InterceptRegistry = (
 type OpenPorts = RegistryPorts & {
   addresses: readonly HttpAddress[]
   brokers: BrokerPorts
+  eachNode: EachNode
   warn(text: string): void
   intercept?: InterceptRegistry
 }
@@ -49,10 +52,11 @@ function guardsOf({ addresses, brokers }: OpenPorts) {
     hostAdvice: (name) =>
       `add ${name} to console.allowed.hosts${brokers.isEmbedded ? ` (--allow-host ${name})` : ''}`,
   })
-  function tls(from = brokers.node().config): TlsSettings {
-    certifying = certifyingListener(brokers.node())
+  function tls(changed?: LayeredConfig): TlsSettings {
+    // A change may replace a listener's store that can no longer be read.
+    if (changed === undefined) certifying = certifyingListener(brokers.node())
     return {
-      ...httpTlsOf(from, 'SCHEMA_REGISTRY'),
+      ...httpTlsOf(changed ?? brokers.node().config, 'SCHEMA_REGISTRY'),
       ca: certifying?.tls?.ca,
       // A client without a certificate may have a password, or gets an answer that says why not.
       clientAuth: certifying === undefined ? 'none' : 'requested',
@@ -96,7 +100,8 @@ export async function openRegistry(ports: OpenPorts): Promise<RunningRegistry> {
     registry.close()
     throw why
   })
-  if (listening.renewal) ports.brokers.node().renewals.set('SCHEMA_REGISTRY', listening.renewal)
+  const { renewal } = listening
+  if (renewal) ports.eachNode(({ renewals }) => renewals.set('SCHEMA_REGISTRY', renewal))
   const { broker, protocols } = ports.brokers.node().node.listeners
   const isEncrypted = broker.some(({ name }) => protocols.get(name) === 'SASL_SSL')
   if (listening.isExposed && isEncrypted && addresses.every(({ isTls }) => !isTls)) {

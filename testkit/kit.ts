@@ -15,7 +15,7 @@ import { type Client, type ClientOptions, openClient } from '../runtime/client/c
 import type { LocalNodes } from '../runtime/diagnosis/brokers.ts'
 import type { World } from '../runtime/node/world.ts'
 import { CONSOLE_CLIENT_ID, KIT_CLIENT_PREFIX } from '../runtime/observe/common/console-client.ts'
-import type { NodeParts } from '../runtime/observe/common/parts.ts'
+import type { EachNode, NodeParts } from '../runtime/observe/common/parts.ts'
 import type { LocalRegistry } from '../runtime/schemas/common/rest.ts'
 import { UserError } from '../runtime/system/user-error.ts'
 import type { MemoryNetwork } from '../transport/links/memory/memory.ts'
@@ -63,6 +63,7 @@ export type Kit = {
   whenResumed(): Promise<void>
   /** Reports each node that starts, after its parts are created and before they start. */
   readonly starts: Tap<NodeParts>
+  eachNode: EachNode
   /** Reports everything that is done to the cluster, before it takes effect. */
   readonly operations: Tap<Operation>
   /**
@@ -178,6 +179,10 @@ export function createKit({ world, timers, network, log, chance, warn, ...cluste
     isCompacting: () =>
       view.brokers().some(({ nodeId, replicas }) => replicas.isCompacting() && !isFrozen(nodeId)),
     starts: createTap(),
+    eachNode(visit) {
+      for (const node of kit.nodes()) visit(node)
+      kit.starts.listen(visit)
+    },
     operations,
     mayFail: new Set(),
     writeMetadata: metadataWriter({ nodes: observed, running, lifetime }),

@@ -31,6 +31,7 @@ export function prepareConsole(
       addresses,
       observer,
       node,
+      eachNode: kit.eachNode,
       warn,
       isEmbedded: true,
       registry: () => kit.registry,

@@ -104,6 +104,7 @@ export function prepareRegistry(
         for (const node of kit.nodes()) node.halt(why)
       },
       intercept: withFaults(kit),
+      eachNode: kit.eachNode,
       brokers: {
         isEmbedded: true,
         node: () => newestOf(kit.nodes()),

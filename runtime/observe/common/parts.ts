@@ -79,3 +79,6 @@ export type NodeParts = {
   /** The batches of the metadata log, after the image has taken them. */
   commits: Tap<CommittedBatch>
 }
+
+/** Visits the nodes of this process, also those that start later. */
+export type EachNode = (visit: (node: NodeParts) => void) => void
