@@ -1,5 +1,4 @@
 /** `samsa node --validate`: finds the mistakes that a node would meet only during its start. */
-import { createSecureContext } from 'node:tls'
 import { httpTlsOf } from '../http/server.ts'
 import { misconfigured } from '../runtime/config/config-error.ts'
 import { consoleAddressesOf } from '../runtime/config/console.ts'
@@ -8,7 +7,7 @@ import { readPem } from '../runtime/config/pem.ts'
 import { registryAddressesOf } from '../runtime/config/registry.ts'
 import type { NodeConfig } from '../runtime/config/types.ts'
 import { errorMessage } from '../transport/error-message.ts'
-import { contextOf } from '../transport/tcp/tls.ts'
+import { checkStores } from '../transport/tcp/tls.ts'
 
 function attempt<T>(subject: string, work: () => T): T {
   try {
@@ -25,7 +24,7 @@ function checkNatsFiles({ config }: NodeConfig): void {
     return file ? attempt(name, () => readPem(file)) : undefined
   })
   attempt('nats.tls.key.file must have the key of nats.tls.cert.file', () =>
-    createSecureContext({ ca, cert, key }),
+    checkStores({ ca, cert, key }),
   )
 }
 
@@ -34,7 +33,7 @@ export function validate(node: NodeConfig): void {
   const listeners = [...node.listeners.broker, ...node.listeners.controller]
   for (const { name } of listeners) {
     const { tls } = securityOf(node, name)
-    if (tls) attempt(`the stores of ${name}`, () => createSecureContext(contextOf(tls)))
+    if (tls) attempt(`the stores of ${name}`, () => checkStores(tls))
   }
   const taken = new Map(listeners.map(({ name, host, port }) => [`${host}:${port}`, name]))
   for (const [name, setting, addresses] of [
@@ -46,8 +45,7 @@ export function validate(node: NodeConfig): void {
       if (port > 0 && owner)
         misconfigured(`${setting}: ${owner} has port ${port}; choose another one`)
       taken.set(`${host}:${port}`, setting)
-      if (isTls)
-        attempt(setting, () => createSecureContext(contextOf(httpTlsOf(node.config, name))))
+      if (isTls) attempt(setting, () => checkStores(httpTlsOf(node.config, name)))
     }
   }
   if (node.links.nats) checkNatsFiles(node)

@@ -13,6 +13,7 @@ import { backgroundClock } from '../runtime/system/clock.ts'
 import { prefersIpv4Stack } from '../runtime/system/ipv4-only.ts'
 import { type Renewal, renewalOf } from '../runtime/system/renewal.ts'
 import { UserError } from '../runtime/system/user-error.ts'
+import { errorMessage } from '../transport/error-message.ts'
 import { hostToBind, isPortOfIpv6 } from '../transport/tcp/ip.ts'
 import type { TlsSettings } from '../transport/tcp/tls.ts'
 import { type Share, sharedBudget } from './budget.ts'
@@ -110,6 +111,11 @@ async function secureServer({ name, tls, warn }: ServerOptions) {
     contextOf,
     trustWithoutRoots,
   } = await import('../transport/tcp/tls.ts')
+  try {
+    check(first)
+  } catch (why) {
+    throw new UserError(`the key store of ${name}: ${errorMessage(why)}`)
+  }
   const https = await import('node:https')
   // Without a trust store at this point, Node would parse all its root certificates.
   const server = https.createServer({ ...contextOf(first), rejectUnauthorized: false })

@@ -1,5 +1,6 @@
 /** Turns key stores and trust stores into PEM for Node's TLS. */
 import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto'
+import { holdsPrivateKey } from '../../actors/config/validation.ts'
 import { errorMessage } from '../../transport/error-message.ts'
 import { misconfigured } from './config-error.ts'
 import { decodeText } from './file-text.ts'
@@ -41,8 +42,7 @@ export function keyIn(store: Store, keyPassword: KeyPassword): OwnKey {
   const passphrase = keyPassword.value ?? store.password ?? ''
   if (store.type === 'PEM') {
     const text = textOf(store)
-    if (!text.includes('PRIVATE KEY-----'))
-      misconfigured(`${names.location}: ${path} has no private key`)
+    if (!holdsPrivateKey(text)) misconfigured(`${names.location}: ${path} has no private key`)
     if (!text.includes('CERTIFICATE-----'))
       misconfigured(`${names.location}: ${path} has no certificate`)
     return { key: text, cert: text, passphrase }

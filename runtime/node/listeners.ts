@@ -209,8 +209,7 @@ async function bind<Host>(
     bound: { host, port: at.port },
     connections,
     open() {
-      // The listener was bound before the node knew its dynamic configuration.
-      ports.renewals?.get(name)?.look()
+      handshakes?.open()
       acceptor.open()
     },
     drainClients: connections.drainClients,

@@ -3,15 +3,18 @@
  * `listener.name.<name>.ssl.keystore.location`, and those that replace the files.
  */
 
+import type { Socket } from 'node:net'
 import type { LayeredConfig } from '../../actors/config/config.ts'
 import type { Clock } from '../../actors/ports/clock.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
 import { errorMessage } from '../../transport/error-message.ts'
-import type { Handshakes, NameOfSubject, TlsSettings } from '../../transport/tcp/tls.ts'
+import type { Handshakes, NameOfSubject, Secured, TlsSettings } from '../../transport/tcp/tls.ts'
 import { misconfigured } from '../config/config-error.ts'
 import { type Renewals, renewalOf } from '../system/renewal.ts'
 
 /**
+ * Handshakes wait for `open`, because a port is bound before the broker knows its dynamic stores.
+ *
  * @param read the settings as they are now, or would be after a change
  * @throws ConfigError if they cannot be used
  */
@@ -20,21 +23,19 @@ export async function renewedHandshakes(
   read: (changed?: LayeredConfig) => TlsSettings,
   { clock, log, renewals }: { clock: Clock; log: Logger; renewals?: Renewals },
   nameOfSubject?: NameOfSubject,
-): Promise<Handshakes> {
+): Promise<Handshakes & { open(): void }> {
   const { checkStores, tlsHandshakes } = await import('../../transport/tcp/tls.ts')
   const first = read()
-  let handshakes: Handshakes
   try {
-    handshakes = tlsHandshakes(
-      first,
-      (address, why, level) => log[level]({ address, why }, 'connection closed: no TLS handshake'),
-      nameOfSubject,
-    )
+    checkStores(first)
   } catch (why) {
-    return misconfigured(
-      `ssl.keystore.location: its key, its password or ssl.cipher.suites cannot be used: ${errorMessage(why)}`,
-    )
+    misconfigured(`ssl.keystore.location of ${listener}: ${errorMessage(why)}`)
   }
+  const handshakes = tlsHandshakes(
+    first,
+    (address, why, level) => log[level]({ address, why }, 'connection closed: no TLS handshake'),
+    nameOfSubject,
+  )
 
   const renewal = renewalOf<TlsSettings>(first, {
     clock,
@@ -49,11 +50,23 @@ export async function renewedHandshakes(
   })
   renewals?.set(listener, renewal)
 
+  let waiting: Map<Socket, Secured> | undefined = new Map()
   return {
     ...handshakes,
     begin(accepted, secured) {
-      renewal.beforeHandshake()
-      handshakes.begin(accepted, secured)
+      if (waiting === undefined) {
+        renewal.beforeHandshake()
+        handshakes.begin(accepted, secured)
+        return
+      }
+      waiting.set(accepted, secured)
+      accepted.once('close', () => waiting?.delete(accepted))
+    },
+    open() {
+      renewal.look()
+      for (const [accepted, secured] of waiting ?? [])
+        if (!accepted.destroyed) handshakes.begin(accepted, secured)
+      waiting = undefined
     },
   }
 }

@@ -30,7 +30,7 @@ export type TlsSettings = Pick<
 export type NameOfSubject = (subject: string) => string | undefined
 
 /** @param certifiedName the user of the client's certificate, if it has shown one */
-type Secured = (socket: TLSSocket, certifiedName: string | undefined) => void
+export type Secured = (socket: TLSSocket, certifiedName: string | undefined) => void
 
 export type Handshakes = {
   /** @param secured gets the connection once both sides can read it; not called if that fails */
@@ -70,9 +70,10 @@ export function checkStores(settings: Omit<TlsSettings, 'clientAuth'>): void {
   try {
     createSecureContext(contextOf(settings))
   } catch (why) {
-    throw new Error(
-      `the key, its password or ssl.cipher.suites cannot be used: ${errorMessage(why)}`,
-    )
+    const others = settings.suites?.length
+      ? ', its password or ssl.cipher.suites'
+      : ' or its password'
+    throw new Error(`the key${others} cannot be used: ${errorMessage(why)}`)
   }
   if (typeof key !== 'string' || typeof cert !== 'string') return
   // OpenSSL compares a key only with a certificate of the same algorithm.

@@ -1,7 +1,7 @@
 /** A node serves only key stores that work, and its metrics show the certificates that it serves. */
 import { generateKeyPairSync } from 'node:crypto'
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
 import { get } from 'node:https'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
@@ -36,16 +36,17 @@ function storeFile(days: number, wrongKey?: string): string {
   return file
 }
 
-const start = (store: string, port = 0) =>
+const start = (store: string, config = {}) =>
   startCluster({
     brokers: 1,
     console: 'https://127.0.0.1:0',
     schemaRegistry: 'https://127.0.0.1:0',
     config: {
-      listeners: `PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:${port}`,
+      listeners: 'PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:0',
       'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT',
       'ssl.keystore.type': 'PEM',
       'ssl.keystore.location': store,
+      ...config,
     },
   })
 
@@ -57,9 +58,11 @@ async function daysLeft({ consoleUrl }: Cluster) {
   )
 }
 
-function setStore({ brokers }: Cluster, listener: string, file: string) {
+function setStore({ brokers }: Cluster, listeners: string[], file: string) {
   const client = openClient({ bootstrapServers: brokers })
-  const change = new Map([[`listener.name.${listener}.ssl.keystore.location`, file]])
+  const change = new Map(
+    listeners.map((name) => [`listener.name.${name}.ssl.keystore.location`, file]),
+  )
   return alterConfigs(client, { type: 'broker', name: '1' }, change).finally(client.close)
 }
 
@@ -78,23 +81,52 @@ test('a dynamic store with a wrong key is refused', async () => {
   await using cluster = await start(storeFile(5))
   for (const listener of ['ssl', 'console', 'schema_registry']) {
     for (const key of wrongKeys) {
-      const outcome = await setStore(cluster, listener, storeFile(365, key)).catch(String)
+      const outcome = await setStore(cluster, [listener], storeFile(365, key)).catch(String)
       assert.match(String(outcome), /no private key|cannot be used|does not belong/)
     }
   }
 })
 
-test('the first client after a restart gets the dynamic store', async () => {
-  const [port = 0] = await freePorts(1)
-  await using cluster = await start(storeFile(5), port)
-  await setStore(cluster, 'ssl', storeFile(365))
+test('a static store with a wrong key stops the start', async () => {
+  for (const listener of ['ssl', 'console', 'schema_registry']) {
+    for (const key of wrongKeys) {
+      const own = { [`listener.name.${listener}.ssl.keystore.location`]: storeFile(5, key) }
+      const outcome = await start(storeFile(5), own).then((cluster) => cluster.close(), String)
+      assert.match(String(outcome), /no private key|cannot be used|does not belong/)
+    }
+  }
+})
+
+test('one request replaces a lost file for all servers, and a restarted node still reports them', async () => {
+  const store = storeFile(5)
+  await using cluster = await start(store)
+  rmSync(store)
+  await setStore(cluster, ['ssl', 'console', 'schema_registry'], storeFile(365))
+  writeFileSync(store, storeText(5))
   await cluster.node(1).stop()
   await cluster.node(1).start()
-  const socket = connect({ ...trust, host: '127.0.0.1', port })
-  await once(socket, 'secureConnect')
-  const { valid_to } = socket.getPeerCertificate()
-  socket.destroy()
-  assert.is(daysUntil(Date.parse(valid_to)), 365)
+  assert.equal(await daysLeft(cluster), { SSL: 365, CONSOLE: 365, SCHEMA_REGISTRY: 365 })
+})
+
+test('a client that connects during a restart gets the dynamic store', async () => {
+  const [port = 0] = await freePorts(1)
+  const listeners = `PLAINTEXT://127.0.0.1:0,SSL://127.0.0.1:${port}`
+  await using cluster = await start(storeFile(5), { listeners })
+  await setStore(cluster, ['ssl'], storeFile(365))
+  await cluster.node(1).stop()
+  async function daysOfCertificate() {
+    const socket = connect({ ...trust, host: '127.0.0.1', port })
+    await once(socket, 'secureConnect')
+    const { valid_to } = socket.getPeerCertificate()
+    socket.destroy()
+    return daysUntil(Date.parse(valid_to))
+  }
+  const early = (): Promise<number> =>
+    daysOfCertificate().catch((why) =>
+      why.code === 'ECONNREFUSED' ? early() : Promise.reject(why),
+    )
+  const [days] = await Promise.all([early(), cluster.node(1).start()])
+  assert.is(days, 365)
 })
 
 test.run()
