@@ -19,7 +19,7 @@ export const UNPACKED_BYTES_MAX = 128 * 1024 * 1024
 
 type Codec = {
   compress: (plain: Buffer, level?: number) => Buffer
-  decompress: (packed: Buffer, maxBytes: number) => Buffer
+  decompress: (packed: Buffer, maxBytes: number, isStored: boolean) => Buffer
 }
 
 const codecs: Record<Compression, Codec> = {
@@ -38,14 +38,21 @@ export const compress = (codec: Compression, plain: Buffer, level?: number): Buf
 
 /**
  * @param maxBytes limit of the unpacked bytes
+ * @param isStored skips the checks that only protect consumers. Earlier releases lacked them, and
+ * one of their batches must not stop the compaction of its log for good
  * @returns memory that may be given back (`message-memory.ts`); for uncompressed records, the same
  * bytes
  * @throws KafkaError CORRUPT_MESSAGE if the bytes do not fit the codec, or exceed the limit
  */
-export function decompress(codec: Compression, packed: Buffer, maxBytes: number): Buffer {
+export function decompress(
+  codec: Compression,
+  packed: Buffer,
+  maxBytes: number,
+  isStored = false,
+): Buffer {
   if (codec === 'none') return packed
   try {
-    const plain = codecs[codec].decompress(packed, maxBytes)
+    const plain = codecs[codec].decompress(packed, maxBytes, isStored)
     inflated += plain.length
     return plain
   } catch (error) {

@@ -179,13 +179,15 @@ function putLength(out: Buffer, at: number, length: number): number {
  * @throws KafkaError CORRUPT_MESSAGE if it is not a frame that Kafka accepts, or exceeds `maxBytes`
  * unpacked
  */
-export const decompressLz4 = (packed: Buffer, maxBytes: number): Buffer =>
-  unpacked(packed, (start) => unpackFrame(packed, start, maxBytes))
+export const decompressLz4 = (packed: Buffer, maxBytes: number, isStored: boolean): Buffer =>
+  unpacked(packed, (start) => unpackFrame(packed, start, maxBytes, isStored))
 
 /** @returns the end of the output */
-function unpackFrame(packed: Buffer, start: number, maxBytes: number): number {
+function unpackFrame(packed: Buffer, start: number, maxBytes: number, isStored: boolean): number {
   const { at: first, blockBytes, flags } = readHeader(packed)
+  if (!isStored) checkReserved(packed)
   const trailer = flags & BLOCK_CHECKSUM ? 4 : 0
+  const blocksEnd = packed.length - (flags & CONTENT_CHECKSUM ? 4 : 0)
   let to = start
   let at = first
   let isAfterEmpty = false
@@ -194,9 +196,9 @@ function unpackFrame(packed: Buffer, start: number, maxBytes: number): number {
     const word = packed.readUInt32LE(at)
     at += 4
     const length = word & 0x7fff_ffff
-    if (length === 0) break
+    if (word === 0 || (length === 0 && (!isStored || at === blocksEnd))) break
     // Java's consumers take an empty block for the end of the records.
-    if (isAfterEmpty) corrupt('a block follows an empty one')
+    if (isAfterEmpty && !isStored) corrupt('a block follows an empty one')
     const end = at + length
     if (length > blockBytes || end + trailer > packed.length) corrupt('a block is cut off')
     if (trailer > 0 && packed.readUInt32LE(end) !== hash(packed, at, end)) {
@@ -206,14 +208,18 @@ function unpackFrame(packed: Buffer, start: number, maxBytes: number): number {
     const view = viewWithRoom(to, room)
     const before = to
     if (word >= PLAIN) copy(view, at, to, length)
-    to = word >= PLAIN ? to + length : unpackBlock(view, at, end, to, to + room)
+    to = word >= PLAIN ? to + length : unpackBlock(view, at, end, to, to + room, isStored)
     isAfterEmpty = to === before
     if (to - start > maxBytes) corrupt(`the records have more than ${maxBytes} bytes`)
     at = end + trailer
   }
-  const left = packed.length - at
-  if (left !== (flags & CONTENT_CHECKSUM ? 4 : 0)) corrupt(`${left} bytes follow the last block`)
+  if (at !== blocksEnd) corrupt(`${packed.length - at} bytes follow the last block`)
   return to
+}
+
+function checkReserved(packed: Buffer): void {
+  if (packed.readUInt8(4) & RESERVED || packed.readUInt8(5) & 0x0f)
+    corrupt('the header has reserved bits')
 }
 
 function readHeader(packed: Buffer): { at: number; blockBytes: number; flags: number } {
@@ -221,7 +227,6 @@ function readHeader(packed: Buffer): { at: number; blockBytes: number; flags: nu
     corrupt('the records do not begin with a frame')
   const flags = packed.readUInt8(4)
   if ((flags & 0xc0) !== VERSION) corrupt('the version of the frame is unknown')
-  if (flags & RESERVED || packed.readUInt8(5) & 0x0f) corrupt('the header has reserved bits')
   if ((flags & INDEPENDENT) === 0) corrupt('blocks must not depend on each other')
   if ((flags & DICTIONARY) !== 0) corrupt('a frame must not need a dictionary')
   const blockBytes = blockSizes[packed.readUInt8(5) >> 4] ?? corrupt('the block size is unknown')
@@ -239,6 +244,7 @@ function unpackBlock(
   end: number,
   start: number,
   limit: number,
+  isStored: boolean,
 ): number {
   // V8 is much faster if it knows that these are integers.
   let at = from | 0
@@ -264,7 +270,7 @@ function unpackBlock(
       at += bytesOfLength(more)
       length = more + MATCH_MIN
     }
-    if (end - at <= LITERALS_LAST) corrupt('a block must end with five literals')
+    if (end - at <= LITERALS_LAST && !isStored) corrupt('a block must end with five literals')
     if (distance === 0 || distance > to - start || length > limit - to)
       corrupt('a match exceeds its block')
     copy(view, to - distance, to, length)

@@ -46,7 +46,7 @@ export function* records(
 ): Generator<RecordEntry, void> {
   if (isLegacy(b, at)) return yield* messageRecords(b, at, unpackedBytesMax)
   const packed = b.subarray(at + BATCH_HEADER_BYTES, at + batchSize(b, at))
-  yield* recordsIn(b, at, decompress(compression(b, at), packed, unpackedBytesMax))
+  yield* recordsIn(b, at, decompress(compression(b, at), packed, unpackedBytesMax, true))
 }
 
 /**

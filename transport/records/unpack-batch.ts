@@ -30,5 +30,5 @@ export function converted(b: Buffer, at: number, codec: Compression): Buffer {
 export function unpack(b: Buffer, at: number): Buffer {
   if (isLegacy(b, at)) return converted(b, at, 'none')
   const packed = b.subarray(at + BATCH_HEADER_BYTES, at + batchSize(b, at))
-  return decompress(compression(b, at), packed, UNPACKED_BYTES_MAX)
+  return decompress(compression(b, at), packed, UNPACKED_BYTES_MAX, true)
 }

@@ -16,7 +16,7 @@ import { chunkFor } from './unpacking.ts'
 type Zstd = {
   compress(plain: Buffer, level: number): Buffer
   /** @throws if it is not zstd, or exceeds `maxBytes` */
-  decompress(packed: Buffer, maxBytes: number): Buffer
+  decompress(packed: Buffer, maxBytes: number, isStored?: boolean): Buffer
 }
 
 /** Functions of newer versions of node:zlib that the installed types lack. */
@@ -68,9 +68,9 @@ export function nodeZstd(): Zstd | undefined {
   return {
     compress: (plain, level) => zstdCompressSync(plain, { params: { [LEVEL_PARAMETER]: level } }),
     // Node ignores everything after the first frame, and accepts a truncated frame as complete.
-    decompress(packed, maxBytes) {
-      const frames = framesOf(packed)
-      if (frames.length > FRAMES_MAX) return wasmZstd().decompress(packed, maxBytes)
+    decompress(packed, maxBytes, isStored) {
+      const frames = framesOf(packed, isStored)
+      if (frames.length > FRAMES_MAX) return wasmZstd().decompress(packed, maxBytes, isStored)
       const parts: Buffer[] = []
       let left = maxBytes
       for (const frame of frames) {
@@ -97,9 +97,9 @@ export function wasmZstd(): Zstd {
         wasm._ZSTD_compress(to, room, from, plain.length, level),
       )
     },
-    decompress(packed, maxBytes) {
+    decompress(packed, maxBytes, isStored) {
       // This only checks the frames, because the library accepts more than consumers do.
-      framesOf(packed)
+      if (!isStored) framesOf(packed)
       for (let room = Math.max(FIRST_ROOM_BYTES, USUAL_RATIO * packed.length); ; room *= 4) {
         const bounded = Math.min(room, maxBytes)
         const plain = work(wasm, packed, bounded, (to, from) => {
@@ -162,14 +162,14 @@ function zstd(): Zstd {
 export const compressZstd = (plain: Buffer, level = LEVEL): Buffer => zstd().compress(plain, level)
 
 /** @throws KafkaError CORRUPT_MESSAGE if it is not zstd, or exceeds `maxBytes` unpacked */
-export function decompressZstd(packed: Buffer, maxBytes: number): Buffer {
+export function decompressZstd(packed: Buffer, maxBytes: number, isStored: boolean): Buffer {
   const library = zstd()
   const announced = announcedSize(packed)
   if (announced !== undefined && announced > maxBytes) {
     refuse('CORRUPT_MESSAGE', `zstd: the records have ${announced} bytes, the limit is ${maxBytes}`)
   }
   try {
-    return library.decompress(packed, maxBytes)
+    return library.decompress(packed, maxBytes, isStored)
   } catch (cause) {
     throw new KafkaError('CORRUPT_MESSAGE', 'zstd cannot decompress the records', cause)
   }
@@ -185,13 +185,13 @@ const WINDOW_BYTES_MAX = 2 ** 27
 const BLOCK_BYTES_MAX = 128 * 1024
 
 /** The frames that have content. @throws RangeError if a consumer could not read them */
-function framesOf(packed: Buffer): Buffer[] {
+function framesOf(packed: Buffer, isStored = false): Buffer[] {
   const frames: Buffer[] = []
   for (let at = 0, end = 0; at < packed.length; at = end) {
     const magic = packed.readUInt32LE(at)
     const isSkippable = (magic & ~0x0f) === SKIPPABLE_MAGIC
     if (!isSkippable && magic !== MAGIC) throw new RangeError('the bytes are no frame')
-    end = isSkippable ? at + 8 + packed.readUInt32LE(at + 4) : frameEnd(packed, at)
+    end = isSkippable ? at + 8 + packed.readUInt32LE(at + 4) : frameEnd(packed, at, isStored)
     if (end > packed.length) throw new RangeError('a frame is cut off')
     if (!isSkippable) frames.push(packed.subarray(at, end))
   }
@@ -218,9 +218,9 @@ function sizeField(packed: Buffer, start: number): { at: number; width: number }
 }
 
 /** The position after the last block and the optional checksum. */
-function frameEnd(packed: Buffer, start: number): number {
+function frameEnd(packed: Buffer, start: number, isStored: boolean): number {
   const { at: sizeAt, width } = sizeField(packed, start)
-  const bytesMax = blockBytesMax(packed, start)
+  const bytesMax = isStored ? Number.POSITIVE_INFINITY : blockBytesMax(packed, start)
   let at = sizeAt + width
   for (let isLast = false; !isLast; ) {
     const header = packed.readUIntLE(at, 3)
