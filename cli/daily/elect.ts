@@ -1,19 +1,31 @@
 /** `samsa elect`: compares the logs of partitions without a leader, and elects the best ones. */
 import type { Client } from '../../runtime/client/client.ts'
 import { partitionName } from '../../runtime/client/drain/plan.ts'
+import { untilCaughtUp } from '../../runtime/client/elect/caught-up.ts'
 import { elect } from '../../runtime/client/elect/elect.ts'
 import { type Election, planElections, withoutLeader } from '../../runtime/client/elect/plan.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
+import { KafkaError } from '../../transport/protocol/errors.ts'
 import { progress } from './progress.ts'
 import { counted, lines, table } from './table.ts'
 import { namedTopics } from './topics.ts'
-import { type CommonOptions, show, withClient } from './with-client.ts'
+import { type CommonOptions, show, warn, withClient } from './with-client.ts'
 
 type Options = CommonOptions & { partition?: number[]; execute?: boolean }
 
+/** This only warns, since one broker that lags must not prevent an election in an emergency. */
+async function hasCaughtUp(client: Client): Promise<boolean> {
+  try {
+    await untilCaughtUp(client)
+    return true
+  } catch (why) {
+    if (!(why instanceof KafkaError)) throw why
+    warn(`the leaders and replicas may be out of date: ${why.message}`)
+    return false
+  }
+}
+
 async function compare(client: Client, names: string[], chosen: readonly number[] | undefined) {
-  if (chosen !== undefined && names.length === 0)
-    throw new UserError('--partition needs a topic, as in: samsa elect orders --partition 0')
   const topics = names.length === 0 ? undefined : await namedTopics(client, names, true)
   const metadata = await client.metadata(topics)
   for (const { name, partitions } of metadata.topics) {
@@ -63,10 +75,15 @@ function summaryOf(elections: readonly Election[], isDone: boolean): string[] {
 
 export const electLeaders = (names: string[], options: Options): Promise<void> =>
   withClient(options, async (client) => {
+    if (options.partition !== undefined && names.length === 0)
+      throw new UserError('--partition needs a topic, as in: samsa elect orders --partition 0')
+    const isCurrent = await hasCaughtUp(client)
     const elections = await compare(client, names, options.partition)
     const isDone = options.execute === true
     if (isDone) await elect(client, elections)
     if (isDone && elections.some(({ error }) => error)) process.exitCode = 1
+    // A script must not conclude from stale metadata that no election was needed.
+    if (isDone && !isCurrent && elections.length === 0) process.exitCode = 1
     const partitions = elections.map((of) => ({
       topic: of.topic,
       partition: of.partition,

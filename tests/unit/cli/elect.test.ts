@@ -1,4 +1,5 @@
 /** `samsa elect`, on a cluster whose last in-sync replica is gone. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import * as assert from 'uvu/assert'
 import { type Cluster, startCluster } from '../../../cli/package/index.ts'
 import { elect } from '../../../runtime/client/elect/elect.ts'
@@ -89,6 +90,18 @@ test('it fails if no replica runs, and refuses a partition that does not exist',
   assert.match(await refused(cluster.samsa('elect orders -p 1')), 'orders has no partition 1')
   assert.match(await refused(cluster.samsa('elect -p 0')), '--partition needs a topic')
   assert.match(await refused(cluster.samsa('elect order')), 'did you mean orders?')
+})
+
+test('it waits for a broker that has not yet heard that the best replica runs', async () => {
+  await using cluster = await withoutLeader()
+  cluster.network.cut([4, 5])
+  await cluster.node(3).start()
+  const ending = samsaOn(cluster.bootstrapServers.split(',').at(-1)!)(['elect', '--execute'])
+  // The command needs time to start and to meet the stale broker.
+  await sleep(3_000)
+  cluster.network.heal()
+  assert.is((await ending).lines.at(-1), 'elected 1 leader')
+  await cluster.until.leader('orders', 0, { is: 3 })
 })
 
 test('it takes the partition off an unregistered broker, since the order could not change otherwise', async () => {
