@@ -16,7 +16,7 @@ import { chunkFor } from './unpacking.ts'
 type Zstd = {
   compress(plain: Buffer, level: number): Buffer
   /** @throws if it is not zstd, or exceeds `maxBytes` */
-  decompress(packed: Buffer, maxBytes: number, isStored?: boolean): Buffer
+  decompress(packed: Buffer, maxBytes: number): Buffer
 }
 
 /** Functions of newer versions of node:zlib that the installed types lack. */
@@ -68,9 +68,9 @@ export function nodeZstd(): Zstd | undefined {
   return {
     compress: (plain, level) => zstdCompressSync(plain, { params: { [LEVEL_PARAMETER]: level } }),
     // Node ignores everything after the first frame, and accepts a truncated frame as complete.
-    decompress(packed, maxBytes, isStored) {
-      const frames = framesOf(packed, isStored)
-      if (frames.length > FRAMES_MAX) return wasmZstd().decompress(packed, maxBytes, isStored)
+    decompress(packed, maxBytes) {
+      const frames = framesOf(packed)
+      if (frames.length > FRAMES_MAX) return wasmZstd().decompress(packed, maxBytes)
       const parts: Buffer[] = []
       let left = maxBytes
       for (const frame of frames) {
@@ -97,18 +97,24 @@ export function wasmZstd(): Zstd {
         wasm._ZSTD_compress(to, room, from, plain.length, level),
       )
     },
-    decompress(packed, maxBytes, isStored) {
+    decompress(packed, maxBytes) {
       // This only checks the frames, because the library accepts more than consumers do.
-      if (!isStored) framesOf(packed)
-      for (let room = Math.max(FIRST_ROOM_BYTES, USUAL_RATIO * packed.length); ; room *= 4) {
-        const bounded = Math.min(room, maxBytes)
-        const plain = work(wasm, packed, bounded, (to, from) => {
-          const size = wasm._ZSTD_decompress(to, bounded, from, packed.length)
-          return size === ROOM_TOO_SMALL && bounded < maxBytes ? undefined : size
-        })
-        if (plain !== undefined) return plain
-      }
+      framesOf(packed)
+      return decompressUnchecked(packed, maxBytes)
     },
+  }
+}
+
+function decompressUnchecked(packed: Buffer, maxBytes: number): Buffer {
+  loadedWasm ??= loadWasm()
+  const wasm = loadedWasm
+  for (let room = Math.max(FIRST_ROOM_BYTES, USUAL_RATIO * packed.length); ; room *= 4) {
+    const bounded = Math.min(room, maxBytes)
+    const plain = work(wasm, packed, bounded, (to, from) => {
+      const size = wasm._ZSTD_decompress(to, bounded, from, packed.length)
+      return size === ROOM_TOO_SMALL && bounded < maxBytes ? undefined : size
+    })
+    if (plain !== undefined) return plain
   }
 }
 
@@ -161,6 +167,15 @@ function zstd(): Zstd {
 
 export const compressZstd = (plain: Buffer, level = LEVEL): Buffer => zstd().compress(plain, level)
 
+/** On Node 20, earlier releases stored all that the library in WebAssembly can read. */
+function decompressStored(packed: Buffer, maxBytes: number): Buffer {
+  try {
+    return zstd().decompress(packed, maxBytes)
+  } catch {
+    return decompressUnchecked(packed, maxBytes)
+  }
+}
+
 /** @throws KafkaError CORRUPT_MESSAGE if it is not zstd, or exceeds `maxBytes` unpacked */
 export function decompressZstd(packed: Buffer, maxBytes: number, isStored: boolean): Buffer {
   const library = zstd()
@@ -169,7 +184,7 @@ export function decompressZstd(packed: Buffer, maxBytes: number, isStored: boole
     refuse('CORRUPT_MESSAGE', `zstd: the records have ${announced} bytes, the limit is ${maxBytes}`)
   }
   try {
-    return library.decompress(packed, maxBytes, isStored)
+    return isStored ? decompressStored(packed, maxBytes) : library.decompress(packed, maxBytes)
   } catch (cause) {
     throw new KafkaError('CORRUPT_MESSAGE', 'zstd cannot decompress the records', cause)
   }
@@ -185,13 +200,13 @@ const WINDOW_BYTES_MAX = 2 ** 27
 const BLOCK_BYTES_MAX = 128 * 1024
 
 /** The frames that have content. @throws RangeError if a consumer could not read them */
-function framesOf(packed: Buffer, isStored = false): Buffer[] {
+function framesOf(packed: Buffer): Buffer[] {
   const frames: Buffer[] = []
   for (let at = 0, end = 0; at < packed.length; at = end) {
     const magic = packed.readUInt32LE(at)
     const isSkippable = (magic & ~0x0f) === SKIPPABLE_MAGIC
     if (!isSkippable && magic !== MAGIC) throw new RangeError('the bytes are no frame')
-    end = isSkippable ? at + 8 + packed.readUInt32LE(at + 4) : frameEnd(packed, at, isStored)
+    end = isSkippable ? at + 8 + packed.readUInt32LE(at + 4) : frameEnd(packed, at)
     if (end > packed.length) throw new RangeError('a frame is cut off')
     if (!isSkippable) frames.push(packed.subarray(at, end))
   }
@@ -218,9 +233,9 @@ function sizeField(packed: Buffer, start: number): { at: number; width: number }
 }
 
 /** The position after the last block and the optional checksum. */
-function frameEnd(packed: Buffer, start: number, isStored: boolean): number {
+function frameEnd(packed: Buffer, start: number): number {
   const { at: sizeAt, width } = sizeField(packed, start)
-  const bytesMax = isStored ? Number.POSITIVE_INFINITY : blockBytesMax(packed, start)
+  const bytesMax = blockBytesMax(packed, start)
   let at = sizeAt + width
   for (let isLast = false; !isLast; ) {
     const header = packed.readUIntLE(at, 3)
