@@ -29,8 +29,19 @@ export function assignEpoch(epochs: LeaderEpochs, epoch: number, startOffset: nu
   epochs.changed = true
 }
 
-export function epochAt(epochs: LeaderEpochs, offset: number): number | undefined {
-  return epochs.entries.findLast(({ startOffset }) => startOffset <= offset)?.epoch
+/** Reads and recoveries ask this for each batch, and an old log has hundreds of epochs. */
+export function epochAt({ entries }: LeaderEpochs, offset: number): number | undefined {
+  let found: EpochEntry | undefined
+  for (let low = 0, high = entries.length; low < high; ) {
+    const middle = (low + high) >>> 1
+    const entry = entries[middle]
+    if (entry === undefined || entry.startOffset > offset) high = middle
+    else {
+      found = entry
+      low = middle + 1
+    }
+  }
+  return found?.epoch
 }
 
 /** An epoch that is older than all known ones ended where the first of them began. */
