@@ -8,7 +8,7 @@ import { loadNative, type Native } from './crc32c-native.ts'
 
 const POLYNOMIAL = 0x82f63b78 // reflected
 /** Below this many bytes, the call into native code costs more than it saves. */
-const NATIVE_FROM = 128
+const NATIVE_FROM = 256
 
 /** Eight tables of 256 entries. Table k advances a byte by k more zero bytes. */
 const tables = buildTables()

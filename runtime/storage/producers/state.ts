@@ -236,15 +236,16 @@ function applyMarker(
  * former leaders stay, too. Kafka forgets them, and the producer then stalls or doubles their records.
  */
 function remember(batches: ProducerBatch[], batch: ProducerBatch): ProducerBatch[] {
-  // This leaves the earlier entry as it was. `push` would reserve room for more, and `concat` is slow.
-  const all = batches.toSpliced(batches.length, 0, batch)
   // Sequences wrap around, and a new batch must not look like one of the round before.
   const isOfFormerLeader = ({ leaderEpoch, lastSequence }: ProducerBatch) =>
     leaderEpoch !== batch.leaderEpoch &&
     ((batch.lastSequence - lastSequence) & LAST_SEQUENCE) < LAST_SEQUENCE / 2
-  return all
-    .filter((kept, at) => at >= all.length - IN_FLIGHT_MAX || isOfFormerLeader(kept))
-    .slice(-BATCHES_KEPT)
+  const kept = batches.filter(
+    (each, at) => at > batches.length - IN_FLIGHT_MAX || isOfFormerLeader(each),
+  )
+  kept.push(batch)
+  // The copy also gives back the room that `push` has reserved.
+  return kept.slice(-BATCHES_KEPT)
 }
 
 function nextEntry(before: ProducerEntry | undefined, id: number, epoch: number): ProducerEntry {
