@@ -17,6 +17,7 @@ import {
   nextOffset,
   partitionLeaderEpoch,
 } from '../../../transport/records/batch.ts'
+import { clearEntries } from '../files/entry-file.ts'
 import { isWhole } from '../segment/read-batches.ts'
 import {
   clearIndexes,
@@ -31,10 +32,11 @@ import { dropSegments } from './drop-segments.ts'
 import { firstOffset, isGapExplained, showsCompaction } from './gaps.ts'
 import { lastIntactEnd, SEARCH_BYTES_MAX } from './intact-end.ts'
 import { assignEpoch, epochAt, latestEpoch, truncateEpochsFromEnd } from './leader-epochs.ts'
+import { newestSnapshot, producerSnapshotOffsets } from './reload-producers.ts'
 import { isUnfinishedBatch, type Rest, setAside, usedBytes } from './set-aside.ts'
 import { type LogState, mayHaveGaps, segmentAt, segmentIndexAt } from './state.ts'
 import { beginTruncation } from './sync-truncation.ts'
-import { noteTransactional } from './transactions.ts'
+import { noteBatch, seekProducers, takeProducers } from './transactions.ts'
 
 /** The event loop runs between slices. */
 const SLICE_BYTES = 4 * 1024 * 1024
@@ -54,9 +56,11 @@ type Recovered = {
   heldEnd: number
   /** A gap between segments was accepted, although no checkpoint explains it. */
   hasForeignGap: boolean
+  /** The log's producers come from the snapshot at this offset, and from the batches after it. */
+  readFrom: number
 }
 
-/** Sets the log's end and epochs. */
+/** Sets the log's end, epochs and producers. */
 export async function recover(log: LogState, how: Recovery): Promise<Recovered> {
   const first = Math.max(0, segmentIndexAt(log, log.recoveryPoint))
   // Ask now: the recovery changes `cleanedTo`.
@@ -70,7 +74,18 @@ export async function recover(log: LogState, how: Recovery): Promise<Recovered> 
       (isUnrecorded && (await showsCompaction(log, log.segments.slice(first), how.pause)))
     return hasForeignGap
   }
-  const endBefore = async (rest: Rest) => ({ heldEnd: await cut(log, rest, how), hasForeignGap })
+  let readFrom = seekProducers(log, segmentAt(log, first))
+  const newest = producerSnapshotOffsets(log).findLast((offset) => offset <= log.recoveryPoint)
+  /** A clean stop or a move leaves a snapshot inside a segment. It may know more than the batches. */
+  function beforeBatch(offset: number) {
+    if (offset !== newest || offset === readFrom) return
+    const snapshot = newestSnapshot(log, offset)
+    if (snapshot.offset !== offset) return
+    takeProducers(log, snapshot.producers)
+    readFrom = offset
+  }
+  const endAt = (heldEnd: number) => ({ heldEnd, hasForeignGap, readFrom })
+  const endBefore = async (rest: Rest) => endAt(await cut(log, rest, how))
 
   let end = segmentAt(log, first).baseOffset
   let epoch = epochAt(log.epochs, end - 1) ?? -1
@@ -82,7 +97,7 @@ export async function recover(log: LogState, how: Recovery): Promise<Recovered> 
       const before = segmentAt(log, index - 1)
       return endBefore({ segment: before, position: before.sizeBytes, offset: end })
     }
-    const found = await recoverSegment(log, segment, epoch, how)
+    const found = await recoverSegment(log, segment, epoch, { ...how, beforeBatch })
     end = found.end
     epoch = found.epoch
     if (found.position < segment.sizeBytes) {
@@ -91,7 +106,7 @@ export async function recover(log: LogState, how: Recovery): Promise<Recovered> 
     if (index < log.segments.length - 1) closeIndexes(segment, log.shared.files)
   }
   log.endOffset = end
-  return { heldEnd: end, hasForeignGap }
+  return endAt(end)
 }
 
 /** Ends the log before `rest`. @returns where it once ended */
@@ -148,9 +163,16 @@ function cutFile(log: LogState, segment: Segment, sizeBytes: number) {
   segment.modifiedMs = log.shared.clock.now()
 }
 
-async function recoverSegment(log: LogState, segment: Segment, epochBefore: number, how: Recovery) {
+async function recoverSegment(
+  log: LogState,
+  segment: Segment,
+  epochBefore: number,
+  how: Recovery & { beforeBatch(offset: number): void },
+) {
   const { files } = log.shared
   clearIndexes(segment)
+  // This index may be newer than its segment, and name transactions whose records got lost.
+  if (segment.aborted !== undefined) clearEntries(segment.aborted)
   segment.dirty = true // the bytes that were read may only be in the page cache
   let end = segment.baseOffset
   let epoch = epochBefore
@@ -175,7 +197,8 @@ async function recoverSegment(log: LogState, segment: Segment, epochBefore: numb
         log.cleanedTo = log.startOffset
       }
       epoch = Math.max(epoch, own)
-      noteTransactional(log, bytes, at)
+      how.beforeBatch(end)
+      noteBatch(log, bytes, at, segment)
       if (epoch > (latestEpoch(log.epochs) ?? -1)) assignEpoch(log.epochs, epoch, first)
       indexBatch(segment, files, bytes, at, where, log.config.indexIntervalBytes)
       end = nextOffset(bytes, at)

@@ -41,7 +41,7 @@ export function dropProducerSnapshots(log: LogState, isUnwanted: (offset: number
 export function loadProducers(log: LogState, readFrom?: number): Producers {
   const { offset, producers: stored, isFound } = newestSnapshot(log, log.endOffset)
   // A newer snapshot may know more producers, and a replay of several segments also writes snapshots.
-  const isSameWalk = offset === readFrom && offset === activeSegment(log).baseOffset
+  const isSameWalk = offset === readFrom && offset >= activeSegment(log).baseOffset
   const producers = isSameWalk ? log.producers : replay(log, stored, offset)
   // The snapshot at the end is damaged, and closing the log would not replace it.
   const isReadAtEnd = isFound && offset === log.endOffset

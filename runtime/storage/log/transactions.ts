@@ -36,41 +36,48 @@ export function restoreTransactions(log: LogState) {
   log.transactions = open.size + ended.length === 0 ? undefined : { open, ended }
 }
 
-/** A recovery has met a transaction, so the indexes of aborted ones must be rebuilt. */
-export function noteTransactional(log: LogState, b: Buffer, at: number) {
-  if (isTransactional(b, at)) log.transactions ??= { open: new Map(), ended: [] }
+/** Goes on with the producers of a snapshot. */
+export function takeProducers(log: LogState, producers: Producers) {
+  log.producers = producers
+  log.producerChanges = []
+  log.transactions = { open: openIn(producers), ended: log.transactions?.ended ?? [] }
 }
 
 /**
- * Finds the aborted transactions of these segments. Their first records may be in earlier segments, so
- * the walk to each begins at the nearest snapshot of the producers.
+ * Gives producers and transactions their state at the start of a segment. A transaction may have begun
+ * in an earlier segment, so this reads from the nearest snapshot of the producers on.
  *
- * @returns the offset at which the last walk began; undefined if there was none
+ * @param reached the place of the segment at whose start they are now, if any
+ * @returns the offset from which the log was read
  */
-export function rebuildAborted(log: LogState, segments: readonly Segment[]): number | undefined {
-  let from = 0
-  /** The place of the next segment to read. */
-  let at = -1
-  for (const wanted of segments) {
-    const place = segmentIndexAt(log, wanted.baseOffset)
-    const snapshot = at < place ? newestSnapshot(log, wanted.baseOffset) : undefined
-    if (snapshot !== undefined && segmentIndexAt(log, snapshot.offset) > at) {
-      from = snapshot.offset
-      at = segmentIndexAt(log, from)
-      log.producers = snapshot.producers
-      log.producerChanges = []
-      log.transactions = { open: openIn(log.producers), ended: [] }
-    }
-    if (wanted.aborted !== undefined) clearEntries(wanted.aborted)
-    for (; at <= place; at++) {
-      const rebuilt = at === place ? wanted : undefined
-      walkLog(log, segmentAt(log, at), 0, 'headers', (b, position) => {
-        if (storedOffset(b, position) >= from) noteBatch(log, b, position, rebuilt)
-        return true
-      })
-    }
+export function seekProducers(log: LogState, { baseOffset }: Segment, reached = -1): number {
+  const place = segmentIndexAt(log, baseOffset)
+  if (reached === place) return baseOffset
+  const snapshot = newestSnapshot(log, baseOffset)
+  const isNearer = segmentIndexAt(log, snapshot.offset) > reached
+  if (isNearer) takeProducers(log, snapshot.producers)
+  const from = isNearer ? snapshot.offset : segmentAt(log, reached).baseOffset
+  for (const segment of log.segments.slice(segmentIndexAt(log, from), place)) {
+    walkLog(log, segment, 0, 'headers', (b, at) => {
+      if (storedOffset(b, at) >= from) noteBatch(log, b, at, undefined)
+      return true
+    })
   }
-  return segments.length > 0 ? from : undefined
+  return from
+}
+
+/** Finds the aborted transactions of these segments. */
+export function rebuildAborted(log: LogState, segments: readonly Segment[]) {
+  let reached = -1
+  for (const segment of segments) {
+    seekProducers(log, segment, reached)
+    if (segment.aborted !== undefined) clearEntries(segment.aborted)
+    walkLog(log, segment, 0, 'headers', (b, at) => {
+      noteBatch(log, b, at, segment)
+      return true
+    })
+    reached = segmentIndexAt(log, segment.baseOffset) + 1
+  }
 }
 
 /**

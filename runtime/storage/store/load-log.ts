@@ -44,7 +44,7 @@ import {
 } from '../log/state.ts'
 import { syncTruncation, syncTruncationNow, TRUNCATION_MARKER } from '../log/sync-truncation.ts'
 import { emptyTail } from '../log/tail-cache.ts'
-import { rebuildAborted, restoreTransactions } from '../log/transactions.ts'
+import { restoreTransactions } from '../log/transactions.ts'
 import { cutOverlap, truncateFullyAndStartAt } from '../log/truncate.ts'
 import { findPosition, isOwnOf } from '../log/walk.ts'
 import { lastIndexedOffset } from '../segment/offset-index.ts'
@@ -207,12 +207,9 @@ async function verifyFrom(origin: LogOrigin, left: LogAsLeft, from: number, paus
   }
   const { recoveryPoint, isDense = false } = left
   const isKafkas = isLeftByKilledKafka(log)
-  const { heldEnd, hasForeignGap } = await recover(log, { recoveryPoint, isDense, isKafkas, pause })
+  const how = { recoveryPoint, isDense, isKafkas, pause }
+  const { heldEnd, hasForeignGap, readFrom } = await recover(log, how)
   log.unsyncedSnapshots = new Set(dropStaleSnapshots(log))
-  // An index may be newer than its segment, and name transactions whose records got lost.
-  const recovered = log.segments.slice(firstUnflushed)
-  const isIndexed = recovered.some(({ aborted }) => aborted !== undefined)
-  const readFrom = rebuildAborted(log, log.transactions !== undefined || isIndexed ? recovered : [])
   settle(log, left.recoveryPoint, heldEnd)
   // A recovery that begins at the first segment finds all epochs itself.
   if (firstUnflushed > 0 && (!epochsKnown || lacksEpochs(log, trusted))) rebuildEpochs(log)

@@ -124,7 +124,11 @@ export const transactionMutants: Mutant[] = [
   {
     name: 'the index of aborted transactions is not rebuilt after a crash',
     rules: ['T2'],
-    patches: instead('runtime/storage/log/transactions.ts', 'rebuildAborted', '() => {}'),
+    patches: instead(
+      'runtime/storage/log/recovery.ts',
+      'recoverSegment',
+      'async (log, segment, ...rest) => { const found = await original(log, segment, ...rest); if (segment.aborted) clearEntries(segment.aborted); return found }',
+    ),
     run: { scenario: 'aborted-index-lost' },
   },
   {

@@ -124,6 +124,33 @@ const marker = (producerEpoch: number, producerId = 9) =>
 const mark = (log: Log, records: Buffer) =>
   log.appendAsLeader(records, { leaderEpoch: 0, nowMs: 0, origin: 'coordinator' })
 
+for (const isTransactional of [false, true]) {
+  test(`a start after a kill reads a segment once (transactions: ${isTransactional})`, async () => {
+    let bytesRead = 0
+    const disk = withFaults(nodeDisk, {
+      alter(bytes) {
+        bytesRead += bytes.length
+      },
+    })
+    await using bench = temporaryStorage({ disk })
+    const record = (baseSequence: number, producerId = 9) =>
+      batchOf(['x'.repeat(1_000)], { producerId, producerEpoch: 0, baseSequence, isTransactional })
+    append(logIn(await bench.start()), record(0, 10))
+    // This leaves a snapshot of the producers inside the segment.
+    await bench.stop()
+    const log = logIn(await bench.start())
+    for (let i = 0; i < 300; i++) append(log, record(i))
+    const sizeBytes = readAll(log).length
+    bench.crash()
+    bytesRead = 0
+    const again = logIn(await bench.start())
+    assert.ok(bytesRead < 1.2 * sizeBytes, `${bytesRead} bytes of ${sizeBytes}`)
+    assert.equal(offsets(again, record(0, 10)), [0, 0, true])
+    assert.equal(offsets(again, record(299)), [300, 300, true])
+    assert.is(again.lastStableOffset(301), isTransactional ? 0 : 301)
+  })
+}
+
 test('a plain batch in an open transaction is refused, first of all for a wrong sequence', async () => {
   await using bench = temporaryStorage()
   const log = (await bench.start()).create(of, topicId, logConfig)
