@@ -44,7 +44,7 @@ export function oldMessages(format: OldFormat, records: OldRecord[]): Buffer {
   })
 }
 
-function message(magic: number, attributes: number, record: OldRecord): Buffer {
+export function message(magic: number, attributes: number, record: OldRecord): Buffer {
   const body = Buffer.concat([
     Buffer.from([magic, attributes]),
     ...(magic === 0 ? [] : [int64(record.timestamp)]),

@@ -97,7 +97,7 @@ export function messageRecords(
   const codec = codecs[code] ?? corrupt(`has the unknown compression type id ${code}`)
   const value = outer.value ?? corrupt('is compressed, but has no value')
   const packed = codec === 'lz4' && isV0(b, at) ? withRightChecksum(value) : value
-  const inner = readMessages(decompress(codec, packed, unpackedBytesMax))
+  const inner = readMessages(decompress(codec, packed, unpackedBytesMax, true))
   const last = inner.at(-1) ?? corrupt('is compressed, but holds no messages')
   if (isV0(b, at)) return inner
   // The offsets count from the wrapper's first record. Compaction may have left gaps.
