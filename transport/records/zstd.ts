@@ -86,10 +86,14 @@ export function nodeZstd(): Zstd | undefined {
 }
 
 let loadedWasm: Wasm | undefined
+function sharedWasm(): Wasm {
+  loadedWasm ??= loadWasm()
+  return loadedWasm
+}
+
 /** The implementation in WebAssembly. A process has one instance of it. */
 export function wasmZstd(): Zstd {
-  loadedWasm ??= loadWasm()
-  const wasm = loadedWasm
+  const wasm = sharedWasm()
   return {
     compress(plain, level) {
       const room = wasm._ZSTD_compressBound(plain.length)
@@ -106,8 +110,7 @@ export function wasmZstd(): Zstd {
 }
 
 function decompressUnchecked(packed: Buffer, maxBytes: number): Buffer {
-  loadedWasm ??= loadWasm()
-  const wasm = loadedWasm
+  const wasm = sharedWasm()
   for (let room = Math.max(FIRST_ROOM_BYTES, USUAL_RATIO * packed.length); ; room *= 4) {
     const bounded = Math.min(room, maxBytes)
     const plain = work(wasm, packed, bounded, (to, from) => {
@@ -170,10 +173,13 @@ export const compressZstd = (plain: Buffer, level = LEVEL): Buffer => zstd().com
 /** On Node 20, earlier releases stored all that the library in WebAssembly can read. */
 function decompressStored(packed: Buffer, maxBytes: number): Buffer {
   try {
-    return zstd().decompress(packed, maxBytes)
-  } catch {
-    return decompressUnchecked(packed, maxBytes)
+    const native = nodeZstd()
+    if (native !== undefined) return native.decompress(packed, maxBytes)
+  } catch (error) {
+    // WebAssembly would keep the memory of a second attempt that reaches the limit.
+    if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') throw error
   }
+  return decompressUnchecked(packed, maxBytes)
 }
 
 /** @throws KafkaError CORRUPT_MESSAGE if it is not zstd, or exceeds `maxBytes` unpacked */
