@@ -8,6 +8,7 @@ import type { Socket } from 'node:net'
 import {
   createSecureContext,
   createServer,
+  type SecureContext,
   type SecureContextOptions,
   type Server,
   type TLSSocket,
@@ -64,17 +65,22 @@ export function contextOf({
   return { ...settings, ciphers: names.join(':'), ...(!hasNewest && { maxVersion: 'TLSv1.2' }) }
 }
 
-/** @throws Error if no handshake could succeed with these settings */
-export function checkStores(settings: Omit<TlsSettings, 'clientAuth'>): void {
-  const { key, cert, passphrase } = settings
+/** @throws Error if OpenSSL cannot use the settings */
+export function secureContextOf(settings: Omit<TlsSettings, 'clientAuth'>): SecureContext {
   try {
-    createSecureContext(contextOf(settings))
+    return createSecureContext(contextOf(settings))
   } catch (why) {
     const others = settings.suites?.length
       ? ', its password or ssl.cipher.suites'
       : ' or its password'
     throw new Error(`the key${others} cannot be used: ${errorMessage(why)}`)
   }
+}
+
+/** @throws Error if no handshake could succeed with these settings */
+export function checkStores(settings: Omit<TlsSettings, 'clientAuth'>): void {
+  const { key, cert, passphrase } = settings
+  secureContextOf(settings)
   if (typeof key !== 'string' || typeof cert !== 'string') return
   // OpenSSL compares a key only with a certificate of the same algorithm.
   if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey({ key, passphrase })))

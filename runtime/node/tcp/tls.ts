@@ -1,12 +1,12 @@
 /** Connects to other nodes with TLS. New connections use the key and trust stores as they are now. */
 
-import { type ConnectionOptions, createSecureContext } from 'node:tls'
+import type { ConnectionOptions } from 'node:tls'
 import type { LayeredConfig } from '../../../actors/config/config.ts'
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Logger } from '../../../actors/ports/logger.ts'
 import { errorMessage } from '../../../transport/error-message.ts'
 import type { Dial } from '../../../transport/tcp/dial.ts'
-import { checkStores, contextOf } from '../../../transport/tcp/tls.ts'
+import { checkStores, secureContextOf } from '../../../transport/tcp/tls.ts'
 import { dialTls } from '../../client/tls-dial.ts'
 import { misconfigured } from '../../config/config-error.ts'
 import { tlsTowards } from '../../config/listener-security.ts'
@@ -17,12 +17,10 @@ type Ports = { config(): LayeredConfig; clock: Clock; log: Logger; renewals?: Re
 function optionsOf(listener: string, settings: ReturnType<typeof tlsTowards>): ConnectionOptions {
   const { checkServerIdentity, ...context } = settings
   try {
-    const secureContext = createSecureContext(contextOf(context))
+    const secureContext = secureContextOf(context)
     return { secureContext, ...(checkServerIdentity && { checkServerIdentity }) }
   } catch (why) {
-    return misconfigured(
-      `ssl.keystore.location: the key for ${listener}, its password or ssl.cipher.suites cannot be used: ${errorMessage(why)}`,
-    )
+    return misconfigured(`ssl.keystore.location of ${listener}: ${errorMessage(why)}`)
   }
 }
 
