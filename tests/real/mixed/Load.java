@@ -2,9 +2,13 @@ import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.kafka.clients.Metadata;
 import org.apache.kafka.clients.consumer.*;
+import org.apache.kafka.clients.consumer.internals.events.ApplicationEventHandler;
 import org.apache.kafka.clients.producer.*;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.*;
 import org.apache.kafka.common.utils.Utils;
@@ -32,7 +36,7 @@ public final class Load {
     private static final Map<String, AtomicLong> progress = new ConcurrentHashMap<>();
     private static final Set<Long> acknowledged = ConcurrentHashMap.newKeySet();
     private static final Set<Long> delivered = ConcurrentHashMap.newKeySet();
-    /** The share group got these numbers again after the broker had confirmed their acceptance. */
+    /** The share group got these numbers again after their acceptance was confirmed, and nothing excuses it. */
     private static final Set<Long> deliveredAgain = ConcurrentHashMap.newKeySet();
     private static Properties client;
 
@@ -160,24 +164,94 @@ public final class Load {
 
     private static void accept() throws InterruptedException {
         var member = new KafkaShareConsumer<>(config("group.id=share"), new LongDeserializer(), new LongDeserializer());
-        Set<Long> accepted = new HashSet<>();
+        var internals = new ShareInternals(field(member, "delegate"));
+        Map<Long, Leader> confirmers = new HashMap<>();
         member.subscribe(List.of(NUMBERS));
         for (; ; Thread.sleep(ROUND_MS)) {
             try {
                 var records = member.poll(POLL);
-                for (var record : records) {
-                    delivered.add(record.value());
-                    if (accepted.contains(record.value())) deliveredAgain.add(record.value());
-                }
                 if (records.isEmpty()) continue;
-                member.commitSync().forEach((partition, failure) -> {
+                var batches = internals.batches();
+                Map<TopicPartition, Leader> asked = new HashMap<>();
+                for (var batch : batches) {
+                    // The client sends all acknowledgements of a partition to the broker of its first batch.
+                    asked.putIfAbsent(batch.partition, new Leader(batch.broker, internals.leader(batch.partition).epoch));
+                    judgeRepeats(batch, confirmers, internals);
+                    delivered.addAll(batch.numbers);
+                }
+                member.commitSync().forEach((withId, failure) -> {
                     if (failure.isPresent()) return;
-                    for (var record : records.records(partition.topicPartition())) accepted.add(record.value());
+                    var partition = withId.topicPartition();
+                    for (var record : records.records(partition)) confirmers.putIfAbsent(record.value(), asked.get(partition));
                 });
-                progress.get("share").set(accepted.size());
+                progress.get("share").set(confirmers.size());
             } catch (KafkaException failure) {
                 System.err.println("share polls again: " + failure);
             }
+        }
+    }
+
+    /**
+     * A fetch that waited for a connection can reach a leader that does not know yet that it is replaced.
+     * It delivers what its successor has confirmed, in Kafka too, and G14 permits that. If the confirmer
+     * still leads in the same epoch, there is no later leader, so any other broker is a former one.
+     */
+    private static void judgeRepeats(Batch batch, Map<Long, Leader> confirmers, ShareInternals internals) throws InterruptedException {
+        var repeats = batch.numbers.stream().filter(confirmers::containsKey).toList();
+        if (repeats.isEmpty()) return;
+        Leader now = internals.refreshMetadata() ? internals.leader(batch.partition) : null;
+        for (long number : repeats) {
+            Leader confirmer = confirmers.get(number);
+            boolean excused = batch.broker != confirmer.broker && confirmer.epoch >= 0 && confirmer.equals(now);
+            if (!excused) deliveredAgain.add(number);
+            System.err.println("share got again " + number + " from broker " + batch.broker
+                + ", confirmed by " + confirmer + ", now " + now + (excused ? ": excused" : ": not excused"));
+        }
+    }
+
+    private record Leader(int broker, int epoch) {}
+
+    private record Batch(TopicPartition partition, int broker, List<Long> numbers) {}
+
+    /** No public method of the client tells which broker has delivered a record. */
+    private record ShareInternals(Object delegate) {
+        /** Those of the last poll. One partition can have batches of several brokers. */
+        List<Batch> batches() {
+            Map<TopicIdPartition, List<Object>> fetched = field(field(delegate, "currentFetch"), "batches");
+            List<Batch> batches = new ArrayList<>();
+            fetched.forEach((partition, list) -> list.forEach(batch -> {
+                Map<Long, ConsumerRecord<Long, Long>> records = field(batch, "inFlightRecords");
+                var numbers = records.values().stream().map(ConsumerRecord::value).toList();
+                batches.add(new Batch(partition.topicPartition(), field(batch, "nodeId"), numbers));
+            }));
+            return batches;
+        }
+
+        Leader leader(TopicPartition partition) {
+            Metadata metadata = field(delegate, "metadata");
+            var known = metadata.currentLeader(partition);
+            return new Leader(known.leader.map(Node::id).orElse(-1), known.epoch.orElse(-1));
+        }
+
+        /** @return whether a broker has answered within 15 seconds */
+        boolean refreshMetadata() throws InterruptedException {
+            Metadata metadata = field(delegate, "metadata");
+            ApplicationEventHandler events = field(delegate, "applicationEventHandler");
+            int before = metadata.requestUpdate(true);
+            events.wakeupNetworkThread();
+            for (int waits = 0; waits < 300 && metadata.updateVersion() == before; waits++) Thread.sleep(50);
+            return metadata.updateVersion() != before;
+        }
+    }
+
+    @SuppressWarnings("unchecked")
+    private static <T> T field(Object owner, String name) {
+        try {
+            var field = owner.getClass().getDeclaredField(name);
+            field.setAccessible(true);
+            return (T) field.get(owner);
+        } catch (ReflectiveOperationException failure) {
+            throw new IllegalStateException("the client's internals differ from those of 4.4", failure);
         }
     }
 
