@@ -32,11 +32,11 @@ import { dropSegments } from './drop-segments.ts'
 import { firstOffset, isGapExplained, showsCompaction } from './gaps.ts'
 import { lastIntactEnd, SEARCH_BYTES_MAX } from './intact-end.ts'
 import { assignEpoch, epochAt, latestEpoch, truncateEpochsFromEnd } from './leader-epochs.ts'
-import { newestSnapshot, producerSnapshotOffsets } from './reload-producers.ts'
+import { producerSnapshotOffsets } from './reload-producers.ts'
 import { isUnfinishedBatch, type Rest, setAside, usedBytes } from './set-aside.ts'
 import { type LogState, mayHaveGaps, segmentAt, segmentIndexAt } from './state.ts'
 import { beginTruncation } from './sync-truncation.ts'
-import { noteBatch, seekProducers, takeProducers } from './transactions.ts'
+import { continueFromSnapshot, noteBatch, seekProducers } from './transactions.ts'
 
 /** The event loop runs between slices. */
 const SLICE_BYTES = 4 * 1024 * 1024
@@ -74,15 +74,11 @@ export async function recover(log: LogState, how: Recovery): Promise<Recovered> 
       (isUnrecorded && (await showsCompaction(log, log.segments.slice(first), how.pause)))
     return hasForeignGap
   }
-  let readFrom = seekProducers(log, segmentAt(log, first))
-  const newest = producerSnapshotOffsets(log).findLast((offset) => offset <= log.recoveryPoint)
-  /** A clean stop or a move leaves a snapshot inside a segment. It may know more than the batches. */
+  seekProducers(log, segmentAt(log, first))
+  let readFrom = segmentAt(log, first).baseOffset
+  const inner = innerSnapshot(log, readFrom)
   function beforeBatch(offset: number) {
-    if (offset !== newest || offset === readFrom) return
-    const snapshot = newestSnapshot(log, offset)
-    if (snapshot.offset !== offset) return
-    takeProducers(log, snapshot.producers)
-    readFrom = offset
+    if (offset === inner && continueFromSnapshot(log, offset)) readFrom = offset
   }
   const endAt = (heldEnd: number) => ({ heldEnd, hasForeignGap, readFrom })
   const endBefore = async (rest: Rest) => endAt(await cut(log, rest, how))
@@ -108,6 +104,12 @@ export async function recover(log: LogState, how: Recovery): Promise<Recovered> 
   log.endOffset = end
   return endAt(end)
 }
+
+/** The newest snapshot above this base offset. Those above the recovery point may be wrong. */
+const innerSnapshot = (log: LogState, baseOffset: number): number | undefined =>
+  log.recoveryPoint > baseOffset
+    ? producerSnapshotOffsets(log).findLast((at) => baseOffset < at && at <= log.recoveryPoint)
+    : undefined
 
 /** Ends the log before `rest`. @returns where it once ended */
 async function cut(log: LogState, rest: Rest, { recoveryPoint, pause }: Recovery): Promise<number> {

@@ -42,7 +42,8 @@ export function loadProducers(log: LogState, readFrom?: number): Producers {
   const { offset, producers: stored, isFound } = newestSnapshot(log, log.endOffset)
   // A newer snapshot may know more producers, and a replay of several segments also writes snapshots.
   const isSameWalk = offset === readFrom && offset >= activeSegment(log).baseOffset
-  const producers = isSameWalk ? log.producers : replay(log, stored, offset)
+  // The epoch table may have been rebuilt since the walk.
+  const producers = isSameWalk ? withEpochs(log, log.producers) : replay(log, stored, offset)
   // The snapshot at the end is damaged, and closing the log would not replace it.
   const isReadAtEnd = isFound && offset === log.endOffset
   if (!isReadAtEnd && producerSnapshotOffsets(log).includes(log.endOffset)) {
@@ -53,8 +54,14 @@ export function loadProducers(log: LogState, readFrom?: number): Producers {
   return producers
 }
 
+/** The producers at the base offset of a segment. */
+export function producersAt(log: LogState, baseOffset: number): Producers {
+  const { offset, producers } = newestSnapshot(log, baseOffset)
+  return replay(log, producers, offset, baseOffset)
+}
+
 /** The newest intact state of the producers at or below an offset; empty at the begin of the log. */
-export function newestSnapshot(
+function newestSnapshot(
   log: LogState,
   upTo: number,
 ): { offset: number; producers: Producers; isFound: boolean } {
@@ -65,10 +72,7 @@ export function newestSnapshot(
   for (const offset of usable.reverse()) {
     try {
       const producers = readProducerSnapshot(log.directory.disk, log.path, offset)
-      // Kafka's format has no room for leader epochs.
-      for (const { batches } of producers.values())
-        for (const batch of batches) batch.leaderEpoch = epochAt(log.epochs, batch.lastOffset) ?? -1
-      return { offset, producers, isFound: true }
+      return { offset, producers: withEpochs(log, producers), isFound: true }
     } catch (error) {
       if (!(error instanceof MalformedFileError)) throw error
       keepUnreadable(log.directory.disk, error, log.shared.logger)
@@ -77,16 +81,24 @@ export function newestSnapshot(
   return { offset: begin, producers: new Map(), isFound: false }
 }
 
-function replay(log: LogState, producers: Producers, from: number): Producers {
+/** Kafka's snapshots have no room for leader epochs. */
+export function withEpochs({ epochs }: LogState, producers: Producers): Producers {
+  for (const { batches } of producers.values())
+    for (const batch of batches) batch.leaderEpoch = epochAt(epochs, batch.lastOffset) ?? -1
+  return producers
+}
+
+function replay(log: LogState, producers: Producers, from: number, to = log.endOffset): Producers {
   log.producerChanges = []
   const first = Math.max(0, segmentIndexAt(log, from))
   for (const segment of log.segments.slice(first)) {
     if (segment.baseOffset > from) {
       writeProducerSnapshot(log, segment.baseOffset, producers)
     }
+    if (segment.baseOffset >= to) break
     const position = from > segment.baseOffset ? findPosition(log, segment, from) : 0
     walkLog(log, segment, position, 'headers', (b, at) => {
-      if (nextOffset(b, at) > log.endOffset) return false
+      if (nextOffset(b, at) > to) return false
       if (storedOffset(b, at) >= from) updateProducers(producers, log.producerChanges, b, at)
       return true
     })

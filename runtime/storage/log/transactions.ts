@@ -4,19 +4,16 @@
  *
  * Source: KIP-98; Kafka's ProducerStateManager and TransactionIndex.
  */
-import {
-  isControl,
-  isTransactional,
-  producerId,
-  storedOffset,
-} from '../../../transport/records/batch.ts'
+import { isControl, isTransactional, producerId } from '../../../transport/records/batch.ts'
 import { isOtherControl } from '../../../transport/records/control.ts'
 import { clearEntries } from '../files/entry-file.ts'
+import { MalformedFileError } from '../files/small-files.ts'
 import { type CompletedTransaction, type Producers, updateProducers } from '../producers/state.ts'
 import { endVerifications } from '../producers/verification.ts'
 import { type AbortedTransaction, abortedFrom } from '../segment/aborted-index.ts'
 import { noteAborted, type Segment } from '../segment/segment.ts'
-import { newestSnapshot } from './reload-producers.ts'
+import { readProducerSnapshot } from './producer-snapshot.ts'
+import { producersAt, withEpochs } from './reload-producers.ts'
 import { type LogState, segmentAt, segmentIndexAt } from './state.ts'
 import { walkLog } from './walk.ts'
 
@@ -36,47 +33,43 @@ export function restoreTransactions(log: LogState) {
   log.transactions = open.size + ended.length === 0 ? undefined : { open, ended }
 }
 
-/** Goes on with the producers of a snapshot. */
-export function takeProducers(log: LogState, producers: Producers) {
-  log.producers = producers
-  log.producerChanges = []
-  log.transactions = { open: openIn(producers), ended: log.transactions?.ended ?? [] }
+/**
+ * Goes on with the snapshot that a clean stop or a move has left inside a segment, since it may know more
+ * producers than the batches before it. Those batches alone decide which transactions are open.
+ *
+ * @returns false if the snapshot is damaged, or has other open transactions
+ */
+export function continueFromSnapshot(log: LogState, offset: number): boolean {
+  try {
+    const producers = readProducerSnapshot(log.directory.disk, log.path, offset)
+    if ([...openIn(producers)].join() !== [...openIn(log.producers)].join()) return false
+    log.producers = withEpochs(log, producers)
+    log.producerChanges = []
+    return true
+  } catch (error) {
+    if (error instanceof MalformedFileError) return false
+    throw error
+  }
 }
 
 /**
- * Gives producers and transactions their state at the start of a segment. A transaction may have begun
- * in an earlier segment, so this reads from the nearest snapshot of the producers on.
- *
- * @param reached the place of the segment at whose start they are now, if any
- * @returns the offset from which the log was read
+ * Gives producers and transactions their state at the start of a segment. As in Kafka, snapshots that are
+ * missing on the way there are written again.
  */
-export function seekProducers(log: LogState, { baseOffset }: Segment, reached = -1): number {
-  const place = segmentIndexAt(log, baseOffset)
-  if (reached === place) return baseOffset
-  const snapshot = newestSnapshot(log, baseOffset)
-  const isNearer = segmentIndexAt(log, snapshot.offset) > reached
-  if (isNearer) takeProducers(log, snapshot.producers)
-  const from = isNearer ? snapshot.offset : segmentAt(log, reached).baseOffset
-  for (const segment of log.segments.slice(segmentIndexAt(log, from), place)) {
-    walkLog(log, segment, 0, 'headers', (b, at) => {
-      if (storedOffset(b, at) >= from) noteBatch(log, b, at, undefined)
-      return true
-    })
-  }
-  return from
+export function seekProducers(log: LogState, { baseOffset }: Segment) {
+  log.producers = producersAt(log, baseOffset)
+  log.transactions = { open: openIn(log.producers), ended: [] }
 }
 
 /** Finds the aborted transactions of these segments. */
 export function rebuildAborted(log: LogState, segments: readonly Segment[]) {
-  let reached = -1
   for (const segment of segments) {
-    seekProducers(log, segment, reached)
+    seekProducers(log, segment)
     if (segment.aborted !== undefined) clearEntries(segment.aborted)
     walkLog(log, segment, 0, 'headers', (b, at) => {
       noteBatch(log, b, at, segment)
       return true
     })
-    reached = segmentIndexAt(log, segment.baseOffset) + 1
   }
 }
 

@@ -3,8 +3,9 @@ import { readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSyn
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { encodeSnapshot } from '../../../../runtime/storage/log/producer-snapshot.ts'
-import { crashedLog, of, readAll, temporaryStorage } from './support.ts'
+import { encodeSnapshot, snapshotName } from '../../../../runtime/storage/log/producer-snapshot.ts'
+import { append, batchOf, crashedLog, logIn, of, readAll, temporaryStorage } from './support.ts'
+import { writer } from './transaction-model.ts'
 
 const small = { segmentBytes: 700, indexIntervalBytes: 100 }
 
@@ -88,6 +89,25 @@ test('missing and damaged indexes, snapshots and epochs are rebuilt (S7)', async
   assert.equal(repaired.producers(), producers)
   await bench.stop()
   assert.equal(files(), before)
+})
+
+test('an outdated snapshot inside a segment does not hide an aborted transaction (S7)', async () => {
+  await using bench = temporaryStorage()
+  const snapshotAt = (offset: number) => join(bench.folder, 'orders-0', snapshotName(offset))
+  const write = writer()
+  append(
+    logIn(await bench.start()),
+    batchOf(['a'], { producerId: 5, producerEpoch: 0, baseSequence: 0 }),
+  )
+  await bench.stop()
+  const outdated = readFileSync(snapshotAt(1))
+  write.data(logIn(await bench.start()), 1, 1)
+  await bench.stop()
+  write.end(logIn(await bench.start()), 1, 'abort')
+  bench.crash()
+  writeFileSync(snapshotAt(2), outdated)
+  const [aborted] = logIn(await bench.start()).abortedTransactions(0, 3)
+  assert.is(aborted?.firstOffset, 1)
 })
 
 test.run()
