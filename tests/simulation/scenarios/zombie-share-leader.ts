@@ -1,9 +1,6 @@
 import { SHARE_STATE_TOPIC } from '../../../actors/metadata/topic-names.ts'
-import { ACCEPT, type Delivery } from '../checkers/share.ts'
-import { workers } from '../clients/share-group.ts'
-import { shareRequests } from '../clients/share-requests.ts'
 import type { Scenario } from '../world/harness.ts'
-import { processAndLeave, shareScript } from '../world/share-setup.ts'
+import { acquireAt, processAndLeave, shareScript } from '../world/share-setup.ts'
 
 const script = shareScript(72, { 'group.share.record.lock.duration.ms': '20000' })
 // The leader of the partition is not the share coordinator.
@@ -21,25 +18,14 @@ export const scenario: Scenario = {
       await harness.within(9_000, 'an answer comes', creating),
       'the topic is created',
     )
-    const { checker, key } = await processAndLeave(harness)
+    const share = await processAndLeave(harness)
     await harness.within(5_000, 'a record is written', harness.send(['contested']))
-    async function acquireAt(nodeId: number) {
-      const ask = shareRequests(harness.client(`member at ${nodeId}`), workers, checker)
-      const from = { topicId: key.topicId, nodeId }
-      let held: Delivery[] = []
-      // Some fetches do not wait for the state to be loaded.
-      for (let attempt = 0; attempt < 5 && held.length === 0; attempt++) {
-        held = (await harness.within(5_000, 'the fetch is answered', ask.fetch(from, [0]))).held
-      }
-      harness.require(held.length === 1, 'the leader delivers the record', { nodeId, held })
-      return () => ask.acknowledge(from, [{ ...held[0]!, type: ACCEPT }])
-    }
-    const acceptAtZombie = await acquireAt(1)
+    const acceptAtZombie = await acquireAt(harness, share, 1)
     harness.act({ do: 'oneWay', from: [1], to: [4], forMs: 30_000 })
     harness.act({ do: 'oneWay', from: [4], to: [1], forMs: 30_000 })
     await harness.waitFor(15_000, 'broker 2 leads', () => harness.partition().leader === 2)
     await harness.pass(1_000)
-    await acquireAt(2)
+    await acquireAt(harness, share, 2)
     await harness.within(9_000, 'the old leader answers', acceptAtZombie())
     // The lock at the next leader runs out, and the last member gets the record.
     await harness.pass(20_000)
