@@ -169,15 +169,18 @@ export async function openScene() {
       /** The cluster's own methods give a request 10 s, which a very busy machine may exceed. */
       produce: produce.bind(null, admin),
       diagnosis,
-      /** A share group has offsets once it has fetched. */
-      /** @param offset all partitions must have reached it; if absent, any commit is enough */
-      untilCommitted: (offset?: number) =>
+      /**
+       * A share group has offsets once it has fetched.
+       *
+       * @param offsets one for each partition; if absent, any commit is enough
+       */
+      untilCommitted: (offsets?: number[]) =>
         eventually(
           `offsets of ${name}`,
           () => sleep(500).then(() => groupLag(client, name)),
           ({ partitions }) =>
             partitions.some(({ committed }) => committed !== null) &&
-            partitions.every(({ committed }) => offset === undefined || committed === offset),
+            partitions.every((one) => !offsets || one.committed === offsets[one.partition]),
         ),
       untilVerdict: (verdict: Verdict) =>
         eventually(

@@ -1,6 +1,7 @@
 /** The ways in which Java's consumers, share consumers and Kafka Streams come to stand still. */
 
 import { check } from '../../../runtime/client/failures.ts'
+import { createTopic } from '../../../runtime/client/topics.ts'
 import { deleteRecords } from '../../../testkit/topics/topics.ts'
 import { IncrementalAlterConfigs } from '../../../transport/schemas/44-incremental-alter-configs.ts'
 import { FLOW, type Stage, type Stall } from './scene.ts'
@@ -43,9 +44,17 @@ const ofJava: Stall[] = [
     name: 'paused-in-session',
     about: 'a partition is paused, and leaves the fetch session',
     async play(stage) {
-      await reading(1, 'java', { paused: 1 }, 2)(stage)
-      await stage.untilCommitted(1)
-      await stage.produce(stage.name, [{ value: 'a' }], { partition: 1 })
+      const { name: topic, admin } = stage
+      const write = (partition: number) => stage.produce(topic, [{ value: 'a' }], { partition })
+      const { nodeId } = (await admin.metadata([])).brokers[0]!
+      await createTopic(admin, { topic, assignment: [[nodeId], [nodeId]] })
+      await write(1)
+      await stage.consume('java', { paused: 1, commitsEachBatch: true })
+      await stage.untilCommitted([0, 1])
+      // The fetch from before the pause may still wait. A record in the other partition ends it.
+      await write(0)
+      await stage.untilCommitted([1, 1])
+      await write(1)
     },
     cause: 'notFetching',
     level: 'stops',
