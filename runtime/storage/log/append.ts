@@ -33,6 +33,7 @@ import {
 import { flushInBackground } from './flush.ts'
 import { makeFolder } from './folder.ts'
 import { assignEpoch, latestEpoch } from './leader-epochs.ts'
+import { hasSameRecords } from './retries.ts'
 import { roll, shouldRoll } from './roll.ts'
 import { activeSegment, checkEpochs, checkOrder, type LogState, mayHaveGaps } from './state.ts'
 import { syncTruncationNow } from './sync-truncation.ts'
@@ -63,7 +64,7 @@ function checkProducers(log: LogState, records: Buffer, how: LeaderAppend): Appe
   for (let at = 0; at < records.length; at += batchSize(records, at)) {
     if (!hasProducerId(records, at)) continue
     if (how.origin === 'client') {
-      const original = findDuplicate(log.producers, records, at)
+      const original = findDuplicate(log, records, at, hasSameRecords)
       if (original !== undefined) {
         return {
           baseOffset: original.lastOffset - original.offsetDelta,

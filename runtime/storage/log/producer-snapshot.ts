@@ -21,7 +21,7 @@ const COUNT_BYTES = 4
 const ENTRY_BYTES = 46
 const NONE = -1
 
-const noBatch: Omit<ProducerBatch, 'leaderEpoch'> = {
+const noBatch: Omit<ProducerBatch, 'leaderEpoch' | 'isExtraInSnapshot'> = {
   lastSequence: NONE,
   lastOffset: NONE,
   offsetDelta: 0,
@@ -126,12 +126,14 @@ function takeRow(
     batches: producers.get(Number(bytes.readBigInt64BE(at)))?.batches ?? [],
   }
   if (lastOffset !== NONE) {
+    for (const earlier of entry.batches) earlier.isExtraInSnapshot = true
     entry.batches.push({
       lastSequence: bytes.readInt32BE(at + 10),
       lastOffset,
       offsetDelta: bytes.readInt32BE(at + 22),
       timestamp: entry.lastTimestamp,
       leaderEpoch: NONE,
+      isExtraInSnapshot: false,
     })
   }
   producers.set(entry.producerId, entry)

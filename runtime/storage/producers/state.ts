@@ -43,6 +43,8 @@ export type ProducerBatch = {
   offsetDelta: number
   timestamp: number
   leaderEpoch: number
+  /** It comes from a snapshot, and was not the last batch there. Kafka's snapshots lack it. */
+  isExtraInSnapshot: boolean
 }
 
 export type ProducerEntry = {
@@ -69,18 +71,33 @@ export type ProducerChange = {
   before: ProducerEntry | undefined
 }
 
-/** The stored batch that this one repeats. */
-export function findDuplicate(
-  producers: Producers,
+/**
+ * The stored batch that this one repeats.
+ *
+ * Equal sequences do not prove a retry: franz-go begins again at 0 after it has purged a topic, and
+ * relies on a refusal. So they suffice only where they do in Kafka. Any other batch must also have the
+ * same records. That cannot be asked of all, since KafkaJS gives each attempt new timestamps.
+ */
+export function findDuplicate<Log extends { producers: Producers }>(
+  log: Log,
   b: Buffer,
   at: number,
+  hasSameRecords: (log: Log, kept: ProducerBatch, b: Buffer, at: number) => boolean,
 ): ProducerBatch | undefined {
-  const entry = producers.get(producerId(b, at))
+  const entry = log.producers.get(producerId(b, at))
   if (entry === undefined || entry.epoch !== producerEpoch(b, at)) return undefined
-  const last = lastSequence(b, at)
-  const delta = lastOffsetDelta(b, at)
-  return entry.batches.find((kept) => kept.lastSequence === last && kept.offsetDelta === delta)
+  const { batches } = entry
+  // Sequences wrap around, so the next batch may look like one of the round before.
+  if (isNextSequence(baseSequence(b, at), batches.at(-1)?.lastSequence ?? NONE)) return undefined
+  const index = indexOfSequences(batches, lastSequence(b, at), lastOffsetDelta(b, at))
+  const kept = batches[index]
+  if (kept === undefined) return undefined
+  const isKnownToKafka = index >= batches.length - IN_FLIGHT_MAX && !kept.isExtraInSnapshot
+  return isKnownToKafka || hasSameRecords(log, kept, b, at) ? kept : undefined
 }
+
+const indexOfSequences = (batches: ProducerBatch[], last: number, delta: number): number =>
+  batches.findLastIndex((kept) => kept.lastSequence === last && kept.offsetDelta === delta)
 
 /** A newer producer with the same id has taken over (I3). */
 const isFenced = ({ epoch: newest }: ProducerEntry, epoch: number): boolean => epoch < newest
@@ -210,6 +227,7 @@ export function updateProducers(
     offsetDelta: lastOffsetDelta(b, at),
     timestamp: maxTimestamp(b, at),
     leaderEpoch: partitionLeaderEpoch(b, at),
+    isExtraInSnapshot: false,
   })
   if (isTransactional(b, at)) entry.currentTxnFirstOffset ??= baseOffset(b, at)
   return undefined
@@ -236,12 +254,8 @@ function applyMarker(
  * former leaders stay, too. Kafka forgets them, and the producer then stalls or doubles their records.
  */
 function remember(batches: ProducerBatch[], batch: ProducerBatch): ProducerBatch[] {
-  // Sequences wrap around, and a new batch must not look like one of the round before.
-  const isOfFormerLeader = ({ leaderEpoch, lastSequence }: ProducerBatch) =>
-    leaderEpoch !== batch.leaderEpoch &&
-    ((batch.lastSequence - lastSequence) & LAST_SEQUENCE) < LAST_SEQUENCE / 2
   const kept = batches.filter(
-    (each, at) => at > batches.length - IN_FLIGHT_MAX || isOfFormerLeader(each),
+    (each, at) => at > batches.length - IN_FLIGHT_MAX || each.leaderEpoch !== batch.leaderEpoch,
   )
   kept.push(batch)
   // The copy also gives back the room that `push` has reserved.

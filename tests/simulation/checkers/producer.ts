@@ -71,16 +71,6 @@ export function remembered<T extends Batch>(before: T[], next: T): T[] {
   return [...before, next].filter((each) => each !== answered).slice(-leadersKept * batchesKept)
 }
 
-/**
- * A group coordinator begins each batch at sequence 0, and never retries one. So an earlier, longer batch
- * is ahead of the next one's sequence. A log keeps such a batch only among the last five, like Kafka.
- */
-export function withoutAhead<T extends Batch>(before: T[], next: T): T[] {
-  const isAhead = ({ sequence, base, last }: T) =>
-    sequence === 0 && next.sequence === 0 && last - base > next.last - next.base
-  return before.filter((each, at) => at > before.length - batchesKept || !isAhead(each))
-}
-
 export function checkProducers(
   cluster: SimCluster,
   logs: Logs,

@@ -12,7 +12,7 @@ import { readProducerSnapshot } from '../../../runtime/storage/log/producer-snap
 import { maxTimestamp, recordCount } from '../../../transport/records/batch.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
 import type { Entry, Logs, LogView } from './logs.ts'
-import { expirationMs, remembered, withoutAhead } from './producer.ts'
+import { expirationMs, remembered } from './producer.ts'
 import { METADATA } from './quorum.ts'
 import { must } from './violation.ts'
 
@@ -182,7 +182,7 @@ function checkProducers(node: SimNode, { folder, entries, end }: LogView): void 
       if (producerId < 0 || entry.last >= offset) continue
       const known = wanted.get(producerId)
       const before = known?.epoch === epoch ? known.batches : []
-      const batches = marker === undefined ? remembered(withoutAhead(before, entry), entry) : before
+      const batches = marker === undefined ? remembered(before, entry) : before
       wanted.set(producerId, { epoch, batches })
     }
     const found = readable(() => readProducerSnapshot(disk, folder, offset))

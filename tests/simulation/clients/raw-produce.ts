@@ -15,6 +15,8 @@ export type RawBatch = {
   acks?: -1 | 1
   /** The timestamps lie this far in the past. */
   ageMs?: number
+  /** A retry has the timestamp of the first attempt. */
+  timestamp?: number
 }
 
 const timeoutMs = 3_000
@@ -87,7 +89,7 @@ export async function produceTo(
     ({ key, value }): NewRecord => ({
       key: bytesOf(key),
       value: bytesOf(value),
-      timestamp: client.machine.now() - (batch.ageMs ?? 0),
+      timestamp: batch.timestamp ?? client.machine.now() - (batch.ageMs ?? 0),
     }),
   )
   const bytes = encodeBatch({

@@ -1,7 +1,7 @@
 /**
  * A producer that continues with an old epoch after another one with the same id has a newer epoch
  * (I3), and that sends batches out of order (I2). After that, its sequence numbers wrap around
- * behind the highest one.
+ * behind the highest one. Finally, it begins its sequences anew without a new epoch (I1).
  */
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import type { ProducerChecker } from '../checkers/producer.ts'
@@ -82,4 +82,8 @@ export async function sendAsZombie(
     await bad.accepted(batch(wrapping, 0, sequence))
   }
   await bad.refused('I2', 'a gap in the sequences', outOfOrder, batch(wrapping, 0, 4))
+
+  // As in Kafka, a batch with the sequences of one of the last five would count as a retry.
+  for (const sequence of [2, 4, 6, 8, 10]) await bad.accepted(batch(producerId, 1, sequence))
+  await bad.refused('I1', 'new records with old sequences', outOfOrder, batch(producerId, 1, 0))
 }

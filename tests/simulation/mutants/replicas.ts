@@ -255,6 +255,12 @@ export const replicaMutants: Mutant[] = [
     run: { scenario: 'retry-after-later-batches' },
   },
   {
+    name: "a new batch with the sequences of a former leader's counts as a retry",
+    rules: ['I1'],
+    patches: instead('runtime/storage/log/retries.ts', 'hasSameRecords', '() => true'),
+    run: { scenario: 'sequences-begin-anew' },
+  },
+  {
     name: 'a retried batch is stored again',
     rules: ['I1', 'O6'],
     patches: [

@@ -13,12 +13,13 @@ export const scenario: Scenario = {
     const client = harness.client('java')
     const leader = () => client.addressOf(harness.partition().leader)
     const { producerId } = await harness.within(5_000, 'an id', takeProducerId(client, leader()))
+    const timestamp = client.machine.now()
 
     async function send(from: number, to: number, words: string) {
       for (let baseSequence = from; baseSequence < to; baseSequence++) {
         const records = [{ value: `java-${baseSequence}` }]
         const batch = { topic: 'first', partition: 0, producerId, producerEpoch: 0, records }
-        const sent = produceTo(client, leader(), { ...batch, baseSequence })
+        const sent = produceTo(client, leader(), { ...batch, baseSequence, timestamp })
         const { error, baseOffset } = await harness.within(9_000, 'an answer', sent)
         const isStored = error === errorCodes.NONE && baseOffset === baseSequence + 1
         harness.require(isStored, words, { baseSequence, error, baseOffset })

@@ -22,6 +22,7 @@ import {
   logIn,
   of,
   readAll,
+  startedAt,
   temporaryStorage,
   topicId,
 } from './support.ts'
@@ -77,22 +78,62 @@ test('the last five batches of two former leaders are recognised behind any numb
   check((await bench.start(small)).get(of)!)
 })
 
-test("a former leader's batches are forgotten before their sequences come round again", () => {
+const first = (value: string, time = startedAt) =>
+  batchOf([value], { producerId: 9, producerEpoch: 0, baseSequence: 0, time })
+const isOutOfOrder = refusal('OUT_OF_ORDER_SEQUENCE_NUMBER')
+
+const topics = [{}, { messageTimestampType: 'LogAppendTime' }, { compressionType: 'gzip' }] as const
+for (const config of topics) {
+  test(`a producer that begins its sequences anew is refused: ${JSON.stringify(config)}`, async () => {
+    await using bench = temporaryStorage()
+    const log = (await bench.start()).create(of, topicId, { ...logConfig, ...config })
+    append(log, first('old', 7))
+    for (let i = 1; i <= 5; i++) append(log, from(i, 0, 1), 1)
+    assert.throws(() => append(log, first('new', 7), 1), isOutOfOrder)
+    assert.throws(() => append(log, first('old', 8), 1), isOutOfOrder)
+    assert.ok(append(log, first('old', 7), 1).duplicate)
+  })
+}
+
+test('sequences alone show a retry only among the batches that Kafka would know', async () => {
+  await using bench = temporaryStorage()
+  const log = (await bench.start()).create(of, topicId, logConfig)
+  append(log, first('old'))
+  append(log, from(1, 0, 1))
+  // KafkaJS gives each attempt new timestamps.
+  assert.ok(append(log, first('old', startedAt + 1)).duplicate)
+  await bench.stop()
+  const again = (await bench.start()).get(of)!
+  assert.throws(() => append(again, first('new')), isOutOfOrder)
+  assert.ok(append(again, first('old')).duplicate)
+  const last = batchOf(['1'], { producerId: 9, producerEpoch: 0, baseSequence: 1, time: 7 })
+  assert.ok(append(again, last).duplicate)
+})
+
+test('once an old batch is deleted, its timestamp shows a retry', async () => {
+  await using bench = temporaryStorage()
+  const config = { ...logConfig, segmentBytes: 100, retentionBytes: 100 }
+  const log = (await bench.start()).create(of, topicId, config)
+  append(log, first('old'))
+  for (let i = 1; i <= 5; i++) append(log, from(i, 0, 1), 1)
+  await log.flush()
+  log.applyRetention(6, startedAt)
+  assert.ok(log.startOffset() > 0)
+  assert.throws(() => append(log, first('new', startedAt + 1), 1), isOutOfOrder)
+  assert.ok(append(log, first('old'), 1).duplicate)
+})
+
+test("after sequences wrap around, the next batch is no retry of a former leader's", () => {
   const producers = new Map()
-  for (const [at, sequence] of [
-    0,
-    1,
-    2 ** 29,
-    2 ** 30,
-    2 ** 31 - 3,
-    2 ** 31 - 2,
-    2 ** 31 - 1,
-  ].entries()) {
+  for (const [leaderEpoch, sequence] of [0, 2 ** 31 - 1].entries()) {
     const batch = from(sequence, 0, 1)
-    setPartitionLeaderEpoch(batch, 0, Math.min(at, 1))
+    setPartitionLeaderEpoch(batch, 0, leaderEpoch)
     updateProducers(producers, [], batch, 0)
   }
-  assert.is(findDuplicate(producers, from(0, 0, 1), 0), undefined)
+  assert.is(
+    findDuplicate({ producers }, from(0, 0, 1), 0, () => true),
+    undefined,
+  )
 })
 
 test('a truncation reverts the state of producers without reading the whole segment', async () => {

@@ -25,7 +25,7 @@ import { failureOf } from '../../../support/rejects.ts'
 export const clusterId = 'AAAAAAAAQACAAAAAAAAAAQ'
 export const topicId = 'b1c2d3e4QACAAAAAAAAAAQ'
 export const of = { topic: 'orders', partition: 0 }
-const startedAt = 1_700_000_000_000
+export const startedAt = 1_700_000_000_000
 
 export type TestClock = Clock & { advance(ms: number): void }
 

@@ -1,0 +1,36 @@
+/** Tells a producer's retry from a new batch that has the same sequences (I1). */
+import {
+  baseTimestamp,
+  deleteHorizon,
+  lastOffset,
+  maxTimestamp,
+  recordCount,
+} from '../../../transport/records/batch.ts'
+import { unpack } from '../../../transport/records/unpack-batch.ts'
+import type { ProducerBatch } from '../producers/state.ts'
+import { type LogState, segmentIndexAt } from './state.ts'
+import { findPosition, walkLog } from './walk.ts'
+
+/**
+ * Compares keys, values, headers and timestamps with the stored batch. The CRCs would not do, since
+ * a topic may stamp or recompress its batches. If retention or compaction has removed records, only
+ * the largest timestamp is left to compare.
+ */
+export function hasSameRecords(log: LogState, kept: ProducerBatch, b: Buffer, at: number): boolean {
+  let isSame = kept.timestamp === maxTimestamp(b, at)
+  const segment = log.segments[segmentIndexAt(log, kept.lastOffset)]
+  if (segment === undefined) return isSame
+  walkLog(log, segment, findPosition(log, segment, kept.lastOffset), 'whole', (stored, from) => {
+    const isUnchanged =
+      lastOffset(stored, from) === kept.lastOffset &&
+      recordCount(stored, from) === recordCount(b, at) &&
+      deleteHorizon(stored, from) === undefined
+    if (!isUnchanged) return false
+    isSame =
+      baseTimestamp(stored, from) === baseTimestamp(b, at) &&
+      // The next call may reuse the memory of the unpacked bytes.
+      Buffer.from(unpack(stored, from)).equals(unpack(b, at))
+    return false
+  })
+  return isSame
+}
