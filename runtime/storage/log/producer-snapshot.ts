@@ -9,7 +9,7 @@
 import { crc32c } from '../../../transport/records/crc32c.ts'
 import { type Disk, joinPath } from '../../system/disk/disk.ts'
 import { MalformedFileError, replaceFile } from '../files/small-files.ts'
-import type { ProducerBatch, ProducerEntry, Producers } from '../producers/state.ts'
+import { noBatch, type ProducerEntry, type Producers } from '../producers/state.ts'
 import { offsetName } from '../segment/segment.ts'
 import type { LogState } from './state.ts'
 
@@ -20,13 +20,6 @@ const HEADER_BYTES = 6 // version and CRC
 const COUNT_BYTES = 4
 const ENTRY_BYTES = 46
 const NONE = -1
-
-const noBatch: Omit<ProducerBatch, 'leaderEpoch' | 'isExtraInSnapshot'> = {
-  lastSequence: NONE,
-  lastOffset: NONE,
-  offsetDelta: 0,
-  timestamp: NONE,
-}
 
 export const snapshotName = (offset: number) => offsetName(offset) + SNAPSHOT_SUFFIX
 
@@ -64,14 +57,14 @@ export function syncProducerSnapshot(log: LogState, offset: number) {
 
 export function encodeSnapshot(producers: Producers): Buffer {
   const rows = [...producers.values()].flatMap((entry) =>
-    (entry.batches.length === 0 ? [noBatch] : entry.batches).map((batch) => ({ entry, batch })),
+    (entry.batches.length === 0 ? [noBatch()] : entry.batches).map((batch) => ({ entry, batch })),
   )
   const bytes = Buffer.alloc(HEADER_BYTES + COUNT_BYTES + rows.length * ENTRY_BYTES)
   bytes.writeInt16BE(VERSION, 0)
   bytes.writeInt32BE(rows.length, HEADER_BYTES)
   rows.forEach(({ entry, batch }, row) => {
     const at = HEADER_BYTES + COUNT_BYTES + row * ENTRY_BYTES
-    const isLast = batch === (entry.batches.at(-1) ?? noBatch)
+    const isLast = batch === (entry.batches.at(-1) ?? batch)
     bytes.writeBigInt64BE(BigInt(entry.producerId), at)
     bytes.writeInt16BE(entry.epoch, at + 8)
     bytes.writeInt32BE(batch.lastSequence, at + 10)

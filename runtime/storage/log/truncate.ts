@@ -4,7 +4,7 @@ import type { Pause } from '../../../actors/common/slices.ts'
 import { baseOffset, batchSize, nextOffset } from '../../../transport/records/batch.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { LEADER_EPOCHS } from '../files/checkpoints.ts'
-import { revertFrom } from '../producers/state.ts'
+import { canRevertFrom, revertFrom } from '../producers/state.ts'
 import { createSegment, type Segment, truncateSegment } from '../segment/segment.ts'
 import { abortCleaning } from './cleaning.ts'
 import { dropSegments } from './drop-segments.ts'
@@ -73,8 +73,7 @@ export function prefetchTruncation(log: LogState, offset: number, isCurrent: () 
   const cut = segmentAt(log, last)
   const position = findPosition(log, cut, offset)
   const end = Math.min(offset, offsetAt(log, cut, position))
-  // Try it on copies, since the truncation may never happen.
-  if (revertFrom(new Map(log.producers), [...log.producerChanges], end)) return undefined
+  if (canRevertFrom(log.producers, log.producerChanges, end)) return undefined
   const snapshot = producerSnapshotOffsets(log).findLast((of) => of <= end) ?? 0
   const first = Math.max(0, segmentIndexAt(log, snapshot))
   const ranges = log.segments.slice(first, last + 1).map((segment) => ({

@@ -6,6 +6,7 @@
  * An unknown producer (expired, or its batches were deleted) may continue with any sequence, except in a
  * transaction from transaction.version 2 on.
  */
+import { present } from '../../../actors/common/invariant.ts'
 import type { LeaderAppend } from '../../../actors/ports/partition-log.ts'
 import { raisesEpoch } from '../../../machines/transaction-rules.ts'
 import { KafkaError, refuse } from '../../../transport/protocol/errors.ts'
@@ -68,7 +69,10 @@ export type Producers = Map<number, ProducerEntry>
 export type ProducerChange = {
   producerId: number
   lastOffset: number
+  /** The entry that the batch has replaced. If `forgotten` is set, the batch has changed it in place. */
   before: ProducerEntry | undefined
+  /** The batch that has left the last five. */
+  forgotten: ProducerBatch | undefined
 }
 
 /**
@@ -215,22 +219,91 @@ export function updateProducers(
   const id = producerId(b, at)
   if (id === NONE || isOtherControl(b, at)) return undefined
   const before = producers.get(id)
-  changes.push({ producerId: id, lastOffset: lastOffset(b, at), before })
-  if (changes.length > CHANGES_KEPT) changes.shift()
+  const change = nextChange(changes)
+  // A reused change can no longer be reverted, so nothing refers to the batch that it has forgotten.
+  const spare = change.forgotten
+  change.producerId = id
+  change.lastOffset = lastOffset(b, at)
+  change.before = before
+  change.forgotten = undefined
+  if (before !== undefined && isSteady(before, b, at)) {
+    change.forgotten = slide(before, describeBatch(b, at, spare))
+    return undefined
+  }
   const entry = nextEntry(before, id, producerEpoch(b, at))
   producers.set(id, entry)
   entry.lastTimestamp = maxTimestamp(b, at)
   if (isControl(b, at)) return applyMarker(entry, b, at)
-  entry.batches = remember(entry.batches, {
-    lastSequence: lastSequence(b, at),
-    lastOffset: lastOffset(b, at),
-    offsetDelta: lastOffsetDelta(b, at),
-    timestamp: maxTimestamp(b, at),
-    leaderEpoch: partitionLeaderEpoch(b, at),
-    isExtraInSnapshot: false,
-  })
+  entry.batches = remember(entry.batches, describeBatch(b, at, spare))
   if (isTransactional(b, at)) entry.currentTxnFirstOffset ??= baseOffset(b, at)
   return undefined
+}
+
+/**
+ * Reuses the oldest change. With hundreds of partitions, new objects for each batch would live long
+ * enough for the garbage collector to copy them.
+ */
+function nextChange(changes: ProducerChange[]): ProducerChange {
+  const oldest = changes.length < CHANGES_KEPT ? undefined : changes.shift()
+  const change = oldest ?? {
+    producerId: NONE,
+    lastOffset: NONE,
+    before: undefined,
+    forgotten: undefined,
+  }
+  changes.push(change)
+  return change
+}
+
+function describeBatch(b: Buffer, at: number, spare: ProducerBatch | undefined): ProducerBatch {
+  const batch = spare ?? noBatch()
+  batch.lastSequence = lastSequence(b, at)
+  batch.lastOffset = lastOffset(b, at)
+  batch.offsetDelta = lastOffsetDelta(b, at)
+  batch.timestamp = maxTimestamp(b, at)
+  batch.leaderEpoch = partitionLeaderEpoch(b, at)
+  batch.isExtraInSnapshot = false
+  return batch
+}
+
+export const noBatch = (): ProducerBatch => ({
+  lastSequence: NONE,
+  lastOffset: NONE,
+  offsetDelta: 0,
+  timestamp: NONE,
+  leaderEpoch: NONE,
+  isExtraInSnapshot: false,
+})
+
+/** Whether the batch only follows five others at this leader, so that `slideBack` can revert it. */
+const isSteady = (entry: ProducerEntry, b: Buffer, at: number): boolean =>
+  entry.epoch === producerEpoch(b, at) &&
+  entry.batches.at(-IN_FLIGHT_MAX)?.leaderEpoch === partitionLeaderEpoch(b, at) &&
+  entry.batches.at(-1)?.timestamp === entry.lastTimestamp &&
+  isTransactional(b, at) === (entry.currentTxnFirstOffset !== undefined) &&
+  !isControl(b, at)
+
+/** Does in place what `remember` would do. @returns the batch that has left the last five */
+function slide(entry: ProducerEntry, batch: ProducerBatch): ProducerBatch {
+  const { batches } = entry
+  let moving = batch
+  for (let at = batches.length - 1; at >= batches.length - IN_FLIGHT_MAX; at--) {
+    const earlier = present(batches[at], 'a steady producer has five batches')
+    batches[at] = moving
+    moving = earlier
+  }
+  entry.lastTimestamp = batch.timestamp
+  return moving
+}
+
+function slideBack(entry: ProducerEntry, forgotten: ProducerBatch) {
+  const { batches } = entry
+  entry.batches = [
+    ...batches.slice(0, -IN_FLIGHT_MAX),
+    forgotten,
+    ...batches.slice(-IN_FLIGHT_MAX, -1),
+  ]
+  entry.lastTimestamp = entry.batches.at(-1)?.timestamp ?? NONE
 }
 
 function applyMarker(
@@ -244,6 +317,8 @@ function applyMarker(
   entry.coordinatorEpoch = marker?.coordinatorEpoch ?? entry.coordinatorEpoch
   entry.currentTxnFirstOffset = undefined
   entry.markerOffset = markerOffset
+  // `slide` must not change the entry before this one.
+  entry.batches = entry.batches.slice()
   if (firstOffset === undefined) return undefined
   return { firstOffset, markerOffset, isAborted: marker?.type === 'abort' }
 }
@@ -311,8 +386,16 @@ export function revertFrom(
     changes.pop()
     if (last.before === undefined) producers.delete(last.producerId)
     else producers.set(last.producerId, last.before)
+    if (last.before && last.forgotten) slideBack(last.before, last.forgotten)
   }
   return !hasStateFrom(producers, offset)
+}
+
+/** Tries `revertFrom` on copies. */
+export function canRevertFrom(producers: Producers, changes: ProducerChange[], offset: number) {
+  const copies = new Map(changes.map(({ before }) => [before, before && { ...before }]))
+  const copied = changes.map((change) => ({ ...change, before: copies.get(change.before) }))
+  return revertFrom(new Map(producers), copied, offset)
 }
 
 /** Whether the known state of any producer comes from an offset at or above this one. */

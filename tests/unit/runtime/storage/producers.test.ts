@@ -9,9 +9,16 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { endMarker } from '../../../../actors/coordinators/transaction/end-marker.ts'
 import type { Log } from '../../../../actors/ports/partition-log.ts'
-import { findDuplicate, updateProducers } from '../../../../runtime/storage/producers/state.ts'
+import {
+  canRevertFrom,
+  findDuplicate,
+  type ProducerChange,
+  type Producers,
+  revertFrom,
+  updateProducers,
+} from '../../../../runtime/storage/producers/state.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
-import { setPartitionLeaderEpoch } from '../../../../transport/records/batch.ts'
+import { setBaseOffset, setPartitionLeaderEpoch } from '../../../../transport/records/batch.ts'
 import { withFaults } from '../../../support/disk.ts'
 import { sleep } from '../../../support/hang.ts'
 import { forgetfulDisk } from './forgetful-disk.ts'
@@ -164,6 +171,36 @@ const marker = (producerEpoch: number, producerId = 9) =>
   endMarker({ producerId, producerEpoch, transactionResult: true, coordinatorEpoch: 0 }, 0)
 const mark = (log: Log, records: Buffer) =>
   log.appendAsLeader(records, { leaderEpoch: 0, nowMs: 0, origin: 'coordinator' })
+
+test('each truncation gives the producers exactly their earlier state', () => {
+  const producers: Producers = new Map()
+  const changes: ProducerChange[] = []
+  const states: string[] = []
+  const state = () => JSON.stringify([producers.get(0), producers.get(1)])
+  function store(offset: number) {
+    const [producerId, producerEpoch] = [offset % 2, Math.floor(offset / 170)]
+    const more = { baseSequence: offset >> 1, time: offset, isTransactional: producerId === 1 }
+    const batch =
+      offset % 22 === 21
+        ? marker(producerEpoch, 1)
+        : batchOf(['x'], { producerId, producerEpoch, ...more })
+    setBaseOffset(batch, 0, offset)
+    setPartitionLeaderEpoch(batch, 0, Math.floor(offset / 50))
+    updateProducers(producers, changes, batch, 0)
+  }
+  for (let end = 1; end < 250; end++) {
+    states.push(state())
+    store(end - 1)
+    const [whole, cut] = [state(), end - (end % 31)]
+    assert.ok(canRevertFrom(producers, changes, cut))
+    assert.is(canRevertFrom(producers, changes, 0), end <= 32)
+    assert.is(state(), whole)
+    assert.ok(revertFrom(producers, changes, cut))
+    assert.is(state(), states[cut] ?? whole)
+    for (let offset = cut; offset < end; offset++) store(offset)
+    assert.is(state(), whole)
+  }
+})
 
 for (const isTransactional of [false, true]) {
   test(`a start after a kill reads a segment once (transactions: ${isTransactional})`, async () => {
