@@ -14,7 +14,13 @@ import { nestFiles, ofSharedCluster } from './package/recipes.ts'
 import { root, run } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
-const releases = { '0.1': '64f73fd', '0.2': '321e4ba', '0.3': 'dcd8b4bc', '0.4': 'bf294933' }
+const releases = {
+  '0.1': '64f73fd',
+  '0.2': '321e4ba',
+  '0.3': 'dcd8b4bc',
+  '0.4': 'bf294933',
+  '0.5': '2c16bc59',
+}
 
 const test = realSuite('the manuals of earlier releases')
 const project = createProject(temporaryFolder())
