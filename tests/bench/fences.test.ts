@@ -8,13 +8,13 @@ import * as assert from 'uvu/assert'
 import { encodeDataBatch } from '../../actors/quorum/data-records.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { until } from '../support/hang.ts'
-import { watched } from './fences.ts'
+import { unrestIn, watched } from './fences.ts'
 import type { Cluster, System } from './systems/system.ts'
 
-const batch = (offset: number, record: MetadataRecord): Buffer =>
+const batch = (offset: number, record: MetadataRecord, leaderEpoch = 1): Buffer =>
   encodeDataBatch({
     baseOffset: offset,
-    leaderEpoch: 1,
+    leaderEpoch,
     timestampMs: Date.now(),
     records: [record],
   })
@@ -99,6 +99,30 @@ test('after a restart, only the former registration may be fenced', async () => 
   await writeLogs(folder, [...before, registration(1, 2), fencing(1, 2, 3)])
   await running.close()
   assert.equal(fences(), { wanted: 1, false: 1 })
+  rmSync(folder, { recursive: true })
+})
+
+const isrChange = (partitionId: number, isr: number[] | null): MetadataRecord => ({
+  type: 'PartitionChangeRecord',
+  topicId: 'A'.repeat(22),
+  partitionId,
+  isr,
+  leader: 1,
+  replicas: null,
+  removingReplicas: null,
+  addingReplicas: null,
+  leaderRecoveryState: -1,
+  directories: null,
+  eligibleLeaderReplicas: null,
+  lastKnownElr: null,
+})
+
+test('an ISR that loses a member counts once, although each node has the record', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'samsa-fences-'))
+  const changes = [[1, 2, 3], null, [1, 2], [1, 3], [1, 2, 3]].map((isr) => isrChange(0, isr))
+  const afterElection = batch(changes.length, isrChange(1, [1]), 3)
+  await writeLogs(folder, [...changes.map((change, at) => batch(at, change)), afterElection])
+  assert.equal(unrestIn(folder), { epoch: 3, shrinks: 2 })
   rmSync(folder, { recursive: true })
 })
 

@@ -1,6 +1,6 @@
 /**
- * Finds brokers that were fenced although nobody had stopped them. The source is the metadata log
- * that each cluster leaves, so both systems are judged alike.
+ * Finds brokers that were fenced although nobody had stopped them, and counts elections and ISR
+ * shrinks. The source is the metadata log that each cluster leaves, so all systems are judged alike.
  *
  * A broker may be fenced for its registration from before it was stopped or killed, even if it has
  * been started again, since it first recovers its logs.
@@ -8,7 +8,12 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { decodeDataBatch } from '../../actors/quorum/data-records.ts'
-import { batches, isControl, maxTimestamp } from '../../transport/records/batch.ts'
+import {
+  batches,
+  isControl,
+  maxTimestamp,
+  partitionLeaderEpoch,
+} from '../../transport/records/batch.ts'
 import { type Cluster, nodeIds, type System } from './systems/system.ts'
 
 /** In all clusters of one system so far. */
@@ -105,23 +110,52 @@ export function fencingsIn(folder: string): Fencing[] {
   const found = new Map<string, Fencing>()
   const registered = new Map<number, number>()
   for (const directory of metadataLogsBelow(folder)) {
-    for (const name of readdirSync(directory)) {
-      if (!name.endsWith('.log')) continue
-      const bytes = readFileSync(join(directory, name))
-      for (const at of batches(bytes)) {
-        if (isControl(bytes, at)) continue
-        const atMs = maxTimestamp(bytes, at)
-        for (const record of decodeDataBatch(bytes, at)) {
-          if (record.type === 'RegisterBrokerRecord') registered.set(record.brokerEpoch, atMs)
-          if (record.type !== 'BrokerRegistrationChangeRecord' || record.fenced !== 1) continue
-          const { brokerId, brokerEpoch } = record
-          const registeredAtMs = registered.get(brokerEpoch) ?? Number.NEGATIVE_INFINITY
-          found.set(`${brokerId} ${brokerEpoch} ${atMs}`, { brokerId, registeredAtMs, atMs })
-        }
+    for (const { atMs, records } of batchesIn(directory)) {
+      for (const record of records) {
+        if (record.type === 'RegisterBrokerRecord') registered.set(record.brokerEpoch, atMs)
+        if (record.type !== 'BrokerRegistrationChangeRecord' || record.fenced !== 1) continue
+        const { brokerId, brokerEpoch } = record
+        const registeredAtMs = registered.get(brokerEpoch) ?? Number.NEGATIVE_INFINITY
+        found.set(`${brokerId} ${brokerEpoch} ${atMs}`, { brokerId, registeredAtMs, atMs })
       }
     }
   }
   return [...found.values()]
+}
+
+/** The epoch of the quorum, and how often an ISR has lost a member, in the log that is furthest. */
+export function unrestIn(folder: string): { epoch: number; shrinks: number } {
+  const directories = metadataLogsBelow(folder)
+  if (directories.length === 0) throw new Error(`${folder} has no metadata log`)
+  const most = { epoch: 0, shrinks: 0 }
+  for (const directory of directories) {
+    const isrs = new Map<string, readonly number[]>()
+    let shrinks = 0
+    for (const { epoch, records } of batchesIn(directory)) {
+      most.epoch = Math.max(most.epoch, epoch)
+      for (const record of records) {
+        if (record.type !== 'PartitionRecord' && record.type !== 'PartitionChangeRecord') continue
+        const { topicId, partitionId, isr } = record
+        if (isr === null) continue
+        const partition = `${topicId} ${partitionId}`
+        if (isrs.get(partition)?.some((id) => !isr.includes(id))) shrinks++
+        isrs.set(partition, isr)
+      }
+    }
+    most.shrinks = Math.max(most.shrinks, shrinks)
+  }
+  return most
+}
+
+function* batchesIn(directory: string) {
+  for (const name of readdirSync(directory).sort()) {
+    if (!name.endsWith('.log')) continue
+    const bytes = readFileSync(join(directory, name))
+    for (const at of batches(bytes)) {
+      const records = isControl(bytes, at) ? [] : decodeDataBatch(bytes, at)
+      yield { epoch: partitionLeaderEpoch(bytes, at), atMs: maxTimestamp(bytes, at), records }
+    }
+  }
 }
 
 function metadataLogsBelow(folder: string): string[] {

@@ -1,18 +1,42 @@
 /** The load generator (Go, franz-go), started anew for each measurement. */
-import { run } from '../real/support/processes.ts'
+import { endOf, run, start } from '../real/support/processes.ts'
 import { loadGenerator } from './go-programs.ts'
 
 export type LoadAnswer = { failed: number; clientCpu: number } & Record<string, number>
+export type Flags = Record<string, string | number>
 
 /** @throws with the output of the generator, also if records failed */
 export async function load(
   bootstrap: string,
   command: string,
-  flags: Record<string, string | number>,
+  flags: Flags,
   { isUnlimited = false } = {},
 ): Promise<LoadAnswer> {
-  const args = Object.entries(flags).flatMap(([name, value]) => [`-${name}`, String(value)])
-  const lines = await run(loadGenerator, [command, '-b', bootstrap, ...args], { isUnlimited })
+  const lines = await run(loadGenerator, argsOf(bootstrap, command, flags), { isUnlimited })
+  return answerIn(lines, command)
+}
+
+/**
+ * Starts a load that waits for its caller, and resolves when it is ready.
+ *
+ * @returns a function that lets the load finish. It throws as `load` does.
+ */
+export async function beginLoad(bootstrap: string, command: string, flags: Flags) {
+  const program = start(loadGenerator, argsOf(bootstrap, command, flags))
+  await program.line(/^ready$/)
+  return async (): Promise<LoadAnswer> => {
+    program.child.stdin?.end()
+    if ((await endOf(program)) !== 0) throw new Error(`${command}: ${program.errors.join('\n')}`)
+    return answerIn(program.lines, command)
+  }
+}
+
+const argsOf = (bootstrap: string, command: string, flags: Flags): string[] => [
+  ...[command, '-b', bootstrap],
+  ...Object.entries(flags).flatMap(([name, value]) => [`-${name}`, String(value)]),
+]
+
+function answerIn(lines: string[], command: string): LoadAnswer {
   const { why, ...answer } = JSON.parse(lines.at(-1)!) as LoadAnswer & { why?: string }
   if (answer.failed > 0) throw new Error(`${command}: ${answer.failed} records failed: ${why}`)
   return answer

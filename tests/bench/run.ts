@@ -5,11 +5,15 @@ import { join } from 'node:path'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import pc from 'picocolors'
 import { isBuildCurrent } from '../../build/sources.js'
+import { count } from '../../cli/common/options.ts'
 import { root } from '../real/support/processes.ts'
 import { hasChanges } from '../support/commit.ts'
 import { kafkaLibs, kafkaVersion } from '../support/peers.ts'
 import { COLD_READERS, measureColdReaders } from './cold-readers.ts'
 import { compare } from './compare.ts'
+import { DAY, DAY_HELP, playDay, SYSTEMS, type SystemName } from './day/day.ts'
+import { buildOf } from './day/earlier-builds.ts'
+import { phases } from './day/phases.ts'
 import { buildKfake, buildLoad, buildNatsServer, natsServer } from './go-programs.ts'
 import { measureHeadline, trials } from './headline/headline.ts'
 import { buildLibrdkafkaMock, librdkafkaFolder } from './headline/programs.ts'
@@ -41,6 +45,12 @@ type Options = {
   only?: 'samsa' | 'kafka'
   limit: number
   mbit?: number
+  against?: string[]
+  build?: string
+  phases?: string[]
+  systems?: SystemName[]
+  rounds?: number
+  seconds?: number
 }
 
 const positive = (text: string): number => {
@@ -79,7 +89,7 @@ const program = new Command('npm run bench --')
   .option('--tcp', 'also one process for each node over TCP, compared with the same runs of Kafka')
   .option(
     '--workload <name...>',
-    `these only, in this order: ${[...workloads, ...sizedWorkloads].map(({ name }) => name).join(', ')}, ${THIN_LINK}, ${COLD_READERS}`,
+    `these only, in this order: ${[...workloads, ...sizedWorkloads].map(({ name }) => name).join(', ')}, ${THIN_LINK}, ${COLD_READERS}, ${DAY}`,
   )
   .option('--heat <heat>', 'cold, warm or both (default: both; with --quick warm)')
   .option('--pairs <n>', 'alternating pairs of each workload', positive, 5)
@@ -104,6 +114,14 @@ const program = new Command('npm run bench --')
     positive,
     300,
   )
+  .option('--against <build...>', 'day: earlier commits, which are built once, or built checkouts')
+  .option('--build <build>', 'day: judge this commit or checkout; default: this checkout')
+  .addOption(
+    new Option('--phases <name...>', 'day: only these').choices(phases.map(({ name }) => name)),
+  )
+  .addOption(new Option('--systems <name...>', 'day: default: embedded nats').choices(SYSTEMS))
+  .option('--rounds <n>', 'day: exactly this many runs of each phase and build', count(1, 100))
+  .option('--seconds <n>', 'day: how long each phase measures', positive)
   .addHelpText(
     'after',
     `
@@ -120,7 +138,8 @@ ${trialNames.join(', ')}
   npm run bench -- --workload produce-100 kill-leader --heat warm
   npm run bench -- --both --tcp
   npm run bench -- --embedded --workload mixed-memory --hour --pairs 1
-  npm run bench -- --workload scale --only samsa --sizes 0 10000`,
+  npm run bench -- --workload scale --only samsa --sizes 0 10000
+${DAY_HELP}`,
   )
 
 const options = program.parse().opts<Options>()
@@ -188,7 +207,7 @@ async function prepare(needs: { kafka: boolean; nats: boolean; mocks?: true }): 
   need('go', ['version'], 'Go')
   if (needs.kafka) prepareKafka()
   say('building Samsa and what Go builds')
-  if (!isBuildCurrent(root)) {
+  if (options.build === undefined && !isBuildCurrent(root)) {
     execFileSync('npm', ['run', 'build', '--silent'], {
       cwd: root,
       stdio: ['ignore', 'ignore', 'inherit'],
@@ -251,21 +270,36 @@ if (options.headline) {
   await exitAfter(measureHeadline({ isQuick: quick === true, names, ...output }))
 }
 
-/** Prepares a workload that compares NATS with the TCP link. @returns whether it was chosen */
+/** Prepares a workload that has a schedule of its own. @returns whether it was chosen */
 async function preparesAlone(name: string, allowed: (keyof Options)[]): Promise<boolean> {
   if (!options.workload?.includes(name)) return false
   if (options.workload.length > 1) refuse(`${name} runs alone: omit the other workloads`)
-  refuseOthers('workload', ['scale', 'json', ...allowed], name)
-  await prepare({ kafka: false, nats: true })
+  refuseOthers('workload', ['json', ...allowed], name)
+  await prepare({ kafka: options.systems?.includes('kafka') ?? false, nats: true })
   return true
 }
 
-if (await preparesAlone(COLD_READERS, [])) {
+const OF_DAY = ['against', 'build', 'phases', 'systems', 'rounds', 'seconds'] as const
+if (await preparesAlone(DAY, [...OF_DAY])) {
+  const { against = [], build, systems = ['embedded', 'nats'], rounds, seconds } = options
+  const played = phases.filter(({ name }) => options.phases?.includes(name) ?? true)
+  if (played.every(({ needsProcesses }) => needsProcesses) && systems.join() === 'embedded')
+    refuse('this phase needs a process for each node: use --systems nats')
+  const built = (name: string) => buildOf(name, say).catch((why: Error) => refuse(why.message))
+  const ours = build === undefined ? { name: 'this build', folder: root } : await built(build)
+  const others = []
+  for (const name of against) others.push(await built(name))
+  await exitAfter(playDay({ ours, others, phases: played, systems, rounds, seconds, ...output }))
+}
+for (const name of OF_DAY)
+  if (name in options) refuse(`--${name} belongs to --workload ${DAY}: omit it`)
+
+if (await preparesAlone(COLD_READERS, ['scale'])) {
   await measureColdReaders({ scale: options.scale, ...output })
   process.exit(0)
 }
 
-if (await preparesAlone(THIN_LINK, ['mbit', 'limit'])) {
+if (await preparesAlone(THIN_LINK, ['scale', 'mbit', 'limit'])) {
   const installed = ['nats-server', '/usr/sbin/nats-server'].find(
     (name) => spawnSync(name, ['-v']).status === 0,
   )

@@ -3,6 +3,7 @@
  */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import type { Match } from '../bench/day/rounds.ts'
 import { partitionsWorkload } from '../bench/scale/partitions.ts'
 import type { SizedResult } from '../bench/scale/sized.ts'
 import type { BothFences, Comparison } from '../bench/table.ts'
@@ -47,6 +48,19 @@ if (skipUnless('java', 'kafka-jars', 'go')) {
     assert.is(failure, undefined)
     for (const name of Object.keys(partitionsWorkload.figures))
       assert.ok(measures[name]! >= 0, name)
+  })
+
+  test('a phase of the day yields its figures', async () => {
+    const phase = ['--phases', 'transactions', '--systems', 'embedded', '--seconds', '0.5']
+    const [line] = await bench('--workload', 'day', ...phase, '--json')
+    const [measures = {}] = (JSON.parse(line!) as Match).ours.runs
+    for (const name of ['throughput', 'reads', 'cpu', 'peak', 'elections', 'shrinks'])
+      assert.ok(measures[name]! >= 0, name)
+  })
+
+  test('the load generator passes its own tests', async () => {
+    const lines = await run('go', ['test', '-C', 'tests/bench/load', '-vet=off', '.'])
+    assert.match(lines.join(), /^ok/)
   })
 
   test('an unknown workload is refused in one line', async () => {

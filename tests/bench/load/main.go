@@ -18,7 +18,7 @@
 //	load another  -t PREFIX -n TOPICS                  the time to create one small topic
 //	load overview -t PREFIX -n TOPICS                  the time for Metadata of all topics, after each new one
 //
-// Times are milliseconds, CPU is seconds of this process, by getrusage.
+// day.go has further commands. Times are milliseconds, CPU is seconds of this process, by getrusage.
 package main
 
 import (
@@ -60,6 +60,7 @@ var (
 	groups    = flag.Int("groups", 4, "groups of the consumers")
 	seconds   = flag.Int("seconds", 10, "how long")
 	kept      = flag.Int("kept", 0, "records that a partition must have already")
+	retained  = flag.Int("retained", 0, "retention.bytes of a new topic; 0: no limit")
 	greeting  = flag.Int("apiversions", -1, "highest version of ApiVersions; -1: the client's own")
 )
 
@@ -77,6 +78,7 @@ func main() {
 		"produce": produce, "transact": transact, "consume": consume, "share": share, "echo": echo, "mixed": mixed,
 		"gap": gap, "topics": topics, "create": create, "delete": remove, "first": first, "healthy": healthy, "leader": leader,
 		"spread": spread, "scatter": scatter, "another": another, "overview": overview,
+		"busy": busy, "burst": burst, "pile": pile, "fill": fill, "backlog": backlog, "insync": insync,
 	}
 	run, known := commands[command]
 	if !known {
@@ -130,20 +132,20 @@ func client(options ...kgo.Opt) *kgo.Client {
 	return must(kgo.NewClient(append(given, options...)...))
 }
 
-func writer() *kgo.Client {
+func writer(options ...kgo.Opt) *kgo.Client {
 	codecs := map[string]kgo.CompressionCodec{
 		"none": kgo.NoCompression(), "lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),
 		"snappy": kgo.SnappyCompression(), "gzip": kgo.GzipCompression(),
 	}
-	return client(
+	return client(append([]kgo.Opt{
 		kgo.DefaultProduceTopic(*topic),
 		kgo.ProducerBatchMaxBytes(int32(*batch)),
 		kgo.MaxBufferedRecords(200_000 / *producers),
 		kgo.ProducerBatchCompression(codecs[*codec]),
-		kgo.ProducerLinger(time.Duration(*lingerMs)*time.Millisecond),
+		kgo.ProducerLinger(time.Duration(*lingerMs) * time.Millisecond),
 		// A new topic reaches each broker in its own time; Java clients wait for it, too.
 		kgo.UnknownTopicRetries(-1),
-	)
+	}, options...)...)
 }
 
 // values are orders in JSON, cut to the size. They are always the same, and no batch has one twice.
@@ -480,13 +482,24 @@ func doneOnce(err, already error) {
 	}
 }
 
+// Retention deletes whole segments. Tiny ones would roll far more often than at any site.
+func retention() map[string]*string {
+	if *retained == 0 {
+		return nil
+	}
+	return map[string]*string{
+		"retention.bytes": kadm.StringPtr(fmt.Sprint(*retained)),
+		"segment.bytes":   kadm.StringPtr(fmt.Sprint(max(8<<20, *retained/2))),
+	}
+}
+
 func create(ctx context.Context) answer {
 	asks := client()
 	defer asks.Close()
 	admin := kadm.NewClient(asks)
 	admin.SetTimeoutMillis(120_000)
 	began := time.Now()
-	_, err := admin.CreateTopic(ctx, int32(*parts), int16(*replicas), nil, *topic)
+	_, err := admin.CreateTopic(ctx, int32(*parts), int16(*replicas), retention(), *topic)
 	doneOnce(err, kerr.TopicAlreadyExists)
 	for {
 		known := must(admin.ListTopics(ctx, *topic))[*topic]

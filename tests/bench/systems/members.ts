@@ -66,6 +66,6 @@ export function createMembers(command: string, argsOf: (id: number) => string[],
     killAll: async () => void (await Promise.all(nodeIds.map((id) => end(id, 'SIGKILL')))),
     stopAll: async (timeoutMs?: number) =>
       void (await Promise.all(nodeIds.map((id) => end(id, 'SIGTERM', timeoutMs)))),
-    pids: () => [...members.values()].map(({ child }) => child.pid!),
+    pids: () => [...members].sort(([a], [b]) => a - b).map(([, { child }]) => child.pid!),
   }
 }

@@ -21,7 +21,7 @@ export type System = {
 
 export type Cluster = {
   bootstrap: string
-  /** All processes that serve, including a NATS server. */
+  /** All processes that serve: the nodes in the order of their ids, and then a NATS server. */
   pids(): number[]
   /** Starts all nodes with their existing folders. Resolves at once. */
   start(): Promise<void>

@@ -26,7 +26,7 @@ export function createLines() {
         rest = rest.subarray(packet.length)
         line.bytes += packet.length
         line.freeAt = Math.max(line.freeAt, performance.now()) + packet.length / bytesPerMs
-        const waitMs = line.freeAt - performance.now()
+        const waitMs = Math.max(0, line.freeAt - performance.now())
         delivered = Promise.all([delivered, sleep(waitMs + delayMs)]).then(() => to.write(packet))
         if (waitMs > QUEUE_MS) await sleep(waitMs - QUEUE_MS)
       }

@@ -53,15 +53,15 @@ const serverFile = (id: number, at: At): string => `
     routes: [${othersOf(id).map((other) => `"nats-route://${at('route proxy', other)}"`)}]
   }`
 
-function samsaCommandsOf(files: string[]) {
-  const samsa = [process.execPath, cliOf(root)]
+function samsaCommandsOf(files: string[], build: string) {
+  const samsa = [process.execPath, cliOf(build)]
   return {
     format: [[...samsa, 'format', '-t', clusterId, ...files.flatMap((file) => ['-c', file])]],
     server: files.map((file) => [...samsa, 'node', file]),
   }
 }
 
-export async function startSite(folder: string, setup: Setup) {
+export async function startSite(folder: string, setup: Setup, build = root) {
   const natsServer = typeof setup === 'object' && setup.natsServer
   const ports = await freePorts(uses.length * nodeIds.length)
   const port = (...[use, id]: Parameters<At>) => ports[uses.indexOf(use) * nodeIds.length + id - 1]!
@@ -80,7 +80,7 @@ export async function startSite(folder: string, setup: Setup) {
   const files = nodeIds.map((id) => path(`${id}.properties`))
   const controllers = nodeIds.map((id) => at('controller proxy', id))
   const { format, server } =
-    setup === 'kafka' ? kafkaCommandsOf({ files, controllers }) : samsaCommandsOf(files)
+    setup === 'kafka' ? kafkaCommandsOf({ files, controllers }) : samsaCommandsOf(files, build)
   await Promise.all(format.map(([program, ...args]) => run(program!, args)))
   const lines = createLines()
   for (const id of nodeIds)

@@ -1,0 +1,106 @@
+/** Judges scripted runs of a day. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { Measures } from '../workloads/workload.ts'
+import { judge } from './judge.ts'
+import { reportOf } from './report.ts'
+import { DAY_SECONDS, hasPassed, type Match, playRounds, type Side } from './rounds.ts'
+import { isLevel, warmUntilLevel } from './warm-up.ts'
+
+const runsOf = (figure: string, values: number[]) => values.map((value) => ({ [figure]: value }))
+const verdict = (figure: string, ours: number[], theirs: number[]) =>
+  judge(runsOf(figure, ours), runsOf(figure, theirs))[0]?.verdict
+
+test('a longer delay is worse, and so is a lower rate', () => {
+  assert.is(verdict('p50', [7_000, 8_000], [2_000, 2_100]), 'worse')
+  assert.is(verdict('p50', [2_000], [7_000]), 'better')
+  assert.is(verdict('throughput', [0], [30]), 'worse')
+  assert.is(verdict('throughput', [30], [20]), 'better')
+})
+
+test('a small factor is noise, and so is a large factor of a tiny amount', () => {
+  assert.is(verdict('throughput', [28], [30]), 'level')
+  assert.is(verdict('ackP50', [3], [0]), 'level')
+})
+
+test('runs that overlap prove nothing, unless they count incidents', () => {
+  assert.is(verdict('cpu', [70, 100, 100], [70, 75, 80]), 'unclear')
+  assert.is(verdict('elections', [0, 1, 2], [0, 0, 0]), 'worse')
+  assert.is(verdict('elections', [0], [0]), 'level')
+})
+
+/** Each side answers with its next run, which takes that many seconds. */
+async function played(scripts: [Measures[], Measures[]][], seconds = 1, rounds?: number) {
+  const order: string[] = []
+  const side = (name: string, script: Measures[]): Side => ({
+    name,
+    runs: [],
+    failures: [],
+    async play() {
+      order.push(name)
+      return script.shift() ?? Promise.reject(new Error('a node has ended'))
+    },
+  })
+  const matches = scripts.map(
+    ([ours, theirs], at): Match => ({
+      phase: `phase${at}`,
+      system: 'nats',
+      ours: side(`new${at}`, ours),
+      others: [side(`old${at}`, theirs)],
+    }),
+  )
+  await playRounds(matches, { rounds, passedSeconds: () => order.length * seconds, told() {} })
+  return { order: order.join(' '), passed: matches.map(hasPassed), report: reportOf(matches) }
+}
+
+const cpu = (...values: number[]) => runsOf('cpu', values)
+
+test('only a phase that looks worse is repeated, in changing order', async () => {
+  const { order, passed, report } = await played([
+    [cpu(70), cpu(70)],
+    [cpu(99, 98, 97), cpu(70, 71, 72)],
+  ])
+  assert.is(order, 'new0 old0 new1 old1 old1 new1 new1 old1')
+  assert.equal(passed, [true, false])
+  assert.match(report, 'WORSE   phase1 nats: CPU for a record, µs: 98, but 71 on old1')
+})
+
+test('repetitions clear a build after one unlucky run', async () => {
+  const { passed, report } = await played([[cpu(140, 70, 70), cpu(70, 70, 70)]])
+  assert.equal(passed, [true])
+  assert.match(report, 'No figure is worse')
+})
+
+test('a repetition must fit into the day, unless the rounds are given', async () => {
+  const short = await played([[cpu(99, 99), cpu(70, 70)]], DAY_SECONDS / 4)
+  assert.equal([short.order, short.passed], ['new0 old0', [false]])
+  assert.match(short.report, '(one run only)')
+  const long = await played([[cpu(70, 70), cpu(70, 70)]], DAY_SECONDS, 2)
+  assert.is(long.order, 'new0 old0 old0 new0')
+})
+
+test('a failed run fails the day, and the other phases still run', async () => {
+  const { passed, report } = await played([
+    [[], cpu(70)],
+    [cpu(70), cpu(70)],
+  ])
+  assert.equal(passed, [false, true])
+  assert.match(report, 'FAILED  phase0 nats on new0: a node has ended')
+})
+
+function warmed(rateAt: (step: number) => number) {
+  let step = 0
+  return warmUntilLevel(async () => ({ throughput: rateAt(step++) }), { isJvm: true, tell() {} })
+}
+
+test('a JVM that stays slow for two minutes is warmed until its rate is level', async () => {
+  const rates = await warmed((step) => Math.min(8, Math.max(2, step - 8)))
+  assert.equal(rates.slice(-5), [8, 8, 8, 8, 8])
+  assert.ok(isLevel(rates, true))
+})
+
+test('a warm-up also ends if the rate keeps rising, and does not count as level', async () => {
+  assert.not.ok(isLevel(await warmed((step) => step), true))
+})
+
+test.run()

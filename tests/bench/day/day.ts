@@ -1,0 +1,166 @@
+/** The workload `day`: plays the phases on this build and on earlier ones in turn, and judges this one. */
+import { endScenario } from '../../real/support/processes.ts'
+import { unrestIn } from '../fences.ts'
+import { touchMemory, writeBack } from '../gauge.ts'
+import { natsServer } from '../go-programs.ts'
+import { load } from '../load.ts'
+import { inScope, type Scope } from '../scope.ts'
+import { kafka } from '../systems/kafka.ts'
+import { cliOf } from '../systems/samsa-command.ts'
+import { embeddedOf } from '../systems/samsa-embedded.ts'
+import { processesOf } from '../systems/samsa-processes.ts'
+import { type Setup, startSite } from '../thin-link/site.ts'
+import type { Measures } from '../workloads/workload.ts'
+import type { Build } from './earlier-builds.ts'
+import { FIGURES } from './judge.ts'
+import { BUSY_PARTITIONS, KEYED, LIVE, type Phase, phases, steady, WIDE } from './phases.ts'
+import { reportOf } from './report.ts'
+import { findingsOf, hasPassed, type Match, playRounds, ROUNDS_MAX, type Side } from './rounds.ts'
+import { PROMPT_RETENTION, type Stage, usedTopic, withPeaks } from './stage.ts'
+import { WARM_STEP_SECONDS, warmUntilLevel } from './warm-up.ts'
+
+export const DAY = 'day'
+export const SYSTEMS = ['embedded', 'nats', 'tcp', 'kafka'] as const
+export type SystemName = (typeof SYSTEMS)[number]
+
+export const DAY_HELP = `
+The workload day shows whether a change makes a busy cluster worse. Its phases, with their seconds:
+${phases.map(({ name, seconds, title }) => `  ${name.padEnd(13)}${String(seconds).padStart(2)}  ${title}`).join('\n')}
+
+Each build plays each phase on a new cluster. A phase that looks worse gets up to ${ROUNDS_MAX} rounds, as long as
+they fit into 15 minutes. A figure is WORSE if its median is beyond the noise, and each run is worse
+than each run of the other build. The noise is 15 % for rates and CPU, 20 % for a node's memory, and
+50 % for times. The exit code is 1 if a figure is worse or a run has failed. Keep the machine quiet.
+
+Delays count from the producer's call, and from the acknowledgement. A record that a group lacks 10 s
+after the load counts with its delay until then. A catch-up counts with at most 20 s. Elections are
+those of the metadata quorum. Kafka plays last, after a warm-up, and is not judged; it adds up to 15 minutes.
+
+  npm run bench -- --workload day --against main
+  npm run bench -- --workload day --against main --phases backlog --systems nats --rounds 1
+  npm run bench -- --workload day --phases overload --systems nats --seconds 300
+  npm run bench -- --workload day --build 2c16bc59 --against bf294933 ../other-checkout`
+
+type Plan = {
+  ours: Build
+  others: Build[]
+  phases: readonly Phase[]
+  systems: readonly SystemName[]
+  rounds: number | undefined
+  seconds: number | undefined
+  isJson: boolean
+  told(line: string): void
+}
+
+type Running = Stage & { folder: string }
+
+const DISTANT_MBIT = 1_000
+
+async function startDistant(scope: Scope, setup: Setup, build: Build, roundTripMs: number) {
+  const site = await startSite(scope.folder, setup, build.folder)
+  scope.defer(site.close)
+  const bootstrap = site.bootstrapServers.join()
+  await load(bootstrap, 'first', { t: 'first' })
+  site.lines.narrow(DISTANT_MBIT, roundTripMs)
+  const { pids, stop, start } = site.nodes
+  return { folder: scope.folder, bootstrap, pids, stop, restart: async (id: number) => start(id) }
+}
+
+async function startFor(
+  phase: Phase,
+  name: SystemName,
+  build: Build,
+  scope: Scope,
+): Promise<Running> {
+  if (phase.roundTripMs && name !== 'embedded')
+    return startDistant(scope, name === 'nats' ? { natsServer } : name, build, phase.roundTripMs)
+  const system = {
+    embedded: embeddedOf(build.folder),
+    nats: processesOf(cliOf(build.folder)),
+    tcp: processesOf(cliOf(build.folder), 'tcp'),
+    kafka,
+  }[name]
+  const cluster = await system.create(scope.folder, { ...PROMPT_RETENTION, ...phase.properties })
+  scope.defer(cluster.close)
+  await load(cluster.bootstrap, 'first', { t: 'first' })
+  return { ...cluster, folder: scope.folder }
+}
+
+async function play(phase: Phase, stage: Running, seconds = phase.seconds): Promise<Measures> {
+  try {
+    const measure = await phase.prepare(stage, seconds)
+    const before = unrestIn(stage.folder)
+    const measures = await withPeaks(stage, async () =>
+      Object.fromEntries(Object.entries(await measure()).filter(([name]) => name in FIGURES)),
+    )
+    const { epoch, shrinks } = unrestIn(stage.folder)
+    return { ...measures, elections: epoch - before.epoch, shrinks: shrinks - before.shrinks }
+  } finally {
+    await endScenario()
+  }
+}
+
+/** A new cluster has no memory of earlier phases, and V8 optimizes each process a little differently. */
+const playAnew = (phase: Phase, system: SystemName, build: Build, { seconds }: Plan) =>
+  inScope(async (scope) => {
+    if (phase.writesGigabytes) touchMemory(0.5)
+    return play(phase, await startFor(phase, system, build, scope), seconds)
+  })
+
+const sideOf = (name: string, play: Side['play']): Side => ({ name, runs: [], failures: [], play })
+
+const matchesOfSamsa = (plan: Plan): Match[] =>
+  plan.phases.flatMap((phase) =>
+    plan.systems
+      .filter((system) => system !== 'kafka' && !(phase.needsProcesses && system === 'embedded'))
+      .map((system) => {
+        const side = (build: Build) =>
+          sideOf(build.name, () => playAnew(phase, system, build, plan))
+        return { phase: phase.name, system, ours: side(plan.ours), others: plan.others.map(side) }
+      }),
+  )
+
+/** A JVM needs minutes to get warm, so the phases share a cluster unless they need a special one. */
+function matchesOfKafka(plan: Plan, session: Scope): Match[] {
+  let shared: Promise<Running> | undefined
+  async function startWarm(phase: Phase) {
+    const stage = await startFor(phase, 'kafka', plan.ours, session)
+    await usedTopic(stage, LIVE, BUSY_PARTITIONS)
+    const step = () => steady(stage, KEYED, WARM_STEP_SECONDS)
+    await warmUntilLevel(step, { isJvm: true, tell: (what) => plan.told(`Kafka ${what}`) })
+    return stage
+  }
+  return plan.phases.map((phase) => ({
+    phase: phase.name,
+    system: 'kafka',
+    others: [],
+    ours: sideOf('Kafka', async () => {
+      if (phase.properties || phase.roundTripMs) return playAnew(phase, 'kafka', plan.ours, plan)
+      shared ??= startWarm(phase)
+      const stage = await shared
+      for (const t of [LIVE, WIDE]) await load(stage.bootstrap, 'delete', { t })
+      writeBack()
+      return play(phase, stage, plan.seconds)
+    }),
+  }))
+}
+
+/** @returns whether every run succeeded, and no figure is worse */
+export async function playDay(plan: Plan): Promise<boolean> {
+  const beganAt = performance.now()
+  const rounds = { ...plan, passedSeconds: () => (performance.now() - beganAt) / 1_000 }
+  const matches = matchesOfSamsa(plan)
+  plan.told(`playing ${plan.phases.map(({ name }) => name).join(', ')}; each run prints a line`)
+  await playRounds(matches, rounds)
+  if (plan.systems.includes('kafka')) {
+    await inScope(async (session) => {
+      const ofKafka = matchesOfKafka(plan, session)
+      await playRounds(ofKafka, rounds)
+      matches.push(...ofKafka)
+    })
+  }
+  const lineOf = (match: Match) =>
+    JSON.stringify({ workload: DAY, ...match, findings: findingsOf(match) })
+  console.log(plan.isJson ? matches.map(lineOf).join('\n') : reportOf(matches))
+  return matches.every(hasPassed)
+}

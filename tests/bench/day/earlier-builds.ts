@@ -1,0 +1,33 @@
+/** Finds the build that a name stands for: a folder with `dist/`, or a commit, which is built once. */
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { run, runSync } from '../../real/support/processes.ts'
+import { builtFolder } from '../go-programs.ts'
+
+export type Build = { name: string; folder: string }
+
+export async function buildOf(name: string, told: (line: string) => void): Promise<Build> {
+  if (existsSync(join(name, 'dist'))) return { name, folder: resolve(name) }
+  const { status, stdout } = runSync('git', ['rev-parse', '--verify', `${name}^{commit}`])
+  if (status !== 0)
+    throw new Error(`${name} is no commit and has no dist/: name a commit, or a built checkout`)
+  const commit = stdout.slice(0, 12)
+  const folder = join(builtFolder, commit)
+  if (existsSync(folder)) return { name, folder }
+
+  told(`building ${name} in ${folder}`)
+  mkdirSync(builtFolder, { recursive: true })
+  // Only a complete build gets the commit's name.
+  const cwd = mkdtempSync(`${folder}-`)
+  try {
+    await run('git', ['archive', '--output', join(cwd, 'sources.tar'), commit])
+    await run('tar', ['-xf', 'sources.tar'], { cwd })
+    rmSync(join(cwd, 'sources.tar'))
+    await run('npm', ['ci', '--ignore-scripts', '--prefer-offline', '--no-audit'], { cwd })
+    await run('npm', ['run', 'build'], { cwd, isUnlimited: true })
+    renameSync(cwd, folder)
+  } finally {
+    rmSync(cwd, { recursive: true, force: true })
+  }
+  return { name, folder }
+}

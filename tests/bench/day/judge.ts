@@ -1,0 +1,67 @@
+/** Decides whether a figure of the day differs between two builds by more than its noise. */
+import { median } from '../statistics.ts'
+import type { Measures } from '../workloads/workload.ts'
+
+type Figure = {
+  title: string
+  /** Medians are level unless they differ by both this factor and this amount. Without it, nothing is judged. */
+  noise?: { factor: number; amount: number }
+  isMoreBetter?: true
+  /** It should be 0, so one run without it excuses nothing. */
+  isIncident?: true
+}
+
+const within = (factor: number, amount: number) => ({ noise: { factor, amount } })
+const rate = { ...within(1.15, 0), isMoreBetter: true } as const
+const incident = { ...within(1.5, 0), isIncident: true } as const
+
+export const FIGURES: Record<string, Figure> = {
+  backlog: { title: 'until all is read, s', ...within(1.5, 0.2) },
+  rejoin: { title: 'until it is in all ISRs, s', ...within(1.5, 1) },
+  firstWrite: { title: 'write of 900 kB, ms', ...within(1.5, 30) },
+  burst: { title: 'write of 5 MB, ms', ...within(1.5, 50) },
+  growth: { title: 'growth of the leader, MB', ...within(1.2, 30) },
+  thaw: { title: 'until all is acknowledged, s', ...within(1.5, 1) },
+  throughput: { title: 'writes, thousand/s', ...rate },
+  best: { title: 'writes of 10 producers, thousand/s' },
+  ofBest: { title: 'share of that rate, %' },
+  reads: { title: 'reads of a group, thousand/s', ...rate },
+  p50: { title: 'call to read, median, ms', ...within(1.5, 20) },
+  p99: { title: 'call to read, p99, ms', ...within(1.5, 100) },
+  ackP50: { title: 'ack to read, median, ms', ...within(1.5, 20) },
+  ackP99: { title: 'ack to read, p99, ms', ...within(1.5, 100) },
+  unread: { title: 'unread at the end, %', ...incident },
+  cpu: { title: 'CPU for a record, µs', ...within(1.15, 0) },
+  peak: { title: 'peak memory, MB', ...within(1.2, 30) },
+  natsPeak: { title: 'peak memory of NATS, MB', ...within(1.5, 50) },
+  elections: { title: 'elections', ...incident },
+  shrinks: { title: 'ISR shrinks', ...incident },
+}
+
+/** `unclear`: the median is worse, but the runs of the two builds overlap. */
+export type Verdict = 'worse' | 'unclear' | 'level' | 'better'
+export type Finding = { figure: string; ours: number; theirs: number; verdict: Verdict }
+
+export const valuesOf = (runs: readonly Measures[], figure: string): number[] =>
+  runs.flatMap((measures) => measures[figure] ?? [])
+
+function verdictOn(figure: Figure, ours: number[], theirs: number[]): Verdict {
+  const { noise, isMoreBetter, isIncident } = figure
+  if (noise === undefined) return 'level'
+  const exceeds = (high: number[], low: number[]) =>
+    median(high) > Math.max(median(low) * noise.factor, median(low) + noise.amount)
+  const isApart = (high: number[], low: number[]) =>
+    isIncident || Math.min(...high) > Math.max(...low)
+  const [badIfHigh, goodIfHigh] = isMoreBetter ? [theirs, ours] : [ours, theirs]
+  if (exceeds(badIfHigh, goodIfHigh)) return isApart(badIfHigh, goodIfHigh) ? 'worse' : 'unclear'
+  return exceeds(goodIfHigh, badIfHigh) && isApart(goodIfHigh, badIfHigh) ? 'better' : 'level'
+}
+
+/** Judges each figure that both builds have. */
+export const judge = (ourRuns: readonly Measures[], theirRuns: readonly Measures[]): Finding[] =>
+  Object.entries(FIGURES).flatMap(([name, figure]) => {
+    const [ours, theirs] = [valuesOf(ourRuns, name), valuesOf(theirRuns, name)]
+    if (ours.length === 0 || theirs.length === 0) return []
+    const verdict = verdictOn(figure, ours, theirs)
+    return { figure: name, ours: median(ours), theirs: median(theirs), verdict }
+  })

@@ -1,0 +1,36 @@
+/** Repeats a load on many busy partitions until its rate is level. */
+import { median } from '../statistics.ts'
+import { short } from '../table.ts'
+import type { Measures } from '../workloads/workload.ts'
+
+export const WARM_STEP_SECONDS = 12
+export const RISE_PERCENT = 5
+
+/**
+ * Busy brokers leave the compilers of three JVMs little time, so Kafka's rate rises slowly and with
+ * pauses. It gets more steps, and more of them are compared.
+ */
+const stepsOf = (isJvm: boolean) =>
+  isJvm ? { compared: 5, min: 15, max: 28 } : { compared: 2, min: 4, max: 8 }
+
+/** Whether the last rates are no longer above those before them. */
+export function isLevel(rates: readonly number[], isJvm: boolean): boolean {
+  const { compared, min } = stepsOf(isJvm)
+  const [earlier, last] = [rates.slice(-2 * compared, -compared), rates.slice(-compared)]
+  return rates.length >= min && median(last) <= median(earlier) * (1 + RISE_PERCENT / 100)
+}
+
+/** @returns the rate of each step, in thousands a second */
+export async function warmUntilLevel(
+  step: () => Promise<Measures>,
+  { isJvm, tell }: { isJvm: boolean; tell(what: string): void },
+): Promise<number[]> {
+  const rates: number[] = []
+  while (rates.length < stepsOf(isJvm).max && !isLevel(rates, isJvm)) {
+    const { throughput = 0 } = await step()
+    rates.push(throughput)
+    tell(`warms up, step ${rates.length}: ${short(throughput)} thousand records a second`)
+  }
+  if (!isLevel(rates, isJvm)) tell('was still getting faster when its warm-up ended')
+  return rates
+}
