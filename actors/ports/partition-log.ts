@@ -244,7 +244,7 @@ export type Log = TopicPartition & {
    *
    * @returns about how many bytes it will return
    */
-  prefetch(from: number, maxBytes: number): Promise<number>
+  prefetch(from: number, maxBytes: number, part?: PartOfAnswer): Promise<number>
   /** Whether a prefetch in the same log directory has not ended for seconds. */
   areReadsHanging?(): boolean
 
@@ -485,4 +485,12 @@ export type LogStore = {
   ): Promise<void>
   /** Ends as after kill -9: closes the files, but flushes nothing. */
   abandon(): void
+}
+
+/** One of the partitions that a fetch prefetches together. */
+export type PartOfAnswer = {
+  /** Shared by all of them. A prefetch subtracts about the bytes that it will read, before it waits. */
+  readonly answer: { bytesLeft: number }
+  /** Asked until the disk has read a first range. After false, the prefetch ends without effect. */
+  isWanted(): boolean
 }

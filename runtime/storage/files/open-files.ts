@@ -19,6 +19,8 @@ export type OpenFiles = {
   fd(file: OpenFile): number
   /** Keeps the handle open through an asynchronous call. */
   whilePinned(file: OpenFile, act: (fd: number) => Promise<void>): Promise<void>
+  /** So many files can be used one after the other before the first of them may be closed. */
+  usableAtOnce(): number
   /** Creates the file, or empties it. */
   make(file: OpenFile): void
   close(file: OpenFile): void
@@ -94,6 +96,7 @@ export function createOpenFiles(limit: number | (() => number)): OpenFiles {
         if (file.pins === 0 && abandoned.delete(fd)) file.disk.close(fd)
       }
     },
+    usableAtOnce: () => Math.max(1, filesMax >> 1),
     make(file) {
       opened(file, 'create')
     },

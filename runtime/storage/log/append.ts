@@ -33,6 +33,7 @@ import {
 import { flushInBackground } from './flush.ts'
 import { makeFolder } from './folder.ts'
 import { assignEpoch, latestEpoch } from './leader-epochs.ts'
+import { noteAppend } from './quick-reads.ts'
 import { hasSameRecords } from './retries.ts'
 import { roll, shouldRoll } from './roll.ts'
 import { activeSegment, checkEpochs, checkOrder, type LogState, mayHaveGaps } from './state.ts'
@@ -175,6 +176,7 @@ function store(log: LogState, records: Buffer, nowMs: number, isKept: boolean) {
   const segment = activeSegment(log)
   appendToSegment(segment, files, records, log.config.indexIntervalBytes)
   segment.modifiedMs = nowMs
+  noteAppend(log, first, records.length, nowMs)
   for (let at = 0; at < records.length; at += batchSize(records, at)) {
     const epoch = partitionLeaderEpoch(records, at)
     if (epoch >= 0) assignEpoch(log.epochs, epoch, baseOffset(records, at))

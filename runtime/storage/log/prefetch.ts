@@ -3,6 +3,7 @@
  * stop the node (S26). The bytes are discarded. So whatever happens to the log meanwhile can make
  * that read slow, but never wrong.
  */
+import type { PartOfAnswer } from '../../../actors/ports/partition-log.ts'
 import { batchSize, nextOffset } from '../../../transport/records/batch.ts'
 import type { Segment } from '../segment/segment.ts'
 import { notePrefetch } from './quick-reads.ts'
@@ -15,22 +16,32 @@ const MARGIN_BYTES = 32 * 1024
 /** Readers take turns after so many bytes. Most clients ask for one MiB of a partition. */
 const TURN_BYTES = 1024 * 1024 + 2 * MARGIN_BYTES
 
-/** @param isCurrent false once the files of this state must be left alone */
+/**
+ * @param isCurrent false once the files of this state must be left alone
+ * @returns false if a read was left out
+ */
 export async function prefetchBytes(
   log: LogState,
   segment: Segment,
   from: number,
   to: number,
   isCurrent: () => boolean,
-) {
+  part?: PartOfAnswer,
+): Promise<boolean> {
   const { prefetches, files } = log.shared
   const end = Math.min(to, segment.sizeBytes)
-  for (let at = from; at < end; at += TURN_BYTES) {
-    await prefetches.run(log.directory.path, async () => {
-      if (!mayRead(log, segment, isCurrent)) return
-      await segment.log.disk.prefetch?.(files.fd(segment.log), at, Math.min(TURN_BYTES, end - at))
-    })
+  const reader = part?.answer ?? {}
+  const reads: Promise<boolean>[] = []
+  let hasBegun = false
+  for (let position = from; position < end; position += TURN_BYTES) {
+    const length = Math.min(TURN_BYTES, end - position)
+    const locate = () =>
+      mayRead(log, segment, isCurrent) && (hasBegun || part?.isWanted() !== false)
+        ? { fd: files.fd(segment.log), position, length }
+        : undefined
+    reads.push(prefetches.read(log.directory, reader, locate).then((isMade) => (hasBegun = isMade)))
   }
+  return (await Promise.all(reads)).every(Boolean)
 }
 
 const mayRead = (log: LogState, segment: Segment, isCurrent: () => boolean): boolean =>
@@ -42,6 +53,7 @@ export async function prefetch(
   from: number,
   maxBytes: number,
   isCurrent: () => boolean,
+  part?: PartOfAnswer,
 ): Promise<number> {
   const beganMs = log.shared.clock.monotonic()
   for (let index = segmentIndexAt(log, from); ; index++) {
@@ -50,8 +62,11 @@ export async function prefetch(
     const { sizeBytes } = segment
     const start = begin(log, segment, from)
     const guessedEnd = start + maxBytes + 2 * MARGIN_BYTES
-    await prefetchBytes(log, segment, start, guessedEnd, isCurrent)
-    if (!mayRead(log, segment, isCurrent)) return 0
+    if (part !== undefined) part.answer.bytesLeft -= Math.min(maxBytes, sizeBytes - start)
+    const isMade = await prefetchBytes(log, segment, start, guessedEnd, isCurrent, part)
+    if (!isMade || !mayRead(log, segment, isCurrent)) return 0
+    const isRestOfLog = index === log.segments.length - 1 && sizeBytes - start < maxBytes
+    if (isRestOfLog) return sizeBytes - start
     // The index may point to an earlier batch, and the first batch may exceed the limit.
     let bytes = 0
     const position = walkLog(log, segment, begin(log, segment, from), 'headers', (b, at) => {

@@ -1,30 +1,75 @@
 /**
- * Spares a fast reader of cached records the prefetch, which would copy them twice. If a prefetch was
- * quick, the reads that continue from there are made at once, as long as they are quick, too.
+ * Guesses which records are in the page cache, so that their readers need no prefetch. Node cannot ask
+ * the operating system for that, but two cases are nearly certain:
  *
- * A wrong guess stops the node for one read. After a slow one, the broker makes no guess for a minute.
+ * - The records were appended a moment ago. Writes go through the page cache, and it drops old pages first.
+ * - A prefetch was quick. The reads that continue from there are made at once, as long as they are quick, too.
+ *
+ * A wrong guess stops the node for one read. If such stops add up, the broker makes no guess for a minute.
  */
-import type { LogState } from './state.ts'
+import type { AppendMark, LogState, QuickReads } from './state.ts'
 
+/** Records are recent until they are this old, or the store has appended so many tail caches since. */
+const RECENT_MS = 10_000
+const RECENT_TAILS = 32
 /** Below this size, a slow disk may be quick, too. Above the other, a wrong guess would cost too much. */
 const [BYTES_MIN, BYTES_MAX] = [512 * 1024, 2 * 1024 * 1024]
 const QUICK_MS = 10
-const SLOW_MS = 50
+/** A seek takes longer than this. A read of cached records takes less for each `BYTES_MIN`. */
+const STOP_FROM_MS = 3
+/** A busy machine stops the node now and then, too. So stops count only beyond this share of the time. */
+const [STOPPED_SHARE, STOPPED_MS_MAX] = [1 / 5, 50]
 /** The page cache may change while a reader pauses. */
 const PAUSE_MS_MAX = 1_000
 const CAUTION_MS = 60_000
 const READERS_MAX = 4
+
+export const createQuickReads = (tailBytesMax: number): QuickReads => ({
+  appendedBytes: 0,
+  recentBytesMax: RECENT_TAILS * tailBytesMax,
+  stoppedMs: 0,
+  stoppedAtMs: 0,
+  cautiousUntilMs: Number.NEGATIVE_INFINITY,
+})
+
+/** @param share of the limits for recent records */
+const isWithin = (share: number, mark: AppendMark, store: QuickReads, nowMs: number): boolean =>
+  store.appendedBytes - mark.appendedBytes < share * store.recentBytesMax &&
+  Math.abs(nowMs - mark.atMs) < share * RECENT_MS
+
+/** A new mark is due at half the limits, so the two marks always cover at least that half. */
+export function noteAppend(log: LogState, offset: number, bytes: number, nowMs: number): void {
+  const store = log.shared.quickReads
+  const newer = log.appendMarks?.[1]
+  if (newer === undefined || !isWithin(1 / 2, newer, store, nowMs)) {
+    const mark = { offset, atMs: nowMs, appendedBytes: store.appendedBytes }
+    log.appendMarks = [newer ?? mark, mark]
+  }
+  store.appendedBytes += bytes
+}
+
+function isRecent({ appendMarks, shared }: LogState, from: number): boolean {
+  const mark = appendMarks?.findLast(({ offset }) => offset <= from)
+  return mark !== undefined && isWithin(1, mark, shared.quickReads, shared.clock.now())
+}
 
 function expectQuickRead(log: LogState, offset: number, nowMs: number): void {
   const others = log.quickReads?.slice(1 - READERS_MAX) ?? []
   log.quickReads = [...others, { offset, untilMs: nowMs + PAUSE_MS_MAX }]
 }
 
-export function isQuickAt({ quickReads, shared }: LogState, from: number): boolean {
-  if (quickReads === undefined) return false
-  const nowMs = shared.clock.monotonic()
-  if (nowMs - (shared.slowReadMs ?? Number.NEGATIVE_INFINITY) < CAUTION_MS) return false
-  return quickReads.some(({ offset, untilMs }) => offset === from && nowMs < untilMs)
+export function isQuickAt(log: LogState, from: number): boolean {
+  const nowMs = log.shared.clock.monotonic()
+  if (nowMs < log.shared.quickReads.cautiousUntilMs) return false
+  if (isRecent(log, from)) return true
+  return log.quickReads?.some(({ offset, untilMs }) => offset === from && nowMs < untilMs) === true
+}
+
+function noteStop(store: QuickReads, beganMs: number, nowMs: number): void {
+  const forgivenMs = (beganMs - store.stoppedAtMs) * STOPPED_SHARE
+  store.stoppedMs = Math.max(0, store.stoppedMs - forgivenMs) + nowMs - beganMs
+  store.stoppedAtMs = nowMs
+  if (store.stoppedMs > STOPPED_MS_MAX) store.cautiousUntilMs = nowMs + CAUTION_MS
 }
 
 type Range = NonNullable<LogState['prefetched']>
@@ -47,15 +92,17 @@ export function notePrefetch(log: LogState, from: number, range: Range, beganMs:
 /** Makes a read that was expected to be quick. It leaves a cursor at its end. */
 export function timedRead(
   log: LogState,
-  maxBytes: number,
+  { from, maxBytes }: { from: number; maxBytes: number },
   read: (maxBytes: number) => Buffer,
 ): Buffer {
   const { shared } = log
   const beganMs = shared.clock.monotonic()
-  const records = read(Math.min(maxBytes, BYTES_MAX))
+  const isNew = isRecent(log, from)
+  const records = read(isNew ? maxBytes : Math.min(maxBytes, BYTES_MAX))
   const [nowMs, end] = [shared.clock.monotonic(), log.cursors.at(-1)]
-  if (nowMs - beganMs > SLOW_MS) shared.slowReadMs = nowMs
-  else if (end && records.length > 0 && nowMs - beganMs < QUICK_MS)
+  const copyMs = STOP_FROM_MS * (1 + records.length / BYTES_MIN)
+  if (nowMs - beganMs > copyMs) noteStop(shared.quickReads, beganMs, nowMs)
+  if (!isNew && end && records.length > 0 && nowMs - beganMs < QUICK_MS)
     expectQuickRead(log, end.offset, nowMs)
   return records
 }

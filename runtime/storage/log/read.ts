@@ -59,7 +59,7 @@ export function read(log: LogState, request: ReadRequest): Buffer {
   if (inTail >= 0) return readTail(log, inTail, request)
   try {
     if (!isQuickAt(log, from)) return readFiles(log, request)
-    return timedRead(log, request.maxBytes, (maxBytes) => readFiles(log, { ...request, maxBytes }))
+    return timedRead(log, request, (maxBytes) => readFiles(log, { ...request, maxBytes }))
   } catch (error) {
     // The remembered positions may come from a wrong read. Let the next read use the index.
     log.cursors = []
@@ -81,19 +81,35 @@ function readTail(log: LogState, index: number, request: ReadRequest): Buffer {
     if (more === undefined) break
     const next = cut(more, 0, maxBytes - bytes, upTo, false)
     if (next.to === 0) break
-    parts.push(more.subarray(0, next.to))
-    bytes += next.to
     reached = next.to === more.length
+    parts.push(reached ? more : more.subarray(0, next.to))
+    bytes += next.to
   }
-  if (parts.length > 1) return joined(parts, room(bytes))
+  if (parts.length > 1) return joined(parts, roomOf(bytes, room))
   if (bytes < LENT_FROM) return Buffer.from(part)
   hold(part)
   return part
 }
 
+const SLAB_BYTES = 64 * 1024
+let slab = nothing
+let slabEnd = 0
+
+/** An allocation costs a short read more than its bytes do, so short reads share one. It is never reused. */
+function roomOf(bytes: number, room: Room): Buffer {
+  // Only fetches bring their own room. Other readers may keep a few bytes, and the slab with them.
+  if (bytes >= LENT_FROM || room === Buffer.allocUnsafeSlow) return room(bytes)
+  if (slabEnd + bytes > slab.length) [slab, slabEnd] = [Buffer.allocUnsafeSlow(SLAB_BYTES), 0]
+  slabEnd += bytes
+  return slab.subarray(slabEnd - bytes, slabEnd)
+}
+
 function joined(parts: Buffer[], into: Buffer): Buffer {
   let at = 0
-  for (const part of parts) at += part.copy(into, at)
+  for (const part of parts) {
+    into.set(part, at)
+    at += part.length
+  }
   return into
 }
 
@@ -160,7 +176,7 @@ function readSegment(
   room: Room,
 ): { bytes: Buffer; isSound: boolean } {
   const length = Math.min(bytesMax, segment.sizeBytes - position)
-  const bytes = room(length)
+  const bytes = roomOf(length, room)
   const isOwn = isOwnOf(log, segment)
   const { held, isSound } = readBatches(segment, log.shared.files, bytes, length, position, isOwn)
   return { bytes: held === length ? bytes : bytes.subarray(0, held), isSound }

@@ -11,7 +11,8 @@ import type { GuardedDisk } from '../../system/disk/guarded-disk.ts'
 import type { CheckpointFiles } from '../files/checkpoints.ts'
 import type { Deletions } from '../files/deletions.ts'
 import type { OpenFiles } from '../files/open-files.ts'
-import type { PrefetchQueue, SyncQueue } from '../files/sync-queue.ts'
+import type { PrefetchQueue } from '../files/prefetch-queue.ts'
+import type { SyncQueue } from '../files/sync-queue.ts'
 import type { CompletedTransaction, ProducerChange, Producers } from '../producers/state.ts'
 import type { Verifications } from '../producers/verification.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -27,12 +28,26 @@ export type Shared = {
   files: OpenFiles
   syncs: SyncQueue
   prefetches: PrefetchQueue
-  /** When a read without a prefetch last had to wait for the disk. */
-  slowReadMs?: number
+  quickReads: QuickReads
   tail: TailCache
   keepsFollowed: boolean
   deletions: Deletions
 }
+
+/** What a store knows about the page cache (`quick-reads.ts`). */
+export type QuickReads = {
+  /** The bytes that all logs have appended, and how many of the last ones count as cached. */
+  appendedBytes: number
+  readonly recentBytesMax: number
+  /** How long reads without a prefetch have lately stopped the node, and when the last did. */
+  stoppedMs: number
+  stoppedAtMs: number
+  /** Until then, only the tail cache is read without a prefetch. */
+  cautiousUntilMs: number
+}
+
+/** The records from this offset on were appended after this time, and after so many bytes of the store. */
+export type AppendMark = { offset: number; atMs: number; appendedBytes: number }
 
 export type StorageDirectory = {
   id: string
@@ -119,6 +134,8 @@ export type LogState = TopicPartition & {
   cursors: Cursor[]
   /** Offsets from which a read needs no prefetch (`quick-reads.ts`). */
   quickReads?: { offset: number; untilMs: number }[]
+  /** The last two, of which the older one may still cover recent records. */
+  appendMarks?: [older: AppendMark, newer: AppendMark]
   /** The segment and the positions of the last prefetch. */
   prefetched?: { baseOffset: number; start: number; end: number }
   /** Names in the log's folder, or the name of the folder, may not be durable yet. */

@@ -127,10 +127,14 @@ export function dropTail(tail: LogTail) {
   tail.head = 0
 }
 
+/** @param offset below the log end, where a tail always ends */
+export const isInTail = (tail: LogTail, offset: number): boolean =>
+  tail.entries.length > 0 && offset >= tail.firstOffset
+
 /** The entry that holds an offset, or -1. */
 export function findInTail(tail: LogTail, offset: number): number {
   const { entries } = tail
-  if (entries.length === 0 || offset < tail.firstOffset) return -1
+  if (!isInTail(tail, offset)) return -1
   let low = tail.head
   let high = entries.length
   while (low < high) {

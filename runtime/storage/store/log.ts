@@ -32,7 +32,7 @@ import { jitterOf, roll } from '../log/roll.ts'
 import { firstSegment, isSuspect, type LogState, segmentAt, segmentIndexAt } from '../log/state.ts'
 import { isRetentionDue, mayNeedCleaning } from '../log/summary.ts'
 import { syncTruncation } from '../log/sync-truncation.ts'
-import { findInTail } from '../log/tail-cache.ts'
+import { isInTail } from '../log/tail-cache.ts'
 import { abortedTransactions, lastStableOffset } from '../log/transactions.ts'
 import { prefetchTruncation, truncateFullyAndStartAt, truncateTo } from '../log/truncate.ts'
 import { expireProducers, type ProducerEntry } from '../producers/state.ts'
@@ -120,12 +120,12 @@ const methods: Methods & ThisType<Held & Log> = {
     const { form } = this
     if (from >= form.endOffset) return false
     if ((isClosed(form) ? form.home : form).directory.disk.prefetch === undefined) return false
-    return isClosed(form) || (findInTail(form.tail, from) < 0 && !isQuickAt(form, from))
+    return isClosed(form) || (!isInTail(form.tail, from) && !isQuickAt(form, from))
   },
-  async prefetch(from, maxBytes) {
+  async prefetch(from, maxBytes, part) {
     try {
       const log = use(this)
-      return await prefetch(log, from, maxBytes, () => this.form === log)
+      return await prefetch(log, from, maxBytes, () => this.form === log, part)
     } catch (error) {
       if (!(error instanceof KafkaError)) ignoreOffline(error)
       return 0

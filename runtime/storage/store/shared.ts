@@ -4,7 +4,9 @@ import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Logger } from '../../../actors/ports/logger.ts'
 import { createDeletions } from '../files/deletions.ts'
 import { createOpenFiles } from '../files/open-files.ts'
-import { createPrefetchQueue, createSyncQueue } from '../files/sync-queue.ts'
+import { createPrefetchQueue } from '../files/prefetch-queue.ts'
+import { createSyncQueue } from '../files/sync-queue.ts'
+import { createQuickReads } from '../log/quick-reads.ts'
 import type { Shared } from '../log/state.ts'
 import { createTailCache } from '../log/tail-cache.ts'
 
@@ -28,17 +30,21 @@ type SharedOptions = {
   syncsMax: number
 }
 
-export const createShared = (options: SharedOptions): Shared => ({
-  clock: options.clock,
-  logger: options.logger,
-  halt: options.halt,
-  files: createOpenFiles(options.openFilesMax),
-  syncs: createSyncQueue(options.syncsMax),
-  prefetches: createPrefetchQueue(options.clock),
-  tail: createTailCache(options.tailBytesMax),
-  keepsFollowed: options.keepsFollowed,
-  deletions: createDeletions(options.clock),
-})
+export function createShared(options: SharedOptions): Shared {
+  const files = createOpenFiles(options.openFilesMax)
+  return {
+    clock: options.clock,
+    logger: options.logger,
+    halt: options.halt,
+    files,
+    syncs: createSyncQueue(options.syncsMax),
+    prefetches: createPrefetchQueue(options.clock, files.usableAtOnce),
+    quickReads: createQuickReads(options.tailBytesMax),
+    tail: createTailCache(options.tailBytesMax),
+    keepsFollowed: options.keepsFollowed,
+    deletions: createDeletions(options.clock),
+  }
+}
 
 /** Closes files and stops timers. Syncs that still run have no effect when they complete. */
 export function closeShared(shared: Shared, logs: Iterable<{ isGone: boolean }>) {

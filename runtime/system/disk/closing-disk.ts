@@ -52,7 +52,8 @@ export function closingDisk(disk: Disk): Disk {
       if (fd !== undefined) disk.close(fd)
     },
     read: (id, into, at, length, position) => disk.read(fdOf(id), into, at, length, position),
-    prefetch: prefetch && ((id, position, length) => prefetch(fdOf(id), position, length)),
+    prefetch:
+      prefetch && ((ranges) => prefetch(ranges.map((range) => ({ ...range, fd: fdOf(range.fd) })))),
     write: (id, bytes, position) => disk.write(fdOf(id), bytes, position),
     writev: (id, parts, position) => disk.writev(fdOf(id), parts, position),
     truncate: (id, sizeBytes) => disk.truncate(fdOf(id), sizeBytes),

@@ -15,6 +15,11 @@ export type DiskSpace = { totalBytes: number; usableBytes: number }
 /** `read` and `write` need an existing file. `create` creates the file, or empties it. */
 export type OpenMode = 'read' | 'write' | 'create'
 
+export type FileRange = { fd: number; position: number; length: number }
+
+/** After this time, a prefetch begins no further range. */
+export const PREFETCH_CALL_MS = 20
+
 export type DiskLock = { release(): void }
 
 export type Disk = {
@@ -54,9 +59,11 @@ export type Disk = {
 
   /**
    * Brings bytes into the page cache, so that `read` does not wait for them. It never fails, and the
-   * file may be closed meanwhile. If it is absent, all reads are made at once.
+   * files may be closed meanwhile. If it is absent, all reads are made at once.
+   *
+   * @returns how many of the ranges it has read, in their order; at least one
    */
-  prefetch?: ((fd: number, position: number, length: number) => Promise<void>) | undefined
+  prefetch?: ((ranges: readonly FileRange[]) => Promise<number>) | undefined
   datasync(fd: number): Promise<void>
   datasyncDirectory(path: string): Promise<void>
   /**

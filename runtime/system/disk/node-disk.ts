@@ -8,7 +8,6 @@ import {
   mkdirSync,
   openSync,
   promises,
-  read,
   readdirSync,
   readFileSync,
   readSync,
@@ -31,6 +30,7 @@ import type { Disk, FileStat, OpenMode } from './disk.ts'
 import { withPathInErrors } from './error-path.ts'
 import { mayBeHeld } from './held-files.ts'
 import { lockFile } from './node-lock.ts'
+import { prefetch } from './node-prefetch.ts'
 import { patientDisk } from './patient-disk.ts'
 import { syncVolume } from './volume-sync.ts'
 
@@ -94,14 +94,6 @@ export const nodeDisk = patientDisk(files, {
   mayBeHeld,
   sleep: (ms) => sleep(backgroundClock, ms),
 })
-
-/** All prefetches share this memory, since nobody looks at their bytes. */
-let discarded = Buffer.alloc(0)
-
-function prefetch(fd: number, position: number, length: number): Promise<void> {
-  if (discarded.length < length) discarded = Buffer.allocUnsafeSlow(length)
-  return new Promise((resolve) => read(fd, discarded, 0, length, position, () => resolve()))
-}
 
 function stat(path: string): FileStat | undefined {
   // An exception costs several times as much as the call.

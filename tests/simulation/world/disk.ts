@@ -3,7 +3,9 @@
  * call fail that touches the medium. The other functions change the disk from outside, such as a
  * power cut.
  */
+
 import type { Disk, FileStat, OpenMode } from '../../../runtime/system/disk/disk.ts'
+import { PREFETCH_CALL_MS } from '../../../runtime/system/disk/disk.ts'
 import { apply, type Change, writeTo } from './disk-content.ts'
 import { createMedium, type DiskSpeed } from './disk-medium.ts'
 import {
@@ -84,6 +86,8 @@ export type SimDisk = Disk & {
   overwrite(path: string, position: number, bytes: Buffer): void
   /** Drops a file from the page cache. This matters only if the disk has a speed. */
   evict(path: string): void
+  /** How often the disk was asked to read in the background. */
+  prefetches(): number
   /** Makes all cached data durable. */
   syncAll(): void
   /** A copy of the current content of a folder, which can be put back later. */
@@ -138,6 +142,8 @@ export function createDisk(machine: Machine, random: SeededRandom, speed?: DiskS
     const at = path.lastIndexOf('/')
     return { parent: directoryOf(path.slice(0, at)), name: path.slice(at + 1) }
   }
+
+  let prefetches = 0
 
   function fileOf(fd: number): { file: SimFile; path: string } {
     const found = open.get(fd)
@@ -217,11 +223,19 @@ export function createDisk(machine: Machine, random: SeededRandom, speed?: DiskS
     },
     prefetch:
       medium &&
-      ((fd, position, length) => {
+      ((ranges) => {
+        let [made, ms] = [0, 0]
+        prefetches++
+        for (const { fd, position, length } of ranges) {
+          if (ms >= PREFETCH_CALL_MS) break
+          ms = Math.max(ms, medium.read(fileOf(fd).file, position, length))
+          made++
+        }
         // Cached bytes take some time, too, so that faults can strike meanwhile.
-        const ms = medium.read(fileOf(fd).file, position, length) + random.exponential(2)
-        return new Promise((done) => void machine.setTimeout(done, ms))
+        ms += random.exponential(2)
+        return new Promise((done) => void machine.setTimeout(() => done(made), ms))
       }),
+    prefetches: () => prefetches,
     evict(path) {
       const found = find(path)
       if (found?.kind === 'file') medium?.evict(found, found.data.size)

@@ -348,7 +348,7 @@ export async function startBrokers(
 /** The fake clock does not wait for real syncs and reads, and no test here cuts the power. */
 const quickDisk: Disk = {
   ...nodeDisk,
-  async prefetch() {},
+  prefetch: async (ranges) => ranges.length,
   async datasync() {},
   async datasyncDirectory() {},
 }

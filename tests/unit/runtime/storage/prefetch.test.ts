@@ -2,8 +2,10 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Log } from '../../../../actors/ports/partition-log.ts'
-import { createPrefetchQueue } from '../../../../runtime/storage/files/sync-queue.ts'
+import { createPrefetchQueue } from '../../../../runtime/storage/files/prefetch-queue.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
+import { until } from '../../../support/hang.ts'
+import { unlessWindows } from '../../../support/platform.ts'
 import {
   append,
   type Bench,
@@ -17,11 +19,17 @@ import {
 
 const large = () => batchOf(['x'.repeat(200_000)])
 
+/** A disk that reads one range in each call. */
+const singly =
+  (prefetch: (position: number, length: number) => Promise<void>): typeof nodeDisk.prefetch =>
+  ([first]) =>
+    prefetch(first!.position, first!.length).then(() => 1)
+
 function storageWith(prefetch: (position: number, length: number) => Promise<void>) {
   return temporaryStorage({
     names: ['one', 'two'],
     tailBytesMax: 0,
-    disk: { ...nodeDisk, prefetch: (_, at, length) => prefetch(at, length) },
+    disk: { ...nodeDisk, prefetch: singly(prefetch) },
   })
 }
 
@@ -91,7 +99,7 @@ test('a fast reader of cached records needs no prefetch, until one read is slow'
   }
   await using bench: Bench = temporaryStorage({
     tailBytesMax: 0,
-    disk: { ...nodeDisk, read, prefetch: async () => void wait() },
+    disk: { ...nodeDisk, read, prefetch: singly(async () => void wait()) },
   })
   const log = logIn(await bench.start())
   for (let batch = 0; batch < 24; batch++) append(log, large())
@@ -131,14 +139,43 @@ test('a read without a prefetch is short, even if another reader asks for much m
 })
 
 test('a disk that hangs collects only so many reads', async () => {
-  const queue = createPrefetchQueue({ monotonic: () => 0 })
-  const hang = () => queue.run('/data', () => new Promise(() => {}))
+  const queue = createPrefetchQueue({ monotonic: () => 0 }, () => 1)
+  const directory = { path: '/data', disk: { prefetch: () => new Promise<number>(() => {}) } }
+  const hang = () => queue.read(directory, {}, () => ({ fd: 0, position: 0, length: 1 }))
   for (let read = 0; read < 10_000; read++) void hang()
-  assert.is(
-    await Promise.race([hang(), new Promise((done) => setImmediate(done, 'waits'))]),
-    undefined,
-  )
+  assert.is(await Promise.race([hang(), new Promise((done) => setImmediate(done, 'waits'))]), true)
 })
+
+test('a slow disk serves its readers in turn, however many partitions each has', async () => {
+  const queue = createPrefetchQueue({ monotonic: () => 0 }, () => 100)
+  const positions: number[] = []
+  const directory = {
+    path: '/data',
+    disk: { prefetch: singly(async (at) => void positions.push(at)) },
+  }
+  const readers = [[1, 2, 3, 4], [11, 12], [21]]
+  await Promise.all(
+    readers.flatMap((reader) =>
+      reader.map((position) =>
+        queue.read(directory, reader, () => ({ fd: 0, position, length: 1 })),
+      ),
+    ),
+  )
+  assert.equal(positions, [1, 11, 21, 2, 12, 3, 4])
+})
+
+if (unlessWindows('reads in the background')) {
+  test('a real disk reads many ranges in one call, also if a file was closed meanwhile', async () => {
+    const fd = nodeDisk.open(process.execPath, 'read')
+    const ranges = [2 ** 30, ...Array(9).fill(fd)].map((each) => ({
+      fd: each,
+      position: 0,
+      length: 100,
+    }))
+    await until(async () => (await nodeDisk.prefetch!(ranges)) === ranges.length)
+    nodeDisk.close(fd)
+  })
+}
 
 const changes: Record<string, (log: Log, bench: Bench) => unknown> = {
   'is truncated': (log) => log.truncateTo(0),
@@ -176,10 +213,10 @@ test('a deep truncation rebuilds the producers from prefetched bytes', async () 
     coldBytes += Math.max(0, position + length - Math.max(position, cachedTo))
     return nodeDisk.read(fd, bytes, at, length, position)
   }
-  async function prefetch(_: number, position: number, length: number) {
+  async function prefetch(position: number, length: number) {
     if (position <= cachedTo) cachedTo = Math.max(cachedTo, position + length)
   }
-  await using bench = temporaryStorage({ disk: { ...nodeDisk, read, prefetch } })
+  await using bench = temporaryStorage({ disk: { ...nodeDisk, read, prefetch: singly(prefetch) } })
   const log = await withProducer(bench)
   coldBytes = 0
   await log.prefetchTruncation?.(900, () => true)

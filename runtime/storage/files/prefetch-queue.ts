@@ -1,0 +1,106 @@
+/**
+ * Queues the reads that bring old records into the page cache (S26).
+ *
+ * The end of a background read is noticed only in the next turn of the event loop, which takes long on
+ * a busy node. So the disk gets all waiting reads of a directory in one call. It does all of them if
+ * they are cached, and returns after the first if it is slow. Readers take turns in that list.
+ */
+import { invariant } from '../../../actors/common/invariant.ts'
+import type { Clock } from '../../../actors/ports/clock.ts'
+import type { Disk, FileRange } from '../../system/disk/disk.ts'
+import { createSyncQueue } from './sync-queue.ts'
+
+type Directory = { path: string; disk: Pick<Disk, 'prefetch'> }
+
+/** Asked again before each call of the disk. Returns undefined if the read is no longer wanted. */
+type Locate = () => FileRange | undefined
+
+export type PrefetchQueue = {
+  /**
+   * @param reader any object. Its reads keep their order.
+   * @returns whether the read was made
+   */
+  read(directory: Directory, reader: object, locate: Locate): Promise<boolean>
+  isHanging(directory: string): boolean
+}
+
+type Read = { locate: Locate; resolve(isMade: boolean): void; reject(why: unknown): void }
+/** The waiting reads of a directory by reader. The reader that has waited longest comes first. */
+type Readers = Map<object, Read[]>
+
+/** A read has about one MiB, and most clients give a fetch up after 30 s. */
+const READ_MS_MAX = 5_000
+/** Clients that give up leave their reads here. Beyond this many, a reader waits for the disk itself. */
+const READERS_MAX = 10_000
+
+/** The first read of each reader, then the second, and so on. */
+function* inTurns(readers: Readers) {
+  let left = [...readers]
+  for (let at = 0; left.length > 0; at++) {
+    for (const [reader, reads] of left) yield { reader, read: reads[at] }
+    left = left.filter(([, reads]) => at + 1 < reads.length)
+  }
+}
+
+async function readSome({ disk }: Directory, readers: Readers, rangesMax: number): Promise<void> {
+  const chosen: { reader: object; range: FileRange | undefined }[] = []
+  const ranges: FileRange[] = []
+  for (const { reader, read } of inTurns(readers)) {
+    const range = read?.locate()
+    // Its reader need not wait for the disk to learn that.
+    if (range === undefined) read?.resolve(false)
+    chosen.push({ reader, range })
+    if (range !== undefined && ranges.push(range) >= rangesMax) break
+  }
+  let made = (ranges.length > 0 ? await disk.prefetch?.(ranges) : undefined) ?? ranges.length
+  invariant(made > 0 || ranges.length === 0, 'a disk prefetches at least the first range')
+  for (const { reader, range } of chosen) {
+    if (range !== undefined && made-- === 0) return
+    const reads = readers.get(reader) ?? []
+    reads.shift()?.resolve(true)
+    readers.delete(reader)
+    if (reads.length > 0) readers.set(reader, reads)
+  }
+}
+
+/**
+ * A directory gets one of two threads, so one that hangs stops neither the others nor the syncs.
+ *
+ * @param rangesMax how many files may be open for one call
+ */
+export function createPrefetchQueue(
+  clock: Pick<Clock, 'monotonic'>,
+  rangesMax: () => number,
+): PrefetchQueue {
+  const threads = createSyncQueue(2)
+  const busy = new Map<string, { readers: Readers; beganMs: number }>()
+
+  async function work(directory: Directory, readers: Readers): Promise<void> {
+    try {
+      while (readers.size > 0) {
+        busy.set(directory.path, { readers, beganMs: clock.monotonic() })
+        await threads.run(() => readSome(directory, readers, rangesMax()))
+      }
+    } catch (why) {
+      // A file could not be opened, so the whole directory has failed.
+      for (const reads of readers.values()) for (const { reject } of reads) reject(why)
+    }
+    busy.delete(directory.path)
+  }
+
+  return {
+    isHanging(directory) {
+      const running = busy.get(directory)
+      return running !== undefined && clock.monotonic() - running.beganMs >= READ_MS_MAX
+    },
+    read: (directory, reader, locate) =>
+      new Promise((resolve, reject) => {
+        const readers: Readers = busy.get(directory.path)?.readers ?? new Map()
+        if (readers.size >= READERS_MAX) return resolve(true)
+        const reads = readers.get(reader) ?? []
+        reads.push({ locate, resolve, reject })
+        readers.set(reader, reads)
+        if (!busy.has(directory.path)) void work(directory, readers)
+      }),
+  }
+}
