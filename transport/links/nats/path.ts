@@ -21,6 +21,8 @@ export type Path = ReturnType<typeof createPath>
 export function createPath(now: () => number) {
   let window = createWindow()
   let measuredAt = now()
+  /** No credit has come since the last restart, so another one would only forget the former window. */
+  let isRestarted = false
   let unmeasuredBytes = 0
   let largestArrived = SMALL_BYTES
   /** A server between the two may have a smaller `max_payload` than theirs. Only a loss shows that. */
@@ -48,11 +50,14 @@ export function createPath(now: () => number) {
       return limited(bytes)
     },
     restartIfIdle(): void {
-      if (now() - measuredAt > IDLE_MS) window = createWindow()
+      if (now() - measuredAt <= IDLE_MS || isRestarted) return
+      window = createWindow(undefined, window.learnt())
+      isRestarted = true
     },
     arrived(sample: Sample): void {
       window.adapt(sample)
       measuredAt = now()
+      isRestarted = false
       unmeasuredBytes = 0
       largestArrived = Math.max(largestArrived, sample.bytes)
     },

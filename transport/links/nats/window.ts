@@ -31,9 +31,20 @@ const SAMPLES = 3
 /** A part that has this share of another one's bytes takes about as long. */
 const SAME_SIZE = 0.9
 
+/** What a window had learnt before its link was idle. */
+type Former = { bytes: number; shortestMs: number }
+
+/**
+ * The time that a part takes beyond the former shortest round trip limits how thin the link can be now.
+ * If the link is the same, this gives the former window back after one round trip, instead of seven.
+ */
+const regained = ({ bytes, shortestMs }: Former, { onTheWay, roundTripMs }: Sample): number =>
+  Math.min(bytes, (onTheWay * ROUND_TRIP_MS) / (Math.abs(roundTripMs - shortestMs) + 1))
+
 export type Window = ReturnType<typeof createWindow>
 
-export function createWindow(bytes = FIRST_BYTES) {
+export function createWindow(bytes = FIRST_BYTES, former?: Former) {
+  let samples = 0
   let shortestMs = Number.POSITIVE_INFINITY
   /** The size of the parts that `shortestMs` was measured with. */
   let measuredBytes = 0
@@ -62,11 +73,13 @@ export function createWindow(bytes = FIRST_BYTES) {
 
   return {
     bytes: windowBytes,
+    learnt: (): Former => ({ bytes, shortestMs }),
     adapt(sample: Sample): void {
       noteRoundTrip(sample)
       if (estimates.push(estimate(sample)) > SAMPLES) estimates.shift()
       const next = Math.min(Math.max(...estimates), bytes + sample.bytes, WINDOW_BYTES_MAX)
-      bytes = Math.max(WINDOW_BYTES_MIN, Math.floor(next))
+      const proven = former && ++samples <= SAMPLES ? regained(former, sample) : 0
+      bytes = Math.floor(Math.max(WINDOW_BYTES_MIN, next, proven))
     },
   }
 }
