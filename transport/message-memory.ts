@@ -48,6 +48,9 @@ function roundedUp(bytes: number): number {
   return Math.ceil(bytes / step) * step
 }
 
+/** Whether this memory serves other messages after it was given back. */
+export const isReused = ({ buffer }: Uint8Array): boolean => holders.has(buffer)
+
 /** @param part any part of a message. For other memory, this does nothing. */
 export function hold({ buffer }: Uint8Array): void {
   const count = holders.get(buffer)

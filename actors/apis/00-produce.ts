@@ -114,6 +114,10 @@ export const produce = handler<typeof Produce, BrokerHost>(
         departure: caller.departure,
         budget: caller.budget,
         producer: caller,
+        onAppended() {
+          appending.length = 0
+          caller.budget?.turn.onAppended?.()
+        },
       })
       const answerOf: (all: AppendResult[]) => Answer | undefined = acks === 0 ? unanswered : answer
       return results instanceof Promise ? results.then(answerOf) : answerOf(results)

@@ -36,6 +36,7 @@ import {
 } from '../ports/partition-log.ts'
 import { createReplicas } from '../replica/manager.ts'
 import type { ReplicaManager } from '../replica/state/types.ts'
+import type { FetchOrder } from '../requests/fetch-order.ts'
 import { writeDeadLetters } from '../share-partition/dead-letters.ts'
 import { createShares } from '../share-partition/manager.ts'
 import { createTelemetry } from '../telemetry/telemetry.ts'
@@ -57,6 +58,7 @@ export type BrokerPorts = NodePorts<
   /** Not connected yet. `self.incarnationId` is the broker's incarnation. */
   link: Link
   store: LogStore
+  order?: FetchOrder
   leader: ControllerLeader
   /** The node's newest published image. */
   image(): MetadataImage

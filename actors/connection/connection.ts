@@ -11,8 +11,9 @@ import type { Transitions } from '../hosting/transitions.ts'
 import { createDeparture } from '../requests/departure.ts'
 import { ANONYMOUS } from '../requests/node-caller.ts'
 import { isAwaited, newRequestTiming } from './drain.ts'
-import { close, type Row } from './queue.ts'
+import { close, countWrite, type Row, releaseRoom } from './queue.ts'
 import { type Service, serveRequests } from './requests.ts'
+import { createServiceOrder, newShare } from './service-order.ts'
 import { awaitsLogin, isDraining, isLive } from './state.ts'
 
 export type ConnectionsOf<Host> = Service<Host> & { transitions?: Transitions | undefined }
@@ -23,7 +24,7 @@ export type Queued = { requests: number; answers: number }
 const POLL_MS = 10
 
 export function hostConnections<Host>(of: ConnectionsOf<Host>) {
-  const { listenerName, clock, log, unread, sasl } = of
+  const { listenerName, clock, log, unread, sasl, order = createServiceOrder(clock) } = of
   const { receive, proceed } = serveRequests(of)
   const rows = new Map<string, Row>()
 
@@ -61,9 +62,12 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
       waiting: [],
       requestBytes: 0,
       throttles: 0,
-      isReceivingLarge: false,
-      workedMs: 0,
-      workedUntil: 0,
+      writeBytes: 0,
+      order,
+      share: newShare(),
+      isOfNode: false,
+      arriving: undefined,
+      room: 'none',
       timing: newRequestTiming(clock.monotonic()),
       departure: createDeparture(),
       disconnect: (why) => close(row, 'failed', why),
@@ -84,8 +88,8 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
       unread.drained(row.socket)
       proceed(row)
     },
-    receivingLarge(isLarge) {
-      row.isReceivingLarge = isLarge
+    receivingLarge(frame) {
+      row.arriving = frame
       proceed(row)
     },
     malformed: (why) => close(row, 'malformed', why),
@@ -103,6 +107,8 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
     unread.closed(row.socket)
     row.waiting = []
     row.open = []
+    countWrite(row, -row.writeBytes)
+    releaseRoom(row)
     row.departure.over()
   }
 

@@ -7,7 +7,7 @@ import type { Answer, Caller, Handler } from '../requests/handler.ts'
 
 export type Intercepted = {
   request: Request<Api>
-  /** The bytes of the request. They are valid only until it is answered. */
+  /** The bytes of the request. They, and the records of a Produce, are valid only until `handle` is called. */
   frame: Buffer
   caller: Caller
   /** Its `refuse` makes an answer that contains an error. */

@@ -3,15 +3,17 @@
  *
  * As in Kafka, the requests of a connection are handled one after the other, and answered in their
  * order (W3). Produce is the exception: its batches are appended before the handler returns, so the
- * next Produce may start while the first waits for replication.
+ * next Produce may start while the first waits for replication. `service-order.ts` decides between
+ * connections.
  */
 import { giveBack } from '../../transport/message-memory.ts'
 import { framed, type PeekedHeader } from '../../transport/protocol/api.ts'
-import type { Socket } from '../../transport/tcp/socket.ts'
-import { SLICE_MS } from '../requests/budget.ts'
+import { LARGE_BYTES, type LargeFrame, type Socket } from '../../transport/tcp/socket.ts'
+import type { Turn } from '../requests/budget.ts'
 import type { createDeparture } from '../requests/departure.ts'
 import type { Login } from '../security/login.ts'
 import type { RequestTiming } from './drain.ts'
+import type { ServiceOrder, Share } from './service-order.ts'
 import { awaitsLogin, type Hosted, isDraining, isLive } from './state.ts'
 import type { Throttled } from './throttle.ts'
 import type { Unread } from './unread.ts'
@@ -34,17 +36,13 @@ export const hasRecords = (key: number): boolean => key === FETCH_KEY || key ===
 export type Received = { header: PeekedHeader; frame: Buffer; receivedAt: number }
 
 /** A request that is being handled, or whose answer waits for earlier ones. */
-export type Open = {
+export type Open = Turn & {
   key: number
   bytes: number
-  /** The frame of a Produce, which is given back after the answer. */
+  /** The frame of a Produce, until its records are in their logs. */
   borrowedFrame: Buffer | undefined
   answer: Buffer[] | undefined
   isDone: boolean
-  /** No later request starts before this one is answered. */
-  isBlocking: boolean
-  /** It has needed more than one slice. */
-  isSliced: boolean
   /** When its handler returned without the answer, in monotonic ms. */
   waitedFrom: number | undefined
 }
@@ -57,12 +55,16 @@ export type Row = Hosted &
     /** Requests that are not started yet. */
     waiting: Received[]
     requestBytes: number
-    /** A large request is arriving, and `queued.max.request.bytes` is set. */
-    isReceivingLarge: boolean
-    /** The time in handlers since the last break. From a slice on, no request starts. */
-    workedMs: number
-    /** When the last handler returned, in monotonic ms. */
-    workedUntil: number
+    /** The part of them in Produce requests that have begun. */
+    writeBytes: number
+    readonly order: ServiceOrder
+    readonly share: Share
+    /** A node has sent a request over this connection, so its fetches are replication. */
+    isOfNode: boolean
+    /** The large request that has begun to arrive. */
+    arriving: LargeFrame | undefined
+    /** Whether the node has room for a large Produce. It is 'none' again when that request begins. */
+    room: 'none' | 'asked' | 'given'
     readonly timing: RequestTiming
     readonly departure: ReturnType<typeof createDeparture>
     readonly disconnect: (why: string) => void
@@ -78,12 +80,30 @@ export type Row = Hosted &
 export function finish(unread: Unread, row: Row, done: Open): void {
   done.isDone = true
   for (let next = takeDone(row); next !== undefined; next = takeDone(row)) {
-    const { key, bytes, borrowedFrame, answer } = next
+    const { key, bytes, answer } = next
     row.requestBytes -= bytes
-    if (borrowedFrame !== undefined) giveBack(borrowedFrame)
+    if (key === PRODUCE_KEY) countWrite(row, -bytes)
+    releaseFrame(next)
     if (answer !== undefined) send(unread, row, framed(answer), hasRecords(key))
   }
   if (row.open.length === 0 && isDraining(row)) row.actor.send({ type: 'settled' })
+}
+
+export function countWrite(row: Row, bytes: number): void {
+  row.writeBytes += bytes
+  row.order.countUnanswered(bytes)
+}
+
+/** The next requests use the same memory. The decoded one then tells only the lengths of its batches. */
+export function releaseFrame(open: Open): void {
+  if (open.borrowedFrame !== undefined) giveBack(open.borrowedFrame)
+  open.borrowedFrame = undefined
+}
+
+export function releaseRoom(row: Row): void {
+  if (row.room === 'none') return
+  row.room = 'none'
+  row.order.releaseRoom(row.share)
 }
 
 /** @param isLent return the memory once the operating system has taken all bytes (S12) */
@@ -100,25 +120,20 @@ export function close(row: Row, type: 'malformed' | 'failed', why: string): void
 /** A request holds back those behind it. */
 const isBlocked = ({ open }: Row): boolean => open.at(-1)?.isBlocking === true
 
-/** Removes the next request from the queue if it may start now. */
-export function takeNext(row: Row): Received | undefined {
-  const next = row.waiting[0]
-  const mayStart =
-    next !== undefined &&
-    isLive(row) &&
-    hasRoomForAnswers(row) &&
-    mayBegin(row, next) &&
-    !isBlocked(row)
-  return mayStart && row.workedMs < SLICE_MS ? row.waiting.shift() : undefined
+/** Whether the connection's own state lets a request of this api start. */
+export const mayStart = (row: Row, apiKey: number): boolean =>
+  isLive(row) && hasRoomForAnswers(row) && mayBegin(row, apiKey) && !isBlocked(row)
+
+/** A Produce may start while earlier ones wait for replication. Other requests wait for all answers. */
+function mayBegin(row: Row, apiKey: number): boolean {
+  const first = row.open[0]
+  if (first === undefined) return true
+  return apiKey === PRODUCE_KEY && first.key === PRODUCE_KEY && mayOverlap(row)
 }
 
-/**
- * A Produce may start while earlier ones wait for replication. Other requests wait for their turn.
- */
-function mayBegin({ open }: Row, { header }: Received): boolean {
-  const first = open[0]
-  return first === undefined || (header.apiKey === PRODUCE_KEY && first.key === PRODUCE_KEY)
-}
+/** A producer that sends little is not the reason why followers are behind, so it is not slowed. */
+const mayOverlap = ({ writeBytes, order }: Row): boolean =>
+  writeBytes < LARGE_BYTES / 4 || order.mayOverlapWrites()
 
 /** Removes the oldest request if its answer can be sent now. */
 const takeDone = ({ open }: Row): Open | undefined => (open[0]?.isDone ? open.shift() : undefined)
@@ -128,30 +143,29 @@ const hasRoomForAnswers = ({ socket, throttles }: Row): boolean =>
   throttles === 0 && socket.pendingBytes() < bounds.answerBytes
 
 /**
- * Other connections were served while this one had no request, so that time counts as its pause.
- */
-export function noteIdleTime(row: Row, now: number): void {
-  if (row.requestBytes > 0 || row.workedMs >= SLICE_MS) return
-  row.workedMs = Math.max(0, row.workedMs - (now - row.workedUntil))
-}
-
-/**
- * Requests wait only so that others go first. Stop reading meanwhile: a producer with acks=0 may have
- * closed its connection already, and noticing that would drop its requests.
+ * A Produce waits only so that others go first. Stop reading meanwhile, which slows its producer down.
+ * Besides, one with acks=0 may have closed its connection already, and noticing that would drop its requests.
  */
 const isYielding = (row: Row): boolean =>
-  row.waiting.length > 0 &&
+  row.waiting.at(-1)?.header.apiKey === PRODUCE_KEY &&
   !awaitsLogin(row) &&
-  (row.workedMs >= SLICE_MS || row.open.at(-1)?.isSliced === true)
+  (row.share.waits > 0 || row.open.at(-1)?.isSliced === true || !mayOverlap(row))
 
-/**
- * A complete request does not count against `queued.max.request.bytes`. So leave a large one with its client
- * until it can start, as Kafka does.
- */
-const isLargeTooEarly = (row: Row): boolean =>
-  row.isReceivingLarge &&
+/** As in Kafka, a large request stays with its client until it can start. */
+function isLargeTooEarly(row: Row): boolean {
+  const { arriving, waiting, room } = row
+  if (arriving === undefined || awaitsLogin(row)) return false
+  if (waiting.length > 0) return true
+  return arriving.apiKey === PRODUCE_KEY ? room !== 'given' : !mayBegin(row, arriving.apiKey)
+}
+
+/** A large Produce could start if it had arrived. */
+export const needsRoom = (row: Row): boolean =>
+  row.arriving?.apiKey === PRODUCE_KEY &&
+  row.room === 'none' &&
+  row.waiting.length === 0 &&
   !awaitsLogin(row) &&
-  (row.waiting.length > 0 || (row.open[0]?.key ?? PRODUCE_KEY) !== PRODUCE_KEY)
+  mayStart(row, PRODUCE_KEY)
 
 export const isCongested = (row: Row): boolean =>
   row.open.length + row.waiting.length >= bounds.requests ||

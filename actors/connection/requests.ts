@@ -6,10 +6,10 @@
  * with one log line (W2; Kafka's SocketServer). An ApiVersions request of an unknown version is
  * answered. Bytes after the last field are ignored, as in Kafka.
  *
- * Each request has a budget, and a connection that has worked for a slice lets the others go first (W9).
+ * Each request has a budget, and begins when the node's order of service allows it (W9, W10).
  */
 import { errorMessage } from '../../transport/error-message.ts'
-import { roomFor } from '../../transport/message-memory.ts'
+import { isReused, roomFor } from '../../transport/message-memory.ts'
 import {
   type Api,
   decodeRequest,
@@ -20,20 +20,16 @@ import {
   type Response,
 } from '../../transport/protocol/api.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
+import type { Produce } from '../../transport/schemas/00-produce.ts'
 import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
+import { LARGE_BYTES } from '../../transport/tcp/socket.ts'
 import { unsupportedApiVersions } from '../apis/18-api-versions.ts'
 import { InvariantError } from '../common/invariant.ts'
 import type { Tap } from '../common/tap.ts'
 import type { NodePorts } from '../node-ports.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { Meter, Meters } from '../quota/meter.ts'
-import {
-  type Budget,
-  type Budgets,
-  createBudgets,
-  openBudget,
-  SLICE_MS,
-} from '../requests/budget.ts'
+import { type Budget, type Budgets, createBudgets, openBudget } from '../requests/budget.ts'
 import { type HandlerTable, offers } from '../requests/dispatch.ts'
 import type { Answer, Caller, Handler } from '../requests/handler.ts'
 import type { Authorizer } from '../security/authorizer/rights.ts'
@@ -43,17 +39,21 @@ import type { Intercept } from './intercept.ts'
 import { admits, noteLogin, takeBareToken } from './logging-in.ts'
 import {
   close,
+  countWrite,
   finish,
   hasRecords,
   isCongested,
-  noteIdleTime,
+  mayStart,
+  needsRoom,
   type Open,
   PRODUCE_KEY,
   type Received,
   type Row,
-  takeNext,
+  releaseFrame,
+  releaseRoom,
 } from './queue.ts'
 import { isSentByNode, type Served } from './served.ts'
+import { type ServiceOrder, TURN_MS, type WorkKind } from './service-order.ts'
 import { awaitsLogin, isLive, reportLoad } from './state.ts'
 import { limitByQuotas, meteredAnswers } from './throttle.ts'
 import type { Unread } from './unread.ts'
@@ -64,12 +64,16 @@ export type Service<Host> = NodePorts<'clock' | 'log' | 'halt'> & {
   listenerName: string
   /** The nodes of the cluster talk to each other through this listener. */
   servesNodes?: boolean
+  /** Its fetches are those of the metadata log. */
+  isController?: boolean
   /** Logs each request at DEBUG, as Kafka's `kafka.request.logger` does. */
   requests?: Logger
   /** Shared by all listeners of the node. */
   unread: Unread
   /** Shared by all listeners of the node. Absent: the budgets of an empty cluster. */
   budgets?: Budgets
+  /** Shared by all listeners of the node. Absent: this listener has its own. */
+  order?: ServiceOrder | undefined
   /** Absent: no quotas apply. */
   meters?: Meters
   intercept?: Intercept
@@ -90,7 +94,6 @@ type Dispatcher<Host> = {
   budgets: Budgets
   encodeMetered: ReturnType<typeof meteredAnswers<Row>>
   proceed(row: Row): void
-  noteWork(row: Row, ms: number): void
 }
 
 /** A decoded request until its answer is encoded. It may wait for long, so it keeps no frame. */
@@ -115,9 +118,10 @@ type Call = {
 export function serveRequests<Host>(service: Service<Host>) {
   const { clock, halt, budgets = createBudgets(clock) } = service
   const encodeMetered = meteredAnswers<Row>(clock, proceed)
-  const dispatcher: Dispatcher<Host> = { service, budgets, encodeMetered, proceed, noteWork }
+  const dispatcher: Dispatcher<Host> = { service, budgets, encodeMetered, proceed }
 
   function receive(row: Row, frame: Buffer): void {
+    row.arriving = undefined
     if (row.login?.attempt?.takesBareTokens) {
       takeBareToken(row, row.login, frame).catch(halt)
       return
@@ -132,7 +136,6 @@ export function serveRequests<Host>(service: Service<Host>) {
     const now = clock.monotonic()
     noteRequest(row.timing, now)
     service.onRequest?.(header.apiKey, now)
-    noteIdleTime(row, now)
     row.requestBytes += frame.length
     row.waiting.push({ header, frame, receivedAt: now })
     proceed(row, now)
@@ -142,33 +145,70 @@ export function serveRequests<Host>(service: Service<Host>) {
    * Starts the requests that may start. Answers that are ready at once are sent.
    *
    * @param since the current time, if the caller has it
+   * @param isItsTurn the first request has waited for its turn
    */
-  function proceed(row: Row, since?: number): void {
-    let now = since
-    for (let next = takeNext(row); next !== undefined; next = takeNext(row)) {
-      const begunAt = now ?? clock.monotonic()
-      dispatch(dispatcher, row, next, begunAt)
-      now = clock.monotonic()
-      row.workedUntil = now
-      const waiting = row.open.at(-1)
-      if (waiting !== undefined) waiting.waitedFrom ??= now
-      noteWork(row, now - begunAt)
+  function proceed(row: Row, since?: number, isItsTurn = false): void {
+    const { order, share } = row
+    let [now, hasWaited] = [since, isItsTurn]
+    for (let next = row.waiting[0]; next !== undefined; next = row.waiting[0]) {
+      if (share.waits > 0 || !mayStart(row, next.header.apiKey)) break
+      const kind = kindOf(service, row, next.header.apiKey)
+      if (hasWaited || order.isFree(kind)) now = start(row, next, kind, now ?? clock.monotonic())
+      else order.wait(share, kind, () => proceed(row, undefined, true))
+      hasWaited = false
     }
+    if (needsRoom(row)) askForRoom(row)
     reportLoad(row, isCongested(row))
   }
 
-  /** Otherwise many requests that arrive together could take as long as their sender likes. */
-  function noteWork(row: Row, ms: number): void {
-    if (row.workedMs >= SLICE_MS) return
-    row.workedMs += ms
-    if (row.workedMs < SLICE_MS) return
-    clock.setTimeout(() => {
-      row.workedMs = 0
-      proceed(row)
-    }, 0)
+  /** @returns the time at which the handler has returned */
+  function start(row: Row, next: Received, kind: WorkKind, begunAt: number): number {
+    row.waiting.shift()
+    if (next.frame.length > LARGE_BYTES) releaseRoom(row)
+    dispatch(dispatcher, row, next, begunAt)
+    const now = clock.monotonic()
+    const waiting = row.open.at(-1)
+    if (waiting !== undefined) waiting.waitedFrom ??= now
+    row.order.worked(row.share, kind, now - begunAt, next.frame.length)
+    return now
   }
 
   return { receive, proceed }
+}
+
+function askForRoom(row: Row): void {
+  const isGiven = row.order.askForRoom(row.share, row.arriving?.bytes ?? 0, () => {
+    row.room = 'given'
+    reportLoad(row, isCongested(row))
+  })
+  row.room = isGiven ? 'given' : 'asked'
+}
+
+/** The request is not decoded yet, so earlier ones must tell whether a Fetch comes from a follower. */
+function kindOf<Host>(service: Service<Host>, row: Row, apiKey: number): WorkKind {
+  if (apiKey === PRODUCE_KEY) return 'write'
+  if (hasRecords(apiKey) && !service.isController) return row.isOfNode ? 'replication' : 'read'
+  const isOfNode = row.isOfNode || (service.servesNodes && service.table.get(apiKey)?.isOfNodes)
+  return isOfNode ? 'control' : 'other'
+}
+
+/** The slice runs after the order has called back, and nobody times it. So it counts as a whole turn. */
+const turnOfSlice = ({ order, share }: Row, kind: WorkKind): Promise<void> =>
+  new Promise((resolve) =>
+    order.wait(share, kind, () => {
+      order.worked(share, kind, TURN_MS)
+      resolve()
+    }),
+  )
+
+/** A write that waits for replicas holds no records (W11). */
+function dropRecords({ open, request }: Call): void {
+  const frame = open.borrowedFrame
+  releaseFrame(open)
+  if (frame === undefined || frame.length <= LARGE_BYTES || isReused(frame)) return
+  // Only the garbage collector frees the largest frames, so nothing may refer to them.
+  for (const { partitionData } of (request as Request<typeof Produce>).topicData)
+    for (const partition of partitionData) partition.records = null
 }
 
 /** Calls the handler of a request, if the listener offers its api and version to this client. */
@@ -185,8 +225,11 @@ function dispatch<Host>(to: Dispatcher<Host>, row: Row, received: Received, now:
     isBlocking: false,
     isSliced: false,
     waitedFrom: undefined,
+    awaitNext: () => turnOfSlice(row, kindOf(to.service, row, apiKey)),
+    onAppended: undefined,
   }
   row.open.push(open)
+  if (apiKey === PRODUCE_KEY) countWrite(row, open.bytes)
   const handler = to.service.table.get(apiKey)
   if (handler === undefined) close(row, 'malformed', `api ${apiKey} is not offered`)
   else if (row.login !== undefined && !admits(row, row.login, handler.api)) return
@@ -212,6 +255,7 @@ function callHandler<Host>(
   const { host, clock, log, meters, intercept } = service
   const { row, api, request, caller, begunAt } = call
   const isOfNode = service.servesNodes && handler.isOfNodes
+  if (api.key === PRODUCE_KEY) call.open.onAppended = () => dropRecords(call)
   try {
     if (meters?.isActive() && !awaitsLogin(row) && !isOfNode) {
       call.meter = meters.begin(caller, { api, request, bytes: frame.length })
@@ -257,18 +301,22 @@ function decodeCall<Host>(
   }
   const logRequest = requestLogger(service, row, api.name, header)
   const caller = callerOf(service, row, header, budget)
-  const served =
-    service.servesNodes && isSentByNode(handler, request) ? service.servedToNodes : service.served
+  const isOfNode = service.servesNodes === true && isSentByNode(handler, request)
+  row.isOfNode ||= isOfNode
+  const served = isOfNode ? service.servedToNodes : service.served
   // biome-ignore format: one line for each field would hide the rest
   return { row, open, header, receivedAt, api, request, caller, budget, begunAt, answerBytesMax, served, logRequest, meter: undefined }
 }
 
 function respondLater<Host>(to: Dispatcher<Host>, call: Call, answer: Promise<Answer<Api>>): void {
   const later = answer.then((given) => {
-    const { row, budget } = call
+    const { row, open, budget } = call
     respond(to, call, given)
     // `answerEach` may have worked after an await, which lets no other client in.
-    if (budget.answerBytes > 0) to.noteWork(row, to.service.clock.monotonic() - budget.sliceAt)
+    if (budget.answerBytes > 0) {
+      const ms = Math.min(TURN_MS, to.service.clock.monotonic() - budget.sliceAt)
+      row.order.worked(row.share, kindOf(to.service, row, open.key), ms)
+    }
     if (isLive(row)) to.proceed(row)
   })
   later.catch((error: unknown) => fail(to.service, call, error))

@@ -3,7 +3,7 @@ import type { Answer, Caller, Handler } from '../requests/handler.ts'
 
 /**
  * A request of a client, at the moment when its answer is ready. The memory of records is used again
- * after that, so a listener copies what it keeps.
+ * after that, so a listener copies what it keeps. Of the records in a Produce, only the lengths are left.
  */
 export type Served = {
   api: Api

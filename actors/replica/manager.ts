@@ -229,6 +229,7 @@ function fetchPorts(parts: Parts, findByName: FindByName) {
     link,
     halt: parts.halt,
     isStopped: parts.isStopped,
+    order: parts.order,
     sessions: createFetchSessions(parts),
     find: (entry: FetchEntry) =>
       entry.session.usesTopicIds ? hosting.find(entry) : findByName(entry),

@@ -53,9 +53,21 @@ export const createBudgets = (clock: Clock, size = () => empty): Budgets => ({
   pausedBytes: 0,
 })
 
+/** The place of a request among those of its connection, and in the node's order of service. */
+export type Turn = {
+  /** No later request of the connection starts before this one is answered. */
+  isBlocking: boolean
+  /** It has needed more than one slice. */
+  isSliced?: boolean
+  /** Resolves when its next slice may run. If absent, that is in the next turn of the event loop. */
+  awaitNext?(): Promise<void>
+  /** A Produce calls this once it needs its records no more. */
+  onAppended?: (() => void) | undefined
+}
+
 export type Budget = {
   readonly node: Budgets
-  readonly turn: { isBlocking: boolean; isSliced?: boolean }
+  readonly turn: Turn
   readonly begunAt: number
   readonly entriesMax: number
   /**
@@ -77,7 +89,7 @@ export const answerBytesMax = (size: ClusterSize): number =>
   budgets.answerBytesPerTopic * size.topicCount() +
   budgets.answerBytesPerPartition * size.partitionCount()
 
-export function openBudget(node: Budgets, turn: Budget['turn'], now: number): Budget {
+export function openBudget(node: Budgets, turn: Turn, now: number): Budget {
   const size = node.size()
   const entriesMax = budgets.entries + budgets.entriesPerPartition * size.partitionCount()
   return {
@@ -171,7 +183,7 @@ export async function nextSlice(budget: Budget): Promise<void> {
   budget.turn.isSliced = true
   checkSpent(budget, heldBytes)
   node.pausedBytes += heldBytes
-  await sleep(node.clock, 0)
+  await (budget.turn.awaitNext?.() ?? sleep(node.clock, 0))
   node.pausedBytes -= heldBytes
   beginSlice(budget)
 }

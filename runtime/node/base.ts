@@ -1,4 +1,5 @@
 /** Shared by all parts of a node: identity, time, disk, log directories, link and loggers. */
+import { createServiceOrder } from '../../actors/connection/service-order.ts'
 import { createTransitions, type Transitions } from '../../actors/hosting/transitions.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
 import { tapMessages } from '../../actors/requests/messages.ts'
@@ -88,6 +89,7 @@ export async function openBase(options: BaseOptions) {
     link,
     renewals,
     messages,
+    order: createServiceOrder(clock),
     halt: lifecycle.halt,
     nodesInProcess,
     transitions,

@@ -42,6 +42,7 @@ export async function openBroker(
     replicaLog: loggers.of('replica'),
     logLevels: loggers.levels,
     link: base.link,
+    order: base.order,
     store,
     leader,
     image: loader.image,

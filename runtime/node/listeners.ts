@@ -11,6 +11,7 @@ import { hostConnections, type Queued } from '../../actors/connection/connection
 import type { Intercept } from '../../actors/connection/intercept.ts'
 import type { Service } from '../../actors/connection/requests.ts'
 import type { Served as ServedRequest } from '../../actors/connection/served.ts'
+import type { ServiceOrder } from '../../actors/connection/service-order.ts'
 import { createUnread, type Unread, unreadBytesMax } from '../../actors/connection/unread.ts'
 import type { Transitions } from '../../actors/hosting/transitions.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
@@ -57,6 +58,7 @@ export type ListenerPorts<BrokerHost, ControllerHost> = ScramPorts & {
   config: LayeredConfig
   ipLimits: IpLimits
   renewals?: Renewals
+  order?: ServiceOrder
   quotas: QuotaPorts['quotas']
   obstacles?: QuotaPorts['obstacles']
   charged?: QuotaPorts['charged']
@@ -129,6 +131,7 @@ async function bind<Host>(
     | 'log'
     | 'node'
     | 'openListener'
+    | 'order'
     | 'random'
     | 'renewals'
     | 'requests'
@@ -166,6 +169,8 @@ async function bind<Host>(
     halt,
     unread,
     budgets: ports.budgets,
+    order: ports.order,
+    isController,
     meters,
     served: ports.served,
     onRequest: ports.onRequest,
@@ -248,6 +253,7 @@ function openLater(accept: Accept): { accept: Accept; open(): void } {
       return {
         frame: (frame) => early.events?.frame(frame),
         frameBytesMax: () => early.events?.frameBytesMax?.(),
+        receivingLarge: (frame) => early.events?.receivingLarge?.(frame),
         drained: () => early.events?.drained(),
         malformed: (why) =>
           early.events === undefined ? socket.destroy() : early.events.malformed(why),

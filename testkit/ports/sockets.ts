@@ -46,6 +46,7 @@ export function clientSockets({ openListener, gate, clock, chance }: Ports) {
       return {
         frame: (frame) => on(() => events?.frame(frame)),
         frameBytesMax: () => events?.frameBytesMax?.(),
+        receivingLarge: (frame) => on(() => events?.receivingLarge?.(frame)),
         drained: () => on(() => events?.drained()),
         malformed: (why) => on(() => events?.malformed(why)),
         closed() {

@@ -8,6 +8,7 @@
  * after all its users have given it back (S12; KAFKA-19012).
  */
 import { giveBack, hold, roomFor } from '../message-memory.ts'
+import { LARGE_BYTES, type LargeFrame } from './socket.ts'
 
 const scratch = Buffer.allocUnsafeSlow(64 * 1024)
 const LENGTH_BYTES = 4
@@ -40,6 +41,8 @@ export function frameReader(limit: number | (() => number), isAskedFor = false) 
   let declared = 0
   let arrived = 0
   let completed = 0
+  /** The value of `completed` when `begunLarge` last returned a frame. */
+  let announced = -1
   let refusal: FrameError | undefined
 
   function checked(length: number): number {
@@ -147,6 +150,13 @@ export function frameReader(limit: number | (() => number), isAskedFor = false) 
     },
     /** The length of the frame that is being received, and how much of it is there. */
     progress: () => (frame === undefined ? undefined : { declared, arrived }),
+    /** Returns each large request once, after more than a length has arrived of it. */
+    begunLarge(): LargeFrame | undefined {
+      if (frame === undefined || declared <= LARGE_BYTES) return undefined
+      if (arrived < DIRECT_FROM || announced === completed) return undefined
+      announced = completed
+      return { apiKey: frame.readInt16BE(0), bytes: declared }
+    },
     /** The number of frames that arrived in several parts and are complete. */
     completed: (): number => completed,
     /** A frame has started and is not complete. */

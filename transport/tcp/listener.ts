@@ -15,7 +15,7 @@ import { fileDescriptorOf, unsentBytes } from './handle.ts'
 import { idleSweep } from './idle-sweep.ts'
 import { hostToBind, printedAddress } from './ip.ts'
 import { decryptInto, readingInto } from './reading-into.ts'
-import { FREE_BYTES, type Receiving, type Sender } from './receiving.ts'
+import type { Receiving, Sender } from './receiving.ts'
 import type { Accept, Address, Admission, Listener, Socket, SocketEvents } from './socket.ts'
 import type { Handshakes } from './tls.ts'
 
@@ -186,7 +186,6 @@ function connect(accepted: NetSocket, of: Admitted, accept: Accept): Row {
   let paused = false
   /** The node has no memory for the rest of the current frame. */
   let held = false
-  let isLarge = false
   let corked = false
   let over = false
   let activeAt = clock.monotonic()
@@ -204,12 +203,11 @@ function connect(accepted: NetSocket, of: Admitted, accept: Accept): Row {
   }
 
   function report(): void {
-    if (receiving === undefined || over) return
+    if (paused || over) return
+    const large = reader.begunLarge()
+    if (large !== undefined) events.receivingLarge?.(large)
+    if (receiving === undefined) return
     const { declared = 0, arrived = 0 } = reader.progress() ?? {}
-    if (isLarge !== declared > FREE_BYTES) {
-      isLarge = !isLarge
-      events.receivingLarge?.(isLarge)
-    }
     if (declared > 0 && !paused) receiving.progress(sender, declared, arrived)
   }
 
@@ -255,6 +253,15 @@ function connect(accepted: NetSocket, of: Admitted, accept: Accept): Row {
     }
   }
 
+  /** Ends the connection once the client has ended its side, and the host has taken all frames. */
+  function endIfRead(): void {
+    if (!net.readableEnded || (paused && !over)) return
+    net.end()
+    if (over || !reader.isWithinFrame()) return
+    over = true
+    events.malformed('it ended within a frame')
+  }
+
   function uncork(): void {
     corked = false
     net.uncork()
@@ -290,6 +297,7 @@ function connect(accepted: NetSocket, of: Admitted, accept: Accept): Row {
         handOn()
         report()
         if (!paused && !held) net.resume()
+        endIfRead()
       })
     },
     end() {
@@ -304,11 +312,9 @@ function connect(accepted: NetSocket, of: Admitted, accept: Accept): Row {
     },
   }
   const events: SocketEvents = accept(socket)
-  net.on('end', () => {
-    if (over || !reader.isWithinFrame()) return
-    over = true
-    events.malformed('it ended within a frame')
-  })
+  // TLS reports the client's end although the socket is paused. Closing then would drop writes with acks=0.
+  net.allowHalfOpen = true
+  net.on('end', endIfRead)
   net.on('drain', () => events.drained())
   net.on('error', () => {}) // a 'close' event follows
   net.on('close', () => {

@@ -9,6 +9,7 @@
  * - While others wait, a client that sends too slowly loses its connection.
  */
 import type { Timer, Timers } from '../timers.ts'
+import { LARGE_BYTES } from './socket.ts'
 
 export type Sender = {
   readonly id: string
@@ -33,8 +34,6 @@ type Ports = {
   bytesMax: number
 }
 
-/** Requests of up to this size are always read. */
-export const FREE_BYTES = 64 * 1024
 /** While others wait, a client must send this share of its request within this time. */
 const PATIENCE_MS = 2_000
 const SENT_AT_LEAST = 1 / 8
@@ -52,7 +51,7 @@ export function createReceiving({ clock, log, bytesMax }: Ports) {
   function release(sender: Sender, part: Part): void {
     held.delete(sender)
     part.isHeld = false
-    part.freeUpTo = part.arrived + FREE_BYTES
+    part.freeUpTo = part.arrived + LARGE_BYTES
     sender.hold(false)
   }
 
@@ -125,7 +124,7 @@ export function createReceiving({ clock, log, bytesMax }: Ports) {
 const newPart = (declared: number): Part => ({
   declared,
   arrived: 0,
-  freeUpTo: FREE_BYTES,
+  freeUpTo: LARGE_BYTES,
   isHeld: false,
   checked: undefined,
 })

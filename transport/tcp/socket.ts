@@ -35,14 +35,20 @@ export type Socket = {
   destroy(): void
 }
 
+/** Requests of up to this size are always read. */
+export const LARGE_BYTES = 64 * 1024
+
+/** A request above that size, as far as its first bytes tell. */
+export type LargeFrame = { apiKey: number; bytes: number }
+
 /** Events of one connection. Nothing follows `closed`. */
 export type SocketEvents = {
   /** One message without its length. */
   frame(frame: Buffer): void
   /** The longest frame that the host accepts now. Absent or undefined: what the listener accepts. */
   frameBytesMax?(): number | undefined
-  /** A large frame has begun to arrive, or has ended. Only a listener that limits such frames tells this. */
-  receivingLarge?(isLarge: boolean): void
+  /** The next frame is large, and has begun to arrive. The host may pause until it has room. */
+  receivingLarge?(frame: LargeFrame): void
   /** Everything written has been sent. */
   drained(): void
   /** The bytes cannot be a message. The host decides what happens to the connection. */

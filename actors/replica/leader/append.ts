@@ -147,12 +147,15 @@ export function createAppends(ports: Ports) {
         if (!(error instanceof KafkaError)) throw error
         slices.push(all.slice(next).map((batch) => postpone(batch, error)))
       }
+      options.onAppended?.()
       return (await Promise.all(slices)).flat()
     }
 
     beginSlice(budget)
     const first = slice()
-    return next === all.length ? first : rest(first)
+    if (next < all.length) return rest(first)
+    options.onAppended?.()
+    return first
   }
 
   return {
@@ -165,6 +168,7 @@ export function createAppends(ports: Ports) {
       const { budget } = options
       if (budget !== undefined && all.length > 1) return appendInSlices(all, options, budget)
       const written = all.map((each) => write(each, options))
+      options.onAppended?.()
       return settle(ports, written, options)
     },
   }

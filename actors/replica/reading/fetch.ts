@@ -5,7 +5,8 @@
  * Source: KIP-227 (sessions), Kafka's DelayedFetch. A follower gets an answer when there are
  *         records for it. A new high watermark alone comes with the next answer, after
  *         replica.fetch.wait.max.ms at the latest, as in Kafka (KAFKA-9731). A waiting fetch is
- *         answered in the same turn of the event loop in which the data becomes available.
+ *         answered in the same turn of the event loop in which the data becomes available,
+ *         unless it has many partitions (`gathering.ts`).
  *         Records that the replication throttle holds back do not count as available, so their
  *         follower waits for its whole wait time.
  */
@@ -21,6 +22,7 @@ import type { ReplicationThrottle } from '../state/throttles.ts'
 import { isCold, prefetchAnswer, waitMsOf } from './cold.ts'
 import { passDirectly } from './direct-fetch.ts'
 import type { FetchSessions, SessionRequest } from './fetch-session.ts'
+import { isWide, shouldGather } from './gathering.ts'
 import { type Position, positionOf, readableBytes, refused } from './read.ts'
 import {
   type FetchedPartition,
@@ -61,7 +63,7 @@ export type Fetched = { sessionId: number; partitions: FetchedPartition[] }
 /** The options that decide which replicas may answer. */
 type MayAnswer = Pick<FetchOptions, 'leaderOnly' | 'reader' | 'checkTopic'>
 
-type Ports = PortsOf<'clock' | 'image' | 'link' | 'halt' | 'isStopped'> & {
+type Ports = PortsOf<'clock' | 'image' | 'link' | 'halt' | 'isStopped' | 'order'> & {
   sessions: FetchSessions
   find(entry: FetchEntry): Replica | undefined
   /**
@@ -82,25 +84,54 @@ const OPENED_MAX = 100
  * @throws KafkaError with an error of the session
  */
 export function serveFetch(ports: Ports, options: FetchOptions): Fetched | Promise<Fetched> {
-  const { clock, sessions } = ports
-  const { session, isFull } = sessions.of(options)
+  const { session, isFull } = ports.sessions.of(options)
   // A client that fetches again no longer waits for its previous fetch.
   session.parked?.giveUp()
   if (options.checkTopic !== undefined) noteForbidden(session, options.checkTopic)
   const errors = noteProgress(ports, session, [...session.dirty])
-  const respond = () => collect(ports, session, options, isFull, errors)
-  const isEnough = countAvailable(ports, options)
-  const awaitsDisk = (changed: Iterable<FetchEntry>): boolean => {
-    prefetchIfCold(ports, session, changed, options)
-    if (!session.isPrefetching) return false
-    if (session.replicaId < 0 || session.id === 0) return true
-    // Producers wait for a follower's other partitions. Its session gets the cold ones later.
-    return options.maxWaitMs <= 0 && (isFull || !isEnough(changed))
-  }
-  const isReading = awaitsDisk(session.dirty)
+  const fetch = { session, options, isFull, errors, isEnough: countAvailable(ports, options) }
+  const isReading = awaitsDisk(ports, fetch, session.dirty)
   const waitMs = waitMsOf(session, options.maxWaitMs)
-  let cannotWait = waitMs === 0 || session.size === 0 || errors.size > 0
-  if (!isReading && (cannotWait || isEnough(session.dirty))) return respond()
+  const mayWait = waitMs > 0 && session.size > 0 && errors.size === 0
+  const isReady = !isReading && (!mayWait || fetch.isEnough(session.dirty))
+  const gathers =
+    isReady &&
+    mayWait &&
+    shouldGather(ports.order, session, { maxBytes: options.maxBytes, isWoken: false })
+  if (isReady && !gathers) return collect(ports, session, options, isFull, errors)
+  return park(ports, fetch, waitMs, gathers ? 'gathering' : mayWait ? 'waiting' : 'overdue')
+}
+
+/** A fetch from its arrival until its answer. */
+type OpenFetch = {
+  session: FetchSession
+  options: FetchOptions
+  isFull: boolean
+  errors: Map<FetchEntry, ErrorName>
+  isEnough(changed: Iterable<FetchEntry>): boolean
+}
+
+/**
+ * `waiting` for enough records; `gathering` more of them until its turn; `gathered`, and to be answered
+ * once it has enough; or `overdue`, and to be answered in any case. Each state also waits for a prefetch.
+ */
+type WaitState = 'waiting' | 'gathering' | 'gathered' | 'overdue'
+
+function awaitsDisk(ports: Ports, fetch: OpenFetch, changed: Iterable<FetchEntry>): boolean {
+  const { session, options, isFull, isEnough } = fetch
+  prefetchIfCold(ports, session, changed, options)
+  if (!session.isPrefetching) return false
+  if (session.replicaId < 0 || session.id === 0) return true
+  // Producers wait for a follower's other partitions. Its session gets the cold ones later.
+  return options.maxWaitMs <= 0 && (isFull || !isEnough(changed))
+}
+
+function park(ports: Ports, fetch: OpenFetch, waitMs: number, first: WaitState): Promise<Fetched> {
+  const { clock, sessions, order } = ports
+  const { session, options, isFull, errors, isEnough } = fetch
+  let state = first
+  const isDue = (changed: Iterable<FetchEntry>) =>
+    state === 'overdue' || errors.size > 0 || isEnough(changed)
   return new Promise((resolve, reject) => {
     let stopWatching: (() => void) | undefined
     const leave = () => {
@@ -111,31 +142,41 @@ export function serveFetch(ports: Ports, options: FetchOptions): Fetched | Promi
     const finish = () => {
       leave()
       try {
-        resolve(respond())
+        resolve(collect(ports, session, options, isFull, errors))
       } catch (error) {
         reject(error)
       }
     }
+    const enter = (next: WaitState) => {
+      state = next
+      if (next !== 'gathering') return parked.look(session.dirty)
+      order?.answerLater(session.replicaId < 0 ? 'read' : 'replication', () => {
+        if (session.parked === parked && state === 'gathering') enter('gathered')
+      })
+    }
     const parked: ParkedFetch = {
       look: (changed) => {
-        if (!awaitsDisk(changed) && (cannotWait || errors.size > 0 || isEnough(changed))) finish()
+        if (state === 'gathering' || awaitsDisk(ports, fetch, changed) || !isDue(changed)) return
+        const gathers =
+          state === 'waiting' &&
+          shouldGather(order, session, { maxBytes: options.maxBytes, isWoken: true })
+        if (gathers) enter('gathering')
+        else finish()
       },
       prefetched: () => {
-        const isDue = cannotWait || errors.size > 0 || isEnough(session.dirty)
-        if (isDue) finish()
+        if (isDue(session.dirty)) finish()
         else prefetchIfCold(ports, session, session.dirty, options)
       },
-      passDirectly: (entry) => passDirectly(ports, entry, options, errors),
+      passDirectly: (entry) =>
+        !(isWide(session) && order?.isGathering()) && passDirectly(ports, entry, options, errors),
       giveUp: () => {
         leave()
         resolve({ sessionId: session.id, partitions: [] })
       },
     }
-    const timer = clock.setTimeout(() => {
-      cannotWait = true
-      parked.look(session.dirty)
-    }, waitMs)
+    const timer = clock.setTimeout(() => enter('overdue'), waitMs)
     session.parked = parked
+    if (state === 'gathering') enter(state)
     stopWatching = options.departure?.whenOver(() => {
       parked.giveUp()
       // This closes a session for a single request. A cached one may continue.

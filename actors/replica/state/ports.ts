@@ -5,6 +5,7 @@ import type { NodePorts } from '../../node-ports.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { LogDirectory, LogStore, StorageError } from '../../ports/partition-log.ts'
 import type { ControllerChannel } from '../../requests/controller-channel.ts'
+import type { FetchOrder } from '../../requests/fetch-order.ts'
 import type { ReplicaCharts, SendToReplica } from './charts.ts'
 import type { Progress } from './progress.ts'
 import type { ReplicaTable } from './table.ts'
@@ -17,6 +18,8 @@ export type BrokerPorts = NodePorts<
   dataClock: Clock
   link: Link
   store: LogStore
+  /** If absent, a fetch is answered as soon as it has enough records. */
+  order?: FetchOrder | undefined
   brokerEpoch(): number
   /** The broker has stopped its heartbeats, and cannot learn who leads now. */
   isSilent?: () => boolean

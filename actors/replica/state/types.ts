@@ -27,6 +27,8 @@ export type AppendOptions = {
   departure?: Departure | undefined
   /** The budget of the client's request. If absent, all batches are appended at once. */
   budget?: Budget | undefined
+  /** Called when all batches are appended or refused. The wait for replicas needs none of their bytes. */
+  onAppended?(): void
   /** The sender of the Produce request, for those who follow its batches. */
   producer?: { clientId: string | null }
 }

@@ -1,4 +1,5 @@
 /** The metrics of requests. Sources: Kafka's BrokerTopicMetrics, RequestChannel and ClientQuotaManager. */
+import { workKinds } from '../../../actors/connection/service-order.ts'
 import type { Charged } from '../../../actors/quota/meter.ts'
 import { errorName } from '../../../transport/protocol/errors.ts'
 import { type Part, quantilesOf } from '../../observe/counters/durations.ts'
@@ -94,7 +95,7 @@ export const requestFamilies = [
     ),
   ),
   timeOfRequest('totaltimems', 'From the arrival of a request until its answer is ready.', 'total'),
-  timeOfRequest('requestqueuetimems', 'The wait for earlier requests of the connection.', 'queue'),
+  timeOfRequest('requestqueuetimems', 'The wait for earlier requests, and for a turn.', 'queue'),
   timeOfRequest('localtimems', 'The work of the handler until it answers or waits.', 'local'),
   timeOfRequest('remotetimems', 'The wait for replicas, records or other nodes.', 'remote'),
   ofNode(
@@ -106,6 +107,24 @@ export const requestFamilies = [
     'kafka_network_requestchannel_responsequeuesize',
     'Answers that wait for earlier ones of their connection.',
     (node) => queued(node, 'answers'),
+  ),
+  ofNode(
+    'samsa_request_wait_seconds_total',
+    'How long requests have waited for their turn, because the node was busy.',
+    ({ order }) =>
+      samplesOf(
+        workKinds,
+        (kind) => labels({ kind }),
+        (kind) => order.waitedMs(kind) / 1000,
+      ),
+  ),
+  ofBroker(
+    'samsa_write_budget_bytes',
+    'Bytes of Produce requests that count against the budget.',
+    ({ order }) => [
+      [labels({ state: 'reading' }), order.readingBytes()],
+      [labels({ state: 'unanswered' }), order.unansweredBytes()],
+    ],
   ),
   ofNode('kafka_server_socket_server_metrics_connection_count', 'Open connections.', (node) =>
     samplesOf(

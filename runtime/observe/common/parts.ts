@@ -5,6 +5,7 @@ import type { Tap } from '../../../actors/common/tap.ts'
 import type { LayeredConfig } from '../../../actors/config/config.ts'
 import type { Queued } from '../../../actors/connection/connection.ts'
 import type { Served } from '../../../actors/connection/served.ts'
+import type { ServiceOrder } from '../../../actors/connection/service-order.ts'
 import type { Controller } from '../../../actors/controller/controller.ts'
 import type { Transitions } from '../../../actors/hosting/transitions.ts'
 import type { CommittedBatch } from '../../../actors/metadata/committed.ts'
@@ -63,6 +64,7 @@ export type NodeParts = {
     bound: Address
     connections: { count(): number; queued(): Queued }
   }[]
+  order: ServiceOrder
   renewals: Renewals
   transitions: Transitions
   /** The requests of clients, with their answers. */

@@ -166,7 +166,7 @@ export const edgeMutants: Mutant[] = [
       ...instead(
         'actors/connection/queue.ts',
         'mayBegin',
-        '({ open }, { header }) => open.length < 99 || header.apiKey === PRODUCE_KEY',
+        '({ open }, apiKey) => open.length < 99 || apiKey === PRODUCE_KEY',
       ),
       ...instead(
         'actors/connection/queue.ts',

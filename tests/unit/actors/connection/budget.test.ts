@@ -1,9 +1,11 @@
 /** The budget of a request, and the limits of patterns (W9). */
+
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { compileRegex } from '../../../../actors/common/regex.ts'
 import { estimatedSize } from '../../../../actors/common/regex-size.ts'
 import type { Intercept } from '../../../../actors/connection/intercept.ts'
+import { createServiceOrder } from '../../../../actors/connection/service-order.ts'
 import {
   answerEach,
   type Budgets,
@@ -178,20 +180,15 @@ test('a connection also takes a break if its requests work after an await', asyn
 
 test('a client that leaves pauses between its requests never waits for a break', async () => {
   let nowMs = 0
+  const clock = { ...systemClock, monotonic: () => nowMs }
+  const order = createServiceOrder(clock)
   let breaks = 0
-  const clock: typeof systemClock = {
-    ...systemClock,
-    monotonic: () => nowMs,
-    setTimeout(run, ms) {
-      if (ms === 0) breaks++
-      return systemClock.setTimeout(run, ms)
-    },
-  }
+  order.wait = () => void breaks++
   const intercept: Intercept = ({ request, handle }) => {
     nowMs += SLICE_MS / 4
     return handle(request)
   }
-  const server = await serve({}, { intercept, clock })
+  const server = await serve({}, { intercept, clock, order })
   const sender = await server.client()
   for (let id = 1; id <= 12; id++) {
     sender.ask(FindCoordinator, 3, id, requestOf(FindCoordinator, 3, {}))

@@ -96,7 +96,7 @@ const produce = handler(
   () => ({ responses: [], throttleTimeMs: 0, nodeEndpoints: [] }),
 )
 
-type Door = Pick<Parameters<typeof hostConnections>[0], 'sasl' | 'intercept'> & {
+type Door = Pick<Parameters<typeof hostConnections>[0], 'sasl' | 'intercept' | 'order'> & {
   /** The clock of the connections, if it is not the system's. */
   clock?: Clock
   tls?: TlsSettings

@@ -1,0 +1,268 @@
+/**
+ * Decides whose request a busy node handles next, and how much memory its producers may take (W10, W11).
+ * Kafka leaves the first to its threads and the operating system, but a node here has one thread.
+ *
+ * Time. Each kind of request gets `TURN_MS` in a turn of the event loop, and its other requests wait
+ * for a later turn. So a turn stays short however many clients there are. Messages over NATS or
+ * through memory never wait here: the node handles all of them in each turn.
+ *
+ * Gathering. Short turns have a price if writes bring tiny batches for hundreds of partitions. Each
+ * partition in an answer costs a leader and its follower about the same, whether it has one batch or
+ * ten. If every turn were followed by answers, the rate would fall to less than half. So while such
+ * writes fill their turns, fetches of many partitions are answered only every `GATHER_MS`.
+ *
+ * Memory. A large Produce request is read only if the node has room for it, and otherwise stays with
+ * its client. Once its records are in the log, it holds none. But the followers still have to copy
+ * them, so it counts until its answer. If they fall behind, each connection is limited to one
+ * write at a time, as it always is in Kafka. Writes never stop for that reason, because a follower
+ * that hangs must not hold up the partitions of others.
+ */
+import { invariant } from '../common/invariant.ts'
+import type { Clock } from '../ports/clock.ts'
+import type { FetchKind, FetchOrder } from '../requests/fetch-order.ts'
+
+/**
+ * The kinds of requests, in the order in which a turn serves them. `control` is what nodes send apart
+ * from the fetches of partitions, such as votes. `other` has the heartbeats and commits of groups.
+ */
+export const workKinds = ['control', 'replication', 'other', 'read', 'write'] as const
+export type WorkKind = (typeof workKinds)[number]
+
+/** The request that passes this limit is not interrupted before its slice ends. */
+export const TURN_MS = 10
+/** It takes a timer to notice the end of a turn. Below this much work, a turn just counts as longer. */
+const WATCH_FROM_MS = TURN_MS / 4
+
+const MIB = 1024 * 1024
+/** Producers wait for the followers, so these get their answers sooner. */
+const GATHER_MS: Record<FetchKind, number> = { replication: 300, read: 500 }
+/** Writes that bring more in a millisecond of work have large batches, so gathering would save nothing. */
+const THIN_BYTES_PER_MS = 40 * 1024
+
+export const writeBudget = {
+  /** Large requests that are being read, or wait for their turn. */
+  readingBytes: 32 * MIB,
+  /** Requests that have begun, and wait for their answer. */
+  unansweredBytes: 32 * MIB,
+} as const
+
+/** A declared length proves nothing, so one request cannot reserve the whole budget. */
+const RESERVED_BYTES_MAX = writeBudget.readingBytes / 8
+/**
+ * A sender that is slower than this keeps no others waiting: it is still read, but no longer counts.
+ * The limit is in checks, because a long turn of the node is not the sender's fault.
+ */
+const [CHECK_MS, CHECKS_MAX] = [20, 10]
+
+/** What the order of service knows about one connection. */
+export type Share = {
+  /** The kind of its last work, and the time of that kind's queue at which the work is paid off. */
+  kind: WorkKind | undefined
+  paidAt: number
+  /** Its entries in the queues: for its next request, or for the next slice of one. */
+  waits: number
+}
+
+export const newShare = (): Share => ({ kind: undefined, paidAt: 0, waits: 0 })
+
+type Waiting = { share: Share; dueAt: number; since: number; run(): void }
+
+/**
+ * Start-time fair queueing (Goyal, Vin and Cheng, 1996). `time` is how much work each connection
+ * would have got if it had always been waiting. So connections share the time equally, whatever
+ * their requests cost, and one that asks for little goes before those that flood the node.
+ */
+type Queue = {
+  waiting: Waiting[]
+  time: number
+  turnMs: number
+  turnBytes: number
+  waitedMs: number
+}
+
+const newQueue = (): Queue => ({ waiting: [], time: 0, turnMs: 0, turnBytes: 0, waitedMs: 0 })
+
+const dueAtOf = (share: Share, kind: WorkKind, { time }: Queue): number =>
+  share.kind === kind ? Math.max(time, share.paidAt) : time
+
+const hasTimeLeft = (queue: Queue): boolean => queue.turnMs < TURN_MS
+
+function enqueue({ waiting }: Queue, one: Waiting): void {
+  waiting.splice(waiting.findLastIndex(({ dueAt }) => dueAt <= one.dueAt) + 1, 0, one)
+}
+
+function charge(queue: Queue, share: Share, kind: WorkKind, ms: number): void {
+  const dueAt = dueAtOf(share, kind, queue)
+  share.kind = kind
+  share.paidAt = dueAt + ms
+  // Time also passes if each request comes over a new connection. These would otherwise always go first.
+  queue.time = dueAt + ms / (4 * (queue.waiting.length + 1))
+  queue.turnMs += ms
+}
+
+/** Holds fetches back while writes of tiny batches fill their turns. */
+function createGathering(clock: Clock, release: FetchOrder['answerLater']) {
+  const held: Record<FetchKind, { since: number; answer(): void }[]> = { replication: [], read: [] }
+  let isGathering = false
+  return {
+    isGathering: (): boolean => isGathering,
+    answerLater(kind: FetchKind, answer: () => void): void {
+      if (isGathering) held[kind].push({ since: clock.monotonic(), answer })
+      else release(kind, answer)
+    },
+    afterTurn(writes: Queue): void {
+      isGathering = !hasTimeLeft(writes) && writes.turnBytes < writes.turnMs * THIN_BYTES_PER_MS
+      for (const kind of ['replication', 'read'] as const) {
+        const [first] = held[kind]
+        if (first === undefined) continue
+        // All go together, because a write is committed only when its last follower has it.
+        if (isGathering && clock.monotonic() - first.since < GATHER_MS[kind]) continue
+        for (const { answer } of held[kind].splice(0)) release(kind, answer)
+      }
+    },
+  }
+}
+
+function serve(queue: Queue, clock: Clock): void {
+  while (hasTimeLeft(queue)) {
+    const next = queue.waiting.shift()
+    if (next === undefined) return
+    next.share.waits--
+    queue.waitedMs += clock.monotonic() - next.since
+    next.run()
+  }
+}
+
+function createTurns(clock: Clock) {
+  // biome-ignore format: one line for each kind would hide the rest
+  const queues: Record<WorkKind, Queue> = { control: newQueue(), replication: newQueue(), other: newQueue(), read: newQueue(), write: newQueue() }
+  const { afterTurn, ...gathering } = createGathering(clock, answerFetch)
+  let isWatched = false
+
+  function watchTurn(): void {
+    if (isWatched) return
+    isWatched = true
+    clock.setTimeout(beginTurn, 0)
+  }
+
+  function beginTurn(): void {
+    afterTurn(queues.write)
+    isWatched = false
+    if (gathering.isGathering()) watchTurn()
+    for (const kind of workKinds) {
+      const queue = queues[kind]
+      queue.turnMs = 0
+      queue.turnBytes = 0
+      serve(queue, clock)
+      invariant(isWatched || queue.waiting.length === 0, 'W10: a turn follows while work waits')
+    }
+  }
+
+  /** Calls `run` when the connection may begin one request or slice. */
+  function wait(share: Share, kind: WorkKind, run: () => void): void {
+    const queue = queues[kind]
+    share.waits++
+    enqueue(queue, { share, dueAt: dueAtOf(share, kind, queue), since: clock.monotonic(), run })
+    watchTurn()
+  }
+
+  function worked(share: Share, kind: WorkKind, ms: number, bytes = 0): void {
+    const queue = queues[kind]
+    charge(queue, share, kind, ms)
+    queue.turnBytes += bytes
+    if (queue.turnMs >= WATCH_FROM_MS) watchTurn()
+  }
+
+  function answerFetch(kind: FetchKind, answer: () => void): void {
+    const share = newShare()
+    wait(share, kind, () => {
+      const begunAt = clock.monotonic()
+      answer()
+      worked(share, kind, clock.monotonic() - begunAt)
+    })
+  }
+
+  return {
+    ...gathering,
+    wait,
+    worked,
+    /** Whether a request of this kind may begin without waiting. */
+    isFree: (kind: WorkKind): boolean =>
+      hasTimeLeft(queues[kind]) && queues[kind].waiting.length === 0,
+    /** How long all requests of this kind have waited for their turn so far. */
+    waitedMs: (kind: WorkKind): number => queues[kind].waitedMs,
+  }
+}
+
+const fitsBudget = (readingBytes: number): boolean => readingBytes <= writeBudget.readingBytes
+
+/** Room for large requests. Connections get it in the order in which they ask, so none starves. */
+function createRoom(clock: Clock) {
+  const asking = new Map<Share, { bytes: number; onRoom(): void }>()
+  const reserved = new Map<Share, { bytes: number; checks: number }>()
+  let readingBytes = 0
+  let isChecking = false
+
+  function reserve(share: Share, bytes: number): void {
+    reserved.set(share, { bytes, checks: 0 })
+    readingBytes += bytes
+  }
+
+  function release(share: Share): void {
+    asking.delete(share)
+    readingBytes -= reserved.get(share)?.bytes ?? 0
+    reserved.delete(share)
+    for (const [next, { bytes, onRoom }] of asking) {
+      if (!fitsBudget(readingBytes + bytes)) return
+      asking.delete(next)
+      reserve(next, bytes)
+      onRoom()
+    }
+  }
+
+  function checkLater(): void {
+    if (isChecking || asking.size === 0) return
+    isChecking = true
+    clock.setTimeout(() => {
+      isChecking = false
+      for (const [share, room] of [...reserved])
+        if (share.waits === 0 && ++room.checks >= CHECKS_MAX) release(share)
+      checkLater()
+    }, CHECK_MS)
+  }
+
+  return {
+    /** @returns whether the request may be read now. If not, `onRoom` is called when it may. */
+    askForRoom(share: Share, declaredBytes: number, onRoom: () => void): boolean {
+      invariant(!reserved.has(share), 'W11: a connection has room for one request at a time')
+      const bytes = Math.min(declaredBytes, RESERVED_BYTES_MAX)
+      const isFree = asking.size === 0 && fitsBudget(readingBytes + bytes)
+      if (isFree) reserve(share, bytes)
+      else asking.set(share, { bytes, onRoom })
+      checkLater()
+      return isFree
+    },
+    /** The request has begun, or its connection has ended. */
+    releaseRoom: release,
+    readingBytes: (): number => readingBytes,
+  }
+}
+
+export type ServiceOrder = ReturnType<typeof createServiceOrder>
+
+/** All listeners of a node share one order. */
+export function createServiceOrder(clock: Clock) {
+  let unansweredBytes = 0
+  return {
+    ...createTurns(clock),
+    ...createRoom(clock),
+    /** @param bytes of a Produce request that has begun; negative when it ends */
+    countUnanswered(bytes: number): void {
+      unansweredBytes += bytes
+      invariant(unansweredBytes >= 0, 'W11: a write ends only once')
+    },
+    unansweredBytes: (): number => unansweredBytes,
+    /** Whether a connection may begin a write while it has others open. */
+    mayOverlapWrites: (): boolean => unansweredBytes < writeBudget.unansweredBytes,
+  }
+}

@@ -1,0 +1,11 @@
+/** The part of the node's order of service (`connection/service-order.ts`) that waiting fetches use. */
+
+/** The fetch of a follower, or of a consumer. */
+export type FetchKind = 'replication' | 'read'
+
+export type FetchOrder = {
+  /** Writes of tiny batches fill the node's time, so fetches of many partitions should wait for more. */
+  isGathering(): boolean
+  /** Calls back in a later turn of the event loop, when the fetch may be answered. */
+  answerLater(kind: FetchKind, answer: () => void): void
+}

@@ -1,0 +1,115 @@
+/** A node with more writes than it can take loses none, and holds little of them (W10, W11). */
+import { connect } from 'node:tls'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { Intercept } from '../../../../actors/connection/intercept.ts'
+import {
+  createServiceOrder,
+  newShare,
+  TURN_MS,
+  writeBudget,
+} from '../../../../actors/connection/service-order.ts'
+import { createAuthority } from '../../../../testkit/security/certificate.ts'
+import type { Request } from '../../../../transport/protocol/api.ts'
+import { Produce } from '../../../../transport/schemas/00-produce.ts'
+import { fakeClock } from '../../../support/clock.ts'
+import { until } from '../../../support/hang.ts'
+import { type Client, clock as realClock, serve } from './support.ts'
+
+const MIB = 1024 * 1024
+const limits = { requestBytesMax: 100 * MIB }
+
+function write(producer: Client, bytes: number, acks = -1): void {
+  const partitionData = [{ index: 0, records: Buffer.alloc(bytes) }]
+  const topicData = [{ name: 'orders', topicId: 'A'.repeat(22), partitionData }]
+  producer.ask(Produce, 9, 1, { transactionalId: null, acks, timeoutMs: 0, topicData })
+}
+
+for (const isEncrypted of [false, true]) {
+  for (const bytes of [100, 70_000]) {
+    test(`writes of ${bytes} bytes with acks=0 outlive their ${isEncrypted ? 'TLS' : 'plain'} connection`, async () => {
+      let nowMs = 0
+      const intercept: Intercept = ({ request, handle }) => {
+        nowMs += TURN_MS
+        return handle(request)
+      }
+      const authority = createAuthority()
+      const { key, certificate: cert } = authority.issue('broker')
+      const tls = isEncrypted && { tls: { key, cert, clientAuth: 'none' as const } }
+      const server = await serve(
+        {},
+        { intercept, clock: { ...realClock, monotonic: () => nowMs }, ...tls },
+      )
+      const dial = isEncrypted
+        ? () => connect({ port: server.port, ca: authority.certificate })
+        : undefined
+      const producers = await Promise.all([1, 2, 3, 4].map(() => server.client(dial)))
+      await until(() => server.connections.count() === 4)
+      for (const producer of producers) {
+        for (let count = 0; count < 10; count++) write(producer, bytes, 0)
+        producer.socket.end()
+      }
+      await until(() => server.connections.count() === 0)
+      await server.close()
+      assert.is(server.host.begun.length, 40)
+    })
+  }
+}
+
+for (const bytes of [MIB, 9 * MIB]) {
+  test(`writes of ${bytes / MIB} MiB hold no memory of their own while they wait for replicas`, async () => {
+    const requests: Request<typeof Produce>[] = []
+    const intercept: Intercept = ({ request, caller, handle }) => {
+      requests.push(request as Request<typeof Produce>)
+      caller.budget!.turn.onAppended!()
+      return handle(request)
+    }
+    const server = await serve(limits, { intercept })
+    for (let count = 1; count <= 8; count++) {
+      write(await server.client(), bytes)
+      await until(() => server.host.held.length === count)
+    }
+    await server.close()
+    const memories = new Set(
+      requests.map(({ topicData }) => topicData[0]!.partitionData[0]!.records?.buffer),
+    )
+    assert.is(memories.size, 1)
+  })
+}
+
+test('senders that stop within their requests keep a producer waiting only briefly, and stay connected', async () => {
+  const clock = fakeClock()
+  const order = createServiceOrder(clock)
+  const server = await serve(limits, { order, clock })
+  const beginning = Buffer.alloc(20_000)
+  beginning.writeInt32BE(50 * MIB)
+  for (let count = 0; count < 8; count++) (await server.client()).raw(beginning)
+  await until(() => order.readingBytes() === writeBudget.readingBytes)
+  write(await server.client(), MIB)
+  await until(() => clock.advance(20).then(() => server.host.begun.length === 1))
+  assert.equal([server.connections.count(), order.readingBytes()], [9, 0])
+  await server.close()
+})
+
+test('a connection gets its turn although new connections keep the node busy', async () => {
+  const clock = fakeClock()
+  const order = createServiceOrder(clock)
+  let [others, isServed] = [0, false]
+  function arrive(): void {
+    const share = newShare()
+    order.wait(share, 'write', () => {
+      if (!isServed && ++others < 1_000) arrive()
+      order.worked(share, 'write', TURN_MS)
+    })
+  }
+  const old = newShare()
+  order.worked(old, 'write', TURN_MS)
+  order.wait(old, 'write', () => {
+    isServed = true
+  })
+  arrive()
+  await clock.advance(1)
+  assert.ok(isServed && others < 20, `${others} others went first`)
+})
+
+test.run()
