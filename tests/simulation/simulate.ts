@@ -9,6 +9,7 @@ import { uncompacted } from './checkers/cleanup.ts'
 import { misplaced } from './checkers/log-moves.ts'
 import { areMoved } from './checkers/reassignment.ts'
 import { playColdReaders } from './clients/cold-readers.ts'
+import { playFlood } from './clients/flood.ts'
 import { startSchemaUsers } from './clients/schema-users.ts'
 import { type Clients, createClients } from './clients/workload.ts'
 import { type DrawOptions, drawScript } from './draw/draw.ts'
@@ -96,6 +97,7 @@ export async function play(script: Script, onTrace?: (event: TraceEvent) => void
       const schemas = script.workload.registersSchemas ? await startSchemaUsers(world) : undefined
       begunAt = world.scheduler.now()
       if (script.coldReaders) await playColdReaders(world, clients, script.coldReaders)
+      if (script.flood) await playFlood(world, clients, script.flood)
       const faults = () => playFaults(world, clients, script)
       if (script.bulk === undefined) await faults()
       else await playBulkWork(world, clients, script.bulk, script.faultyMs > 0 ? faults : undefined)

@@ -2,6 +2,7 @@
 
 import { aclMutants } from './acls.ts'
 import { bulkWorkMutants } from './bulk-work.ts'
+import { busyNodeMutants } from './busy-nodes.ts'
 import { changedFileMutants } from './changed-files.ts'
 import { cleanupMutants } from './cleanup.ts'
 import { clientMutants } from './clients.ts'
@@ -33,6 +34,7 @@ import { unusedMutants } from './unused.ts'
 import { voterMutants } from './voters.ts'
 
 const bugs: readonly Mutant[] = [
+  ...busyNodeMutants,
   ...quorumMutants,
   ...voterMutants,
   ...replicaMutants,

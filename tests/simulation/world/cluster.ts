@@ -35,6 +35,7 @@ import { createNatsNetwork } from './nats-network.ts'
 import { createNetwork, type SimNetwork } from './network.ts'
 import type { Formatted, SimLogDirectory, SimNode } from './node.ts'
 import { diskOn, type Platform } from './platforms.ts'
+import type { WorkCosts } from './processor.ts'
 import type { SeededRandom } from './random.ts'
 import { createMachine, type Scheduler, withTurns } from './scheduler.ts'
 import { createSockets, type SimSockets } from './sockets.ts'
@@ -121,6 +122,8 @@ export type ClusterShape = {
   /** The rules of the disks. If absent, those of Linux. */
   platform?: Platform
   disk?: DiskSpeed
+  /** If absent, work takes no time. */
+  costs?: WorkCosts
 }
 
 export const WITHOUT_ELR = 'eligible.leader.replicas.version=0'

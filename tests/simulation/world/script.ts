@@ -323,9 +323,14 @@ export type Script = {
   migration?: MigrationPlan
   /** So many consumers read old records from a slow disk, before any fault. */
   coldReaders?: number
+  /** Producers flood broker 1, before any fault. */
+  flood?: FloodPlan
   /** Makes the history one of bulk work. Its shape has a line. */
   bulk?: BulkPlan
 }
+
+/** `restarted` is a node that is killed and started while the flood goes on. */
+export type FloodPlan = { producers: number; restarted?: number }
 
 /** @throws Error with one line that names the missing field */
 export function parseScript(text: string): Script {

@@ -14,6 +14,7 @@ import type {
   Socket,
   SocketEvents,
 } from '../../../transport/tcp/socket.ts'
+import { LARGE_BYTES } from '../../../transport/tcp/socket.ts'
 import { must } from '../checkers/violation.ts'
 import type { SeededRandom } from './random.ts'
 import type { Machine, Scheduler } from './scheduler.ts'
@@ -110,6 +111,8 @@ export function createSockets(
     let pending = 0
     let paused = false
     const unheard: Buffer[] = []
+    /** The node learns of a large frame before it has all of it. */
+    let announced: Buffer | undefined
     let isReading = true
     const unread: (() => void)[] = []
     const id = ++connected
@@ -139,7 +142,13 @@ export function createSockets(
     }
 
     function handOn(): void {
-      while (!paused && unheard.length > 0 && server !== undefined) server.frame(unheard.shift()!)
+      for (let next = unheard[0]; !paused && next && server !== undefined; next = unheard[0]) {
+        if (next.length <= LARGE_BYTES || next === announced) server.frame(unheard.shift()!)
+        else {
+          announced = next
+          server.receivingLarge?.({ apiKey: next.readInt16BE(0), bytes: next.length })
+        }
+      }
     }
 
     function accept(found: Bound): void {

@@ -7,6 +7,7 @@ import { type Client, createClient } from '../clients/client.ts'
 import { createFaults, type Faults } from '../faults/faults.ts'
 import { type ClusterPorts, createCluster, type SimCluster } from './cluster.ts'
 import { createFilm, type Film } from './film.ts'
+import { chargeWork } from './processor.ts'
 import { type SeededRandom, seededRandom } from './random.ts'
 import { createMachine, createScheduler, type Scheduler } from './scheduler.ts'
 import type { Script, Workload } from './script.ts'
@@ -65,6 +66,7 @@ export function createWorld(
     onStarting(node, parts) {
       checker.starting(node, parts)
       film?.add(parts)
+      if (script.shape.costs) chargeWork(node.machine, parts, script.shape.costs)
       for (const listener of listeners) listener(node, parts)
     },
     onFailure(node, why) {

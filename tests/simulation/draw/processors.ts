@@ -1,0 +1,29 @@
+/** In every tenth seed, work takes time. In half of these, producers flood a broker, in place of the usual faults. */
+import { quietScript } from '../world/quiet-script.ts'
+import { seededRandom } from '../world/random.ts'
+import type { FloodPlan, Script } from '../world/script.ts'
+
+export function withBusyNodes(script: Script): Script {
+  const { seed, shape } = script
+  if (seed % 10 !== 8) return script
+  const random = seededRandom(seed).fork('processors')
+  if (seed % 20 === 8) {
+    shape.costs = { requestMs: random.pick([0.1, 0.5, 1]), partitionMs: random.pick([0.5, 1, 3]) }
+    return script
+  }
+  const flood = { producers: 10 + random.below(40), restarted: 1 + random.below(3) }
+  return floodScript(seed, flood, {
+    ...(shape.link && { link: shape.link }),
+    ...(shape.nats && { nats: shape.nats }),
+  })
+}
+
+export function floodScript(
+  seed: number,
+  flood: FloodPlan,
+  links: Parameters<typeof quietScript>[1] = {},
+): Script {
+  const script = quietScript(seed, { ...links, replicas: [1, 2, 3] })
+  script.shape.costs = { requestMs: 0.1, partitionMs: 0.5 }
+  return { ...script, flood }
+}

@@ -1,0 +1,91 @@
+/** Mutants that only a busy node shows. */
+import { instead, type Mutant } from './mutant.ts'
+
+const ORDER = 'actors/connection/service-order.ts'
+const QUICK_READS = 'runtime/storage/log/quick-reads.ts'
+const flood = { scenario: 'producers-flood-a-broker' }
+const largeWrites = { scenario: 'large-writes-wait-for-a-follower' }
+const cached = { scenario: 'many-cached-partitions' }
+
+export const busyNodeMutants: Mutant[] = [
+  {
+    name: 'a turn serves all requests that have arrived',
+    rules: ['W10'],
+    patches: instead(ORDER, 'hasTimeLeft', '() => true'),
+    run: flood,
+  },
+  {
+    name: 'all kinds of requests share one queue',
+    rules: ['W10'],
+    patches: instead('actors/connection/requests.ts', 'kindOf', "() => 'write'"),
+    run: flood,
+  },
+  {
+    name: 'a quiet producer waits behind the flood',
+    rules: ['W10'],
+    patches: instead(ORDER, 'enqueue', '({ waiting }, one) => waiting.push(one)'),
+    run: flood,
+  },
+  {
+    name: 'the newest request is served first',
+    rules: ['W10'],
+    patches: instead(ORDER, 'enqueue', '({ waiting }, one) => waiting.unshift(one)'),
+    run: flood,
+  },
+  {
+    name: 'fetches are answered after each turn of a flood',
+    rules: ['scenario: answers to fetches take little of the time'],
+    patches: instead('actors/replica/reading/gathering.ts', 'shouldGather', '() => false'),
+    run: flood,
+  },
+  {
+    name: 'large requests are read without a budget',
+    rules: ['W11'],
+    patches: instead(ORDER, 'fitsBudget', '() => true'),
+    run: largeWrites,
+  },
+  {
+    name: 'producers run ahead of a follower without a limit',
+    rules: ['W11'],
+    patches: instead('actors/connection/queue.ts', 'mayOverlap', '() => true'),
+    run: largeWrites,
+  },
+  {
+    name: 'recent records count as cold',
+    rules: ['S26'],
+    patches: instead(QUICK_READS, 'isRecent', '() => false'),
+    run: cached,
+  },
+  {
+    name: 'records count as recent for ever',
+    rules: ['S26'],
+    patches: instead(QUICK_READS, 'isWithin', '() => true'),
+    run: cached,
+  },
+  {
+    name: 'short waits for the disk do not add up',
+    rules: ['S26'],
+    patches: instead(
+      QUICK_READS,
+      'noteStop',
+      '(store, ...times) => original(Object.assign(store, { stoppedMs: 0 }), ...times)',
+    ),
+    run: cached,
+  },
+  {
+    name: 'each partition of a fetch has a prefetch of its own',
+    rules: ['S26'],
+    patches: instead(
+      'runtime/storage/files/prefetch-queue.ts',
+      'readSome',
+      '(directory, readers) => original(directory, readers, 1)',
+    ),
+    run: cached,
+  },
+  {
+    name: 'a fetch waits until a slow disk has read all its partitions',
+    rules: ['S26'],
+    patches: instead('actors/replica/reading/cold.ts', 'isWanted', '() => true'),
+    run: cached,
+  },
+]

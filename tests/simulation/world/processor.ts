@@ -1,0 +1,24 @@
+/** Makes the work of a node take time, so that its event loop can be busy. */
+import type { NodeParts } from '../../../runtime/observe/common/parts.ts'
+import type { Api, Response } from '../../../transport/protocol/api.ts'
+import { Fetch } from '../../../transport/schemas/01-fetch.ts'
+import type { Machine } from './scheduler.ts'
+
+/** `partitionMs` is for each append, and for each partition with records in the answer to a fetch. */
+export type WorkCosts = { requestMs: number; partitionMs: number }
+
+const partitionsWithRecords = ({ responses }: Response<typeof Fetch>): number =>
+  responses.flatMap(({ partitions }) => partitions).filter(({ records }) => records?.length).length
+
+export function chargeWork(machine: Machine, { served, broker }: NodeParts, costs: WorkCosts) {
+  function chargeAnswer({ api, answer }: { api: Api; answer: unknown }): void {
+    const partitions =
+      api === Fetch && answer ? partitionsWithRecords(answer as Response<typeof Fetch>) : 0
+    machine.block(costs.requestMs + partitions * costs.partitionMs)
+  }
+  served.listen(chargeAnswer)
+  broker?.served.listen(chargeAnswer)
+  broker?.host.replicas.progress.listen(({ step }) => {
+    if (step === 'appended' || step === 'received') machine.block(costs.partitionMs)
+  })
+}
