@@ -28,6 +28,7 @@ import { type Heat, isOf, type Workload } from './workloads/workload.ts'
 
 type Options = {
   headline?: true
+  add?: true
   pages?: string | true
   embedded?: true
   both?: true
@@ -72,8 +73,9 @@ const program = new Command('npm run bench --')
   )
   .option(
     '--headline',
-    'measure all figures of the README, also beside two mocks, and write it and docs/benchmark: up to an hour',
+    'measure all figures of the README, also beside two mocks, and write it and docs/benchmark: up to 75 minutes',
   )
+  .option('--add', 'with --headline --workload: put these trials into the stored results and pages')
   .option(
     '--pages [results]',
     `measure nothing: write these pages again from the results of a run (default: ${RESULTS_FILE})`,
@@ -129,11 +131,12 @@ Needs Java 17 and Maven (Kafka's jars are fetched once) and Go (the load generat
 are built once): tests/support/peers/install.sh brings what is missing.
 
 --headline also needs a C compiler, librdkafka, a commit without changes, and its build. With --quick or
---workload, it writes its pages to a temporary folder. Its workloads are:
+--workload, it writes its pages to a temporary folder, unless --add is given. Its workloads are:
 ${trialNames.join(', ')}
 
   npm run build && npm run bench -- --headline
   npm run bench -- --headline --workload mock-test mock-bulk
+  npm run bench -- --headline --workload busy --add
   npm run bench -- --embedded --quick
   npm run bench -- --workload produce-100 kill-leader --heat warm
   npm run bench -- --both --tcp
@@ -255,19 +258,22 @@ if (options.pages !== undefined) {
   process.exit(0)
 }
 
+if (options.add && (!options.headline || !options.workload || options.quick))
+  refuse('--add needs --headline and --workload, without --quick')
+
 if (options.headline) {
-  refuseOthers('headline', ['quick', 'workload', 'json'])
-  const { quick, workload: names } = options
+  refuseOthers('headline', ['quick', 'workload', 'json', 'add'])
+  const { quick, workload: names, add: isAdded = false } = options
   const unknown = names?.find((name) => !trialNames.includes(name))
   if (unknown) refuse(`--headline has no workload ${unknown}: it has ${trialNames.join(', ')}`)
-  if (!quick && names === undefined) {
+  if (isAdded || (!quick && names === undefined)) {
     if (hasChanges()) refuse('the page names a commit: commit your changes, or add --quick')
     if (!isBuildCurrent(root)) refuse('dist is not the build of this commit: run npm run build')
   }
   need('cc', ['--version'], 'A C compiler')
   if (!existsSync(librdkafkaFolder)) refuseWithout('librdkafka')
   await prepare({ kafka: true, nats: true, mocks: true })
-  await exitAfter(measureHeadline({ isQuick: quick === true, names, ...output }))
+  await exitAfter(measureHeadline({ isQuick: quick === true, names, isAdded, ...output }))
 }
 
 /** Prepares a workload that has a schedule of its own. @returns whether it was chosen */

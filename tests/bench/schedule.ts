@@ -106,7 +106,7 @@ async function runTrial(trial: Trial, session: Scope, { schedule, outcome, progr
   }
   for (let round = 0; round < rounds; round++) {
     if (round >= ROUNDS_MIN && progress.leastSeconds(trial) > budgetSeconds) {
-      tell(`ends after ${round} rounds, to keep to the hour`)
+      tell(`ends after ${round} rounds, to keep to the budget`)
       progress.skip((rounds - round) * seconds.round)
       break
     }

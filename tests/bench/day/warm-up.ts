@@ -5,12 +5,14 @@ import type { Measures } from '../workloads/workload.ts'
 
 export const WARM_STEP_SECONDS = 12
 export const RISE_PERCENT = 5
+/** On a slow machine, the start and the end of a step take longer than the step. */
+const WARM_UP_MS_MAX = 9 * 60_000
 
 /**
  * Busy brokers leave the compilers of three JVMs little time, so Kafka's rate rises slowly and with
  * pauses. It gets more steps, and more of them are compared.
  */
-const stepsOf = (isJvm: boolean) =>
+export const stepsOf = (isJvm: boolean) =>
   isJvm ? { compared: 5, min: 15, max: 28 } : { compared: 2, min: 4, max: 8 }
 
 /** Whether the last rates are no longer above those before them. */
@@ -26,11 +28,12 @@ export async function warmUntilLevel(
   { isJvm, tell }: { isJvm: boolean; tell(what: string): void },
 ): Promise<number[]> {
   const rates: number[] = []
-  while (rates.length < stepsOf(isJvm).max && !isLevel(rates, isJvm)) {
+  const end = performance.now() + WARM_UP_MS_MAX
+  while (rates.length < stepsOf(isJvm).max && performance.now() < end && !isLevel(rates, isJvm)) {
     const { throughput = 0 } = await step()
     rates.push(throughput)
     tell(`warms up, step ${rates.length}: ${short(throughput)} thousand records a second`)
   }
-  if (!isLevel(rates, isJvm)) tell('was still getting faster when its warm-up ended')
+  if (!isLevel(rates, isJvm)) tell('has reached the limit of its warm-up before its rate was level')
   return rates
 }

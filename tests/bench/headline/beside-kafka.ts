@@ -1,12 +1,15 @@
 /** The trials beside Apache Kafka. Most are workloads that `--workload` also runs. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { FULL_SIZE, runnerOn, started, warmClusters } from '../clusters.ts'
+import { BUSY_PARTITIONS, KEYED, LIVE, steady } from '../day/phases.ts'
+import { usedTopic } from '../day/stage.ts'
+import { WARM_STEP_SECONDS, warmUntilLevel } from '../day/warm-up.ts'
 import { residentMb, secondsOf, writeBack } from '../gauge.ts'
 import { natsServer } from '../go-programs.ts'
 import { load } from '../load.ts'
 import { TOPIC_PARTITIONS } from '../scale/sized.ts'
 import { quiet } from '../scale/steps.ts'
-import type { Contender, Trial } from '../schedule.ts'
+import { CONTENDERS, type Contender, type Trial } from '../schedule.ts'
 import type { Scope } from '../scope.ts'
 import { kafka } from '../systems/kafka.ts'
 import { samsaCommand } from '../systems/samsa-command.ts'
@@ -21,7 +24,7 @@ import { atRate, produceLz4, produceOverTls, produceSmall } from '../workloads/p
 import type { OnCluster } from '../workloads/workload.ts'
 import { SINGLE_RATE } from './beside-mocks.ts'
 import { needCodeCache } from './programs.ts'
-import { type Sizes, THIN_MBIT } from './results.ts'
+import { type Sizes, THIN_MBIT, type WarmUps } from './results.ts'
 
 const ALL = ['kafka', 'samsa', 'nats'] as const
 
@@ -90,6 +93,24 @@ function tlsWrites({ scale }: Sizes): Trial {
   const warm = warmClusters({ systemOf, size: { scale, isHour: false }, firstLoad })
   return ofAll('tls-writes', 3, { prepare: 220, round: 20 }, warm(firstLoad, 0))
 }
+
+/** Tiny batches run other code than large ones, so this load warms clusters of its own. */
+const busy = ({ scale }: Sizes, warmUps: WarmUps): Trial =>
+  ofAll('busy', 3, { prepare: 700, round: 55 }, async (contender, session, tell) => {
+    const cluster = await started(systemOf(contender), session)
+    await usedTopic(cluster, LIVE, Math.ceil(BUSY_PARTITIONS * scale))
+    const step = () => steady(cluster, KEYED, Math.max(1, WARM_STEP_SECONDS * scale))
+    if (scale >= 1) {
+      warmUps[contender] = await warmUntilLevel(step, {
+        isJvm: contender === 'kafka',
+        tell: (what) => tell(`${CONTENDERS[contender]} ${what}`),
+      })
+    }
+    return () => {
+      writeBack()
+      return step()
+    }
+  })
 
 const CATCH_UP_SECONDS_MAX = 180
 
@@ -173,9 +194,10 @@ const mostPartitions = (sizes: Sizes): Trial => ({
   },
 })
 
-export const sessionsBesideKafka = (sizes: Sizes): Trial[][] => [
+export const sessionsBesideKafka = (sizes: Sizes, warmUps: WarmUps): Trial[][] => [
   [start],
   warmTrials(sizes),
+  [busy(sizes, warmUps)],
   ...[tlsWrites, failover, thinLink, memory, partitions, mostPartitions].map((trialOf) => [
     trialOf(sizes),
   ]),

@@ -10,7 +10,7 @@ import { inScope } from '../scope.ts'
 import { BUDGET_SECONDS, trials } from './headline.ts'
 import { pageOf } from './page.ts'
 import { pagesOf, publish, RESULTS_FILE, readResults } from './publish.ts'
-import type { Results } from './results.ts'
+import { type Results, withAdded } from './results.ts'
 import { kafkaRows, mockRows, startRows } from './rows.ts'
 import { withSpeed } from './speed.ts'
 
@@ -113,7 +113,35 @@ test('the page has the rows and the method of a trial only if the results have t
   assert.match(page, '\n- For the catch-up, ')
 })
 
-test('by their estimates, all trials fit into the hour with all their rounds', () => {
+const rates = (kafka: number, samsa: number) => ({
+  kafka: each('throughput', kafka),
+  samsa: each('throughput', samsa),
+})
+
+test('busy partitions replace the plain writes in the README, once they are measured', () => {
+  const readmeOf = (runs: Results['runs']) => withSpeed('## Speed\n## Next\n', resultsOf(runs))
+  assert.match(readmeOf({ writes: rates(1, 2) }), 'from franz-go')
+  const readme = readmeOf({ writes: rates(1, 2), busy: rates(30, 20) })
+  assert.match(readme, 'while 3 groups read | 20 thousand/s | 30 thousand/s |  | Kafka |')
+  assert.not.match(readme, 'from franz-go')
+})
+
+test('an added trial names its commit, shows its warm-up, and keeps the other figures', () => {
+  const warmUps = { kafka: [1, 2, 3], samsa: [9, 9, 9, 9] }
+  const later = { ...resultsOf({ busy: rates(3, 9) }), commit: 'ef567890', machine: 'another' }
+  const page = pageOf(withAdded(results, { ...later, warmUps }))
+  assert.match(page, '| Samsa | commit abcd1234 |')
+  assert.match(page, '| later run of `busy` | commit ef567890, 2000-01-01, another |')
+  assert.match(
+    page,
+    '| Kafka | 1, 2, 3 | **no**, it may get faster |\n| Samsa | 9, 9, 9, 9 | yes |',
+  )
+  assert.match(page, 'is killed | 8 s | 2 s |')
+  assert.match(page, '- Kafka in `memory`')
+  assert.not.match(pageOf(results), /busy|later run/)
+})
+
+test('by their estimates, all trials fit into the budget with all their rounds', () => {
   assert.ok(estimateOf(trials) <= BUDGET_SECONDS, `${estimateOf(trials)} s`)
 })
 

@@ -7,8 +7,8 @@ import { runSchedule, type Trial } from '../schedule.ts'
 import { sessionsBesideKafka } from './beside-kafka.ts'
 import { trialsBesideMocks } from './beside-mocks.ts'
 import { pageOf } from './page.ts'
-import { publish, RESULTS_FILE, writeResults } from './publish.ts'
-import type { Results, Sizes } from './results.ts'
+import { publish, RESULTS_FILE, readResults, writeResults } from './publish.ts'
+import { type Results, type Sizes, type WarmUps, withAdded } from './results.ts'
 import { describeSetUp } from './set-up.ts'
 
 const FULL: Sizes = {
@@ -30,12 +30,12 @@ const QUICK: Sizes = {
   mostPartitions: 5_000,
 }
 
-export const BUDGET_SECONDS = 55 * 60
+export const BUDGET_SECONDS = 70 * 60
 const LIMIT_SECONDS = 6 * 60
 
-const sessionsOf = (sizes: Sizes): Trial[][] => [
+const sessionsOf = (sizes: Sizes, warmUps: WarmUps = {}): Trial[][] => [
   trialsBesideMocks(sizes),
-  ...sessionsBesideKafka(sizes),
+  ...sessionsBesideKafka(sizes, warmUps),
 ]
 
 export const trials: readonly Trial[] = sessionsOf(FULL).flat()
@@ -44,6 +44,8 @@ type Plan = {
   isQuick: boolean
   /** These trials only. */
   names: readonly string[] | undefined
+  /** They join the stored results. */
+  isAdded: boolean
   isJson: boolean
   told(line: string): void
 }
@@ -57,14 +59,21 @@ const once = (trial: Trial): Trial => ({
 const builtAt = () => statSync(join(root, 'dist/sources.txt'), { throwIfNoEntry: false })?.mtimeMs
 
 /** @returns whether every run succeeded */
-export async function measureHeadline({ isQuick, names, isJson, told }: Plan): Promise<boolean> {
+export async function measureHeadline({
+  isQuick,
+  names,
+  isAdded,
+  isJson,
+  told,
+}: Plan): Promise<boolean> {
   const sizes = isQuick ? QUICK : FULL
-  const sessions = sessionsOf(sizes).map((session) =>
+  const warmUps: WarmUps = {}
+  const sessions = sessionsOf(sizes, warmUps).map((session) =>
     session
       .filter(({ name }) => names?.includes(name) ?? true)
       .map((trial) => (isQuick ? once(trial) : trial)),
   )
-  const results: Results = { ...describeSetUp(sizes), minutes: 0, runs: {}, failures: [] }
+  const results: Results = { ...describeSetUp(sizes), minutes: 0, runs: {}, failures: [], warmUps }
   const [beganAt, build] = [performance.now(), builtAt()]
   const scratch = mkdtempSync(join(tmpdir(), 'samsa-headline-'))
   told(`each result goes to ${join(scratch, RESULTS_FILE)} at once`)
@@ -77,8 +86,8 @@ export async function measureHeadline({ isQuick, names, isJson, told }: Plan): P
 
   const isOneBuild = builtAt() === build
   if (!isOneBuild) told('Samsa was built again during the run, so the figures are of no commit')
-  const into = isQuick || names !== undefined || !isOneBuild ? scratch : root
-  publish(into, results)
+  const into = isQuick || (names !== undefined && !isAdded) || !isOneBuild ? scratch : root
+  publish(into, isAdded ? withAdded(readResults(join(root, RESULTS_FILE)), results) : results)
   console.log(isJson ? JSON.stringify(results) : pageOf(results))
   told(`written: README.md and docs/benchmark in ${into}`)
   return isOneBuild && results.failures.length === 0

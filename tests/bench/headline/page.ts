@@ -1,4 +1,5 @@
 /** Writes the benchmark's page. Every figure and every verdict in it follows from the results. */
+import { isLevel, RISE_PERCENT, stepsOf, WARM_STEP_SECONDS } from '../day/warm-up.ts'
 import { CONTENDERS, type Contender } from '../schedule.ts'
 import { BACKLOG_SECONDS, ROUND_TRIP_MS } from '../thin-link/catch-up.ts'
 import { MOCKS, medianOf, pairsOf, type Results } from './results.ts'
@@ -101,8 +102,18 @@ function mostPartitions(results: Results): string {
   )
 }
 
-function setUp({ commit, day, minutes, machine, versions, sizes }: Results): string {
-  const software = Object.entries(versions).map((pair) => pair.join(' '))
+function setUp({ commit, day, minutes, machine, versions, sizes, added = {} }: Results): string {
+  const listed = (all: Results['versions']) => Object.entries(all).map((pair) => pair.join(' '))
+  const software = listed(versions)
+  const later = Object.entries(added).map(([name, own]) => {
+    const differences = [own.machine, ...listed(own.versions)].filter(
+      (each) => each !== machine && !software.includes(each),
+    )
+    return [
+      `later run of \`${name}\``,
+      [`commit ${own.commit}`, own.day, ...differences].join(', '),
+    ]
+  })
   const trial = sizes.scale === 1 ? [] : [['size', 'a trial with tiny loads and no warm-up']]
   return table(
     ['set-up', ''],
@@ -112,6 +123,7 @@ function setUp({ commit, day, minutes, machine, versions, sizes }: Results): str
       ['machine', machine],
       ['software', software.join(', ')],
       ...trial,
+      ...later,
     ],
   )
 }
@@ -157,6 +169,8 @@ All runs but the first start have the [code cache](../guide/testing.md#the-code-
 
 /** The methods of the trials that older results lack. */
 const NOTES = {
+  busy: `In the trial \`busy\`, ten producers write keyed records of 300 B at full speed, so their batches are tiny, and three groups read them.
+  A delay counts from the producer's call, so it includes the wait among that producer's 2,000 open writes.`,
   'lz4-writes': `With lz4, franz-go writes 250,000 varied JSON records of 1 KiB to the warm clusters.`,
   'tls-writes': `Over TLS, it writes 250,000 such records uncompressed, to clusters that this load has warmed. All use AES-128-GCM, and only for clients.`,
   'thin-link': `For the catch-up, proxies limit what each node receives from the others, with a round trip of ${ROUND_TRIP_MS} ms. Over NATS, each node has its own server.
@@ -168,6 +182,25 @@ const notesOf = ({ runs }: Results): string =>
   Object.entries(NOTES)
     .map(([trial, note]) => (trial in runs ? `\n- ${note}` : ''))
     .join('')
+
+function warmUpsOf({ warmUps = {} }: Results): string {
+  const lines = (['kafka', 'samsa', 'nats'] as const).flatMap((contender) => {
+    const rates = warmUps[contender]
+    if (rates === undefined) return []
+    const level = isLevel(rates, contender === 'kafka') ? 'yes' : '**no**, it may get faster'
+    return [[CONTENDERS[contender], rates.map((rate) => rounded(rate, 3)).join(', '), level]]
+  })
+  if (lines.length === 0) return ''
+  const [jvm, node] = [stepsOf(true), stepsOf(false)]
+  return `
+
+### The warm-up for busy partitions
+
+Each cluster repeats this load in steps of ${WARM_STEP_SECONDS} s until its rate is *level*: the median of the last steps is at most ${RISE_PERCENT} % above that of the steps before them.
+Kafka gets up to ${jvm.max} steps, in groups of ${jvm.compared}, and Samsa up to ${node.max}, in groups of ${node.compared}.
+
+${table(['', 'thousand records/s in each step', 'level'], lines)}`
+}
 
 const besideKafka = (results: Results): string => `## Beside Apache Kafka
 
@@ -185,7 +218,7 @@ ${kafkaTable(results)}
 - Both systems detect a killed leader with their defaults. Kafka waits for a timeout, while Samsa notices that the node has ended. If a machine goes silent, Samsa waits for the same timeout.
   In one process, the [control port](../reference/control-api.md) kills the node.
 - The 40 clients are 20 producers with 4,000 records a second together, and 20 consumers in four groups. Each run has a new cluster, and the figure is the mean of the last third of the load.
-- Partitions come in topics of 1,000 on a new cluster, and 1 % of them get a record. Their creation lasts until the nodes use less than half a core.${notesOf(results)}
+- Partitions come in topics of 1,000 on a new cluster, and 1 % of them get a record. Their creation lasts until the nodes use less than half a core.${notesOf(results)}${warmUpsOf(results)}
 
 ### Where Kafka is ahead
 
@@ -201,7 +234,7 @@ export const pageOf = (results: Results): string => `# Benchmark
 
 ${GENERATED}
 
-All figures come from one run of \`npm run bench -- --headline\`, which takes up to an hour.
+All figures come from one run of \`npm run bench -- --headline\`, which takes up to 75 minutes.${results.added ? ' The exceptions are the later runs in the table below.' : ''}
 It needs Linux, Java 17, Maven, Go, a C compiler and librdkafka, which \`tests/support/peers/install.sh\` installs. [results.json](results.json) has every single measurement.
 
 ${setUp(results)}

@@ -27,7 +27,29 @@ export type SetUp = {
   sizes: Sizes
 }
 
-export type Results = SetUp & Outcome & { minutes: number }
+/** The rate of each step before the trial `busy`, in thousands a second. */
+export type WarmUps = Partial<Record<Contender, number[]>>
+
+export type Results = SetUp &
+  Outcome & {
+    minutes: number
+    warmUps?: WarmUps
+    /** The trials that a later run has measured. */
+    added?: Record<string, SetUp>
+  }
+
+/** Replaces the trials of the later run, and keeps all others. */
+export function withAdded(stored: Results, later: Results): Results {
+  const { runs, failures, warmUps, minutes: _, ...setUp } = later
+  const added = Object.fromEntries(Object.keys(runs).map((trial) => [trial, setUp]))
+  return {
+    ...stored,
+    runs: { ...stored.runs, ...runs },
+    failures: [...stored.failures.filter(({ trial }) => !(trial in runs)), ...failures],
+    ...('busy' in runs && warmUps && { warmUps }),
+    added: { ...stored.added, ...added },
+  }
+}
 
 /** A figure of a trial, such as `['mock-bulk', 'writes']`. */
 export type Source = readonly [trial: string, figure: string]

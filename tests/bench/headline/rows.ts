@@ -1,4 +1,5 @@
 /** The figures that the page shows, and how it writes them. */
+import { BUSY_PARTITIONS } from '../day/phases.ts'
 import type { Contender } from '../schedule.ts'
 import { pairsOf, type Results, type Sizes, type Source, THIN_MBIT } from './results.ts'
 
@@ -12,6 +13,8 @@ export type Row = {
   /** Says why a contender has no figure. */
   absent?: Partial<Record<Contender, string>>
   isInReadme?: true
+  /** The README shows that figure instead, if the results have it. */
+  yieldsTo?: Source
 }
 
 const inReadme = { isInReadme: true } as const
@@ -59,10 +62,22 @@ export const startRows: Row[] = [
   row('memory after the start', ['mock-start', 'memory'], 'MB'),
 ]
 
-export const kafkaRows = ({ loadSeconds, partitions }: Sizes): Row[] => [
+export const kafkaRows = ({ scale, loadSeconds, partitions }: Sizes): Row[] => [
   row('start, until the first write', ['start', 'time'], 's', inReadme),
-  row('rate of writes from franz-go', ['writes', 'throughput'], 'thousand/s', inReadme),
+  row('rate of writes from franz-go', ['writes', 'throughput'], 'thousand/s', {
+    ...inReadme,
+    yieldsTo: ['busy', 'throughput'],
+  }),
   row('CPU time for each of these writes', ['writes', 'cpu'], 'µs'),
+  row(
+    `rate of writes to ${Math.ceil(BUSY_PARTITIONS * scale)} partitions, while 3 groups read`,
+    ['busy', 'throughput'],
+    'thousand/s',
+    inReadme,
+  ),
+  row('CPU time for each of these records', ['busy', 'cpu'], 'µs'),
+  row('their median delay from producer to group', ['busy', 'p50'], 'ms'),
+  row('their p99 delay from producer to group', ['busy', 'p99'], 'ms'),
   row('rate of writes from Java’s producer', ['java-writes', 'throughput'], 'thousand/s'),
   row('rate of writes with lz4', ['lz4-writes', 'throughput'], 'thousand/s'),
   row('CPU time for a write with lz4', ['lz4-writes', 'cpu'], 'µs'),

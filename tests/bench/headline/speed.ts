@@ -11,6 +11,7 @@ const OTHERS = ['kafka', 'kfake'] as const
 const linesOf = (results: Results, rows: Row[], other: (typeof OTHERS)[number]): string[][] =>
   rows
     .filter(({ isInReadme, source }) => isInReadme && pairsOf(results, source, 'samsa', other))
+    .filter(({ yieldsTo }) => !(yieldsTo && pairsOf(results, yieldsTo, 'samsa', other)))
     .map((row) => {
       const unlessBehind = leadOf(results, row, other, 'samsa') ? CONTENDERS.samsa : 'neither'
       return [
