@@ -1,5 +1,6 @@
 /** Shows comparisons as a table: the medians, and the ratio with its bounds. */
 import Table from 'cli-table3'
+import pc from 'picocolors'
 import type { Fences } from './fences.ts'
 import { median, ratioOf } from './statistics.ts'
 import type { Form } from './systems/system.ts'
@@ -36,7 +37,9 @@ export const rowsOf = ({ workload, form, heat, ours, theirs }: Comparison): stri
 const noLines = { mid: '', 'left-mid': '', 'mid-mid': '', 'right-mid': '' }
 
 export function plainTable(titles: string[], lines: readonly string[][]): string {
-  const style = { head: ['bold'], border: ['grey'] }
+  const style = pc.isColorSupported
+    ? { head: ['bold'], border: ['grey'] }
+    : { head: [], border: [] }
   const table = new Table({ head: titles, style, chars: noLines })
   table.push(...lines)
   return table.toString()

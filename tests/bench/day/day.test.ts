@@ -45,6 +45,7 @@ async function played(scripts: [Measures[], Measures[]][], seconds = 1, rounds?:
     ([ours, theirs], at): Match => ({
       phase: `phase${at}`,
       system: 'nats',
+      limits: { peak: 400, ofBest: 80 },
       ours: side(`new${at}`, ours),
       others: [side(`old${at}`, theirs)],
     }),
@@ -77,6 +78,17 @@ test('a repetition must fit into the day, unless the rounds are given', async ()
   assert.match(short.report, '(one run only)')
   const long = await played([[cpu(70, 70), cpu(70, 70)]], DAY_SECONDS, 2)
   assert.is(long.order, 'new0 old0 old0 new0')
+})
+
+test('a build must keep the limits, even if the earlier one is just as bad', async () => {
+  const { passed, report } = await played([
+    [runsOf('peak', [580, 580, 580]), runsOf('peak', [580])],
+    [runsOf('ofBest', [4, 4, 4]), runsOf('ofBest', [4])],
+    [[{ peak: 400, ofBest: 95 }], [{ peak: 580, ofBest: 4 }]],
+  ])
+  assert.equal(passed, [false, false, true])
+  assert.match(report, 'MISSED  phase0 nats: peak memory, MB: 580, but the limit is 400')
+  assert.not.match(report, 'FAILED')
 })
 
 test('a failed run fails the day, and the other phases still run', async () => {

@@ -9,13 +9,22 @@ import { kafka } from '../systems/kafka.ts'
 import { cliOf } from '../systems/samsa-command.ts'
 import { embeddedOf } from '../systems/samsa-embedded.ts'
 import { processesOf } from '../systems/samsa-processes.ts'
+import { nodeIds } from '../systems/system.ts'
 import { type Setup, startSite } from '../thin-link/site.ts'
 import type { Measures } from '../workloads/workload.ts'
 import type { Build } from './earlier-builds.ts'
 import { FIGURES } from './judge.ts'
 import { BUSY_PARTITIONS, KEYED, LIVE, type Phase, phases, steady, WIDE } from './phases.ts'
 import { reportOf } from './report.ts'
-import { findingsOf, hasPassed, type Match, playRounds, ROUNDS_MAX, type Side } from './rounds.ts'
+import {
+  findingsOf,
+  hasPassed,
+  type Match,
+  missesOf,
+  playRounds,
+  ROUNDS_MAX,
+  type Side,
+} from './rounds.ts'
 import { PROMPT_RETENTION, type Stage, usedTopic, withPeaks } from './stage.ts'
 import { WARM_STEP_SECONDS, warmUntilLevel } from './warm-up.ts'
 
@@ -30,7 +39,11 @@ ${phases.map(({ name, seconds, title }) => `  ${name.padEnd(13)}${String(seconds
 Each build plays each phase on a new cluster. A phase that looks worse gets up to ${ROUNDS_MAX} rounds, as long as
 they fit into 15 minutes. A figure is WORSE if its median is beyond the noise, and each run is worse
 than each run of the other build. The noise is 15 % for rates and CPU, 20 % for a node's memory, and
-50 % for times. The exit code is 1 if a figure is worse or a run has failed. Keep the machine quiet.
+50 % for times. The first round is always complete, so keep the machine quiet, and compare with at most two builds.
+
+The last three phases also have limits: 400 MB for a node, no election, and no ISR shrink. Overload and flood
+must keep 80 % of the rate of ten producers, and a p99 of 2 s from the acknowledgement to the read.
+The exit code is 1 if a figure is WORSE, a limit is MISSED, or a run has FAILED.
 
 Delays count from the producer's call, and from the acknowledgement. A record that a group lacks 10 s
 after the load counts with its delay until then. A catch-up counts with at most 20 s. Elections are
@@ -109,6 +122,12 @@ const playAnew = (phase: Phase, system: SystemName, build: Build, { seconds }: P
 
 const sideOf = (name: string, play: Side['play']): Side => ({ name, runs: [], failures: [], play })
 
+/** The one process of an embedded cluster may use the memory of all its nodes. */
+const limitsOf = ({ limits = {} }: Phase, system: SystemName): Measures =>
+  system === 'embedded' && limits['peak']
+    ? { ...limits, peak: limits['peak'] * nodeIds.length }
+    : limits
+
 const matchesOfSamsa = (plan: Plan): Match[] =>
   plan.phases.flatMap((phase) =>
     plan.systems
@@ -116,7 +135,13 @@ const matchesOfSamsa = (plan: Plan): Match[] =>
       .map((system) => {
         const side = (build: Build) =>
           sideOf(build.name, () => playAnew(phase, system, build, plan))
-        return { phase: phase.name, system, ours: side(plan.ours), others: plan.others.map(side) }
+        return {
+          phase: phase.name,
+          system,
+          ours: side(plan.ours),
+          others: plan.others.map(side),
+          limits: limitsOf(phase, system),
+        }
       }),
   )
 
@@ -134,6 +159,7 @@ function matchesOfKafka(plan: Plan, session: Scope): Match[] {
     phase: phase.name,
     system: 'kafka',
     others: [],
+    limits: {},
     ours: sideOf('Kafka', async () => {
       if (phase.properties || phase.roundTripMs) return playAnew(phase, 'kafka', plan.ours, plan)
       shared ??= startWarm(phase)
@@ -145,7 +171,7 @@ function matchesOfKafka(plan: Plan, session: Scope): Match[] {
   }))
 }
 
-/** @returns whether every run succeeded, and no figure is worse */
+/** @returns whether every run succeeded, and no figure is worse or beyond its limit */
 export async function playDay(plan: Plan): Promise<boolean> {
   const beganAt = performance.now()
   const rounds = { ...plan, passedSeconds: () => (performance.now() - beganAt) / 1_000 }
@@ -160,7 +186,12 @@ export async function playDay(plan: Plan): Promise<boolean> {
     })
   }
   const lineOf = (match: Match) =>
-    JSON.stringify({ workload: DAY, ...match, findings: findingsOf(match) })
+    JSON.stringify({
+      workload: DAY,
+      ...match,
+      findings: findingsOf(match),
+      misses: missesOf(match),
+    })
   console.log(plan.isJson ? matches.map(lineOf).join('\n') : reportOf(matches))
   return matches.every(hasPassed)
 }

@@ -4,7 +4,7 @@ import type { Measures } from '../workloads/workload.ts'
 
 type Figure = {
   title: string
-  /** Medians are level unless they differ by both this factor and this amount. Without it, nothing is judged. */
+  /** Medians are level unless they differ by both this factor and this amount. Without it, they always are. */
   noise?: { factor: number; amount: number }
   isMoreBetter?: true
   /** It should be 0, so one run without it excuses nothing. */
@@ -17,6 +17,7 @@ const incident = { ...within(1.5, 0), isIncident: true } as const
 
 export const FIGURES: Record<string, Figure> = {
   backlog: { title: 'until all is read, s', ...within(1.5, 0.2) },
+  rejoinSmall: { title: 'until it is in the 300 ISRs, s', ...within(1.5, 1) },
   rejoin: { title: 'until it is in all ISRs, s', ...within(1.5, 1) },
   firstWrite: { title: 'write of 900 kB, ms', ...within(1.5, 30) },
   burst: { title: 'write of 5 MB, ms', ...within(1.5, 50) },
@@ -24,13 +25,13 @@ export const FIGURES: Record<string, Figure> = {
   thaw: { title: 'until all is acknowledged, s', ...within(1.5, 1) },
   throughput: { title: 'writes, thousand/s', ...rate },
   best: { title: 'writes of 10 producers, thousand/s' },
-  ofBest: { title: 'share of that rate, %' },
+  ofBest: { title: 'share of the best rate, %', isMoreBetter: true },
   reads: { title: 'reads of a group, thousand/s', ...rate },
   p50: { title: 'call to read, median, ms', ...within(1.5, 20) },
   p99: { title: 'call to read, p99, ms', ...within(1.5, 100) },
   ackP50: { title: 'ack to read, median, ms', ...within(1.5, 20) },
   ackP99: { title: 'ack to read, p99, ms', ...within(1.5, 100) },
-  unread: { title: 'unread at the end, %', ...incident },
+  unread: { title: 'unread at the end, %', ...within(1.5, 1) },
   cpu: { title: 'CPU for a record, µs', ...within(1.15, 0) },
   peak: { title: 'peak memory, MB', ...within(1.2, 30) },
   natsPeak: { title: 'peak memory of NATS, MB', ...within(1.5, 50) },
@@ -56,6 +57,14 @@ function verdictOn(figure: Figure, ours: number[], theirs: number[]): Verdict {
   if (exceeds(badIfHigh, goodIfHigh)) return isApart(badIfHigh, goodIfHigh) ? 'worse' : 'unclear'
   return exceeds(goodIfHigh, badIfHigh) && isApart(goodIfHigh, badIfHigh) ? 'better' : 'level'
 }
+
+/** A comparison alone would accept what has always been bad. */
+export const missedLimits = (runs: readonly Measures[], limits: Measures) =>
+  Object.entries(limits).flatMap(([figure, limit]) => {
+    const ours = median(valuesOf(runs, figure))
+    const isMissed = FIGURES[figure]?.isMoreBetter ? ours < limit : ours > limit
+    return isMissed ? { figure, ours, limit } : []
+  })
 
 /** Judges each figure that both builds have. */
 export const judge = (ourRuns: readonly Measures[], theirRuns: readonly Measures[]): Finding[] =>

@@ -18,6 +18,8 @@ export type Phase = {
   writesGigabytes?: true
   /** Between the nodes, if they have links. */
   roundTripMs?: number
+  /** The worst that a figure of Samsa may be, whatever other builds do. `peak` is that of one node. */
+  limits?: Measures
   properties?: Record<string, string>
   /** Creates `LIVE`, and perhaps `WIDE`. @returns the part in which memory, elections and ISRs count */
   prepare(stage: Stage, seconds: number): Promise<() => Promise<Measures>>
@@ -91,12 +93,17 @@ const restart: Phase['prepare'] = async (stage, seconds) => {
   const [away] = await quorumFollowers(stage)
   await stage.stop(away)
   await load(stage.bootstrap, 'fill', SMALL_LOGS)
-  const inSync = () => load(stage.bootstrap, 'insync', { seconds: CATCH_UP_SECONDS_MAX })
+  const inSync = (t: string) =>
+    load(stage.bootstrap, 'insync', { t, seconds: CATCH_UP_SECONDS_MAX })
   return () =>
     underLoad(stage, { ...BULK, groups: 1 }, async () => {
-      const rejoining = secondsOf(() => stage.restart(away).then(inSync))
-      const [rejoin] = await Promise.all([rejoining, sleep(seconds * 1_000)])
-      return { rejoin }
+      const [rejoinSmall, rejoin] = await Promise.all([
+        secondsOf(() => inSync(WIDE)),
+        secondsOf(() => inSync('')),
+        stage.restart(away),
+        sleep(seconds * 1_000),
+      ])
+      return { rejoinSmall, rejoin }
     })
 }
 
@@ -127,12 +134,15 @@ const frozen: Phase['prepare'] = async (stage, wanted) => {
     const flags = { t: LIVE, s: 1_000_000, producers: 100, lead: `${seconds / 2}s` }
     const finish = await beginLoad(bootstrapServers[leader - 1]!, 'pile', flags)
     await sleep(seconds * 1_000)
-    const growth = peakMb([pidOf(leader)]) - before.mb
     process.kill(pidOf(follower), 'SIGCONT')
     const { records = 0, thaw = 0 } = await finish()
+    const growth = peakMb([pidOf(leader)]) - before.mb
     return { growth, thaw, cpu: (1e6 * (cpuSeconds(stage.pids()) - before.cpu)) / records }
   }
 }
+
+const CALM = { peak: 400, elections: 0, shrinks: 0 }
+const UNDER_OVERLOAD = { ...CALM, ofBest: 80, ackP99: 2_000 }
 
 export const phases: readonly Phase[] = [
   {
@@ -179,6 +189,7 @@ export const phases: readonly Phase[] = [
     name: 'overload',
     title: `100 producers write keyed records of 300 B to ${BUSY_PARTITIONS} partitions, and 3 groups read them`,
     seconds: 9,
+    limits: UNDER_OVERLOAD,
     prepare: overloaded(BUSY_PARTITIONS, KEYED),
   },
   {
@@ -186,6 +197,7 @@ export const phases: readonly Phase[] = [
     title: '100 producers keep 5 MB each on the way to 6 partitions, and a group reads them',
     seconds: 5,
     writesGigabytes: true,
+    limits: UNDER_OVERLOAD,
     prepare: overloaded(6, { ...KEYED, s: 10_000, buffered: 500, groups: 1 }),
   },
   {
@@ -195,6 +207,7 @@ export const phases: readonly Phase[] = [
     needsProcesses: true,
     properties: { 'broker.session.timeout.ms': '120000', 'replica.lag.time.max.ms': '120000' },
     writesGigabytes: true,
+    limits: CALM,
     prepare: frozen,
   },
 ]

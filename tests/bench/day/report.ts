@@ -3,7 +3,7 @@ import { median } from '../statistics.ts'
 import { nodeIds } from '../systems/system.ts'
 import { plainTable, short } from '../table.ts'
 import { FIGURES, valuesOf } from './judge.ts'
-import { findingsOf, hasPassed, type Match, type Side } from './rounds.ts'
+import { findingsOf, hasPassed, type Match, missesOf, type Side } from './rounds.ts'
 
 const MARKS = { worse: 'WORSE than', unclear: 'perhaps worse than', better: 'better than' }
 
@@ -24,6 +24,7 @@ function rowsOf(match: Match): string[][] {
       const marks = findings.flatMap(({ figure, verdict, against }) =>
         figure === name && verdict !== 'level' ? `${MARKS[verdict]} ${against}` : [],
       )
+      if (missesOf(match).some(({ figure }) => figure === name)) marks.unshift('MISSED its limit')
       return ['', title, ...sides.map((side) => cellOf(side, name)), marks.join(', ')]
     })
   return [[match.phase, 'runs', ...sides.map(({ runs }) => String(runs.length)), ''], ...rows]
@@ -39,6 +40,10 @@ function complaintsOf(match: Match): string[] {
         ({ figure, ours, theirs, against }) =>
           `WORSE   ${where}: ${FIGURES[figure]?.title}: ${short(ours)}, but ${short(theirs)} on ${against}${doubt}`,
       ),
+    ...missesOf(match).map(
+      ({ figure, ours, limit }) =>
+        `MISSED  ${where}: ${FIGURES[figure]?.title}: ${short(ours)}, but the limit is ${short(limit)}${doubt}`,
+    ),
     ...[match.ours, ...match.others].flatMap(({ name, failures }) =>
       failures.map((why) => `FAILED  ${where} on ${name}: ${why.trim().split('\n').at(-1)}`),
     ),

@@ -4,7 +4,7 @@
  */
 import { words } from '../table.ts'
 import type { Measures } from '../workloads/workload.ts'
-import { judge } from './judge.ts'
+import { judge, missedLimits } from './judge.ts'
 
 export const DAY_SECONDS = 15 * 60
 export const ROUNDS_MAX = 3
@@ -18,8 +18,8 @@ export type Side = {
   play(): Promise<Measures>
 }
 
-/** One phase on one system. `ours` is judged against each of `others`. */
-export type Match = { phase: string; system: string; ours: Side; others: Side[] }
+/** One phase on one system. `ours` is judged against each of `others`, and against the limits. */
+export type Match = { phase: string; system: string; ours: Side; others: Side[]; limits: Measures }
 
 export type Rounds = {
   /** With this, all sides have exactly that many runs, however long they take. */
@@ -34,15 +34,19 @@ export const findingsOf = ({ ours, others }: Match) =>
     judge(ours.runs, runs).map((finding) => ({ ...finding, against: name })),
   )
 
+export const missesOf = ({ ours, limits }: Match) => missedLimits(ours.runs, limits)
+
 export const hasPassed = (match: Match): boolean =>
+  missesOf(match).length === 0 &&
   [match.ours, ...match.others].every(({ failures }) => failures.length === 0) &&
   findingsOf(match).every(({ verdict }) => verdict !== 'worse')
 
-function sidesInDoubt({ ours, others }: Match): Side[] {
+function sidesInDoubt(match: Match): Side[] {
+  const { ours, others } = match
   const ahead = others.filter(({ runs }) =>
     judge(ours.runs, runs).some(({ verdict }) => verdict === 'worse' || verdict === 'unclear'),
   )
-  return ahead.length === 0 ? [] : [ours, ...ahead]
+  return ahead.length === 0 && missesOf(match).length === 0 ? [] : [ours, ...ahead]
 }
 
 export async function playRounds(matches: Match[], { rounds, passedSeconds, told }: Rounds) {

@@ -6,7 +6,7 @@
 //	load pile    -t TOPIC -s SIZE -producers P           five requests each, to the bootstrap server
 //	load fill    -t TOPIC -n RECORDS -p PARTITIONS       equally many records for each partition
 //	load backlog -t TOPIC -n RECORDS -groups G -seconds S   until each new group has read them all
-//	load insync  -seconds S                              until all replicas of all topics are in sync
+//	load insync  -t TOPIC -seconds S                     until its replicas are in sync; "" means all topics
 package main
 
 import (
@@ -19,6 +19,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"os"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -215,7 +216,7 @@ func insync(ctx context.Context) answer {
 	asks := client()
 	defer asks.Close()
 	within(time.Duration(*seconds)*time.Second, func() bool {
-		all, err := kadm.NewClient(asks).ListTopicsWithInternal(ctx)
+		all, err := kadm.NewClient(asks).ListTopicsWithInternal(ctx, strings.Fields(*topic)...)
 		lacking := 0
 		all.EachPartition(func(p kadm.PartitionDetail) { lacking += len(p.Replicas) - len(p.ISR) })
 		return err == nil && len(all) > 0 && lacking == 0
