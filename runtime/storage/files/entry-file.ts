@@ -8,6 +8,8 @@ import type { Disk } from '../../system/disk/disk.ts'
 import { closedFile, type OpenFile, type OpenFiles } from './open-files.ts'
 
 const PENDING_ENTRIES = 32
+/** Stored checksums depend on this number. */
+const PART_ENTRIES = 8192
 const BLOCK_BYTES = 4096
 /** Reads are synchronous, so all files share one block. */
 const block = Buffer.allocUnsafeSlow(BLOCK_BYTES)
@@ -117,22 +119,53 @@ export function readEntry<T>(
   return look(block, 0)
 }
 
+/** All written entries, in parts. Each part is valid until the next one is read. */
+export function* writtenParts({ file, written, entryBytes }: EntryFile, files: OpenFiles) {
+  const size = written * entryBytes
+  const part = Buffer.alloc(Math.min(written, PART_ENTRIES) * entryBytes)
+  for (let at = 0; at < size; at += part.length) {
+    const length = Math.min(part.length, size - at)
+    file.disk.read(files.fd(file), part, 0, length, at)
+    yield part.subarray(0, length)
+  }
+}
+
+export type IsBelow = (bytes: Buffer, at: number) => boolean
+
 /**
- * The last entry for which `isBelow` is true, or -1. It must be true for all entries before it,
- * too.
+ * Like `searchEntries`, in a file that may be damaged. It searches again before an entry that is not
+ * confirmed, and leaves out twice as many each time.
+ */
+export function searchConfirmed(
+  entries: EntryFile,
+  files: OpenFiles,
+  isBelow: IsBelow,
+  isConfirmed: (index: number) => boolean,
+): number {
+  let found = searchEntries(entries, files, isBelow)
+  for (let back = 1; found >= 0 && !isConfirmed(found); back *= 2) {
+    found = searchEntries(entries, files, isBelow, Math.max(0, found + 1 - back))
+  }
+  return found
+}
+
+/**
+ * The last of the first `count` entries for which `isBelow` is true, or -1. It must be true for all
+ * entries before it, too.
  */
 export function searchEntries(
   entries: EntryFile,
   files: OpenFiles,
-  isBelow: (bytes: Buffer, at: number) => boolean,
+  isBelow: IsBelow,
+  count = entryCount(entries),
 ): number {
-  const { entryBytes, written, pending, pendingCount } = entries
-  if (pendingCount > 0 && isBelow(pending, 0)) {
-    return written + lastBelow(pending, pendingCount, entryBytes, isBelow)
+  const { entryBytes, written, pending } = entries
+  if (count > written && isBelow(pending, 0)) {
+    return written + lastBelow(pending, count - written, entryBytes, isBelow)
   }
   const perBlock = Math.floor(BLOCK_BYTES / entryBytes)
   let low = 0 // all entries before this one are below
-  let high = written // this entry and all later ones are not
+  let high = Math.min(written, count) // this entry and all later ones are not
   while (high - low > perBlock) {
     const middle = (low + high) >>> 1
     if (readEntry(entries, files, middle, isBelow)) low = middle + 1
@@ -144,12 +177,7 @@ export function searchEntries(
   return low + lastBelow(block, high - low, entryBytes, isBelow)
 }
 
-function lastBelow(
-  bytes: Buffer,
-  count: number,
-  entryBytes: number,
-  isBelow: (bytes: Buffer, at: number) => boolean,
-): number {
+function lastBelow(bytes: Buffer, count: number, entryBytes: number, isBelow: IsBelow): number {
   let low = 0
   let high = count
   while (low < high) {

@@ -9,7 +9,7 @@
 import { METADATA_TOPIC } from '../../../actors/metadata/topic-names.ts'
 import { crc32c } from '../../../transport/records/crc32c.ts'
 import { joinPath } from '../../system/disk/disk.ts'
-import type { EntryFile } from '../files/entry-file.ts'
+import { type EntryFile, writtenParts } from '../files/entry-file.ts'
 import type { OpenFiles } from '../files/open-files.ts'
 import { replaceFile } from '../files/small-files.ts'
 import { type Segment, writeIndexes } from '../segment/segment.ts'
@@ -17,13 +17,27 @@ import type { LogState } from './state.ts'
 
 export const INDEX_CHECKSUMS = 'samsa-index-checkpoint'
 
-/** Only the end of a large index is read, because a log may have thousands of them. */
+/** Only the end of a sparse index is read, because lookups confirm the entries that they use. */
 const SPARSE_BYTES_MAX = 4096
+/** Before version 0.6, a checksum covered only this much of a `.txnindex`. */
 const ABORTED_BYTES_MAX = 64 * 1024
 const NEVER_MATCHES = 2 ** 32
 
+export const matchesChecksum = (segment: Segment, files: OpenFiles): boolean =>
+  segment.checksum === checksumOfEnds(segment, files) ||
+  segment.checksum === checksumOf(segment, files)
+
+/** Also covers a whole `.txnindex`, since no lookup would notice that it lacks a transaction. */
+function checksumOf(segment: Segment, files: OpenFiles): number {
+  const { aborted } = segment
+  const ofEnds = checksumOfEnds(segment, files)
+  if (!aborted || aborted.written * aborted.entryBytes <= ABORTED_BYTES_MAX) return ofEnds
+  const ofParts = Array.from(writtenParts(aborted, files), (part) => crc32c(part))
+  return crc32c(Buffer.from([ofEnds, ...ofParts].join()))
+}
+
 /** Covers the size of the segment, and the size and the last entries of each index. */
-export function checksumOf({ sizeBytes, offsets, times, aborted }: Segment, files: OpenFiles) {
+function checksumOfEnds({ sizeBytes, offsets, times, aborted }: Segment, files: OpenFiles) {
   function describe({ file, written, entryBytes }: EntryFile, bytesMax: number) {
     if (written === 0) return ''
     const size = written * entryBytes

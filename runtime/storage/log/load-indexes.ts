@@ -2,7 +2,7 @@
 import { refuse } from '../../../transport/protocol/errors.ts'
 import { isTransactional } from '../../../transport/records/batch.ts'
 import { entryCount } from '../files/entry-file.ts'
-import { isAbortedIndexSound } from '../segment/aborted-index.ts'
+import { areAbortedInOrder, isAbortedIndexSound } from '../segment/aborted-index.ts'
 import { lastIndexedOffset } from '../segment/offset-index.ts'
 import {
   clearIndexes,
@@ -13,8 +13,8 @@ import {
   segmentFiles,
   writeIndexes,
 } from '../segment/segment.ts'
-import { lastIndexedTime } from '../segment/time-index.ts'
-import { checksumOf, markWrong } from './index-checksums.ts'
+import { endsInOrder, lastIndexedTime } from '../segment/time-index.ts'
+import { markWrong, matchesChecksum } from './index-checksums.ts'
 import { activeSegment, type LogState } from './state.ts'
 import { rebuildAborted } from './transactions.ts'
 import { isOwnOf, walkLog } from './walk.ts'
@@ -70,7 +70,9 @@ function trust(log: LogState, segment: Segment): boolean {
   const indexed = lastIndexedTime(segment.times, files)
   segment.maxTimestamp = indexed?.timestamp ?? -1
   segment.maxTimestampOffset = segment.baseOffset + (indexed?.relativeOffset ?? -1)
-  return segment.checksum === undefined || segment.checksum === checksumOf(segment, files)
+  const { checksum, times, aborted } = segment
+  if (aborted !== undefined && !areAbortedInOrder(aborted, files)) return false
+  return checksum === undefined ? endsInOrder(times, files) : matchesChecksum(segment, files)
 }
 
 /**
@@ -97,7 +99,7 @@ function areIndexesSound(log: LogState, segment: Segment): boolean {
   return offset.position < sizeBytes && (time === undefined || time.relativeOffset >= 0)
 }
 
-function rebuildIndexes(log: LogState, segment: Segment) {
+export function rebuildIndexes(log: LogState, segment: Segment) {
   const { files } = log.shared
   let hasTransactions = false
   clearIndexes(segment)

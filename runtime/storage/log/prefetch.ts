@@ -5,6 +5,7 @@
  */
 import type { PartOfAnswer } from '../../../actors/ports/partition-log.ts'
 import { batchSize, nextOffset } from '../../../transport/records/batch.ts'
+import { guessedPosition } from '../segment/offset-index.ts'
 import type { Segment } from '../segment/segment.ts'
 import { notePrefetch } from './quick-reads.ts'
 import { begin } from './read.ts'
@@ -60,7 +61,7 @@ export async function prefetch(
     const segment = log.segments[index]
     if (segment === undefined) return 0
     const { sizeBytes } = segment
-    const start = begin(log, segment, from)
+    const start = begin(log, segment, from, guessedPosition)
     const guessedEnd = start + maxBytes + 2 * MARGIN_BYTES
     if (part !== undefined) part.answer.bytesLeft -= Math.min(maxBytes, sizeBytes - start)
     const isMade = await prefetchBytes(log, segment, start, guessedEnd, isCurrent, part)

@@ -12,10 +12,10 @@ import {
 } from '../../../transport/records/batch.ts'
 import { records } from '../../../transport/records/records.ts'
 import { unpack } from '../../../transport/records/unpack-batch.ts'
-import { positionTwoBefore } from '../segment/offset-index.ts'
 import { latestTime, type Segment } from '../segment/segment.ts'
-import { type IndexedTime, timeBefore, timeFrom, timeUpTo } from '../segment/time-index.ts'
+import { isOlderThan, isUpTo } from '../segment/time-index.ts'
 import { findHead } from '../validation/record-heads.ts'
+import { indexedOffset, skipOlder } from './indexed-times.ts'
 import { knownPosition, remember } from './read.ts'
 import { type LogState, segmentAt, segmentIndexAt } from './state.ts'
 import { findPosition, walkLog } from './walk.ts'
@@ -57,9 +57,9 @@ export function maxTimestampOf(log: LogState, upTo: number): FileOffset | undefi
 function latestBelow(log: LogState, segment: Segment, upTo: number): number {
   const { maxTimestampOffset, maxTimestamp: time } = segment
   if (maxTimestampOffset < upTo && segment.baseOffset >= log.startOffset) return time
-  const indexed = timeUpTo(segment.times, log.shared.files, upTo - 1 - segment.baseOffset)
+  const indexed = indexedOffset(log, segment, isUpTo(upTo - 1 - segment.baseOffset))
   let latest = -1
-  const from = findPosition(log, segment, offsetOf(log, segment, indexed))
+  const from = findPosition(log, segment, indexed)
   walkLog(log, segment, from, 'headers', (b, at, position) => {
     const [time, last] = [latestTime(b, at), lastOffset(b, at)]
     if (time > latest) {
@@ -84,33 +84,10 @@ function latestInBatch(log: LogState, segment: Segment, position: number, upTo: 
   return latest
 }
 
-/**
- * Where to begin, by the time index. A segment may have a GiB, so do not walk it from its start.
- */
-const offsetOf = ({ startOffset }: LogState, { baseOffset }: Segment, indexed?: IndexedTime) =>
-  Math.max(startOffset, baseOffset + (indexed?.relativeOffset ?? 0))
-
-/**
- * All batches before this position are older than the timestamp. The time index alone does not
- * show that, since it gets no entries while timestamps do not rise.
- *
- * With each entry of the offset index, a writer adds the largest timestamp so far to the time index
- * if it has risen. So no batch up to an offset entry reaches the timestamp, unless a time entry at
- * or below that offset does. Go back one more entry, since an old Kafka may have indexed the first
- * offset of an append together with the largest timestamp of all its batches.
- */
-function endOfOlder({ shared: { files } }: LogState, segment: Segment, timestamp: number): number {
-  // The time index has no entries for negative timestamps.
-  if (timestamp < 0) return 0
-  const reached = timeFrom(segment.times, files, timestamp)?.relativeOffset
-  return positionTwoBefore(segment.offsets, files, reached ?? Number.POSITIVE_INFINITY)
-}
-
 function findRecord(log: LogState, segment: Segment, timestamp: number): FileOffset | undefined {
   let found: FileOffset | undefined
-  const indexed = timeBefore(segment.times, log.shared.files, timestamp)
-  const from = offsetOf(log, segment, indexed)
-  const position = Math.max(findPosition(log, segment, from), endOfOlder(log, segment, timestamp))
+  const from = indexedOffset(log, segment, isOlderThan(timestamp))
+  const position = skipOlder(log, segment, findPosition(log, segment, from), timestamp)
   const stopped = walkLog(log, segment, position, 'headers', (b, at) => {
     if (maxTimestamp(b, at) < timestamp) return true
     found = firstRecord(b, at, from)

@@ -18,7 +18,7 @@ import {
   nextOffset,
   wholeBatch,
 } from '../../../transport/records/batch.ts'
-import { positionBefore } from '../segment/offset-index.ts'
+import { confirmedPosition } from '../segment/offset-index.ts'
 import { isWhole, readBatches } from '../segment/read-batches.ts'
 import { RELATIVE_OFFSET_MAX, type Segment } from '../segment/segment.ts'
 import { isQuickAt, timedRead } from './quick-reads.ts'
@@ -193,12 +193,17 @@ function soundPart(bytes: Buffer, start: number): Buffer {
   return bytes.subarray(0, end)
 }
 
-export function begin(log: LogState, segment: Segment, from: number): number {
+export function begin(
+  log: LogState,
+  segment: Segment,
+  from: number,
+  lookUp = confirmedPosition,
+): number {
   const known = knownPosition(log, segment, from)
   if (known !== undefined) return known
   const relative = from - segment.baseOffset
   if (relative <= 0) return 0
-  return positionBefore(segment.offsets, log.shared.files, Math.min(relative, RELATIVE_OFFSET_MAX))
+  return lookUp(segment, log.shared.files, Math.min(relative, RELATIVE_OFFSET_MAX))
 }
 
 export const knownPosition = ({ cursors }: LogState, segment: Segment, offset: number) =>

@@ -9,7 +9,9 @@ import { createSegment, type Segment, truncateSegment } from '../segment/segment
 import { abortCleaning } from './cleaning.ts'
 import { dropSegments } from './drop-segments.ts'
 import { makeFolder } from './folder.ts'
+import { canTruncateTimes } from './indexed-times.ts'
 import { truncateEpochsFromEnd } from './leader-epochs.ts'
+import { rebuildIndexes } from './load-indexes.ts'
 import { prefetchBytes } from './prefetch.ts'
 import {
   dropProducerSnapshots,
@@ -46,9 +48,11 @@ export function truncateTo(log: LogState, offset: number) {
   const segment = segmentAt(log, index)
   const position = findPosition(log, segment, offset)
   const end = Math.min(offset, offsetAt(log, segment, position))
+  const areTimesRight = canTruncateTimes(log, segment, end)
   beforeEndMoves(log, end)
   dropSegments(log, log.segments.splice(index + 1), 0)
   cutSegment(log, segment, position, end)
+  if (!areTimesRight) rebuildIndexes(log, segment)
   // Not earlier: the steps above need the epochs to recognise the log's own batches.
   truncateEpochsFromEnd(log.epochs, end)
   log.endOffset = end

@@ -10,7 +10,7 @@ import {
   partitionLeaderEpoch,
   storedOffset,
 } from '../../../transport/records/batch.ts'
-import { positionBefore } from '../segment/offset-index.ts'
+import { confirmedPosition } from '../segment/offset-index.ts'
 import type { IsOwn } from '../segment/read-batches.ts'
 import { RELATIVE_OFFSET_MAX, type Segment } from '../segment/segment.ts'
 import { type Visit, walkBatches } from '../segment/walk.ts'
@@ -59,6 +59,6 @@ export const walkLog = (
 export function findPosition(log: LogState, segment: Segment, offset: number): number {
   const relative = Math.min(offset - segment.baseOffset, RELATIVE_OFFSET_MAX)
   if (relative <= 0) return 0
-  const from = positionBefore(segment.offsets, log.shared.files, relative)
+  const from = confirmedPosition(segment, log.shared.files, relative)
   return walkLog(log, segment, from, 'headers', (b, at) => nextOffset(b, at) <= offset)
 }

@@ -10,6 +10,7 @@ import {
   readEntry,
   searchEntries,
   truncateEntries,
+  writtenParts,
 } from '../files/entry-file.ts'
 import type { OpenFiles } from '../files/open-files.ts'
 
@@ -40,6 +41,19 @@ const decode = (bytes: Buffer, begin: number): AbortedTransaction => ({
 export const isAbortedIndexSound = (index: EntryFile, files: OpenFiles): boolean =>
   index.fileEntries === index.written &&
   (index.written === 0 || readEntry(index, files, 0, (b, p) => b.readInt16BE(p)) === VERSION)
+
+/** Finds zeros and most other damage without a checksum. */
+export function areAbortedInOrder(index: EntryFile, files: OpenFiles): boolean {
+  let before = 0
+  for (const part of writtenParts(index, files)) {
+    for (let begin = 0; begin < part.length; begin += ABORTED_ENTRY_BYTES) {
+      const marker = offsetAt(part, begin + at.lastOffset)
+      if (marker <= before) return false
+      before = marker
+    }
+  }
+  return true
+}
 
 /** Transactions are added in the order of their markers. */
 export function indexAborted(index: EntryFile, files: OpenFiles, of: AbortedTransaction) {

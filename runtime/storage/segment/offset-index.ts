@@ -5,14 +5,25 @@
  */
 import { invariant } from '../../../actors/common/invariant.ts'
 import {
+  BATCH_HEADER_BYTES,
+  baseOffset,
+  lastOffset,
+  MAGIC,
+  magic,
+} from '../../../transport/records/batch.ts'
+import {
   type EntryFile,
   entryCount,
+  type IsBelow,
   nextEntry,
   readEntry,
+  searchConfirmed,
   searchEntries,
   truncateEntries,
 } from '../files/entry-file.ts'
 import type { OpenFiles } from '../files/open-files.ts'
+import { type BatchFile, holds } from './read-batches.ts'
+import { walkBatches } from './walk.ts'
 
 export const OFFSET_ENTRY_BYTES = 8
 
@@ -37,16 +48,59 @@ export function indexOffset(
   index.pending.writeInt32BE(position, at + 4)
 }
 
-/** The position where a search for an offset begins: no batch before it holds that offset. */
-export function positionBefore(index: EntryFile, files: OpenFiles, relativeOffset: number): number {
-  const found = searchEntries(index, files, (b, at) => b.readInt32BE(at) <= relativeOffset)
-  return found < 0 ? 0 : readEntry(index, files, found, decode).position
+type Indexed = BatchFile & { baseOffset: number; offsets: EntryFile }
+
+/** Reads are synchronous, so all segments share one header. */
+const header = Buffer.allocUnsafeSlow(BATCH_HEADER_BYTES)
+
+/** Whether a batch begins at the position of an entry, and no later than at its offset (S7). */
+function isConfirmed(segment: Indexed, files: OpenFiles, entry: number): boolean {
+  const { relativeOffset, position } = readEntry(segment.offsets, files, entry, decode)
+  // Positions rise, so this also finds zeros.
+  if (position < entry || position >= segment.sizeBytes) return false
+  const offset = segment.baseOffset + relativeOffset
+  const held = segment.log.disk.read(files.fd(segment.log), header, 0, header.length, position)
+  return holds(() => {
+    const isBatch = held === header.length && magic(header, 0) === MAGIC
+    if (isBatch && lastOffset(header, 0) === offset) return true
+    // Kafka may have indexed another offset of an append. Then only the CRC shows that this is a batch.
+    let isSo = false
+    walkBatches(segment, files, position, 'headers', (b, at, _, isChecked) => {
+      isSo = isChecked && baseOffset(b, at) <= offset
+      return false
+    })
+    return isSo
+  })
 }
 
-/** The position of the second to last entry below an offset, or 0. */
-export function positionTwoBefore(index: EntryFile, files: OpenFiles, relativeOffset: number) {
-  const found = searchEntries(index, files, (b, at) => b.readInt32BE(at) < relativeOffset) - 1
-  return found < 0 ? 0 : readEntry(index, files, found, decode).position
+const isUpTo =
+  (relativeOffset: number): IsBelow =>
+  (b, at) =>
+    b.readInt32BE(at) <= relativeOffset
+
+const positionOf = (index: EntryFile, files: OpenFiles, entry: number): number =>
+  entry < 0 ? 0 : readEntry(index, files, entry, decode).position
+
+/** The position where a search for an offset begins: no batch before it holds that offset. */
+export function confirmedPosition(segment: Indexed, files: OpenFiles, relativeOffset: number) {
+  const { offsets } = segment
+  const confirms = (entry: number) => isConfirmed(segment, files, entry)
+  return positionOf(
+    offsets,
+    files,
+    searchConfirmed(offsets, files, isUpTo(relativeOffset), confirms),
+  )
+}
+
+/** Like `confirmedPosition`, but it reads no batch. It may be wrong, so only a prefetch can use it. */
+export const guessedPosition = ({ offsets }: Indexed, files: OpenFiles, relativeOffset: number) =>
+  Math.max(0, positionOf(offsets, files, searchEntries(offsets, files, isUpTo(relativeOffset))))
+
+/** The offset of the second to last entry below an offset, or -1. */
+export function offsetTwoBefore(index: EntryFile, files: OpenFiles, relativeOffset: number) {
+  const found = searchEntries(index, files, isUpTo(relativeOffset - 1)) - 1
+  const offset = found < 0 ? -1 : readEntry(index, files, found, decode).relativeOffset
+  return offset < relativeOffset ? offset : -1
 }
 
 export function lastIndexedOffset(index: EntryFile, files: OpenFiles): IndexedOffset | undefined {
@@ -55,7 +109,10 @@ export function lastIndexedOffset(index: EntryFile, files: OpenFiles): IndexedOf
 }
 
 /** Drops the entries of batches that begin at or after a position. */
-export function truncateOffsets(index: EntryFile, files: OpenFiles, sizeBytes: number) {
-  const last = searchEntries(index, files, (b, at) => b.readInt32BE(at + 4) < sizeBytes)
-  truncateEntries(index, files, last + 1)
+export function truncateOffsets(segment: Indexed, files: OpenFiles, sizeBytes: number) {
+  const isKept: IsBelow = (b, at) => b.readInt32BE(at + 4) < sizeBytes
+  const last = searchConfirmed(segment.offsets, files, isKept, (at) =>
+    isConfirmed(segment, files, at),
+  )
+  truncateEntries(segment.offsets, files, last + 1)
 }

@@ -75,7 +75,8 @@ function areSound(
 export const isWhole = (bytes: Buffer, at: number, isChecked = false): boolean =>
   holds(() => (isChecked || checkBatch(bytes, at) > 0) && lastOffset(bytes, at) >= 0)
 
-function holds(check: () => boolean): boolean {
+/** False also if the check meets bytes that are no batch. */
+export function holds(check: () => boolean): boolean {
   try {
     return check()
   } catch (error) {

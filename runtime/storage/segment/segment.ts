@@ -274,7 +274,7 @@ export function truncateSegment(
   segment.checksum = undefined
   segment.log.disk.truncate(files.fd(segment.log), sizeBytes)
   segment.sizeBytes = sizeBytes
-  truncateOffsets(segment.offsets, files, sizeBytes)
+  truncateOffsets(segment, files, sizeBytes)
   truncateTimes(segment.times, files, endOffset - segment.baseOffset)
   if (segment.aborted !== undefined) truncateAborted(segment.aborted, files, endOffset)
   restoreTimestamps(segment, files, isOwn)

@@ -5,6 +5,7 @@
 import {
   type EntryFile,
   entryCount,
+  type IsBelow,
   nextEntry,
   readEntry,
   searchEntries,
@@ -44,40 +45,29 @@ export function lastIndexedTime(index: EntryFile, files: OpenFiles): IndexedTime
   return count === 0 ? undefined : readEntry(index, files, count - 1, decode)
 }
 
-/** The last entry below a timestamp. All records up to its offset are older than that timestamp. */
-export function timeBefore(
-  index: EntryFile,
-  files: OpenFiles,
-  timestamp: number,
-): IndexedTime | undefined {
-  const found = searchEntries(index, files, (b, at) => timestampAt(b, at) < timestamp)
-  return found < 0 ? undefined : readEntry(index, files, found, decode)
-}
+export const indexedTime = (index: EntryFile, files: OpenFiles, entry: number): IndexedTime =>
+  readEntry(index, files, entry, decode)
 
-/** The first entry at or above a timestamp. */
-export function timeFrom(
-  index: EntryFile,
-  files: OpenFiles,
-  timestamp: number,
-): IndexedTime | undefined {
-  const found = searchEntries(index, files, (b, at) => timestampAt(b, at) < timestamp) + 1
-  return found === entryCount(index) ? undefined : readEntry(index, files, found, decode)
-}
+export const isOlderThan =
+  (timestamp: number): IsBelow =>
+  (b, at) =>
+    timestampAt(b, at) < timestamp
 
-/**
- * The last entry at or below an offset. No record before the entry's offset has such a late
- * timestamp.
- */
-export function timeUpTo(
-  index: EntryFile,
-  files: OpenFiles,
-  relativeOffset: number,
-): IndexedTime | undefined {
-  const found = searchEntries(index, files, (b, at) => b.readInt32BE(at + 8) <= relativeOffset)
-  return found < 0 ? undefined : readEntry(index, files, found, decode)
+export const isUpTo =
+  (relativeOffset: number): IsBelow =>
+  (b, at) =>
+    b.readInt32BE(at + 8) <= relativeOffset
+
+/** Retention goes by the last entry, so zeros there would make all records look old. */
+export function endsInOrder(index: EntryFile, files: OpenFiles): boolean {
+  const last = entryCount(index) - 1
+  return (
+    last < 1 ||
+    indexedTime(index, files, last - 1).timestamp < indexedTime(index, files, last).timestamp
+  )
 }
 
 export function truncateTimes(index: EntryFile, files: OpenFiles, relativeOffset: number) {
-  const last = searchEntries(index, files, (b, at) => b.readInt32BE(at + 8) < relativeOffset)
+  const last = searchEntries(index, files, isUpTo(relativeOffset - 1))
   truncateEntries(index, files, last + 1)
 }

@@ -1,0 +1,83 @@
+/**
+ * Looks up a time index. Its checksum covers only its end, so an entry counts only if the batch that
+ * it names confirms it. Damage then costs a longer walk instead of a wrong answer (S7).
+ */
+import { BATCH_HEADER_BYTES, holdsHeader, maxTimestamp } from '../../../transport/records/batch.ts'
+import { entryCount, type IsBelow, searchConfirmed, searchEntries } from '../files/entry-file.ts'
+import { confirmedPosition, offsetTwoBefore } from '../segment/offset-index.ts'
+import { readBatches } from '../segment/read-batches.ts'
+import type { Segment } from '../segment/segment.ts'
+import { indexedTime, isOlderThan, isUpTo } from '../segment/time-index.ts'
+import type { LogState } from './state.ts'
+import { findPosition, isOwnOf } from './walk.ts'
+
+function timeAt(log: LogState, segment: Segment, position: number): number | undefined {
+  const header = Buffer.allocUnsafe(BATCH_HEADER_BYTES)
+  const { held } = readBatches(
+    segment,
+    log.shared.files,
+    header,
+    header.length,
+    position,
+    isOwnOf(log, segment),
+  )
+  return holdsHeader(header, 0, held) ? maxTimestamp(header, 0) : undefined
+}
+
+/** Also true before the first entry and after the last one. */
+function isConfirmed(log: LogState, segment: Segment, entry: number): boolean {
+  const { times, baseOffset } = segment
+  if (entry < 0 || entry >= entryCount(times)) return true
+  const { timestamp, relativeOffset } = indexedTime(times, log.shared.files, entry)
+  // Many batches may have this timestamp, but those after the next entry follow a larger one.
+  const next = entry + 1 < entryCount(times) && indexedTime(times, log.shared.files, entry + 1)
+  if (next && next.relativeOffset <= relativeOffset) return false
+  return timeAt(log, segment, findPosition(log, segment, baseOffset + relativeOffset)) === timestamp
+}
+
+/** Whether a search that ends at this entry has missed no rise of the timestamps. */
+const isBoundary = (log: LogState, segment: Segment, entry: number): boolean =>
+  isConfirmed(log, segment, entry) && isConfirmed(log, segment, entry + 1)
+
+/** The offset of the last such entry, or the log start. No record before it is later than that entry. */
+export function indexedOffset(log: LogState, segment: Segment, isBelow: IsBelow): number {
+  const { files } = log.shared
+  const found = searchConfirmed(segment.times, files, isBelow, (at) =>
+    isConfirmed(log, segment, at),
+  )
+  const relative = found < 0 ? 0 : indexedTime(segment.times, files, found).relativeOffset
+  return Math.max(log.startOffset, segment.baseOffset + relative)
+}
+
+/**
+ * Moves a position past batches that are older than the timestamp. The time index alone does not
+ * show them, since it gets no entries while timestamps do not rise.
+ *
+ * With each entry of the offset index, a writer adds the largest timestamp so far to the time index
+ * if it has risen. So no batch up to an offset entry reaches the timestamp, unless a time entry at
+ * or below that offset does. Go back one more entry, since an old Kafka may have indexed the first
+ * offset of an append together with the largest timestamp of all its batches.
+ */
+export function skipOlder(
+  log: LogState,
+  segment: Segment,
+  from: number,
+  timestamp: number,
+): number {
+  // The time index has no entries for negative timestamps.
+  if (timestamp < 0) return from
+  const { files } = log.shared
+  const { times, offsets } = segment
+  const older = searchEntries(times, files, isOlderThan(timestamp))
+  const isLast = older + 1 === entryCount(times)
+  const reached = isLast ? Infinity : indexedTime(times, files, older + 1).relativeOffset
+  const position = confirmedPosition(segment, files, offsetTwoBefore(offsets, files, reached))
+  if (position <= from || !isBoundary(log, segment, older)) return from
+  return (timeAt(log, segment, position) ?? timestamp) < timestamp ? position : from
+}
+
+/** Whether the entries that a truncation to this offset keeps tell the largest timestamp. */
+export function canTruncateTimes(log: LogState, segment: Segment, end: number): boolean {
+  const last = searchEntries(segment.times, log.shared.files, isUpTo(end - 1 - segment.baseOffset))
+  return isBoundary(log, segment, last)
+}
