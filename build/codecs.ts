@@ -9,6 +9,7 @@ import { present } from '../actors/common/invariant.ts'
 import { type Codec, layoutOf } from '../transport/protocol/codec.ts'
 import { decoderSource } from '../transport/protocol/decoder.ts'
 import { encoderSource } from '../transport/protocol/encoder.ts'
+import { EnvelopeWithOffset } from '../transport/schemas/58-envelope.ts'
 import { apisByName } from '../transport/schemas/all.ts'
 import * as control from '../transport/schemas/records/control.ts'
 import * as cluster from '../transport/schemas/records/metadata-cluster.ts'
@@ -122,6 +123,7 @@ const pluginWith = (entries: string[]): Plugin => ({
 export const clientCodecs = pluginWith(apiEntries(ofDailyCommands))
 export const startCodecs = pluginWith([
   ...apiEntries(ofStart),
+  ...entriesOf(EnvelopeWithOffset.response, 0),
   ...servedEntries(ofFirstTest),
   ...recordVersions.flatMap(([{ codec }, version]) => entriesOf(codec, version)),
 ])

@@ -4,7 +4,7 @@
  * - Each topic succeeds or fails on its own. All that succeed are written in one atomic batch.
  * - If the topics together have more than 10,000 partitions, the whole request is refused.
  * - `timeoutMs` limits the time to reach the controller. The answer comes once the batch is
- *   committed.
+ *   committed, and the forwarding broker has replayed it.
  */
 
 import type { Request, Response } from '../../transport/protocol/api.ts'

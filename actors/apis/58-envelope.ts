@@ -17,7 +17,7 @@ import {
 } from '../../transport/protocol/api.ts'
 import { errorCodes, KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { decodeRecord } from '../../transport/protocol/record.ts'
-import { Envelope } from '../../transport/schemas/58-envelope.ts'
+import { EnvelopeWithOffset } from '../../transport/schemas/58-envelope.ts'
 import { DefaultPrincipalData } from '../../transport/schemas/records/principal.ts'
 import type { Controller } from '../controller/controller.ts'
 import { answerBytesMax } from '../requests/budget.ts'
@@ -29,8 +29,8 @@ const VERSION_BYTES = 2
 
 /** @param forwardable the apis that may be in an envelope, by api key */
 export const envelope = (forwardable: () => ReadonlyMap<number, Handler<ControllerHost>>) =>
-  handler<typeof Envelope, ControllerHost>(
-    Envelope,
+  handler<typeof EnvelopeWithOffset, ControllerHost>(
+    EnvelopeWithOffset,
     { versions: [0, 0], needs: { 'Cluster:ClusterAction': true } },
     async ({ requestData, requestPrincipal, clientHostAddress }, outer, host) => {
       if (!host.controller.isActive()) {
@@ -57,11 +57,13 @@ export const envelope = (forwardable: () => ReadonlyMap<number, Handler<Controll
         clientAddress: addressOf(clientHostAddress),
         forwarded: true,
       }
-      return { responseData: await decided(inner, header, requestData, caller, host), errorCode: 0 }
+      const responseData = await decided(inner, header, requestData, caller, host)
+      return { responseData, errorCode: 0, metadataOffset: host.image().offset }
     },
-    (_, error): Response<typeof Envelope> => ({
+    (_, error): Response<typeof EnvelopeWithOffset> => ({
       responseData: null,
       errorCode: errorCodes[error],
+      metadataOffset: -1,
     }),
   )
 

@@ -43,6 +43,7 @@ import { createTelemetry } from '../telemetry/telemetry.ts'
 import { createAskBroker } from './ask-broker.ts'
 import { type ControllerLeader, createControllerChannel } from './controller-channel.ts'
 import { hostLifecycle } from './lifecycle.ts'
+import { createOwnReplay } from './own-replay.ts'
 import { createSuccession } from './succession.ts'
 
 export type BrokerPorts = NodePorts<
@@ -143,7 +144,7 @@ export function hostBroker(ports: BrokerPorts): Broker {
       if (handsOver && !status.hasEnded && hasSuccessors()) await drainClients?.()
       if (status.hasEnded) return
       status.hasEnded = true
-      for (const part of [shares, groups, transactions, shareState]) part.stop()
+      for (const part of [shares, groups, transactions, shareState, parts.replay]) part.stop()
       const highWatermarks = [...replicas.highWatermarks()]
       replicas.stop()
       // Without an epoch, the next start continues as after a crash.
@@ -154,6 +155,7 @@ export function hostBroker(ports: BrokerPorts): Broker {
       status.hasEnded = true
       lifecycle.abandon()
       shares.stop()
+      parts.replay.stop()
       for (const part of [replicas, groups, transactions, shareState, store]) part.abandon()
     },
   }
@@ -163,7 +165,8 @@ export function hostBroker(ports: BrokerPorts): Broker {
 function assemble(ports: BrokerPorts, status: Status) {
   const { clock, dataClock = clock, config, link, store, image } = ports
   const socketTimeoutMs = config.int('controller.socket.timeout.ms')
-  const controller = createControllerChannel({ ...ports, socketTimeoutMs })
+  const replay = createOwnReplay(ports)
+  const controller = createControllerChannel({ ...ports, socketTimeoutMs, replay })
   const lifecycle = hostLifecycle({
     ...ports,
     controller,
@@ -221,7 +224,7 @@ function assemble(ports: BrokerPorts, status: Status) {
     succession: link.bus ? createSuccession({ link: link.bus, clock, image }) : () => undefined,
     ...featuresOf(ports.features, image, ports.kraftVersion),
   }
-  return { ...services, host, lifecycle, brokers }
+  return { ...services, host, lifecycle, brokers, replay }
 }
 
 /** Gives each image to the parts of a broker, from the one that holds its registration on. */
@@ -232,6 +235,7 @@ function publishTo(parts: Parts, ports: BrokerPorts, status: Status): MetadataLi
 
   return (image, delta) => {
     host.encodedTopics.onMetadata(delta)
+    parts.replay.onMetadata(image)
     if (status.hasEnded) return
     const isFirst = !status.isCaughtUp
     if (isFirst) {

@@ -34,7 +34,7 @@ import { encodeRecord } from '../../transport/protocol/record.ts'
 import { ListPartitionReassignments } from '../../transport/schemas/46-list-partition-reassignments.ts'
 import { DescribeQuorum } from '../../transport/schemas/55-describe-quorum.ts'
 import { AlterPartition } from '../../transport/schemas/56-alter-partition.ts'
-import { Envelope } from '../../transport/schemas/58-envelope.ts'
+import { EnvelopeWithOffset } from '../../transport/schemas/58-envelope.ts'
 import { AssignReplicasToDirs } from '../../transport/schemas/73-assign-replicas-to-dirs.ts'
 import { RemoveRaftVoter } from '../../transport/schemas/81-remove-raft-voter.ts'
 import { DefaultPrincipalData } from '../../transport/schemas/records/principal.ts'
@@ -44,6 +44,7 @@ import type { LeaderAndEpoch } from '../metadata/committed.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { ControllerChannel } from '../requests/controller-channel.ts'
 import type { Caller } from '../requests/handler.ts'
+import type { OwnReplay } from './own-replay.ts'
 
 /** The leader of the metadata quorum, as this node knows it. */
 export type ControllerLeader = {
@@ -58,6 +59,8 @@ type Ports = {
   leader: ControllerLeader
   /** controller.socket.timeout.ms: the longest attempt to forward a request. */
   socketTimeoutMs?: number
+  /** Only a broker has this. */
+  replay?: OwnReplay
 }
 
 /** The pause between attempts grows with the time already spent, because Kafka logs each refusal. */
@@ -216,11 +219,12 @@ export function createControllerChannel(ports: Ports): ControllerChannel {
 
     async forward<A extends Api>(api: A, request: Request<A>, caller: Caller, timeoutMs: number) {
       const requestId = readOnly.has(api.key) ? undefined : nextRequestId()
+      const deadline = clock.monotonic() + timeoutMs
       let isAwaited = true
       const stopWatching = caller.departure?.whenOver(() => {
         isAwaited = false
       })
-      const { errorCode, responseData, version } = await ask({
+      const { errorCode, responseData, metadataOffset, version } = await ask({
         what: api.name,
         send: (id, ms) =>
           callInEnvelope(
@@ -243,7 +247,10 @@ export function createControllerChannel(ports: Ports): ControllerChannel {
       if (errorCode !== errorCodes.NONE || responseData === null) {
         throw new KafkaError(errorName(errorCode), `the controller refused ${api.name}`)
       }
-      return decodeResponse(api, version, responseData) as Response<A>
+      const answer = decodeResponse(api, version, responseData) as Response<A>
+      if (!readOnly.has(api.key))
+        await ports.replay?.reach(metadataOffset, deadline - clock.monotonic())
+      return answer
     },
   }
 }
@@ -286,7 +293,7 @@ async function callInEnvelope<A extends Api>(
       clientHostAddress: addressBytes(caller.clientAddress),
     }
   }
-  const answer = await link.call(Envelope, ENVELOPE_VERSION, to, envelope, options)
+  const answer = await link.call(EnvelopeWithOffset, ENVELOPE_VERSION, to, envelope, options)
   return { ...answer, version }
 }
 

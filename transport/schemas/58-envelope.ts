@@ -1,5 +1,6 @@
 import { api } from '../protocol/api.ts'
-import { bytes, int16, nullable } from '../protocol/schema.ts'
+import { codec } from '../protocol/codec.ts'
+import { bytes, int16, int64, nullable, tagged } from '../protocol/schema.ts'
 
 /**
  * A broker forwards a client's request to the active controller, with the client's principal and
@@ -17,3 +18,17 @@ export const Envelope = api(
     errorCode: int16,
   },
 )
+
+/** Far above the tags that Kafka assigns. Kafka skips a tag that it does not know. */
+const OWN_TAG = 10_000
+
+/** Samsa's controller also tells the offset of its last committed record, or -1. */
+export const EnvelopeWithOffset = {
+  ...Envelope,
+  // The built package finds its codecs by name, so this one needs a name of its own.
+  response: codec(
+    'Envelope response with offset',
+    { ...Envelope.response.struct, metadataOffset: tagged(OWN_TAG, int64, -1) },
+    Envelope,
+  ),
+}

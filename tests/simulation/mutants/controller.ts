@@ -6,6 +6,18 @@ const resuming = { scenario: 'whole-cluster-resumes' }
 
 export const controllerMutants: Mutant[] = [
   {
+    name: 'a forwarded change is answered before its replay',
+    rules: ['M11'],
+    patches: instead('actors/broker/own-replay.ts', 'replayWaitMs', '() => 0'),
+    run: { scenario: 'answer-waits-for-the-replay' },
+  },
+  {
+    name: 'a forwarded change waits for its replay beyond its timeout',
+    rules: ['M11'],
+    patches: instead('actors/broker/own-replay.ts', 'replayWaitMs', '() => 20_000'),
+    run: { scenario: 'answer-waits-for-the-replay' },
+  },
+  {
     name: 'a resumed broker has no session before its first heartbeat',
     rules: ['N6', 'N7'],
     patches: instead(

@@ -1,0 +1,39 @@
+/**
+ * Holds the answer to a forwarded change until this broker has replayed the change (M11). Kafka answers
+ * at once, and KafkaJS then fails if the broker does not know its new topic yet.
+ */
+import type { MetadataImage } from '../metadata/image.ts'
+import type { Clock } from '../ports/clock.ts'
+
+const WAIT_MS_MAX = 5_000
+
+/** The change is committed, so a broker that lags must still answer before its client gives up. */
+const replayWaitMs = (leftMs: number): number => Math.min(WAIT_MS_MAX, leftMs / 2)
+
+export type OwnReplay = ReturnType<typeof createOwnReplay>
+
+export function createOwnReplay({ clock, image }: { clock: Clock; image(): MetadataImage }) {
+  /** The offset for which each answer waits. */
+  const waiting = new Map<() => void, number>()
+  return {
+    /** @param leftMs the rest of the request's timeout */
+    async reach(offset: number, leftMs: number): Promise<void> {
+      if (image().offset >= offset || leftMs <= 0) return
+      await new Promise<void>((resolve) => {
+        const done = () => {
+          clock.clearTimeout(timer)
+          waiting.delete(done)
+          resolve()
+        }
+        const timer = clock.setTimeout(done, replayWaitMs(leftMs))
+        waiting.set(done, offset)
+      })
+    },
+    onMetadata({ offset }: MetadataImage) {
+      for (const [done, awaited] of waiting) if (awaited <= offset) done()
+    },
+    stop() {
+      for (const done of waiting.keys()) done()
+    },
+  }
+}
