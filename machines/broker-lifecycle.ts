@@ -23,8 +23,6 @@ export type BrokerLifecycleContext = BrokerLifecycleInput & {
   sent: number
   /** The first metadata image is published, the replicas exist, and the sockets listen. */
   ready: boolean
-  /** A sync of the metadata log hangs, so the broker does not learn what it should lead. */
-  isStalled?: boolean
 }
 
 export type BrokerLifecycleEvent =
@@ -39,15 +37,12 @@ export type BrokerLifecycleEvent =
     }
   | { type: 'heartbeatFailed'; token: number; staleBrokerEpoch: boolean }
   | { type: 'readyToUnfence' }
-  | { type: 'metadataStalled'; isStalled: boolean }
   /** The broker has a change to report to the controller, so it sends a heartbeat at once. */
   | { type: 'newsForController' }
   | { type: 'shutdown'; deadlineMs: number }
 
 /** The controller gives a broker its epoch when it registers it. */
 const hasBrokerEpoch = ({ brokerEpoch }: BrokerLifecycleContext): boolean => brokerEpoch >= 0
-
-const letsSessionEnd = ({ isStalled = false }: BrokerLifecycleContext): boolean => isStalled
 
 /** The flags of a heartbeat. A broker asks to stay fenced until it is ready. */
 const wantsToRun = ({ context }: { context: BrokerLifecycleContext }) => ({
@@ -64,7 +59,7 @@ export const brokerLifecycleSetup = setup({
     input: {} as BrokerLifecycleInput,
     context: {} as BrokerLifecycleContext & { deadlineMs: number },
     events: {} as BrokerLifecycleEvent,
-    tags: {} as 'registered' | 'unfenced' | 'stopping' | 'silent',
+    tags: {} as 'registered' | 'unfenced' | 'stopping',
   },
   guards: {
     isAnswer: ({ context, event }) => 'token' in event && event.token === context.sent,
@@ -72,7 +67,6 @@ export const brokerLifecycleSetup = setup({
     isUnfenced: ({ event }) => event.type === 'BrokerHeartbeat' && !event.isFenced,
     /** A broker that resumes after a clean stop is unfenced before it is ready. */
     isReady: ({ context }) => context.ready,
-    isStalled: ({ context }) => letsSessionEnd(context),
     shouldShutDown: ({ event }) => event.type === 'BrokerHeartbeat' && event.shouldShutDown,
     wasNeverRegistered: ({ context }) => !hasBrokerEpoch(context),
     isStale: ({ event }) => event.type === 'heartbeatFailed' && event.staleBrokerEpoch,
@@ -95,7 +89,6 @@ export const brokerLifecycleSetup = setup({
     unexpected: effect(),
     count: assign({ sent: ({ context }) => context.sent + 1 }),
     markReady: assign({ ready: true }),
-    noteStall: assign({ isStalled: ({ event }) => 'isStalled' in event && event.isStalled }),
     keepEpoch: assign({
       brokerEpoch: ({ context, event }) =>
         event.type === 'BrokerRegistration' ? event.brokerEpoch : context.brokerEpoch,
@@ -188,10 +181,7 @@ export const brokerLifecycle = brokerLifecycleSetup.createMachine({
         beating: {
           entry: ['count', { type: 'sendHeartbeat', params: wantsToRun }],
           on: {
-            BrokerHeartbeat: [
-              { guard: and(['isAnswer', 'isStalled']), target: 'silent' },
-              { guard: 'isAnswer', target: 'resting' },
-            ],
+            BrokerHeartbeat: { guard: 'isAnswer', target: 'resting' },
             heartbeatFailed: [
               { guard: and(['isAnswer', 'isStale']), target: '#starting' },
               { guard: 'isAnswer', target: 'retrying' },
@@ -204,12 +194,6 @@ export const brokerLifecycle = brokerLifecycleSetup.createMachine({
           on: { newsForController: 'beating' },
         },
         retrying: { after: { heartbeatRetry: 'beating' } },
-        silent: {
-          description:
-            'The controller works, but this broker cannot follow it. It lets its session end (L9).',
-          tags: 'silent',
-          on: { metadataStalled: { target: 'beating', actions: 'noteStall' } },
-        },
       },
       on: { shutdown: { target: 'pendingControlledShutdown', actions: 'keepDeadline' } },
     },
@@ -251,7 +235,6 @@ export const brokerLifecycle = brokerLifecycleSetup.createMachine({
   },
   on: {
     readyToUnfence: { actions: 'markReady' },
-    metadataStalled: { actions: 'noteStall' },
     newsForController: { description: 'The next heartbeat is due soon anyway.' },
     BrokerHeartbeat: { description: 'A late answer to a request that was given up.' },
     heartbeatFailed: { description: 'A late answer to a request that was given up.' },

@@ -89,8 +89,6 @@ export type Broker = {
    * by then.
    */
   start(): Promise<void>
-  /** While a sync of the metadata log hangs, the broker lets its session end, unless it is the last one. */
-  onMetadataSyncs(areHanging: boolean): void
   /** Kafka's BrokerState. */
   state(): string
   /** False once the controller may have fenced this broker without its knowledge. */
@@ -134,7 +132,6 @@ export function hostBroker(ports: BrokerPorts): Broker {
       lifecycle.start()
       return lifecycle.unfenced
     },
-    onMetadataSyncs: (areHanging) => lifecycle.setStalled(areHanging && hasSuccessors()),
     state: lifecycle.state,
     hasSession: lifecycle.hasSession,
     async shutdown(deadlineMs, drainClients) {
@@ -179,7 +176,6 @@ function assemble(ports: BrokerPorts, status: Status) {
   const replicas = createReplicas({
     ...shared,
     log: ports.replicaLog ?? ports.log,
-    isSilent: lifecycle.isSilent,
     directoryFailed: (directory, why) => loseDirectory(ports, status, lifecycle, directory, why),
   })
   const shareState = createShareCoordinator({

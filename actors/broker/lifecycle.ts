@@ -38,9 +38,6 @@ export type Lifecycle = {
   /** The last answer to a heartbeat said that the broker is unfenced, and is younger than a session. */
   hasSession(): boolean
   readyToUnfence(): void
-  /** A stalled broker gets no new metadata, so it stops its heartbeats. */
-  setStalled(isStalled: boolean): void
-  isSilent(): boolean
   /** There is something that the controller should know at once. */
   heartbeatNow(): void
   /** A log directory went offline; others are left. */
@@ -200,8 +197,6 @@ export function hostLifecycle(ports: LifecyclePorts): Lifecycle {
     },
     hasSession: () => ports.clock.monotonic() - unfencedAt < sessionMsOf(ports),
     readyToUnfence: () => sendEvent({ type: 'readyToUnfence' }),
-    setStalled: (isStalled) => sendEvent({ type: 'metadataStalled', isStalled }),
-    isSilent: () => actor.getSnapshot().hasTag('silent'),
     heartbeatNow: () => sendEvent({ type: 'newsForController' }),
     directoryFailed(directory) {
       reports.failed(directory)

@@ -34,6 +34,8 @@ export type QuorumStore = {
   readState(): QuorumState | undefined
   /** @param staticVoters their ids at kraft.version 0, which has an older format of the file */
   writeState(state: QuorumState, staticVoters?: readonly number[]): void
+  /** Syncs in the background. Only one call may run at a time; `writeState` may overtake it. */
+  writeStateLater(state: QuorumState, staticVoters?: readonly number[]): Promise<void>
   /** Complete snapshots, oldest first. */
   snapshots(): SnapshotId[]
   openSnapshot(id: SnapshotId): SnapshotReader | undefined

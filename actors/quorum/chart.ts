@@ -3,11 +3,14 @@
  * The actions run in the order in which the chart lists them.
  */
 
+import { isOnlyVoter } from '../../machines/quorum/rules.ts'
 import type { QuorumContext, QuorumEvent, QuorumInput } from '../../machines/quorum/types.ts'
 import { quorum } from '../../machines/quorum.ts'
+import type { Timer } from '../../transport/timers.ts'
 import { invariant } from '../common/invariant.ts'
 import { hostChart } from '../hosting/host-chart.ts'
 import { outerState } from '../hosting/outer-state.ts'
+import type { Clock } from '../ports/clock.ts'
 import type { Elections } from './elections.ts'
 import type { Fetcher } from './fetcher.ts'
 import type { LeaderRole } from './leader-role.ts'
@@ -21,7 +24,7 @@ export type QuorumChart = {
   /** State and context after the last transition. */
   role(): { state: Role; context: QuorumContext }
   send(event: QuorumEvent): void
-  /** Asks the chart for a vote. If this returns true, the vote is durable. */
+  /** Asks the chart for a vote. The answer must wait for `Replica.storing`. */
   vote(event: Extract<QuorumEvent, { type: 'Vote' }>): boolean
 }
 
@@ -35,15 +38,47 @@ type Parts = {
   roleChanged: () => void
 }
 
+/**
+ * The timeouts of a state begin when that state is durable, because its messages leave only then.
+ * Otherwise a slow disk would use up the time of each election.
+ */
+function clockAfterStoring({ clock, storing }: Replica): Clock {
+  /** From the handle that the chart has, to the real timer once it runs. */
+  const delayed = new Map<Timer, Timer>()
+  return {
+    ...clock,
+    setTimeout(fire, ms) {
+      const stored = storing()
+      if (stored === undefined) return clock.setTimeout(fire, ms)
+      const handle = clock.setTimeout(() => {}, ms)
+      const fireOnce = () => {
+        delayed.delete(handle)
+        fire()
+      }
+      delayed.set(handle, handle)
+      void stored.then(() => {
+        if (delayed.has(handle)) delayed.set(handle, clock.setTimeout(fireOnce, ms))
+      })
+      return handle
+    },
+    clearTimeout(handle) {
+      clock.clearTimeout(delayed.get(handle) ?? handle)
+      delayed.delete(handle)
+    },
+  }
+}
+
 export function createChart(parts: Parts): QuorumChart {
   const { replica, persisted, elections, fetcher, leader } = parts
   const { logger } = replica
   let granted: boolean | undefined
   let lastRole = ''
 
-  const charts = hostChart(replica, quorum, {
+  const charts = hostChart({ ...replica, clock: clockAfterStoring(replica) }, quorum, {
     actions: {
-      persistState: ({ context }) => persisted.persist(context),
+      // The only voter elects itself at its start, without a message that could wait for the file.
+      persistState: ({ context }) =>
+        persisted.persist(context, isOnlyVoter(context) ? 'now' : 'later'),
       answerVote: (_, answer) => {
         granted = answer.granted
       },

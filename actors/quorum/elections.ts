@@ -13,7 +13,7 @@ import { Vote } from '../../transport/schemas/52-vote.ts'
 import { BeginQuorumEpoch } from '../../transport/schemas/53-begin-quorum-epoch.ts'
 import { EndQuorumEpoch } from '../../transport/schemas/54-end-quorum-epoch.ts'
 import { METADATA_TOPIC } from '../metadata/topic-names.ts'
-import { FETCH_VERSION, fetchRequest, MetadataFetch } from './fetch-wire.ts'
+import { anonymous, FETCH_VERSION, fetchRequest, MetadataFetch } from './fetch-wire.ts'
 import { type Replica, voters } from './replica.ts'
 import type { ReplicaKey } from './types.ts'
 
@@ -43,11 +43,18 @@ function warnOfOldNode(replica: Replica, to: number, why: string): void {
   replica.logger.warn({ to, why }, `node ${to} lacks the version of a request; upgrade it`)
 }
 
+type AskOptions = Partial<CallOptions> & {
+  /** Called when nobody listens at the target, so no answer will come. */
+  nobodyThere?: () => void
+  /** Called when the target knows no version that can carry the request. */
+  tooOld?: (why: string) => void
+  /** The request is an `anonymous` fetch, so it need not wait for the disk. */
+  isAnonymous?: boolean
+}
+
 /**
- * Sends one request of the quorum. A lost answer raises no error: the caller asks again if it needs
- * to.
- * @param more `nobodyThere` is called when nobody listens at the target, so no answer will come,
- * and `tooOld` when the target knows no version that can carry the request
+ * Sends one request of the quorum, once this replica's epoch and vote are durable (R3). A lost answer
+ * raises no error: the caller asks again if it needs to.
  * @returns undefined if there is no answer, or one that cannot be decoded
  */
 export async function ask<A extends Api>(
@@ -57,10 +64,12 @@ export async function ask<A extends Api>(
   to: number,
   request: Asked<A>,
   timeoutMs: number,
-  more: Partial<CallOptions> & { nobodyThere?: () => void; tooOld?: (why: string) => void } = {},
+  more: AskOptions = {},
 ): Promise<Response<A> | undefined> {
   const { link, logger } = replica
-  const { nobodyThere, tooOld, ...options } = more
+  const { nobodyThere, tooOld, isAnonymous, ...options } = more
+  const storing = isAnonymous ? undefined : replica.storing()
+  if (storing !== undefined && !((await storing) && replica.running())) return undefined
   try {
     return await link.call(api, version, to, request, { timeoutMs, lane: 'control', ...options })
   } catch (error) {
@@ -79,14 +88,14 @@ export async function ask<A extends Api>(
   }
 }
 
-/** Asks a node who leads. A fetch with a replica id would acknowledge everything below its offset. */
 export async function askWhoLeads(replica: Replica, to: number) {
   const { requestTimeoutMs, electionTimeoutMs } = replica.config
   const { epoch } = replica.role().context
-  const replicaState = { replicaId: -1, replicaEpoch: -1 }
-  const request = { ...fetchRequest(replica, { epoch, maxWaitMs: 0 }), replicaState, maxBytes: 1 }
+  const request = { ...anonymous(fetchRequest(replica, { epoch, maxWaitMs: 0 })), maxBytes: 1 }
   const timeoutMs = Math.min(requestTimeoutMs, electionTimeoutMs)
-  const answer = await ask(replica, MetadataFetch, FETCH_VERSION, to, request, timeoutMs)
+  const answer = await ask(replica, MetadataFetch, FETCH_VERSION, to, request, timeoutMs, {
+    isAnonymous: true,
+  })
   return replica.running() ? answer?.responses[0]?.partitions[0] : undefined
 }
 

@@ -54,6 +54,12 @@ export function fetchRequest(
   }
 }
 
+/** A fetch without a replica id acknowledges no record, and changes nothing at its receiver. */
+export const anonymous = (request: FetchRequest): FetchRequest => ({
+  ...request,
+  replicaState: { replicaId: -1, replicaEpoch: -1 },
+})
+
 export const fetchFailure = (error: ErrorName): FetchResponse => ({
   throttleTimeMs: 0,
   errorCode: errorCodes[error],

@@ -4,14 +4,19 @@
  * Source: KIP-595, 630. One request is in flight. The next one leaves only when the records below
  * its offset are durable, because a fetch acknowledges them (S4; Raft §5.1). Answers that arrive after the
  * chart has left the state that asked are ignored (X2).
+ *
+ * If a sync hangs, the replica goes on with anonymous fetches. It then counts for no majority, but its
+ * broker still learns what it leads (L9). Kafka's broker keeps its old roles until the sync ends.
  */
 import type { Endpoint } from '../../transport/links/link.ts'
 import { errorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { contactByParts } from './contact.ts'
 import { createLeaderSearch, createSuccessorSearch, learnLeader } from './discovery.ts'
+import { createDiskWait, type DiskWait } from './disk-wait.ts'
 import { downloadSnapshot } from './download.ts'
 import { ask } from './elections.ts'
 import {
+  anonymous,
   FETCH_MAX_WAIT_MS,
   FETCH_VERSION,
   type FetchedPartition,
@@ -35,7 +40,13 @@ export type Fetcher = {
 type Outcome = 'again' | 'failed'
 
 /** One leader in one epoch, which a replica follows as long as `isCurrent` says so. */
-type Following = { replica: Replica; leaderId: number; epoch: number; isCurrent(): boolean }
+type Following = {
+  replica: Replica
+  syncing: DiskWait
+  leaderId: number
+  epoch: number
+  isCurrent(): boolean
+}
 
 type Listeners = {
   /** Gets the incarnation of the leader that answered a fetch in its epoch. */
@@ -47,6 +58,7 @@ export function createFetcher(replica: Replica, leaderSeen: Listeners['leaderSee
   const listeners = { leaderSeen, updateVoter: createVoterUpdates(replica) }
   const askForSuccessor = createSuccessorSearch(replica)
   const findLoop = createLeaderSearch(replica)
+  const syncing = createDiskWait(replica, () => replica.log.truncating() ?? replica.log.flush())
   /** Each start and stop raises it, so that earlier loops notice that they are over. */
   let generation = 0
 
@@ -71,7 +83,7 @@ export function createFetcher(replica: Replica, leaderSeen: Listeners['leaderSee
 
   return {
     follow: (leaderId, epoch) =>
-      start((isCurrent) => followLoop({ replica, leaderId, epoch, isCurrent })),
+      start((isCurrent) => followLoop({ replica, syncing, leaderId, epoch, isCurrent })),
     find: () => start(findLoop),
     stop: () => void generation++,
   }
@@ -79,6 +91,14 @@ export function createFetcher(replica: Replica, leaderSeen: Listeners['leaderSee
 
 /** A fetch acknowledges all records below its offset, so they must be synced (S4). */
 const mustSync = ({ log }: Replica): boolean => log.durableEndOffset() < log.endOffset()
+
+/** Waits until the log and the epoch are durable. @returns false if the disk takes too long */
+async function becomesDurable({ replica, syncing, isCurrent }: Following): Promise<boolean> {
+  while (isCurrent() && (replica.log.truncating() !== undefined || mustSync(replica))) {
+    if (!(await syncing.start())) return false
+  }
+  return replica.storing() ?? true
+}
 
 /** The leader may have committed more records than this replica has. */
 const committedHere = ({ log }: Replica, highWatermark: number): number =>
@@ -93,24 +113,20 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
     if (!isSame || !isCurrent()) return 'failed'
     replica.changedVoters = undefined
   }
-  const truncating = log.truncating()
-  if (truncating !== undefined) {
-    await truncating
-    if (!isCurrent()) return 'failed'
-  }
-  while (mustSync(replica)) {
-    await log.flush()
-    if (!isCurrent()) return 'failed'
-  }
-  if (replica.role().context.isSuspect && !log.isSuspect()) replica.send({ type: 'refetched' })
+  const isDurable = await becomesDurable(following)
+  if (!isCurrent()) return 'failed'
+  if (isDurable && replica.role().context.isSuspect && !log.isSuspect())
+    replica.send({ type: 'refetched' })
   // Keep the long poll short, so that a leader without new records does not look like a silent one.
   const maxWaitMs = Math.min(FETCH_MAX_WAIT_MS, Math.floor(config.fetchTimeoutMs / 2))
-  const request = fetchRequest(replica, { epoch, maxWaitMs })
+  const own = fetchRequest(replica, { epoch, maxWaitMs })
+  const request = isDurable ? own : anonymous(own)
   // Give up on an answer well before the fetch timeout, so that one lost answer costs no election.
   const attemptTimeoutMs = Math.min(config.requestTimeoutMs, Math.ceil(config.fetchTimeoutMs / 4))
   const timeoutMs = maxWaitMs + attemptTimeoutMs
   let leader: Endpoint | undefined
   const answer = await ask(replica, MetadataFetch, FETCH_VERSION, leaderId, request, timeoutMs, {
+    isAnonymous: !isDurable,
     onPart: contactByParts(replica, epoch, isCurrent),
     answeredBy: (from) => {
       leader = from
@@ -129,6 +145,8 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
   learnLeader(replica, leaderId, partition)
   if (!isCurrent() || partition.errorCode !== 0) return 'failed'
   if (leader !== undefined) listeners.leaderSeen(leader, epoch)
+  // Each attempt to download a snapshot would leave one more thread in a sync that hangs.
+  if (!isDurable && partition.snapshotId.endOffset >= 0) return 'failed'
   return applyAnswer(following, partition, listeners)
 }
 

@@ -116,7 +116,7 @@ function restoredInput(replica: Replica, persisted: PersistedState, random: Rand
   const isSuspect = log.isSuspect()
   if (isSuspect) logger.error({ ...self }, DAMAGED_LOG)
   const known = persisted.restore(log.lastEpoch())
-  persisted.persist(known)
+  persisted.persist(known, 'now')
   const keys = voterKeys(replica)
   const isVoter = includes(keys, self)
   logger.info({ ...self, epoch: known.epoch, isVoter }, 'metadata quorum replica starts')
@@ -139,7 +139,7 @@ const isLeaving = ({ voterSets, self, highWatermark }: Replica): boolean =>
 type Status = { phase: 'new' | 'running' | 'stopped'; highWatermark: number }
 
 /** The parts that work on a replica. It calls them only once they exist. */
-type Parts = Pick<QuorumChart, 'role' | 'send'> & {
+type Parts = Pick<Replica, 'role' | 'send' | 'storing'> & {
   committed(highWatermark: number): void
   abandon(): void
 }
@@ -176,6 +176,7 @@ function createReplica(options: QuorumOptions, status: Status, steps: Tap<LogSte
     bootstrapIds: options.bootstrapIds ?? (() => []),
     role: parts.role,
     send: parts.send,
+    storing: parts.storing,
     highWatermark: () => status.highWatermark,
     raiseHighWatermark(to) {
       if (to <= status.highWatermark || !running()) return
@@ -209,6 +210,7 @@ function assemble(options: QuorumOptions, status: Status, steps: Tap<LogStep>) {
   const replica = createReplica(options, status, steps, {
     role: () => chart.role(),
     send: (event) => chart.send(event),
+    storing: () => persisted.storing(),
     committed(highWatermark) {
       delivery.deliver()
       leader.highWatermarkRaised(highWatermark)
@@ -228,7 +230,7 @@ function assemble(options: QuorumOptions, status: Status, steps: Tap<LogStep>) {
     halt: replica.halt,
   })
   const leader = createLeaderRole(replica)
-  const persisted = createPersistedState(store, replica)
+  const persisted: PersistedState = createPersistedState(store, replica)
   const elections = createElections(replica)
   const fetcher = createFetcher(replica, ({ nodeId, incarnationId }, epoch) =>
     watch?.note(nodeId, epoch, incarnationId),

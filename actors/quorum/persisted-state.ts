@@ -2,10 +2,15 @@
  * The epoch, the leader and the vote of a quorum replica, as the `quorum-state` file holds them.
  * They are durable before the replica sends anything that depends on them, and bind it after a
  * restart (R2, R3, R4; Raft §5.1, KIP-595).
+ *
+ * The file is synced in the background, because the node's broker must go on if the sync hangs (L9).
+ * So the chart may be ahead of the file, and requests and answers wait for `storing`. A state may be
+ * replaced before it is written: each later one keeps its vote and leader, or has a newer epoch.
  */
 import { unknownDirectory } from '../../machines/quorum/votes.ts'
 import { invariant } from '../common/invariant.ts'
 import type { QuorumState, QuorumStore } from '../ports/quorum-store.ts'
+import { createDiskWait } from './disk-wait.ts'
 import type { Replica } from './replica.ts'
 import type { ReplicaKey } from './types.ts'
 
@@ -19,8 +24,9 @@ export type PersistedState = {
    * @param lastEpoch the last epoch in its log
    */
   restore(lastEpoch: number): EpochState
-  /** The state is durable when this returns. */
-  persist(state: EpochState): void
+  /** With 'now', the whole node waits until the state is durable. */
+  persist(state: EpochState, when: 'now' | 'later'): void
+  storing: Replica['storing']
 }
 
 /** @throws InvariantError if a replica is about to contradict what it has told others */
@@ -39,6 +45,14 @@ const isSameState = (a: QuorumState, b: QuorumState): boolean =>
 
 export function createPersistedState(store: QuorumStore, replica: Replica): PersistedState {
   let persisted: QuorumState | undefined
+  let unwritten: Parameters<QuorumStore['writeState']> | undefined
+  const writing = createDiskWait(replica, write, () => unwritten !== undefined)
+
+  async function write(): Promise<void> {
+    const next = unwritten
+    unwritten = undefined
+    if (next !== undefined && replica.running()) await store.writeStateLater(...next)
+  }
 
   function restore(lastEpoch: number): EpochState {
     const found = store.readState()
@@ -53,7 +67,7 @@ export function createPersistedState(store: QuorumStore, replica: Replica): Pers
     return { epoch, leaderId, voted }
   }
 
-  function persist({ epoch, leaderId, voted }: EpochState): void {
+  function persist({ epoch, leaderId, voted }: EpochState, when: 'now' | 'later'): void {
     const { voterSets, changedVoters, self } = replica
     // The next start must check the leader again, and must not follow it with the former settings.
     const isStored = persisted?.leaderEpoch === epoch && persisted.leaderId >= 0
@@ -70,9 +84,16 @@ export function createPersistedState(store: QuorumStore, replica: Replica): Pers
     }
     const isStatic = voterSets.kraftVersion() === 0
     const ids = changedVoters?.former ?? voterSets.inForce().voters.map(({ id }) => id)
-    store.writeState(next, isStatic ? ids : undefined)
+    const staticVoters = isStatic ? ids : undefined
     persisted = next
+    if (when === 'now') {
+      unwritten = undefined
+      store.writeState(next, staticVoters)
+    } else {
+      unwritten = [next, staticVoters]
+      void writing.start()
+    }
   }
 
-  return { restore, persist }
+  return { restore, persist, storing: writing.current }
 }

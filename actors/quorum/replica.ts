@@ -61,6 +61,11 @@ export type Replica = {
   /** State and context of the chart after its last transition. */
   role(): { state: Role; context: QuorumContext }
   send(event: QuorumEvent): void
+  /**
+   * Undefined if the chart's epoch, vote and leader are durable. Otherwise it resolves with true when
+   * they are, or with false if the disk takes too long.
+   */
+  storing(): Promise<boolean> | undefined
   /** Exclusive; -1 while unknown. It never falls (R9). */
   highWatermark(): number
   raiseHighWatermark(to: number): void

@@ -11,7 +11,7 @@ export type QuorumRpc = {
   readonly replica: Replica
   /** Set while this replica leads. */
   leadership(): Leadership | undefined
-  /** Asks the chart for a vote. If this returns true, the vote is durable. */
+  /** Asks the chart for a vote. The answer must wait for `Replica.storing`. */
   vote(event: Extract<QuorumEvent, { type: 'Vote' }>): boolean
   /** Notes which incarnation leads, as the leader itself says. */
   noteLeader(leaderId: number, epoch: number, incarnationId: string | undefined): void

@@ -6,7 +6,7 @@ import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { invariant } from '../common/invariant.ts'
 import type { SnapshotId } from '../ports/quorum-store.ts'
 import type { Replica } from './replica.ts'
-import { snapshotBatches, UNSYNCED_BYTES_AT_END, UNSYNCED_BYTES_MAX } from './snapshot-file.ts'
+import { snapshotBatches, UNSYNCED_BYTES_MAX } from './snapshot-file.ts'
 import type { Quorum } from './types.ts'
 
 /** The part of a quorum replica that writes snapshots, and tells when the next one is due. */
@@ -55,7 +55,8 @@ async function writeSnapshot(
       await writer.drain(UNSYNCED_BYTES_MAX)
       if (!replica.running()) break
     }
-    if (replica.running()) await writer.drain(UNSYNCED_BYTES_AT_END)
+    // If syncs hang, wait here and not in `freeze`, which would stop the node (L9).
+    if (replica.running()) await writer.drain(0)
     if (!replica.running()) {
       writer.abandon()
       return undefined

@@ -14,7 +14,7 @@ import type { NodeMetadata } from './metadata.ts'
 /** @param listeners those of the node, once they are bound */
 export async function openBroker(
   base: NodeBase,
-  { loader, leader, config, kraftVersion, syncs }: NodeMetadata,
+  { loader, leader, config, kraftVersion }: NodeMetadata,
   listeners: () => BoundListener[],
   onEviction: (eviction: Eviction) => void,
 ): Promise<Broker> {
@@ -63,6 +63,5 @@ export async function openBroker(
   })
   lifecycle.onKill(broker.abandon)
   loader.listen(broker.onMetadata)
-  syncs.onChange(broker.onMetadataSyncs)
   return broker
 }

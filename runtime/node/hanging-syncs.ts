@@ -1,7 +1,4 @@
-/**
- * Warns of syncs that hang. A node cannot follow the metadata while a sync of that log hangs, so its
- * broker must then let others lead (L9). Partitions work on without their syncs.
- */
+/** Warns of syncs that hang, and times those of the metadata log. The node works on meanwhile (L9). */
 import type { Clock } from '../../actors/ports/clock.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
 import type { Directories } from '../storage/store/directories.ts'
@@ -48,18 +45,15 @@ function timeSyncs<D extends Disk>(disk: D, clock: Clock) {
 }
 
 export function watchMetadataSyncs(all: Directories, { clock, log }: Ports) {
-  const listeners: ((areHanging: boolean) => void)[] = []
   const fields = { directory: all.metadata.path }
   const timed = timeSyncs(all.metadata.disk, clock)
   const disk = watchSyncs(timed.disk, clock, METADATA_SYNC_MS_MAX, (areHanging) => {
     const warning = `a sync of the metadata log has not ended for ${METADATA_SYNC_MS_MAX / 1_000} s; check the disk`
     if (areHanging) log.warn(fields, warning)
     else log.info(fields, 'the sync of the metadata log has ended')
-    for (const listener of listeners) listener(areHanging)
   })
   return {
     totals: timed.totals,
-    onChange: (listener: (areHanging: boolean) => void) => void listeners.push(listener),
     directories: { ...all, metadata: { ...all.metadata, disk } },
   }
 }

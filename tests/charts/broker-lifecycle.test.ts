@@ -98,10 +98,7 @@ const adapter: Adapter<BrokerWorld> = {
   machine: brokerLifecycle,
   input: { heartbeatIntervalMs, registrationTimeoutMs: 60_000 },
   open: world,
-  differs: ({ ready, isStalled = false }: { ready: boolean; isStalled?: boolean }) => [
-    ready,
-    isStalled,
-  ],
+  differs: ({ ready }: { ready: boolean }) => ready,
   events(snapshot) {
     const { sent } = contextOf(snapshot)
     const both = [true, false]
@@ -128,7 +125,6 @@ const adapter: Adapter<BrokerWorld> = {
       ...answers.filter(({ type, isLate }) => isOpen(snapshot, type, isLate)),
       { type: 'readyToUnfence' },
       { type: 'newsForController' },
-      ...both.map((isStalled) => ({ type: 'metadataStalled', isStalled })),
       { type: 'shutdown', deadlineMs },
     ] as EventObject[]
   },
@@ -143,7 +139,6 @@ const adapter: Adapter<BrokerWorld> = {
     const { lifecycle, asked } = on
     if (event.type === 'readyToUnfence') return lifecycle.readyToUnfence()
     if (event.type === 'newsForController') return lifecycle.heartbeatNow()
-    if (event.type === 'metadataStalled') return lifecycle.setStalled(event.isStalled)
     if (event.type === 'shutdown') return void lifecycle.shutdown(event.deadlineMs)
     const isBeat = event.type === 'BrokerHeartbeat' || event.type === 'heartbeatFailed'
     const api = isBeat ? 'BrokerHeartbeat' : 'BrokerRegistration'

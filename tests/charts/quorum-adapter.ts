@@ -35,6 +35,11 @@ const stateOf = ({ value }: AnyMachineSnapshot): string =>
 const isIn = (value: string | object, ...states: string[]): boolean =>
   typeof value === 'object' && states.some((state) => state in value)
 
+/** These requests wait until the state of the same transition is durable. */
+const onceStored = (requests: string[]): Seen => ({
+  later: Object.fromEntries(requests.map((line) => [line, line])),
+})
+
 function inputOf({ id, voters, epoch, leaderId = -1, votedId, isDamaged }: Start): QuorumInput {
   return {
     self: keyOf(id),
@@ -251,7 +256,7 @@ export function adapterOf(name: string, start: Start, coverage: Coverage): Adapt
         return { now: asked.map((id) => `PreVote to ${id} in ${epoch}`) }
       }
       case 'sendVoteRequests':
-        return { now: others(on).map((id) => `Vote to ${id} in ${epoch}`) }
+        return onceStored(others(on).map((id) => `Vote to ${id} in ${epoch}`))
       case 'findLeader':
         return { later: { fetcher: others(on).length > 0 ? 'find to' : null } }
       case 'fetchFromLeader':
@@ -266,7 +271,8 @@ export function adapterOf(name: string, start: Start, coverage: Coverage): Adapt
           on.begun.has(`${id}@${epoch}`) &&
           (on.lastFetchMs.get(id) ?? Number.NEGATIVE_INFINITY) >= since
         const asked = others(on).filter((id) => !isAsked('Begin', id) && !isKnown(id))
-        return { now: asked.map((id) => `Begin to ${id} in ${epoch}`) }
+        const requests = asked.map((id) => `Begin to ${id} in ${epoch}`)
+        return on.quorum.rpc.replica.storing() ? onceStored(requests) : { now: requests }
       }
       case 'claimLeadership':
         return { now: ['log: leads'] }

@@ -48,6 +48,7 @@ async function open(voters: Voter[], kraftVersion: number) {
     link: { call },
     voterSets: { inForce: () => ({ offset: 0, voters }), kraftVersion: () => kraftVersion },
     send: () => lines.push('resign'),
+    storing: () => undefined,
     spawn: (work: () => Promise<void>) => void work(),
     halt: (why: unknown) => halts.push(why),
   }

@@ -15,6 +15,20 @@ import { addRaftVoter } from '../80-add-raft-voter.ts'
 import { removeRaftVoter } from '../81-remove-raft-voter.ts'
 import { updateRaftVoter } from '../82-update-raft-voter.ts'
 
+/** These answers name the epoch, the leader or the vote, so they wait until those are durable (R2 to R4). */
+const onceDurable = (of: Handler<QuorumHost>): Handler<QuorumHost> => ({
+  ...of,
+  answer(request, caller, host, log) {
+    const { storing, running } = host.quorum.rpc.replica
+    const answer = of.answer(request, caller, host, log)
+    const hold = (ready: Awaited<typeof answer>) =>
+      storing()?.then((isDurable) =>
+        isDurable && running() ? ready : of.refuse(request, 'BROKER_NOT_AVAILABLE', null, caller),
+      ) ?? ready
+    return answer instanceof Promise ? answer.then(hold) : hold(answer)
+  },
+})
+
 const ofReplicas = [
   fetchMetadata,
   vote,
@@ -22,7 +36,7 @@ const ofReplicas = [
   endQuorumEpoch,
   fetchSnapshot,
   updateRaftVoter,
-]
+].map(onceDurable)
 
 /**
  * If nodes use the listener, ClusterAction decides, as in Kafka. Otherwise all callers are clients:
@@ -45,7 +59,7 @@ export function serveQuorum(quorum: QuorumHost['quorum']): void {
   const { link, logger, running } = quorum.rpc.replica
   const host = { quorum }
   for (const of of [...ofReplicas, addRaftVoter, removeRaftVoter]) {
-    const api = of === fetchMetadata ? MetadataFetch : of.api
+    const api = of.api === fetchMetadata.api ? MetadataFetch : of.api
     const [, latest] = of.versions
     link.serve(api, [latest, latest], (request: Request<Api>, called) => {
       if (!running()) {

@@ -52,7 +52,7 @@ export type Appended = {
   error: ErrorName
 }
 
-type Ports = PortsOf<'clock' | 'log' | 'progress' | 'isSilent'> & { leading: Leading }
+type Ports = PortsOf<'clock' | 'log' | 'progress'> & { leading: Leading }
 
 export const refusedAppend = (error: ErrorName, message: string | null = null): AppendResult => ({
   error,
@@ -199,17 +199,12 @@ function refusalBy(replica: Replica, log: Log, { requiredAcks }: AppendOptions) 
   return refusedBy(log, new KafkaError('NOT_ENOUGH_REPLICAS', tooFew))
 }
 
-/** A write with acks=1 would be acknowledged, and truncated later (L9). */
-const hasGivenUpLead = ({ isSilent }: Ports, { origin }: AppendOptions): boolean =>
-  origin === 'client' && isSilent?.() === true
-
 function tryToWrite(ports: Ports, appending: Appending, options: AppendOptions): Written {
   const { clock, leading, progress } = ports
   const { replica, records, guard } = appending
   if (replica === undefined) return notWritten(refusedAppend('UNKNOWN_TOPIC_OR_PARTITION'))
   // The topic may have been deleted while the request waited.
-  if (replica.removed || hasGivenUpLead(ports, options))
-    return notWritten(refusedAppend('NOT_LEADER_OR_FOLLOWER'))
+  if (replica.removed) return notWritten(refusedAppend('NOT_LEADER_OR_FOLLOWER'))
   const { log, context } = replica
   if (log === undefined) return notWritten(refusedAppend('KAFKA_STORAGE_ERROR'))
   const refusal = refusalBy(replica, log, options)

@@ -21,8 +21,6 @@ export type BrokerPorts = NodePorts<
   /** If absent, a fetch is answered as soon as it has enough records. */
   order?: FetchOrder | undefined
   brokerEpoch(): number
-  /** The broker has stopped its heartbeats, and cannot learn who leads now. */
-  isSilent?: () => boolean
   controller: ControllerChannel
   /** A log directory has failed. The next heartbeat reports it. */
   directoryFailed(directory: LogDirectory, why: StorageError): void

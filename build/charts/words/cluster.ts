@@ -96,8 +96,6 @@ export const clusterWords = {
     'after handOverHeartbeat': 'a heartbeat is due',
     'after heartbeatRetry': 'time to retry',
     newsForController: 'has news for the controller',
-    '→ silent': 'a sync of the metadata hangs',
-    metadataStalled: 'the sync has ended',
     'after controlledShutdownDeadline': 'the deadline passes',
   },
   brokerRegistration: {

@@ -5,7 +5,7 @@
  */
 import type { QuorumState } from '../../../actors/ports/quorum-store.ts'
 import { type Disk, joinPath } from '../../system/disk/disk.ts'
-import { MalformedFileError, replaceFile } from '../files/small-files.ts'
+import { MalformedFileError, replaceFile, replaceFileLater } from '../files/small-files.ts'
 
 export const QUORUM_STATE = 'quorum-state'
 const VERSION = 1
@@ -62,6 +62,36 @@ export function writeQuorumState(
   state: QuorumState,
   staticVoters?: readonly number[],
 ) {
+  replaceFile(disk, directory, QUORUM_STATE, format(state, staticVoters))
+}
+
+/** Writes the file of a running node. */
+export function quorumStateWriter(disk: Disk, directory: string) {
+  /** Each write raises it, so that one in the background never replaces a newer file. */
+  let generation = 0
+  let writing: Promise<void> | undefined
+
+  async function replaceLater(content: string): Promise<void> {
+    const begun = ++generation
+    await replaceFileLater(disk, directory, QUORUM_STATE, content, () => generation === begun)
+    // Windows cannot sync a folder in the background.
+    if (disk.isWindows) disk.syncDirectory(directory)
+  }
+
+  return {
+    write(state: QuorumState, staticVoters?: readonly number[]): void {
+      generation++
+      writeQuorumState(disk, directory, state, staticVoters)
+    },
+    writeLater(state: QuorumState, staticVoters?: readonly number[]): Promise<void> {
+      writing = replaceLater(format(state, staticVoters))
+      return writing
+    },
+    written: () => writing,
+  }
+}
+
+function format(state: QuorumState, staticVoters?: readonly number[]): string {
   const { leaderId, leaderEpoch, votedId, votedDirectoryId } = state
   const fields = {
     leaderId,
@@ -75,5 +105,5 @@ export function writeQuorumState(
     }),
     data_version: staticVoters === undefined ? VERSION : 0,
   }
-  replaceFile(disk, directory, QUORUM_STATE, JSON.stringify(fields))
+  return JSON.stringify(fields)
 }

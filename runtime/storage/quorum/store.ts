@@ -36,7 +36,7 @@ import { logOf } from '../store/log.ts'
 import { METADATA_PARTITION } from '../store/log-folders.ts'
 import { closeShared, createShared } from '../store/shared.ts'
 import { REWRITE_VOTE } from './lost-votes.ts'
-import { QUORUM_STATE, readQuorumState, writeQuorumState } from './quorum-state.ts'
+import { QUORUM_STATE, quorumStateWriter, readQuorumState } from './quorum-state.ts'
 import {
   createSnapshot,
   dropParts,
@@ -114,13 +114,16 @@ export async function openQuorumStore(options: QuorumStoreOptions): Promise<Open
   const keptAs = await setDamagedAside(checking, path, state.startOffset)
   if (keptAs.length > 0) shared.logger.warn({ keptAs }, 'damaged metadata snapshots set aside')
   startAtSnapshot(state)
+  const votes = quorumStateWriter(disk, path)
   return {
     directoryId: id,
     log: logOf(state, state),
     readState: () => readState(state),
-    writeState: (quorumState, voters) => writeQuorumState(disk, path, quorumState, voters),
+    writeState: votes.write,
+    writeStateLater: votes.writeLater,
     ...snapshotsOf(state),
     async closeCleanly() {
+      await votes.written()
       await closeLogCleanly(state)
       writeRecoveryPoint(state)
       closeShared(shared, [state])

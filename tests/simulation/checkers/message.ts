@@ -3,12 +3,15 @@
  * An answer is checked when it leaves, so a vote must be durable by then.
  */
 import { MetadataFetch } from '../../../actors/quorum/fetch-wire.ts'
+import type { QuorumRpc } from '../../../actors/quorum/rpc.ts'
 import type { Replica } from '../../../actors/replica/state/replica.ts'
 import { QUORUM_STATE } from '../../../runtime/storage/quorum/quorum-state.ts'
 import type { Endpoint } from '../../../transport/links/link.ts'
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { Fetch } from '../../../transport/schemas/01-fetch.ts'
 import { Vote } from '../../../transport/schemas/52-vote.ts'
+import { BeginQuorumEpoch } from '../../../transport/schemas/53-begin-quorum-epoch.ts'
+import { EndQuorumEpoch } from '../../../transport/schemas/54-end-quorum-epoch.ts'
 import { AlterPartition } from '../../../transport/schemas/56-alter-partition.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
 import { answerOf, requestOf } from './decoded.ts'
@@ -28,7 +31,36 @@ export type MessageChecker = {
   step(nowMs: number): void
 }
 
-const quorumApis = new Set(['Vote', 'BeginQuorumEpoch', 'EndQuorumEpoch', MetadataFetch.name])
+type Epochs = {
+  asked(request: Buffer): number | undefined
+  answered(request: Buffer, answer: Buffer): number | undefined
+}
+
+const ofElection = (
+  api: typeof Vote | typeof BeginQuorumEpoch | typeof EndQuorumEpoch,
+): Epochs => ({
+  asked(request) {
+    const asked = requestOf(api, request).topics[0]?.partitions[0]
+    return asked && ('replicaEpoch' in asked ? asked.replicaEpoch : asked.leaderEpoch)
+  },
+  answered: (...bytes) => answerOf(api, ...bytes).topics[0]?.partitions[0]?.leaderEpoch,
+})
+
+/** The epoch to which a message of the quorum binds its sender. */
+const epochsOf: Record<string, Epochs> = {
+  Vote: ofElection(Vote),
+  BeginQuorumEpoch: ofElection(BeginQuorumEpoch),
+  EndQuorumEpoch: ofElection(EndQuorumEpoch),
+  [MetadataFetch.name]: {
+    asked(request) {
+      const { replicaState, topics } = requestOf(Fetch, request)
+      return replicaState.replicaId < 0 ? undefined : topics[0]?.partitions[0]?.currentLeaderEpoch
+    },
+    answered: (...bytes) =>
+      answerOf(Fetch, ...bytes).responses[0]?.partitions[0]?.currentLeader.leaderEpoch,
+  },
+}
+
 /**
  * The longest time without fetches from a majority. A leader begins to count again when a majority
  * has fetched, and the first voter of the next majority may fetch right after that. So this is
@@ -54,9 +86,9 @@ export function checkMessages(
   const leading = new Map<string, number>()
   /** The epochs that are durable on the disks. */
   const storedEpochs = new Map<SimNode, number>()
-  /** The last vote that became durable for each candidate, by voter and candidate. */
-  const storedVotes = new Map<string, Stored>()
-  let before: string | undefined
+  /** The candidate that got the vote, by voter and epoch. */
+  const ballots = new Map<string, string>()
+  const watched = new WeakSet<QuorumRpc>()
   let leaderChanges = 0
   let changedAt = 0
 
@@ -71,42 +103,64 @@ export function checkMessages(
     return `${epoch} ${voted?.id} ${voted?.directoryId}`
   }
 
+  /** R13 holds when a node decides. Its answer may wait for the disk, while its role changes. */
+  function watchPreVotes(node: SimNode): void {
+    const rpc = node.parts?.quorum.rpc
+    if (rpc === undefined || watched.has(rpc)) return
+    watched.add(rpc)
+    const { vote, replica } = rpc
+    rpc.vote = (event) => {
+      const before = standOf(node)
+      const isGranted = vote(event)
+      if (!event.preVote || !replica.running()) return isGranted
+      const { state, context } = replica.role()
+      const details = () => ({ node: node.id, before, state, context })
+      guarded(() => {
+        must(before === standOf(node), 'R13', 'a pre-vote changes neither epoch nor vote', details)
+        const isLoyal = !isGranted || state !== 'follower' || !context.fetched
+        must(isLoyal, 'R13', 'a replica in contact with its leader grants no pre-vote', details)
+      })
+      return isGranted
+    }
+  }
+
+  function checkEpoch(sender: Endpoint, api: string, decode: () => number | undefined): void {
+    const node = cluster.nodes.find(
+      ({ parts }) => parts?.endpoint.incarnationId === sender.incarnationId,
+    )
+    if (node?.running === undefined) return
+    const stored = storedEpochs.get(node) ?? 0
+    if (node.parts!.quorum.role().context.epoch === stored) return
+    const epoch = decode() ?? -1
+    const details = () => ({ node: node.id, api, epoch, stored })
+    must(epoch <= stored, 'R3', 'an epoch is durable before it is sent', details)
+  }
+
   function checkVote(node: SimNode, request: Buffer, answer: Buffer): void {
     const asked = requestOf(Vote, request).topics[0]?.partitions[0]
     const answered = answerOf(Vote, request, answer).topics[0]?.partitions[0]
     if (asked === undefined || answered === undefined) return
     const { preVote, replicaEpoch, replicaId, replicaDirectoryId } = asked
-    if (preVote) {
-      must(before === standOf(node), 'R13', 'a pre-vote changes neither epoch nor vote', () => ({
-        node: node.id,
-        before,
-        after: standOf(node),
-      }))
-    }
     if (!answered.voteGranted) return
-    const { state, context } = node.parts!.quorum.role()
     if (preVote) {
-      must(
-        state !== 'follower' || !context.fetched,
-        'R13',
-        'a replica in contact with its leader grants no pre-vote',
-        () => ({ node: node.id, state, context }),
-      )
       const key = `${replicaDirectoryId}@${replicaEpoch}`
       const granting = preVotes.get(key) ?? new Set()
       preVotes.set(key, granting.add(node.id))
       return
     }
-    const latest = durable(node)
-    // The only voter stores its vote and then its own election, before the answer leaves.
-    const stored =
-      latest !== undefined && latest.leaderEpoch > replicaEpoch
-        ? storedVotes.get(`${node.id} ${replicaId}`)
-        : latest
+    const ballot = `${node.directoryId}@${replicaEpoch}`
+    const first = ballots.get(ballot) ?? replicaDirectoryId
+    ballots.set(ballot, first)
+    must(first === replicaDirectoryId, 'R2', 'a voter grants one vote in an epoch', () => ({
+      node: node.id,
+      asked,
+    }))
+    const stored = durable(node)
+    // A voter that has stored a newer epoch never votes in this one again.
     const isDurable =
-      stored?.leaderEpoch === replicaEpoch &&
-      stored.votedId === replicaId &&
-      stored.votedDirectoryId === replicaDirectoryId
+      stored?.leaderEpoch === replicaEpoch
+        ? stored.votedId === replicaId && stored.votedDirectoryId === replicaDirectoryId
+        : (stored?.leaderEpoch ?? -1) > replicaEpoch
     must(isDurable, 'R2', 'a vote is durable before the answer leaves', () => ({
       node: node.id,
       asked,
@@ -213,24 +267,18 @@ export function checkMessages(
   let nextLook = 0
   return {
     delivered(from, to, api) {
-      const { running } = cluster.node(to)
-      if (api === Vote.name) before = running && standOf(cluster.node(to))
+      if (api === Vote.name) watchPreVotes(cluster.node(to))
       else if (api === MetadataFetch.name) noteContact(from.nodeId, to)
     },
-    answered(asked, _, api, request, answer) {
+    answered(asked, caller, api, request, answer) {
       const node = cluster.node(asked.nodeId)
       const isSameProcess = node.parts?.endpoint.incarnationId === asked.incarnationId
       if (!isSameProcess || node.running === undefined) return
       guarded(() => {
-        if (quorumApis.has(api)) {
-          const { epoch } = node.parts!.quorum.role().context
-          const stored = storedEpochs.get(node) ?? 0
-          must(epoch === stored, 'R3', 'an epoch is durable before it is sent', () => ({
-            node: node.id,
-            api,
-            epoch,
-            stored,
-          }))
+        const epochs = epochsOf[api]
+        if (epochs !== undefined) {
+          checkEpoch(asked, api, () => epochs.answered(request, answer))
+          checkEpoch(caller, api, () => epochs.asked(request))
         }
         if (api === Vote.name) checkVote(node, request, answer)
         else if (api === AlterPartition.name) checkAlterPartition(request, answer)
@@ -239,7 +287,6 @@ export function checkMessages(
     },
     stored(node, state) {
       const { leaderEpoch, votedId } = state
-      storedVotes.set(`${node.id} ${votedId}`, state)
       const known = storedEpochs.get(node) ?? 0
       storedEpochs.set(node, leaderEpoch)
       if (leaderEpoch <= known || votedId !== node.id) return

@@ -12,6 +12,7 @@ import { directFetchMutants } from './direct-fetches.ts'
 import { diskMutants } from './disks.ts'
 import { edgeMutants } from './edges.ts'
 import { groupMutants } from './groups.ts'
+import { hangingSyncMutants } from './hanging-syncs.ts'
 import { logMoveMutants } from './log-moves.ts'
 import { loginMutants } from './logins.ts'
 import { migrationMutants } from './migration.ts'
@@ -55,6 +56,7 @@ const bugs: readonly Mutant[] = [
   ...quotaMutants,
   ...diskMutants,
   ...platformMutants,
+  ...hangingSyncMutants,
   ...slowDiskMutants,
   ...outcomeMutants,
   ...transactionMutants,

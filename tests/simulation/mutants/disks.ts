@@ -5,18 +5,6 @@ const oftenIndexed = { ...settled, config: { 'log.index.interval.bytes': '200' }
 
 export const diskMutants: Mutant[] = [
   {
-    name: 'a broker whose syncs hang stays unfenced',
-    rules: ['L9'],
-    patches: instead('machines/broker-lifecycle.ts', 'letsSessionEnd', '() => false'),
-    run: { scenario: 'syncs-hang' },
-  },
-  {
-    name: 'a broker whose syncs hang takes writes after it was fenced',
-    rules: ['L9'],
-    patches: instead('actors/replica/leader/append.ts', 'hasGivenUpLead', '() => false'),
-    run: { scenario: 'syncs-hang' },
-  },
-  {
     name: 'a broker does not report its failed directory',
     rules: ['S8'],
     patches: instead('actors/broker/directory-reports.ts', 'failedDirectories', '() => []'),

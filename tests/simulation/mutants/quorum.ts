@@ -21,8 +21,8 @@ export const quorumMutants: Mutant[] = [
     rules: ['R2', 'R3'],
     patches: instead(
       'runtime/storage/quorum/quorum-state.ts',
-      'writeQuorumState',
-      '(disk, ...more) => original({ ...disk, sync() {}, syncDirectory() {} }, ...more)',
+      'quorumStateWriter',
+      '(disk, ...more) => original({ ...disk, async datasync() {}, async datasyncDirectory() {} }, ...more)',
     ),
     run: elections,
   },
@@ -42,7 +42,7 @@ export const quorumMutants: Mutant[] = [
     patches: instead(
       'actors/quorum/persisted-state.ts',
       'persist',
-      '(state) => { if (state.voted !== null) original(state) }',
+      '(state, when) => { if (state.voted !== null) original(state, when) }',
     ),
     run: elections,
   },
@@ -231,7 +231,7 @@ export const quorumMutants: Mutant[] = [
       ...instead(
         'actors/quorum/persisted-state.ts',
         'persist',
-        '(state) => original(state.leaderId < 0 && persisted ? { ...state, leaderId: persisted.leaderId } : state)',
+        '(state, when) => original(state.leaderId < 0 && persisted ? { ...state, leaderId: persisted.leaderId } : state, when)',
       ),
       ...instead('actors/quorum/persisted-state.ts', 'checkConsistent', '() => {}'),
     ],

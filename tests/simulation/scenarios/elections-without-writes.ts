@@ -48,6 +48,8 @@ export const scenario: Scenario = {
       }
       return false
     })
+    // If the sync ended during that fetch, one more would find that the empty session is closed.
+    former.disk.faults.syncMsMin = 20
     cluster.start(former)
     const isEqual = () => isSettled() && harness.partition().isr.includes(former.id)
     await harness.waitFor(12_000, 'the former leader is back in the ISR', isEqual)

@@ -1,30 +1,37 @@
+import { errorCodes } from '../../../transport/protocol/errors.ts'
+import { fetchCold } from '../clients/cold-readers.ts'
+import { hangSyncs, mustLeadNewTopic } from '../world/hanging-syncs-setup.ts'
 import { quietScript, type Scenario } from '../world/harness.ts'
+
+const config = { 'metadata.log.max.record.bytes.between.snapshots': '500' }
 
 export const scenario: Scenario = {
   lesson:
-    'L9: the syncs of a node hang, so it never learns of a new partition that it should lead. ' +
-    'Others must lead until the syncs end. Syncs that are only slow change nothing.',
-  script: quietScript(69, { controllers: 1, replicas: [1, 2, 3] }),
+    'L9: the syncs of a broker hang, and a metadata snapshot is due. The broker still learns of a ' +
+    'new partition, of a new controller, and of its own successor, to which it sends its consumers.',
+  script: quietScript(69, { controllers: 3, replicas: [1, 2, 3], config }),
   async play(harness) {
-    const sick = harness.cluster.node(1)
-    const create = (topic: string) =>
-      harness.within(8_000, 'the topic is created', harness.createTopic(topic, 0, [[1, 2, 3]]))
+    const sick = harness.node(1)
     await harness.write(5_000, ['before'])
+    const hangEnds = hangSyncs(harness, [sick], 25_000)
+    await mustLeadNewTopic(harness, sick, 'new')
 
-    sick.disk.faults.hangsUntil = sick.machine.monotonic() + 8_000
-    await create('slow')
-    await harness.pass(12_000)
-    harness.require(harness.fencings().length === 0, 'a slow sync gets no broker fenced')
+    const epoch = harness.ledEpoch()
+    harness.act({ do: 'kill', node: 'controller', forMs: 1_000 })
+    await harness.waitFor(6_000, 'another controller leads', () => harness.ledEpoch() > epoch)
+    await harness.pass(10_000)
+    await mustLeadNewTopic(harness, sick, 'newer')
 
-    sick.disk.faults.hangsUntil = sick.machine.monotonic() + 30_000
-    await create('new')
-    await harness.waitFor(22_000, 'L9: others lead', () => harness.partition('new').leader > 1)
-    const stored = harness.entries(sick).length
-    const written = harness.send(['meanwhile'])
-    await harness.pass(1_000)
-    harness.require(harness.entries(sick).length === stored, 'L9: the former leader takes no write')
-    const { acked } = await harness.within(5_000, 'L9: the new leader answers', written)
-    harness.require(acked, 'L9: the new leader takes the write')
-    await harness.waitFor(20_000, 'L9: the broker returns', () => harness.isUnfenced(sick))
+    const waiting = fetchCold(harness, sick, 0, { topic: 'first', offset: 1 })
+    harness.act({ do: 'reassign', topic: 'first', partition: 0, replicas: [2, 3, 1] })
+    await harness.pass(500)
+    harness.act({ do: 'electLeader', topic: 'first', partition: 0 })
+    const { errorCode } = await harness.within(2_000, 'L9: the consumer is sent away', waiting)
+    harness.require(errorCode === errorCodes.NOT_LEADER_OR_FOLLOWER, 'L9: it learns why', {
+      errorCode,
+    })
+    await harness.write(2_000, ['at the successor'])
+    await hangEnds()
+    harness.require(harness.fencings().length === 0, 'L9: no broker is fenced')
   },
 }

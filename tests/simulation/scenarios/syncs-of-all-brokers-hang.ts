@@ -1,17 +1,14 @@
+import { hangSyncs, mustLeadNewTopic } from '../world/hanging-syncs-setup.ts'
 import { quietScript, type Scenario } from '../world/harness.ts'
 
 export const scenario: Scenario = {
-  lesson:
-    'L9: the syncs of all brokers hang under a healthy controller, so all are fenced. ' +
-    'They return by themselves when the syncs end.',
-  script: quietScript(70, { controllers: 1, replicas: [1, 2, 3] }),
+  lesson: 'L9: the syncs of all brokers hang under a healthy controller. The brokers work on.',
+  script: quietScript(70, { controllers: 1, link: 'tcp' }),
   async play(harness) {
-    const brokers = [1, 2, 3].map((id) => harness.cluster.node(id))
-    await harness.write(5_000, ['before'])
-    for (const { disk, machine } of brokers) disk.faults.hangsUntil = machine.monotonic() + 25_000
-    harness.createTopic('new', 1).catch(harness.fail)
-    await harness.waitFor(24_000, 'all are fenced', () => !brokers.some(harness.isUnfenced))
-    await harness.waitFor(10_000, 'L9: all return', () => brokers.every(harness.isUnfenced))
-    await harness.write(5_000, ['after'])
+    const hangEnds = hangSyncs(harness, [1, 2, 3].map(harness.node), 25_000)
+    await harness.pass(20_000)
+    await mustLeadNewTopic(harness, harness.node(1), 'new')
+    await hangEnds()
+    harness.require(harness.fencings().length === 0, 'L9: no broker is fenced')
   },
 }

@@ -33,6 +33,8 @@ export type DiskCopy = { readonly path: string; readonly what: Entry }
 export type DiskFaults = {
   /** The mean duration of a sync, ms. */
   syncMs: number
+  /** Each sync takes at least this long. */
+  syncMsMin?: number
   /** No sync ends before this time of the machine's monotonic clock. */
   hangsUntil?: number
   /**
@@ -168,12 +170,22 @@ export function createDisk(machine: Machine, random: SeededRandom, speed?: DiskS
     disk.watcher?.namesSynced(path)
   }
 
+  const hangMs = () =>
+    Math.max(
+      disk.faults.syncMsMin ?? 0,
+      (disk.faults.hangsUntil ?? -Infinity) - machine.monotonic(),
+    )
+
+  function waitForSync(): void {
+    if (hangMs() > 0) machine.block(hangMs())
+    medium?.sync()
+  }
+
   const slowly = (): Promise<void> =>
     new Promise((done) => {
-      const hangMs = Math.max(0, (disk.faults.hangsUntil ?? -Infinity) - machine.monotonic())
       machine.setTimeout(
         done,
-        hangMs + 0.02 + Math.min(random.exponential(disk.faults.syncMs), syncMsMax),
+        hangMs() + 0.02 + Math.min(random.exponential(disk.faults.syncMs), syncMsMax),
       )
     })
 
@@ -335,12 +347,12 @@ export function createDisk(machine: Machine, random: SeededRandom, speed?: DiskS
     sync(fd) {
       const { file, path } = fileOf(fd)
       disk.faults.check('sync', path)
-      medium?.sync()
+      waitForSync()
       syncFile(file)
     },
     syncDirectory(path) {
       disk.faults.check('sync', path)
-      medium?.sync()
+      waitForSync()
       syncNames(path, directoryOf(path))
     },
     // Larger than any simulation needs.

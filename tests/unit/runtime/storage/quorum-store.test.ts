@@ -24,6 +24,20 @@ const vote = {
   votedDirectoryId: 'b1c2d3e4QACAAAAAAAAAAQ',
 }
 
+test('a write in the background replaces no newer vote, and a clean stop waits for it', async () => {
+  await using bench = temporaryStorage()
+  const { clock, directories, start } = bench
+  await start()
+  const store = await openQuorumStore({ directories: directories(), clock })
+  const overtaken = store.writeStateLater(vote)
+  store.writeState({ ...vote, leaderEpoch: 5 })
+  await overtaken
+  assert.is(store.readState()?.leaderEpoch, 5)
+  void store.writeStateLater({ ...vote, leaderEpoch: 6 })
+  await store.closeCleanly()
+  assert.is(store.readState()?.leaderEpoch, 6)
+})
+
 test('a vote survives a crash, and is written in Kafka’s format', async () => {
   await using bench = temporaryStorage()
   const { clock, crash, directories, folder, start } = bench

@@ -214,6 +214,7 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
       disk.onVote(next)
       quorumState = { ...next }
     },
+    writeStateLater: async (next) => store.writeState(next),
     snapshots: () =>
       [...snapshots.values()].map(({ id }) => id).sort((a, b) => a.offset - b.offset),
     openSnapshot(id) {

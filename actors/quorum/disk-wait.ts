@@ -1,0 +1,41 @@
+/** Bounds the waits of a quorum replica for its disk, since a sync that hangs reports no error. */
+import type { Replica } from './replica.ts'
+
+/** A leader that needs this replica has resigned by then (R14), so a longer wait helps nobody. */
+const FETCH_TIMEOUTS = 1.5
+
+export type DiskWait = {
+  /**
+   * Undefined while no work runs. Resolves with true when the work ends, or with false when it is
+   * overdue. All callers share one deadline, so nobody waits for work that is already overdue.
+   */
+  current(): Promise<boolean> | undefined
+  /** Starts the work unless it runs, and returns `current`. */
+  start(): Promise<boolean>
+}
+
+/** @param hasMore whether `work` must run once more before the wait ends */
+export function createDiskWait(
+  { clock, config, spawn }: Replica,
+  work: () => Promise<void>,
+  hasMore = () => false,
+): DiskWait {
+  let current: Promise<boolean> | undefined
+
+  async function run(resolve: (isInTime: boolean) => void): Promise<void> {
+    const timer = clock.setTimeout(() => resolve(false), FETCH_TIMEOUTS * config.fetchTimeoutMs)
+    do await work()
+    while (hasMore())
+    clock.clearTimeout(timer)
+    current = undefined
+    resolve(true)
+  }
+
+  return {
+    current: () => current,
+    start() {
+      current ??= new Promise((resolve) => spawn(() => run(resolve)))
+      return current
+    },
+  }
+}

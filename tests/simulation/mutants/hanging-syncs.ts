@@ -1,0 +1,77 @@
+/** Mutants that only a slow or hanging sync shows. */
+import { instead, type Mutant } from './mutant.ts'
+
+export const hangingSyncMutants: Mutant[] = [
+  {
+    name: 'a broker learns nothing while a sync hangs',
+    rules: ['L9'],
+    patches: instead(
+      'actors/quorum/disk-wait.ts',
+      'run',
+      '(resolve) => original((isInTime) => isInTime && resolve(true))',
+    ),
+    run: { scenario: 'syncs-hang' },
+  },
+  {
+    name: 'a broker follows no new controller while a sync hangs',
+    rules: ['L9'],
+    patches: instead(
+      'actors/quorum/elections.ts',
+      'ask',
+      '(...all) => original(...all.slice(0, 6), { ...all[6], isAnonymous: false })',
+    ),
+    run: { scenario: 'syncs-hang' },
+  },
+  {
+    name: 'a metadata snapshot stops the node while a sync hangs',
+    rules: ['L9'],
+    patches: instead(
+      'runtime/storage/quorum/snapshots.ts',
+      'createSnapshot',
+      '(...all) => ({ ...original(...all), async drain() {} })',
+    ),
+    run: { scenario: 'syncs-hang' },
+  },
+  {
+    name: 'a voter acknowledges records while a sync hangs',
+    rules: ['R9'],
+    patches: instead(
+      'actors/quorum/fetch-wire.ts',
+      'anonymous',
+      '(request) => (request.maxWaitMs > 0 ? request : original(request))',
+    ),
+    run: { scenario: 'syncs-of-all-nodes-hang' },
+  },
+  {
+    name: 'a vote stops the node while a sync hangs',
+    rules: ['L9'],
+    patches: instead(
+      'actors/quorum/persisted-state.ts',
+      'persist',
+      "(state) => original(state, 'now')",
+    ),
+    run: { scenario: 'syncs-of-all-nodes-hang' },
+  },
+  {
+    name: 'a candidate asks for votes while a sync hangs',
+    rules: ['R3'],
+    patches: instead(
+      'actors/quorum/elections.ts',
+      'ask',
+      '(replica, ...more) => original({ ...replica, storing() {} }, ...more)',
+    ),
+    run: { scenario: 'syncs-of-all-nodes-hang' },
+  },
+  {
+    name: 'a voter answers while a sync stores its vote',
+    rules: ['R3', 'R2'],
+    patches: instead('actors/apis/tables/quorum.ts', 'onceDurable', '(of) => of'),
+    run: { scenario: 'election-on-slow-disks' },
+  },
+  {
+    name: 'an election times out while a sync stores the candidacy',
+    rules: ['L1'],
+    patches: instead('actors/quorum/chart.ts', 'clockAfterStoring', '({ clock }) => clock'),
+    run: { scenario: 'election-on-slow-disks' },
+  },
+]

@@ -1,0 +1,8 @@
+import { hangInSmallCluster, smallScript } from '../world/hanging-syncs-setup.ts'
+import type { Scenario } from '../world/harness.ts'
+
+export const scenario: Scenario = {
+  lesson: 'L9: the syncs of one of two nodes hang, so no metadata is committed. Writes go on.',
+  script: smallScript(2),
+  play: hangInSmallCluster,
+}
