@@ -367,6 +367,11 @@ function isLastOfProducer({ producers }: Run, b: Buffer, at: number): boolean {
   return isControl(b, at) && entry.epoch === producerEpoch(b, at)
 }
 
+async function awaitDisk(run: Run, segment: Segment, from: number, to: number) {
+  await prefetchBytes(run.log, segment, from, to, () => !isStopped(run.log, run.cleaning))
+  throwIfStopped(run)
+}
+
 /**
  * @param visit returns the cost of the batch, in bytes
  * @param afterSlice returns true if the rest of the segment is not needed
@@ -384,8 +389,7 @@ async function eachBatch(
     if (position + PREFETCH_BYTES > cachedTo) {
       const from = Math.max(position, cachedTo)
       cachedTo = position + 2 * PREFETCH_BYTES
-      await prefetchBytes(run.log, segment, from, cachedTo, () => !isStopped(run.log, run.cleaning))
-      throwIfStopped(run)
+      await awaitDisk(run, segment, from, cachedTo)
     }
     let spent = 0
     const beganMs = run.log.shared.clock.monotonic()

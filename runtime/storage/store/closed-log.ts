@@ -88,7 +88,7 @@ export const originOf = (
 
 /** The form of a log that may be used: it was not removed, and its store is not closed. */
 export function usableForm({ form, topic, partition }: Held): Held['form'] {
-  if (form.isGone) invariant(false, 'a removed log is left alone', { topic, partition })
+  if (form.isGone) invariant(false, 'P17: a removed log is left alone', { topic, partition })
   return form
 }
 

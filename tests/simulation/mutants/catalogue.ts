@@ -1,6 +1,7 @@
 /** All mutants. The tests fail if one is not caught. */
 
 import { aclMutants } from './acls.ts'
+import { backgroundReadMutants } from './background-reads.ts'
 import { bulkWorkMutants } from './bulk-work.ts'
 import { busyNodeMutants } from './busy-nodes.ts'
 import { changedFileMutants } from './changed-files.ts'
@@ -57,6 +58,7 @@ const bugs: readonly Mutant[] = [
   ...diskMutants,
   ...platformMutants,
   ...hangingSyncMutants,
+  ...backgroundReadMutants,
   ...slowDiskMutants,
   ...outcomeMutants,
   ...transactionMutants,

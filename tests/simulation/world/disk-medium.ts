@@ -15,6 +15,7 @@ export function createMedium(machine: Machine, { bytesPerMs, latencyMs }: DiskSp
   return {
     write: (bytes: number) => machine.block(bytes / bytesPerMs / CACHE_FACTOR),
     sync: () => machine.block(latencyMs),
+    isReading: () => machine.monotonic() < busyUntil,
     evict(file: object, sizeBytes: number): void {
       evicted.set(file, Array(Math.floor(sizeBytes / PAGE_BYTES)).fill(Infinity))
     },

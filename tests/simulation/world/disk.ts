@@ -37,6 +37,8 @@ export type DiskFaults = {
   syncMsMin?: number
   /** No sync ends before this time of the machine's monotonic clock. */
   hangsUntil?: number
+  /** The same for prefetches. */
+  readsHangUntil?: number
   /**
    * Called before each call that touches the medium. It throws the error that the operating system
    * would return.
@@ -90,6 +92,8 @@ export type SimDisk = Disk & {
   evict(path: string): void
   /** How often the disk was asked to read in the background. */
   prefetches(): number
+  /** Whether evicted pages are being read. */
+  isReading(): boolean
   /** Makes all cached data durable. */
   syncAll(): void
   /** A copy of the current content of a folder, which can be put back later. */
@@ -245,9 +249,11 @@ export function createDisk(machine: Machine, random: SeededRandom, speed?: DiskS
         }
         // Cached bytes take some time, too, so that faults can strike meanwhile.
         ms += random.exponential(2)
+        ms = Math.max(ms, (disk.faults.readsHangUntil ?? -Infinity) - machine.monotonic())
         return new Promise((done) => void machine.setTimeout(() => done(made), ms))
       }),
     prefetches: () => prefetches,
+    isReading: () => medium?.isReading() ?? false,
     evict(path) {
       const found = find(path)
       if (found?.kind === 'file') medium?.evict(found, found.data.size)
