@@ -1,15 +1,30 @@
-/** Gives every tenth seed slow disks. Half of these have cold readers in place of faults. */
+/** Gives three of ten seeds slow disks, which also hang. One in twenty has only cold readers. */
+import { calmSyncMs } from '../world/disk.ts'
 import { quietNetwork } from '../world/paths.ts'
-import { seededRandom } from '../world/random.ts'
-import type { Script } from '../world/script.ts'
+import { type SeededRandom, seededRandom } from '../world/random.ts'
+import type { Script, Target } from '../world/script.ts'
 
 export function withSlowDisks(script: Script): Script {
   const { seed, shape } = script
-  if (seed % 10 !== 7) return script
+  if (![5, 7, 9].includes(seed % 10)) return script
   const random = seededRandom(seed).fork('disks')
   // Rates and logs are both a thousandth of real ones.
   shape.disk = { bytesPerMs: 5 + random.below(15), latencyMs: 1 + random.below(10) }
-  return seed % 20 === 17 ? coldReadScript(script, 1 + random.below(6)) : script
+  if (seed % 20 === 17) return coldReadScript(script, 1 + random.below(6))
+  const actions = [...script.actions, ...drawHangs(script, random)]
+  return { ...script, actions: actions.sort((a, b) => a.at - b.at) }
+}
+
+/** A hang cannot be healed, so each ends before the other faults do. Some hit all brokers at once. */
+function* drawHangs({ shape, faultyMs }: Script, random: SeededRandom) {
+  const brokers = Array.from({ length: shape.brokers }, (_, index) => index + 1)
+  for (let at = random.below(10_000); at < faultyMs; at += 10_000 + random.below(20_000)) {
+    const forMs = Math.min(1_000 + random.below(14_000), faultyMs - at)
+    const one = random.pick<Target>([...brokers, 'controller'])
+    for (const node of random.chance(0.2) ? brokers : [one]) {
+      yield { at, do: 'slowSync', how: 'hangs', node, syncMs: calmSyncMs, forMs } as const
+    }
+  }
 }
 
 export const coldReadScript = ({ seed, shape }: Script, coldReaders: number): Script => ({

@@ -220,11 +220,15 @@ export function createFaults(ports: FaultPorts): Faults {
       sockets.unreachable.add(node.id)
       return lasting(forMs, () => sockets.unreachable.delete(node.id))
     },
-    slowSync({ node: target, syncMs, forMs }) {
+    slowSync({ node: target, syncMs, forMs, how }) {
       const node = find(target)
       if (node === undefined) return false
       const { faults } = node.disk
       faults.syncMs = syncMs
+      if (how === 'hangs') {
+        faults.hangsUntil = node.machine.monotonic() + forMs
+        faults.readsHangUntil = faults.hangsUntil
+      }
       // Return to the calm value. The value before may come from another fault that has ended
       // since.
       return lasting(forMs, () => {

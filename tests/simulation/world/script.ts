@@ -55,7 +55,8 @@ export type Fault = { as?: string } & (
   | { do: 'revoked'; node: Target; what: 'publish' | 'subscribe'; forMs: number }
   /** Slows the link of the node in both directions. */
   | { do: 'slowLink'; node: Target; bytesPerS: number; forMs: number }
-  | { do: 'slowSync'; node: Target; syncMs: number; forMs: number }
+  /** With `hangs`, no sync and no read in the background ends during the fault. */
+  | { do: 'slowSync'; node: Target; syncMs: number; forMs: number; how?: 'hangs' }
   /** Work in slices takes as long as in a large cluster, and messages arrive between the slices. */
   | { do: 'slowTurns'; node: Target; turnMs: number; forMs: number }
   | { do: 'clockStep'; node: Target; byMs: number }
