@@ -28,6 +28,8 @@ export type PartitionBatch = {
   partition: number
   baseSequence: number
   values: readonly string[]
+  /** The first attempt sets it. As with Java's producer, a retry has the same bytes. */
+  timestamp?: number
   /** Replaces the producer of the request. */
   producer?: ProducerName
 }
@@ -99,10 +101,11 @@ export function transactionRequests(
     { topic: name, topicId = NO_TOPIC_ID }: NamedTopic,
     batches: readonly PartitionBatch[],
   ): Promise<Produced[]> {
-    const partitionData = batches.map((batch) => ({
-      index: batch.partition,
-      records: encoded(batch.producer ?? producer, batch, client.machine.now() - ageMs, keyOf),
-    }))
+    const partitionData = batches.map((batch) => {
+      batch.timestamp ??= client.machine.now() - ageMs
+      const records = encoded(batch.producer ?? producer, batch, batch.timestamp, keyOf)
+      return { index: batch.partition, records }
+    })
     const topicData = [{ name, topicId, partitionData }]
     const message = {
       transactionalId: hidesId ? null : transactionalId,

@@ -33,6 +33,7 @@ export const scenario: Scenario = {
     const state = () => cluster.newestImage()!.topicByName('first')!.partition(0)!
     const preferred = cluster.node(1)
     const values = new Map<number, string>()
+    const timestamp = client.machine.now()
     let sequence = 0
     let end = 0
 
@@ -50,6 +51,7 @@ export const scenario: Scenario = {
         producerId,
         producerEpoch,
         baseSequence: seq,
+        timestamp,
       }).catch((why: unknown) => {
         if (why instanceof NoAnswerError) return undefined
         throw why
