@@ -1,3 +1,4 @@
+import { hangSyncs } from '../world/hanging-syncs-setup.ts'
 import { quietScript, type Scenario } from '../world/harness.ts'
 
 export const scenario: Scenario = {
@@ -11,7 +12,7 @@ export const scenario: Scenario = {
     const former = harness.node('controller')
     const others = [4, 5, 6].filter((id) => id !== former.id)
     const { log } = former.parts!.quorum.rpc.replica
-    harness.act({ do: 'slowSync', node: former.id, syncMs: 8_000, forMs: 60_000 })
+    hangSyncs(harness, [former], 15_000)
     harness.act({ do: 'isolate', node: former.id, forMs: 6_000 })
     const { quorum } = former.parts!
     const before = log.endOffset()
@@ -20,7 +21,7 @@ export const scenario: Scenario = {
     harness.require(isUnsynced(), 'the leader has a tail that is not synced', {})
     const isDeposed = () => others.some((id) => cluster.node(id).parts!.quorum.rpc.leadership())
     await harness.waitFor(12_000, 'another voter leads', isDeposed)
-    // The former leader syncs slowly, each time seconds late, while the new leader appends.
+    // The sync of the former leader still hangs while the new leader appends.
     const epoch = harness.ledEpoch()
     let rewritten: { end: number; durable: number } | undefined
     harness.scheduler.onStep(() => {
