@@ -1,7 +1,9 @@
 /** Causes the faults of the machines. A fault is healed when its function returns. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Finding } from './check/anomalies.ts'
 import { saveReplicas } from './check/audit.ts'
+import { CROWDS, overload } from './clients/crowd.ts'
 import type { Service } from './site/service.ts'
 import type { Machine, Site, Version } from './site/site.ts'
 
@@ -14,10 +16,12 @@ export type Scene = {
   /** Lets the fault last. */
   hold(): Promise<void>
   wait(what: string, isSo: () => boolean | Promise<boolean>): Promise<void>
+  /** A fault with clients of its own adds their results. */
+  observed: { findings: Finding[]; burstRecords: number }
 }
 
 export type Fault = {
-  area: 'node' | 'NATS' | 'link' | 'disk' | 'operator'
+  area: 'node' | 'NATS' | 'link' | 'disk' | 'load' | 'operator'
   /** How often it comes in one round of the schedule. */
   times: number
   endsNode?: true
@@ -159,6 +163,7 @@ export const faults: Record<string, Fault> = {
   'slow-disk': { area: 'disk', times: 3, play: slowDisk },
   'fill-disk': { area: 'disk', times: 2, endsNode: true, isAlone: true, play: fillDisk },
   'replace-disk': { area: 'disk', times: 1, endsNode: true, isAlone: true, play: replaceDisk },
+  overload: { area: 'load', times: 3, play: (scene) => overload(scene, among(scene, ...CROWDS)) },
   'renew-certificates': { area: 'operator', times: 1, isAlone: true, play: renewCertificates },
   'add-or-drain-broker': { area: 'operator', times: 1, isAlone: true, play: addOrDrainBroker },
 }

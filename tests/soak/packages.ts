@@ -84,5 +84,6 @@ export async function installPrograms(folder: string, wanted: Wanted): Promise<v
   cpSync(wanted.node, join(bin, 'node'), { dereference: true })
   writeFileSync(join(bin, 'systemctl'), '#!/bin/sh\n[ "$1" != is-active ]\n', { mode: 0o755 })
   const ofBenchmark = { cwd: join(root, 'tests/bench/load') }
-  await run('go', ['build', '-o', join(bin, 'franz-go'), sourceOf('client.go')], ofBenchmark)
+  const sources = ['client.go', 'crowd.go'].map(sourceOf)
+  await run('go', ['build', '-o', join(bin, 'franz-go'), ...sources], ofBenchmark)
 }

@@ -10,7 +10,7 @@ import { sleep } from '../support/hang.ts'
 import { loggingJvmArgs } from '../support/jvm.ts'
 import { auditLogs, unreadPartitions } from './check/audit.ts'
 import { javaProperties } from './clients/programs.ts'
-import { DIRTY_RATIO, PARTITIONS, startWorkload, TOPICS } from './clients/workload.ts'
+import { DIRTY_RATIO, partitionCountOf, startWorkload, TOPICS } from './clients/workload.ts'
 import { changeVersion, faults } from './faults.ts'
 import { type Observed, type Plan, report, type Step } from './report.ts'
 import { type Drawn, lastingNodeOf, schedule } from './schedule.ts'
@@ -25,13 +25,17 @@ const COMPACT_OFTEN = new Map([
   ['segment.ms', '60000'],
   ['min.cleanable.dirty.ratio', DIRTY_RATIO],
 ])
+const NAMES_MAX = 30
 const CALM_MS = 1_000
 
 if (process.pid !== 1) throw new Error('this program changes mounts; start it with npm run soak')
 const plan: Plan = JSON.parse(process.argv[2]!)
 const { folder } = plan
-const observed: Observed = { steps: [], samples: [], findings: [] }
+const observed: Observed = { steps: [], samples: [], findings: [], burstRecords: 0 }
 const say = (text: string) => console.error(`${new Date().toISOString().slice(11, 19)} ${text}`)
+
+const some = (names: string[]) =>
+  names.slice(0, NAMES_MAX).join(', ') + (names.length > NAMES_MAX ? ` (of ${names.length})` : '')
 
 function find(kind: string, text: string): void {
   say(`${kind}: ${text}`)
@@ -92,16 +96,21 @@ const ofMixed = {
 await wait('the clients have their rights', () => prepareLoad(ofMixed, admin))
 await createTopics(
   admin,
-  Object.entries(TOPICS).map(([topic, config]) => ({ topic, partitions: PARTITIONS, config })),
+  Object.entries(TOPICS).map(([topic, config]) => ({
+    topic,
+    partitions: partitionCountOf(topic),
+    config,
+  })),
 )
 const workload = startWorkload(folder, (text) => find(CLIENT_ENDED, text))
 const copying = startLoad(ofMixed, COPY_EVERY_MS, loggingJvmArgs)
 
 /** @returns the writer that was last */
 async function untilAllWrite(since: number): Promise<string> {
+  workload.writeEverywhere()
   let stalled: string[] = []
   await wait(
-    () => `these write again: ${stalled.join(', ')}`,
+    () => `these write again: ${some(stalled)}`,
     () => {
       const now = workload.stalledSince(since)
       if (now.length > 0) stalled = now
@@ -118,7 +127,7 @@ async function untilAllRead(since: number, copied: Record<string, number>): Prom
     ...Object.keys(copied).filter((group) => copying.progress()[group] === copied[group]),
   ]
   await wait(
-    () => `these are read again: ${stalled().join(', ')}`,
+    () => `these are read again: ${some(stalled())}`,
     () => stalled().length === 0,
   )
 }
@@ -176,18 +185,21 @@ function playDrawn({ name, id, otherId, seconds, strength }: Drawn): Promise<voi
     strength,
     hold,
     wait,
+    observed,
   })
+}
+
+function titleOf({ name, id, seconds }: Drawn): string {
+  const { area } = faults[name]!
+  if (area === 'operator') return name
+  return area === 'load' ? `${name} (${seconds} s)` : `${name} ${id} (${seconds} s)`
 }
 
 async function playSchedule(): Promise<void> {
   const end = Date.now() + plan.minutes * 60_000
   for (const drawn of schedule(plan.seed, plan.names)) {
     if (Date.now() >= end) return
-    const title = drawn
-      .map(({ name, id, seconds }) =>
-        faults[name]!.area === 'operator' ? name : `${name} ${id} (${seconds} s)`,
-      )
-      .join(' and ')
+    const title = drawn.map(titleOf).join(' and ')
     const kinds = drawn.map(({ name }) => ({ name, area: faults[name]!.area }))
     const left = Math.ceil((end - Date.now()) / 60_000)
     await step(`${title}; ${left} min left`, kinds, () => Promise.all(drawn.map(playDrawn)))
@@ -209,7 +221,7 @@ async function finishReading(): Promise<void> {
   workload.startLateReader()
   const unread = () => unreadPartitions(workload.history)
   await wait(
-    () => `these are read to their end: ${unread().join(', ')}`,
+    () => `these are read to their end: ${some(unread())}`,
     () => unread().length === 0,
     2_000,
   )
@@ -217,8 +229,9 @@ async function finishReading(): Promise<void> {
 
 const stuck = (why: unknown) => find('stuck', errorMessage(why))
 try {
-  await untilAllWrite(Date.now())
-  await untilAllRead(Date.now(), copying.progress())
+  const beganAt = Date.now()
+  await untilAllWrite(beganAt)
+  await untilAllRead(beganAt, copying.progress())
   for (const name of [OFFSETS_TOPIC, TRANSACTION_TOPIC])
     await alterConfigs(admin, { type: 'topic', name }, COMPACT_OFTEN)
   if (!plan.upgrades) findWarningsSince(0)

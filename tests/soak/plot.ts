@@ -19,6 +19,7 @@ const COLOURS = {
   NATS: '#009e73',
   link: '#0072b2',
   disk: '#cc79a7',
+  load: '#56b4e9',
   operator: '#e69f00',
 }
 const AREAS = Object.keys(COLOURS)

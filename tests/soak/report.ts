@@ -21,7 +21,12 @@ export type Plan = {
 }
 
 export type Step = Mark & { title: string; writesAfterMs: number; inSyncAfterMs: number }
-export type Observed = { steps: Step[]; samples: Sample[]; findings: Finding[] }
+export type Observed = {
+  steps: Step[]
+  samples: Sample[]
+  findings: Finding[]
+  burstRecords: number
+}
 
 const WRITES_WITHIN_MS = 15_000
 const GROWTH_MAX = 1.1
@@ -66,6 +71,7 @@ export function report(plan: Plan, observed: Observed, history: History): boolea
     seed: plan.seed,
     faults: steps.flatMap((step) => step.kinds).length,
     'acknowledged records': promised.length,
+    'further records in bursts of overload': observed.burstRecords,
     'committed transactions': new Set(promised.flatMap(({ transaction }) => transaction ?? []))
       .size,
     'gigabytes written': Math.round((bulk.length * BULK_RECORD_BYTES) / 1e7) / 100,

@@ -29,9 +29,11 @@ export function* schedule(seed: number, names: string[]): Generator<Drawn[], nev
     const take = (name: string) => round.splice(round.indexOf(name), 1)[0]!
     while (round.length > 0) {
       const first = draw(take(pick(round)))
+      // Two bursts at once might not fit on the disks.
+      const isSecondBurst = (name: string) => name === first.name && faults[name]!.area === 'load'
       const partners = faults[first.name]!.isAlone
         ? []
-        : round.filter((name) => !faults[name]!.isAlone)
+        : round.filter((name) => !faults[name]!.isAlone && !isSecondBurst(name))
       const isPair = partners.length > 0 && random.next() < SHARE_OF_PAIRS
       yield isPair ? [first, draw(take(pick(partners)), first.id)] : [first]
     }

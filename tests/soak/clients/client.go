@@ -31,19 +31,19 @@ func open(options ...kgo.Opt) *kgo.Client {
 	trusted := x509.NewCertPool()
 	trusted.AppendCertsFromPEM(must(os.ReadFile(os.Getenv("CA_FILE"))))
 	now := func() string { return time.Now().Format("15:04:05.000 ") }
-	return must(kgo.NewClient(append(options,
+	return must(kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(strings.Split(os.Getenv("BROKERS"), ",")...),
 		kgo.DialTLSConfig(&tls.Config{RootCAs: trusted}),
 		kgo.SASL(scram.Auth{User: "load", Pass: os.Getenv("PASSWORD")}.AsSha512Mechanism()),
-		kgo.DialTimeout(5*time.Second),
-		kgo.ProduceRequestTimeout(5*time.Second),
-		kgo.RequestTimeoutOverhead(5*time.Second),
+		kgo.DialTimeout(5 * time.Second),
+		kgo.ProduceRequestTimeout(5 * time.Second),
+		kgo.RequestTimeoutOverhead(5 * time.Second),
 		kgo.MetadataMinAge(time.Second),
 		kgo.RetryBackoffFn(func(tries int) time.Duration { return time.Duration(min(tries, 10)) * 100 * time.Millisecond }),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ProducerBatchCompression(kgo.NoCompression()),
 		kgo.WithLogger(kgo.BasicLogger(os.Stderr, kgo.LogLevelInfo, now)),
-	)...))
+	}, options...)...))
 }
 
 // Returns a function that waits for all answers, and returns the last error among them.
@@ -115,6 +115,10 @@ func consume(group string, topics []string) {
 }
 
 func main() {
+	if os.Args[1] == "crowd" {
+		crowd(os.Args[2], os.Args[3:])
+		return
+	}
 	transactions := make(chan []string, 1)
 	go transact(os.Args[1], transactions)
 	go consume(os.Args[2], strings.Split(os.Args[3], ","))

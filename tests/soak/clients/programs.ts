@@ -28,6 +28,7 @@ export type Library = (typeof LIBRARIES)[number]
 
 export const sourceOf = (name: string) => join(root, 'tests/soak/clients', name)
 const caFileIn = (folder: string) => join(folder, 'cluster/ca.pem')
+export const environmentOf = (folder: string) => ({ BROKERS, PASSWORD, CA_FILE: caFileIn(folder) })
 
 /** With the default timeouts, a client alone would need over 15 s to give up a dead connection. */
 export const javaProperties = (folder: string) => ({
@@ -58,10 +59,9 @@ export function startProgram(folder: string, member: Member, onLine: (line: stri
   const JAVA_PROPERTIES = join(folder, `${name}.properties`)
   if (library === 'java') writeProperties(JAVA_PROPERTIES, javaProperties(folder))
   const PYTHONPATH = join(clientFolder('python'), 'packages')
-  const CA_FILE = caFileIn(folder)
   const [command, ...args] = commands[library](folder)
   const child = spawn(command!, [...args, name, group, topics.join()], {
-    env: { ...process.env, BROKERS, PASSWORD, CA_FILE, JAVA_PROPERTIES, PYTHONPATH },
+    env: { ...process.env, ...environmentOf(folder), JAVA_PROPERTIES, PYTHONPATH },
     stdio: ['pipe', 'pipe', openSync(join(folder, `${name}.log`), 'a')],
   })
   child.stdin!.on('error', () => {})

@@ -8,12 +8,15 @@ import { LIBRARIES, type Member, startProgram } from './programs.ts'
 export type Workload = ReturnType<typeof startWorkload>
 
 const MIB = 1024 * 1024
-export const PARTITIONS = 3
+export const partitionCountOf = (topic: string) => (topic === 'wide' ? 300 : 3)
+const partitions = (topic: string) =>
+  Array.from({ length: partitionCountOf(topic) }, (_, at) => `${topic}-${at}`)
 /** The markers of transactions stay for a day. At the usual ratio, ever more segments would wait behind them. */
 export const DIRTY_RATIO = '0.01'
-/** The settings of each topic. Only `events` keeps all its records. */
+/** The settings of each topic. Only `events` and `wide` keep all their records. */
 export const TOPICS = {
   events: {},
+  wide: {},
   state: {
     'cleanup.policy': 'compact',
     'segment.ms': '20000',
@@ -33,11 +36,23 @@ const TICKS_PER_TRANSACTION = 4
 const OPEN_WRITES_MAX = 50
 const KEYS = 25
 
+/** All libraries use these. */
+const topics = ['events', 'state']
+/** Each of these topics has one client and one group, with the same name. */
+const SINGLE = ['bulk', 'wide']
+const writers = [
+  ...LIBRARIES.flatMap((client) =>
+    [...topics.flatMap(partitions), 'transaction'].map((what) => `${client} ${what}`),
+  ),
+  ...SINGLE.flatMap((name) => partitions(name).map((what) => `${name} ${what}`)),
+]
+
 export function startWorkload(folder: string, fail: (why: string) => void) {
   const history = createHistory()
   const file = createWriteStream(join(folder, 'history.log'))
   const children = new Map<string, ChildProcess>()
   let lastId = 0
+  let everywhereSince = 0
 
   function note(client: string, line: string): void {
     const now = new Date()
@@ -58,14 +73,24 @@ export function startWorkload(folder: string, fail: (why: string) => void) {
   }
 
   const record = (topic: string, turn: number, padding = 100) =>
-    [topic, turn % PARTITIONS, `key${turn % KEYS}`, ++lastId, padding].join()
+    [topic, turn % partitionCountOf(topic), `key${turn % KEYS}`, ++lastId, padding].join()
 
   function send(client: string, topic: string, turn: number, padding?: number): void {
-    if (history.openWrites(client, `${topic}-${turn % PARTITIONS}`) < OPEN_WRITES_MAX)
+    if (history.openWrites(client, `${topic}-${turn % partitionCountOf(topic)}`) < OPEN_WRITES_MAX)
       tell(client, 'send', record(topic, turn, padding))
   }
 
+  /** The history keeps every record, so a tick writes to only two partitions unless more are due. */
+  function sendWide(turn: number): void {
+    for (const at of [2 * turn, 2 * turn + 1]) send('wide', 'wide', at)
+    for (const [at, name] of partitions('wide').entries()) {
+      const isDue = history.lastSuccess(`wide ${name}`) < everywhereSince
+      if (isDue && history.openWrites('wide', name) === 0) send('wide', 'wide', at)
+    }
+  }
+
   function tick(turn: number): void {
+    sendWide(turn)
     send('bulk', 'bulk', turn, BULK_RECORD_BYTES)
     for (const client of LIBRARIES) {
       send(client, 'events', turn)
@@ -76,23 +101,17 @@ export function startWorkload(folder: string, fail: (why: string) => void) {
     }
   }
 
-  const topics = ['events', 'state']
   for (const library of LIBRARIES) start({ name: library, library, group: 'readers', topics })
-  start({ name: 'bulk', library: 'franz-go', group: 'bulk', topics: ['bulk'] })
+  for (const name of SINGLE) start({ name, library: 'franz-go', group: name, topics: [name] })
   let turn = 0
   const timer = setInterval(() => tick(turn++), TICK_MS)
 
-  const partitions = (topic: string) =>
-    Array.from({ length: PARTITIONS }, (_, at) => `${topic}-${at}`)
-  const writers = [
-    ...LIBRARIES.flatMap((client) =>
-      [...topics.flatMap(partitions), 'transaction'].map((what) => `${client} ${what}`),
-    ),
-    ...partitions('bulk').map((what) => `bulk ${what}`),
-  ]
-
   return {
     history,
+    /** Gives each partition of `wide` a new record. */
+    writeEverywhere(): void {
+      everywhereSince = Date.now()
+    },
     /** The clients and partitions that have written no record from after that time, or still wait for an older one. */
     stalledSince: (time: number) =>
       writers.filter(
@@ -105,7 +124,8 @@ export function startWorkload(folder: string, fail: (why: string) => void) {
         .filter((name) => history.lastSuccess(`reader ${name}`) < time),
     stopWriting: () => clearInterval(timer),
     /** Only a late reader meets compacted segments, and indexes that a recovery has rebuilt. */
-    startLateReader: () => start({ name: 'late', library: 'franz-go', group: 'late', topics }),
+    startLateReader: () =>
+      start({ name: 'late', library: 'franz-go', group: 'late', topics: [...topics, 'wide'] }),
     async close(): Promise<void> {
       clearInterval(timer)
       for (const child of children.values()) {
