@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { isDailyCommand } from '../daily/command-names.ts'
 import { loadCached } from './code-cache.ts'
 import type * as Scripts from './scripts.ts'
-import { tuneForNodes } from './v8-flags.ts'
+import { haveFlagsChanged, tuneForNodes } from './v8-flags.ts'
 
 /** A node is often killed, so its first cache does not wait for its end. Its first clients have come by then. */
 const KEEP_AFTER_MS = 5_000
@@ -22,8 +22,8 @@ function load(file: string, use: string): unknown {
   const { exports, isCached, keep } = loadCached(entry, use, process.env['SAMSA_CACHE_DIR'])
   // Only a command that did real work fills its cache.
   if (args.some((word) => /^--?(h|help|version|validate)$/.test(word))) return exports
-  process.once('exit', (code) => void (code === 0 && keep()))
-  setTimeout(() => isCached() || keep(), KEEP_AFTER_MS).unref()
+  process.once('exit', (code) => void (code === 0 && !haveFlagsChanged() && keep()))
+  setTimeout(() => isCached() || haveFlagsChanged() || keep(), KEEP_AFTER_MS).unref()
   return exports
 }
 

@@ -1,5 +1,5 @@
 /** Tunes V8 for a process that only runs Samsa's nodes. The library leaves the flags to its user. */
-import { setFlagsFromString } from 'node:v8'
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 
 /**
  * Lets the heap grow to three times its live size before a full garbage collection.
@@ -10,9 +10,46 @@ import { setFlagsFromString } from 'node:v8'
  */
 const GROWING_HEAP = '--heap-growing-percent=200'
 
+/** `from` has the bytes of V8's two generations. */
+type Saving = { from: { old: number; young: number }; on: string; off: string; isOn?: boolean }
+
+/**
+ * These flags apply while the old generation is large. Without them, 100 producers on 600 partitions
+ * take a node to about 500 MB, of which less than a fifth is live.
+ */
+const savings: Saving[] = [
+  // A large heap has the room that `GROWING_HEAP` is for, even if it grows less.
+  { from: { old: 80e6, young: 0 }, on: '--heap-growing-percent=50', off: GROWING_HEAP },
+  // Node 24 lets the young generation grow to 128 MB, and its limit cannot be set after the start.
+  // It shrinks while the node is idle, and must then be able to grow again.
+  {
+    from: { old: 30e6, young: 32e6 },
+    on: '--semi-space-growth-factor=1',
+    off: '--semi-space-growth-factor=2',
+  },
+]
+const CHECK_MS = 2_000
+
+/** Code that is cached under other flags than those of a start would be refused by the next one. */
+export const haveFlagsChanged = (): boolean => savings.some(({ isOn }) => isOn)
+
+function checkHeap(): void {
+  const spaces = getHeapSpaceStatistics()
+  const old = spaces.find(({ space_name }) => space_name === 'old_space')?.space_used_size ?? 0
+  const young = spaces.find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0
+  for (const saving of savings) {
+    const { from, on, off, isOn: wasOn = false } = saving
+    const isOn = old >= from.old * (wasOn ? 0.7 : 1) && young >= from.young
+    if (isOn !== wasOn) setFlagsFromString(isOn ? on : off)
+    saving.isOn = isOn
+  }
+}
+
 /** Call it before the code cache is read, because V8 refuses code that was kept under other flags. */
 export function tuneForNodes(): void {
   // That also holds for the code of Node's own modules, so those of a start come first. `listen` needs `cluster`.
   for (const name of ['cluster', 'crypto', 'http', 'os', 'perf_hooks']) require(`node:${name}`)
   setFlagsFromString(GROWING_HEAP)
+  // Bun and Deno may lack the statistics.
+  if (!('Bun' in globalThis || 'Deno' in globalThis)) setInterval(checkHeap, CHECK_MS).unref()
 }
