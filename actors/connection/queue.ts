@@ -143,11 +143,12 @@ const hasRoomForAnswers = ({ socket, throttles }: Row): boolean =>
   throttles === 0 && socket.pendingBytes() < bounds.answerBytes
 
 /**
- * A Produce waits only so that others go first. Stop reading meanwhile, which slows its producer down.
- * Besides, one with acks=0 may have closed its connection already, and noticing that would drop its requests.
+ * A request waits only so that others go first. Stop reading meanwhile, which slows a producer down.
+ * Besides, its client may have closed the connection already, for example after a write with acks=0 or
+ * a last commit. Noticing that would drop the request, which is harmless only for a Fetch.
  */
 const isYielding = (row: Row): boolean =>
-  row.waiting.at(-1)?.header.apiKey === PRODUCE_KEY &&
+  (row.waiting.at(-1)?.header.apiKey ?? FETCH_KEY) !== FETCH_KEY &&
   !awaitsLogin(row) &&
   (row.share.waits > 0 || row.open.at(-1)?.isSliced === true || !mayOverlap(row))
 

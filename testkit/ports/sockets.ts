@@ -6,6 +6,7 @@ import type { Clock } from '../../actors/ports/clock.ts'
 import type { World } from '../../runtime/node/world.ts'
 import type { Delay } from '../../transport/links/memory/conditions.ts'
 import type { Accept, Socket, SocketEvents } from '../../transport/tcp/socket.ts'
+import type { Timer } from '../../transport/timers.ts'
 import type { Gate } from './gate.ts'
 import { createLane, type Lane } from './lane.ts'
 import { type Limit, limitedWrite } from './limited-write.ts'
@@ -40,8 +41,12 @@ export function clientSockets({ openListener, gate, clock, chance }: Ports) {
       const inwards = createLane(clock, delayMs)
       let events: SocketEvents | undefined
       const on = (event: () => void): void => inwards(() => arrive(gate, socket, event))
+      const ending = pausedEnd(socket, clock, () => gate.pass(() => events?.closed()))
       on(() => {
-        events = accept(slowed(socket, createLane(clock, delayMs), () => limit))
+        events = accept({
+          ...slowed(socket, createLane(clock, delayMs), () => limit),
+          ...ending.controls,
+        })
       })
       return {
         frame: (frame) => on(() => events?.frame(frame)),
@@ -51,7 +56,7 @@ export function clientSockets({ openListener, gate, clock, chance }: Ports) {
         malformed: (why) => on(() => events?.malformed(why)),
         closed() {
           open.delete(socket)
-          on(() => events?.closed())
+          on(delays.length > 0 ? ending.arrive : () => events?.closed())
         },
       }
     }
@@ -96,7 +101,42 @@ function arrive(gate: Gate, socket: Socket, event: () => void): void {
   gate.pass(event)
 }
 
-function slowed(socket: Socket, outwards: Lane, limit: () => Limit | undefined): Socket {
+/** A killed node never resumes its sockets. */
+const END_WAIT_MS = 5_000
+
+/**
+ * A node that pauses a socket does not notice its end, and so still handles the requests before it.
+ * With a delay, the end may be on its way already, so it has to wait here.
+ */
+function pausedEnd(socket: Socket, clock: Clock, closed: () => void) {
+  let isPaused = false
+  let timer: Timer | undefined
+  function closeAfter(ms: number): void {
+    if (timer !== undefined) clock.clearTimeout(timer)
+    timer = clock.setTimeout(() => {
+      timer = undefined
+      closed()
+    }, ms)
+  }
+  const controls = {
+    pause() {
+      isPaused = true
+      socket.pause()
+    },
+    resume() {
+      isPaused = false
+      socket.resume()
+      if (timer !== undefined) closeAfter(0)
+    },
+  }
+  return { controls, arrive: () => (isPaused ? closeAfter(END_WAIT_MS) : closed()) }
+}
+
+function slowed(
+  socket: Socket,
+  outwards: Lane,
+  limit: () => Limit | undefined,
+): Omit<Socket, 'pause' | 'resume'> {
   return {
     id: socket.id,
     remoteAddress: socket.remoteAddress,
@@ -104,8 +144,6 @@ function slowed(socket: Socket, outwards: Lane, limit: () => Limit | undefined):
     write: limitedWrite(socket, outwards, limit),
     pendingBytes: () => socket.pendingBytes(),
     unsentBytes: () => socket.unsentBytes(),
-    pause: () => socket.pause(),
-    resume: () => socket.resume(),
     end: () => outwards(() => socket.end()),
     destroy: () => socket.destroy(),
   }

@@ -12,6 +12,7 @@ import {
 import { createAuthority } from '../../../../testkit/security/certificate.ts'
 import type { Request } from '../../../../transport/protocol/api.ts'
 import { Produce } from '../../../../transport/schemas/00-produce.ts'
+import { FindCoordinator } from '../../../../transport/schemas/10-find-coordinator.ts'
 import { fakeClock } from '../../../support/clock.ts'
 import { until } from '../../../support/hang.ts'
 import { type Client, clock as realClock, serve } from './support.ts'
@@ -25,21 +26,23 @@ function write(producer: Client, bytes: number, acks = -1): void {
   producer.ask(Produce, 9, 1, { transactionalId: null, acks, timeoutMs: 0, topicData })
 }
 
+/** Each request takes a whole turn. */
+function busy() {
+  let nowMs = 0
+  const intercept: Intercept = ({ request, handle }) => {
+    nowMs += TURN_MS
+    return handle(request)
+  }
+  return { intercept, clock: { ...realClock, monotonic: () => nowMs } }
+}
+
 for (const isEncrypted of [false, true]) {
   for (const bytes of [100, 70_000]) {
     test(`writes of ${bytes} bytes with acks=0 outlive their ${isEncrypted ? 'TLS' : 'plain'} connection`, async () => {
-      let nowMs = 0
-      const intercept: Intercept = ({ request, handle }) => {
-        nowMs += TURN_MS
-        return handle(request)
-      }
       const authority = createAuthority()
       const { key, certificate: cert } = authority.issue('broker')
       const tls = isEncrypted && { tls: { key, cert, clientAuth: 'none' as const } }
-      const server = await serve(
-        {},
-        { intercept, clock: { ...realClock, monotonic: () => nowMs }, ...tls },
-      )
+      const server = await serve({}, { ...busy(), ...tls })
       const dial = isEncrypted
         ? () => connect({ port: server.port, ca: authority.certificate })
         : undefined
@@ -55,6 +58,19 @@ for (const isEncrypted of [false, true]) {
     })
   }
 }
+
+test('other requests that wait for their turn outlive their connections, too', async () => {
+  const server = await serve({}, busy())
+  const clients = await Promise.all(Array.from({ length: 20 }, () => server.client()))
+  await until(() => server.connections.count() === 20)
+  for (const client of clients) {
+    client.ask(FindCoordinator, 3, 1, { key: 'billing', keyType: 0, coordinatorKeys: [] })
+    client.socket.end()
+  }
+  await until(() => server.connections.count() === 0)
+  await server.close()
+  assert.is(server.host.begun.length, 20)
+})
 
 for (const bytes of [MIB, 9 * MIB]) {
   test(`writes of ${bytes / MIB} MiB hold no memory of their own while they wait for replicas`, async () => {
