@@ -28,10 +28,13 @@ import type { FetchKind, FetchOrder } from '../requests/fetch-order.ts'
 export const workKinds = ['control', 'replication', 'other', 'read', 'write'] as const
 export type WorkKind = (typeof workKinds)[number]
 
-/** The request that passes this limit is not interrupted before its slice ends. */
-export const TURN_MS = 10
+/**
+ * Shorter turns make smaller messages, which cost more for each record. The request that passes this
+ * limit is not interrupted before its slice ends.
+ */
+export const TURN_MS = 30
 /** It takes a timer to notice the end of a turn. Below this much work, a turn just counts as longer. */
-const WATCH_FROM_MS = TURN_MS / 4
+const WATCH_FROM_MS = 5
 
 const MIB = 1024 * 1024
 /** Producers wait for the followers, so these get their answers sooner. */

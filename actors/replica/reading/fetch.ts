@@ -22,7 +22,7 @@ import type { ReplicationThrottle } from '../state/throttles.ts'
 import { isCold, prefetchAnswer, waitMsOf } from './cold.ts'
 import { passDirectly } from './direct-fetch.ts'
 import type { FetchSessions, SessionRequest } from './fetch-session.ts'
-import { isWide, shouldGather } from './gathering.ts'
+import { isGathered, shouldGather } from './gathering.ts'
 import { type Position, positionOf, readableBytes, refused } from './read.ts'
 import {
   type FetchedPartition,
@@ -155,10 +155,12 @@ function park(ports: Ports, fetch: OpenFetch, waitMs: number, first: WaitState):
       })
     }
     const parked: ParkedFetch = {
-      look: (changed) => {
+      look: (changed, isUrgent) => {
+        if (isUrgent && state === 'gathering') return enter('gathered')
         if (state === 'gathering' || awaitsDisk(ports, fetch, changed) || !isDue(changed)) return
         const gathers =
           state === 'waiting' &&
+          !isUrgent &&
           shouldGather(order, session, { maxBytes: options.maxBytes, isWoken: true })
         if (gathers) enter('gathering')
         else finish()
@@ -167,8 +169,8 @@ function park(ports: Ports, fetch: OpenFetch, waitMs: number, first: WaitState):
         if (isDue(session.dirty)) finish()
         else prefetchIfCold(ports, session, session.dirty, options)
       },
-      passDirectly: (entry) =>
-        !(isWide(session) && order?.isGathering()) && passDirectly(ports, entry, options, errors),
+      passDirectly: (entry, grown) =>
+        !isGathered(order, grown) && passDirectly(ports, entry, options, errors),
       giveUp: () => {
         leave()
         resolve({ sessionId: session.id, partitions: [] })

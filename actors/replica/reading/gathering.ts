@@ -4,20 +4,26 @@ import type { FetchSession } from '../state/replica.ts'
 import { bytesToEnd, isCold } from './cold.ts'
 
 /** With fewer partitions, an answer costs little, and waiting would only delay it. */
-const WIDE_FROM = 32
+const WIDE_FROM = 16
 
-export const isWide = (session: FetchSession): boolean => session.size >= WIDE_FROM
+/** Whether a write to so many partitions should leave its records to the next answers, and not call the followers. */
+export const isGathered = (order: FetchOrder | undefined, partitions: number): boolean =>
+  partitions >= WIDE_FROM && order?.isGathering() === true
 
-/** One answer may not carry all that the reader lacks. If it waited, it could fall behind for good. */
-function hasBacklog({ dirty }: FetchSession, maxBytes: number): boolean {
-  let bytes = 0
+/**
+ * Many partitions have a few new records each. If one answer may not carry all that the reader lacks,
+ * it must not wait, or it could fall behind for good.
+ */
+function isWideAndThin({ dirty }: FetchSession, maxBytes: number): boolean {
+  let [bytes, partitions] = [0, 0]
   for (const entry of dirty) {
     const log = entry.at?.log
     const lacking = log === undefined ? 0 : bytesToEnd(log, entry.fetchOffset)
     bytes += lacking
-    if (lacking > entry.partitionMaxBytes / 2 || bytes > maxBytes / 2 || isCold(entry)) return true
+    if (lacking > 0) partitions++
+    if (lacking > entry.partitionMaxBytes / 2 || bytes > maxBytes / 2 || isCold(entry)) return false
   }
-  return false
+  return partitions >= WIDE_FROM
 }
 
 /**
@@ -29,6 +35,6 @@ export function shouldGather(
   session: FetchSession,
   { maxBytes, isWoken }: { maxBytes: number; isWoken: boolean },
 ): boolean {
-  if (order === undefined || !isWide(session)) return false
-  return order.isGathering() ? !hasBacklog(session, maxBytes) : isWoken && session.replicaId < 0
+  if (order === undefined || session.size < WIDE_FROM) return false
+  return order.isGathering() ? isWideAndThin(session, maxBytes) : isWoken && session.replicaId < 0
 }

@@ -48,20 +48,27 @@ export type FetchEntry = FetchPartition & {
   /** The values in the last answer, which need not be repeated. */
   sentHighWatermark: number
   sentLogStartOffset: number
+  /** The size of the last records that a follower got without a throttle. */
+  sentBytes?: number
   /** The records at this offset were brought into the page cache. */
   prefetchedOffset?: number
 }
 
 /** A fetch that waits for data. */
 export type ParkedFetch = {
-  /** Called with entries that may have more data, to check whether there is enough. */
-  look(changed: Iterable<FetchEntry>): void
+  /**
+   * Called with entries that may have more data, to check whether there is enough.
+   *
+   * @param isUrgent their role, epoch or log start has changed, so the fetch must gather no more records
+   */
+  look(changed: Iterable<FetchEntry>, isUrgent?: boolean): void
   /**
    * Passes the new records of an entry to a follower in this process, and continues to wait.
    *
+   * @param grown how many partitions the same request has written to
    * @returns false if the fetch must be answered instead
    */
-  passDirectly(entry: FetchEntry): boolean
+  passDirectly(entry: FetchEntry, grown: number): boolean
   /** Called when old records of the session have reached the page cache. */
   prefetched(): void
   /** Called when the client no longer waits for the answer. */

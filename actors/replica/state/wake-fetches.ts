@@ -6,7 +6,7 @@ export function wakeFollowerFetches(grown: readonly Replica[]): void {
   let sessions: Set<FetchSession> | undefined
   for (const { replicaFetches } of grown) {
     for (const entry of replicaFetches) {
-      if (entry.session.parked?.passDirectly(entry)) continue
+      if (entry.session.parked?.passDirectly(entry, grown.length)) continue
       entry.session.dirty.add(entry)
       if (entry.session.parked === undefined) continue
       sessions ??= new Set()
@@ -29,8 +29,8 @@ export function wakeConsumerFetches(replica: Replica): void {
 
 /** Called after a change of role, epoch or log start. */
 export function wakeAllFetches(replica: Replica): void {
-  wakeFetches(replica.replicaFetches)
-  wakeFetches(replica.consumerFetches)
+  wakeFetches(replica.replicaFetches, true)
+  wakeFetches(replica.consumerFetches, true)
   wakeShareGroups(replica)
 }
 
@@ -44,10 +44,10 @@ export function beginReadingAtFollowers(replica: Replica): void {
   wakeFetches(replica.replicaFetches)
 }
 
-function wakeFetches(entries: Set<FetchEntry>): void {
+function wakeFetches(entries: Set<FetchEntry>, isUrgent = false): void {
   if (entries.size === 0) return
   for (const entry of entries) entry.session.dirty.add(entry)
-  for (const entry of [...entries]) entry.session.parked?.look([entry])
+  for (const entry of [...entries]) entry.session.parked?.look([entry], isUrgent)
 }
 
 function wakeShareGroups({ sharePartitions }: Replica): void {

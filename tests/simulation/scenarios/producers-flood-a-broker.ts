@@ -2,11 +2,11 @@ import { playFlood } from '../clients/flood.ts'
 import { floodScript } from '../draw/processors.ts'
 import type { Scenario } from '../world/harness.ts'
 
-const script = floodScript(131, { producers: 45 }, { link: 'tcp' })
+const script = floodScript(131, { producers: 70 }, { link: 'tcp' })
 
 export const scenario: Scenario = {
   lesson:
-    'W10: 45 producers offer a broker far more tiny batches than it can take. Votes and fetches ' +
+    'W10: 70 producers offer a broker far more tiny batches than it can take. Votes and fetches ' +
     'reach it through its listeners, too. Nobody starves, and the appends get most of its time.',
   script,
   async play(harness) {
