@@ -18,6 +18,7 @@ import {
   type Replica,
 } from '../state/replica.ts'
 import { wakeConsumerFetches } from '../state/wake-fetches.ts'
+import { isOutrun } from './catching-up.ts'
 import { highWatermark } from './high-watermark.ts'
 
 type Ports = PortsOf<'clock' | 'config' | 'image' | 'halt' | 'progress'>
@@ -39,10 +40,10 @@ export function createAdvance({ clock, config, image, halt, progress }: Ports) {
     )
   }
 
-  /** Unlike in Kafka, a replica with a backlog does not count. Writes would stop until it has caught up. */
+  /** Unlike in Kafka, a replica with a backlog counts only while producers outrun it (`catching-up.ts`). */
   function isAboutToJoin(replica: Replica, follower: Follower, end: number, now: number) {
     return (
-      follower.keepsUp &&
+      (follower.keepsUp || isOutrun(follower, now)) &&
       isEligible(follower, image().brokers().get(follower.id)) &&
       isStored(image(), replica, follower) &&
       isCaughtUp(follower, end, now, lagMsMax(config))

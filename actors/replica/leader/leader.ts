@@ -23,6 +23,7 @@ import type { ReplicaPorts } from '../state/ports.ts'
 import { type FetchEntry, leaderLog, type Replica, takeWaiters } from '../state/replica.ts'
 import { wakeAllFetches } from '../state/wake-fetches.ts'
 import { createAdvance, lagMsMax } from './advance.ts'
+import { FAST_MS, isOutrun, notePace } from './catching-up.ts'
 import { effectiveMinIsr } from './high-watermark.ts'
 import { type FetchStarts, isFetchedBy } from './start-fetching.ts'
 
@@ -112,6 +113,13 @@ function leadership({ nodeId, clock, log, fetchStarts }: Ports, advance: Step) {
 function followersProgress(ports: Ports, advance: Step, reviewJoiners: Step) {
   const { clock, image, progress, fetchStarts } = ports
 
+  function pace(replica: Replica, own: Log, follower: Follower, { sentBytes = 0 }: FetchEntry) {
+    const nowMs = clock.monotonic()
+    notePace(follower, { sentBytes, logBytes: own.sizeBytes(), nowMs })
+    // If the follower stops fetching, nothing else may move the high watermark for a long time.
+    if (isOutrun(follower, nowMs)) clock.setTimeout(() => advance(replica), FAST_MS + 10)
+  }
+
   return {
     /** Call this before an append at `end`: followers at the end were in sync until now. */
     beforeAppend(replica: Replica, end: number): void {
@@ -145,6 +153,7 @@ function followersProgress(ports: Ports, advance: Step, reviewJoiners: Step) {
       if (isStale) return 'NOT_LEADER_OR_FOLLOWER'
       const before = follower.logEndOffset
       const { fetchOffset: offset, logStartOffset } = entry
+      if (offset > before && offset < replica.highWatermark) pace(replica, own, follower, entry)
       noteFetch(
         follower,
         { offset, logStartOffset, brokerEpoch: replicaEpoch },

@@ -78,7 +78,12 @@ export function readPartition(
     reading.bytesLeft -= records.length
     if (records.length === 0) return fetched
     reading.isEmpty = false
-    if (entry.session.replicaId >= 0) reading.throttle.record(replica, records.length)
+    if (entry.session.replicaId >= 0) {
+      reading.throttle.record(replica, records.length)
+      entry.sentBytes = reading.throttle.covers(replica, entry.session.replicaId)
+        ? 0
+        : records.length
+    }
     if (entry.session.reads === 'read_committed') {
       fetched.aborted = log.abortedTransactions(entry.fetchOffset, endOf(records))
     }

@@ -9,6 +9,18 @@ const cached = { scenario: 'many-cached-partitions' }
 
 export const busyNodeMutants: Mutant[] = [
   {
+    name: 'fetches gather records although only one partition is busy',
+    rules: ['W10'],
+    patches: instead('actors/replica/reading/gathering.ts', 'isWideAndThin', '() => true'),
+    run: { scenario: 'one-partition-is-flooded' },
+  },
+  {
+    name: 'a producer may outrun a follower that has just left the ISR',
+    rules: ['W10'],
+    patches: instead('actors/replica/leader/catching-up.ts', 'isOutrun', '() => false'),
+    run: { scenario: 'follower-gains-on-the-isr' },
+  },
+  {
     name: 'a turn serves all requests that have arrived',
     rules: ['W10'],
     patches: instead(ORDER, 'hasTimeLeft', '() => true'),
