@@ -2,14 +2,14 @@
  * Decides whose request a busy node handles next, and how much memory its producers may take (W10, W11).
  * Kafka leaves the first to its threads and the operating system, but a node here has one thread.
  *
- * Time. Each kind of request gets `TURN_MS` in a turn of the event loop, and its other requests wait
+ * Time. Each kind of request gets `TURN_MS` and `TURN_BYTES` in a turn of the event loop, and its other requests wait
  * for a later turn. So a turn stays short however many clients there are. Messages over NATS or
  * through memory never wait here: the node handles all of them in each turn.
  *
  * Gathering. Short turns have a price if writes bring tiny batches for hundreds of partitions. Each
  * partition in an answer costs a leader and its follower about the same, whether it has one batch or
  * ten. If every turn were followed by answers, the rate would fall to less than half. So while such
- * writes fill their turns, fetches of many partitions are answered only every `GATHER_MS`.
+ * writes keep a node busy, it answers and sends fetches of many partitions only every `GATHER_MS`.
  *
  * Memory. A large Produce request is read only if the node has room for it, and otherwise stays with
  * its client. Once its records are in the log, it holds none. But the followers still have to copy
@@ -33,18 +33,25 @@ export type WorkKind = (typeof workKinds)[number]
  * limit is not interrupted before its slice ends.
  */
 export const TURN_MS = 30
+/**
+ * A reader gets one answer in a turn, by default with 1 MiB of each partition. It would fall behind if
+ * writers could add more in that time.
+ */
+const TURN_BYTES = 768 * 1024
 /** It takes a timer to notice the end of a turn. Below this much work, a turn just counts as longer. */
 const WATCH_FROM_MS = 5
 
 const MIB = 1024 * 1024
 /** Producers wait for the followers, so these get their answers sooner. */
 const GATHER_MS: Record<FetchKind, number> = { replication: 300, read: 500 }
+/** The time of writes in a turn from which the node counts as busy with them. */
+const GATHER_FROM_MS = 10
 /** Writes that bring more in a millisecond of work have large batches, so gathering would save nothing. */
 const THIN_BYTES_PER_MS = 40 * 1024
 
 export const writeBudget = {
   /** Large requests that are being read, or wait for their turn. */
-  readingBytes: 32 * MIB,
+  readingBytes: 16 * MIB,
   /** Requests that have begun, and wait for their answer. */
   unansweredBytes: 32 * MIB,
 } as const
@@ -55,7 +62,7 @@ const RESERVED_BYTES_MAX = writeBudget.readingBytes / 8
  * A sender that is slower than this keeps no others waiting: it is still read, but no longer counts.
  * The limit is in checks, because a long turn of the node is not the sender's fault.
  */
-const [CHECK_MS, CHECKS_MAX] = [20, 10]
+const [CHECK_MS, CHECKS_MAX] = [10, 10]
 
 /** What the order of service knows about one connection. */
 export type Share = {
@@ -88,7 +95,8 @@ const newQueue = (): Queue => ({ waiting: [], time: 0, turnMs: 0, turnBytes: 0, 
 const dueAtOf = (share: Share, kind: WorkKind, { time }: Queue): number =>
   share.kind === kind ? Math.max(time, share.paidAt) : time
 
-const hasTimeLeft = (queue: Queue): boolean => queue.turnMs < TURN_MS
+const hasTimeLeft = (queue: Queue): boolean =>
+  queue.turnMs < TURN_MS && queue.turnBytes < TURN_BYTES
 
 function enqueue({ waiting }: Queue, one: Waiting): void {
   waiting.splice(waiting.findLastIndex(({ dueAt }) => dueAt <= one.dueAt) + 1, 0, one)
@@ -103,7 +111,7 @@ function charge(queue: Queue, share: Share, kind: WorkKind, ms: number): void {
   queue.turnMs += ms
 }
 
-/** Holds fetches back while writes of tiny batches fill their turns. */
+/** Holds fetches back while writes of tiny batches keep the node busy. */
 function createGathering(clock: Clock, release: FetchOrder['answerLater']) {
   const held: Record<FetchKind, { since: number; answer(): void }[]> = { replication: [], read: [] }
   let isGathering = false
@@ -114,7 +122,8 @@ function createGathering(clock: Clock, release: FetchOrder['answerLater']) {
       else release(kind, answer)
     },
     afterTurn(writes: Queue): void {
-      isGathering = !hasTimeLeft(writes) && writes.turnBytes < writes.turnMs * THIN_BYTES_PER_MS
+      isGathering =
+        writes.turnMs >= GATHER_FROM_MS && writes.turnBytes < writes.turnMs * THIN_BYTES_PER_MS
       for (const kind of ['replication', 'read'] as const) {
         const [first] = held[kind]
         if (first === undefined) continue
@@ -173,7 +182,7 @@ function createTurns(clock: Clock) {
     const queue = queues[kind]
     charge(queue, share, kind, ms)
     queue.turnBytes += bytes
-    if (queue.turnMs >= WATCH_FROM_MS) watchTurn()
+    if (queue.turnMs >= WATCH_FROM_MS || queue.turnBytes >= TURN_BYTES / 2) watchTurn()
   }
 
   function answerFetch(kind: FetchKind, answer: () => void): void {

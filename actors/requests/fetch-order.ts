@@ -6,6 +6,6 @@ export type FetchKind = 'replication' | 'read'
 export type FetchOrder = {
   /** Writes of tiny batches fill the node's time, so fetches of many partitions should wait for more. */
   isGathering(): boolean
-  /** Calls back in a later turn of the event loop, when the fetch may be answered. */
+  /** Calls back in a later turn of the event loop, when the fetch may be answered, or a follower may send it. */
   answerLater(kind: FetchKind, answer: () => void): void
 }

@@ -9,6 +9,7 @@
 
 import { errorName } from '../../../transport/protocol/errors.ts'
 import { InvariantError } from '../../common/invariant.ts'
+import { isGatheredAnswer } from '../reading/gathering.ts'
 import type { PortsOf } from '../state/ports.ts'
 import type { FetchSession, Replica } from '../state/replica.ts'
 import { createAnswerSize } from './answer-size.ts'
@@ -31,7 +32,7 @@ export type FetcherSettings = {
   timeoutMs: number
 }
 
-export type FetcherPorts = PortsOf<'log' | 'brokerEpoch' | 'halt'> &
+export type FetcherPorts = PortsOf<'log' | 'brokerEpoch' | 'halt' | 'order'> &
   TakeAnswerPorts &
   FollowedPorts & {
     leaderId: number
@@ -75,11 +76,13 @@ export function createFetcher(ports: FetcherPorts) {
 
   function backOff(ms: number) {
     state = 'backingOff'
-    clock.setTimeout(() => {
-      if (stopped) return
-      state = 'idle'
-      schedule()
-    }, ms)
+    clock.setTimeout(resume, ms)
+  }
+
+  function resume() {
+    if (stopped) return
+    state = 'idle'
+    schedule()
   }
 
   async function fetch(): Promise<void> {
@@ -138,6 +141,9 @@ export function createFetcher(ports: FetcherPorts) {
     if (error === 'NONE') {
       failures = 0
       session.take(round, request, answer)
+      if (state !== 'idle' || !isGatheredAnswer(ports.order, request, answer)) return
+      state = 'backingOff'
+      ports.order?.answerLater('replication', resume)
       return
     }
     const fields = { leaderId, error, sessionId: request.sessionId }

@@ -1,14 +1,38 @@
 /** Decides which fetches wait for more records although they have enough. `service-order.ts` has the reason. */
+import type { Request, Response } from '../../../transport/protocol/api.ts'
+import type { Fetch } from '../../../transport/schemas/01-fetch.ts'
 import type { FetchOrder } from '../../requests/fetch-order.ts'
 import type { FetchSession } from '../state/replica.ts'
 import { bytesToEnd, isCold } from './cold.ts'
 
 /** With fewer partitions, an answer costs little, and waiting would only delay it. */
 const WIDE_FROM = 16
+const THIN_BYTES_MAX = 64 * 1024
 
 /** Whether a write to so many partitions should leave its records to the next answers, and not call the followers. */
 export const isGathered = (order: FetchOrder | undefined, partitions: number): boolean =>
   partitions >= WIDE_FROM && order?.isGathering() === true
+
+/**
+ * Whether a follower should wait before its next fetch. Its leader may be idle, and would then keep this
+ * busy node occupied with one small answer after the other.
+ */
+export function isGatheredAnswer(
+  order: FetchOrder | undefined,
+  { maxWaitMs, maxBytes }: Request<typeof Fetch>,
+  { responses }: Response<typeof Fetch>,
+): boolean {
+  if (maxWaitMs === 0 || order?.isGathering() !== true) return false
+  const sizes = responses.flatMap(({ partitions }) =>
+    partitions.flatMap(({ records }) => records?.length || []),
+  )
+  const bytes = sizes.reduce((sum, size) => sum + size, 0)
+  return (
+    sizes.length >= WIDE_FROM &&
+    bytes < maxBytes / 2 &&
+    sizes.every((size) => size < THIN_BYTES_MAX)
+  )
+}
 
 /**
  * Many partitions have a few new records each. If one answer may not carry all that the reader lacks,

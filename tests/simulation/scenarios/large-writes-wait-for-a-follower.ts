@@ -35,9 +35,13 @@ export const scenario: Scenario = {
     harness.require(appended >= PRODUCERS, 'W10: each producer may have one write open', {
       appended,
     })
-    harness.require(appended <= PRODUCERS + fitting, 'W11: writes wait for the follower', {
-      appended,
-    })
+    harness.require(
+      appended <= PRODUCERS + Math.ceil(writeBudget.unansweredBytes / BYTES),
+      'W11: writes wait for the follower',
+      {
+        appended,
+      },
+    )
     await harness.write(500, ['beside'.padEnd(100_000)])
     harness.intercept(() => false)
     // The remaining megabytes would only slow the checks down.

@@ -128,4 +128,13 @@ test('a connection gets its turn although new connections keep the node busy', a
   assert.ok(isServed && others < 20, `${others} others went first`)
 })
 
+test('a turn takes only one large write, however quick it is, and readers still get theirs', async () => {
+  const clock = fakeClock()
+  const order = createServiceOrder(clock)
+  order.worked(newShare(), 'write', 0, MIB)
+  assert.equal([order.isFree('write'), order.isFree('read')], [false, true])
+  await clock.advance(1)
+  assert.ok(order.isFree('write'))
+})
+
 test.run()
