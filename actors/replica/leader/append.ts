@@ -35,6 +35,7 @@ import {
 } from '../state/replica.ts'
 import type { AppendOptions, AppendResult } from '../state/types.ts'
 import { wakeFollowerFetches } from '../state/wake-fetches.ts'
+import { notePacedWrite } from './catching-up.ts'
 import { type Leading, LOG_IS_AHEAD } from './leader.ts'
 
 export type Appending = {
@@ -219,6 +220,7 @@ function tryToWrite(ports: Ports, appending: Appending, options: AppendOptions):
       transactionVersion: options.transactionVersion,
       guard: guard ?? options.guard,
     })
+    notePacedWrite(replica.followers, options.requiredAcks, records.length)
     if (from === 0) leading.afterFirstAppend(replica)
     if (progress.hasListeners)
       progress.report({ step: 'appended', replica, from, to: log.endOffset(), records, options })

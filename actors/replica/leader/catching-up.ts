@@ -4,7 +4,7 @@
  * Kafka's high watermark waits for such a follower until it has caught up, which stops all writes. If
  * it never waited, a producer at full speed would keep the follower out for good, because it writes as
  * fast as a follower copies. So the high watermark waits just enough for the follower to copy twice as
- * fast as the log grows. A follower on a thin link, or a throttled one, is never waited for.
+ * fast as they write. A follower on a thin link, or a throttled one, is never waited for.
  */
 import type { Follower } from '../state/isr.ts'
 
@@ -14,25 +14,24 @@ export const FAST_MS = 400
 /** Once producers have stopped, the wait ends after so many fetches. */
 const FETCHES_MAX = 16
 
-type Fetched = { sentBytes: number; logBytes: number; nowMs: number }
-
 /**
  * Call this when a follower below the high watermark has made progress, before `noteFetch`.
  *
- * @param fetched `sentBytes` were in the last answer, and `logBytes` is the size of the leader's log
+ * @param sentBytes the records in its last answer
  */
-export function notePace(follower: Follower, { sentBytes, logBytes, nowMs }: Fetched): void {
-  const before = follower.pace
+export function notePace(follower: Follower, sentBytes: number, nowMs: number): void {
+  const { excessBytes = 0, writtenBytes = 0 } = follower.pace ?? {}
   follower.pace = undefined
   if (sentBytes < FAST_BYTES || nowMs - follower.lastFetchMs > FAST_MS) return
   const allowedBytes = sentBytes / 2
-  const grownBytes = Math.max(0, logBytes - (before?.logBytes ?? logBytes))
-  const excessBytes = Math.max(0, (before?.excessBytes ?? 0) + grownBytes - allowedBytes)
-  follower.pace = {
-    atMs: nowMs,
-    logBytes,
-    excessBytes: Math.min(excessBytes, FETCHES_MAX * allowedBytes),
-  }
+  const excess = Math.min(excessBytes + writtenBytes - allowedBytes, FETCHES_MAX * allowedBytes)
+  follower.pace = { atMs: nowMs, writtenBytes: 0, excessBytes: Math.max(0, excess) }
+}
+
+/** Only writes with acks=all count. Waiting slows no others down, so for them it would never end. */
+export function notePacedWrite(followers: readonly Follower[], acks: number, bytes: number): void {
+  if (acks === -1)
+    for (const { pace } of followers) if (pace !== undefined) pace.writtenBytes += bytes
 }
 
 export const isOutrun = ({ pace }: Follower, nowMs: number): boolean =>

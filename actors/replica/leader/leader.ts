@@ -113,9 +113,9 @@ function leadership({ nodeId, clock, log, fetchStarts }: Ports, advance: Step) {
 function followersProgress(ports: Ports, advance: Step, reviewJoiners: Step) {
   const { clock, image, progress, fetchStarts } = ports
 
-  function pace(replica: Replica, own: Log, follower: Follower, { sentBytes = 0 }: FetchEntry) {
+  function pace(replica: Replica, follower: Follower, { sentBytes = 0 }: FetchEntry) {
     const nowMs = clock.monotonic()
-    notePace(follower, { sentBytes, logBytes: own.sizeBytes(), nowMs })
+    notePace(follower, sentBytes, nowMs)
     // If the follower stops fetching, nothing else may move the high watermark for a long time.
     if (isOutrun(follower, nowMs)) clock.setTimeout(() => advance(replica), FAST_MS + 10)
   }
@@ -153,7 +153,7 @@ function followersProgress(ports: Ports, advance: Step, reviewJoiners: Step) {
       if (isStale) return 'NOT_LEADER_OR_FOLLOWER'
       const before = follower.logEndOffset
       const { fetchOffset: offset, logStartOffset } = entry
-      if (offset > before && offset < replica.highWatermark) pace(replica, own, follower, entry)
+      if (offset > before && offset < replica.highWatermark) pace(replica, follower, entry)
       noteFetch(
         follower,
         { offset, logStartOffset, brokerEpoch: replicaEpoch },

@@ -23,8 +23,8 @@ export type Follower = {
   lastCaughtUpMs: number
   /** Its last fetch has reached what the leader had at the fetch before. */
   keepsUp: boolean
-  /** While it copies a backlog quickly: the leader's log at its last fetch, and how far that grew too fast. */
-  pace?: { atMs: number; logBytes: number; excessBytes: number } | undefined
+  /** While it copies a backlog quickly: its last fetch, what producers have written since, and how far they were ahead then. */
+  pace?: { atMs: number; writtenBytes: number; excessBytes: number } | undefined
   /** Its fetch session. A fetch that does not name this partition still means "nothing new". */
   session: { lastFetchMs: number } | undefined
 }
