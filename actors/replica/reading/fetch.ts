@@ -97,7 +97,8 @@ export function serveFetch(ports: Ports, options: FetchOptions): Fetched | Promi
   const gathers =
     isReady &&
     mayWait &&
-    shouldGather(ports.order, session, { maxBytes: options.maxBytes, isWoken: false })
+    shouldGather(ports.order, session, { maxBytes: options.maxBytes, isWoken: false }) &&
+    areReadable(ports, fetch)
   if (isReady && !gathers) return collect(ports, session, options, isFull, errors)
   return park(ports, fetch, waitMs, gathers ? 'gathering' : mayWait ? 'waiting' : 'overdue')
 }
@@ -116,6 +117,11 @@ type OpenFetch = {
  * once it has enough; or `overdue`, and to be answered in any case. Each state also waits for a prefetch.
  */
 type WaitState = 'waiting' | 'gathering' | 'gathered' | 'overdue'
+
+/** An error must not wait. Those of a follower are known already. */
+const areReadable = (ports: Ports, { session, options }: OpenFetch): boolean =>
+  session.replicaId >= 0 ||
+  [...session.dirty].every((entry) => currentPosition(ports, entry, options).kind === 'readable')
 
 function awaitsDisk(ports: Ports, fetch: OpenFetch, changed: Iterable<FetchEntry>): boolean {
   const { session, options, isFull, isEnough } = fetch

@@ -1,13 +1,15 @@
 /** Decides which fetches wait for more records although they have enough. `service-order.ts` has the reason. */
 import type { Request, Response } from '../../../transport/protocol/api.ts'
 import type { Fetch } from '../../../transport/schemas/01-fetch.ts'
-import type { FetchOrder } from '../../requests/fetch-order.ts'
+import { type FetchOrder, GATHER_MS } from '../../requests/fetch-order.ts'
 import type { FetchSession } from '../state/replica.ts'
 import { bytesToEnd, isCold } from './cold.ts'
 
 /** With fewer partitions, an answer costs little, and waiting would only delay it. */
 const WIDE_FROM = 16
 const THIN_BYTES_MAX = 64 * 1024
+/** The estimate of bytes is far too low in a compacted log, so the offsets count, too. */
+const THIN_RECORDS_MAX = 500
 
 /** Whether a write to so many partitions should leave its records to the next answers, and not call the followers. */
 export const isGathered = (order: FetchOrder | undefined, partitions: number): boolean =>
@@ -22,7 +24,7 @@ export function isGatheredAnswer(
   { maxWaitMs, maxBytes }: Request<typeof Fetch>,
   { responses }: Response<typeof Fetch>,
 ): boolean {
-  if (maxWaitMs === 0 || order?.isGathering() !== true) return false
+  if (maxWaitMs < GATHER_MS.replication || order?.isGathering() !== true) return false
   const sizes = responses.flatMap(({ partitions }) =>
     partitions.flatMap(({ records }) => records?.length || []),
   )
@@ -43,6 +45,7 @@ function isWideAndThin({ dirty }: FetchSession, maxBytes: number): boolean {
   for (const entry of dirty) {
     const log = entry.at?.log
     const lacking = log === undefined ? 0 : bytesToEnd(log, entry.fetchOffset)
+    if ((log?.endOffset() ?? 0) - entry.fetchOffset > THIN_RECORDS_MAX) return false
     bytes += lacking
     if (lacking > 0) partitions++
     if (lacking > entry.partitionMaxBytes / 2 || bytes > maxBytes / 2 || isCold(entry)) return false
