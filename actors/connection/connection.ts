@@ -66,6 +66,7 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
       order,
       share: newShare(),
       isOfNode: false,
+      hasNextFrame: false,
       arriving: undefined,
       room: 'none',
       timing: newRequestTiming(clock.monotonic()),
@@ -83,7 +84,10 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
   }
 
   const eventsOf = (row: Row): SocketEvents => ({
-    frame: (frame) => receive(row, frame),
+    frame(frame, hasNext = false) {
+      row.hasNextFrame = hasNext
+      receive(row, frame)
+    },
     drained() {
       unread.drained(row.socket)
       proceed(row)

@@ -61,6 +61,8 @@ export type Row = Hosted &
     readonly share: Share
     /** A node has sent a request over this connection, so its fetches are replication. */
     isOfNode: boolean
+    /** The socket has read a further request. */
+    hasNextFrame: boolean
     /** The large request that has begun to arrive. */
     arriving: LargeFrame | undefined
     /** Whether the node has room for a large Produce. It is 'none' again when that request begins. */
@@ -146,9 +148,12 @@ const hasRoomForAnswers = ({ socket, throttles }: Row): boolean =>
  * A request waits only so that others go first. Stop reading meanwhile, which slows a producer down.
  * Besides, its client may have closed the connection already, for example after a write with acks=0 or
  * a last commit. Noticing that would drop the request, which is harmless only for a Fetch.
+ *
+ * First take the requests that are read already, or the connection would get only one in each turn.
  */
 const isYielding = (row: Row): boolean =>
-  (row.waiting.at(-1)?.header.apiKey ?? FETCH_KEY) !== FETCH_KEY &&
+  !row.hasNextFrame &&
+  row.waiting.some(({ header }) => header.apiKey !== FETCH_KEY) &&
   !awaitsLogin(row) &&
   (row.share.waits > 0 || row.open.at(-1)?.isSliced === true || !mayOverlap(row))
 

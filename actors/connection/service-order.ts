@@ -19,7 +19,7 @@
  */
 import { invariant } from '../common/invariant.ts'
 import type { Clock } from '../ports/clock.ts'
-import type { FetchKind, FetchOrder } from '../requests/fetch-order.ts'
+import { type FetchKind, type FetchOrder, GATHER_MS } from '../requests/fetch-order.ts'
 
 /**
  * The kinds of requests, in the order in which a turn serves them. `control` is what nodes send apart
@@ -42,8 +42,6 @@ const TURN_BYTES = 768 * 1024
 const WATCH_FROM_MS = 5
 
 const MIB = 1024 * 1024
-/** Producers wait for the followers, so these get their answers sooner. */
-const GATHER_MS: Record<FetchKind, number> = { replication: 300, read: 500 }
 /** The time of writes in a turn from which the node counts as busy with them. */
 const GATHER_FROM_MS = 10
 /** Writes that bring more in a millisecond of work have large batches, so gathering would save nothing. */
@@ -87,16 +85,25 @@ type Queue = {
   time: number
   turnMs: number
   turnBytes: number
+  /** Another queue took so long in the last turn, so `TURN_BYTES` does not end this one's sooner. */
+  owedMs: number
   waitedMs: number
 }
 
-const newQueue = (): Queue => ({ waiting: [], time: 0, turnMs: 0, turnBytes: 0, waitedMs: 0 })
+const newQueue = (): Queue => ({
+  waiting: [],
+  time: 0,
+  turnMs: 0,
+  turnBytes: 0,
+  owedMs: 0,
+  waitedMs: 0,
+})
 
 const dueAtOf = (share: Share, kind: WorkKind, { time }: Queue): number =>
   share.kind === kind ? Math.max(time, share.paidAt) : time
 
 const hasTimeLeft = (queue: Queue): boolean =>
-  queue.turnMs < TURN_MS && queue.turnBytes < TURN_BYTES
+  queue.turnMs < TURN_MS && (queue.turnBytes < TURN_BYTES || queue.turnMs < queue.owedMs)
 
 function enqueue({ waiting }: Queue, one: Waiting): void {
   waiting.splice(waiting.findLastIndex(({ dueAt }) => dueAt <= one.dueAt) + 1, 0, one)
@@ -159,6 +166,7 @@ function createTurns(clock: Clock) {
 
   function beginTurn(): void {
     afterTurn(queues.write)
+    queues.write.owedMs = Math.max(queues.read.turnMs, queues.other.turnMs)
     isWatched = false
     if (gathering.isGathering()) watchTurn()
     for (const kind of workKinds) {

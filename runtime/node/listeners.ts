@@ -251,7 +251,7 @@ function openLater(accept: Accept): { accept: Accept; open(): void } {
       waiting.add(early)
       socket.pause()
       return {
-        frame: (frame) => early.events?.frame(frame),
+        frame: (frame, hasNext) => early.events?.frame(frame, hasNext),
         frameBytesMax: () => early.events?.frameBytesMax?.(),
         receivingLarge: (frame) => early.events?.receivingLarge?.(frame),
         drained: () => early.events?.drained(),

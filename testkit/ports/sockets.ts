@@ -39,6 +39,7 @@ export function clientSockets({ openListener, gate, clock, chance }: Ports) {
       }
       open.add(socket)
       const inwards = createLane(clock, delayMs)
+      let wasDelayed = false
       let events: SocketEvents | undefined
       const on = (event: () => void): void => inwards(() => arrive(gate, socket, event))
       const ending = pausedEnd(socket, clock, () => gate.pass(() => events?.closed()))
@@ -49,14 +50,17 @@ export function clientSockets({ openListener, gate, clock, chance }: Ports) {
         })
       })
       return {
-        frame: (frame) => on(() => events?.frame(frame)),
+        frame(frame, hasNext) {
+          wasDelayed ||= delays.length > 0
+          on(() => events?.frame(frame, hasNext && !wasDelayed))
+        },
         frameBytesMax: () => events?.frameBytesMax?.(),
         receivingLarge: (frame) => on(() => events?.receivingLarge?.(frame)),
         drained: () => on(() => events?.drained()),
         malformed: (why) => on(() => events?.malformed(why)),
         closed() {
           open.delete(socket)
-          on(delays.length > 0 ? ending.arrive : () => events?.closed())
+          on(wasDelayed ? ending.arrive : () => events?.closed())
         },
       }
     }

@@ -148,6 +148,7 @@ export function frameReader(limit: number | (() => number), isAskedFor = false) 
       if (next === undefined && refusal !== undefined) throw refusal
       return next
     },
+    hasNext: (): boolean => whole.length > 0,
     /** The length of the frame that is being received, and how much of it is there. */
     progress: () => (frame === undefined ? undefined : { declared, arrived }),
     /** Returns each large request once, after more than a length has arrived of it. */

@@ -244,7 +244,7 @@ function connect(accepted: NetSocket, of: Admitted, accept: Accept): Row {
       while (!paused && !over) {
         const frame = reader.next()
         if (frame === undefined) return
-        events.frame(frame)
+        events.frame(frame, reader.hasNext())
       }
     } catch (error) {
       if (!(error instanceof FrameError)) throw error

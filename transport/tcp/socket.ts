@@ -43,8 +43,12 @@ export type LargeFrame = { apiKey: number; bytes: number }
 
 /** Events of one connection. Nothing follows `closed`. */
 export type SocketEvents = {
-  /** One message without its length. */
-  frame(frame: Buffer): void
+  /**
+   * One message without its length.
+   *
+   * @param hasNext another one has been read, and follows at once unless the host pauses
+   */
+  frame(frame: Buffer, hasNext?: boolean): void
   /** The longest frame that the host accepts now. Absent or undefined: what the listener accepts. */
   frameBytesMax?(): number | undefined
   /** The next frame is large, and has begun to arrive. The host may pause until it has room. */

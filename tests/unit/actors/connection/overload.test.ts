@@ -137,4 +137,37 @@ test('a turn takes only one large write, however quick it is, and readers still 
   assert.ok(order.isFree('write'))
 })
 
+test('writers get as much time as readers that fill their turn', async () => {
+  const clock = fakeClock()
+  const order = createServiceOrder(clock)
+  order.worked(newShare(), 'read', TURN_MS)
+  await clock.advance(1)
+  let writes = 0
+  for (; order.isFree('write'); writes++) order.worked(newShare(), 'write', TURN_MS / 5, MIB)
+  assert.is(writes, 5)
+})
+
+test('many cheap writes of one producer do not each wait for a turn of costly ones', async () => {
+  let [nowMs, cheap, costlyBetween] = [0, 0, 0]
+  const intercept: Intercept = ({ request, frame, handle }) => {
+    if (frame.length < 1_000) cheap++
+    else {
+      nowMs += TURN_MS
+      if (cheap > 0 && cheap < 100) costlyBetween++
+    }
+    return handle(request)
+  }
+  const server = await serve({}, { intercept, clock: { ...realClock, monotonic: () => nowMs } })
+  const producers = await Promise.all([1, 2, 3, 4].map(() => server.client()))
+  await until(() => server.connections.count() === 4)
+  for (const [index, producer] of producers.entries()) {
+    producer.socket.cork()
+    for (let count = 0; count < 100; count++) write(producer, index === 3 ? 10 : 1_000, 0)
+    producer.socket.uncork()
+  }
+  await until(() => server.host.begun.length === 400)
+  await server.close()
+  assert.ok(costlyBetween < 20, `${costlyBetween} costly writes came between`)
+})
+
 test.run()
