@@ -3,6 +3,7 @@
  * lie on a disk that reads 10 MB/s. Pages that were read stay cached. Linux only.
  */
 const fs = require('node:fs')
+const { Worker } = require('node:worker_threads')
 
 const PAGE_BYTES = 4096
 const BYTES_PER_MS = 10_000
@@ -42,5 +43,15 @@ fs.read = (...args) => {
   const done = args.pop()
   const ms = waitMs(args[0], args[4], args[3])
   read(...args, (...result) => setTimeout(done, ms, ...result))
+}
+// A worker reads lists of ranges, and begins none after 20 ms. It does not load this file.
+const { postMessage } = Worker.prototype
+Worker.prototype.postMessage = function (ranges) {
+  let [made, ms] = [0, 0]
+  while (made < ranges.length && ms < 20) {
+    const { fd, position, length } = ranges[made++]
+    ms = Math.max(ms, waitMs(fd, position, length))
+  }
+  setTimeout(() => postMessage.call(this, ranges.slice(0, made)), ms)
 }
 require('node:module').syncBuiltinESMExports()

@@ -7,13 +7,15 @@
  */
 import { read } from 'node:fs'
 import { createRequire } from 'node:module'
+import { performance } from 'node:perf_hooks'
 import type { Worker } from 'node:worker_threads'
 import type { Timer } from '../../../transport/timers.ts'
 import { backgroundClock } from '../clock.ts'
 import { type FileRange, PREFETCH_CALL_MS } from './disk.ts'
 
-/** A worker takes about 10 MB, which a few ranges are not worth. */
+/** A worker takes about 10 MB, which a few ranges are worth only if the event loop is busy. */
 const WORKER_FROM_RANGES = 8
+const BUSY_TURN_MS = 10
 const IDLE_MS = 10_000
 
 /** It is text because the package is a bundle, in which a worker would find no file of its own. */
@@ -49,12 +51,26 @@ let discarded = Buffer.alloc(0)
 export function prefetch(ranges: readonly FileRange[]): Promise<number> {
   const thread = ranges.length > 1 ? idle.pop() : undefined
   if (thread !== undefined) return inWorker(thread, ranges)
-  if (ranges.length >= WORKER_FROM_RANGES && hasWorkers && !isStarting) startWorker()
+  if (ranges.length >= WORKER_FROM_RANGES) startWorker()
   const [first] = ranges
   if (first === undefined) return Promise.resolve(0)
   const { fd, position, length } = first
   if (discarded.length < length) discarded = Buffer.allocUnsafeSlow(length)
-  return new Promise((resolve) => read(fd, discarded, 0, length, position, () => resolve(1)))
+  const wasBusy = ranges.length > 1 ? watchLoop() : undefined
+  return new Promise((resolve) =>
+    read(fd, discarded, 0, length, position, () => {
+      if (wasBusy?.()) startWorker()
+      resolve(1)
+    }),
+  )
+}
+
+/** @returns a function that tells whether the event loop has worked without a pause since, and for long */
+function watchLoop(): () => boolean {
+  const [beganMs, idleMs] = [backgroundClock.monotonic(), performance.nodeTiming?.idleTime]
+  return () =>
+    backgroundClock.monotonic() - beganMs > BUSY_TURN_MS &&
+    performance.nodeTiming?.idleTime - idleMs < 1
 }
 
 function inWorker(thread: Thread, ranges: readonly FileRange[]): Promise<number> {
@@ -78,6 +94,7 @@ function end(thread: Thread): void {
 }
 
 function startWorker(): void {
+  if (!hasWorkers || isStarting || idle.length > 0) return
   const worker = newWorker()
   hasWorkers = worker !== undefined
   if (worker === undefined) return
