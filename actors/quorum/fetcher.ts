@@ -46,6 +46,8 @@ type Following = {
   leaderId: number
   epoch: number
   isCurrent(): boolean
+  /** The error code of the last answer. A refusal may last, and is logged only once. */
+  errorCode?: number
 }
 
 type Listeners = {
@@ -133,11 +135,14 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
     },
   })
   if (!isCurrent() || answer === undefined) return 'failed'
+  const isNews = answer.errorCode !== following.errorCode
+  following.errorCode = answer.errorCode
   if (answer.errorCode !== 0) {
-    logger.warn(
-      { leaderId, error: errorName(answer.errorCode) },
-      'the leader of the metadata quorum refused a fetch',
-    )
+    if (isNews)
+      logger.warn(
+        { leaderId, error: errorName(answer.errorCode) },
+        'the leader of the metadata quorum refused a fetch',
+      )
     return 'failed'
   }
   const partition = answer.responses[0]?.partitions[0]

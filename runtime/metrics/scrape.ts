@@ -112,7 +112,7 @@ export function createScrapes(hasNodes: () => boolean) {
       await ownTurn()
       if (response.destroyed || target.nodes.some((node) => node.isOver())) throw new Abandoned()
     })
-    const process = await readProcess()
+    const process = readProcess()
     await slices.next()
     const nodes = await Promise.all(
       target.nodes.map((node) => scrapeNode(node, process, slices, target.user)),

@@ -1,5 +1,5 @@
 /** Reads what the operating system and Node tell about this process. */
-import { readdir, readFile } from 'node:fs/promises'
+import { readdirSync, readFileSync } from 'node:fs'
 import { performance } from 'node:perf_hooks'
 import { noDurations, noteDuration, quantilesOf } from '../../observe/counters/durations.ts'
 import { backgroundClock } from '../../system/clock.ts'
@@ -10,14 +10,21 @@ const SAMPLING_MS = 300_000
 /** The idle share is that of the last 15 to 30 seconds. */
 const IDLE_WINDOW_MS = 15_000
 
-export type ScrapedProcess = Awaited<ReturnType<ReturnType<typeof watchProcess>>>
+export type ScrapedProcess = ReturnType<ReturnType<typeof watchProcess>>
 
 /** Only Linux has these files. */
-async function readProc() {
-  const [files, io = ''] = await Promise.all([
-    readdir('/proc/self/fd').catch(() => undefined),
-    readFile('/proc/self/io', 'utf8').catch(() => undefined),
-  ])
+function ifThere<T>(read: () => T): T | undefined {
+  try {
+    return read()
+  } catch {
+    return undefined
+  }
+}
+
+/** It needs no disk, and must not wait for Node's threads: syncs that hang can hold all of them. */
+function readProc() {
+  const files = ifThere(() => readdirSync('/proc/self/fd'))
+  const io = ifThere(() => readFileSync('/proc/self/io', 'utf8')) ?? ''
   const bytes = (name: string) => {
     const found = new RegExp(`^${name}: (\\d+)`, 'm').exec(io)
     return found === null ? undefined : Number(found[1])
@@ -58,12 +65,12 @@ export function watchProcess(hasNodes: () => boolean) {
     }, TICK_MS)
   }
 
-  return async () => {
+  return () => {
     scrapedAt = clock.monotonic()
     if (!isSampling) sample()
     isSampling = true
     return {
-      ...(await readProc()),
+      ...readProc(),
       idleShare: 1 - performance.eventLoopUtilization(older).utilization,
       delayMs: quantilesOf(delays, 'total', scrapedAt - SAMPLING_MS),
     }
