@@ -12,7 +12,7 @@ import { kafkaLibs, kafkaVersion } from '../support/peers.ts'
 import { COLD_READERS, measureColdReaders } from './cold-readers.ts'
 import { compare } from './compare.ts'
 import { DAY, DAY_HELP, playDay, SYSTEMS, type SystemName } from './day/day.ts'
-import { buildOf } from './day/earlier-builds.ts'
+import { buildOf, problemOfBuild } from './day/earlier-builds.ts'
 import { phases } from './day/phases.ts'
 import { buildKfake, buildLoad, buildNatsServer, natsServer } from './go-programs.ts'
 import { measureHeadline, trials } from './headline/headline.ts'
@@ -56,7 +56,7 @@ type Options = {
 
 const positive = (text: string): number => {
   const value = Number(text)
-  if (!(value > 0)) throw new InvalidArgumentError('a number above 0 is wanted')
+  if (!(value > 0)) throw new InvalidArgumentError('Give a number above 0.')
   return value
 }
 
@@ -121,7 +121,12 @@ const program = new Command('npm run bench --')
   .addOption(
     new Option('--phases <name...>', 'day: only these').choices(phases.map(({ name }) => name)),
   )
-  .addOption(new Option('--systems <name...>', 'day: default: embedded nats').choices(SYSTEMS))
+  .addOption(
+    new Option(
+      '--systems <name...>',
+      'day: the clusters to measure (default: embedded nats)',
+    ).choices(SYSTEMS),
+  )
   .option('--rounds <n>', 'day: exactly this many runs of each phase and build', count(1, 100))
   .option('--seconds <n>', 'day: how long each phase measures', positive)
   .addHelpText(
@@ -281,6 +286,11 @@ async function preparesAlone(name: string, allowed: (keyof Options)[]): Promise<
   if (!options.workload?.includes(name)) return false
   if (options.workload.length > 1) refuse(`${name} runs alone: omit the other workloads`)
   refuseOthers('workload', ['json', ...allowed], name)
+  const problem = [options.build ?? [], options.against ?? []]
+    .flat()
+    .map(problemOfBuild)
+    .find(Boolean)
+  if (problem !== undefined) refuse(problem)
   await prepare({ kafka: options.systems?.includes('kafka') ?? false, nats: true })
   return true
 }

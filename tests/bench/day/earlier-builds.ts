@@ -6,12 +6,20 @@ import { builtFolder } from '../go-programs.ts'
 
 export type Build = { name: string; folder: string }
 
+function commitOf(name: string): string | undefined {
+  const { status, stdout } = runSync('git', ['rev-parse', '--verify', `${name}^{commit}`])
+  return status === 0 ? stdout.slice(0, 12) : undefined
+}
+
+export const problemOfBuild = (name: string): string | undefined =>
+  existsSync(join(name, 'dist')) || commitOf(name)
+    ? undefined
+    : `${name} is no commit and has no dist/: name a commit, or a built checkout`
+
 export async function buildOf(name: string, told: (line: string) => void): Promise<Build> {
   if (existsSync(join(name, 'dist'))) return { name, folder: resolve(name) }
-  const { status, stdout } = runSync('git', ['rev-parse', '--verify', `${name}^{commit}`])
-  if (status !== 0)
-    throw new Error(`${name} is no commit and has no dist/: name a commit, or a built checkout`)
-  const commit = stdout.slice(0, 12)
+  const commit = commitOf(name)
+  if (commit === undefined) throw new Error(problemOfBuild(name))
   const folder = join(builtFolder, commit)
   if (existsSync(folder)) return { name, folder }
 
