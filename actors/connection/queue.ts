@@ -133,9 +133,12 @@ function mayBegin(row: Row, apiKey: number): boolean {
   return apiKey === PRODUCE_KEY && first.key === PRODUCE_KEY && mayOverlap(row)
 }
 
-/** A producer that sends little is not the reason why followers are behind, so it is not slowed. */
-const mayOverlap = ({ writeBytes, order }: Row): boolean =>
-  writeBytes < LARGE_BYTES / 4 || order.mayOverlapWrites()
+/**
+ * A producer that sends little is not the reason why followers are behind, so it is not slowed. A request
+ * that has got its room begins in any case, or its records would stay in memory.
+ */
+const mayOverlap = ({ writeBytes, room, order }: Row): boolean =>
+  writeBytes < LARGE_BYTES / 4 || room === 'given' || order.mayOverlapWrites()
 
 /** Removes the oldest request if its answer can be sent now. */
 const takeDone = ({ open }: Row): Open | undefined => (open[0]?.isDone ? open.shift() : undefined)
