@@ -34,7 +34,7 @@ detects(quorum, (coverage) => adapterOf('a broken replica', voter, coverage), {
   },
   'an epoch that is not announced': {
     bug: broken(() => ({ beginEpoch() {} })),
-    failure: 'the immediate effects of beginEpoch',
+    failure: "'Begin to 1 in 7' among",
   },
   'a leader that continues after it lost its leadership': {
     bug: broken(() => ({ stopLeading() {} })),

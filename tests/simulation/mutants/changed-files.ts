@@ -273,7 +273,7 @@ export const changedFileMutants: Mutant[] = [
   },
   {
     name: 'a damaged replica leads over TCP although another log is longer',
-    rules: ['S22', 'P2'],
+    rules: ['S22', 'P2', 'P3'],
     patches: instead('actors/replica/recovery/offers.ts', 'isRival', '() => false'),
     run: { scenario: 'longer-log-is-elected-over-tcp' },
   },
