@@ -62,7 +62,7 @@ const RESERVED_BYTES_MAX = writeBudget.readingBytes / 8
  */
 const [CHECK_MS, CHECKS_MAX] = [10, 10]
 
-/** What the order of service knows about one connection. */
+/** The state of one connection in the order of service. */
 export type Share = {
   /** The kind of its last work, and the time of that kind's queue at which the work is paid off. */
   kind: WorkKind | undefined

@@ -4,7 +4,7 @@
  * Kafka's high watermark waits for such a follower until it has caught up, which stops all writes. If
  * it never waited, a producer at full speed would keep the follower out for good, because it writes as
  * fast as a follower copies. So the high watermark waits just enough for the follower to copy twice as
- * fast as they write. A follower on a thin link, or a throttled one, is never waited for.
+ * fast as they write. It never waits for a follower on a thin link, or one that this leader throttles.
  */
 import type { Follower } from '../state/isr.ts'
 

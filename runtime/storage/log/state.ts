@@ -34,7 +34,7 @@ export type Shared = {
   deletions: Deletions
 }
 
-/** What a store knows about the page cache (`quick-reads.ts`). */
+/** A store guesses from these figures which records are cached (`quick-reads.ts`). */
 export type QuickReads = {
   /** The bytes that all logs have appended, and how many of the last ones count as cached. */
   appendedBytes: number

@@ -13,7 +13,7 @@ export const PROMPT_RETENTION = {
   'log.segment.delete.delay.ms': '1000',
 }
 
-/** Of a topic on each node. Readers that are further behind lose records, which then count as unread. */
+/** Each node keeps this much of a topic. Readers that are further behind lose records, which then count as unread. */
 const RETAINED_BYTES = 2 ** 31
 
 /** Creates a topic with a record in each partition, since a first record also creates files. */

@@ -31,7 +31,7 @@ const SAMPLES = 3
 /** A part that has this share of another one's bytes takes about as long. */
 const SAME_SIZE = 0.9
 
-/** What a window had learnt before its link was idle. */
+/** The size and the shortest round trip of the window before its link was idle. */
 type Former = { bytes: number; shortestMs: number }
 
 /**
