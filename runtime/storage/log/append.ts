@@ -1,7 +1,6 @@
 /**
  * Appends to a log. A leader validates batches and assigns their offsets. A follower stores them as
- * the leader assigned them. Each call makes one write. The tail cache keeps the leader's bytes
- * without copying them.
+ * the leader assigned them. Each call makes one write.
  */
 import { invariant } from '../../../actors/common/invariant.ts'
 import type { Appended, LeaderAppend } from '../../../actors/ports/partition-log.ts'

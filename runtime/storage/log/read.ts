@@ -23,7 +23,7 @@ import { isWhole, readBatches } from '../segment/read-batches.ts'
 import { RELATIVE_OFFSET_MAX, type Segment } from '../segment/segment.ts'
 import { isQuickAt, timedRead } from './quick-reads.ts'
 import { type LogState, segmentAt, segmentIndexAt } from './state.ts'
-import { findInTail } from './tail-cache.ts'
+import { batchesOf, findInTail } from './tail-cache.ts'
 import { findPosition, isOwnOf } from './walk.ts'
 
 const CURSORS_MAX = 4
@@ -70,15 +70,16 @@ export function read(log: LogState, request: ReadRequest): Buffer {
 function readTail(log: LogState, index: number, request: ReadRequest): Buffer {
   const { from, maxBytes, upTo, minOneBatch, room } = request
   const { entries } = log.tail
-  const first = present(entries[index], 'the tail cache holds the entry that it found')
-  const run = cut(first.bytes, skipBelow(first.bytes, 0, from), maxBytes, upTo, minOneBatch)
-  const part = first.bytes.subarray(run.from, run.to)
+  const first = batchesOf(present(entries[index], 'the tail cache holds the entry that it found'))
+  const run = cut(first, skipBelow(first, 0, from), maxBytes, upTo, minOneBatch)
+  const part = first.subarray(run.from, run.to)
   const parts = [part]
   let bytes = run.to - run.from
-  let reached = run.to === first.bytes.length
+  let reached = run.to === first.length
   for (let i = index + 1; reached; i++) {
-    const more = entries[i]?.bytes
-    if (more === undefined) break
+    const entry = entries[i]
+    if (entry === undefined) break
+    const more = batchesOf(entry)
     const next = cut(more, 0, maxBytes - bytes, upTo, false)
     if (next.to === 0) break
     reached = next.to === more.length

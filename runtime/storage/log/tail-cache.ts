@@ -1,12 +1,15 @@
 /**
- * The newest records of all logs, in memory. Followers and consumers that keep up get the Buffers
- * that were written, without a read from disk. The cache is limited in bytes, and the oldest
- * entries go first.
+ * The newest records of all logs, in memory. Followers and consumers that keep up get them without a
+ * read from disk. The cache is limited in bytes, and the oldest entries go first.
  *
- * The Buffers are shared with answers that are being sent. So nobody writes to them before all
- * users have given them back (S12). A slice keeps the whole network frame in memory that it was cut
- * from. So the first slice of a frame counts with the size of the frame, and later ones count
- * nothing. Only the records of small frames are copied, into memory that they share.
+ * A large append is kept without a copy. It is a slice that keeps its whole network frame in memory. So
+ * the first slice of a frame counts with the size of the frame, and later ones count nothing.
+ *
+ * Small appends of a log are copied one behind the other into one entry. An entry for each of them
+ * would cost the garbage collector and every reader more than that copy.
+ *
+ * The memory is shared with answers that are being sent. So nobody overwrites records before all
+ * users have given them back (S12).
  */
 import { invariant, present } from '../../../actors/common/invariant.ts'
 import { giveBack, hold, roomFor } from '../../../transport/message-memory.ts'
@@ -15,20 +18,27 @@ import { giveBack, hold, roomFor } from '../../../transport/message-memory.ts'
 const ENTRY_BYTES = 256
 /** V8 lets its heap grow to several times the size of the entries, so their number is limited, too. */
 const ENTRIES_MAX = 4096
+const COPIED_BYTES_MAX = 2 * 1024
+/** A reader walks through an entry to find its offset. */
+const ROOM_BYTES_MAX = 8 * 1024
+const SHARED_BYTES = 64 * 1024
 /**
- * Each frame costs V8 and malloc 500 bytes besides its own. If the cache kept small frames, only a
- * full garbage collection would free these.
+ * Readers of many partitions come less often. So the limit grows by its own size for so many logs with
+ * entries, up to this factor.
  */
-const COPIED_BYTES_MAX = 1024
-const SHARED_BYTES = 16 * 1024
+const [LOGS_PER_LIMIT, LIMITS_MAX] = [128, 3]
 
 export type TailEntry = {
   nextOffset: number
-  bytes: Buffer
+  /** Its first `length` bytes are batches. The rest is for the next appends. */
+  room: Buffer
+  length: number
   /** The size that counts for the limit of the cache. */
   sizeBytes: number
   /** undefined after the log has dropped the entry. */
   owner: LogTail | undefined
+  /** It was the last entry of its log. These entries tell how many logs the cache serves. */
+  isNewest: boolean
 }
 
 /**
@@ -41,9 +51,13 @@ export type TailCache = {
 }
 
 const gone = Buffer.alloc(0)
-const past: TailEntry = { nextOffset: -1, bytes: gone, sizeBytes: 0, owner: undefined }
+// biome-ignore format: one line for each field would hide the rest
+const past: TailEntry = { nextOffset: -1, room: gone, length: 0, sizeBytes: 0, owner: undefined, isNewest: false }
 
 export const emptyTail = (): LogTail => ({ entries: [], head: 0, firstOffset: 0 })
+
+export const batchesOf = ({ room, length }: TailEntry): Buffer =>
+  length === room.length ? room : room.subarray(0, length)
 
 /** Moving the remaining entries pays only if most have gone. */
 const isMostlyPast = (head: number, length: number) => head > 64 && head * 2 > length
@@ -57,33 +71,41 @@ function dropOldest(tail: LogTail, firstOffset: number) {
   tail.head = 0
 }
 
+/** @returns a function that copies a small append into memory that the entries of all logs share */
+function createCopier(sharedBytes: number) {
+  const roomMax = Math.min(ROOM_BYTES_MAX, sharedBytes)
+  let shared: Buffer = gone
+  let end = 0
+  return (bytes: Buffer, last: TailEntry | undefined): Buffer => {
+    // The room grows with each entry, so a log that is seldom written wastes none.
+    const size = Math.max(bytes.length, Math.min(roomMax, 3 * (last?.length ?? 0)))
+    if (end + size > shared.length) {
+      giveBack(shared)
+      shared = roomFor(Math.max(sharedBytes, size))
+      end = 0
+    }
+    shared.set(bytes, end)
+    end += size
+    return shared.subarray(end - size, end)
+  }
+}
+
+/** @param bytesMax the limit while the cache serves few logs */
 export function createTailCache(bytesMax: number): TailCache {
+  const copy = createCopier(Math.min(SHARED_BYTES, Math.floor(bytesMax / 16)))
   const queue: TailEntry[] = []
-  let head = 0
-  let bytesHeld = 0
+  let [head, bytesHeld, logs] = [0, 0, 0]
   /** The newest entry that counts with the memory of its frame, as long as it is in the cache. */
   let charged: TailEntry | undefined
 
-  let shared: Buffer = gone
-  let sharedEnd = 0
-
-  function copied(bytes: Buffer): Buffer {
-    if (sharedEnd + bytes.length > shared.length) {
-      const size = Math.min(SHARED_BYTES, Math.floor(bytesMax / 16))
-      giveBack(shared)
-      shared = roomFor(Math.max(size, bytes.length))
-      sharedEnd = 0
-    }
-    shared.set(bytes, sharedEnd)
-    sharedEnd += bytes.length
-    return shared.subarray(sharedEnd - bytes.length, sharedEnd)
-  }
-
   function evict() {
-    while (bytesHeld > bytesMax || queue.length - head > ENTRIES_MAX) {
-      const entry = present(queue[head++], 'the tail cache counts only the entries that it holds')
-      giveBack(entry.bytes)
+    const limit = bytesMax * Math.min(LIMITS_MAX, 1 + (logs - 1) / LOGS_PER_LIMIT)
+    while (bytesHeld > limit || queue.length - head > ENTRIES_MAX) {
+      const entry = present(queue[head], 'the tail cache counts only the entries that it holds')
+      queue[head++] = past
+      giveBack(entry.room)
       bytesHeld -= entry.sizeBytes
+      if (entry.isNewest) logs--
       if (entry === charged) charged = undefined
       // The oldest entry of the cache is also the oldest one of its log.
       if (entry.owner !== undefined) dropOldest(entry.owner, entry.nextOffset)
@@ -94,21 +116,34 @@ export function createTailCache(bytesMax: number): TailCache {
     }
   }
 
+  function add(owner: LogTail, last: TailEntry | undefined, nextOffset: number, bytes: Buffer) {
+    const { length } = bytes
+    const room = length > COPIED_BYTES_MAX ? bytes : copy(bytes, last)
+    const entry = { nextOffset, room, length, sizeBytes: ENTRY_BYTES, owner, isNewest: true }
+    if (room !== bytes) entry.sizeBytes += room.length
+    else if (charged?.room.buffer !== bytes.buffer) {
+      entry.sizeBytes += bytes.buffer.byteLength
+      charged = entry
+    }
+    if (last === undefined) logs++
+    else last.isNewest = false
+    hold(room)
+    owner.entries.push(entry)
+    queue.push(entry)
+    bytesHeld += entry.sizeBytes
+    evict()
+  }
+
   return {
-    push(tail, baseOffset, nextOffset, given) {
-      const bytes = given.buffer.byteLength > COPIED_BYTES_MAX ? given : copied(given)
-      const isCharged = charged?.bytes.buffer === bytes.buffer
-      const sizeBytes = ENTRY_BYTES + (isCharged ? 0 : bytes.buffer.byteLength)
+    push(tail, baseOffset, nextOffset, bytes) {
       const last = tail.entries.at(-1)
       if (last === undefined) tail.firstOffset = baseOffset
       else invariant(last.nextOffset <= baseOffset, 'the tail cache has batches in their order')
-      const entry = { nextOffset, bytes, sizeBytes, owner: tail }
-      if (!isCharged) charged = entry
-      hold(bytes)
-      tail.entries.push(entry)
-      queue.push(entry)
-      bytesHeld += sizeBytes
-      evict()
+      if (last === undefined || last.length + bytes.length > last.room.length)
+        return add(tail, last, nextOffset, bytes)
+      last.room.set(bytes, last.length)
+      last.length += bytes.length
+      last.nextOffset = nextOffset
     },
   }
 }
@@ -119,9 +154,9 @@ export function createTailCache(bytesMax: number): TailCache {
  */
 export function dropTail(tail: LogTail) {
   for (const entry of tail.entries) {
-    giveBack(entry.bytes)
+    giveBack(entry.room)
     entry.owner = undefined
-    entry.bytes = gone
+    entry.room = gone
   }
   tail.entries = []
   tail.head = 0

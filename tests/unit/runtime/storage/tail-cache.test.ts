@@ -1,7 +1,8 @@
-/** The newest records are kept without copies, and each network frame counts once. */
+/** The newest records stay in memory: large appends without a copy, and small ones together. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
+  batchesOf,
   createTailCache,
   dropTail,
   emptyTail,
@@ -10,10 +11,10 @@ import {
 import { giveBack, roomFor } from '../../../../transport/message-memory.ts'
 import { append, batchOf, logConfig, of, temporaryStorage, topicId } from './support.ts'
 
-/** Slices for `count` batches of 1,000 bytes, all from one frame. */
+/** Slices for `count` batches of 10,000 bytes, all from one frame. */
 function frame(count: number): Buffer[] {
-  const bytes = Buffer.allocUnsafeSlow(count * 1_000)
-  return Array.from({ length: count }, (_, i) => bytes.subarray(i * 1_000, (i + 1) * 1_000))
+  const bytes = Buffer.allocUnsafeSlow(count * 10_000)
+  return Array.from({ length: count }, (_, i) => bytes.subarray(i * 10_000, (i + 1) * 10_000))
 }
 
 test('a slice of a frame is kept without a copy', () => {
@@ -21,7 +22,7 @@ test('a slice of a frame is kept without a copy', () => {
   const tail = emptyTail()
   const [, slice] = frame(10)
   cache.push(tail, 0, 1, slice!)
-  assert.is(tail.entries[findInTail(tail, 0)]!.bytes, slice)
+  assert.is(tail.entries[findInTail(tail, 0)]!.room, slice)
 })
 
 test('the records of small frames share their memory, and the frames are not kept', () => {
@@ -29,28 +30,41 @@ test('the records of small frames share their memory, and the frames are not kep
   const tail = emptyTail()
   const frames = Array.from({ length: 100 }, (_, offset) => Buffer.alloc(100, offset))
   for (const [offset, bytes] of frames.entries()) cache.push(tail, offset, offset + 1, bytes)
-  const kept = tail.entries.map(({ bytes }) => bytes)
-  assert.equal(kept, frames)
+  const kept = tail.entries.map(batchesOf)
+  assert.equal(Buffer.concat(kept), Buffer.concat(frames))
+  assert.is(kept.length, 5)
   assert.is(new Set(kept.map(({ buffer }) => buffer)).size, 1)
 })
 
-test('the cache keeps at most 4,096 appends, however small they are', () => {
+test('the cache keeps at most 4,096 entries, however small they are', () => {
   const cache = createTailCache(1e8)
-  const tail = emptyTail()
-  for (let offset = 0; offset < 5_000; offset++)
-    cache.push(tail, offset, offset + 1, Buffer.alloc(70))
-  assert.is(tail.firstOffset, 5_000 - 4_096)
+  const tails = Array.from({ length: 5_000 }, emptyTail)
+  for (const tail of tails) cache.push(tail, 0, 1, Buffer.alloc(70))
+  assert.is(tails.filter((tail) => findInTail(tail, 0) === 0).length, 4_096)
+})
+
+test('the limit is three times as large for hundreds of logs, until one log has the cache to itself', () => {
+  const cache = createTailCache(1e6)
+  const tails = Array.from({ length: 300 }, emptyTail)
+  const keptMb = () =>
+    tails.flatMap(({ entries }) => entries).reduce((sum, { room }) => sum + room.length, 0) / 1e6
+  for (let offset = 0; offset < 100; offset++)
+    for (const tail of tails) cache.push(tail, offset, offset + 1, Buffer.alloc(400))
+  assert.ok(keptMb() > 2.5 && keptMb() <= 3, `${keptMb()} MB`)
+  for (let offset = 100; offset < 200; offset++)
+    cache.push(tails[0]!, offset, offset + 1, Buffer.alloc(100_000))
+  assert.is(keptMb(), 0.9)
 })
 
 test('all slices of a frame together count with the size of the frame', () => {
-  const cache = createTailCache(26_000)
+  const cache = createTailCache(206_000)
   const tails = Array.from({ length: 20 }, emptyTail)
   for (const [i, slice] of frame(20).entries()) cache.push(tails[i]!, 0, 1, slice)
   assert.ok(tails.every((tail) => findInTail(tail, 0) === 0))
 })
 
 test('a small slice counts with the whole frame that it keeps in memory', () => {
-  const cache = createTailCache(25_000)
+  const cache = createTailCache(250_000)
   const tail = emptyTail()
   for (let offset = 0; offset < 5; offset++) cache.push(tail, offset, offset + 1, frame(10)[0]!)
   assert.is(findInTail(tail, 2), -1)
@@ -58,7 +72,7 @@ test('a small slice counts with the whole frame that it keeps in memory', () => 
 })
 
 test('if the slice that counted with the frame is gone, the next slice counts with it', () => {
-  const cache = createTailCache(5_000)
+  const cache = createTailCache(50_000)
   const tail = emptyTail()
   const [first, second] = frame(10)
   cache.push(tail, 0, 1, first!)
