@@ -12,6 +12,8 @@ export type OpenFile = {
   fd: number
   /** The number of asynchronous calls that use the handle. */
   pins: number
+  /** Orders the files by their last use. */
+  usedAt: number
 }
 
 export type OpenFiles = {
@@ -32,7 +34,7 @@ export type OpenFiles = {
   closeAll(): void
 }
 
-export const closedFile = (disk: Disk, path: string): OpenFile => ({ disk, path, fd: -1, pins: 0 })
+export const closedFile = (disk: Disk, path: string): OpenFile => ({ disk, path, fd: -1, pins: 0, usedAt: 0 })
 
 const FEW_FILES = 4
 
@@ -40,39 +42,32 @@ const FEW_FILES = 4
 export function createOpenFiles(limit: number | (() => number)): OpenFiles {
   let filesMax = typeof limit === 'number' ? limit : FEW_FILES
   let askLimit = typeof limit === 'number' ? undefined : limit
-  /** In order of use, the latest last. */
   const open = new Set<OpenFile>()
-  let latest: OpenFile | undefined
+  let uses = 0
   const abandoned = new Set<number>()
 
-  function used(file: OpenFile) {
-    if (file === latest) return
-    // The order matters only near the limit, and each move leaves garbage in V8's old generation.
-    if (open.size * 2 < filesMax && open.has(file)) return
-    open.delete(file)
-    open.add(file)
-    latest = file
-  }
+  /** The files that no call uses, the least recently used first. */
+  const idleFiles = () => [...open].filter(({ pins }) => pins === 0).sort((a, b) => a.usedAt - b.usedAt)
+
   function makeRoom() {
     if (askLimit !== undefined && open.size >= filesMax) {
       filesMax = askLimit()
       askLimit = undefined
     }
-    for (const file of open) {
-      if (open.size < filesMax) return
-      if (file.pins === 0) close(file)
-    }
+    if (open.size < filesMax) return
+    // Close several, so that the next files need no sorting.
+    for (const file of idleFiles().slice(0, open.size - filesMax + Math.ceil(filesMax / 8))) close(file)
   }
   function opened(file: OpenFile, mode: 'write' | 'create'): number {
     makeRoom()
     file.fd = file.disk.open(file.path, mode)
-    used(file)
+    file.usedAt = ++uses
+    open.add(file)
     return file.fd
   }
   function close(file: OpenFile) {
     if (file.fd === -1) return
     open.delete(file)
-    if (latest === file) latest = undefined
     // If a call still uses the handle, `whilePinned` closes it afterwards.
     if (file.pins === 0) file.disk.close(file.fd)
     else abandoned.add(file.fd)
@@ -80,7 +75,7 @@ export function createOpenFiles(limit: number | (() => number)): OpenFiles {
   }
   function fdOf(file: OpenFile): number {
     if (file.fd === -1) return opened(file, 'write')
-    used(file)
+    file.usedAt = ++uses
     return file.fd
   }
 
@@ -102,7 +97,7 @@ export function createOpenFiles(limit: number | (() => number)): OpenFiles {
     },
     close,
     closeSome() {
-      const idle = [...open].filter(({ pins }) => pins === 0)
+      const idle = idleFiles()
       for (const file of idle.slice(0, Math.ceil(idle.length / 2))) close(file)
       return idle.length > 0
     },
