@@ -119,6 +119,7 @@ export function killableDisk(disk: Disk, killSwitch: KillSwitch): Disk {
     stat: alive(disk.stat),
     setModified: alive(disk.setModified),
     space: alive(disk.space),
+    blockCounter: disk.blockCounter,
     openFilesMax: disk.openFilesMax,
     unlink: alive(disk.unlink),
     readFile: alive(disk.readFile),

@@ -19,16 +19,19 @@ const QUICK_MS = 10
 const STOP_FROM_MS = 3
 /** A busy machine stops the node now and then, too. So stops count only beyond this share of the time. */
 const [STOPPED_SHARE, STOPPED_MS_MAX] = [1 / 5, 50]
+/** A sandbox may count no blocks at all. So a read this slow counts as one from a device in any case. */
+const CACHED_MS_MAX = 500
 /** The page cache may change while a reader pauses. */
 const PAUSE_MS_MAX = 1_000
 const CAUTION_MS = 60_000
-const READERS_MAX = 4
+const READERS_MAX = 16
 
 export const createQuickReads = (tailBytesMax: number): QuickReads => ({
   appendedBytes: 0,
   recentBytesMax: RECENT_TAILS * tailBytesMax,
   stoppedMs: 0,
   stoppedAtMs: 0,
+  blocksRead: undefined,
   cautiousUntilMs: Number.NEGATIVE_INFINITY,
 })
 
@@ -65,6 +68,16 @@ export function isQuickAt(log: LogState, from: number): boolean {
   return log.quickReads?.some(({ offset, untilMs }) => offset === from && nowMs < untilMs) === true
 }
 
+/**
+ * Whether a read has used no device although it took long. That happens whenever another process gets
+ * the core, and to every prefetch of a busy node.
+ */
+function wasOnlyDelayed({ directory, shared: { quickReads: store } }: LogState, ms: number): boolean {
+  const before = store.blocksRead
+  store.blocksRead = directory.disk.blocksRead()
+  return before !== undefined && store.blocksRead === before && ms < CACHED_MS_MAX
+}
+
 function noteStop(store: QuickReads, beganMs: number, nowMs: number): void {
   const forgivenMs = (beganMs - store.stoppedAtMs) * STOPPED_SHARE
   store.stoppedMs = Math.max(0, store.stoppedMs - forgivenMs) + nowMs - beganMs
@@ -85,8 +98,9 @@ export function notePrefetch(log: LogState, from: number, range: Range, beganMs:
   // The bytes of the last prefetch are cached even on a slow disk, so they say nothing about the next.
   const newBytes = bytes - overlap(range, log.prefetched)
   log.prefetched = range
-  if (newBytes >= BYTES_MIN && bytes <= BYTES_MAX && nowMs - beganMs < QUICK_MS)
-    expectQuickRead(log, from, nowMs)
+  if (newBytes < BYTES_MIN || bytes > BYTES_MAX) return
+  const ms = nowMs - beganMs
+  if (ms < QUICK_MS || wasOnlyDelayed(log, ms)) expectQuickRead(log, from, nowMs)
 }
 
 /** Makes a read that was expected to be quick. It leaves a cursor at its end. */
@@ -101,8 +115,10 @@ export function timedRead(
   const records = read(isNew ? maxBytes : Math.min(maxBytes, BYTES_MAX))
   const [nowMs, end] = [shared.clock.monotonic(), log.cursors.at(-1)]
   const copyMs = STOP_FROM_MS * (1 + records.length / BYTES_MIN)
-  if (nowMs - beganMs > copyMs) noteStop(shared.quickReads, beganMs, nowMs)
-  if (!isNew && end && records.length > 0 && nowMs - beganMs < QUICK_MS)
+  const ms = nowMs - beganMs
+  const isCached = ms <= copyMs || wasOnlyDelayed(log, ms)
+  if (!isCached) noteStop(shared.quickReads, beganMs, nowMs)
+  if (!isNew && end && records.length > 0 && (isCached || ms < QUICK_MS))
     expectQuickRead(log, end.offset, nowMs)
   return records
 }

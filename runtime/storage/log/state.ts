@@ -42,6 +42,8 @@ export type QuickReads = {
   /** How long reads without a prefetch have lately stopped the node, and when the last did. */
   stoppedMs: number
   stoppedAtMs: number
+  /** The blocks that the process had read from devices after the last slow read or prefetch. */
+  blocksRead: number | undefined
   /** Until then, only the tail cache is read without a prefetch. */
   cautiousUntilMs: number
 }

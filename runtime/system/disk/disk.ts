@@ -64,6 +64,11 @@ export type Disk = {
    * @returns how many of the ranges it has read, in their order; at least one
    */
   prefetch?: ((ranges: readonly FileRange[]) => Promise<number>) | undefined
+  /**
+   * @returns a counter that grows whenever this process reads from a device, and not from the page cache.
+   * It is undefined if the system cannot tell that for the directory.
+   */
+  blockCounter?: ((directory: string) => (() => number) | undefined) | undefined
   datasync(fd: number): Promise<void>
   datasyncDirectory(path: string): Promise<void>
   /**

@@ -11,6 +11,8 @@ import type { Disk } from './disk.ts'
 
 export type GuardedDisk = Disk & {
   failure(): StorageError | undefined
+  /** The value of this directory's `blockCounter`. */
+  blocksRead(): number | undefined
   /** Takes the directory offline. */
   fail(cause: Error): StorageError
   /** @param closeSome closes files that are not in use; returns whether there were any */
@@ -24,6 +26,7 @@ export function guardDisk(
   onFailure: (failure: StorageError) => void,
 ): GuardedDisk {
   let failure: StorageError | undefined
+  let countBlocks: GuardedDisk['blocksRead'] | undefined
   const closers: (() => boolean)[] = []
 
   /** The call failed when it opened a file, so it has done nothing and can be repeated. */
@@ -74,6 +77,10 @@ export function guardDisk(
     close: disk.close,
     read: guarded(disk.read),
     prefetch: disk.prefetch && guardedLater(disk.prefetch),
+    blocksRead() {
+      countBlocks ??= disk.blockCounter?.(directory) ?? (() => undefined)
+      return countBlocks()
+    },
     write: guarded(disk.write),
     writev: guarded(disk.writev),
     truncate: guarded(disk.truncate),

@@ -29,6 +29,7 @@ import { openFilesMax } from '../open-files-max.ts'
 import type { Disk, FileStat, OpenMode } from './disk.ts'
 import { withPathInErrors } from './error-path.ts'
 import { mayBeHeld } from './held-files.ts'
+import { blockCounter } from './node-blocks.ts'
 import { lockFile } from './node-lock.ts'
 import { prefetch } from './node-prefetch.ts'
 import { patientDisk } from './patient-disk.ts'
@@ -47,6 +48,7 @@ const files: Disk = {
   read: readFully,
   // Windows moves a file's position during a read, which could harm the next owner of the handle.
   prefetch: isWindows ? undefined : prefetch,
+  blockCounter,
   write: writeFully,
   writev(fd, parts, position) {
     const bytes = parts.reduce((sum, part) => sum + part.length, 0)

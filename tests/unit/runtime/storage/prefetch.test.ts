@@ -29,7 +29,7 @@ function storageWith(prefetch: (position: number, length: number) => Promise<voi
   return temporaryStorage({
     names: ['one', 'two'],
     tailBytesMax: 0,
-    disk: { ...nodeDisk, prefetch: singly(prefetch) },
+    disk: { ...nodeDisk, blockCounter: undefined, prefetch: singly(prefetch) },
   })
 }
 
@@ -90,16 +90,22 @@ test('records are prefetched before they are set aside', async () => {
   assert.is(bytes, log.sizeBytes())
 })
 
-test('a fast reader of cached records needs no prefetch, until one read is slow', async () => {
-  let diskMs = 0
-  const wait = () => diskMs > 0 && bench.clock.advance(diskMs)
+/** Six reads, of which the first and the fourth are slow. @returns which of them needed a prefetch */
+async function readWithDelays(slowMs: number, blocksOfSlowRead: number | undefined) {
+  let [diskMs, blocks] = [0, 0]
+  const blockCounter = () => (blocksOfSlowRead === undefined ? undefined : () => blocks)
+  function wait() {
+    if (diskMs === 0) return
+    blocks += blocksOfSlowRead ?? 0
+    void bench.clock.advance(diskMs)
+  }
   const read: typeof nodeDisk.read = (...args) => {
     wait()
     return nodeDisk.read(...args)
   }
   await using bench: Bench = temporaryStorage({
     tailBytesMax: 0,
-    disk: { ...nodeDisk, read, prefetch: singly(async () => void wait()) },
+    disk: { ...nodeDisk, read, blockCounter, prefetch: singly(async () => void wait()) },
   })
   const log = logIn(await bench.start())
   for (let batch = 0; batch < 24; batch++) append(log, large())
@@ -113,8 +119,18 @@ test('a fast reader of cached records needs no prefetch, until one read is slow'
     return isCold
   }
   const seen = []
-  for (const ms of [100, 0, 0, 100, 0, 0]) seen.push(await wasPrefetched(ms))
-  assert.equal(seen, [true, true, false, false, true, true])
+  for (const ms of [slowMs, 0, 0, slowMs, 0, 0]) seen.push(await wasPrefetched(ms))
+  return seen
+}
+
+test('a fast reader of cached records needs no prefetch, until one read waits for the disk', async () => {
+  for (const blocks of [undefined, 8])
+    assert.equal(await readWithDelays(100, blocks), [true, true, false, false, true, true])
+})
+
+test('a read that only a busy machine has delayed changes nothing, unless it took very long', async () => {
+  assert.equal(await readWithDelays(100, 0), [true, true, false, false, false, false])
+  assert.equal(await readWithDelays(600, 0), [true, true, false, false, true, true])
 })
 
 test('a prefetch that is quick thanks to the one before it spares no other', async () => {
