@@ -33,6 +33,7 @@ import { flush, syncIndexes, syncLogFile } from '../log/flush.ts'
 import { prefetchBytes } from '../log/prefetch.ts'
 import { type Cleaning, type LogState, segmentAt } from '../log/state.ts'
 import { walkLog } from '../log/walk.ts'
+import { lastBatch } from '../producers/batches.ts'
 import { type Producers, updateProducers } from '../producers/state.ts'
 import { OFFSET_ENTRY_BYTES } from '../segment/offset-index.ts'
 import { appendToSegment, closeIndexes, fitsSegment, type Segment } from '../segment/segment.ts'
@@ -362,8 +363,7 @@ function isLastOfProducer({ producers }: Run, b: Buffer, at: number): boolean {
   if (!hasProducerId(b, at)) return false
   const entry = producers.get(producerId(b, at))
   if (entry === undefined) return false
-  const last = entry.batches.at(-1)
-  if (last !== undefined) return last.lastOffset === lastOffset(b, at)
+  if (entry.batches.length > 0) return lastBatch(entry.batches).lastOffset === lastOffset(b, at)
   return isControl(b, at) && entry.epoch === producerEpoch(b, at)
 }
 

@@ -9,7 +9,8 @@
 import { crc32c } from '../../../transport/records/crc32c.ts'
 import { type Disk, joinPath } from '../../system/disk/disk.ts'
 import { MalformedFileError, replaceFile } from '../files/small-files.ts'
-import { noBatch, type ProducerEntry, type Producers } from '../producers/state.ts'
+import { lastBatch, unpackBatches, withStored } from '../producers/batches.ts'
+import type { ProducerEntry, Producers } from '../producers/state.ts'
 import { offsetName } from '../segment/segment.ts'
 import type { LogState } from './state.ts'
 
@@ -56,21 +57,21 @@ export function syncProducerSnapshot(log: LogState, offset: number) {
 }
 
 export function encodeSnapshot(producers: Producers): Buffer {
-  const rows = [...producers.values()].flatMap((entry) =>
-    (entry.batches.length === 0 ? [noBatch()] : entry.batches).map((batch) => ({ entry, batch })),
-  )
+  const rows = [...producers.values()].flatMap((entry) => {
+    const last = { ...lastBatch(entry.batches), timestamp: entry.lastTimestamp }
+    return [...unpackBatches(entry.batches).slice(0, -1), last].map((batch) => ({ entry, batch }))
+  })
   const bytes = Buffer.alloc(HEADER_BYTES + COUNT_BYTES + rows.length * ENTRY_BYTES)
   bytes.writeInt16BE(VERSION, 0)
   bytes.writeInt32BE(rows.length, HEADER_BYTES)
   rows.forEach(({ entry, batch }, row) => {
     const at = HEADER_BYTES + COUNT_BYTES + row * ENTRY_BYTES
-    const isLast = batch === (entry.batches.at(-1) ?? batch)
     bytes.writeBigInt64BE(BigInt(entry.producerId), at)
     bytes.writeInt16BE(entry.epoch, at + 8)
     bytes.writeInt32BE(batch.lastSequence, at + 10)
     bytes.writeBigInt64BE(BigInt(batch.lastOffset), at + 14)
     bytes.writeInt32BE(batch.offsetDelta, at + 22)
-    bytes.writeBigInt64BE(BigInt(isLast ? entry.lastTimestamp : batch.timestamp), at + 26)
+    bytes.writeBigInt64BE(BigInt(batch.timestamp), at + 26)
     bytes.writeInt32BE(entry.coordinatorEpoch, at + 34)
     bytes.writeBigInt64BE(BigInt(entry.currentTxnFirstOffset ?? NONE), at + 38)
   })
@@ -119,14 +120,11 @@ function takeRow(
     batches: producers.get(Number(bytes.readBigInt64BE(at)))?.batches ?? [],
   }
   if (lastOffset !== NONE) {
-    for (const earlier of entry.batches) earlier.isExtraInSnapshot = true
-    entry.batches.push({
+    entry.batches = withStored(entry.batches, {
       lastSequence: bytes.readInt32BE(at + 10),
       lastOffset,
       offsetDelta: bytes.readInt32BE(at + 22),
       timestamp: entry.lastTimestamp,
-      leaderEpoch: NONE,
-      isExtraInSnapshot: false,
     })
   }
   producers.set(entry.producerId, entry)

@@ -8,6 +8,7 @@
 import { nextOffset, storedOffset } from '../../../transport/records/batch.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { keepUnreadable, MalformedFileError } from '../files/small-files.ts'
+import { setLeaderEpochs } from '../producers/batches.ts'
 import { expireProducers, type Producers, updateProducers } from '../producers/state.ts'
 import { epochAt } from './leader-epochs.ts'
 import {
@@ -84,7 +85,7 @@ function newestSnapshot(
 /** Kafka's snapshots have no room for leader epochs. */
 export function withEpochs({ epochs }: LogState, producers: Producers): Producers {
   for (const { batches } of producers.values())
-    for (const batch of batches) batch.leaderEpoch = epochAt(epochs, batch.lastOffset) ?? -1
+    setLeaderEpochs(batches, (offset) => epochAt(epochs, offset))
   return producers
 }
 

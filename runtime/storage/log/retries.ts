@@ -7,7 +7,7 @@ import {
   recordCount,
 } from '../../../transport/records/batch.ts'
 import { unpack } from '../../../transport/records/unpack-batch.ts'
-import type { ProducerBatch } from '../producers/state.ts'
+import type { ProducerBatch } from '../producers/batches.ts'
 import { type LogState, segmentIndexAt } from './state.ts'
 import { findPosition, walkLog } from './walk.ts'
 

@@ -6,7 +6,6 @@
  * An unknown producer (expired, or its batches were deleted) may continue with any sequence, except in a
  * transaction from transaction.version 2 on.
  */
-import { present } from '../../../actors/common/invariant.ts'
 import type { LeaderAppend } from '../../../actors/ports/partition-log.ts'
 import { raisesEpoch } from '../../../machines/transaction-rules.ts'
 import { KafkaError, refuse } from '../../../transport/protocol/errors.ts'
@@ -19,7 +18,6 @@ import {
   lastOffsetDelta,
   lastSequence,
   maxTimestamp,
-  partitionLeaderEpoch,
   producerEpoch,
   producerId,
 } from '../../../transport/records/batch.ts'
@@ -29,24 +27,12 @@ import {
   usualMarker,
 } from '../../../transport/records/control.ts'
 import { records } from '../../../transport/records/records.ts'
+import { followsFive, IN_FLIGHT_MAX, lastBatch, lastSequenceIn, lastTimestampIn, type PackedBatches, type ProducerBatch, remember, slide, slideBack, unpackBatches } from './batches.ts'
 
-const IN_FLIGHT_MAX = 5
-/** For the current leader epoch and the two before it. */
-const BATCHES_KEPT = 3 * IN_FLIGHT_MAX
 const CHANGES_KEPT = 32
 const NONE = -1
 const LAST_SEQUENCE = 0x7fff_ffff
 const LAST_EPOCH = 0x7fff
-
-export type ProducerBatch = {
-  lastSequence: number
-  lastOffset: number
-  offsetDelta: number
-  timestamp: number
-  leaderEpoch: number
-  /** It comes from a snapshot, and was not the last batch there. Kafka's snapshots lack it. */
-  isExtraInSnapshot: boolean
-}
 
 export type ProducerEntry = {
   producerId: number
@@ -56,8 +42,7 @@ export type ProducerEntry = {
   currentTxnFirstOffset: number | undefined
   /** The offset of its last marker, or an upper bound for it; -1 if there is none. */
   markerOffset: number
-  /** Oldest first. */
-  batches: ProducerBatch[]
+  batches: PackedBatches
 }
 
 export type Producers = Map<number, ProducerEntry>
@@ -72,7 +57,7 @@ export type ProducerChange = {
   /** The entry that the batch has replaced. If `forgotten` is set, the batch has changed it in place. */
   before: ProducerEntry | undefined
   /** The batch that has left the last five. */
-  forgotten: ProducerBatch | undefined
+  forgotten: PackedBatches | undefined
 }
 
 /**
@@ -90,9 +75,9 @@ export function findDuplicate<Log extends { producers: Producers }>(
 ): ProducerBatch | undefined {
   const entry = log.producers.get(producerId(b, at))
   if (entry === undefined || entry.epoch !== producerEpoch(b, at)) return undefined
-  const { batches } = entry
   // Sequences wrap around, so the next batch may look like one of the round before.
-  if (isNextSequence(baseSequence(b, at), batches.at(-1)?.lastSequence ?? NONE)) return undefined
+  if (isNextSequence(baseSequence(b, at), lastSequenceIn(entry.batches))) return undefined
+  const batches = unpackBatches(entry.batches)
   const index = indexOfSequences(batches, lastSequence(b, at), lastOffsetDelta(b, at))
   const kept = batches[index]
   if (kept === undefined) return undefined
@@ -144,7 +129,7 @@ function checkSequence(entry: ProducerEntry, epoch: number, first: number) {
     }
     return
   }
-  const last = entry.batches.at(-1)?.lastSequence ?? NONE
+  const last = lastSequenceIn(entry.batches)
   if (!isNextSequence(first, last)) {
     refuse(
       'OUT_OF_ORDER_SEQUENCE_NUMBER',
@@ -227,14 +212,15 @@ export function updateProducers(
   change.before = before
   change.forgotten = undefined
   if (before !== undefined && isSteady(before, b, at)) {
-    change.forgotten = slide(before, describeBatch(b, at, spare))
+    change.forgotten = slide(before.batches, b, at, spare)
+    before.lastTimestamp = maxTimestamp(b, at)
     return undefined
   }
   const entry = nextEntry(before, id, producerEpoch(b, at))
   producers.set(id, entry)
   entry.lastTimestamp = maxTimestamp(b, at)
   if (isControl(b, at)) return applyMarker(entry, b, at)
-  entry.batches = remember(entry.batches, describeBatch(b, at, spare))
+  entry.batches = remember(entry.batches, b, at)
   if (isTransactional(b, at)) entry.currentTxnFirstOffset ??= baseOffset(b, at)
   return undefined
 }
@@ -255,56 +241,13 @@ function nextChange(changes: ProducerChange[]): ProducerChange {
   return change
 }
 
-function describeBatch(b: Buffer, at: number, spare: ProducerBatch | undefined): ProducerBatch {
-  const batch = spare ?? noBatch()
-  batch.lastSequence = lastSequence(b, at)
-  batch.lastOffset = lastOffset(b, at)
-  batch.offsetDelta = lastOffsetDelta(b, at)
-  batch.timestamp = maxTimestamp(b, at)
-  batch.leaderEpoch = partitionLeaderEpoch(b, at)
-  batch.isExtraInSnapshot = false
-  return batch
-}
-
-export const noBatch = (): ProducerBatch => ({
-  lastSequence: NONE,
-  lastOffset: NONE,
-  offsetDelta: 0,
-  timestamp: NONE,
-  leaderEpoch: NONE,
-  isExtraInSnapshot: false,
-})
-
 /** Whether the batch only follows five others at this leader, so that `slideBack` can revert it. */
 const isSteady = (entry: ProducerEntry, b: Buffer, at: number): boolean =>
   entry.epoch === producerEpoch(b, at) &&
-  entry.batches.at(-IN_FLIGHT_MAX)?.leaderEpoch === partitionLeaderEpoch(b, at) &&
-  entry.batches.at(-1)?.timestamp === entry.lastTimestamp &&
+  followsFive(entry.batches, b, at) &&
+  lastTimestampIn(entry.batches) === entry.lastTimestamp &&
   isTransactional(b, at) === (entry.currentTxnFirstOffset !== undefined) &&
   !isControl(b, at)
-
-/** Does in place what `remember` would do. @returns the batch that has left the last five */
-function slide(entry: ProducerEntry, batch: ProducerBatch): ProducerBatch {
-  const { batches } = entry
-  let moving = batch
-  for (let at = batches.length - 1; at >= batches.length - IN_FLIGHT_MAX; at--) {
-    const earlier = present(batches[at], 'a steady producer has five batches')
-    batches[at] = moving
-    moving = earlier
-  }
-  entry.lastTimestamp = batch.timestamp
-  return moving
-}
-
-function slideBack(entry: ProducerEntry, forgotten: ProducerBatch) {
-  const { batches } = entry
-  entry.batches = [
-    ...batches.slice(0, -IN_FLIGHT_MAX),
-    forgotten,
-    ...batches.slice(-IN_FLIGHT_MAX, -1),
-  ]
-  entry.lastTimestamp = entry.batches.at(-1)?.timestamp ?? NONE
-}
 
 function applyMarker(
   entry: ProducerEntry,
@@ -321,20 +264,6 @@ function applyMarker(
   entry.batches = entry.batches.slice()
   if (firstOffset === undefined) return undefined
   return { firstOffset, markerOffset, isAborted: marker?.type === 'abort' }
-}
-
-/**
- * A producer has at most five requests in flight to a broker, and may send each of them again (I1, O6).
- * Java's goes on at the next leader while the former one still owes answers. So the last five batches of
- * former leaders stay, too. Kafka forgets them, and the producer then stalls or doubles their records.
- */
-function remember(batches: ProducerBatch[], batch: ProducerBatch): ProducerBatch[] {
-  const kept = batches.filter(
-    (each, at) => at > batches.length - IN_FLIGHT_MAX || each.leaderEpoch !== batch.leaderEpoch,
-  )
-  kept.push(batch)
-  // The copy also gives back the room that `push` has reserved.
-  return kept.slice(-BATCHES_KEPT)
 }
 
 function nextEntry(before: ProducerEntry | undefined, id: number, epoch: number): ProducerEntry {
@@ -386,7 +315,9 @@ export function revertFrom(
     changes.pop()
     if (last.before === undefined) producers.delete(last.producerId)
     else producers.set(last.producerId, last.before)
-    if (last.before && last.forgotten) slideBack(last.before, last.forgotten)
+    if (last.before === undefined || last.forgotten === undefined) continue
+    last.before.batches = slideBack(last.before.batches, last.forgotten)
+    last.before.lastTimestamp = lastTimestampIn(last.before.batches)
   }
   return !hasStateFrom(producers, offset)
 }
@@ -402,7 +333,7 @@ export function canRevertFrom(producers: Producers, changes: ProducerChange[], o
 function hasStateFrom(producers: Producers, offset: number): boolean {
   for (const { batches, currentTxnFirstOffset, markerOffset } of producers.values()) {
     if (markerOffset >= offset || (currentTxnFirstOffset ?? NONE) >= offset) return true
-    if ((batches.at(-1)?.lastOffset ?? NONE) >= offset) return true
+    if (lastBatch(batches).lastOffset >= offset) return true
   }
   return false
 }

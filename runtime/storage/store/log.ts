@@ -35,6 +35,7 @@ import { syncTruncation } from '../log/sync-truncation.ts'
 import { isInTail } from '../log/tail-cache.ts'
 import { abortedTransactions, lastStableOffset } from '../log/transactions.ts'
 import { prefetchTruncation, truncateFullyAndStartAt, truncateTo } from '../log/truncate.ts'
+import { lastBatch } from '../producers/batches.ts'
 import { expireProducers, type ProducerEntry } from '../producers/state.ts'
 import { expireVerifications, startVerification } from '../producers/verification.ts'
 import { type Held, isClosed, usableForm, use } from './closed-log.ts'
@@ -265,8 +266,8 @@ const storedStartOf = (form: Held['form']): number =>
 const describe = (entry: ProducerEntry) => ({
   producerId: entry.producerId,
   epoch: entry.epoch,
-  lastSequence: entry.batches.at(-1)?.lastSequence ?? -1,
-  lastOffset: entry.batches.at(-1)?.lastOffset ?? -1,
+  lastSequence: lastBatch(entry.batches).lastSequence,
+  lastOffset: lastBatch(entry.batches).lastOffset,
   lastTimestamp: entry.lastTimestamp,
   coordinatorEpoch: entry.coordinatorEpoch,
   currentTxnFirstOffset: entry.currentTxnFirstOffset,

@@ -238,9 +238,9 @@ export const replicaMutants: Mutant[] = [
     name: 'only four batches of a producer are remembered',
     rules: ['I1', 'I4'],
     patches: instead(
-      'runtime/storage/producers/state.ts',
+      'runtime/storage/producers/batches.ts',
       'remember',
-      '(batches, batch) => original(batches, batch).slice(-4)',
+      '(packed, b, at) => original(packed, b, at).slice(-4 * FIELDS)',
     ),
     run: { scenario: 'retry-after-leader-kill' },
   },
@@ -248,9 +248,9 @@ export const replicaMutants: Mutant[] = [
     name: "a former leader's last batches are forgotten",
     rules: ['I1'],
     patches: instead(
-      'runtime/storage/producers/state.ts',
+      'runtime/storage/producers/batches.ts',
       'remember',
-      '(batches, batch) => original(batches, batch).slice(-5)',
+      '(packed, b, at) => original(packed, b, at).slice(-5 * FIELDS)',
     ),
     run: { scenario: 'retry-after-later-batches' },
   },

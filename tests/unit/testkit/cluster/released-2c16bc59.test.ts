@@ -1,4 +1,5 @@
 /** A data folder of the release 2c16bc59 can still be opened. One producer wrote under three leaders in turn. */
+import { unpackBatches } from '../../../../runtime/storage/producers/batches.ts'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -13,7 +14,7 @@ const dataDir = releasedFolder('2c16bc59')
 test('its producer snapshot has five batches of each leader', () => {
   const [producer] = readProducerSnapshot(nodeDisk, join(dataDir, 'node-1/epochs-0'), 18).values()
   assert.equal(
-    producer?.batches.map(({ lastOffset }) => lastOffset),
+    unpackBatches(producer!.batches).map(({ lastOffset }) => lastOffset),
     [1, 2, 3, 4, 5, 7, 8, 9, 10, 11, 13, 14, 15, 16, 17],
   )
 })

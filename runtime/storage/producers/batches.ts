@@ -1,0 +1,99 @@
+/**
+ * The last batches of one producer in one log, oldest first.
+ *
+ * They are packed into one array of numbers. With 100 producers on 600 partitions, a broker has 300,000 of
+ * them. As objects, they would be most of its heap, and each append would miss the processor's cache ten times.
+ */
+import { lastOffset, lastOffsetDelta, lastSequence, maxTimestamp, partitionLeaderEpoch } from '../../../transport/records/batch.ts'
+
+export const IN_FLIGHT_MAX = 5
+/** For the current leader epoch and the two before it. */
+const BATCHES_KEPT = 3 * IN_FLIGHT_MAX
+const NONE = -1
+
+export type ProducerBatch = {
+  lastSequence: number
+  lastOffset: number
+  offsetDelta: number
+  timestamp: number
+  /** It comes from a snapshot, and was not the last batch there. Kafka's snapshots lack it. */
+  isExtraInSnapshot: boolean
+}
+
+export type PackedBatches = number[]
+
+const [SEQUENCE, OFFSET, DELTA, TIMESTAMP, EPOCH, IS_EXTRA, FIELDS] = [0, 1, 2, 3, 4, 5, 6]
+
+/** Adds the next row of a snapshot, which has no leader epoch. */
+export function withStored(packed: PackedBatches, row: Omit<ProducerBatch, 'isExtraInSnapshot'>): PackedBatches {
+  const longer = packed.concat([row.lastSequence, row.lastOffset, row.offsetDelta, row.timestamp, NONE, 0])
+  if (packed.length > 0) longer[packed.length - FIELDS + IS_EXTRA] = 1
+  return longer
+}
+
+export function setLeaderEpochs(packed: PackedBatches, epochAt: (offset: number) => number | undefined): void {
+  for (let at = 0; at < packed.length; at += FIELDS) packed[at + EPOCH] = epochAt(packed[at + OFFSET] ?? NONE) ?? NONE
+}
+
+/** If there is no such batch, this returns what Kafka's snapshots have for a producer without batches. */
+const batchAt = (packed: PackedBatches, at: number): ProducerBatch => ({
+  lastSequence: packed[at + SEQUENCE] ?? NONE,
+  lastOffset: packed[at + OFFSET] ?? NONE,
+  offsetDelta: packed[at + DELTA] ?? 0,
+  timestamp: packed[at + TIMESTAMP] ?? NONE,
+  isExtraInSnapshot: packed[at + IS_EXTRA] === 1,
+})
+
+export const unpackBatches = (packed: PackedBatches): ProducerBatch[] =>
+  Array.from({ length: packed.length / FIELDS }, (_, index) => batchAt(packed, index * FIELDS))
+
+export const lastBatch = (packed: PackedBatches): ProducerBatch => batchAt(packed, Math.max(0, packed.length - FIELDS))
+export const lastSequenceIn = (packed: PackedBatches): number => packed.at(SEQUENCE - FIELDS) ?? NONE
+export const lastTimestampIn = (packed: PackedBatches): number => packed.at(TIMESTAMP - FIELDS) ?? NONE
+
+/** Where the fifth batch from the end begins; negative if there are fewer. */
+const firstInFlight = (packed: PackedBatches): number => packed.length - IN_FLIGHT_MAX * FIELDS
+
+/** Whether the last five batches have the leader epoch of this one. */
+export const followsFive = (packed: PackedBatches, b: Buffer, at: number): boolean =>
+  firstInFlight(packed) >= 0 && packed[firstInFlight(packed) + EPOCH] === partitionLeaderEpoch(b, at)
+
+function describe(packed: PackedBatches, to: number, b: Buffer, at: number): void {
+  packed[to + SEQUENCE] = lastSequence(b, at)
+  packed[to + OFFSET] = lastOffset(b, at)
+  packed[to + DELTA] = lastOffsetDelta(b, at)
+  packed[to + TIMESTAMP] = maxTimestamp(b, at)
+  packed[to + EPOCH] = partitionLeaderEpoch(b, at)
+  packed[to + IS_EXTRA] = 0
+}
+
+/**
+ * A producer has at most five requests in flight to a broker, and may send each of them again (I1, O6).
+ * Java's goes on at the next leader while the former one still owes answers. So the last five batches of
+ * former leaders stay, too. Kafka forgets them, and the producer then stalls or doubles their records.
+ */
+export function remember(packed: PackedBatches, b: Buffer, at: number): PackedBatches {
+  const kept = packed.slice()
+  if (followsFive(kept, b, at)) kept.splice(firstInFlight(kept), FIELDS)
+  describe(kept, kept.length, b, at)
+  // The copy also gives back the room that the array has reserved.
+  return kept.slice(-BATCHES_KEPT * FIELDS)
+}
+
+/**
+ * Does in place what `remember` does for a batch that `followsFive`.
+ *
+ * @param spare an earlier result that is no longer needed
+ * @returns the batch that has left the last five
+ */
+export function slide(packed: PackedBatches, b: Buffer, at: number, spare?: PackedBatches): PackedBatches {
+  const [first, last] = [firstInFlight(packed), packed.length - FIELDS]
+  const forgotten = spare ?? packed.slice(0, FIELDS)
+  for (let field = 0; field < FIELDS; field++) forgotten[field] = packed[first + field] ?? NONE
+  for (let to = first; to < last; to++) packed[to] = packed[to + FIELDS] ?? NONE
+  describe(packed, last, b, at)
+  return forgotten
+}
+
+export const slideBack = (packed: PackedBatches, forgotten: PackedBatches): PackedBatches =>
+  packed.slice(0, firstInFlight(packed)).concat(forgotten, packed.slice(firstInFlight(packed), -FIELDS))
