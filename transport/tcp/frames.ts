@@ -55,12 +55,15 @@ export function frameReader(limit: number | (() => number), isAskedFor = false) 
 
   /** Reserves memory for the received bytes and some more. */
   function reserve(bytes: number): void {
-    const larger = roomFor(isAskedFor ? declared : bytesToReserve(declared, bytes))
+    moveTo(roomFor(isAskedFor ? declared : bytesToReserve(declared, bytes)))
+  }
+
+  function moveTo(memory: Buffer): void {
     if (frame !== undefined) {
-      frame.copy(larger, 0, 0, arrived)
+      frame.copy(memory, 0, 0, arrived)
       giveBack(frame)
     }
-    frame = larger
+    frame = memory
   }
 
   function arrive(bytes: number): void {
@@ -135,6 +138,14 @@ export function frameReader(limit: number | (() => number), isAskedFor = false) 
     filled(room: Uint8Array, bytes: number): void {
       if (room === scratch) take(scratch.subarray(0, bytes))
       else arrive(bytes)
+    },
+    /**
+     * Gives back what a large frame has reserved after its first read. Hundreds of connections may wait
+     * at that point. The last `room` is invalid afterwards.
+     */
+    shrink(): void {
+      if (frame !== undefined && frame.length > scratch.length && arrived <= scratch.length)
+        moveTo(roomFor(arrived))
     },
     /** Adds bytes that were read elsewhere. */
     push: take,

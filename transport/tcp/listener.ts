@@ -199,6 +199,7 @@ function connect(accepted: NetSocket, of: Admitted, accept: Accept): Row {
     if (reader.completed() > completed) receiving?.end(sender)
     handOn()
     report()
+    if (paused) reader.shrink()
     return true
   }
 

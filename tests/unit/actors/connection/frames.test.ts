@@ -169,4 +169,17 @@ test('a declared length reserves at most a few times the bytes that have arrived
   assert.ok(slow!.room().length <= 4 * 3_030_000)
 })
 
+test('a large frame that must wait keeps only what has arrived, and is whole in the end', () => {
+  const bytes = Buffer.alloc(1_000_004, 'records')
+  bytes.writeInt32BE(1_000_000)
+  const reader = frameReader(1_000_000)
+  const shared = reader.room()
+  reader.filled(shared, bytes.copy(shared))
+  assert.is.not(reader.room(), shared)
+  reader.shrink()
+  assert.is(reader.room(), shared)
+  reader.push(bytes.subarray(shared.length))
+  assert.ok(reader.next()!.equals(bytes.subarray(4)))
+})
+
 test.run()
