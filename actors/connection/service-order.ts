@@ -11,6 +11,11 @@
  * ten. If every turn were followed by answers, the rate would fall to less than half. So while such
  * writes keep a node busy, it answers and sends fetches of many partitions only every `GATHER_MS`.
  *
+ * Rests. A consumer has one fetch at a time, so it is in no queue while its answer travels. Many producers
+ * always are, and would take each such moment. A consumer that has fallen behind would never catch up.
+ * So after a turn in which one got a full answer, flooding writes rest for a part of that turn's time
+ * (anticipatory scheduling; Iyer and Druschel, 2001). If it does not use the rest, they lose a fifth at most.
+ *
  * Memory. A large Produce request is read only if the node has room for it, and otherwise stays with
  * its client. Once its records are in the log, it holds none. But the followers still have to copy
  * them, so it counts until its answer. If they fall behind, each connection is limited to one
@@ -41,6 +46,11 @@ const TURN_BYTES = 768 * 1024
 /** It takes a timer to notice the end of a turn. Below this much work, a turn just counts as longer. */
 const WATCH_FROM_MS = 5
 
+/** Fewer producers than this leave gaps by themselves. */
+const FLOOD_FROM_WRITERS = 3
+/** Of the whole turn, since the nodes of one process also wait for each other. */
+const REST_SHARE = 1 / 4
+
 const MIB = 1024 * 1024
 /** The time of writes in a turn from which the node counts as busy with them. */
 const GATHER_FROM_MS = 10
@@ -49,13 +59,13 @@ const THIN_BYTES_PER_MS = 40 * 1024
 
 export const writeBudget = {
   /** Large requests that are being read, or wait for their turn. */
-  readingBytes: 16 * MIB,
+  readingBytes: 8 * MIB,
   /** Requests that have begun, and wait for their answer. */
   unansweredBytes: 32 * MIB,
 } as const
 
 /** A declared length proves nothing, so one request cannot reserve the whole budget. */
-const RESERVED_BYTES_MAX = writeBudget.readingBytes / 8
+const RESERVED_BYTES_MAX = writeBudget.readingBytes / 4
 /**
  * A sender that is slower than this keeps no others waiting: it is still read, but no longer counts.
  * The limit is in checks, because a long turn of the node is not the sender's fault.
@@ -142,6 +152,33 @@ function createGathering(clock: Clock, release: FetchOrder['answerLater']) {
   }
 }
 
+/** Lets writes rest for a moment, so that consumers that have fallen behind can fetch again. */
+function createRests(clock: Clock, onEnd: () => void) {
+  let [isReaderBehind, isResting] = [false, false]
+  /** When the writes of the last turn began, if many had to wait then. */
+  let floodedAt: number | undefined
+  return {
+    isResting: (): boolean => isResting,
+    expectReader(): void {
+      isReaderBehind = true
+    },
+    afterTurn(writes: Queue): void {
+      if (isResting) return
+      const now = clock.monotonic()
+      const isFlooded = writes.waiting.length >= FLOOD_FROM_WRITERS
+      const restMs = isFlooded && isReaderBehind ? (now - (floodedAt ?? now)) * REST_SHARE : 0
+      isReaderBehind = false
+      isResting = restMs >= 1
+      floodedAt = isFlooded && !isResting ? now : undefined
+      if (!isResting) return
+      clock.setTimeout(() => {
+        isResting = false
+        onEnd()
+      }, Math.min(restMs, TURN_MS))
+    },
+  }
+}
+
 function serve(queue: Queue, clock: Clock): void {
   while (hasTimeLeft(queue)) {
     const next = queue.waiting.shift()
@@ -156,6 +193,7 @@ function createTurns(clock: Clock) {
   // biome-ignore format: one line for each kind would hide the rest
   const queues: Record<WorkKind, Queue> = { control: newQueue(), replication: newQueue(), other: newQueue(), read: newQueue(), write: newQueue() }
   const { afterTurn, ...gathering } = createGathering(clock, answerFetch)
+  const rests = createRests(clock, watchTurn)
   let isWatched = false
 
   function watchTurn(): void {
@@ -166,6 +204,7 @@ function createTurns(clock: Clock) {
 
   function beginTurn(): void {
     afterTurn(queues.write)
+    rests.afterTurn(queues.write)
     queues.write.owedMs = Math.max(queues.read.turnMs, queues.other.turnMs)
     isWatched = false
     if (gathering.isGathering()) watchTurn()
@@ -173,6 +212,7 @@ function createTurns(clock: Clock) {
       const queue = queues[kind]
       queue.turnMs = 0
       queue.turnBytes = 0
+      if (kind === 'write' && rests.isResting()) continue
       serve(queue, clock)
       invariant(isWatched || queue.waiting.length === 0, 'W10: a turn follows while work waits')
     }
@@ -204,6 +244,7 @@ function createTurns(clock: Clock) {
 
   return {
     ...gathering,
+    expectReader: rests.expectReader,
     wait,
     worked,
     /** Whether a request of this kind may begin without waiting. */

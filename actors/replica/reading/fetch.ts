@@ -26,6 +26,7 @@ import { isGathered, shouldGather } from './gathering.ts'
 import { type Position, positionOf, readableBytes, refused } from './read.ts'
 import {
   type FetchedPartition,
+  isConsumerLeftBehind,
   isHeldBack,
   nothingOf,
   type Reading,
@@ -321,6 +322,7 @@ function collect(
     // A follower that must truncate ignores the high watermark, so it gets it again afterwards.
     entry.sentHighWatermark = fetched.diverging === undefined ? fetched.highWatermark : -1
     entry.sentLogStartOffset = fetched.logStartOffset
+    if (isConsumerLeftBehind(entry, position, fetched)) ports.order?.expectReader()
     if (mustRespond(fetched)) answered.push(entry)
     else if (fetched.hasMore) session.dirty.add(entry)
   }

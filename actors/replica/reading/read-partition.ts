@@ -98,6 +98,13 @@ export const isHeldBack = (
   replica: Replica,
 ): boolean => replicaId >= 0 && throttle.covers(replica, replicaId) && throttle.waitMs() > 0
 
+/** A consumer with smaller answers is slow by its own choice. */
+const FULL_BYTES_MIN = 128 * 1024
+
+/** The answer is too small for all the records that the consumer lacks. */
+export const isConsumerLeftBehind = ({ session }: FetchEntry, position: Position, { records }: FetchedPartition): boolean =>
+  records.length >= FULL_BYTES_MIN && session.replicaId < 0 && position.kind === 'readable' && endOf(records) < position.upTo
+
 const none: FetchedPartition['aborted'] = []
 
 /** The offset after the last batch. */

@@ -147,6 +147,25 @@ test('writers get as much time as readers that fill their turn', async () => {
   assert.is(writes, 5)
 })
 
+for (const [writers, isReaderBehind, restMs] of [[10, true, 5], [10, false, 0], [2, true, 0]] as const) {
+  test(`${writers} writers rest ${restMs} ms after a turn of 20 ms if ${isReaderBehind ? 'a' : 'no'} reader is behind`, async () => {
+    const clock = fakeClock()
+    let workMs = 0
+    const order = createServiceOrder({ ...clock, monotonic: () => clock.monotonic() + workMs })
+    const restedMs: number[] = []
+    const startMs = clock.monotonic()
+    for (const share of Array.from({ length: writers }, newShare))
+      order.wait(share, 'write', () => {
+        restedMs.push(clock.monotonic() - startMs)
+        workMs += 20
+        order.worked(share, 'write', 20, MIB)
+        if (isReaderBehind) order.expectReader()
+      })
+    await clock.advance(100)
+    assert.equal([restedMs[1], restedMs.length], [restMs, writers])
+  })
+}
+
 test('many cheap writes of one producer do not each wait for a turn of costly ones', async () => {
   let [nowMs, cheap, costlyBetween] = [0, 0, 0]
   const intercept: Intercept = ({ request, frame, handle }) => {
