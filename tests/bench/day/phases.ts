@@ -35,6 +35,8 @@ const BULK = { t: LIVE, s: 10_000, buffered: 3_000, producers: 1, groups: 0, lea
 const SMALL_LOGS = { t: WIDE, p: 300, n: 3_000 }
 /** A catch-up that takes longer counts with this time. */
 const CATCH_UP_SECONDS_MAX = 20
+/** 100 new producers first fill their buffers, which takes the cores from the cluster. */
+const FILLING = '5s'
 const BEST_RATE_SECONDS_MAX = 30
 
 export const steady = (stage: Stage, flags: Flags, seconds: number): Promise<Measures> =>
@@ -56,7 +58,7 @@ const overloaded =
     const lead = `${Math.max(2, bestSeconds / 2)}s`
     const { throughput: best = 0 } = await steady(stage, { ...flags, lead }, bestSeconds)
     return async () => {
-      const measures = await steady(stage, { ...flags, producers: 100 }, seconds)
+      const measures = await steady(stage, { ...flags, producers: 100, lead: FILLING }, seconds)
       return { ...measures, best, ofBest: (100 * (measures['throughput'] ?? 0)) / best }
     }
   }
@@ -162,7 +164,7 @@ export const phases: readonly Phase[] = [
     name: 'transactions',
     title: 'the same clients use transactions of 100 records on 6 partitions',
     seconds: 4,
-    prepare: busy(6, { ...KEYED, commit: 100 }),
+    prepare: busy(6, { ...KEYED, commit: 100, lead: '6s' }),
   },
   {
     name: 'backlog',
