@@ -6,6 +6,7 @@
  * An epoch table may also have epochs in which the leader wrote nothing. A producer snapshot may
  * also have producers whose batches were deleted.
  */
+import { unpackBatches } from '../../../runtime/storage/producers/batches.ts'
 import { LEADER_EPOCHS, readEpochs } from '../../../runtime/storage/files/checkpoints.ts'
 import { MalformedFileError } from '../../../runtime/storage/files/small-files.ts'
 import { readProducerSnapshot } from '../../../runtime/storage/log/producer-snapshot.ts'
@@ -205,7 +206,7 @@ function checkProducers(node: SimNode, { folder, entries, end }: LogView): void 
     must(offset <= end, 'S7', 'no producer snapshot is beyond the log end', details)
     for (const [id, { epoch, batches }] of wanted) {
       const held = found.get(id)
-      const kept = (held?.batches ?? []).filter(({ lastOffset }) => lastOffset >= first)
+      const kept = unpackBatches(held?.batches ?? []).filter(({ lastOffset }) => lastOffset >= first)
       // The producer may have expired after an old batch, and the log has then forgotten those up to it.
       const lost = batches.length - kept.length
       const isExpired = lost > 0 && mayExpire(batches[lost - 1]!)
@@ -216,7 +217,7 @@ function checkProducers(node: SimNode, { folder, entries, end }: LogView): void 
       must(isSame, 'S7', text, details)
     }
     for (const [id, { batches }] of found) {
-      const isGone = batches.every(({ lastOffset }) => lastOffset < first)
+      const isGone = unpackBatches(batches).every(({ lastOffset }) => lastOffset < first)
       must(wanted.has(id) || isGone, 'S7', text, details)
     }
   }
