@@ -66,8 +66,8 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   // Whole seeds must also play on the oldest supported Node.
   'tests/simulation/suites/first-histories.test.ts': { run: 'short', seconds: 10, node24: 'no' },
   'tests/simulation/suites/more-seeds-': { run: 'all', seconds: 200 },
-  'tests/simulation/suites/mutants.test.ts': { seconds: 330 },
-  'tests/simulation/suites/scenarios-and-seeds.test.ts': { seconds: 240 },
+  'tests/simulation/suites/mutants.test.ts': { seconds: 550 },
+  'tests/simulation/suites/scenarios-and-seeds.test.ts': { seconds: 460 },
   'tests/simulation/world/nats-socket.test.ts': { needs: 'waits', seconds: 5 },
   'tests/simulation/world/trace.test.ts': { seconds: 7 },
   'tests/simulation/world/transitions.test.ts': { seconds: 8 },

@@ -11,6 +11,9 @@ const control = createControl(threadOfSuite())
 const recorded = recordedSeeds()
 const catchers = new Set<string>()
 const outdated: string[] = []
+/** The control runs go on beside the next mutants, so that this longest suite can use two cores. */
+let controls = Promise.resolve()
+const failedControls: string[] = []
 
 for (const mutant of mutants) {
   test(`caught: ${mutant.name}`, async () => {
@@ -19,11 +22,20 @@ for (const mutant of mutants) {
     assert.ok(rule !== undefined, `it survived ${histories} histories`)
     assert.ok(isCaught, `none of its rules caught it: ${message}`)
     // Other suites play all scenarios and the comparison of costs on the unchanged code.
-    if (seed !== undefined) await control(mutant, verdict)
+    if (seed !== undefined) {
+      controls = controls
+        .then(() => control(mutant, verdict))
+        .catch((why) => void failedControls.push(`${mutant.name}: ${why}`))
+    }
     catchers.add(rule)
     if (histories > 1) outdated.push(`"${mutant.name}": ${seed}`)
   })
 }
+
+test('the unchanged code passes each history that has caught a mutant', async () => {
+  await controls
+  assert.equal(failedControls, [])
+})
 
 test('each rule that a mutant breaks on purpose has caught a mutant itself', () => {
   const unproven = mutants.map(({ rules }) => rules[0]).filter((rule) => !catchers.has(rule))
