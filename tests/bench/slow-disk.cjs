@@ -11,6 +11,7 @@ const { read, readSync } = fs
 /** For each page of a file, the time from which it is cached. */
 const files = new Map()
 let busyUntil = 0
+let blocksRead = 0
 
 function waitMs(fd, position, length) {
   if (!fs.existsSync(process.env.SLOW_DISK_SWITCH)) return 0
@@ -28,11 +29,15 @@ function waitMs(fd, position, length) {
     if (pages[page] === undefined) {
       busyUntil = Math.max(now, busyUntil) + PAGE_BYTES / BYTES_PER_MS
       pages[page] = busyUntil
+      blocksRead += PAGE_BYTES / 512
     }
     doneAt = Math.max(doneAt, pages[page])
   }
   return doneAt - now
 }
+
+const { resourceUsage } = process
+process.resourceUsage = () => ({ ...resourceUsage(), fsRead: blocksRead })
 
 fs.readSync = (...args) => {
   const ms = waitMs(args[0], args[4], args[3])

@@ -7,7 +7,7 @@ import type { PartOfAnswer } from '../../../actors/ports/partition-log.ts'
 import { batchSize, nextOffset } from '../../../transport/records/batch.ts'
 import { guessedPosition } from '../segment/offset-index.ts'
 import type { Segment } from '../segment/segment.ts'
-import { notePrefetch } from './quick-reads.ts'
+import { beginPrefetch, notePrefetch } from './quick-reads.ts'
 import { begin } from './read.ts'
 import { type LogState, segmentIndexAt } from './state.ts'
 import { walkLog } from './walk.ts'
@@ -56,7 +56,7 @@ export async function prefetch(
   isCurrent: () => boolean,
   part?: PartOfAnswer,
 ): Promise<number> {
-  const beganMs = log.shared.clock.monotonic()
+  const began = beginPrefetch(log)
   for (let index = segmentIndexAt(log, from); ; index++) {
     const segment = log.segments[index]
     if (segment === undefined) return 0
@@ -78,7 +78,7 @@ export async function prefetch(
     await prefetchBytes(log, segment, guessedEnd, position + bytes + MARGIN_BYTES, isCurrent)
     const found = Math.max(0, Math.min(bytes, sizeBytes - position))
     const range = { baseOffset: segment.baseOffset, start: position, end: position + found }
-    if (found >= maxBytes) notePrefetch(log, from, range, beganMs)
+    if (found >= maxBytes) notePrefetch(log, from, range, began)
     return found
   }
 }

@@ -19,7 +19,7 @@ const QUICK_MS = 10
 const STOP_FROM_MS = 3
 /** A busy machine stops the node now and then, too. So stops count only beyond this share of the time. */
 const [STOPPED_SHARE, STOPPED_MS_MAX] = [1 / 5, 50]
-/** A sandbox may count no blocks at all. So a read this slow counts as one from a device in any case. */
+/** A read may wait for blocks that another process has asked for. So one this slow counts in any case. */
 const CACHED_MS_MAX = 500
 /** The page cache may change while a reader pauses. */
 const PAUSE_MS_MAX = 1_000
@@ -92,15 +92,22 @@ const overlap = (range: Range, other: Range | undefined): number =>
     ? Math.max(0, Math.min(range.end, other.end) - Math.max(range.start, other.start))
     : 0
 
-export function notePrefetch(log: LogState, from: number, range: Range, beganMs: number): void {
+export const beginPrefetch = ({ shared, directory }: LogState) => ({
+  atMs: shared.clock.monotonic(),
+  blocksRead: directory.disk.blocksRead(),
+})
+
+export function notePrefetch(log: LogState, from: number, range: Range, began: ReturnType<typeof beginPrefetch>): void {
   const nowMs = log.shared.clock.monotonic()
   const bytes = range.end - range.start
   // The bytes of the last prefetch are cached even on a slow disk, so they say nothing about the next.
   const newBytes = bytes - overlap(range, log.prefetched)
   log.prefetched = range
   if (newBytes < BYTES_MIN || bytes > BYTES_MAX) return
-  const ms = nowMs - beganMs
-  if (ms < QUICK_MS || wasOnlyDelayed(log, ms)) expectQuickRead(log, from, nowMs)
+  const ms = nowMs - began.atMs
+  // Several prefetches may end together, and only the first of them sees the counter change.
+  const isCached = ms < QUICK_MS || (wasOnlyDelayed(log, ms) && log.shared.quickReads.blocksRead === began.blocksRead)
+  if (isCached) expectQuickRead(log, from, nowMs)
 }
 
 /** Makes a read that was expected to be quick. It leaves a cursor at its end. */

@@ -68,7 +68,7 @@ export type Disk = {
    * @returns a counter that grows whenever this process reads from a device, and not from the page cache.
    * It is undefined if the system cannot tell that for the directory.
    */
-  blockCounter?: ((directory: string) => (() => number) | undefined) | undefined
+  blockCounter?: ((directory: string) => (() => number | undefined) | undefined) | undefined
   datasync(fd: number): Promise<void>
   datasyncDirectory(path: string): Promise<void>
   /**

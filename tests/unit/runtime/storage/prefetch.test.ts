@@ -133,6 +133,22 @@ test('a read that only a busy machine has delayed changes nothing, unless it too
   assert.equal(await readWithDelays(600, 0), [true, true, false, false, true, true])
 })
 
+test('prefetches that end together all count as reads from the disk', async () => {
+  let blocks = 0
+  const prefetch: typeof nodeDisk.prefetch = async ({ length }) => {
+    await bench.clock.advance(15)
+    blocks += length
+    return length
+  }
+  const disk = { ...nodeDisk, prefetch, blockCounter: () => () => blocks }
+  await using bench: Bench = temporaryStorage({ tailBytesMax: 0, disk })
+  const store = await bench.start()
+  const logs = [0, 1, 2, 3].map((partition) => store.create({ ...of, partition }, topicId, logConfig))
+  for (const log of logs) for (let batch = 0; batch < 5; batch++) append(log, large())
+  await Promise.all(logs.map((log) => log.prefetch(0, 700_000)))
+  assert.ok(logs.every((log) => log.isCold(0)))
+})
+
 test('a prefetch that is quick thanks to the one before it spares no other', async () => {
   const times = [100, 5]
   await using bench: Bench = storageWith(async () => void bench.clock.advance(times.shift() ?? 0))
