@@ -46,6 +46,12 @@ const TURN_BYTES = 768 * 1024
 /** It takes a timer to notice the end of a turn. Below this much work, a turn just counts as longer. */
 const WATCH_FROM_MS = 5
 
+/**
+ * A connection waits until each of the others has had as much time as its last request took. That time may
+ * include a pause of the whole process, so the wait has this limit.
+ */
+const PAID_WITHIN_MS = 1_000
+
 /** Fewer producers than this leave gaps by themselves. */
 const FLOOD_FROM_WRITERS = 3
 /** Of the whole turn, since the nodes of one process also wait for each other. */
@@ -121,10 +127,12 @@ function enqueue({ waiting }: Queue, one: Waiting): void {
 
 function charge(queue: Queue, share: Share, kind: WorkKind, ms: number): void {
   const dueAt = dueAtOf(share, kind, queue)
+  const connections = queue.waiting.length + 1
+  const debtMs = Math.min(ms, PAID_WITHIN_MS / connections)
   share.kind = kind
-  share.paidAt = dueAt + ms
+  share.paidAt = dueAt + debtMs
   // Time also passes if each request comes over a new connection. These would otherwise always go first.
-  queue.time = dueAt + ms / (4 * (queue.waiting.length + 1))
+  queue.time = dueAt + debtMs / (4 * connections)
   queue.turnMs += ms
 }
 
@@ -157,6 +165,8 @@ function createRests(clock: Clock, onEnd: () => void) {
   let [isReaderBehind, isResting] = [false, false]
   /** When the writes of the last turn began, if many had to wait then. */
   let floodedAt: number | undefined
+  /** The last rest was this much too long. On Windows, a timer may take 15 ms. */
+  let excessMs = 0
   return {
     isResting: (): boolean => isResting,
     expectReader(): void {
@@ -166,15 +176,18 @@ function createRests(clock: Clock, onEnd: () => void) {
       if (isResting) return
       const now = clock.monotonic()
       const isFlooded = writes.waiting.length >= FLOOD_FROM_WRITERS
-      const restMs = isFlooded && isReaderBehind ? (now - (floodedAt ?? now)) * REST_SHARE : 0
+      const dueMs = isFlooded && isReaderBehind ? (now - (floodedAt ?? now)) * REST_SHARE : 0
+      const restMs = Math.min(dueMs - excessMs, TURN_MS)
+      excessMs = Math.max(0, -restMs)
       isReaderBehind = false
       isResting = restMs >= 1
       floodedAt = isFlooded && !isResting ? now : undefined
       if (!isResting) return
       clock.setTimeout(() => {
         isResting = false
+        excessMs = Math.min(TURN_MS / 2, Math.max(0, clock.monotonic() - now - restMs))
         onEnd()
-      }, Math.min(restMs, TURN_MS))
+      }, restMs)
     },
   }
 }
@@ -194,7 +207,7 @@ function createTurns(clock: Clock) {
   const queues: Record<WorkKind, Queue> = { control: newQueue(), replication: newQueue(), other: newQueue(), read: newQueue(), write: newQueue() }
   const { afterTurn, ...gathering } = createGathering(clock, answerFetch)
   const rests = createRests(clock, watchTurn)
-  let isWatched = false
+  let [isWatched, hasRested] = [false, false]
 
   function watchTurn(): void {
     if (isWatched) return
@@ -203,16 +216,18 @@ function createTurns(clock: Clock) {
   }
 
   function beginTurn(): void {
-    afterTurn(queues.write)
+    // A turn of rest does not mean that the writes have ended.
+    if (!hasRested) afterTurn(queues.write)
     rests.afterTurn(queues.write)
+    hasRested = rests.isResting()
     queues.write.owedMs = Math.max(queues.read.turnMs, queues.other.turnMs)
     isWatched = false
-    if (gathering.isGathering()) watchTurn()
+    if (gathering.isGathering() && !hasRested) watchTurn()
     for (const kind of workKinds) {
       const queue = queues[kind]
       queue.turnMs = 0
       queue.turnBytes = 0
-      if (kind === 'write' && rests.isResting()) continue
+      if (kind === 'write' && hasRested) continue
       serve(queue, clock)
       invariant(isWatched || queue.waiting.length === 0, 'W10: a turn follows while work waits')
     }
@@ -282,7 +297,7 @@ function createRoom(clock: Clock) {
   }
 
   function checkLater(): void {
-    if (isChecking || asking.size === 0) return
+    if (isChecking || reserved.size === 0) return
     isChecking = true
     clock.setTimeout(() => {
       isChecking = false

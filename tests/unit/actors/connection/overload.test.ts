@@ -166,6 +166,51 @@ for (const [writers, isReaderBehind, restMs] of [[10, true, 5], [10, false, 0], 
   })
 }
 
+/** Producers that send tiny batches all the time. Each request takes 5 ms. */
+function flooded(producers: number, requests: number, afterEach: (count: number) => void) {
+  const clock = fakeClock()
+  let count = 0
+  const order = createServiceOrder({ ...clock, monotonic: () => clock.monotonic() + 5 * count })
+  const send = (share = newShare()) =>
+    order.wait(share, 'write', () => {
+      order.worked(share, 'write', 5, 1_000)
+      if (++count < requests) send(share)
+      afterEach(count)
+    })
+  for (let each = 0; each < producers; each++) send()
+  return { order, clock, count: () => count }
+}
+
+test('a pause of the node during a request does not starve its connection', async () => {
+  const { order, clock, count } = flooded(100, 2_000, () => {})
+  const unlucky = newShare()
+  let othersBefore = Infinity
+  order.worked(unlucky, 'write', 350)
+  order.wait(unlucky, 'write', () => {
+    othersBefore = count()
+  })
+  await clock.advance(1)
+  assert.ok(othersBefore <= 300, `${othersBefore} others went first`)
+})
+
+test('fetches go on gathering while writes rest', async () => {
+  const seen = new Set<boolean>()
+  const { order, clock } = flooded(10, 100, (count) => {
+    order.expectReader()
+    if (count > 20) seen.add(order.isGathering())
+  })
+  await clock.advance(1_000)
+  assert.equal([...seen], [true])
+})
+
+test('senders that have been slow for a while keep nobody waiting', async () => {
+  const clock = fakeClock()
+  const order = createServiceOrder(clock)
+  for (let count = 0; count < 4; count++) order.askForRoom(newShare(), 2 * MIB, () => {})
+  await clock.advance(200)
+  assert.ok(order.askForRoom(newShare(), MIB, () => {}))
+})
+
 test('many cheap writes of one producer do not each wait for a turn of costly ones', async () => {
   let [nowMs, cheap, costlyBetween] = [0, 0, 0]
   const intercept: Intercept = ({ request, frame, handle }) => {
