@@ -172,10 +172,10 @@ function createRests(clock: Clock, onEnd: () => void) {
     expectReader(): void {
       isReaderBehind = true
     },
-    afterTurn(writes: Queue): void {
+    afterTurn(waitingWriters: number): void {
       if (isResting) return
       const now = clock.monotonic()
-      const isFlooded = writes.waiting.length >= FLOOD_FROM_WRITERS
+      const isFlooded = waitingWriters >= FLOOD_FROM_WRITERS
       const dueMs = isFlooded && isReaderBehind ? (now - (floodedAt ?? now)) * REST_SHARE : 0
       const restMs = Math.min(dueMs - excessMs, TURN_MS)
       excessMs = Math.max(0, -restMs)
@@ -202,7 +202,7 @@ function serve(queue: Queue, clock: Clock): void {
   }
 }
 
-function createTurns(clock: Clock) {
+function createTurns(clock: Clock, waitingForRoom: () => number) {
   // biome-ignore format: one line for each kind would hide the rest
   const queues: Record<WorkKind, Queue> = { control: newQueue(), replication: newQueue(), other: newQueue(), read: newQueue(), write: newQueue() }
   const { afterTurn, ...gathering } = createGathering(clock, answerFetch)
@@ -218,7 +218,7 @@ function createTurns(clock: Clock) {
   function beginTurn(): void {
     // A turn of rest does not mean that the writes have ended.
     if (!hasRested) afterTurn(queues.write)
-    rests.afterTurn(queues.write)
+    rests.afterTurn(queues.write.waiting.length + waitingForRoom())
     hasRested = rests.isResting()
     queues.write.owedMs = Math.max(queues.read.turnMs, queues.other.turnMs)
     isWatched = false
@@ -264,7 +264,7 @@ function createTurns(clock: Clock) {
     worked,
     /** Whether a request of this kind may begin without waiting. */
     isFree: (kind: WorkKind): boolean =>
-      hasTimeLeft(queues[kind]) && queues[kind].waiting.length === 0,
+      hasTimeLeft(queues[kind]) && queues[kind].waiting.length === 0 && !(kind === 'write' && hasRested),
     /** How long all requests of this kind have waited for their turn so far. */
     waitedMs: (kind: WorkKind): number => queues[kind].waitedMs,
   }
@@ -320,6 +320,7 @@ function createRoom(clock: Clock) {
     },
     /** The request has begun, or its connection has ended. */
     releaseRoom: release,
+    waitingForRoom: (): number => asking.size,
     readingBytes: (): number => readingBytes,
   }
 }
@@ -328,10 +329,11 @@ export type ServiceOrder = ReturnType<typeof createServiceOrder>
 
 /** All listeners of a node share one order. */
 export function createServiceOrder(clock: Clock) {
+  const { waitingForRoom, ...room } = createRoom(clock)
   let unansweredBytes = 0
   return {
-    ...createTurns(clock),
-    ...createRoom(clock),
+    ...createTurns(clock, waitingForRoom),
+    ...room,
     /** @param bytes of a Produce request that has begun; negative when it ends */
     countUnanswered(bytes: number): void {
       unansweredBytes += bytes

@@ -203,6 +203,23 @@ test('fetches go on gathering while writes rest', async () => {
   assert.equal([...seen], [true])
 })
 
+test('producers that wait for room count as a flood, and a write that arrives in a rest waits', async () => {
+  const clock = fakeClock()
+  let workMs = 0
+  const order = createServiceOrder({ ...clock, monotonic: () => clock.monotonic() + workMs })
+  for (let count = 0; count < 10; count++) order.askForRoom(newShare(), 2 * MIB, () => {})
+  const share = newShare()
+  order.wait(share, 'write', () => {
+    workMs += 20
+    order.worked(share, 'write', 20, 2 * MIB)
+    order.expectReader()
+  })
+  await clock.advance(4)
+  assert.not(order.isFree('write'))
+  await clock.advance(2)
+  assert.ok(order.isFree('write'))
+})
+
 test('senders that have been slow for a while keep nobody waiting', async () => {
   const clock = fakeClock()
   const order = createServiceOrder(clock)
