@@ -7,9 +7,29 @@ import { bytesToEnd, isCold } from './cold.ts'
 
 /** With fewer partitions, an answer costs little, and waiting would only delay it. */
 const WIDE_FROM = 16
-const THIN_BYTES_MAX = 64 * 1024
+const THIN_BYTES_MAX = 64 * 1024 - 1
 /** The estimate of bytes is far too low in a compacted log, so the offsets count, too. */
 const THIN_RECORDS_MAX = 500
+
+/** The partitions of an answer that have records, and how many more bytes would still be thin. */
+type Tally = { partitions: number; bytesLeft: number }
+
+/** One partition of an answer. A follower knows only its bytes. */
+type Part = { bytes: number; bytesMax: number; offsets: number; isCold: boolean }
+
+/**
+ * Counts a partition, and returns its reason not to wait, if it has one. If one answer may not carry
+ * all that the reader lacks, the reader could fall behind for good.
+ */
+function reasonNotToWait(tally: Tally, { bytes, bytesMax, offsets, isCold }: Part) {
+  if (bytes > 0) tally.partitions++
+  tally.bytesLeft -= bytes
+  if (tally.bytesLeft < 0) return 'the answer is half full'
+  if (bytes > bytesMax) return 'a partition has many bytes'
+  if (offsets > THIN_RECORDS_MAX) return 'a partition has many offsets'
+  if (isCold) return 'a partition has old records'
+  return undefined
+}
 
 /** Whether a write to so many partitions should leave its records to the next answers, and not call the followers. */
 export const isGathered = (order: FetchOrder | undefined, partitions: number): boolean =>
@@ -25,32 +45,31 @@ export function isGatheredAnswer(
   { responses }: Response<typeof Fetch>,
 ): boolean {
   if (maxWaitMs < GATHER_MS.replication || order?.isGathering() !== true) return false
-  const sizes = responses.flatMap(({ partitions }) =>
-    partitions.flatMap(({ records }) => records?.length || []),
-  )
-  const bytes = sizes.reduce((sum, size) => sum + size, 0)
-  return (
-    sizes.length >= WIDE_FROM &&
-    bytes < maxBytes / 2 &&
-    sizes.every((size) => size < THIN_BYTES_MAX)
-  )
+  const tally = { partitions: 0, bytesLeft: (maxBytes - 1) / 2 }
+  for (const { partitions } of responses) {
+    for (const { records } of partitions) {
+      const bytes = records?.length ?? 0
+      const part = { bytes, bytesMax: THIN_BYTES_MAX, offsets: 0, isCold: false }
+      if (reasonNotToWait(tally, part)) return false
+    }
+  }
+  return tally.partitions >= WIDE_FROM
 }
 
-/**
- * Many partitions have a few new records each. If one answer may not carry all that the reader lacks,
- * it must not wait, or it could fall behind for good.
- */
+/** Whether the leader's next answer would have a few new records of many partitions. */
 function isWideAndThin({ dirty }: FetchSession, maxBytes: number): boolean {
-  let [bytes, partitions] = [0, 0]
+  const tally = { partitions: 0, bytesLeft: maxBytes / 2 }
   for (const entry of dirty) {
     const log = entry.at?.log
-    const lacking = log === undefined ? 0 : bytesToEnd(log, entry.fetchOffset)
-    if ((log?.endOffset() ?? 0) - entry.fetchOffset > THIN_RECORDS_MAX) return false
-    bytes += lacking
-    if (lacking > 0) partitions++
-    if (lacking > entry.partitionMaxBytes / 2 || bytes > maxBytes / 2 || isCold(entry)) return false
+    const part = {
+      bytes: log === undefined ? 0 : bytesToEnd(log, entry.fetchOffset),
+      bytesMax: entry.partitionMaxBytes / 2,
+      offsets: (log?.endOffset() ?? 0) - entry.fetchOffset,
+      isCold: isCold(entry),
+    }
+    if (reasonNotToWait(tally, part)) return false
   }
-  return partitions >= WIDE_FROM
+  return tally.partitions >= WIDE_FROM
 }
 
 /**

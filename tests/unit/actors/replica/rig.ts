@@ -15,6 +15,7 @@ import { collectChanges } from '../../../../actors/metadata/delta.ts'
 import type { MetadataImage, PartitionState } from '../../../../actors/metadata/image.ts'
 import type { Logger } from '../../../../actors/ports/logger.ts'
 import type { LogStore } from '../../../../actors/ports/partition-log.ts'
+import type { FetchOrder } from '../../../../actors/requests/fetch-order.ts'
 import type { Caller, Handler } from '../../../../actors/requests/handler.ts'
 import type { Sparse } from '../../../../runtime/client/message.ts'
 import { writeMetaProperties } from '../../../../runtime/storage/files/meta-properties.ts'
@@ -117,6 +118,7 @@ type Properties = Record<string, string>
 export async function startBrokers(
   ids: number[],
   properties: Properties | ((id: number) => Properties) = {},
+  order?: FetchOrder,
 ): Promise<Rig & AsyncDisposable> {
   const propertiesOf = (id: number) =>
     typeof properties === 'function' ? properties(id) : properties
@@ -276,6 +278,7 @@ export async function startBrokers(
       log: process.env['LOUD'] ? loud(id) : silentLogger,
       link: linkOver(link),
       store,
+      ...(order && { order }),
       kraftVersion: () => 1,
       leader: {
         current: () => ({ leaderId: controller, epoch: 1 }),

@@ -1,0 +1,68 @@
+/** On a busy broker, a fetch of many partitions waits for more records, unless that would harm its reader. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { errorName } from '../../../../transport/protocol/errors.ts'
+import { partitionChange } from '../../../support/metadata-records.ts'
+import { busyLeader } from './busy-leader.ts'
+import { type fetchFrom, produceTo } from './clients.ts'
+import { deleteBefore, logAt, soFar } from './orders.ts'
+import { batchOf } from './rig.ts'
+
+async function outcomeOf(fetching: ReturnType<typeof fetchFrom>) {
+  const first = (await soFar(fetching))?.responses[0]?.partitions[0]
+  if (first === undefined) return 'waits'
+  return first.records?.length ? 'records' : errorName(first.errorCode)
+}
+
+test('a fetch with a few records of many partitions waits for its turn', async () => {
+  await using rig = await busyLeader()
+  const fetching = rig.fetchAll()
+  assert.is(await outcomeOf(fetching), 'waits')
+  rig.giveTurn()
+  assert.is(await outcomeOf(fetching), 'records')
+})
+
+test('a fetch beyond the end of one log gets its error at once', async () => {
+  await using rig = await busyLeader()
+  assert.is(await outcomeOf(rig.fetchAll({ offset: 9 })), 'OFFSET_OUT_OF_RANGE')
+})
+
+for (const [state, minBytes] of [
+  ['gathers', 1],
+  ['lacks records', 5_000],
+] as const) {
+  test(`a fetch that ${state} learns of a leader change at once`, async () => {
+    await using rig = await busyLeader()
+    const fetching = rig.fetchAll({ minBytes })
+    assert.is(await outcomeOf(fetching), 'waits')
+    rig.apply(partitionChange(rig.topicId, 0, { leader: -1 }))
+    assert.is(await outcomeOf(fetching), 'NOT_LEADER_OR_FOLLOWER')
+  })
+
+  test(`a fetch that ${state} learns at once that its records were deleted`, async () => {
+    await using rig = await busyLeader()
+    const fetching = rig.fetchAll({ minBytes })
+    assert.is(await outcomeOf(fetching), 'waits')
+    await deleteBefore(rig, 1, 1)
+    assert.is(await outcomeOf(fetching), 'OFFSET_OUT_OF_RANGE')
+  })
+}
+
+test('a reader that lacks many bytes of one partition does not wait', async () => {
+  await using rig = await busyLeader()
+  await produceTo(rig, 1, 'orders', batchOf(['x'.repeat(6_000)]))
+  assert.is(await outcomeOf(rig.fetchAll()), 'records')
+})
+
+test('a reader far behind in a compacted log does not wait', async () => {
+  await using rig = await busyLeader()
+  // Compaction has left a gap, so the mean size of an offset is less than a byte.
+  const offset = 1_000_000
+  const log = logAt(rig, 1)
+  log.appendAsFollower(batchOf(['kept'], { baseOffset: offset, leaderEpoch: 0 }), 0, true)
+  await produceTo(rig, 1, 'orders', batchOf(Array(600).fill('x'.repeat(100))))
+  assert.is(await outcomeOf(rig.fetchAll({ offset })), 'records')
+  assert.is(await outcomeOf(rig.fetchAll({ offset: log.endOffset() - 1 })), 'waits')
+})
+
+test.run()
