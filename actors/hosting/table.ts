@@ -36,6 +36,21 @@ export function tableOf<Chart extends AnyStateMachine>(chart: Chart) {
   }
 }
 
+/** A table for hot paths. Its events have only a type, so a lookup builds no key. */
+export function plainTableOf<Chart extends AnyStateMachine>(chart: Chart) {
+  type State = StateValueFrom<Chart>
+  type Event = EventFromLogic<Chart>
+  const table = tableOf(chart)
+  const rows = new Map<State, Map<Event['type'], State>>()
+  return (state: State, type: Event['type']): State => {
+    const known = rows.get(state)?.get(type)
+    if (known !== undefined) return known
+    const next = table(state, { type } as Event)
+    rows.set(state, new Map(rows.get(state)).set(type, next))
+    return next
+  }
+}
+
 /** The state in which a chart would rest after these events. No action runs. */
 export function stateAfter<Chart extends AnyStateMachine>(
   chart: Chart,

@@ -11,7 +11,9 @@
  *         follower waits for its whole wait time.
  */
 
+import { type FetchWaitEvent, fetchWait } from '../../../machines/fetch-wait.ts'
 import type { ErrorName } from '../../../transport/protocol/errors.ts'
+import { plainTableOf } from '../../hosting/table.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
 import type { Room } from '../../ports/partition-log.ts'
 import type { Departure } from '../../requests/departure.ts'
@@ -101,7 +103,7 @@ export function serveFetch(ports: Ports, options: FetchOptions): Fetched | Promi
     shouldGather(ports.order, session, { maxBytes: options.maxBytes, isWoken: false }) &&
     areReadable(ports, fetch)
   if (isReady && !gathers) return collect(ports, session, options, isFull, errors)
-  return park(ports, fetch, waitMs, gathers ? 'gathering' : mayWait ? 'waiting' : 'overdue')
+  return park(ports, fetch, waitMs, gathers ? 'thin' : mayWait ? 'tooLittle' : 'timeUp')
 }
 
 /** A fetch from its arrival until its answer. */
@@ -112,12 +114,6 @@ type OpenFetch = {
   errors: Map<FetchEntry, ErrorName>
   isEnough(changed: Iterable<FetchEntry>): boolean
 }
-
-/**
- * `waiting` for enough records; `gathering` more of them until its turn; `gathered`, and to be answered
- * once it has enough; or `overdue`, and to be answered in any case. Each state also waits for a prefetch.
- */
-type WaitState = 'waiting' | 'gathering' | 'gathered' | 'overdue'
 
 /** An error must not wait. Those of a follower are known already. */
 const areReadable = (ports: Ports, { session, options }: OpenFetch): boolean =>
@@ -133,59 +129,73 @@ function awaitsDisk(ports: Ports, fetch: OpenFetch, changed: Iterable<FetchEntry
   return options.maxWaitMs <= 0 && (isFull || !isEnough(changed))
 }
 
-function park(ports: Ports, fetch: OpenFetch, waitMs: number, first: WaitState): Promise<Fetched> {
+type WaitEvent = FetchWaitEvent['type']
+const waitTable = plainTableOf(fetchWait)
+
+const amountOf = (
+  { errors, isEnough }: OpenFetch,
+  { state }: ParkedFetch,
+  changed: Iterable<FetchEntry>,
+): WaitEvent =>
+  state === 'overdue' || errors.size > 0 || isEnough(changed) ? 'enough' : 'tooLittle'
+
+/** Hosts the chart of a waiting fetch. Findings cost time, so a state gets only those that it needs. */
+function park(ports: Ports, fetch: OpenFetch, waitMs: number, first: WaitEvent): Promise<Fetched> {
   const { clock, sessions, order } = ports
-  const { session, options, isFull, errors, isEnough } = fetch
-  let state = first
-  const isDue = (changed: Iterable<FetchEntry>) =>
-    state === 'overdue' || errors.size > 0 || isEnough(changed)
+  const { session, options, isFull, errors } = fetch
   return new Promise((resolve, reject) => {
     let stopWatching: (() => void) | undefined
-    const leave = () => {
+    const finish = () => {
       clock.clearTimeout(timer)
       stopWatching?.()
       if (session.parked === parked) session.parked = undefined
-    }
-    const finish = () => {
-      leave()
+      if (parked.state === 'abandoned') return resolve({ sessionId: session.id, partitions: [] })
       try {
         resolve(collect(ports, session, options, isFull, errors))
       } catch (error) {
         reject(error)
       }
     }
-    const enter = (next: WaitState) => {
-      state = next
-      if (next !== 'gathering') return parked.look(session.dirty)
-      order?.answerLater(session.replicaId < 0 ? 'read' : 'replication', () => {
-        if (session.parked === parked && state === 'gathering') enter('gathered')
-      })
+    /** @returns whether the state has changed */
+    const send = (event: WaitEvent): boolean => {
+      const from = parked.state
+      if (from === 'answered' || from === 'abandoned') return false
+      const to = waitTable(from, event)
+      if (to === from) return false
+      parked.state = to
+      if (to === 'answered' || to === 'abandoned') finish()
+      else if (to === 'gathered') parked.look(session.dirty)
+      else if (to === 'gathering')
+        order?.answerLater(session.replicaId < 0 ? 'read' : 'replication', () => send('turn'))
+      return true
     }
     const parked: ParkedFetch = {
+      state: 'arrived',
       look: (changed, isUrgent) => {
-        if (isUrgent && state === 'gathering') return enter('gathered')
-        if (state === 'gathering' || awaitsDisk(ports, fetch, changed) || !isDue(changed)) return
-        const gathers =
-          state === 'waiting' &&
+        if (isUrgent && send('partitionChanged')) return
+        if (parked.state === 'gathering' || awaitsDisk(ports, fetch, changed)) return
+        const amount = amountOf(fetch, parked, changed)
+        const isThin =
+          amount === 'enough' &&
+          parked.state === 'waiting' &&
           !isUrgent &&
           shouldGather(order, session, { maxBytes: options.maxBytes, isWoken: true })
-        if (gathers) enter('gathering')
-        else finish()
+        send(isThin ? 'thin' : amount)
       },
       prefetched: () => {
-        if (isDue(session.dirty)) finish()
-        else prefetchIfCold(ports, session, session.dirty, options)
+        if (!send(amountOf(fetch, parked, session.dirty)))
+          prefetchIfCold(ports, session, session.dirty, options)
       },
       passDirectly: (entry, grown) =>
         !isGathered(order, grown) && passDirectly(ports, entry, options, errors),
-      giveUp: () => {
-        leave()
-        resolve({ sessionId: session.id, partitions: [] })
-      },
+      giveUp: () => send('givenUp'),
     }
-    const timer = clock.setTimeout(() => enter('overdue'), waitMs)
+    const timer = clock.setTimeout(() => {
+      send('timeUp')
+      parked.look(session.dirty)
+    }, waitMs)
     session.parked = parked
-    if (state === 'gathering') enter(state)
+    send(first)
     stopWatching = options.departure?.whenOver(() => {
       parked.giveUp()
       // This closes a session for a single request. A cached one may continue.

@@ -4,7 +4,9 @@
  *
  * There are many replicas, so lists that most of them never need are created on first use.
  */
+
 import type { StateValue } from 'xstate'
+import type { FetchWaitState } from '../../../machines/fetch-wait.ts'
 import {
   type replica as chart,
   maximalIsr,
@@ -56,6 +58,7 @@ export type FetchEntry = FetchPartition & {
 
 /** A fetch that waits for data. */
 export type ParkedFetch = {
+  state: FetchWaitState
   /**
    * Called with entries that may have more data, to check whether there is enough.
    *

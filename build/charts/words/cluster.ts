@@ -183,6 +183,15 @@ export const clusterWords = {
     anotherElected: 'another leads',
     removed: 'removed',
   },
+  fetchWait: {
+    tooLittle: 'too few records',
+    thin: 'thinly spread',
+    enough: 'enough',
+    turn: 'its turn',
+    partitionChanged: 'a partition changes',
+    timeUp: 'time is up',
+    givenUp: 'given up',
+  },
   logMove: {
     removed: 'the replica is removed',
     caughtUp: 'the copy has caught up',

@@ -4,6 +4,6 @@ export const chartGroups: Record<string, string[]> = {
   Groups: ['group', 'consumer-group', 'consumer-member', 'streams-group'],
   Brokers: ['broker-lifecycle', 'broker-registration', 'probe', 'nats-connection', 'connection'],
   'Share groups': ['share-group', 'share-partition', 'share-record'],
-  Partitions: ['replica', 'replica-recovery', 'election', 'log-move'],
+  Partitions: ['replica', 'replica-recovery', 'election', 'log-move', 'fetch-wait'],
   'Internal topics': ['coordinator-partition', 'transaction', 'schema-writer'],
 }

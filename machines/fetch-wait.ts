@@ -1,0 +1,91 @@
+/**
+ * A Fetch request that a broker does not answer at once. The chart decides whether it waits for
+ * records, gathers more of them on a busy node, or is answered.
+ *
+ * Source: Kafka's DelayedFetch. Kafka does not gather; `actors/connection/service-order.ts` has the reason.
+ * In:     what the broker finds in the partitions, the fetch's turn, and the end of its wait time.
+ *         While the answer needs a read from the disk, the broker reports no findings.
+ * Out:    the next state.
+ *
+ * Fetches are too frequent for actors, so the chart runs as a table (`actors/hosting/table.ts`).
+ */
+import { type StateValueFrom, setup } from 'xstate'
+import { invariant } from './invariant.ts'
+
+export type FetchWaitEvent =
+  /** Fewer than `minBytes` can be sent now. */
+  | { type: 'tooLittle' }
+  /** There are enough records, but they are spread thinly over many partitions. */
+  | { type: 'thin' }
+  /** There are enough records, or there is an error. */
+  | { type: 'enough' }
+  /** The node's order of service allows the answer. */
+  | { type: 'turn' }
+  /** The role, the epoch or the log start of a partition has changed. */
+  | { type: 'partitionChanged' }
+  /** `maxWaitMs` is over, or the fetch may not wait for records at all. */
+  | { type: 'timeUp' }
+  /** The client has sent its next fetch, or its connection or session has ended. */
+  | { type: 'givenUp' }
+
+export const fetchWait = setup({
+  types: { events: {} as FetchWaitEvent },
+  actions: {
+    unexpected: ({ event }) => invariant(false, `X1: a waiting fetch expects no ${event.type} now`),
+  },
+}).createMachine({
+  id: 'fetchWait',
+  initial: 'arrived',
+  states: {
+    arrived: {
+      on: { tooLittle: 'waiting', thin: 'gathering', timeUp: 'overdue' },
+    },
+    waiting: {
+      on: {
+        enough: 'answered',
+        thin: 'gathering',
+        tooLittle: { description: 'It waits for more.' },
+        partitionChanged: { description: 'An error will count as enough.' },
+        timeUp: 'overdue',
+        givenUp: 'abandoned',
+      },
+    },
+    gathering: {
+      description: 'The broker looks at the partitions only after a read from the disk.',
+      on: {
+        turn: 'gathered',
+        partitionChanged: 'gathered',
+        enough: 'answered',
+        tooLittle: { description: 'It waits for its turn.' },
+        timeUp: 'overdue',
+        givenUp: 'abandoned',
+      },
+    },
+    gathered: {
+      description: 'A fetch gathers only once.',
+      on: {
+        enough: 'answered',
+        tooLittle: { description: 'The records are gone, or are held back.' },
+        partitionChanged: { description: 'An error will count as enough.' },
+        turn: { description: 'Late: a change has ended the gathering.' },
+        timeUp: 'overdue',
+        givenUp: 'abandoned',
+      },
+    },
+    overdue: {
+      description: 'It waits only for the disk. Any number of records is enough, even none.',
+      on: {
+        enough: 'answered',
+        partitionChanged: { description: 'The answer will report it.' },
+        turn: { description: 'Late: the wait time has ended the gathering.' },
+        timeUp: { description: 'It was overdue when it arrived.' },
+        givenUp: 'abandoned',
+      },
+    },
+    answered: { type: 'final' },
+    abandoned: { type: 'final' },
+  },
+  on: { '*': { actions: 'unexpected' } },
+})
+
+export type FetchWaitState = StateValueFrom<typeof fetchWait>
