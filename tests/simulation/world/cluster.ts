@@ -7,43 +7,31 @@ import { InvariantError } from '../../../actors/common/invariant.ts'
 import type { Intercept } from '../../../actors/connection/intercept.ts'
 import type { MetadataImage } from '../../../actors/metadata/image.ts'
 import type { ReplicaKey } from '../../../actors/quorum/types.ts'
-import { nodeConfig } from '../../../runtime/config/config.ts'
 import { createKillSwitch, killableClock, killableDisk } from '../../../runtime/node/killable.ts'
 import * as migrationCode from '../../../runtime/node/migration/migration.ts'
 import { type RunningNode, startNode } from '../../../runtime/node/node.ts'
 import type { NodeParts } from '../../../runtime/observe/common/parts.ts'
 import type { TraceMark } from '../../../runtime/observe/model/trace.ts'
-import { writeMetaProperties } from '../../../runtime/storage/files/meta-properties.ts'
-import { replaceFile } from '../../../runtime/storage/files/small-files.ts'
-import {
-  BOOTSTRAP_CHECKPOINT,
-  encodeBootstrap,
-  encodeVoters,
-  VOTERS_CHECKPOINT,
-} from '../../../runtime/storage/format/checkpoints.ts'
-import { bootstrapRecords } from '../../../runtime/storage/format/features.ts'
-import { voterOf } from '../../../runtime/storage/format/voters.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
 import type { Dial } from '../../../transport/tcp/dial.ts'
 import { dialNobody } from '../../../transport/tcp/failed-socket.ts'
 import { createSecondProcesses, type DuplicateProcess } from '../faults/second-process.ts'
 import { createDisk } from './disk.ts'
-import type { DiskSpeed } from './disk-medium.ts'
-import { createLine, type LineShape } from './line.ts'
-import type { NatsShape } from './nats-hops.ts'
+import { type ClusterShape, createFormatting, pathOf } from './formatting.ts'
+import { createLine } from './line.ts'
 import { createNatsNetwork } from './nats-network.ts'
 import { createNetwork, type SimNetwork } from './network.ts'
-import type { Formatted, SimLogDirectory, SimNode } from './node.ts'
-import { diskOn, type Platform } from './platforms.ts'
-import type { WorkCosts } from './processor.ts'
+import type { SimLogDirectory, SimNode } from './node.ts'
+import { diskOn } from './platforms.ts'
 import type { SeededRandom } from './random.ts'
 import { createMachine, type Scheduler, withTurns } from './scheduler.ts'
 import { createSockets, type SimSockets } from './sockets.ts'
-import { createTcpNetwork, isForNodes, NODE_PORTS, tcpProperties } from './tcp-network.ts'
+import { createTcpNetwork, isForNodes } from './tcp-network.ts'
 import type { Trace } from './trace.ts'
 import { tracedDisk } from './traced-disk.ts'
 import { loggerOf } from './traced-log.ts'
 
+export { type ClusterShape, loginAddressOf, rackOf } from './formatting.ts'
 export type { Formatted, SimLogDirectory, SimNode } from './node.ts'
 
 export type SimCluster = {
@@ -93,43 +81,7 @@ export type SimCluster = {
   newestImage(): MetadataImage | undefined
 }
 
-export type ClusterShape = {
-  brokers: number
-  /** If 0, the brokers are also the controllers. */
-  controllers: number
-  /** So many controllers are voters at first. If absent, all are. */
-  founders?: number
-  /** `controller.quorum.voters` names the founders, so kraft.version is 0. No disk may be wiped. */
-  areVotersStatic?: boolean
-  /** Controllers have `controller.quorum.auto.join.enable`. */
-  autoJoin?: boolean
-  /** The number of log directories of each broker. If absent, each has one. */
-  directories?: number[]
-  config: Record<string, string>
-  /** `name=level`, for features that do not have the newest level. */
-  features?: string[]
-  /** Use the production link over a simulated NATS server. If absent, use simulated links. */
-  nats?: NatsShape
-  /** The nodes are at two sites. Only the production links use the line between them. */
-  line?: LineShape
-  /**
-   * `tcp`: use the production link over simulated TCP connections instead. `direct`: with simulated links,
-   * leaders call their followers, as in one process.
-   */
-  link?: 'tcp' | 'direct'
-  /** How long a node's timer of 0 ms takes. If absent, no time, so no message arrives between two slices. */
-  turnMs?: number
-  /** The rules of the disks. If absent, those of Linux. */
-  platform?: Platform
-  disk?: DiskSpeed
-  /** If absent, work takes no time. */
-  costs?: WorkCosts
-}
-
 export const WITHOUT_ELR = 'eligible.leader.replicas.version=0'
-
-/** Each broker has a rack of its own if consumers may read from followers. */
-export const rackOf = (nodeId: number): string => `rack-${nodeId}`
 
 export type ClusterPorts = {
   scheduler: Scheduler
@@ -151,10 +103,6 @@ const markOf = ({ id }: SimNode, what: TraceMark['what'], does: string): TraceMa
   what,
   text: `Node ${id} ${does}.`,
 })
-
-const first = '/data'
-const metadataPartition = `${first}/__cluster_metadata-0`
-const pathOf = (index: number) => (index === 0 ? first : `${first}-${index + 1}`)
 
 export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimCluster {
   const { scheduler, random, trace } = ports
@@ -184,7 +132,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
       address: `node-${id}:9092`,
       machine,
       disk: createDisk(machine, random.fork(`disk ${id}`), shape.disk),
-      directory: first,
+      directory: pathOf(0),
       directoryId: directories[0]!.id,
       directories,
       offline: new Set(),
@@ -203,61 +151,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     return node
   })
 
-  const founders = nodes
-    .filter(({ isController }) => isController)
-    .slice(0, shape.founders)
-    .map(({ id, directoryId }) => ({ id, directoryId }))
-
-  const statics = founders.map(({ id }) => `${id}@node-${id}:${NODE_PORTS.controller}`).join()
-
-  const configOf = (
-    { id, isBroker, isController, address, directories, config }: Formatted,
-    joins = false,
-  ) => {
-    const roles = [isBroker ? 'broker' : [], isController ? 'controller' : []].flat().join(',')
-    const withLogins =
-      'sasl.enabled.mechanisms' in shape.config ? [`SASL_PLAINTEXT://${loginAddressOf(id)}`] : []
-    const listeners = isBroker ? [`PLAINTEXT://${address}`, ...withLogins] : []
-    return nodeConfig(
-      new Map([
-        ['process.roles', roles],
-        ['node.id', String(id)],
-        ['controller.listener.names', 'CONTROLLER'],
-        ['log.dirs', directories.map(({ path }) => path).join()],
-        ...(isBroker ? [['listeners', listeners.join()] as const] : []),
-        ...(tcp ? tcpProperties({ id, isBroker, isController }, listeners, nodes) : []),
-        ...('replica.selector.class' in shape.config ? [['broker.rack', rackOf(id)] as const] : []),
-        ...(joins ? [['controller.quorum.auto.join.enable', 'true'] as const] : []),
-        ...(shape.areVotersStatic ? [['controller.quorum.voters', statics] as const] : []),
-        ...Object.entries({ ...shape.config, ...config }),
-      ]),
-    )
-  }
-
-  function formatDirectory({ disk, id: nodeId }: Formatted, { path, id }: SimLogDirectory): void {
-    disk.mkdir(path)
-    writeMetaProperties(disk, path, { clusterId, nodeId, directoryId: id })
-    disk.syncDirectory('')
-    disk.syncDirectory(path)
-  }
-
-  function format(node: Formatted): void {
-    const { disk, directories } = node
-    const nowMs = node.machine.now()
-    disk.mkdir(metadataPartition)
-    replaceFile(
-      disk,
-      first,
-      BOOTSTRAP_CHECKPOINT,
-      encodeBootstrap(bootstrapRecords(undefined, shape.features ?? []), nowMs),
-    )
-    const content = encodeVoters(
-      founders.map(({ id, directoryId }) => voterOf(configOf(nodes[id - 1]!), directoryId)),
-      nowMs,
-    )
-    if (!shape.areVotersStatic) replaceFile(disk, metadataPartition, VOTERS_CHECKPOINT, content)
-    for (const directory of directories) formatDirectory(node, directory)
-  }
+  const { founders, configOf, format, formatDirectory } = createFormatting(shape, nodes, clusterId)
   for (const node of nodes) format(node)
 
   function ended(node: SimNode): void {
@@ -500,6 +394,3 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
   }
   return cluster
 }
-
-/** The second listener of a broker, if the cluster has `sasl.enabled.mechanisms`. */
-export const loginAddressOf = (nodeId: number): string => `node-${nodeId}:9093`
