@@ -37,10 +37,14 @@ function checkHeap(): void {
   const spaces = getHeapSpaceStatistics()
   const old = spaces.find(({ space_name }) => space_name === 'old_space')?.space_used_size ?? 0
   const young = spaces.find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0
+  adaptFlags({ old, young }, setFlagsFromString)
+}
+
+export function adaptFlags({ old, young }: Saving['from'], setFlag: (flag: string) => void): void {
   for (const saving of savings) {
     const { from, on, off, isOn: wasOn = false } = saving
     const isOn = old >= from.old * (wasOn ? 0.7 : 1) && young >= from.young
-    if (isOn !== wasOn) setFlagsFromString(isOn ? on : off)
+    if (isOn !== wasOn) setFlag(isOn ? on : off)
     saving.isOn = isOn
   }
 }

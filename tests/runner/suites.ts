@@ -45,6 +45,8 @@ const usual: Omit<Traits, 'run'> = {
 
 /** By the beginning of a suite's path. A longer beginning overrides a shorter one. */
 export const traitsByPath: Record<string, Partial<Traits>> = {
+  // It replaces the times of the process.
+  'tests/unit/runtime/storage/prefetch-worker.test.ts': { isPooled: false },
   // A walk patches XState and its chart, before the product makes copies of that.
   'tests/charts/': { isPooled: false },
   'tests/charts/broken-quorum.test.ts': { seconds: 7 },
