@@ -18,6 +18,8 @@ function usableBytes({ disk, path }: StorageDirectory): number {
   }
 }
 
+const prefetchSlice = (log: Log, from: number) => log.prefetch(from, SLICE_BYTES)
+
 export async function saveTail(
   log: Held & Log,
   offset: number,
@@ -64,7 +66,7 @@ export async function saveTail(
 
   try {
     for (let hasMore = true; hasMore; ) {
-      if (log.isCold(from) && isUnchanged()) await log.prefetch(from, SLICE_BYTES)
+      if (log.isCold(from) && isUnchanged()) await prefetchSlice(log, from)
       await shared.syncs.run(async () => {
         hasMore = await copySlice()
       })

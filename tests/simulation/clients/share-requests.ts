@@ -110,7 +110,12 @@ export function shareRequests(client: Client, spec: GroupSpec, checker: ShareChe
       return client.request(at, ShareGroupHeartbeat, 1, request, timeoutMs)
     },
     /** Acknowledgements may also be for other partitions. `isFine` is false after any error. */
-    async fetch(at: Broker, partitions: number[], acknowledgements: Acknowledgement[] = []) {
+    async fetch(
+      at: Broker,
+      partitions: number[],
+      acknowledgements: Acknowledgement[] = [],
+      limits: { maxWaitMs?: number } = {},
+    ) {
       const { topics, answered } = acknowledging(checker, at, acknowledgements, partitions)
       const delivered = checker.fetching(at, partitions, client.name)
       const answer = await inSession(at.nodeId, (address, shareSessionEpoch, session) => {
@@ -119,7 +124,7 @@ export function shareRequests(client: Client, spec: GroupSpec, checker: ShareChe
         session.partitions = partitions
         const forgottenTopicsData = [{ topicId: at.topicId, partitions: forgotten }]
         const request = { ...self, ...drawLimits(client, version), isRenewAck: false, topics }
-        const whole = { ...request, shareSessionEpoch, forgottenTopicsData }
+        const whole = { ...request, ...limits, shareSessionEpoch, forgottenTopicsData }
         return client.request(address, ShareFetch, version, whole, timeoutMs)
       })
       if (answer === undefined) return { held: [] as Delivery[], isFine: false }

@@ -105,6 +105,32 @@ export const backgroundReadMutants: Mutant[] = [
     run: { scenario: 'share-fetch-from-a-slow-disk' },
   },
   {
+    name: 'a share fetch does not wait for its background read',
+    rules: ['scenario: the answer has the record'],
+    patches: instead(
+      'actors/share-partition/fetch.ts',
+      'lastAttempt',
+      '(session, options) => answerOf(session, acquire(session, options))',
+    ),
+    run: { scenario: 'share-fetch-outwaits-a-read' },
+  },
+  {
+    name: 'records are set aside without a background read',
+    rules: ['S26'],
+    patches: instead('runtime/storage/store/save-tail.ts', 'prefetchSlice', '() => {}'),
+    run: { scenario: 'tail-is-saved-from-a-slow-disk' },
+  },
+  {
+    name: 'a follower that is out of range truncates without a background read',
+    rules: ['S26'],
+    patches: instead(
+      'actors/replica/follower/truncation.ts',
+      'reposition',
+      '(ports, replica, own) => { own.prefetchTruncation = undefined; return original(ports, replica, own) }',
+    ),
+    run: { scenario: 'tail-is-saved-from-a-slow-disk' },
+  },
+  {
     name: 'a truncation rebuilds producers without a background read',
     rules: ['S26'],
     patches: instead('runtime/storage/log/truncate.ts', 'prefetchTruncation', '() => undefined'),

@@ -51,6 +51,16 @@ export const busyNodeMutants: Mutant[] = [
     run: flood,
   },
   {
+    name: 'flooding writes do not rest for a reader that is behind',
+    rules: ['W10'],
+    patches: instead(
+      ORDER,
+      'createRests',
+      '(...all) => ({ ...original(...all), expectReader() {} })',
+    ),
+    run: { scenario: 'reader-gains-on-a-flood' },
+  },
+  {
     name: 'large requests are read without a budget',
     rules: ['W11'],
     patches: instead(ORDER, 'fitsBudget', '() => true'),
