@@ -293,6 +293,10 @@ export type Log = TopicPartition & {
    * below it.
    */
   advanceStartOffset(offset: number): void
+  /** Like `advanceStartOffset`, but usually stores the start in the background. The offset must be committed. */
+  followStartOffset(offset: number): void
+  /** The background write of `followStartOffset`, if one runs. It also resolves if the directory fails. */
+  storingStart(): Promise<void> | undefined
   /** The log start that outlasts a crash. Retention stores its own later, `advanceStartOffset` at once. */
   storedStartOffset(): number
 

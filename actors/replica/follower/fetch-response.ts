@@ -36,6 +36,8 @@ export function createTakeAnswer(
   session: SessionPartitions,
   retryLater: (state: FetchState) => void,
 ) {
+  const reportStoredStart = createStartReports(session)
+
   function takePartition(round: number, state: FetchState, data: FetchedData): void {
     const { replica, leaderEpoch, sentIn, sentOffset } = state
     if (leaderEpoch !== replica.context.leaderEpoch) return
@@ -51,8 +53,9 @@ export function createTakeAnswer(
     else if (taken === 'gone') session.remove(replica)
     else state.failures = 0
     // A DeleteRecords may wait until this replica reports the leader's log start (KIP-107).
-    const isStartDue = taken === 'nothingNew' && state.sentStart < data.logStartOffset
-    if (taken === 'progressed' || isStartDue) session.nameNext(state)
+    const isStartDue = state.sentStart < data.logStartOffset
+    if (taken === 'progressed' || (taken === 'nothingNew' && isStartDue)) session.nameNext(state)
+    if (isStartDue) reportStoredStart(replica)
   }
 
   /** The part of the last answer that waits for a later turn of the event loop. */
@@ -101,6 +104,20 @@ export function createTakeAnswer(
     takePartition,
     hasRest: (): boolean => rest.length > 0,
     takeRest,
+  }
+}
+
+/** Sends a fetch as soon as a new log start is stored, since the leader does not ask for it again. */
+function createStartReports(session: SessionPartitions) {
+  const awaited = new WeakSet<Promise<void>>()
+  return (replica: Replica): void => {
+    const storing = replica.log?.storingStart()
+    if (storing === undefined || awaited.has(storing)) return
+    awaited.add(storing)
+    void storing.then(() => {
+      const state = session.get(replica)
+      if (state !== undefined) session.join(state)
+    })
   }
 }
 

@@ -133,7 +133,7 @@ function takeBounds(replica: Replica, own: Log, data: FetchedData): void {
   replica.isHighWatermarkInDoubt = false
   replica.fetchLag = Math.max(0, data.highWatermark - own.endOffset())
   if (data.logStartOffset > own.storedStartOffset() && data.logStartOffset <= highWatermark) {
-    own.advanceStartOffset(data.logStartOffset)
+    own.followStartOffset(data.logStartOffset)
   }
   if (moved) wakeConsumerFetches(replica)
 }

@@ -116,7 +116,7 @@ async function removeFiles(log: LogState, dropped: Segment[], end: number) {
   const place = log.leaving.indexOf(dropped)
   if (log.isGone || place < 0) return
   log.leaving.splice(place, 1)
-  if (log.leaving.length === 0) log.formerStart = undefined
+  if (log.leaving.length === 0 && log.startWrite === undefined) log.formerStart = undefined
   log.namesChanged = true
   log.dropsUnsynced = true
   log.recoveryPoint = Math.max(log.recoveryPoint, end)

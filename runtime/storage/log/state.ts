@@ -151,8 +151,9 @@ export type LogState = TopicPartition & {
    * dropped.
    */
   leaving: Segment[][]
-  /** The log start that a crash would bring back, while retention has not stored the new one. */
+  /** The log start that a crash would bring back, while the new one is not stored. */
   formerStart: number | undefined
+  startWrite: StartWrite | undefined
   /** Segments were removed at the start of the log, and a power cut may bring back some of them. */
   dropsUnsynced: boolean
   truncation: UnsyncedTruncation | undefined
@@ -223,3 +224,6 @@ export function checkOrder(log: LogState) {
   invariant(startOffset <= endOffset, 'P15: log start <= log end', { startOffset, endOffset })
   invariant(recoveryPoint <= endOffset, 'recovery point <= log end', { recoveryPoint, endOffset })
 }
+
+/** A follower's background write of its log start. A truncation below the start clears `offset`. */
+export type StartWrite = { offset?: number | undefined; done?: Promise<void> }

@@ -240,6 +240,8 @@ function beforeEndMoves(log: LogState, end: number) {
   // After a crash, a log start above the log end would delete or hide the records that come next.
   if (end < log.startOffset) {
     log.startOffset = end
+    log.formerStart &&= Math.min(log.formerStart, end)
+    if (log.startWrite !== undefined) log.startWrite.offset = undefined
     log.checkpoints.logStarts.write()
   }
   if (log.cleanedTo === undefined || log.cleanedTo <= end) return

@@ -89,6 +89,7 @@ const isAtRest = (log: LogState): boolean =>
   !isSuspect(log) &&
   log.cleaning === undefined &&
   log.leaving.length === 0 &&
+  log.startWrite === undefined &&
   (log.segments[1]?.baseOffset ?? Number.POSITIVE_INFINITY) > log.startOffset &&
   (log.transactions?.open.size ?? 0) === 0
 

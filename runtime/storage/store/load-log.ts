@@ -273,6 +273,7 @@ function blankLog(origin: LogOrigin): LogState {
     syncingSnapshot: undefined,
     leaving: [],
     formerStart: undefined,
+    startWrite: undefined,
     dropsUnsynced: false,
     truncation: undefined,
     lowestEnd: 0,

@@ -15,6 +15,7 @@ import { appendAsFollower, appendAsLeader, flushIfDue } from '../log/append.ts'
 import { abortCleaning } from '../log/cleaning.ts'
 import { flush } from '../log/flush.ts'
 import { makeFolder } from '../log/folder.ts'
+import { followStartOffset } from '../log/follow-start.ts'
 import {
   assignEpoch,
   endOffsetFor,
@@ -38,6 +39,7 @@ import { prefetchTruncation, truncateFullyAndStartAt, truncateTo } from '../log/
 import { lastBatch } from '../producers/batches.ts'
 import { expireProducers, type ProducerEntry } from '../producers/state.ts'
 import { expireVerifications, startVerification } from '../producers/verification.ts'
+import { isCompacted } from '../validation/client-batch.ts'
 import { type Held, isClosed, usableForm, use } from './closed-log.ts'
 import { saveTail } from './save-tail.ts'
 
@@ -181,6 +183,17 @@ const methods: Methods & ThisType<Held & Log> = {
     advanceStartOffset(log, offset, log.shared.clock.now())
     storeStartOffset(log)
     this.future?.follow()
+  },
+  followStartOffset(offset) {
+    if (offset <= storedStartOf(usableForm(this))) return
+    const log = use(this)
+    // The cleaner and a move ignore the records below the start, so a crash must not bring those back.
+    if (isCompacted(log.config) || log.cleaning !== undefined || this.future !== undefined)
+      this.advanceStartOffset(offset)
+    else followStartOffset(log, offset, log.shared.clock.now())
+  },
+  storingStart() {
+    return isClosed(this.form) ? undefined : this.form.startWrite?.done
   },
   offsetForTimestamp(timestamp, upTo) {
     return this.endOffset() === 0 ? undefined : offsetForTimestamp(use(this), timestamp, upTo)

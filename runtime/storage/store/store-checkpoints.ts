@@ -3,7 +3,7 @@
  *
  * They may be out of date. The leader sends the high watermark again, retention finds the log start
  * again, and a recovery point that is too low only costs time. Two changes are written at once: a
- * truncation below the recovery point, and a log start that DeleteRecords moved (P23).
+ * truncation below the recovery point, and a log start that DeleteRecords moved at the leader (P23).
  */
 
 import { InvariantError } from '../../../actors/common/invariant.ts'
@@ -229,8 +229,9 @@ function checkInLog({ topic, partition, form: { endOffset } }: Held, offset: num
  * bring them back.
  */
 function raisedStart(log: LogState) {
-  const { startOffset, leaving, dropsUnsynced } = log
-  if (leaving.length > 0) return Math.min(startOffset, knownFrom(log))
+  const { startOffset, leaving, dropsUnsynced, formerStart = 0 } = log
+  // The former start may lie inside a segment that is leaving, and the file must not fall below it (P23).
+  if (leaving.length > 0) return Math.min(startOffset, Math.max(formerStart, knownFrom(log)))
   return dropsUnsynced || startOffset > firstSegment(log).baseOffset ? startOffset : undefined
 }
 

@@ -14,7 +14,7 @@ function twoBrokers() {
     brokers: () => new Map([[2, { fenced: now.isFenced }]]),
     topicById: () => ({ partition: state }),
   })
-  const log = { startOffset: () => now.start }
+  const log = { startOffset: () => now.start, storedStartOffset: () => now.start }
   const replicas = { peek: () => ({ role: 'leader', context: { leaderEpoch: 0 }, log }) }
   const parts = { loader: { image }, broker: { host: { replicas } } }
   const nodes = [1, 2].map((id) => ({ id, parts }))

@@ -46,7 +46,7 @@ export function checkDeletions(cluster: SimCluster, nowMs: () => number): Deleti
     if (state === undefined || state.leader < 0) return
     const { below, unaware } = deletion
     const hasFollowed = (id: number) =>
-      state.isr.includes(id) && (replicaAt(id, deletion)?.log?.startOffset() ?? -1) >= below
+      state.isr.includes(id) && (replicaAt(id, deletion)?.log?.storedStartOffset() ?? -1) >= below
     deletion.unaware = unaware.filter((id) => !hasFollowed(id))
     const replica = replicaAt(state.leader, deletion)
     // The broker may not know yet that it is the leader.

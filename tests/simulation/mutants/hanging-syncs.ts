@@ -3,6 +3,36 @@ import { instead, type Mutant } from './mutant.ts'
 
 export const hangingSyncMutants: Mutant[] = [
   {
+    name: 'the log start of its leader stops a follower while a sync hangs',
+    rules: ['L9'],
+    patches: instead(
+      'runtime/storage/log/follow-start.ts',
+      'store',
+      '(log, write) => (log.checkpoints.logStarts.writeSoon(), original(log, write))',
+    ),
+    run: { scenario: 'retention-while-syncs-hang' },
+  },
+  {
+    name: 'a follower confirms its log start while a sync hangs',
+    rules: ['P23'],
+    patches: instead(
+      'runtime/storage/log/follow-start.ts',
+      'store',
+      '(log, write) => ((log.formerStart = undefined), original(log, write))',
+    ),
+    run: { scenario: 'retention-while-syncs-hang' },
+  },
+  {
+    name: 'a follower does not report the log start that it has stored',
+    rules: ['P23'],
+    patches: instead(
+      'actors/replica/follower/fetch-response.ts',
+      'createStartReports',
+      '() => () => {}',
+    ),
+    run: { scenario: 'retention-while-syncs-hang' },
+  },
+  {
     name: 'a broker learns nothing while a sync hangs',
     rules: ['L9'],
     patches: instead(

@@ -1,4 +1,5 @@
 import { quietScript, type Scenario } from '../world/harness.ts'
+import { restarts } from '../world/restart-setup.ts'
 
 export const scenario: Scenario = {
   lesson:
@@ -13,15 +14,24 @@ export const scenario: Scenario = {
       await harness.within(9_000, 'the record is acknowledged', harness.send([`old-${each}`]))
     }
     await harness.pass(1_000)
-    harness.act({ do: 'deleteRecords', topic: 'first', partition: 0, share: 0.6 })
+    const answer = await restarts(harness).deleteBefore(cluster.node(harness.partition().leader), 3)
     const starts = () => brokers.map((node) => harness.replica(node).log?.startOffset())
     const isDeleted = () => starts().every((start) => start === 3)
-    await harness.waitFor(9_000, 'three of five records are deleted', isDeleted)
+    harness.require(
+      answer.lowWatermark === 3 && isDeleted(),
+      'three of five records are deleted',
+      answer,
+    )
     for (const node of brokers) cluster.kill(node)
+    // Any replica may be elected, so each must know the log start by itself.
+    for (const { id, disk, directory } of brokers) {
+      const stored = disk.file(`${directory}/log-start-offset-checkpoint`)?.durable?.toString()
+      harness.require(stored?.includes('first 0 3\n') === true, 'P23: the start is stored', { id })
+    }
     for (const node of brokers) cluster.start(node)
     const isLed = () => brokers.every(harness.isUnfenced) && harness.partition().leader > 0
     await harness.waitFor(40_000, 'the partition has a leader again', isLed)
     await harness.pass(500)
-    harness.require(isDeleted(), 'the records are still deleted', { starts: starts() })
+    harness.require(isDeleted(), 'P23: the records are still deleted', { starts: starts() })
   },
 }

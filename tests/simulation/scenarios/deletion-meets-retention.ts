@@ -19,8 +19,9 @@ export const scenario: Scenario = {
     const { until, write, deleteBefore, start } = restarts(harness)
     const brokers = [1, 2, 3].map(cluster.node)
     const starts = () => brokers.map((node) => harness.replica(node).log?.startOffset())
+    // The answer waits for the background syncs of the followers, but not for that of the leader.
     for (const { id } of brokers)
-      harness.act({ do: 'slowSync', node: id, syncMs: 30_000, forMs: 3_000 })
+      harness.act({ do: 'slowSync', node: id, syncMs: id === 1 ? 30_000 : 300, forMs: 3_000 })
     await write('a', 'b')
     await until('retention removes the records', () => starts().join() === '2,2,2')
     const answer = await deleteBefore(brokers[0]!, 2)

@@ -36,4 +36,31 @@ for (const end of ['kill', 'cutPower'] as const) {
   })
 }
 
+test('a power cut at any moment keeps the log start that a follower has reported, and its producers', async () => {
+  for (let seed = 1; seed <= 60; seed++) {
+    const chance = seededRandom(seed)
+    const storage = simulatedStorage(chance, logConfig)
+    const store = await storage.start()
+    const log = store.create(of, topicId, logConfig)
+    for (let producerId = 0; producerId <= seed % 12; producerId++) {
+      put(log, { a: '1', b: '2', c: '3' }, { producerId, producerEpoch: 0, baseSequence: 0 })
+      await storage.until(log.flush())
+      if (chance.below(2) === 0) log.roll()
+      log.followStartOffset(log.endOffset() - chance.below(3))
+      if (chance.below(2) === 0) await storage.until(store.checkpointLogStarts())
+      if (chance.below(3) > 0) continue
+      await storage.until(Promise.resolve(log.storingStart()))
+      assert.is(log.storedStartOffset(), log.startOffset())
+    }
+    const [reported, producers] = [log.storedStartOffset(), log.producers().length]
+    await storage.cutPower()
+    const again = (await storage.start()).get(of)!
+    assert.ok(
+      again.startOffset() >= reported,
+      `seed ${seed}: ${again.startOffset()} is below ${reported}`,
+    )
+    assert.is(again.producers().length, producers, `seed ${seed}`)
+  }
+})
+
 test.run()

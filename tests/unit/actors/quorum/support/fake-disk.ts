@@ -166,6 +166,10 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
     storedStartOffset() {
       return this.startOffset()
     },
+    followStartOffset(offset) {
+      this.advanceStartOffset(offset)
+    },
+    storingStart: () => undefined,
     advanceStartOffset(offset) {
       const epoch = log.epochAt(offset) ?? log.latestEpoch()
       start = offset

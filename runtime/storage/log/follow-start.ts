@@ -1,0 +1,44 @@
+/**
+ * Takes over the log start of the leader, and stores it in the background.
+ *
+ * Ordinary retention moves the log start of followers, so a sync on the node's thread would soon stop
+ * a broker whose syncs hang (L9). Until the new start is stored, fetches report `formerStart`, and so
+ * DeleteRecords waits (P23).
+ */
+import { invariant } from '../../../actors/common/invariant.ts'
+import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
+import { flush } from './flush.ts'
+import { isSnapshotDurable } from './producer-snapshot.ts'
+import { advanceStartOffset, applyRetention } from './retention.ts'
+import { firstSegment, type LogState, type StartWrite } from './state.ts'
+
+/** @param offset at most the high watermark */
+export function followStartOffset(log: LogState, offset: number, nowMs: number) {
+  // A cleaning keeps the segments below the start, so the checkpoint would not wait for their producers (I1).
+  invariant(log.cleaning === undefined, 'a log that is being cleaned stores its start at once')
+  if (offset > log.startOffset) {
+    log.formerStart ??= log.startOffset
+    // Once the start has reached the end, the roll of an expired segment would need a sync at once.
+    if (offset === log.endOffset) applyRetention(log, offset, nowMs)
+    advanceStartOffset(log, offset, nowMs)
+  }
+  if (log.startWrite !== undefined) return
+  const write: StartWrite = {}
+  log.startWrite = write
+  write.done = store(log, write).catch(ignoreOffline).catch(log.shared.halt)
+}
+
+/** Repeats the write if the start has moved meanwhile. */
+async function store(log: LogState, write: StartWrite) {
+  while (write.offset !== log.startOffset) {
+    write.offset = log.startOffset
+    const areProducersDurable =
+      log.leaving.length === 0 || isSnapshotDurable(log, firstSegment(log).baseOffset)
+    // Always waits, so that one write covers all partitions of the leader's answer.
+    await (areProducersDurable ? undefined : flush(log))
+    if (!log.isGone) await log.checkpoints.logStarts.writeLater()
+    if (log.isGone) return
+  }
+  log.formerStart = undefined
+  log.startWrite = undefined
+}
