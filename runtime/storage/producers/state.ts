@@ -61,7 +61,7 @@ export type ProducerChange = {
 }
 
 /**
- * The stored batch that this one repeats.
+ * The stored batch that this one repeats (I1, O6).
  *
  * Equal sequences do not prove a retry: franz-go begins again at 0 after it has purged a topic, and
  * relies on a refusal. So they suffice only where they do in Kafka. Any other batch must also have the
