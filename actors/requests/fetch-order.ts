@@ -9,7 +9,7 @@ export const GATHER_MS: Record<FetchKind, number> = { replication: 300, read: 50
 export type FetchOrder = {
   /** Writes of tiny batches fill the node's time, so fetches of many partitions should wait for more. */
   isGathering(): boolean
-  /** A consumer has got a full answer, and will ask for more at once. */
+  /** A consumer is several answers behind, and will ask for more at once. */
   expectReader(): void
   /** Calls back in a later turn of the event loop, when the fetch may be answered, or a follower may send it. */
   answerLater(kind: FetchKind, answer: () => void): void

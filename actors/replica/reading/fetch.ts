@@ -320,7 +320,7 @@ function collect(
   // Deleting from a long-lived Set leaves garbage in V8's old generation, so start a new one.
   session.dirty = new Set()
   const answered: FetchEntry[] = []
-  let opened = 0
+  let [opened, isBehind] = [0, false]
   for (const entry of entries) {
     const position = currentPosition(ports, entry, options)
     const refusal = position.kind === 'readable' ? errors.get(entry) : undefined
@@ -332,7 +332,7 @@ function collect(
     // A follower that must truncate ignores the high watermark, so it gets it again afterwards.
     entry.sentHighWatermark = fetched.diverging === undefined ? fetched.highWatermark : -1
     entry.sentLogStartOffset = fetched.logStartOffset
-    if (isConsumerLeftBehind(entry, position, fetched)) ports.order?.expectReader()
+    isBehind ||= isConsumerLeftBehind(entry, position, fetched)
     if (mustRespond(fetched)) answered.push(entry)
     else if (fetched.hasMore) session.dirty.add(entry)
   }
@@ -342,6 +342,7 @@ function collect(
   if (options.withholds?.(partitions.reduce((sum, { records }) => sum + records.length, 0))) {
     return { sessionId: sessions.takeBack(session, entries, isFull), partitions: [] }
   }
+  if (isBehind) ports.order?.expectReader()
   return { sessionId: sessions.release(session, isFull), partitions }
 }
 

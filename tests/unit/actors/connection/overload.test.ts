@@ -147,7 +147,7 @@ test('writers get as much time as readers that fill their turn', async () => {
   assert.is(writes, 5)
 })
 
-for (const [writers, isReaderBehind, restMs] of [[10, true, 5], [10, false, 0], [2, true, 0]] as const) {
+for (const [writers, isReaderBehind, restMs] of [[10, true, 10], [10, false, 0], [2, true, 0]] as const) {
   test(`${writers} writers rest ${restMs} ms after a turn of 20 ms if ${isReaderBehind ? 'a' : 'no'} reader is behind`, async () => {
     const clock = fakeClock()
     let workMs = 0
@@ -161,7 +161,7 @@ for (const [writers, isReaderBehind, restMs] of [[10, true, 5], [10, false, 0], 
         order.worked(share, 'write', 20, MIB)
         if (isReaderBehind) order.expectReader()
       })
-    await clock.advance(100)
+    await clock.advance(200)
     assert.equal([restedMs[1], restedMs.length], [restMs, writers])
   })
 }
@@ -214,7 +214,7 @@ test('producers that wait for room count as a flood, and a write that arrives in
     order.worked(share, 'write', 20, 2 * MIB)
     order.expectReader()
   })
-  await clock.advance(4)
+  await clock.advance(9)
   assert.not(order.isFree('write'))
   await clock.advance(2)
   assert.ok(order.isFree('write'))
