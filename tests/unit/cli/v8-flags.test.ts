@@ -12,15 +12,15 @@ function flagsAt(oldMb: number, youngMb: number): string[] {
 test.after.each(() => void flagsAt(0, 0))
 
 test('a small heap keeps the flags of the start', () => {
-  assert.equal([flagsAt(29, 128), flagsAt(79, 31)], [[], []])
+  assert.equal([flagsAt(29, 128), flagsAt(44, 31)], [[], []])
   assert.not.ok(haveFlagsChanged())
 })
 
 test('a large heap grows less, until it has shrunk well below the limit', () => {
-  assert.equal(flagsAt(80, 1), ['--heap-growing-percent=50'])
+  assert.equal(flagsAt(45, 1), ['--heap-growing-percent=50'])
   assert.ok(haveFlagsChanged())
-  assert.equal(flagsAt(57, 1), [])
-  assert.equal(flagsAt(55, 1), ['--heap-growing-percent=200'])
+  assert.equal(flagsAt(32, 1), [])
+  assert.equal(flagsAt(31, 1), ['--heap-growing-percent=200'])
   assert.not.ok(haveFlagsChanged())
 })
 
