@@ -153,7 +153,7 @@ function createGathering(clock: Clock, release: FetchOrder['answerLater']) {
         const [first] = held[kind]
         if (first === undefined) continue
         // All go together, because a write is committed only when its last follower has it.
-        if (isGathering && clock.monotonic() - first.since < GATHER_MS[kind]) continue
+        if (isGathering && clock.monotonic() - first.since < GATHER_MS) continue
         for (const { answer } of held[kind].splice(0)) release(kind, answer)
       }
     },

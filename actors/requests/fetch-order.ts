@@ -3,8 +3,7 @@
 /** The fetch of a follower, or of a consumer. */
 export type FetchKind = 'replication' | 'read'
 
-/** Producers wait for the followers, so these get their answers sooner. */
-export const GATHER_MS: Record<FetchKind, number> = { replication: 300, read: 500 }
+export const GATHER_MS = 300
 
 export type FetchOrder = {
   /** Writes of tiny batches fill the node's time, so fetches of many partitions should wait for more. */

@@ -10,6 +10,8 @@ const WIDE_FROM = 16
 const THIN_BYTES_MAX = 64 * 1024 - 1
 /** The estimate of bytes is far too low in a compacted log, so the offsets count, too. */
 const THIN_RECORDS_MAX = 500
+/** A consumer that lacks so much of an average partition has waited long enough. */
+const READ_BYTES_ENOUGH = 12 * 1024
 
 /** The partitions of an answer that have records, and how many more bytes would still be thin. */
 type Tally = { partitions: number; bytesLeft: number }
@@ -44,7 +46,7 @@ export function isGatheredAnswer(
   { maxWaitMs, maxBytes }: Request<typeof Fetch>,
   { responses }: Response<typeof Fetch>,
 ): boolean {
-  if (maxWaitMs < GATHER_MS.replication || order?.isGathering() !== true) return false
+  if (maxWaitMs < GATHER_MS || order?.isGathering() !== true) return false
   const tally = { partitions: 0, bytesLeft: (maxBytes - 1) / 2 }
   for (const { partitions } of responses) {
     for (const { records } of partitions) {
@@ -57,7 +59,7 @@ export function isGatheredAnswer(
 }
 
 /** Whether the leader's next answer would have a few new records of many partitions. */
-function isWideAndThin({ dirty }: FetchSession, maxBytes: number): boolean {
+function isWideAndThin({ dirty, replicaId }: FetchSession, maxBytes: number): boolean {
   const tally = { partitions: 0, bytesLeft: maxBytes / 2 }
   for (const entry of dirty) {
     const log = entry.at?.log
@@ -69,7 +71,8 @@ function isWideAndThin({ dirty }: FetchSession, maxBytes: number): boolean {
     }
     if (reasonNotToWait(tally, part)) return false
   }
-  return tally.partitions >= WIDE_FROM
+  const meanBytes = (maxBytes / 2 - tally.bytesLeft) / tally.partitions
+  return tally.partitions >= WIDE_FROM && (replicaId >= 0 || meanBytes < READ_BYTES_ENOUGH)
 }
 
 /**
