@@ -148,12 +148,16 @@ export function createNatsNetwork(
       if (heard.length === 0 && publication.reply !== '')
         hops.fromServer(from.server, from, { ...size, payload: 0 }, () => noResponders(publication))
     }
+    // A message that follows a long synchronous call must not be answered before its own timestamp.
+    const aheadMs = from.machine.aheadMs()
+    const heldMs = aheadMs > promptMs / 2 ? aheadMs : 0
     const once = () => {
       const queueMs = network.queueMs(from.nodeId, to, from.lane, payload.length)
       if (queueMs > queueMsMax) return lost('queue')
       const late = queueMs + delay()
       // Messages of one connection stay in order, except for repeated and very late ones.
-      const at = late > 100 ? scheduler.now() + late : Math.max(from.lastAt, scheduler.now() + late)
+      const due = scheduler.now() + heldMs + late
+      const at = late > 100 ? due : Math.max(from.lastAt, due)
       if (late <= 100) from.lastAt = at
       scheduler.after(at - scheduler.now(), arrive)
     }
@@ -175,7 +179,7 @@ export function createNatsNetwork(
     }
     if (strikes('loss', network, random)) return void lost('chance')
     once()
-    if (strikes('repeat', network, random)) scheduler.after(delay(), arrive)
+    if (strikes('repeat', network, random)) scheduler.after(heldMs + delay(), arrive)
   }
 
   function hand(

@@ -124,6 +124,8 @@ export type Machine = Clock & {
   pauseUntil(at: number): void
   /** A synchronous call takes this long. The clocks show that at once, and nothing else runs until then. */
   block(ms: number): void
+  /** How far such calls have put its clocks ahead of the true time. */
+  aheadMs(): number
   isPaused(): boolean
   pendingTimers(): number
   /** Runs now, or after the pause. */
@@ -198,6 +200,7 @@ export function createMachine(scheduler: Scheduler, tell?: TraceListener, node =
       blockedUntil = trueNow() + ms
       machine.pauseUntil(blockedUntil)
     },
+    aheadMs: () => trueNow() - scheduler.now(),
     isPaused: () => scheduler.now() < pausedUntil,
     pendingTimers: () => pending,
     whenAwake(run) {
