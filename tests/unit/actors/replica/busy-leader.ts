@@ -25,12 +25,12 @@ export async function busyLeader() {
     fetchAgain: (sessionId: number) =>
       rig.ask(1, fetch, Fetch, 12, { sessionId, sessionEpoch: -1, topics: [] }),
     /** `offset` is for partition 0. The others are read from their start. */
-    fetchAll({ offset = 0, minBytes = 1, maxWaitMs = WAIT_MS } = {}) {
+    fetchAll({ offset = 0, minBytes = 1, maxWaitMs = WAIT_MS, partitionMaxBytes = 10_000 } = {}) {
       const partitions = PARTITIONS.map((partition) => ({
         partition,
         currentLeaderEpoch: 0,
         fetchOffset: partition === 0 ? offset : 0,
-        partitionMaxBytes: 10_000,
+        partitionMaxBytes,
       }))
       const topics = [{ topic: 'orders', partitions }]
       return rig.ask(1, fetch, Fetch, 12, {

@@ -54,6 +54,15 @@ test('a reader that lacks many bytes of one partition does not wait', async () =
   assert.is(await outcomeOf(rig.fetchAll()), 'records')
 })
 
+test('a consumer whose answer is large already does not wait', async () => {
+  await using rig = await busyLeader()
+  for (const expected of ['waits', 'records']) {
+    for (let index = 0; index < 20; index++)
+      await produceTo(rig, 1, 'orders', batchOf(['x'.repeat(7_000)]), { index })
+    assert.is(await outcomeOf(rig.fetchAll({ partitionMaxBytes: 1e6 })), expected)
+  }
+})
+
 test('a reader far behind in a compacted log does not wait', async () => {
   await using rig = await busyLeader()
   // Compaction has left a gap, so the mean size of an offset is less than a byte.
