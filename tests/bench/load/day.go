@@ -48,7 +48,7 @@ func siteWriter(options ...kgo.Opt) *kgo.Client {
 
 func busy(ctx context.Context) answer {
 	l := newLedger()
-	l.startGroups(ctx)
+	l.startGroups()
 	var isOver atomic.Bool
 	for p := range *producers {
 		step, options := l.write, []kgo.Opt{}
@@ -100,7 +100,7 @@ func (l *ledger) transact(ctx context.Context, writes *kgo.Client) {
 // The first burst opens the connections and warms the servers. The second one follows the caller's rest.
 func burst(ctx context.Context) answer {
 	l := newLedger()
-	l.startGroups(ctx)
+	l.startGroups()
 	writes := siteWriter()
 	once := func() answer {
 		began := l.now()

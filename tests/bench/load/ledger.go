@@ -3,13 +3,15 @@ package main
 import (
 	"context"
 	"encoding/binary"
+	"encoding/gob"
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"os/exec"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -34,6 +36,7 @@ type ledger struct {
 	plain             []byte
 	sent, acked, read atomic.Int64
 	failed            failures
+	readers           *exec.Cmd
 
 	lock    sync.Mutex
 	samples []*sample
@@ -86,63 +89,43 @@ func (l *ledger) write(ctx context.Context, writes *kgo.Client) {
 	writes.Produce(ctx, record, func(_ *kgo.Record, err error) { l.answered(followed, err) })
 }
 
-func (l *ledger) received(group int, record *kgo.Record) {
-	if len(record.Value) < 16 || binary.BigEndian.Uint64(record.Value) != l.id {
+// startGroups returns when each group has its partitions. The groups end with this process.
+func (l *ledger) startGroups() {
+	if *groups == 0 {
 		return
 	}
+	l.readers = exec.Command(must(os.Executable()), append([]string{"groups", "-ledger", fmt.Sprint(l.id)}, os.Args[2:]...)...)
+	l.readers.Stderr = os.Stderr
+	must(l.readers.StdinPipe())
+	reports := gob.NewDecoder(must(l.readers.StdoutPipe()))
+	if err := l.readers.Start(); err != nil {
+		fail(err)
+	}
+	take := func() {
+		var next poll
+		if err := reports.Decode(&next); err != nil {
+			fail(fmt.Errorf("the groups have ended: %w", err))
+		}
+		l.received(next)
+	}
+	take()
+	go func() {
+		for {
+			take()
+		}
+	}()
+}
+
+func (l *ledger) received(got poll) {
+	l.read.Add(int64(got.Records))
 	l.lock.Lock()
 	defer l.lock.Unlock()
-	if followed := l.samples[binary.BigEndian.Uint64(record.Value[8:])]; followed.read[group] == 0 {
-		followed.read[group] = l.now()
-		l.awaited--
-	}
-}
-
-// startGroups returns when each group has its partitions. They read from the present end of the topic.
-func (l *ledger) startGroups(ctx context.Context) {
-	admin := kadm.NewClient(client())
-	defer admin.Close()
-	var joining sync.WaitGroup
-	for group := range *groups {
-		name := fmt.Sprintf("%x-%d", l.id, group)
-		var err error
-		if !within(time.Minute, func() bool { err = commitEnds(ctx, admin, name); return err == nil }) {
-			fail(err)
+	for _, index := range got.Samples {
+		if followed := l.samples[index]; followed.read[got.Group] == 0 {
+			followed.read[got.Group] = got.At.Sub(l.began)
+			l.awaited--
 		}
-		joining.Add(1)
-		joined := sync.OnceFunc(joining.Done)
-		isolation := kgo.ReadUncommitted()
-		if *perCommit > 0 {
-			isolation = kgo.ReadCommitted()
-		}
-		reads := member(name, kgo.FetchIsolationLevel(isolation),
-			kgo.OnPartitionsAssigned(func(context.Context, *kgo.Client, map[string][]int32) { joined() }))
-		go func() {
-			for {
-				fetches := reads.PollFetches(ctx)
-				l.read.Add(int64(fetches.NumRecords()))
-				fetches.EachRecord(func(record *kgo.Record) { l.received(group, record) })
-			}
-		}()
 	}
-	joining.Wait()
-}
-
-func commitEnds(ctx context.Context, admin *kadm.Client, group string) error {
-	ends, err := admin.ListEndOffsets(ctx, *topic)
-	if err != nil {
-		return err
-	}
-	if err := ends.Error(); err != nil {
-		return err
-	}
-	return admin.CommitAllOffsets(ctx, group, ends.Offsets())
-}
-
-// member waits for records as long as Java's consumer does.
-func member(group string, options ...kgo.Opt) *kgo.Client {
-	return client(append(options,
-		kgo.ConsumeTopics(*topic), kgo.ConsumerGroup(group), kgo.FetchMaxWait(500*time.Millisecond))...)
 }
 
 func within(limit time.Duration, isDone func() bool) bool {

@@ -79,6 +79,7 @@ func main() {
 		"gap": gap, "topics": topics, "create": create, "delete": remove, "first": first, "healthy": healthy, "leader": leader,
 		"spread": spread, "scatter": scatter, "another": another, "overview": overview,
 		"busy": busy, "burst": burst, "pile": pile, "fill": fill, "backlog": backlog, "insync": insync,
+		"groups": readInGroups,
 	}
 	run, known := commands[command]
 	if !known {
