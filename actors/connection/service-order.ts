@@ -264,7 +264,9 @@ function createTurns(clock: Clock, waitingForRoom: () => number) {
     worked,
     /** Whether a request of this kind may begin without waiting. */
     isFree: (kind: WorkKind): boolean =>
-      hasTimeLeft(queues[kind]) && queues[kind].waiting.length === 0 && !(kind === 'write' && hasRested),
+      hasTimeLeft(queues[kind]) &&
+      queues[kind].waiting.length === 0 &&
+      !(kind === 'write' && hasRested),
     /** How long all requests of this kind have waited for their turn so far. */
     waitedMs: (kind: WorkKind): number => queues[kind].waitedMs,
   }

@@ -104,8 +104,13 @@ const FULL_BYTES_MIN = 128 * 1024
 const BEHIND_FROM_ANSWERS = 4
 
 /** The consumer needs several more answers of this size for the committed records that it lacks. */
-export function isConsumerLeftBehind({ session, fetchOffset }: FetchEntry, position: Position, { records }: FetchedPartition): boolean {
-  if (records.length < FULL_BYTES_MIN || session.replicaId >= 0 || position.kind !== 'readable') return false
+export function isConsumerLeftBehind(
+  { session, fetchOffset }: FetchEntry,
+  position: Position,
+  { records }: FetchedPartition,
+): boolean {
+  if (records.length < FULL_BYTES_MIN || session.replicaId >= 0 || position.kind !== 'readable')
+    return false
   const lacking = bytesToEnd(position.log, fetchOffset) - bytesToEnd(position.log, position.upTo)
   return lacking > BEHIND_FROM_ANSWERS * records.length
 }

@@ -34,7 +34,13 @@ export type OpenFiles = {
   closeAll(): void
 }
 
-export const closedFile = (disk: Disk, path: string): OpenFile => ({ disk, path, fd: -1, pins: 0, usedAt: 0 })
+export const closedFile = (disk: Disk, path: string): OpenFile => ({
+  disk,
+  path,
+  fd: -1,
+  pins: 0,
+  usedAt: 0,
+})
 
 const FEW_FILES = 4
 
@@ -47,7 +53,8 @@ export function createOpenFiles(limit: number | (() => number)): OpenFiles {
   const abandoned = new Set<number>()
 
   /** The files that no call uses, the least recently used first. */
-  const idleFiles = () => [...open].filter(({ pins }) => pins === 0).sort((a, b) => a.usedAt - b.usedAt)
+  const idleFiles = () =>
+    [...open].filter(({ pins }) => pins === 0).sort((a, b) => a.usedAt - b.usedAt)
 
   function makeRoom() {
     if (askLimit !== undefined && open.size >= filesMax) {
@@ -56,7 +63,8 @@ export function createOpenFiles(limit: number | (() => number)): OpenFiles {
     }
     if (open.size < filesMax) return
     // Close several, so that the next files need no sorting.
-    for (const file of idleFiles().slice(0, open.size - filesMax + Math.ceil(filesMax / 8))) close(file)
+    for (const file of idleFiles().slice(0, open.size - filesMax + Math.ceil(filesMax / 8)))
+      close(file)
   }
   function opened(file: OpenFile, mode: 'write' | 'create'): number {
     makeRoom()

@@ -72,7 +72,10 @@ export function isQuickAt(log: LogState, from: number): boolean {
  * Whether a read has used no device although it took long. That happens whenever another process gets
  * the core, and to every prefetch of a busy node.
  */
-function wasOnlyDelayed({ directory, shared: { quickReads: store } }: LogState, ms: number): boolean {
+function wasOnlyDelayed(
+  { directory, shared: { quickReads: store } }: LogState,
+  ms: number,
+): boolean {
   const before = store.blocksRead
   store.blocksRead = directory.disk.blocksRead()
   return before !== undefined && store.blocksRead === before && ms < CACHED_MS_MAX
@@ -97,7 +100,12 @@ export const beginPrefetch = ({ shared, directory }: LogState) => ({
   blocksRead: directory.disk.blocksRead(),
 })
 
-export function notePrefetch(log: LogState, from: number, range: Range, began: ReturnType<typeof beginPrefetch>): void {
+export function notePrefetch(
+  log: LogState,
+  from: number,
+  range: Range,
+  began: ReturnType<typeof beginPrefetch>,
+): void {
   const nowMs = log.shared.clock.monotonic()
   const bytes = range.end - range.start
   // The bytes of the last prefetch are cached even on a slow disk, so they say nothing about the next.
@@ -106,7 +114,9 @@ export function notePrefetch(log: LogState, from: number, range: Range, began: R
   if (newBytes < BYTES_MIN || bytes > BYTES_MAX) return
   const ms = nowMs - began.atMs
   // Several prefetches may end together, and only the first of them sees the counter change.
-  const isCached = ms < QUICK_MS || (wasOnlyDelayed(log, ms) && log.shared.quickReads.blocksRead === began.blocksRead)
+  const isCached =
+    ms < QUICK_MS ||
+    (wasOnlyDelayed(log, ms) && log.shared.quickReads.blocksRead === began.blocksRead)
   if (isCached) expectQuickRead(log, from, nowMs)
 }
 

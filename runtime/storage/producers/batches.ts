@@ -4,7 +4,13 @@
  * They are packed into one array of numbers. With 100 producers on 600 partitions, a broker has 300,000 of
  * them. As objects, they would be most of its heap, and each append would miss the processor's cache ten times.
  */
-import { lastOffset, lastOffsetDelta, lastSequence, maxTimestamp, partitionLeaderEpoch } from '../../../transport/records/batch.ts'
+import {
+  lastOffset,
+  lastOffsetDelta,
+  lastSequence,
+  maxTimestamp,
+  partitionLeaderEpoch,
+} from '../../../transport/records/batch.ts'
 
 export const IN_FLIGHT_MAX = 5
 /** For the current leader epoch and the two before it. */
@@ -25,14 +31,28 @@ export type PackedBatches = number[]
 const [SEQUENCE, OFFSET, DELTA, TIMESTAMP, EPOCH, IS_EXTRA, FIELDS] = [0, 1, 2, 3, 4, 5, 6]
 
 /** Adds the next row of a snapshot, which has no leader epoch. */
-export function withStored(packed: PackedBatches, row: Omit<ProducerBatch, 'isExtraInSnapshot'>): PackedBatches {
-  const longer = packed.concat([row.lastSequence, row.lastOffset, row.offsetDelta, row.timestamp, NONE, 0])
+export function withStored(
+  packed: PackedBatches,
+  row: Omit<ProducerBatch, 'isExtraInSnapshot'>,
+): PackedBatches {
+  const longer = packed.concat([
+    row.lastSequence,
+    row.lastOffset,
+    row.offsetDelta,
+    row.timestamp,
+    NONE,
+    0,
+  ])
   if (packed.length > 0) longer[packed.length - FIELDS + IS_EXTRA] = 1
   return longer
 }
 
-export function setLeaderEpochs(packed: PackedBatches, epochAt: (offset: number) => number | undefined): void {
-  for (let at = 0; at < packed.length; at += FIELDS) packed[at + EPOCH] = epochAt(packed[at + OFFSET] ?? NONE) ?? NONE
+export function setLeaderEpochs(
+  packed: PackedBatches,
+  epochAt: (offset: number) => number | undefined,
+): void {
+  for (let at = 0; at < packed.length; at += FIELDS)
+    packed[at + EPOCH] = epochAt(packed[at + OFFSET] ?? NONE) ?? NONE
 }
 
 /** If there is no such batch, this returns what Kafka's snapshots have for a producer without batches. */
@@ -47,16 +67,20 @@ const batchAt = (packed: PackedBatches, at: number): ProducerBatch => ({
 export const unpackBatches = (packed: PackedBatches): ProducerBatch[] =>
   Array.from({ length: packed.length / FIELDS }, (_, index) => batchAt(packed, index * FIELDS))
 
-export const lastBatch = (packed: PackedBatches): ProducerBatch => batchAt(packed, Math.max(0, packed.length - FIELDS))
-export const lastSequenceIn = (packed: PackedBatches): number => packed.at(SEQUENCE - FIELDS) ?? NONE
-export const lastTimestampIn = (packed: PackedBatches): number => packed.at(TIMESTAMP - FIELDS) ?? NONE
+export const lastBatch = (packed: PackedBatches): ProducerBatch =>
+  batchAt(packed, Math.max(0, packed.length - FIELDS))
+export const lastSequenceIn = (packed: PackedBatches): number =>
+  packed.at(SEQUENCE - FIELDS) ?? NONE
+export const lastTimestampIn = (packed: PackedBatches): number =>
+  packed.at(TIMESTAMP - FIELDS) ?? NONE
 
 /** Where the fifth batch from the end begins; negative if there are fewer. */
 const firstInFlight = (packed: PackedBatches): number => packed.length - IN_FLIGHT_MAX * FIELDS
 
 /** Whether the last five batches have the leader epoch of this one. */
 export const followsFive = (packed: PackedBatches, b: Buffer, at: number): boolean =>
-  firstInFlight(packed) >= 0 && packed[firstInFlight(packed) + EPOCH] === partitionLeaderEpoch(b, at)
+  firstInFlight(packed) >= 0 &&
+  packed[firstInFlight(packed) + EPOCH] === partitionLeaderEpoch(b, at)
 
 function describe(packed: PackedBatches, to: number, b: Buffer, at: number): void {
   packed[to + SEQUENCE] = lastSequence(b, at)
@@ -86,7 +110,12 @@ export function remember(packed: PackedBatches, b: Buffer, at: number): PackedBa
  * @param spare an earlier result that is no longer needed
  * @returns the batch that has left the last five
  */
-export function slide(packed: PackedBatches, b: Buffer, at: number, spare?: PackedBatches): PackedBatches {
+export function slide(
+  packed: PackedBatches,
+  b: Buffer,
+  at: number,
+  spare?: PackedBatches,
+): PackedBatches {
   const [first, last] = [firstInFlight(packed), packed.length - FIELDS]
   const forgotten = spare ?? packed.slice(0, FIELDS)
   for (let field = 0; field < FIELDS; field++) forgotten[field] = packed[first + field] ?? NONE
@@ -96,4 +125,6 @@ export function slide(packed: PackedBatches, b: Buffer, at: number, spare?: Pack
 }
 
 export const slideBack = (packed: PackedBatches, forgotten: PackedBatches): PackedBatches =>
-  packed.slice(0, firstInFlight(packed)).concat(forgotten, packed.slice(firstInFlight(packed), -FIELDS))
+  packed
+    .slice(0, firstInFlight(packed))
+    .concat(forgotten, packed.slice(firstInFlight(packed), -FIELDS))

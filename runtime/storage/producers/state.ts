@@ -27,7 +27,19 @@ import {
   usualMarker,
 } from '../../../transport/records/control.ts'
 import { records } from '../../../transport/records/records.ts'
-import { followsFive, IN_FLIGHT_MAX, lastBatch, lastSequenceIn, lastTimestampIn, type PackedBatches, type ProducerBatch, remember, slide, slideBack, unpackBatches } from './batches.ts'
+import {
+  followsFive,
+  IN_FLIGHT_MAX,
+  lastBatch,
+  lastSequenceIn,
+  lastTimestampIn,
+  type PackedBatches,
+  type ProducerBatch,
+  remember,
+  slide,
+  slideBack,
+  unpackBatches,
+} from './batches.ts'
 
 const CHANGES_KEPT = 32
 const NONE = -1

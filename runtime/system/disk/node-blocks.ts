@@ -2,7 +2,13 @@
 import { statfsSync } from 'node:fs'
 
 /** Linux counts no blocks for some other file systems, such as those of FUSE. The numbers are from statfs(2). */
-const counted = { ext4: 0xef53, xfs: 0x5846_5342, btrfs: 0x9123_683e, tmpfs: 0x0102_1994, overlay: 0x794c_7630 }
+const counted = {
+  ext4: 0xef53,
+  xfs: 0x5846_5342,
+  btrfs: 0x9123_683e,
+  tmpfs: 0x0102_1994,
+  overlay: 0x794c_7630,
+}
 
 /** A sandbox or a small kernel counts nothing. That shows in the writes, which every node makes. */
 function blocksRead(): number | undefined {

@@ -6,10 +6,11 @@
  * An epoch table may also have epochs in which the leader wrote nothing. A producer snapshot may
  * also have producers whose batches were deleted.
  */
-import { unpackBatches } from '../../../runtime/storage/producers/batches.ts'
+
 import { LEADER_EPOCHS, readEpochs } from '../../../runtime/storage/files/checkpoints.ts'
 import { MalformedFileError } from '../../../runtime/storage/files/small-files.ts'
 import { readProducerSnapshot } from '../../../runtime/storage/log/producer-snapshot.ts'
+import { unpackBatches } from '../../../runtime/storage/producers/batches.ts'
 import { maxTimestamp, recordCount } from '../../../transport/records/batch.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
 import type { Entry, Logs, LogView } from './logs.ts'
@@ -206,7 +207,9 @@ function checkProducers(node: SimNode, { folder, entries, end }: LogView): void 
     must(offset <= end, 'S7', 'no producer snapshot is beyond the log end', details)
     for (const [id, { epoch, batches }] of wanted) {
       const held = found.get(id)
-      const kept = unpackBatches(held?.batches ?? []).filter(({ lastOffset }) => lastOffset >= first)
+      const kept = unpackBatches(held?.batches ?? []).filter(
+        ({ lastOffset }) => lastOffset >= first,
+      )
       // The producer may have expired after an old batch, and the log has then forgotten those up to it.
       const lost = batches.length - kept.length
       const isExpired = lost > 0 && mayExpire(batches[lost - 1]!)

@@ -147,7 +147,11 @@ test('writers get as much time as readers that fill their turn', async () => {
   assert.is(writes, 5)
 })
 
-for (const [writers, isReaderBehind, restMs] of [[10, true, 10], [10, false, 0], [2, true, 0]] as const) {
+for (const [writers, isReaderBehind, restMs] of [
+  [10, true, 10],
+  [10, false, 0],
+  [2, true, 0],
+] as const) {
   test(`${writers} writers rest ${restMs} ms after a turn of 20 ms if ${isReaderBehind ? 'a' : 'no'} reader is behind`, async () => {
     const clock = fakeClock()
     let workMs = 0

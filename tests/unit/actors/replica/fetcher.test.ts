@@ -71,7 +71,11 @@ function fetcherOf(...replicas: Replica[]) {
   const retries: boolean[] = []
   const gathering = { isOn: false, held: [] as (() => void)[] }
   const fetcher = createFetcher({
-    order: { expectReader() {}, isGathering: () => gathering.isOn, answerLater: (_, go) => gathering.held.push(go) },
+    order: {
+      expectReader() {},
+      isGathering: () => gathering.isOn,
+      answerLater: (_, go) => gathering.held.push(go),
+    },
     leaderId: 1,
     nodeId: 2,
     clock,

@@ -143,7 +143,9 @@ test('prefetches that end together all count as reads from the disk', async () =
   const disk = { ...nodeDisk, prefetch, blockCounter: () => () => blocks }
   await using bench: Bench = temporaryStorage({ tailBytesMax: 0, disk })
   const store = await bench.start()
-  const logs = [0, 1, 2, 3].map((partition) => store.create({ ...of, partition }, topicId, logConfig))
+  const logs = [0, 1, 2, 3].map((partition) =>
+    store.create({ ...of, partition }, topicId, logConfig),
+  )
   for (const log of logs) for (let batch = 0; batch < 5; batch++) append(log, large())
   await Promise.all(logs.map((log) => log.prefetch(0, 700_000)))
   assert.ok(logs.every((log) => log.isCold(0)))

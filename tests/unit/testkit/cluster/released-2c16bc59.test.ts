@@ -1,10 +1,11 @@
 /** A data folder of the release 2c16bc59 can still be opened. One producer wrote under three leaders in turn. */
-import { unpackBatches } from '../../../../runtime/storage/producers/batches.ts'
+
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../../../cli/package/index.ts'
 import { readProducerSnapshot } from '../../../../runtime/storage/log/producer-snapshot.ts'
+import { unpackBatches } from '../../../../runtime/storage/producers/batches.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
 import { recordsOf, releasedFolder, writeNew } from './support/released.ts'
 
