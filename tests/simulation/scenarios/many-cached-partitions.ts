@@ -28,7 +28,7 @@ export const scenario: Scenario = {
     await harness.pass(500)
     async function write() {
       await harness.within(9_000, 'records are written', writeToAll(client, 'cold', ALL, 9_000))
-      for (let megabytes = 0; megabytes < 5; megabytes++)
+      for (let megabytes = 0; megabytes < 7; megabytes++)
         await harness.within(
           9_000,
           'others replace them in memory',
