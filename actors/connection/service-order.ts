@@ -13,7 +13,7 @@
  *
  * Rests. A consumer has one fetch at a time, so it is in no queue while its answer travels. Many producers
  * always are, and would take each such moment. A consumer that has fallen behind would never catch up.
- * So after a turn in which one got a full answer, flooding writes rest for a part of that turn's time
+ * So after a turn in which one was several answers behind, flooding writes rest for a part of that turn's time
  * (anticipatory scheduling; Iyer and Druschel, 2001). If it does not use the rest, they lose a third at most.
  *
  * Memory. A large Produce request is read only if the node has room for it, and otherwise stays with
@@ -54,7 +54,7 @@ const PAID_WITHIN_MS = 1_000
 
 /** Fewer producers than this leave gaps by themselves. */
 const FLOOD_FROM_WRITERS = 3
-/** Of the whole turn, since the nodes of one process also wait for each other. */
+/** Writes rest for this share of the whole turn, since the nodes of one process also wait for each other. */
 const REST_SHARE = 1 / 2
 
 const MIB = 1024 * 1024
