@@ -11,10 +11,7 @@
  * ten. If every turn were followed by answers, the rate would fall to less than half. So while such
  * writes keep a node busy, it answers and sends fetches of many partitions only every `GATHER_MS`.
  *
- * Rests. A consumer has one fetch at a time, so it is in no queue while its answer travels. Many producers
- * always are, and would take each such moment. A consumer that has fallen behind would never catch up.
- * So after a turn in which one was several answers behind, flooding writes rest for a part of that turn's time
- * (anticipatory scheduling; Iyer and Druschel, 2001). If it does not use the rest, they lose a third at most.
+ * Rests. Flooding writes pause for a consumer that has fallen behind (`rests.ts`).
  *
  * Memory. A large Produce request is read only if the node has room for it, and otherwise stays with
  * its client. Once its records are in the log, it holds none. But the followers still have to copy
@@ -25,6 +22,7 @@
 import { invariant } from '../common/invariant.ts'
 import type { Clock } from '../ports/clock.ts'
 import { type FetchKind, type FetchOrder, GATHER_MS } from '../requests/fetch-order.ts'
+import { createRests } from './rests.ts'
 
 /**
  * The kinds of requests, in the order in which a turn serves them. `control` is what nodes send apart
@@ -51,11 +49,6 @@ const WATCH_FROM_MS = 5
  * include a pause of the whole process, so the wait has this limit.
  */
 const PAID_WITHIN_MS = 1_000
-
-/** Fewer producers than this leave gaps by themselves. */
-const FLOOD_FROM_WRITERS = 3
-/** Writes rest for this share of the whole turn, since the nodes of one process also wait for each other. */
-const REST_SHARE = 1 / 2
 
 const MIB = 1024 * 1024
 /** The time of writes in a turn from which the node counts as busy with them. */
@@ -160,38 +153,6 @@ function createGathering(clock: Clock, release: FetchOrder['answerLater']) {
   }
 }
 
-/** Lets writes rest for a moment, so that consumers that have fallen behind can fetch again. */
-function createRests(clock: Clock, onEnd: () => void) {
-  let [isReaderBehind, isResting] = [false, false]
-  /** When the writes of the last turn began, if many had to wait then. */
-  let floodedAt: number | undefined
-  /** The last rest was this much too long. On Windows, a timer may take 15 ms. */
-  let excessMs = 0
-  return {
-    isResting: (): boolean => isResting,
-    expectReader(): void {
-      isReaderBehind = true
-    },
-    afterTurn(waitingWriters: number): void {
-      if (isResting) return
-      const now = clock.monotonic()
-      const isFlooded = waitingWriters >= FLOOD_FROM_WRITERS
-      const dueMs = isFlooded && isReaderBehind ? (now - (floodedAt ?? now)) * REST_SHARE : 0
-      const restMs = Math.min(dueMs - excessMs, TURN_MS)
-      excessMs = Math.max(0, -restMs)
-      isReaderBehind = false
-      isResting = restMs >= 1
-      floodedAt = isFlooded && !isResting ? now : undefined
-      if (!isResting) return
-      clock.setTimeout(() => {
-        isResting = false
-        excessMs = Math.min(TURN_MS / 2, Math.max(0, clock.monotonic() - now - restMs))
-        onEnd()
-      }, restMs)
-    },
-  }
-}
-
 function serve(queue: Queue, clock: Clock): void {
   while (hasTimeLeft(queue)) {
     const next = queue.waiting.shift()
@@ -207,7 +168,7 @@ function createTurns(clock: Clock, waitingForRoom: () => number) {
   const queues: Record<WorkKind, Queue> = { control: newQueue(), replication: newQueue(), other: newQueue(), read: newQueue(), write: newQueue() }
   const { afterTurn, ...gathering } = createGathering(clock, answerFetch)
   const rests = createRests(clock, watchTurn)
-  let [isWatched, hasRested] = [false, false]
+  let isWatched = false
 
   function watchTurn(): void {
     if (isWatched) return
@@ -217,17 +178,16 @@ function createTurns(clock: Clock, waitingForRoom: () => number) {
 
   function beginTurn(): void {
     // A turn of rest does not mean that the writes have ended.
-    if (!hasRested) afterTurn(queues.write)
+    if (!rests.holdsWrites()) afterTurn(queues.write)
     rests.afterTurn(queues.write.waiting.length + waitingForRoom())
-    hasRested = rests.isResting()
     queues.write.owedMs = Math.max(queues.read.turnMs, queues.other.turnMs)
     isWatched = false
-    if (gathering.isGathering() && !hasRested) watchTurn()
+    if (gathering.isGathering() && !rests.holdsWrites()) watchTurn()
     for (const kind of workKinds) {
       const queue = queues[kind]
       queue.turnMs = 0
       queue.turnBytes = 0
-      if (kind === 'write' && hasRested) continue
+      if (kind === 'write' && rests.holdsWrites()) continue
       serve(queue, clock)
       invariant(isWatched || queue.waiting.length === 0, 'W10: a turn follows while work waits')
     }
@@ -266,7 +226,7 @@ function createTurns(clock: Clock, waitingForRoom: () => number) {
     isFree: (kind: WorkKind): boolean =>
       hasTimeLeft(queues[kind]) &&
       queues[kind].waiting.length === 0 &&
-      !(kind === 'write' && hasRested),
+      !(kind === 'write' && rests.holdsWrites()),
     /** How long all requests of this kind have waited for their turn so far. */
     waitedMs: (kind: WorkKind): number => queues[kind].waitedMs,
   }

@@ -183,6 +183,13 @@ export const clusterWords = {
     anotherElected: 'another leads',
     removed: 'removed',
   },
+  writeRest: {
+    calmTurn: 'few producers wait',
+    floodedTurn: 'many producers wait',
+    shortTurn: 'too short for a rest',
+    readerBehind: 'a consumer is behind',
+    restOver: 'rest is over',
+  },
   fetchWait: {
     tooLittle: 'too few records',
     thin: 'thinly spread',

@@ -54,7 +54,7 @@ export const busyNodeMutants: Mutant[] = [
     name: 'flooding writes do not rest for a reader that is behind',
     rules: ['W10'],
     patches: instead(
-      ORDER,
+      'actors/connection/rests.ts',
       'createRests',
       '(...all) => ({ ...original(...all), expectReader() {} })',
     ),

@@ -20,8 +20,8 @@ const chartIds = (): string[] =>
     .flatMap((text) => /createMachine\(\{.*?\bid: '(.+?)'/s.exec(text)?.[1] ?? [])
     // The test kit and the playground host these two, and a simulation has neither.
     .filter((id) => !['lesson', 'player', 'search'].includes(id))
-    // Nodes always have listeners, so reports would slow down each waiting fetch.
-    .filter((id) => id !== 'fetchWait')
+    // Nodes always have listeners, so reports would slow down each waiting fetch and each busy turn.
+    .filter((id) => !['fetchWait', 'writeRest'].includes(id))
 
 test('every chart reports its changes of state, and names what it decides about', async () => {
   const workload = ['groups', 'consumers', 'streams', 'shares', 'transactions', 'schemas'] as const

@@ -37,6 +37,7 @@ const advice: Record<string, string> = {
 
 export function whyEmpty(chart: string): string {
   if (chart === 'fetchWait') return 'Fetches are too frequent to be listed or recorded here.'
+  if (chart === 'writeRest') return 'Rests are too frequent to be listed or recorded here.'
   if (isLive()) return `This chart runs nowhere now. ${advice[chart] ?? ''}`
   return status.value?.nodes.every(({ condition }) => condition === 'stopped')
     ? 'No node runs at this moment of the replay.'
