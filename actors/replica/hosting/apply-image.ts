@@ -7,6 +7,7 @@ import type { MetadataDelta } from '../../metadata/image.ts'
 import { orOffline } from '../state/assignments.ts'
 import type { Replica } from '../state/replica.ts'
 import type { Loading, LoadingPorts as Ports } from './loading.ts'
+import type { Step } from './slices.ts'
 import { areUnusedAtRest } from './unused.ts'
 
 /** A replica that is not loaded takes less time than a look at the clock and a `yield`. */
@@ -32,7 +33,11 @@ export function createImageSteps(ports: Ports, loading: Loading) {
   }
 
   /** @param isAtRest a later change that ends this comes with a delta of its own */
-  function* applyPartitions(topicId: string, partitions: Iterable<number>, isAtRest: boolean) {
+  function* applyPartitions(
+    topicId: string,
+    partitions: Iterable<number>,
+    isAtRest: boolean,
+  ): Generator<Step> {
     const isWatched = !isAtRest || loading.watches(topicId)
     const loaded = table.partitionsOf(topicId)
     let count = 0
@@ -40,12 +45,12 @@ export function createImageSteps(ports: Ports, loading: Loading) {
       const isLoaded = loaded?.has(partition) === true
       const isDue = isLoaded ? !areReplicasNew : isWatched
       const hasUsedChart = isDue && loading.apply({ topicId, partition })
-      if (++count % UNUSED_PER_STEP === 0 || hasUsedChart) yield
+      if (++count % UNUSED_PER_STEP === 0 || hasUsedChart) yield isLoaded ? 'urgent' : undefined
     }
     yield
   }
 
-  function* applyDelta(delta: MetadataDelta, all: readonly string[] | undefined): Generator<void> {
+  function* applyDelta(delta: MetadataDelta, all: readonly string[] | undefined): Generator<Step> {
     for (const topicId of delta.deletedTopics.keys()) yield* removeTopic(topicId)
     if (all === undefined && delta.changedPartitions.size === 0) return
     const isAtRest = areUnusedAtRest(ports)

@@ -19,6 +19,12 @@ const SLICE_MS_MAX = 5
  */
 const BUSY_FROM_MS = 15
 const BUSY_SLICE_MS_MAX = 50
+/** Followers and clients that wait for a new leader also retry in short turns. Their work is in vain. */
+const URGENT_TIMES_BUSY = 2
+
+/** A task yields `urgent` after a step for which clients or followers may have waited. */
+// biome-ignore lint/suspicious/noConfusingVoidType: most tasks yield nothing
+export type Step = 'urgent' | void
 
 /** The time of all slices in this process. It does not count as busy, or they would lengthen each other. */
 let slicedMs = 0
@@ -28,15 +34,19 @@ let slicedMs = 0
  * @param stepsMax also ends a slice, since simulated time stands still within a turn
  */
 export function inSlices(clock: Clock, halt: (why: unknown) => void, stepsMax = Infinity) {
-  const tasks: Iterator<void>[] = []
+  const tasks: Iterator<Step>[] = []
+  let wasUrgent = false
   let turn: Timer | undefined
 
   function run(sliceMs: number): void {
     turn = undefined
     const began = clock.monotonic()
     let steps = 0
+    wasUrgent = false
     for (let task = tasks[0]; task !== undefined; task = tasks[0]) {
-      if (task.next().done) tasks.shift()
+      const { done, value } = task.next()
+      if (done) tasks.shift()
+      wasUrgent ||= value === 'urgent'
       if (++steps >= stepsMax || clock.monotonic() - began >= sliceMs) break
     }
     slicedMs += Math.round(clock.monotonic() - began)
@@ -50,8 +60,9 @@ export function inSlices(clock: Clock, halt: (why: unknown) => void, stepsMax = 
       const pauseMs = clock.monotonic() - pausedAt
       const busyMs = pauseMs - (slicedMs - slicedBefore)
       const usualMs = Math.min(SLICE_MS + pauseMs * SHARE_OF_PAUSE, SLICE_MS_MAX)
+      const dueMs = wasUrgent ? busyMs * URGENT_TIMES_BUSY : busyMs - BUSY_FROM_MS
       try {
-        run(Math.max(usualMs, Math.min(busyMs - BUSY_FROM_MS, BUSY_SLICE_MS_MAX)))
+        run(Math.max(usualMs, Math.min(dueMs, BUSY_SLICE_MS_MAX)))
       } catch (error) {
         halt(error)
       }
@@ -60,7 +71,7 @@ export function inSlices(clock: Clock, halt: (why: unknown) => void, stepsMax = 
 
   return {
     /** A slice can end wherever the task yields. */
-    add: (task: Iterator<void>): void => void tasks.push(task),
+    add: (task: Iterator<Step>): void => void tasks.push(task),
     /**
      * Runs what fits into this turn, and the rest in later turns. New tasks come after all others.
      */

@@ -4,11 +4,11 @@ import { inSlices } from '../../../../actors/replica/hosting/slices.ts'
 import { fakeClock } from '../../../support/clock.ts'
 
 /** Each node has endless steps of 1 ms. @returns how long the slices of the tenth turn take together */
-async function slicedMs(nodes: number, otherWorkMs: number): Promise<number> {
+async function slicedMs(nodes: number, otherWorkMs: number, step?: 'urgent'): Promise<number> {
   let now = 0
   const timers = fakeClock()
   function* steps() {
-    for (; ; yield) now++
+    for (; ; yield step) now++
   }
   for (let node = 0; node < nodes; node++) {
     const slices = inSlices({ ...timers, monotonic: () => now }, () => assert.unreachable())
@@ -28,6 +28,12 @@ test('new leaderships keep their share of a busy event loop, up to a limit', asy
   const found = []
   for (const otherWorkMs of [0, 20, 60, 5_000]) found.push(await slicedMs(1, otherWorkMs))
   assert.equal(found, [1, 5, 45, 50])
+})
+
+test('changes of loaded replicas get two thirds of short turns, too', async () => {
+  const found = []
+  for (const otherWorkMs of [0, 10, 60]) found.push(await slicedMs(1, otherWorkMs, 'urgent'))
+  assert.equal(found, [1, 20, 50])
 })
 
 test('the slices of many nodes in one process do not drive each other up', async () => {
