@@ -13,16 +13,13 @@
  *
  * Rests. Flooding writes pause for a consumer that has fallen behind (`rests.ts`).
  *
- * Memory. A large Produce request is read only if the node has room for it, and otherwise stays with
- * its client. Once its records are in the log, it holds none. But the followers still have to copy
- * them, so it counts until its answer. If they fall behind, each connection is limited to one
- * write at a time, as it always is in Kafka. Writes never stop for that reason, because a follower
- * that hangs must not hold up the partitions of others.
+ * Memory. All producers share one budget (`write-budget.ts`).
  */
 import { invariant } from '../common/invariant.ts'
 import type { Clock } from '../ports/clock.ts'
 import { type FetchKind, type FetchOrder, GATHER_MS } from '../requests/fetch-order.ts'
 import { createRests } from './rests.ts'
+import { createRoom, writeBudget } from './write-budget.ts'
 
 /**
  * The kinds of requests, in the order in which a turn serves them. `control` is what nodes send apart
@@ -50,26 +47,10 @@ const WATCH_FROM_MS = 5
  */
 const PAID_WITHIN_MS = 1_000
 
-const MIB = 1024 * 1024
 /** The time of writes in a turn from which the node counts as busy with them. */
 const GATHER_FROM_MS = 10
 /** Writes that bring more in a millisecond of work have large batches, so gathering would save nothing. */
 const THIN_BYTES_PER_MS = 40 * 1024
-
-export const writeBudget = {
-  /** Large requests that are being read, or wait for their turn. */
-  readingBytes: 8 * MIB,
-  /** Requests that have begun, and wait for their answer. */
-  unansweredBytes: 32 * MIB,
-} as const
-
-/** A declared length proves nothing, so one request cannot reserve the whole budget. */
-const RESERVED_BYTES_MAX = writeBudget.readingBytes / 4
-/**
- * A sender that is slower than this keeps no others waiting: it is still read, but no longer counts.
- * The limit is in checks, because a long turn of the node is not the sender's fault.
- */
-const [CHECK_MS, CHECKS_MAX] = [10, 10]
 
 /** The state of one connection in the order of service. */
 export type Share = {
@@ -232,69 +213,15 @@ function createTurns(clock: Clock, waitingForRoom: () => number) {
   }
 }
 
-const fitsBudget = (readingBytes: number): boolean => readingBytes <= writeBudget.readingBytes
-
-/** Room for large requests. Connections get it in the order in which they ask, so none starves. */
-function createRoom(clock: Clock) {
-  const asking = new Map<Share, { bytes: number; onRoom(): void }>()
-  const reserved = new Map<Share, { bytes: number; checks: number }>()
-  let readingBytes = 0
-  let isChecking = false
-
-  function reserve(share: Share, bytes: number): void {
-    reserved.set(share, { bytes, checks: 0 })
-    readingBytes += bytes
-  }
-
-  function release(share: Share): void {
-    asking.delete(share)
-    readingBytes -= reserved.get(share)?.bytes ?? 0
-    reserved.delete(share)
-    for (const [next, { bytes, onRoom }] of asking) {
-      if (!fitsBudget(readingBytes + bytes)) return
-      asking.delete(next)
-      reserve(next, bytes)
-      onRoom()
-    }
-  }
-
-  function checkLater(): void {
-    if (isChecking || reserved.size === 0) return
-    isChecking = true
-    clock.setTimeout(() => {
-      isChecking = false
-      for (const [share, room] of [...reserved])
-        if (share.waits === 0 && ++room.checks >= CHECKS_MAX) release(share)
-      checkLater()
-    }, CHECK_MS)
-  }
-
-  return {
-    /** @returns whether the request may be read now. If not, `onRoom` is called when it may. */
-    askForRoom(share: Share, declaredBytes: number, onRoom: () => void): boolean {
-      invariant(!reserved.has(share), 'W11: a connection has room for one request at a time')
-      const bytes = Math.min(declaredBytes, RESERVED_BYTES_MAX)
-      const isFree = asking.size === 0 && fitsBudget(readingBytes + bytes)
-      if (isFree) reserve(share, bytes)
-      else asking.set(share, { bytes, onRoom })
-      checkLater()
-      return isFree
-    },
-    /** The request has begun, or its connection has ended. */
-    releaseRoom: release,
-    waitingForRoom: (): number => asking.size,
-    readingBytes: (): number => readingBytes,
-  }
-}
-
 export type ServiceOrder = ReturnType<typeof createServiceOrder>
 
 /** All listeners of a node share one order. */
 export function createServiceOrder(clock: Clock) {
-  const { waitingForRoom, ...room } = createRoom(clock)
+  const { waitingForRoom, ...room } = createRoom(clock, (): boolean => !turns.isFree('write'))
+  const turns = createTurns(clock, waitingForRoom)
   let unansweredBytes = 0
   return {
-    ...createTurns(clock, waitingForRoom),
+    ...turns,
     ...room,
     /** @param bytes of a Produce request that has begun; negative when it ends */
     countUnanswered(bytes: number): void {

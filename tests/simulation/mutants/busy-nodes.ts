@@ -63,7 +63,7 @@ export const busyNodeMutants: Mutant[] = [
   {
     name: 'large requests are read without a budget',
     rules: ['W11'],
-    patches: instead(ORDER, 'fitsBudget', '() => true'),
+    patches: instead('actors/connection/write-budget.ts', 'fitsBudget', '() => true'),
     run: largeWrites,
   },
   {

@@ -1,4 +1,4 @@
-import { writeBudget } from '../../../actors/connection/service-order.ts'
+import { writeBudget } from '../../../actors/connection/write-budget.ts'
 import { writeToAll } from '../clients/flood.ts'
 import { replicaScript, type Scenario } from '../world/harness.ts'
 

@@ -7,8 +7,8 @@ import {
   createServiceOrder,
   newShare,
   TURN_MS,
-  writeBudget,
 } from '../../../../actors/connection/service-order.ts'
+import { createRoom, writeBudget } from '../../../../actors/connection/write-budget.ts'
 import { createAuthority } from '../../../../testkit/security/certificate.ts'
 import type { Request } from '../../../../transport/protocol/api.ts'
 import { Produce } from '../../../../transport/schemas/00-produce.ts'
@@ -231,6 +231,24 @@ test('senders that have been slow for a while keep nobody waiting', async () => 
   await clock.advance(200)
   assert.ok(order.askForRoom(newShare(), MIB, () => {}))
 })
+
+for (const [node, waitMs] of [
+  ['idle', 120],
+  ['busy', 1_200],
+] as const) {
+  test(`100 slow senders delay a producer by ${waitMs} ms if the node is ${node}`, async () => {
+    const clock = fakeClock()
+    const room = createRoom(clock, () => node === 'busy')
+    for (let count = 0; count < 100; count++) room.askForRoom(newShare(), MIB, () => {})
+    const askedAt = clock.monotonic()
+    let waitedMs = 0
+    room.askForRoom(newShare(), 100_000, () => {
+      waitedMs = clock.monotonic() - askedAt
+    })
+    await clock.advance(2_000)
+    assert.is(waitedMs, waitMs)
+  })
+}
 
 test('many cheap writes of one producer do not each wait for a turn of costly ones', async () => {
   let [nowMs, cheap, costlyBetween] = [0, 0, 0]
