@@ -16,6 +16,9 @@ const KEEP_AFTER_MS = 5_000
 const [called = '', ...args] = process.argv.slice(process.argv[2] === '--' ? 3 : 2)
 const nameOf = (word = '') => /^[a-z_][a-z_-]*/.exec(word)?.[0] ?? 'help'
 
+/** A node with many partitions changes V8's flags before `KEEP_AFTER_MS`, and would never get a cache. */
+let keepFirstCache = (): void => {}
+
 function load(file: string, use: string): unknown {
   // With --preserve-symlinks-main, this file has the name of its link in node_modules/.bin.
   const entry = join(realpathSync(__filename), '..', file)
@@ -23,7 +26,8 @@ function load(file: string, use: string): unknown {
   // Only a command that did real work fills its cache.
   if (args.some((word) => /^--?(h|help|version|validate)$/.test(word))) return exports
   process.once('exit', (code) => void (code === 0 && !haveFlagsChanged() && keep()))
-  setTimeout(() => isCached() || haveFlagsChanged() || keep(), KEEP_AFTER_MS).unref()
+  keepFirstCache = () => void (isCached() || haveFlagsChanged() || keep())
+  setTimeout(keepFirstCache, KEEP_AFTER_MS).unref()
   return exports
 }
 
@@ -33,7 +37,7 @@ if (called === 'script') {
 } else {
   const name = nameOf(called)
   const isClient = name === 'help' || name === '__complete' || isDailyCommand(name)
-  if (!isClient) tuneForNodes()
+  if (!isClient) tuneForNodes(() => keepFirstCache())
   // A disk that hangs can hold all of Node's four threads, with two syncs, a read and a deletion.
   if (name === 'node') process.env['UV_THREADPOOL_SIZE'] ??= '8'
   load(isClient ? 'daily.cjs' : '../command.cjs', name)

@@ -33,11 +33,14 @@ const CHECK_MS = 2_000
 /** Code that is cached under other flags than those of a start would be refused by the next one. */
 export const haveFlagsChanged = (): boolean => savings.some(({ isOn }) => isOn)
 
-function checkHeap(): void {
+function checkHeap(beforeChange: () => void): void {
   const spaces = getHeapSpaceStatistics()
   const old = spaces.find(({ space_name }) => space_name === 'old_space')?.space_used_size ?? 0
   const young = spaces.find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0
-  adaptFlags({ old, young }, setFlagsFromString)
+  adaptFlags({ old, young }, (flag) => {
+    beforeChange()
+    setFlagsFromString(flag)
+  })
 }
 
 export function adaptFlags({ old, young }: Saving['from'], setFlag: (flag: string) => void): void {
@@ -49,11 +52,16 @@ export function adaptFlags({ old, young }: Saving['from'], setFlag: (flag: strin
   }
 }
 
-/** Call it before the code cache is read, because V8 refuses code that was kept under other flags. */
-export function tuneForNodes(): void {
+/**
+ * Call it before the code cache is read, because V8 refuses code that was kept under other flags.
+ *
+ * @param beforeChange called before each later change of a flag
+ */
+export function tuneForNodes(beforeChange: () => void): void {
   // That also holds for the code of Node's own modules, so those of a start come first. `listen` needs `cluster`.
   for (const name of ['cluster', 'crypto', 'http', 'os', 'perf_hooks']) require(`node:${name}`)
   setFlagsFromString(GROWING_HEAP)
   // Bun and Deno may lack the statistics.
-  if (!('Bun' in globalThis || 'Deno' in globalThis)) setInterval(checkHeap, CHECK_MS).unref()
+  if (!('Bun' in globalThis || 'Deno' in globalThis))
+    setInterval(checkHeap, CHECK_MS, beforeChange).unref()
 }

@@ -8,6 +8,7 @@ import { basename, join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { isBuildCurrent } from '../../build/sources.js'
 import { startCluster } from '../../cli/package/index.ts'
+import { until } from '../support/hang.ts'
 import { clientFolder, node24, peersFolder, skipUnless } from '../support/peers.ts'
 import { repeats } from '../support/run.ts'
 import { addImageTests } from './package/image.ts'
@@ -121,6 +122,27 @@ test('the installed daily commands work without their code cache, and then with 
     }
   } finally {
     await cluster.close()
+  }
+})
+
+test('a node whose heap is large from the start gets a code cache', async () => {
+  project.write(
+    'ballast.cjs',
+    'globalThis.ballast = Array.from({ length: 3e6 }, (_, at) => ({ at }))',
+  )
+  const cache = join(scratch, 'large-heap')
+  const env = {
+    ...process.env,
+    SAMSA_CACHE_DIR: cache,
+    NODE_OPTIONS: `-r ${join(project.folder, 'ballast.cjs')}`,
+  }
+  const samsa = join(project.folder, 'node_modules/.bin/samsa')
+  const { child, exited } = start(samsa, ['start', '--port', '0'], { cwd: scratch, env })
+  try {
+    await until(() => existsSync(join(cache, 'code-cache/start')))
+  } finally {
+    child.kill()
+    await exited
   }
 })
 
