@@ -2,12 +2,12 @@
  * Syncs a whole file system with one call, `syncfs`, instead of one call for each file. Node lacks
  * that call, so the program `sync` makes it.
  */
-import { statfsSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { release } from 'node:os'
+import { type FileSystem, isOnFileSystem } from './file-systems.ts'
 
-/** ext4, XFS, Btrfs and tmpfs. On others, such as FUSE, the call may return before data is durable. */
-export const SYNCED_AS_VOLUME = [0xef53, 0x58465342, 0x9123683e, 0x01021994]
+/** On other file systems, such as FUSE, the call may return before data is durable. */
+const SYNCED_AS_VOLUME: FileSystem[] = ['ext4', 'xfs', 'btrfs', 'tmpfs']
 
 /** The call reports an error only once, so a later success would prove nothing (S6). */
 let hasFailed = false
@@ -20,8 +20,7 @@ function reportsErrors(): boolean {
 
 /** @returns false if the files still need syncs of their own, which then report any error */
 export async function syncVolume(path: string): Promise<boolean> {
-  if (hasFailed || !reportsErrors() || !SYNCED_AS_VOLUME.includes(statfsSync(path).type))
-    return false
+  if (hasFailed || !reportsErrors() || !isOnFileSystem(path, SYNCED_AS_VOLUME)) return false
   const require = createRequire(import.meta.url)
   const { spawn } = require('node:child_process') as typeof import('node:child_process')
   const status = await new Promise((resolve) => {
