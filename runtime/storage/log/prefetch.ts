@@ -7,7 +7,7 @@ import type { PartOfAnswer } from '../../../actors/ports/partition-log.ts'
 import { batchSize, nextOffset } from '../../../transport/records/batch.ts'
 import { guessedPosition } from '../segment/offset-index.ts'
 import type { Segment } from '../segment/segment.ts'
-import { beginPrefetch, notePrefetch } from './quick-reads.ts'
+import { blocksBeforePrefetch, notePrefetch } from './quick-reads.ts'
 import { begin } from './read.ts'
 import { type LogState, segmentIndexAt } from './state.ts'
 import { walkLog } from './walk.ts'
@@ -56,12 +56,13 @@ export async function prefetch(
   isCurrent: () => boolean,
   part?: PartOfAnswer,
 ): Promise<number> {
-  const began = beginPrefetch(log)
+  const atMs = log.shared.clock.monotonic()
   for (let index = segmentIndexAt(log, from); ; index++) {
     const segment = log.segments[index]
     if (segment === undefined) return 0
     const { sizeBytes } = segment
     const start = begin(log, segment, from, guessedPosition)
+    const began = { atMs, blocksRead: blocksBeforePrefetch(log, sizeBytes - start) }
     const guessedEnd = start + maxBytes + 2 * MARGIN_BYTES
     if (part !== undefined) part.answer.bytesLeft -= Math.min(maxBytes, sizeBytes - start)
     const isMade = await prefetchBytes(log, segment, start, guessedEnd, isCurrent, part)

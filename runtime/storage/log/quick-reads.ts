@@ -95,16 +95,15 @@ const overlap = (range: Range, other: Range | undefined): number =>
     ? Math.max(0, Math.min(range.end, other.end) - Math.max(range.start, other.start))
     : 0
 
-export const beginPrefetch = ({ shared, directory }: LogState) => ({
-  atMs: shared.clock.monotonic(),
-  blocksRead: directory.disk.blocksRead(),
-})
+/** The count costs a system call, and `notePrefetch` ignores small prefetches. */
+export const blocksBeforePrefetch = ({ directory }: LogState, bytesMax: number) =>
+  bytesMax < BYTES_MIN ? undefined : directory.disk.blocksRead()
 
 export function notePrefetch(
   log: LogState,
   from: number,
   range: Range,
-  began: ReturnType<typeof beginPrefetch>,
+  began: { atMs: number; blocksRead: number | undefined },
 ): void {
   const nowMs = log.shared.clock.monotonic()
   const bytes = range.end - range.start
