@@ -6,6 +6,8 @@ import type { MetadataImage } from '../metadata/image.ts'
 import type { Clock } from '../ports/clock.ts'
 
 const WAIT_MS_MAX = 5_000
+/** A shorter wait may expire on a healthy broker, too. */
+const LAGGING_FROM_MS = 1_000
 
 /** The change is committed, so a broker that lags must still answer before its client gives up. */
 const replayWaitMs = (leftMs: number): number => Math.min(WAIT_MS_MAX, leftMs / 2)
@@ -15,17 +17,27 @@ export type OwnReplay = ReturnType<typeof createOwnReplay>
 export function createOwnReplay({ clock, image }: { clock: Clock; image(): MetadataImage }) {
   /** The offset for which each answer waits. */
   const waiting = new Map<() => void, number>()
+  /**
+   * A wait for this offset has expired, so no answer waits until it is replayed. Each wait blocks its
+   * connection, and several in a row would outlast the timeouts of the requests behind them.
+   */
+  let overdueOffset = Number.NEGATIVE_INFINITY
   return {
     /** @param leftMs the rest of the request's timeout */
     async reach(offset: number, leftMs: number): Promise<void> {
-      if (image().offset >= offset || leftMs <= 0) return
+      const replayed = image().offset
+      if (replayed >= offset || replayed < overdueOffset || leftMs <= 0) return
+      const waitMs = replayWaitMs(leftMs)
       await new Promise<void>((resolve) => {
         const done = () => {
           clock.clearTimeout(timer)
           waiting.delete(done)
           resolve()
         }
-        const timer = clock.setTimeout(done, replayWaitMs(leftMs))
+        const timer = clock.setTimeout(() => {
+          if (waitMs >= LAGGING_FROM_MS) overdueOffset = Math.max(overdueOffset, offset)
+          done()
+        }, waitMs)
         waiting.set(done, offset)
       })
     },
