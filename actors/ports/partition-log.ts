@@ -307,6 +307,10 @@ export type Log = TopicPartition & {
 
   /** The number of bytes between the batches that contain these two offsets. */
   bytesBetween(from: number, to: number): number
+  /** The size of the first batch that a read from this offset finds in its segment, or 0. */
+  batchBytesAt(offset: number): number
+  /** Whether a segment begins after `offset`, and at or before `other`. It reads no records. */
+  isInOlderSegment(offset: number, other: number): boolean
 
   /**
    * Makes all appended records durable. Only one sync runs at a time, and later callers share the

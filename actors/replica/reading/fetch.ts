@@ -273,13 +273,20 @@ function noteProgress(ports: Ports, session: FetchSession, named: FetchEntry[]) 
 }
 
 /** @returns how many bytes of the entry can be sent; Infinity if the answer must not wait */
-function available(ports: Ports, entry: FetchEntry, options: FetchOptions): number {
+function available(
+  ports: Ports,
+  entry: FetchEntry,
+  options: FetchOptions,
+  isFirst: boolean,
+): number {
   const position = currentPosition(ports, entry, options)
   if (position.kind !== 'readable') return Number.POSITIVE_INFINITY
   if (entry.session.replicaId >= 0 && hasUnsentBounds(entry, position.replica)) {
     return Number.POSITIVE_INFINITY
   }
-  return isCold(entry) ? 0 : sendableBytes(ports.throttle, entry, position, options.minBytes)
+  return isCold(entry)
+    ? 0
+    : sendableBytes(ports.throttle, entry, position, options.minBytes, isFirst)
 }
 
 /**
@@ -291,9 +298,13 @@ function countAvailable(ports: Ports, options: FetchOptions) {
   let bytes = 0
   return (changed: Iterable<FetchEntry>): boolean => {
     for (const entry of changed) {
+      const ofOthers = bytes - (counted.get(entry) ?? 0)
       // Keep the sum finite, since Infinity minus Infinity is NaN.
-      const now = Math.min(available(ports, entry, options), Math.max(0, options.minBytes))
-      bytes += now - (counted.get(entry) ?? 0)
+      const now = Math.min(
+        available(ports, entry, options, ofOthers === 0),
+        Math.max(0, options.minBytes),
+      )
+      bytes = ofOthers + now
       counted.set(entry, now)
       if (bytes >= options.minBytes) return true
     }
@@ -359,7 +370,9 @@ const sendableBytes = (
   entry: FetchEntry,
   { replica, log, upTo }: Position & { kind: 'readable' },
   minBytes: number,
-): number => (isHeldBack(throttle, entry, replica) ? 0 : readableBytes(log, entry, upTo, minBytes))
+  isFirst: boolean,
+): number =>
+  isHeldBack(throttle, entry, replica) ? 0 : readableBytes(log, entry, upTo, minBytes, isFirst)
 
 /** A client that has lost a right gets the error for idle partitions of its session, too. */
 function noteForbidden({ entries, dirty }: FetchSession, checkTopic: TopicCheck): void {

@@ -97,12 +97,28 @@ export function positionOf(entry: FetchEntry, replica: Replica, leaderOnly: bool
   return { kind: 'readable', log, replica, upTo }
 }
 
-/** The bytes that an answer could contain now, counted only as exactly as `minBytes` requires. */
-export function readableBytes(log: Log, entry: FetchEntry, upTo: number, minBytes: number): number {
-  if (upTo <= entry.fetchOffset) return 0
+/**
+ * The bytes that an answer could contain now, counted only as exactly as `minBytes` requires.
+ *
+ * @param isFirst no other partition has records, so one batch may exceed the limit (KIP-74)
+ * @returns Infinity if the answer must not wait
+ */
+export function readableBytes(
+  log: Log,
+  { fetchOffset, partitionMaxBytes }: FetchEntry,
+  upTo: number,
+  minBytes: number,
+  isFirst: boolean,
+): number {
+  if (upTo <= fetchOffset) return 0
   if (minBytes <= 1) return 1
   try {
-    return Math.min(log.bytesBetween(entry.fetchOffset, upTo), entry.partitionMaxBytes)
+    // A read of a file ends with its segment, so waiting would add nothing (Kafka's DelayedFetch).
+    if (log.isInOlderSegment(fetchOffset, upTo)) return Number.POSITIVE_INFINITY
+    const bytes = log.bytesBetween(fetchOffset, upTo)
+    if (isFirst && partitionMaxBytes < Math.min(bytes, minBytes))
+      return Math.max(partitionMaxBytes, log.batchBytesAt(fetchOffset))
+    return Math.min(bytes, partitionMaxBytes)
   } catch (error) {
     // Another client's append may have called this function. Report the error in the answer to the
     // fetch instead.

@@ -2,6 +2,7 @@
 import type { FileOffset } from '../../../actors/ports/partition-log.ts'
 import {
   baseOffset,
+  batchSize,
   isLegacy,
   lastOffset,
   lastOffsetDelta,
@@ -133,6 +134,19 @@ function recordIn(b: Buffer, at: number, from: number, timestamp: number): FileO
 export function bytesBetween(log: LogState, from: number, to: number): number {
   const bounded = (offset: number) => Math.min(Math.max(offset, log.startOffset), log.endOffset)
   return Math.max(0, bytesBefore(log, bounded(to)) - bytesBefore(log, bounded(from)))
+}
+
+export const isInOlderSegment = (log: LogState, offset: number, other: number): boolean =>
+  segmentIndexAt(log, offset) < segmentIndexAt(log, other)
+
+export function batchBytesAt(log: LogState, offset: number): number {
+  const segment = segmentAt(log, segmentIndexAt(log, offset))
+  let bytes = 0
+  walkLog(log, segment, positionOf(log, segment, offset), 'headers', (b, at) => {
+    bytes = batchSize(b, at)
+    return false
+  })
+  return bytes
 }
 
 function bytesBefore(log: LogState, offset: number): number {

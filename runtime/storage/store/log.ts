@@ -25,7 +25,13 @@ import {
 } from '../log/leader-epochs.ts'
 import { prefetch } from '../log/prefetch.ts'
 import { syncProducerSnapshot } from '../log/producer-snapshot.ts'
-import { bytesBetween, maxTimestampOf, offsetForTimestamp } from '../log/queries.ts'
+import {
+  batchBytesAt,
+  bytesBetween,
+  isInOlderSegment,
+  maxTimestampOf,
+  offsetForTimestamp,
+} from '../log/queries.ts'
 import { isQuickAt } from '../log/quick-reads.ts'
 import { read } from '../log/read.ts'
 import { advanceStartOffset, applyRetention, sizeOf } from '../log/retention.ts'
@@ -204,6 +210,12 @@ const methods: Methods & ThisType<Held & Log> = {
   bytesBetween(from, to) {
     if (from >= Math.min(to, usableForm(this).endOffset)) return 0
     return bytesBetween(use(this), from, to)
+  },
+  batchBytesAt(offset) {
+    return batchBytesAt(use(this), offset)
+  },
+  isInOlderSegment(offset, other) {
+    return isInOlderSegment(use(this), offset, other)
   },
   flush() {
     const log = ifOpen(this)

@@ -56,7 +56,7 @@ export const quotaMutants: Mutant[] = [
     patches: instead(
       'actors/replica/reading/fetch.ts',
       'sendableBytes',
-      '(_, entry, { log, upTo }, minBytes) => readableBytes(log, entry, upTo, minBytes)',
+      '(_, entry, { log, upTo }, ...rest) => readableBytes(log, entry, upTo, ...rest)',
     ),
     run: { scenario: 'throttled-reassignment' },
   },

@@ -7,6 +7,7 @@ import { errorName } from '../../../../transport/protocol/errors.ts'
 import { Fetch } from '../../../../transport/schemas/01-fetch.ts'
 import { requestOf } from '../../../support/requests.ts'
 import { fetchedPartition, fetchFrom, produceTo } from '../replica/clients.ts'
+import { soFar } from '../replica/orders.ts'
 import { batchOf, type Rig, startBrokers } from '../replica/rig.ts'
 
 const test = suite('Fetch')
@@ -205,6 +206,42 @@ test('a fetch waits for minBytes, but not longer than maxWaitMs', async () => {
   const late = ask(rig, [{ ...position, offset: 2 }], { minBytes: 1, maxWaitMs: 100 })
   await rig.clock.advance(100)
   assert.is((await late).responses[0]!.partitions[0]!.records!.length, 0)
+})
+
+/** The bytes of all records in the answer, or undefined if the fetch waits. */
+async function bytesAtOnce(rig: Rig, requested: Requested[], minBytes: number) {
+  const asked = ask(rig, requested, { minBytes, maxWaitMs: 5_000 })
+  await rig.clock.advance(100)
+  return (await soFar(asked))?.responses
+    .flatMap(({ partitions }) => partitions)
+    .reduce((sum, { records }) => sum + records!.length, 0)
+}
+
+test('a fetch from an older segment does not wait for minBytes', async () => {
+  await using rig = await startBrokers([1])
+  const topicId = rig.createTopic('orders', { configs: { 'segment.bytes': '1048576' } })
+  const batch = () => batchOf(['a'.repeat(400_000)])
+  const from = (offset: number) => bytesAtOnce(rig, [{ topicId, partition: 0, offset }], 2_000_000)
+  for (let i = 0; i < 2; i++) await produceTo(rig, 1, 'orders', batch())
+  assert.is(await from(0), undefined)
+  await produceTo(rig, 1, 'orders', batch())
+  assert.is(await from(0), 2 * batch().length)
+  assert.is(await from(2), undefined)
+})
+
+test('only the first batch of an answer counts for minBytes beyond the limit of its partition', async () => {
+  await using rig = await startBrokers([1])
+  const batch = () => batchOf(['a'.repeat(3_000)])
+  const { length } = batch()
+  const all = ['idle', 'orders', 'invoices'].map((name) => ({
+    topicId: rig.createTopic(name),
+    partition: 0,
+    offset: 0,
+    max: 500,
+  }))
+  for (const name of ['orders', 'orders', 'invoices']) await produceTo(rig, 1, name, batch())
+  assert.is(await bytesAtOnce(rig, all, length), length)
+  assert.is(await bytesAtOnce(rig, all, 2 * length), undefined)
 })
 
 test('the first batch is returned whole despite the limits, and the next fetch begins with the others', async () => {

@@ -184,6 +184,8 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
       held
         .filter(({ base, last }) => last >= from && base < to)
         .reduce((sum, { bytes }) => sum + bytes.length, 0),
+    batchBytesAt: (offset) => held.find(({ last }) => last >= offset)?.bytes.length ?? 0,
+    isInOlderSegment: () => false,
     async flush() {
       const upTo = end()
       const first = held.map(({ bytes }) => bytes)
