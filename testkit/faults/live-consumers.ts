@@ -37,6 +37,31 @@ const REFUSAL_DELAY_MS = 20
 const heartbeats = ['ConsumerGroupHeartbeat', 'StreamsGroupHeartbeat', 'ShareGroupHeartbeat']
 const ofMembers = new Set(['SyncGroup', 'Heartbeat', 'LeaveGroup', ...heartbeats])
 
+/**
+ * Refuses the heartbeat of a classic member that a reset has deleted. A coordinator that still loads
+ * reports no error, which would count as the member's return.
+ *
+ * After UNKNOWN_MEMBER_ID, KafkaJS would finish the join that a refused fetch has begun, drop its new id,
+ * and join as a second member. Unlike Java and librdkafka, it does not name its software.
+ */
+function refusedHeartbeat({ caller }: Intercepted, answer: Fields): Fields {
+  const { NONE, UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION } = errorCodes
+  if (answer['errorCode'] !== NONE && answer['errorCode'] !== UNKNOWN_MEMBER_ID) return answer
+  return {
+    ...answer,
+    errorCode: caller.clientSoftwareName ? UNKNOWN_MEMBER_ID : ILLEGAL_GENERATION,
+  }
+}
+
+/**
+ * After ILLEGAL_GENERATION, librdkafka commits its old positions with generation -1. The coordinator would
+ * accept that as the commit of a consumer without a group, and the member would skip the new records.
+ */
+function withGeneration(request: Request<Api>): Request<Api> {
+  const commit = request as Request<typeof OffsetCommit>
+  return { ...commit, generationIdOrMemberEpoch: Math.max(0, commit.generationIdOrMemberEpoch) }
+}
+
 const remedy = (group: string) =>
   `after reset(), await cluster.until.group('${group}', 'Stable') before you write records, or stop the consumer before reset()`
 
@@ -132,12 +157,17 @@ export function liveConsumers(ports: Ports) {
     return [...members.away].some((each) => isSender(each) && each.state !== 'awayCutOff')
   }
 
+  const isOldId = (id: unknown) => [...members.away].some(({ memberId }) => memberId === id)
+
   function following(asked: Intercepted, node: number): Intercepted {
     const { name } = asked.handler.api
-    const then = (look: (answer: Fields) => Fields): Intercepted => ({
+    const then = (
+      look: (answer: Fields) => Fields,
+      change?: typeof withGeneration,
+    ): Intercepted => ({
       ...asked,
       async handle(request) {
-        const answer = await asked.handle(request)
+        const answer = await asked.handle(change?.(request) ?? request)
         return answer && look(answer as Fields)
       },
     })
@@ -145,7 +175,12 @@ export function liveConsumers(ports: Ports) {
       if (absentSenders(asked).length === 0) return members.areThere() ? throughReset(asked) : asked
       return { ...asked, handle: (request) => refuseFetch({ ...asked, request }) }
     }
-    if (members.away.size > 0) members.hear(fieldsOf(asked.request)['memberId'])
+    const { memberId } = fieldsOf(asked.request)
+    if (members.away.size > 0) members.hear(memberId)
+    if (name === 'OffsetCommit' && isOldId(memberId))
+      return then((answer) => toMember(asked, node, answer), withGeneration)
+    if (name === 'Heartbeat' && isOldId(memberId))
+      return then((answer) => toMember(asked, node, refusedHeartbeat(asked, answer)))
     const mayBeAway = members.away.size > 0 && (name === 'JoinGroup' || name === 'OffsetCommit')
     if (ofMembers.has(name) || mayBeAway) return then((answer) => toMember(asked, node, answer))
     if (name === 'OffsetFetch' && (members.hasReturned(asked) || isStillStarting(asked)))

@@ -8,6 +8,8 @@ import { offsetsOf } from '../../../../runtime/client/offsets.ts'
 import { startingPoints } from '../../../../testkit/faults/starting-points.ts'
 import type { Api } from '../../../../transport/protocol/api.ts'
 import { errorCodes, errorName, refuse } from '../../../../transport/protocol/errors.ts'
+import { Metadata } from '../../../../transport/schemas/03-metadata.ts'
+import { OffsetCommit } from '../../../../transport/schemas/08-offset-commit.ts'
 import { ConsumerGroupHeartbeat } from '../../../../transport/schemas/68-consumer-group-heartbeat.ts'
 import { ShareGroupHeartbeat } from '../../../../transport/schemas/76-share-group-heartbeat.ts'
 import { StreamsGroupHeartbeat } from '../../../../transport/schemas/88-streams-group-heartbeat.ts'
@@ -69,6 +71,33 @@ test('a consumer that fetches from several brokers joins again only once, and sk
     assert.ok(asNewcomer.length <= 1, 'a second member would never sync')
   }
   await app.disconnect()
+})
+
+test('a heartbeat that is due while a consumer joins again does not make it a second member', async () => {
+  await using cluster = await startCluster({ topics: { orders: { partitions: 3 } } })
+  const heartbeatInterval = 600
+  const app = kafkaOf(cluster).consumer({
+    groupId: 'billing',
+    maxWaitTimeInMs: 20,
+    heartbeatInterval,
+  })
+  const next = (event: 'HEARTBEAT' | 'GROUP_JOIN') =>
+    new Promise((resolve) => app.on(app.events[event], resolve))
+  let seen = 0
+  await app.subscribe({ topic: 'orders' })
+  await app.run({ eachMessage: async () => void seen++ })
+  await next('HEARTBEAT')
+  const joined = next('GROUP_JOIN')
+  await cluster.reset()
+  // The heartbeat has the old member id, and waits behind this request.
+  cluster.fault({ api: 'JoinGroup' }, { delayMs: heartbeatInterval })
+  await cluster.produce('orders', [{ value: 'a book' }])
+  await joined
+  await cluster.until.lag('billing', 0)
+  const joins = cluster.requests({ api: 'JoinGroup' })
+  await app.disconnect()
+  assert.is(joins.filter(({ fields }) => !fields['memberId']).length, 1)
+  assert.is(seen, 1)
 })
 
 test('a new consumer does not count as the return of one that ended while its broker was down', async () => {
@@ -198,6 +227,24 @@ test('after a reset, a member of a consumer group is told to join again', async 
   await at.cluster.reset()
   assert.is(await member.confirm(), 'UNKNOWN_MEMBER_ID')
   assert.is(await member.join(), 'NONE')
+})
+
+test('after a reset, a member cannot commit its old position without a generation', async () => {
+  await using at = await scene()
+  await consumer(at.sender(ConsumerGroupHeartbeat), 'a', {}).join()
+  await at.cluster.reset()
+  const known = await at.client.request(Metadata, { topics: [{ name: 'orders' }] })
+  const { topicId } = known.topics[0]!
+  const topics = [{ topicId, partitions: [{ partitionIndex: 0, committedOffset: 7 }] }]
+  const commit = { groupId: 'g', memberId: 'a', generationIdOrMemberEpoch: -1, topics }
+  let error = ''
+  await askCoordinator(at.client, 'g', OffsetCommit, commit, {
+    checked(answer) {
+      error = errorName(answer.topics[0]!.partitions[0]!.errorCode)
+      if (error.includes('COORDINATOR')) refuse('NOT_COORDINATOR', 'try again')
+    },
+  })
+  assert.is(error, 'UNKNOWN_MEMBER_ID')
 })
 
 test('a member that has just joined before a reset does not skip the records after it', async () => {

@@ -12,6 +12,7 @@ import { OffsetCommit } from '../../../../transport/schemas/08-offset-commit.ts'
 import { JoinGroup } from '../../../../transport/schemas/11-join-group.ts'
 import { Heartbeat } from '../../../../transport/schemas/12-heartbeat.ts'
 import { LeaveGroup } from '../../../../transport/schemas/13-leave-group.ts'
+import { SyncGroup } from '../../../../transport/schemas/14-sync-group.ts'
 
 const member = { groupId: 'billing', memberId: 'a' }
 
@@ -36,7 +37,7 @@ function scene() {
       return Object(await consumers.following(asked as never as Intercepted, 1).handle(request))
     }
     return {
-      join: () => send(Heartbeat, member),
+      join: () => send(SyncGroup, member),
       send: (api: Api, error?: ErrorName) => send(api, member, error),
       mayFetch: async () => !(await send(Fetch, {})).isRefused,
       close: departure.over,
@@ -108,5 +109,16 @@ test('a commit from before a reset is refused as that of an unknown member', asy
   const { topics } = await app.send(OffsetCommit, 'GROUP_ID_NOT_FOUND')
   assert.is(topics[0].partitions[0].errorCode, errorCodes.UNKNOWN_MEMBER_ID)
 })
+
+for (const error of ['UNKNOWN_MEMBER_ID', 'NONE'] as const) {
+  test(`a heartbeat from before a reset is refused for its generation, in place of ${error}`, async () => {
+    const { connect, reset } = scene()
+    const app = connect()
+    await app.join()
+    reset()
+    assert.is((await app.send(Heartbeat, error)).errorCode, errorCodes.ILLEGAL_GENERATION)
+    assert.not.ok(await app.mayFetch())
+  })
+}
 
 test.run()
