@@ -19,10 +19,13 @@ import {
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { invariant, present } from '../common/invariant.ts'
 import type { CommittedBatch, LeaderAndEpoch, QuorumListener } from '../metadata/committed.ts'
-import type { SnapshotId } from '../ports/quorum-store.ts'
+import type { SnapshotId, SnapshotReader } from '../ports/quorum-store.ts'
 import { decodeDataBatch } from './data-records.ts'
 import type { MetadataLog } from './metadata-log.ts'
 import { loadSnapshot } from './snapshot-file.ts'
+
+/** Committed metadata that did not come through this replica's log (`read-ahead.ts`). */
+export type Ahead = { endOffset: number } & ({ records: Buffer } | { snapshot: SnapshotReader })
 
 export type Delivery = {
   listen(listener: QuorumListener): void
@@ -33,6 +36,10 @@ export type Delivery = {
    * watermark.
    */
   behind(): number
+  /** The next offset of all listeners, and the epoch before it. Undefined while one has more to get. */
+  position(): SnapshotId | undefined
+  /** @returns false if it holds nothing new, or if `from` is no longer the listeners' position */
+  deliverAhead(from: number, ahead: Ahead): boolean
   stop(): void
 }
 
@@ -40,6 +47,8 @@ type ListenerContext = {
   listener: QuorumListener
   /** The first offset that the listener has not received yet. */
   next: number
+  /** The epoch of the record before `next`. */
+  lastEpoch: number
   leader: LeaderAndEpoch
   /** The snapshot that the listener is loading. */
   loading: Loading | undefined
@@ -78,9 +87,12 @@ export function createDelivery(ports: {
   let stopped = false
   /** The batch of the snapshot that one listener has just got. The next one needs it, too. */
   let decoded: { offset: number; records: MetadataRecord[] } | undefined
+  /** Kept until the listeners have received it. */
+  let ahead: (Ahead & { from: number }) | undefined
 
   /** Delivers one slice to the listeners at this offset. @returns true if there is more for them */
   function deliverFrom(next: number): boolean {
+    if (ahead !== undefined && next >= ahead.from) return deliverAheadFrom(next, ahead)
     const hw = highWatermark()
     if (next >= hw) return false
     const group = contexts.filter((to) => to.next === next)
@@ -88,13 +100,36 @@ export function createDelivery(ports: {
     if (isNew || next < log.startOffset()) {
       for (const to of group) deliverSnapshot(to)
       decoded = undefined
-    } else deliverBatches(group, next, hw)
+    } else deliverBatches(group, () => log.read(next, SLICE_BYTES, hw), hw)
     return group.some((to) => to.next < highWatermark())
   }
 
-  function deliverBatches(group: readonly ListenerContext[], from: number, hw: number): void {
+  function deliverAheadFrom(next: number, source: Ahead & { from: number }): boolean {
+    const { from, endOffset } = source
+    if (next >= endOffset) return true
+    const group = contexts.filter((to) => to.next === next)
+    if ('snapshot' in source) {
+      for (const to of group) deliverSnapshot(to, source.snapshot)
+      decoded = undefined
+    } else {
+      const { records } = source
+      const first = [...batches(records)].find((at) => lastOffset(records, at) >= next)
+      deliverBatches(group, () => records.subarray(first), endOffset)
+    }
+    if (contexts.every((to) => to.next < from || to.next >= endOffset)) ahead = undefined
+    return true
+  }
+
+  function position(): SnapshotId | undefined {
+    const [first] = contexts
+    if (first === undefined || ahead !== undefined || first.next < highWatermark()) return undefined
+    const { next: offset, lastEpoch: epoch } = first
+    return contexts.every(({ next }) => next === offset) ? { offset, epoch } : undefined
+  }
+
+  function deliverBatches(group: readonly ListenerContext[], read: () => Buffer, hw: number): void {
     const until = monotonic() + SLICE_MS
-    const bytes = log.read(from, SLICE_BYTES, hw)
+    const bytes = read()
     for (const at of batches(bytes)) {
       if (at >= SLICE_BYTES_MIN && monotonic() >= until) return
       const batch = committedBatch(bytes, at)
@@ -105,6 +140,7 @@ export function createDelivery(ports: {
           baseOffset: batch.baseOffset,
         })
         to.next = batch.lastOffset + 1
+        to.lastEpoch = batch.epoch
         to.listener.handleCommit(batch)
         if (stopped) return
         deliverLeaderChange(to)
@@ -112,11 +148,13 @@ export function createDelivery(ports: {
     }
   }
 
-  function deliverSnapshot(to: ListenerContext): void {
-    const id = present(log.latestSnapshot(), 'R16: a snapshot precedes the log start')
+  function deliverSnapshot(to: ListenerContext, inMemory?: SnapshotReader): void {
+    const id =
+      inMemory?.id ?? present(log.latestSnapshot(), 'R16: a snapshot precedes the log start')
     if (to.loading?.id.offset !== id.offset) {
       // Start again if a newer snapshot has replaced the one that was being loaded.
-      const reader = present(log.openSnapshot(id), 'R16: a listed snapshot can be opened')
+      const reader =
+        inMemory ?? present(log.openSnapshot(id), 'R16: a listed snapshot can be opened')
       const snapshot = loadSnapshot(reader, decodeOnce)
       const steps = to.listener.handleLoadSnapshot(snapshot)
       to.loading = steps ? { id, steps } : undefined
@@ -124,6 +162,7 @@ export function createDelivery(ports: {
     if (to.loading !== undefined && !to.loading.steps.next().done) return
     to.loading = undefined
     to.next = id.offset
+    to.lastEpoch = id.epoch
     // No batch may follow if the snapshot ends in the epoch that this replica leads.
     deliverLeaderChange(to)
   }
@@ -174,10 +213,23 @@ export function createDelivery(ports: {
 
   return {
     listen(listener) {
-      contexts.push({ listener, next: 0, leader: { leaderId: -1, epoch: 0 }, loading: undefined })
+      contexts.push({
+        listener,
+        next: 0,
+        lastEpoch: 0,
+        leader: { leaderId: -1, epoch: 0 },
+        loading: undefined,
+      })
       later(deliver)
     },
     deliver,
+    position,
+    deliverAhead(from, source) {
+      if (position()?.offset !== from || source.endOffset <= from) return false
+      ahead = { ...source, from }
+      deliver()
+      return true
+    },
     behind: () => contexts.reduce((least, { next }) => Math.min(least, next), highWatermark()),
     stop() {
       stopped = true

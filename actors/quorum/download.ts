@@ -9,19 +9,24 @@ import { errorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { batches, batchSize, checkBatch } from '../../transport/records/batch.ts'
 import { FetchSnapshot } from '../../transport/schemas/59-fetch-snapshot.ts'
 import { METADATA_TOPIC } from '../metadata/topic-names.ts'
-import type { SnapshotId, SnapshotWriter } from '../ports/quorum-store.ts'
+import type { SnapshotId, SnapshotReader, SnapshotWriter } from '../ports/quorum-store.ts'
 import { contactByParts } from './contact.ts'
 import { ask } from './elections.ts'
 import type { Replica } from './replica.ts'
 import { UNSYNCED_BYTES_AT_END, UNSYNCED_BYTES_MAX } from './snapshot-file.ts'
 
-type Source = { leaderId: number; epoch: number; id: SnapshotId }
+type Source = { leaderId: number; epoch: number; id: SnapshotId; isAnonymous?: boolean }
 
 const FETCH_SNAPSHOT_VERSION = 1
 /**
  * Give up after so many failed or useless answers in a row. The next Fetch starts a new download.
  */
 const FAILURES_MAX = 5
+
+/** The replicas with a download that waits for a sync. It may have been given up since. */
+const draining = new WeakSet<Replica>()
+
+export const isDownloadSyncing = (replica: Replica): boolean => draining.has(replica)
 
 /** @returns true if the snapshot has replaced the log */
 export async function downloadSnapshot(
@@ -34,8 +39,13 @@ export async function downloadSnapshot(
   if (id.offset <= replica.highWatermark()) return false
   logger.info({ ...id, leaderId }, 'downloading a metadata snapshot')
   const writer = snapshots.createSnapshot(id)
+  async function drain(unsyncedBytes: number): Promise<void> {
+    draining.add(replica)
+    await writer.drain(unsyncedBytes)
+    draining.delete(replica)
+  }
   try {
-    if (!(await pull(replica, source, writer, isCurrent))) {
+    if (!(await pull(replica, source, { ...writer, drain }, isCurrent))) {
       writer.abandon()
       return false
     }
@@ -50,11 +60,33 @@ export async function downloadSnapshot(
   return true
 }
 
+/** Downloads anonymously, and does not use the disk. */
+export async function downloadToMemory(
+  replica: Replica,
+  source: Source,
+  isCurrent: () => boolean,
+): Promise<SnapshotReader | undefined> {
+  const pieces: Buffer[] = []
+  let sizeBytes = 0
+  const writer = {
+    append(piece: Buffer) {
+      pieces.push(piece)
+      sizeBytes += piece.length
+    },
+    sizeBytes: () => sizeBytes,
+    async drain() {},
+    freeze() {},
+  }
+  if (!(await pull(replica, { ...source, isAnonymous: true }, writer, isCurrent))) return undefined
+  const bytes = Buffer.concat(pieces.splice(0))
+  return { id: source.id, sizeBytes, read: (at, maxBytes) => bytes.subarray(at, at + maxBytes) }
+}
+
 /** Writes the whole file and makes it visible. */
 async function pull(
   replica: Replica,
-  { leaderId, epoch, id }: Source,
-  writer: SnapshotWriter,
+  { leaderId, epoch, id, isAnonymous = false }: Source,
+  writer: Omit<SnapshotWriter, 'abandon'>,
   isCurrent: () => boolean,
 ): Promise<boolean> {
   const checked = batchChecker()
@@ -65,9 +97,9 @@ async function pull(
       FetchSnapshot,
       FETCH_SNAPSHOT_VERSION,
       leaderId,
-      request(replica, { epoch, id, position }),
+      { ...request(replica, { epoch, id, position }), ...(isAnonymous && { replicaId: -1 }) },
       replica.config.requestTimeoutMs,
-      { onPart: contactByParts(replica, epoch, isCurrent) },
+      { isAnonymous, onPart: contactByParts(replica, epoch, isCurrent) },
     )
     if (!isCurrent()) return false
     const piece = answer?.topics[0]?.partitions[0]
@@ -137,7 +169,7 @@ const request = (
 })
 
 /** Checks each batch of a stream when it is complete, and keeps at most one incomplete batch. */
-function batchChecker() {
+export function batchChecker() {
   let rest: Buffer = Buffer.alloc(0)
   return {
     take(bytes: Buffer): boolean {

@@ -17,9 +17,10 @@ type FetchRequest = Request<typeof Fetch>
 export type FetchResponse = Response<typeof Fetch>
 export type FetchedPartition = FetchResponse['responses'][number]['partitions'][number]
 
+/** @param of `from` is a committed position to fetch from, in place of the log's end */
 export function fetchRequest(
   { clusterId, self, log, config, highWatermark }: Replica,
-  of: { epoch: number; maxWaitMs: number },
+  of: { epoch: number; maxWaitMs: number; from?: { offset: number; epoch: number } },
 ): FetchRequest {
   return {
     clusterId,
@@ -39,12 +40,12 @@ export function fetchRequest(
           {
             partition: 0,
             currentLeaderEpoch: of.epoch,
-            fetchOffset: log.endOffset(),
-            lastFetchedEpoch: log.lastEpoch(),
+            fetchOffset: of.from?.offset ?? log.endOffset(),
+            lastFetchedEpoch: of.from?.epoch ?? log.lastEpoch(),
             logStartOffset: -1,
             partitionMaxBytes: config.fetchMaxBytes,
             replicaDirectoryId: self.directoryId,
-            highWatermark: highWatermark(),
+            highWatermark: of.from?.offset ?? highWatermark(),
           },
         ],
       },

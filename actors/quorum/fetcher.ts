@@ -13,7 +13,7 @@ import { errorName, KafkaError } from '../../transport/protocol/errors.ts'
 import { contactByParts } from './contact.ts'
 import { createLeaderSearch, createSuccessorSearch, learnLeader } from './discovery.ts'
 import { createDiskWait, type DiskWait } from './disk-wait.ts'
-import { downloadSnapshot } from './download.ts'
+import { downloadSnapshot, isDownloadSyncing } from './download.ts'
 import { ask } from './elections.ts'
 import {
   anonymous,
@@ -23,6 +23,7 @@ import {
   fetchRequest,
   MetadataFetch,
 } from './fetch-wire.ts'
+import type { ReadAhead } from './read-ahead.ts'
 import type { Replica } from './replica.ts'
 import { hasSameLog } from './same-log.ts'
 import { createVoterUpdates } from './voter-updates.ts'
@@ -53,11 +54,16 @@ type Following = {
 type Listeners = {
   /** Gets the incarnation of the leader that answered a fetch in its epoch. */
   leaderSeen(leader: Endpoint, epoch: number): void
+  readAhead: ReadAhead
   updateVoter: ReturnType<typeof createVoterUpdates>
 }
 
-export function createFetcher(replica: Replica, leaderSeen: Listeners['leaderSeen']): Fetcher {
-  const listeners = { leaderSeen, updateVoter: createVoterUpdates(replica) }
+export function createFetcher(
+  replica: Replica,
+  readAhead: ReadAhead,
+  leaderSeen: Listeners['leaderSeen'],
+): Fetcher {
+  const listeners = { leaderSeen, readAhead, updateVoter: createVoterUpdates(replica) }
   const askForSuccessor = createSuccessorSearch(replica)
   const findLoop = createLeaderSearch(replica)
   const syncing = createDiskWait(replica, () => replica.log.truncating() ?? replica.log.flush())
@@ -150,15 +156,18 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
   learnLeader(replica, leaderId, partition)
   if (!isCurrent() || partition.errorCode !== 0) return 'failed'
   if (leader !== undefined) listeners.leaderSeen(leader, epoch)
-  // Each attempt to download a snapshot would leave one more thread in a sync that hangs.
-  if (!isDurable && partition.snapshotId.endOffset >= 0) return 'failed'
+  // Each attempt to store a snapshot would leave one more thread in a sync that hangs.
+  if (partition.snapshotId.endOffset >= 0 && (!isDurable || isDownloadSyncing(replica))) {
+    listeners.readAhead.start()
+    return 'failed'
+  }
   return applyAnswer(following, partition, listeners)
 }
 
 async function applyAnswer(
   { replica, leaderId, epoch, isCurrent }: Following,
   partition: FetchedPartition,
-  { updateVoter }: Listeners,
+  { updateVoter, readAhead }: Listeners,
 ): Promise<Outcome> {
   const { log, logger } = replica
   const { divergingEpoch, snapshotId, records, highWatermark } = partition
@@ -193,6 +202,7 @@ async function applyAnswer(
     }
   }
   replica.send({ type: 'fetched', epoch })
+  readAhead.stop()
   replica.raiseHighWatermark(committedHere(replica, highWatermark))
   updateVoter({ leaderId, epoch, highWatermark })
   return 'again'

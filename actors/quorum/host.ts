@@ -25,6 +25,7 @@ import { createLeaderRole } from './leader-role.ts'
 import { watchLeader } from './leader-watch.ts'
 import { createMetadataLog, type MetadataLog } from './metadata-log.ts'
 import { createPersistedState, type PersistedState } from './persisted-state.ts'
+import { createReadAhead } from './read-ahead.ts'
 import {
   advertisedLeader,
   type ChangedVoters,
@@ -232,10 +233,10 @@ function assemble(options: QuorumOptions, status: Status, steps: Tap<LogStep>) {
   const leader = createLeaderRole(replica)
   const persisted: PersistedState = createPersistedState(store, replica)
   const elections = createElections(replica)
-  const fetcher = createFetcher(replica, ({ nodeId, incarnationId }, epoch) =>
+  const readAhead = createReadAhead(replica, delivery)
+  const fetcher = createFetcher(replica, readAhead, ({ nodeId, incarnationId }, epoch) =>
     watch?.note(nodeId, epoch, incarnationId),
   )
-  const roleChanged = delivery.deliver
   const chart: QuorumChart = createChart({
     replica,
     persisted,
@@ -245,6 +246,14 @@ function assemble(options: QuorumOptions, status: Status, steps: Tap<LogStep>) {
     roleChanged,
   })
   const watch = prober && watchLeader(replica, prober)
+
+  function roleChanged(): void {
+    if (leader.current() !== undefined) readAhead.stop()
+    delivery.deliver()
+    void persisted.storing()?.then((isDurable) => {
+      if (!isDurable && advertisedLeader(replica).leaderId < 0) readAhead.start()
+    })
+  }
 
   function abandon(): void {
     if (status.phase === 'stopped') return
@@ -256,7 +265,7 @@ function assemble(options: QuorumOptions, status: Status, steps: Tap<LogStep>) {
     chart.stop()
   }
 
-  return { replica, delivery, leader, persisted, elections, chart, watch, abandon }
+  return { replica, delivery, leader, persisted, elections, chart, watch, readAhead, abandon }
 }
 
 /** The replica answers other nodes once it is given to `serveQuorum` (`actors/apis/tables/quorum.ts`). */
@@ -266,8 +275,12 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
   const parts = assemble(options, status, steps)
   const { replica, delivery, leader, chart, watch, abandon } = parts
   const { clusterId, self, log } = replica
-  const leaderAndEpoch = () =>
-    chart.hasStarted() ? advertisedLeader(replica) : { leaderId: -1, epoch: 0 }
+
+  function leaderAndEpoch() {
+    const own = chart.hasStarted() ? advertisedLeader(replica) : { leaderId: -1, epoch: 0 }
+    // The broker must send its heartbeats also to a leader that this replica cannot follow (L9).
+    return own.leaderId < 0 ? (parts.readAhead.leader() ?? own) : own
+  }
 
   return {
     clusterId,

@@ -22,7 +22,8 @@ export function snapshotsOf(replica: Replica): Pick<Quorum, 'writeSnapshot' | 's
     },
     sinceSnapshot(endOffset = replica.highWatermark()) {
       const from = Math.max(log.latestSnapshot()?.offset ?? 0, log.startOffset())
-      if (endOffset <= from) return { bytes: 0, ms: 0 }
+      // A listener that reads ahead has records that the log lacks, so no snapshot is due.
+      if (endOffset <= from || endOffset > replica.highWatermark()) return { bytes: 0, ms: 0 }
       return { bytes: log.bytesBetween(from, endOffset), ms: clock.monotonic() - writtenAt }
     },
   }

@@ -308,6 +308,9 @@ export function checkQuorum(
     const { id, parts } = node
     if (parts === undefined) return
     const now = parts.quorum.highWatermark()
+    const { offset } = parts.loader.image()
+    const isCommitted = offset < Math.max(now, committedEnd)
+    must(isCommitted, 'R8', 'a node applies only committed records', () => ({ id, offset }))
     const before = highWatermarks.get(parts) ?? -1
     if (now === before) return
     must(now >= before, 'R9', 'the high watermark never falls', () => ({ id, before, now }))

@@ -53,6 +53,38 @@ export const hangingSyncMutants: Mutant[] = [
     run: { scenario: 'syncs-hang' },
   },
   {
+    name: 'the broker of a candidate learns nothing while a sync hangs',
+    rules: ['L9'],
+    patches: instead('actors/quorum/read-ahead.ts', 'committedPart', 'async () => undefined'),
+    run: { scenario: 'candidacy-while-syncs-hang' },
+  },
+  {
+    name: 'the broker of a candidate sends no heartbeats while a sync hangs',
+    rules: ['L9'],
+    patches: instead(
+      'actors/quorum/read-ahead.ts',
+      'createReadAhead',
+      '(...all) => ({ ...original(...all), leader() {} })',
+    ),
+    run: { scenario: 'candidacy-while-syncs-hang' },
+  },
+  {
+    name: 'a broker that needs a snapshot learns nothing while a sync hangs',
+    rules: ['L9'],
+    patches: instead('actors/quorum/read-ahead.ts', 'committedPart', 'async () => undefined'),
+    run: { scenario: 'snapshot-while-syncs-hang' },
+  },
+  {
+    name: 'a broker applies uncommitted metadata while a sync hangs',
+    rules: ['R8'],
+    patches: instead(
+      'actors/quorum/read-ahead.ts',
+      'committedPart',
+      '(replica, answer, isCurrent) => original(replica, { ...answer, highWatermark: Infinity }, isCurrent)',
+    ),
+    run: { scenario: 'candidacy-while-syncs-hang' },
+  },
+  {
     name: 'a metadata snapshot stops the node while a sync hangs',
     rules: ['L9'],
     patches: instead(

@@ -1,4 +1,5 @@
 /** For scenarios in which syncs hang, while the page cache still takes reads and writes. */
+import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { fetchCold } from '../clients/cold-readers.ts'
 import { produceTo } from '../clients/raw-produce.ts'
 import type { SimNode } from './cluster.ts'
@@ -30,6 +31,22 @@ export async function mustLeadNewTopic(harness: Harness, node: SimNode, topic: s
   const knows = ({ parts }: SimNode) => parts?.loader.image().topicByName(topic) !== undefined
   await harness.waitFor(4_000, 'L9: all brokers learn of it', () => [node, ...others].every(knows))
   await mustServe(harness, node, topic)
+}
+
+/** Another broker takes over a topic of `mustLeadNewTopic`, and this one sends its clients there. */
+export async function mustHandOver(harness: Harness, node: SimNode, topic: string) {
+  const waiting = fetchCold(harness, node, 0, { topic, offset: 1 })
+  const replicas = harness.partition(topic).replicas.toReversed()
+  harness.act({ do: 'reassign', topic, partition: 0, replicas })
+  await harness.pass(500)
+  harness.act({ do: 'electLeader', topic, partition: 0 })
+  const { errorCode } = await harness.within(2_000, 'L9: the consumer is sent away', waiting)
+  const batch = { topic, partition: 0, acks: 1 as const, records: [{ value: 'too late' }] }
+  const writing = produceTo(harness.client(`late writer of ${topic}`), node.address, batch)
+  const { error } = await harness.within(1_000, 'L9: the broker answers a write', writing)
+  for (const code of [errorCode, error]) {
+    harness.require(code === errorCodes.NOT_LEADER_OR_FOLLOWER, 'L9: clients learn why', { code })
+  }
 }
 
 export function smallScript(brokers: number) {

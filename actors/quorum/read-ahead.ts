@@ -1,0 +1,107 @@
+/**
+ * Gives the node's listeners new metadata while a sync that hangs keeps its log from following (L9).
+ * That happens if the replica needs a snapshot, or if it has entered an epoch that it can neither
+ * store nor announce, while the leader goes on in an older one.
+ *
+ * Raft's safety does not depend on it. Its requests are anonymous, so they acknowledge
+ * nothing, and it changes neither the log nor the high watermark of this replica. It passes on only
+ * snapshots and records below a leader's high watermark. Those are committed, even if that leader has
+ * been deposed, so the replica's own log will later hold the same records (R7, R8). The chart learns
+ * that leader's epoch first. So the replica can win only a later epoch, for which its log must hold all
+ * that the listeners have got.
+ */
+import { batches, batchSize, lastOffset } from '../../transport/records/batch.ts'
+import type { LeaderAndEpoch } from '../metadata/committed.ts'
+import type { SnapshotId } from '../ports/quorum-store.ts'
+import type { Ahead, Delivery } from './delivery.ts'
+import { learnLeader } from './discovery.ts'
+import { batchChecker, downloadToMemory } from './download.ts'
+import { ask } from './elections.ts'
+import {
+  anonymous,
+  FETCH_MAX_WAIT_MS,
+  FETCH_VERSION,
+  type FetchedPartition,
+  fetchRequest,
+  MetadataFetch,
+} from './fetch-wire.ts'
+import { type Replica, voters } from './replica.ts'
+
+export type ReadAhead = {
+  /** Does nothing if it already runs. */
+  start(): void
+  /** Call it when the replica's own log follows again. */
+  stop(): void
+  /** The leader that it reads from, if it runs and knows one. */
+  leader(): LeaderAndEpoch | undefined
+}
+
+type Run = { leader: LeaderAndEpoch | undefined; asked: number }
+
+const BACKOFF_MS = 50
+
+export function createReadAhead(replica: Replica, delivery: Delivery): ReadAhead {
+  let current: Run | undefined
+
+  async function readAhead(run: Run): Promise<void> {
+    const isCurrent = () => current === run && replica.running()
+    while (isCurrent()) {
+      const from = delivery.position()
+      const answer = from && (await fetchAfter(replica, run, from))
+      const ahead = answer && isCurrent() && (await committedPart(replica, answer, isCurrent))
+      const isTaken = from && ahead && isCurrent() && delivery.deliverAhead(from.offset, ahead)
+      if (!isTaken) await replica.sleep(BACKOFF_MS)
+    }
+  }
+
+  return {
+    start() {
+      // After a change of the static voters, the leader may have the log of another cluster.
+      if (current !== undefined || replica.changedVoters !== undefined) return
+      const run: Run = { leader: undefined, asked: 0 }
+      current = run
+      replica.spawn(() => readAhead(run))
+    },
+    stop() {
+      current = undefined
+    },
+    leader: () => current?.leader,
+  }
+}
+
+/** Asks the leader, or else the next voter, and notes the leader that the answer names. */
+async function fetchAfter(replica: Replica, run: Run, from: SnapshotId) {
+  const { self, config } = replica
+  const others = voters(replica).filter(({ id }) => id !== self.id)
+  const to = run.leader?.leaderId ?? others[run.asked++ % others.length]?.id
+  if (to === undefined) return undefined
+  const epoch = run.leader?.epoch ?? from.epoch
+  const request = anonymous(fetchRequest(replica, { epoch, maxWaitMs: FETCH_MAX_WAIT_MS, from }))
+  const timeoutMs = FETCH_MAX_WAIT_MS + Math.ceil(config.fetchTimeoutMs / 4)
+  const answer = await ask(replica, MetadataFetch, FETCH_VERSION, to, request, timeoutMs, {
+    isAnonymous: true,
+  })
+  const partition = answer?.responses[0]?.partitions[0]
+  if (partition !== undefined) learnLeader(replica, to, partition)
+  const { leaderId = -1, leaderEpoch = -1 } = partition?.currentLeader ?? {}
+  run.leader = leaderId < 0 || leaderId === self.id ? undefined : { leaderId, epoch: leaderEpoch }
+  return partition?.errorCode === 0 ? partition : undefined
+}
+
+async function committedPart(
+  replica: Replica,
+  { currentLeader, snapshotId, records, highWatermark }: FetchedPartition,
+  isCurrent: () => boolean,
+): Promise<Ahead | undefined> {
+  if (snapshotId.endOffset >= 0) {
+    const { leaderId, leaderEpoch: epoch } = currentLeader
+    const id = { offset: snapshotId.endOffset, epoch: snapshotId.epoch }
+    const snapshot = await downloadToMemory(replica, { leaderId, epoch, id }, isCurrent)
+    return snapshot && { endOffset: id.offset, snapshot }
+  }
+  if (records === null || !batchChecker().take(records)) return undefined
+  const last = [...batches(records)].findLast((at) => lastOffset(records, at) < highWatermark)
+  if (last === undefined) return undefined
+  const committed = records.subarray(0, last + batchSize(records, last))
+  return { endOffset: lastOffset(records, last) + 1, records: committed }
+}
