@@ -208,7 +208,6 @@ function createTurns(clock: Clock, waitingForRoom: () => number) {
       hasTimeLeft(queues[kind]) &&
       queues[kind].waiting.length === 0 &&
       !(kind === 'write' && rests.holdsWrites()),
-    /** How long all requests of this kind have waited for their turn so far. */
     waitedMs: (kind: WorkKind): number => queues[kind].waitedMs,
   }
 }
@@ -223,6 +222,9 @@ export function createServiceOrder(clock: Clock) {
   return {
     ...turns,
     ...room,
+    /** How long all requests of this kind have waited for their turn, or for room, so far. */
+    waitedMs: (kind: WorkKind): number =>
+      turns.waitedMs(kind) + (kind === 'write' ? room.waitedMs() : 0),
     /** @param bytes of a Produce request that has begun; negative when it ends */
     countUnanswered(bytes: number): void {
       unansweredBytes += bytes

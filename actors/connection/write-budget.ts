@@ -38,9 +38,9 @@ const fitsBudget = (readingBytes: number): boolean => readingBytes <= writeBudge
  * @param isBusy whether a write would have to wait for its turn now
  */
 export function createRoom(clock: Clock, isBusy: () => boolean) {
-  const asking = new Map<Sender, { bytes: number; onRoom(): void }>()
+  const asking = new Map<Sender, { bytes: number; since: number; onRoom(): void }>()
   const reserved = new Map<Sender, { bytes: number; checks: number }>()
-  let readingBytes = 0
+  let [readingBytes, waitedMs] = [0, 0]
   let isChecking = false
   /** Since the last check, a request has begun or a connection has ended. */
   let hasMoved = false
@@ -54,9 +54,10 @@ export function createRoom(clock: Clock, isBusy: () => boolean) {
     asking.delete(sender)
     readingBytes -= reserved.get(sender)?.bytes ?? 0
     reserved.delete(sender)
-    for (const [next, { bytes, onRoom }] of asking) {
+    for (const [next, { bytes, since, onRoom }] of asking) {
       if (!fitsBudget(readingBytes + bytes)) return
       asking.delete(next)
+      waitedMs += clock.monotonic() - since
       reserve(next, bytes)
       onRoom()
     }
@@ -83,7 +84,7 @@ export function createRoom(clock: Clock, isBusy: () => boolean) {
       const bytes = Math.min(declaredBytes, RESERVED_BYTES_MAX)
       const isFree = asking.size === 0 && fitsBudget(readingBytes + bytes)
       if (isFree) reserve(sender, bytes)
-      else asking.set(sender, { bytes, onRoom })
+      else asking.set(sender, { bytes, since: clock.monotonic(), onRoom })
       checkLater()
       return isFree
     },
@@ -93,6 +94,7 @@ export function createRoom(clock: Clock, isBusy: () => boolean) {
       release(sender)
     },
     waitingForRoom: (): number => asking.size,
+    waitedMs: (): number => waitedMs,
     readingBytes: (): number => readingBytes,
   }
 }

@@ -250,6 +250,16 @@ for (const [node, waitMs] of [
   })
 }
 
+test('the wait for room counts as a wait of writes', async () => {
+  const clock = fakeClock()
+  const order = createServiceOrder(clock)
+  const shares = Array.from({ length: 5 }, newShare)
+  for (const share of shares) order.askForRoom(share, 2 * MIB, () => {})
+  await clock.advance(7)
+  order.releaseRoom(shares[0]!)
+  assert.equal([order.waitedMs('write'), order.waitedMs('read')], [7, 0])
+})
+
 test('many cheap writes of one producer do not each wait for a turn of costly ones', async () => {
   let [nowMs, cheap, costlyBetween] = [0, 0, 0]
   const intercept: Intercept = ({ request, frame, handle }) => {
