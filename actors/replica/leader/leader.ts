@@ -17,7 +17,7 @@ import {
   laggards,
   newFollower,
   noteAppend,
-  noteFetch,
+  noteFetch, noteGoal,
 } from '../state/isr.ts'
 import type { ReplicaPorts } from '../state/ports.ts'
 import { type FetchEntry, leaderLog, type Replica, takeWaiters } from '../state/replica.ts'
@@ -160,6 +160,7 @@ function followersProgress(ports: Ports, advance: Step, reviewJoiners: Step) {
         own.endOffset(),
         clock.monotonic(),
       )
+      noteGoal(follower, replica.commitWaiters.length > 0 && replica.maximalIsr.includes(replicaId))
       follower.session = entry.session
       if (progress.hasListeners)
         progress.report({ step: 'confirmed', replica, from: before, to: offset, replicaId })

@@ -23,6 +23,8 @@ export type Follower = {
   lastCaughtUpMs: number
   /** Its last fetch has reached what the leader had at the fetch before. */
   keepsUp: boolean
+  /** While it is several fetches behind: an earlier end of the leader's log, and when the log ended there. */
+  goal: { offset: number; atMs: number } | undefined
   /** While it copies a backlog quickly: its last fetch, what producers have written since, and how far they were ahead then. */
   pace?: { atMs: number; writtenBytes: number; excessBytes: number } | undefined
   /** Its fetch session. A fetch that does not name this partition still means "nothing new". */
@@ -42,6 +44,7 @@ export const newFollower = (id: number, inIsr: boolean, nowMs: number): Follower
   lastFetchLeaderEnd: -1,
   lastCaughtUpMs: inIsr ? nowMs : Number.NEGATIVE_INFINITY,
   keepsUp: false,
+  goal: undefined,
   session: undefined,
 })
 
@@ -62,6 +65,25 @@ export function noteFetch(
   follower.brokerEpoch = fetch.brokerEpoch
   follower.lastFetchMs = nowMs
   follower.lastFetchLeaderEnd = leaderEnd
+}
+
+/**
+ * Keeps a follower in sync that is several fetches behind, but only a short time (W10). Call it after `noteFetch`.
+ *
+ * Kafka asks whether a fetch reaches what the leader had at the fetch before. If producers always have
+ * more on the way than one fetch brings, no follower does, and the leader ends up alone in the ISR.
+ * So remember one end of the log until the follower reaches it. It stays if two such steps fit into
+ * `replica.lag.time.max.ms`.
+ *
+ * @param isAwaited writes with acks=all wait for it. Nothing else limits how far it falls behind.
+ */
+export function noteGoal(follower: Follower, isAwaited: boolean): void {
+  const { goal, logEndOffset, keepsUp, lastFetchLeaderEnd, lastFetchMs } = follower
+  if (keepsUp || !isAwaited) follower.goal = undefined
+  else if (goal === undefined || logEndOffset >= goal.offset) {
+    if (goal !== undefined) follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, goal.atMs)
+    follower.goal = { offset: lastFetchLeaderEnd, atMs: lastFetchMs }
+  }
 }
 
 /**

@@ -61,6 +61,12 @@ export const busyNodeMutants: Mutant[] = [
     run: { scenario: 'reader-gains-on-a-flood' },
   },
   {
+    name: 'followers leave the ISR because more than one fetch waits for them',
+    rules: ['W10'],
+    patches: instead('actors/replica/state/isr.ts', 'noteGoal', '() => {}'),
+    run: { scenario: 'followers-stay-some-fetches-behind' },
+  },
+  {
     name: 'large requests are read without a budget',
     rules: ['W11'],
     patches: instead('actors/connection/write-budget.ts', 'fitsBudget', '() => true'),
