@@ -19,7 +19,7 @@ import { invariant } from '../common/invariant.ts'
 import type { Clock } from '../ports/clock.ts'
 import { type FetchKind, type FetchOrder, GATHER_MS } from '../requests/fetch-order.ts'
 import { createRests } from './rests.ts'
-import { createRoom, writeBudget } from './write-budget.ts'
+import { createRoom, createUnanswered } from './write-budget.ts'
 
 /**
  * The kinds of requests, in the order in which a turn serves them. `control` is what nodes send apart
@@ -218,20 +218,12 @@ export type ServiceOrder = ReturnType<typeof createServiceOrder>
 export function createServiceOrder(clock: Clock) {
   const { waitingForRoom, ...room } = createRoom(clock, (): boolean => !turns.isFree('write'))
   const turns = createTurns(clock, waitingForRoom)
-  let unansweredBytes = 0
   return {
     ...turns,
     ...room,
+    ...createUnanswered(),
     /** How long all requests of this kind have waited for their turn, or for room, so far. */
     waitedMs: (kind: WorkKind): number =>
       turns.waitedMs(kind) + (kind === 'write' ? room.waitedMs() : 0),
-    /** @param bytes of a Produce request that has begun; negative when it ends */
-    countUnanswered(bytes: number): void {
-      unansweredBytes += bytes
-      invariant(unansweredBytes >= 0, 'W11: a write ends only once')
-    },
-    unansweredBytes: (): number => unansweredBytes,
-    /** Whether a connection may begin a write while it has others open. */
-    mayOverlapWrites: (): boolean => unansweredBytes < writeBudget.unansweredBytes,
   }
 }

@@ -98,3 +98,18 @@ export function createRoom(clock: Clock, isBusy: () => boolean) {
     readingBytes: (): number => readingBytes,
   }
 }
+
+/** Counts the writes that have begun, and wait for their answer. */
+export function createUnanswered() {
+  let unansweredBytes = 0
+  return {
+    /** @param bytes of a Produce request that has begun; negative when it ends */
+    countUnanswered(bytes: number): void {
+      unansweredBytes += bytes
+      invariant(unansweredBytes >= 0, 'W11: a write ends only once')
+    },
+    unansweredBytes: (): number => unansweredBytes,
+    /** Whether a connection may begin a write while it has others open. */
+    mayOverlapWrites: (): boolean => unansweredBytes < writeBudget.unansweredBytes,
+  }
+}
