@@ -10,17 +10,22 @@ import type { Clock } from '../../ports/clock.ts'
  * again. A client's request may need several such turns.
  */
 const SLICE_MS = 0.5
-/** If other work takes long turns, the slices grow with them. Otherwise the tasks would pile up. */
-const SHARE_OF_PAUSE = 1 / 4
-const SLICE_MS_MAX = 5
-/**
- * After a failover, the retries of clients fill the event loop until the tasks are done. So a slice gets
- * as much time as other work has taken beyond this.
- */
-const BUSY_FROM_MS = 15
-const BUSY_SLICE_MS_MAX = 50
-/** Followers and clients that wait for a new leader also retry in short turns. Their work is in vain. */
-const URGENT_TIMES_BUSY = 2
+
+/** The time since the last slice. `busyMs` is the part of it that no slices took. */
+type Pause = { pauseMs: number; busyMs: number; wasUrgent: boolean }
+
+/** The reasons for a longer slice. It gets the most time that one of them allows. */
+const allowances: readonly { ms(pause: Pause): number; msMax: number }[] = [
+  // If other work takes long turns, the slices grow with them. Otherwise the tasks would pile up.
+  { ms: ({ pauseMs }) => SLICE_MS + pauseMs / 4, msMax: 5 },
+  // After a failover, the retries of clients fill the event loop until the tasks are done.
+  { ms: ({ busyMs }) => busyMs - 15, msMax: 50 },
+  // Followers and clients that wait for a new leader also retry in short turns, and in vain.
+  { ms: ({ busyMs, wasUrgent }) => (wasUrgent ? 2 * busyMs : 0), msMax: 50 },
+]
+
+const sliceMsAfter = (pause: Pause): number =>
+  Math.max(...allowances.map(({ ms, msMax }) => Math.min(ms(pause), msMax)))
 
 /** A task yields `urgent` after a step for which clients or followers may have waited. */
 // biome-ignore lint/suspicious/noConfusingVoidType: most tasks yield nothing
@@ -59,10 +64,8 @@ export function inSlices(clock: Clock, halt: (why: unknown) => void, stepsMax = 
     turn ??= clock.setTimeout(() => {
       const pauseMs = clock.monotonic() - pausedAt
       const busyMs = pauseMs - (slicedMs - slicedBefore)
-      const usualMs = Math.min(SLICE_MS + pauseMs * SHARE_OF_PAUSE, SLICE_MS_MAX)
-      const dueMs = wasUrgent ? busyMs * URGENT_TIMES_BUSY : busyMs - BUSY_FROM_MS
       try {
-        run(Math.max(usualMs, Math.min(dueMs, BUSY_SLICE_MS_MAX)))
+        run(sliceMsAfter({ pauseMs, busyMs, wasUrgent }))
       } catch (error) {
         halt(error)
       }
