@@ -69,11 +69,17 @@ export function createReadAhead(replica: Replica, delivery: Delivery): ReadAhead
   }
 }
 
+/** The log may name no voters yet, or only former ones. The chart may still have found the leader. */
+function idsToAsk(replica: Replica): number[] {
+  const ids = new Set([...voters(replica).map(({ id }) => id), replica.role().context.leaderId])
+  return [...ids].filter((id) => id >= 0 && id !== replica.self.id)
+}
+
 /** Asks the leader, or else the next voter, and notes the leader that the answer names. */
 async function fetchAfter(replica: Replica, run: Run, from: SnapshotId) {
   const { self, config } = replica
-  const others = voters(replica).filter(({ id }) => id !== self.id)
-  const to = run.leader?.leaderId ?? others[run.asked++ % others.length]?.id
+  const others = idsToAsk(replica)
+  const to = run.leader?.leaderId ?? others[run.asked++ % others.length]
   if (to === undefined) return undefined
   const epoch = run.leader?.epoch ?? from.epoch
   const request = anonymous(fetchRequest(replica, { epoch, maxWaitMs: FETCH_MAX_WAIT_MS, from }))
