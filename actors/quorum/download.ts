@@ -90,6 +90,8 @@ async function pull(
   isCurrent: () => boolean,
 ): Promise<boolean> {
   const checked = batchChecker()
+  /** A snapshot never changes, so the size in the first answer bounds the download. */
+  let size: number | undefined
   for (let failures = 0; failures < FAILURES_MAX; ) {
     const position = writer.sizeBytes()
     const answer = await ask(
@@ -119,7 +121,8 @@ async function pull(
       return false
     }
     const bytes = piece.unalignedRecords ?? Buffer.alloc(0)
-    if (piece.position !== position || bytes.length === 0) {
+    size ??= piece.size
+    if (piece.size !== size || piece.position !== position || bytes.length === 0) {
       failures++
       continue
     }
