@@ -75,6 +75,12 @@ export const hangingSyncMutants: Mutant[] = [
     run: { scenario: 'snapshot-while-syncs-hang' },
   },
   {
+    name: 'a broker learns nothing while the sync of a download hangs',
+    rules: ['L9'],
+    patches: instead('actors/quorum/download.ts', 'isDownloadSyncing', '() => false'),
+    run: { scenario: 'syncs-hang-during-a-download' },
+  },
+  {
     name: 'a broker applies uncommitted metadata while a sync hangs',
     rules: ['R8'],
     patches: instead(

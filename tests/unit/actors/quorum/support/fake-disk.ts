@@ -39,6 +39,8 @@ export type FakeDisk = {
   /** Makes the next sync and all later ones fail. */
   failSyncs(): void
   syncMs: number
+  /** If set, the background syncs of snapshots wait for it. */
+  snapshotSync?: Promise<void>
   /** Sees each quorum-state before it is stored. */
   onVote: (next: QuorumState) => void
 }
@@ -52,6 +54,8 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
   let broken = false
   let quorumState: QuorumState | undefined
   const snapshots = new Map<string, { id: SnapshotId; bytes: Buffer }>()
+  /** As on a real disk, all writers of one snapshot use the same file. */
+  const partFiles = new Set<string>()
   const keyOf = ({ offset, epoch }: SnapshotId) => `${offset}-${epoch}`
 
   const end = () => (held.length === 0 ? Math.max(empty, start) : held[held.length - 1]!.last + 1)
@@ -235,12 +239,21 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
     },
     createSnapshot(id): SnapshotWriter {
       const parts: Buffer[] = []
+      let isOpen = true
+      partFiles.add(keyOf(id))
+      function close() {
+        if (isOpen && !partFiles.delete(keyOf(id))) throw new Error('the .part file is missing')
+        isOpen = false
+      }
       return {
         append: (bytes) => void parts.push(Buffer.from(bytes)),
-        drain: async () => {},
+        drain: async () => disk.snapshotSync,
         sizeBytes: () => parts.reduce((sum, { length }) => sum + length, 0),
-        freeze: () => void snapshots.set(keyOf(id), { id, bytes: Buffer.concat(parts) }),
-        abandon() {},
+        freeze() {
+          close()
+          snapshots.set(keyOf(id), { id, bytes: Buffer.concat(parts) })
+        },
+        abandon: close,
       }
     },
     deleteSnapshot: (id) => void snapshots.delete(keyOf(id)),
