@@ -18,8 +18,9 @@ type Saving = { from: { old: number; young: number }; on: string; off: string; i
  * take a node to about 500 MB, of which less than a fifth is live.
  */
 const savings: Saving[] = [
-  // A large heap has the room that `GROWING_HEAP` is for, even if it grows less.
-  { from: { old: 45e6, young: 0 }, on: '--heap-growing-percent=50', off: GROWING_HEAP },
+  // A large heap has the room that `GROWING_HEAP` is for, even if it grows less. With 50 %, full
+  // collections would take a fifth of an overloaded node's CPU time.
+  { from: { old: 45e6, young: 0 }, on: '--heap-growing-percent=90', off: GROWING_HEAP },
   // Node 24 lets the young generation grow to 128 MB, and its limit cannot be set after the start.
   // It shrinks while the node is idle, and must then be able to grow again.
   {
