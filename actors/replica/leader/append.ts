@@ -252,9 +252,9 @@ function whenAllCommitted(
   for (const { replica, end } of written) if (isPending(replica, end)) left++
   if (left === 0) return results
   return new Promise((resolve) => {
-    const waiting = new Map<number, CommitWaiter>()
+    const waiting = new Array<CommitWaiter | undefined>(written.length)
     const answer = (index: number, error: ErrorName) => {
-      waiting.delete(index)
+      waiting[index] = undefined
       if (error !== 'NONE') results[index] = refusedAppend(error)
       if (--left > 0) return
       clock.clearTimeout(timer)
@@ -262,9 +262,9 @@ function whenAllCommitted(
       resolve(results)
     }
     const giveUp = () => {
-      for (const waiter of waiting.values()) waiter.gone = true
+      for (const waiter of waiting) if (waiter !== undefined) waiter.gone = true
       for (const { replica } of written) if (replica !== undefined) dropGoneWaiters(replica)
-      for (const index of [...waiting.keys()]) answer(index, 'REQUEST_TIMED_OUT')
+      for (const [index, waiter] of waiting.entries()) if (waiter !== undefined) answer(index, 'REQUEST_TIMED_OUT')
     }
     const timer = clock.setTimeout(giveUp, timeoutMs)
     let stopWatching: (() => void) | undefined
@@ -276,7 +276,7 @@ function whenAllCommitted(
         // The high watermark stands still below min ISR, so a commit had enough replicas (P8).
         done: (committed) => answer(index, committed ? 'NONE' : 'NOT_LEADER_OR_FOLLOWER'),
       }
-      waiting.set(index, waiter)
+      waiting[index] = waiter
       waitForCommit(replica, waiter)
     })
     stopWatching = departure?.whenOver(giveUp)
