@@ -197,7 +197,8 @@ export const phases: readonly Phase[] = [
   {
     name: 'flood',
     title: '100 producers keep 5 MB each on the way to 6 partitions, and a group reads them',
-    seconds: 5,
+    // A record waits about 8 s. In less time, the rate tells only which build empties its queues first.
+    seconds: 15,
     writesGigabytes: true,
     limits: UNDER_OVERLOAD,
     prepare: overloaded(6, { ...KEYED, s: 10_000, buffered: 500, groups: 1 }),
