@@ -36,6 +36,7 @@ import {
 import type { AppendOptions, AppendResult } from '../state/types.ts'
 import { wakeFollowerFetches } from '../state/wake-fetches.ts'
 import { notePacedWrite } from './catching-up.ts'
+import { noteWriteBeyondGoals } from './flooded-follower.ts'
 import { type Leading, LOG_IS_AHEAD } from './leader.ts'
 
 export type Appending = {
@@ -221,6 +222,7 @@ function tryToWrite(ports: Ports, appending: Appending, options: AppendOptions):
       guard: guard ?? options.guard,
     })
     notePacedWrite(replica.followers, options.requiredAcks, records.length)
+    noteWriteBeyondGoals(replica.followers, options.requiredAcks, records.length)
     if (from === 0) leading.afterFirstAppend(replica)
     if (progress.hasListeners)
       progress.report({ step: 'appended', replica, from, to: log.endOffset(), records, options })
@@ -264,7 +266,8 @@ function whenAllCommitted(
     const giveUp = () => {
       for (const waiter of waiting) if (waiter !== undefined) waiter.gone = true
       for (const { replica } of written) if (replica !== undefined) dropGoneWaiters(replica)
-      for (const [index, waiter] of waiting.entries()) if (waiter !== undefined) answer(index, 'REQUEST_TIMED_OUT')
+      for (const [index, waiter] of waiting.entries())
+        if (waiter !== undefined) answer(index, 'REQUEST_TIMED_OUT')
     }
     const timer = clock.setTimeout(giveUp, timeoutMs)
     let stopWatching: (() => void) | undefined

@@ -17,13 +17,14 @@ import {
   laggards,
   newFollower,
   noteAppend,
-  noteFetch, noteGoal,
+  noteFetch,
 } from '../state/isr.ts'
 import type { ReplicaPorts } from '../state/ports.ts'
 import { type FetchEntry, leaderLog, type Replica, takeWaiters } from '../state/replica.ts'
 import { wakeAllFetches } from '../state/wake-fetches.ts'
 import { createAdvance, lagMsMax } from './advance.ts'
 import { FAST_MS, isOutrun, notePace } from './catching-up.ts'
+import { noteGoal } from './flooded-follower.ts'
 import { effectiveMinIsr } from './high-watermark.ts'
 import { type FetchStarts, isFetchedBy } from './start-fetching.ts'
 
@@ -160,7 +161,7 @@ function followersProgress(ports: Ports, advance: Step, reviewJoiners: Step) {
         own.endOffset(),
         clock.monotonic(),
       )
-      noteGoal(follower, replica.commitWaiters.length > 0 && replica.maximalIsr.includes(replicaId))
+      noteGoal(follower, entry.session.sentBytes)
       follower.session = entry.session
       if (progress.hasListeners)
         progress.report({ step: 'confirmed', replica, from: before, to: offset, replicaId })

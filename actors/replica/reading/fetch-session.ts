@@ -203,6 +203,7 @@ const newSession = (id: number, request: SessionRequest, nowMs: number): FetchSe
   dirty: new Set(),
   parked: undefined,
   lastFetchMs: nowMs,
+  sentBytes: 0,
   size: 0,
 })
 

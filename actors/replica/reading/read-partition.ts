@@ -83,6 +83,7 @@ export function readPartition(
       entry.sentBytes = reading.throttle.covers(replica, entry.session.replicaId)
         ? 0
         : records.length
+      entry.session.sentBytes += entry.sentBytes
     }
     if (entry.session.reads === 'read_committed') {
       fetched.aborted = log.abortedTransactions(entry.fetchOffset, endOf(records))

@@ -9,6 +9,17 @@ import type { BrokerState, MetadataImage } from '../../metadata/image.ts'
 import { stateOf } from './assignments.ts'
 import type { TopicIdPartition } from './partition-map.ts'
 
+/** An earlier end of the leader's log, which a follower is still copying (`leader/flooded-follower.ts`). */
+export type Goal = {
+  offset: number
+  atMs: number
+  /** What the follower's session had got until then. */
+  sentBytes: number
+  /** What producers have written since, with acks=all and without. */
+  awaitedBytes: number
+  otherBytes: number
+}
+
 /** A follower as its leader knows it in this leader epoch. Times are monotonic ms. */
 export type Follower = {
   readonly id: number
@@ -23,8 +34,9 @@ export type Follower = {
   lastCaughtUpMs: number
   /** Its last fetch has reached what the leader had at the fetch before. */
   keepsUp: boolean
-  /** While it is several fetches behind: an earlier end of the leader's log, and when the log ended there. */
-  goal: { offset: number; atMs: number } | undefined
+  goal: Goal | undefined
+  /** The time of the last goal that has counted. */
+  reachedGoalMs: number | undefined
   /** While it copies a backlog quickly: its last fetch, what producers have written since, and how far they were ahead then. */
   pace?: { atMs: number; writtenBytes: number; excessBytes: number } | undefined
   /** Its fetch session. A fetch that does not name this partition still means "nothing new". */
@@ -45,6 +57,7 @@ export const newFollower = (id: number, inIsr: boolean, nowMs: number): Follower
   lastCaughtUpMs: inIsr ? nowMs : Number.NEGATIVE_INFINITY,
   keepsUp: false,
   goal: undefined,
+  reachedGoalMs: undefined,
   session: undefined,
 })
 
@@ -65,25 +78,6 @@ export function noteFetch(
   follower.brokerEpoch = fetch.brokerEpoch
   follower.lastFetchMs = nowMs
   follower.lastFetchLeaderEnd = leaderEnd
-}
-
-/**
- * Keeps a follower in sync that is several fetches behind, but only a short time (W10). Call it after `noteFetch`.
- *
- * Kafka asks whether a fetch reaches what the leader had at the fetch before. If producers always have
- * more on the way than one fetch brings, no follower does, and the leader ends up alone in the ISR.
- * So remember one end of the log until the follower reaches it. It stays if two such steps fit into
- * `replica.lag.time.max.ms`.
- *
- * @param isAwaited writes with acks=all wait for it. Nothing else limits how far it falls behind.
- */
-export function noteGoal(follower: Follower, isAwaited: boolean): void {
-  const { goal, logEndOffset, keepsUp, lastFetchLeaderEnd, lastFetchMs } = follower
-  if (keepsUp || !isAwaited) follower.goal = undefined
-  else if (goal === undefined || logEndOffset >= goal.offset) {
-    if (goal !== undefined) follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, goal.atMs)
-    follower.goal = { offset: lastFetchLeaderEnd, atMs: lastFetchMs }
-  }
 }
 
 /**
@@ -147,6 +141,8 @@ export const laggards = (view: IsrView, nowMs: number, lagMsMax: number): number
   view.followers
     .filter(
       (follower) =>
-        view.isr.includes(follower.id) && !isCaughtUp(follower, view.leaderEnd, nowMs, lagMsMax),
+        view.isr.includes(follower.id) &&
+        !isCaughtUp(follower, view.leaderEnd, nowMs, lagMsMax) &&
+        nowMs - (follower.reachedGoalMs ?? Number.NEGATIVE_INFINITY) > lagMsMax,
     )
     .map(({ id }) => id)

@@ -94,6 +94,8 @@ export type FetchSession = {
   dirty: Set<FetchEntry>
   parked: ParkedFetch | undefined
   lastFetchMs: number
+  /** The size of all records that a follower has got without a throttle. */
+  sentBytes: number
   size: number
 }
 

@@ -63,7 +63,7 @@ export const busyNodeMutants: Mutant[] = [
   {
     name: 'followers leave the ISR because more than one fetch waits for them',
     rules: ['W10'],
-    patches: instead('actors/replica/state/isr.ts', 'noteGoal', '() => {}'),
+    patches: instead('actors/replica/leader/flooded-follower.ts', 'noteGoal', '() => {}'),
     run: { scenario: 'followers-stay-some-fetches-behind' },
   },
   {
