@@ -37,7 +37,6 @@ import {
 } from './replica.ts'
 import type { QuorumRpc } from './rpc.ts'
 import { hasForeignLeader } from './same-log.ts'
-import { createSnapshotWriters } from './snapshot-writers.ts'
 import type { Quorum, QuorumEndpoint, ReplicaKey } from './types.ts'
 import { createVoterSets, type StaticVoter } from './voter-sets.ts'
 import { snapshotsOf } from './write-snapshot.ts'
@@ -171,7 +170,7 @@ function createReplica(options: QuorumOptions, status: Status, steps: Tap<LogSte
     config,
     logger,
     log,
-    snapshots: createSnapshotWriters(store),
+    snapshots: store,
     voterSets,
     transitions,
     changedVoters: options.changedVoters,

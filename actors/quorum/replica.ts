@@ -51,7 +51,7 @@ export type Replica = {
   readonly config: QuorumConfig
   readonly logger: Logger
   readonly log: MetadataLog
-  readonly snapshots: Pick<QuorumStore, 'createSnapshot'>
+  readonly snapshots: QuorumStore
   readonly voterSets: VoterSets
   readonly transitions?: Transitions | undefined
   /** Present until a leader has shown that it has this replica's log. */

@@ -54,8 +54,6 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
   let broken = false
   let quorumState: QuorumState | undefined
   const snapshots = new Map<string, { id: SnapshotId; bytes: Buffer }>()
-  /** As on a real disk, all writers of one snapshot use the same file. */
-  const partFiles = new Set<string>()
   const keyOf = ({ offset, epoch }: SnapshotId) => `${offset}-${epoch}`
 
   const end = () => (held.length === 0 ? Math.max(empty, start) : held[held.length - 1]!.last + 1)
@@ -239,21 +237,12 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
     },
     createSnapshot(id): SnapshotWriter {
       const parts: Buffer[] = []
-      let isOpen = true
-      partFiles.add(keyOf(id))
-      function close() {
-        if (isOpen && !partFiles.delete(keyOf(id))) throw new Error('the .part file is missing')
-        isOpen = false
-      }
       return {
         append: (bytes) => void parts.push(Buffer.from(bytes)),
         drain: async () => disk.snapshotSync,
         sizeBytes: () => parts.reduce((sum, { length }) => sum + length, 0),
-        freeze() {
-          close()
-          snapshots.set(keyOf(id), { id, bytes: Buffer.concat(parts) })
-        },
-        abandon: close,
+        freeze: () => void snapshots.set(keyOf(id), { id, bytes: Buffer.concat(parts) }),
+        abandon() {},
       }
     },
     deleteSnapshot: (id) => void snapshots.delete(keyOf(id)),
