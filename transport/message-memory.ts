@@ -29,14 +29,49 @@ const dropped = new Map<number, WeakRef<ArrayBufferLike>[]>()
  */
 const holders = new WeakMap<ArrayBufferLike, number>()
 
-export function roomFor(bytes: number): Buffer {
+export const roomFor = (bytes: number): Buffer => roomFrom(takeFree, bytes)
+
+/**
+ * Large answers are few, and seldom have the size of the last one. So they may get memory of up to twice
+ * their size. Nobody should keep it for long.
+ */
+export const ampleRoomFor = (bytes: number): Buffer => roomFrom(takeAtLeast, bytes)
+
+function roomFrom(take: typeof takeFree, bytes: number): Buffer {
   if (bytes < BYTES_MIN || bytes > FREE_BYTES_MAX) return Buffer.allocUnsafeSlow(bytes)
   const size = roundedUp(bytes)
-  const known = free.get(size)?.pop()
-  if (known !== undefined) freeBytes -= size
-  const memory = known ?? takeDropped(size) ?? Buffer.allocUnsafeSlow(size).buffer
+  const memory = take(size) ?? Buffer.allocUnsafeSlow(size).buffer
   holders.set(memory, 1)
   return Buffer.from(memory, 0, bytes)
+}
+
+function takeFree(size: number): ArrayBufferLike | undefined {
+  const known = free.get(size)?.pop()
+  if (known !== undefined) freeBytes -= size
+  return known ?? takeDropped(size)
+}
+
+function takeAtLeast(size: number): ArrayBufferLike | undefined {
+  for (let larger = size; larger <= 2 * size; larger = roundedUp(larger + 1)) {
+    const memory = takeFree(larger)
+    if (memory !== undefined) return memory
+  }
+  return undefined
+}
+
+/** @returns a function that cuts parts out of shared memory. Its caller must hold a part before it asks for the next. */
+export function createCutter(sharedBytes: number) {
+  let shared: Buffer = Buffer.alloc(0)
+  let end = 0
+  return (bytes: number): Buffer => {
+    if (end + bytes > shared.length) {
+      giveBack(shared)
+      shared = roomFor(Math.max(sharedBytes, bytes))
+      end = 0
+    }
+    end += bytes
+    return shared.subarray(end - bytes, end)
+  }
 }
 
 /**

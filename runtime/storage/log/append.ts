@@ -2,9 +2,11 @@
  * Appends to a log. A leader validates batches and assigns their offsets. A follower stores them as
  * the leader assigned them. Each call makes one write.
  */
+
 import { invariant } from '../../../actors/common/invariant.ts'
 import type { Appended, LeaderAppend } from '../../../actors/ports/partition-log.ts'
 import { raisesEpoch } from '../../../machines/transaction-rules.ts'
+import { isReused } from '../../../transport/message-memory.ts'
 import {
   baseOffset,
   batchSize,
@@ -132,7 +134,14 @@ export function appendAsFollower(
   beginAt(log, begin)
   const whole = bytes === records.length ? records : records.subarray(0, bytes)
   const first = baseOffset(whole, 0)
-  store(log, whole, log.shared.clock.now(), log.shared.keepsFollowed)
+  const { clock, keepsFollowed } = log.shared
+  // The size of an answer's memory depends on earlier messages, and must not decide what the cache keeps.
+  store(
+    log,
+    keepsFollowed && isReused(whole) ? Buffer.from(whole) : whole,
+    clock.now(),
+    keepsFollowed,
+  )
   return { baseOffset: first, lastOffset: log.endOffset - 1, logAppendTimeMs: -1, duplicate: false }
 }
 

@@ -8,7 +8,7 @@
  */
 import { present } from '../../../actors/common/invariant.ts'
 import type { Room } from '../../../actors/ports/partition-log.ts'
-import { hold } from '../../../transport/message-memory.ts'
+import { createCutter, hold, roomFor } from '../../../transport/message-memory.ts'
 import { refuse } from '../../../transport/protocol/errors.ts'
 import {
   BATCH_HEADER_BYTES,
@@ -86,7 +86,8 @@ function readTail(log: LogState, index: number, request: ReadRequest): Buffer {
     parts.push(reached ? more : more.subarray(0, next.to))
     bytes += next.to
   }
-  if (parts.length > 1) return joined(parts, roomOf(bytes, room))
+  if (parts.length > 1)
+    return joined(parts, isShared(bytes, room) ? sharedRoom(bytes) : roomOf(bytes, room))
   if (bytes < LENT_FROM) return Buffer.from(part)
   hold(part)
   return part
@@ -103,6 +104,20 @@ function roomOf(bytes: number, room: Room): Buffer {
   if (slabEnd + bytes > slab.length) [slab, slabEnd] = [Buffer.allocUnsafeSlow(SLAB_BYTES), 0]
   slabEnd += bytes
   return slab.subarray(slabEnd - bytes, slabEnd)
+}
+
+/**
+ * An answer for hundreds of partitions would need as many buffers, of a dozen sizes that change with the
+ * load. Few of them would be reused. So its parts share buffers of one size, and each part holds its buffer.
+ */
+const isShared = (bytes: number, room: Room): boolean =>
+  room === roomFor && bytes >= LENT_FROM && bytes <= SLAB_BYTES / 2
+const cutRoom = createCutter(SLAB_BYTES)
+
+function sharedRoom(bytes: number): Buffer {
+  const part = cutRoom(bytes)
+  hold(part)
+  return part
 }
 
 function joined(parts: Buffer[], into: Buffer): Buffer {

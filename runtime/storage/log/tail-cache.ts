@@ -12,7 +12,7 @@
  * users have given them back (S12).
  */
 import { invariant, present } from '../../../actors/common/invariant.ts'
-import { giveBack, hold, roomFor } from '../../../transport/message-memory.ts'
+import { createCutter, giveBack, hold } from '../../../transport/message-memory.ts'
 
 /** The memory that an entry takes besides its bytes. */
 const ENTRY_BYTES = 256
@@ -74,19 +74,13 @@ function dropOldest(tail: LogTail, firstOffset: number) {
 /** @returns a function that copies a small append into memory that the entries of all logs share */
 function createCopier(sharedBytes: number) {
   const roomMax = Math.min(ROOM_BYTES_MAX, sharedBytes)
-  let shared: Buffer = gone
-  let end = 0
+  const cutRoom = createCutter(sharedBytes)
   return (bytes: Buffer, last: TailEntry | undefined): Buffer => {
     // The room grows with each entry, so a log that is seldom written wastes none.
     const size = Math.max(bytes.length, Math.min(roomMax, 3 * (last?.length ?? 0)))
-    if (end + size > shared.length) {
-      giveBack(shared)
-      shared = roomFor(Math.max(sharedBytes, size))
-      end = 0
-    }
-    shared.set(bytes, end)
-    end += size
-    return shared.subarray(end - size, end)
+    const room = cutRoom(size)
+    room.set(bytes)
+    return room
   }
 }
 

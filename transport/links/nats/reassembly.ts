@@ -2,7 +2,7 @@
  * Joins messages that arrive in parts. Memory is reserved if the declared size is within the
  * limits, and released when the message is complete or no part has come for its whole timeout.
  */
-import { roomFor } from '../../message-memory.ts'
+import { ampleRoomFor } from '../../message-memory.ts'
 import type { Timer, Timers } from '../../timers.ts'
 
 type Join = {
@@ -32,7 +32,7 @@ export function joins(timers: Timers, { messageBytesMax, joiningBytesMax }: Boun
     if (total > messageBytesMax || reserved + total > joiningBytesMax) return undefined
     reserved += total
     const join: Join = {
-      whole: roomFor(total),
+      whole: ampleRoomFor(total),
       ends: new Map(),
       received: 0,
       timer: timers.setTimeout(() => end(key, join), timeoutMs),

@@ -130,4 +130,22 @@ test('small records that were read do not change when the cache reuses its memor
   assert.ok(read.equals(before))
 })
 
+test('short reads of an answer share their memory, which is reused only after all have given it back', async () => {
+  await using bench = temporaryStorage()
+  const log = (await bench.start()).create(of, topicId, logConfig)
+  for (const letter of 'abcd') append(log, batchOf([letter.repeat(3_000)]))
+  const read = (from: number) => log.read(from, 1e6, from + 2, true, roomFor)
+  const kept = read(0)
+  const before = Buffer.from(kept)
+  const memories = new Set<ArrayBufferLike>()
+  for (let i = 0; i < 500; i++) {
+    const other = read(2)
+    memories.add(other.buffer)
+    giveBack(other)
+  }
+  assert.ok(memories.has(kept.buffer))
+  assert.is(memories.size, 2)
+  assert.ok(kept.equals(before))
+})
+
 test.run()

@@ -6,7 +6,7 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { giveBack, hold, roomFor } from '../../../../transport/message-memory.ts'
+import { ampleRoomFor, giveBack, hold, roomFor } from '../../../../transport/message-memory.ts'
 
 setFlagsFromString('--expose-gc')
 const collectGarbage = runInNewContext('gc') as () => void
@@ -23,6 +23,15 @@ test('returned memory is used for the next message that fits', () => {
   const second = roomFor(900 * kibibyte)
   assert.ok(isSame(second, first))
   assert.is(second.length, 900 * kibibyte)
+})
+
+test('a large answer may get free memory of up to twice its size', () => {
+  const first = ampleRoomFor(3_000 * kibibyte)
+  giveBack(first)
+  assert.not(isSame(ampleRoomFor(1_200 * kibibyte), first))
+  const second = ampleRoomFor(1_600 * kibibyte)
+  assert.ok(isSame(second, first))
+  assert.is(second.length, 1_600 * kibibyte)
 })
 
 test('two returned parts of one message free its memory only once', () => {
