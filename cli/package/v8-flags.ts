@@ -20,7 +20,7 @@ type Saving = { from: { old: number; young: number }; on: string; off: string; i
 const savings: Saving[] = [
   // A large heap has the room that `GROWING_HEAP` is for, even if it grows less. With 50 %, full
   // collections would take a fifth of an overloaded node's CPU time.
-  { from: { old: 45e6, young: 0 }, on: '--heap-growing-percent=90', off: GROWING_HEAP },
+  { from: { old: 45e6, young: 0 }, on: '--heap-growing-percent=80', off: GROWING_HEAP },
   // Node 24 lets the young generation grow to 128 MB, and its limit cannot be set after the start.
   // It shrinks while the node is idle, and must then be able to grow again.
   {

@@ -17,7 +17,7 @@ test('a small heap keeps the flags of the start', () => {
 })
 
 test('a large heap grows less, until it has shrunk well below the limit', () => {
-  assert.equal(flagsAt(45, 1), ['--heap-growing-percent=90'])
+  assert.equal(flagsAt(45, 1), ['--heap-growing-percent=80'])
   assert.ok(haveFlagsChanged())
   assert.equal(flagsAt(32, 1), [])
   assert.equal(flagsAt(31, 1), ['--heap-growing-percent=200'])
