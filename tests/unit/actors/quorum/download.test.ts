@@ -34,6 +34,35 @@ function untilThirdPiece(world: World): Promise<void> {
   return world.until(() => asked >= 3)
 }
 
+test('a download from a former leader ends without harming that of the same snapshot from the new one', async () => {
+  const { world, leader, behind } = await needingSnapshot('voter')
+  await untilThirdPiece(world)
+  world.network.cut(behind.id, leader.id)
+  await world.stop(leader.id)
+  await world.until(() => behind.told.size > 0)
+  const timedOutAt = world.clock.monotonic() + 3_000
+  await world.until(() => world.clock.monotonic() > timedOutAt)
+  assert.is(behind.halted, undefined)
+  assert.equal([...behind.told.values()], ['a'])
+})
+
+for (const role of ['voter', 'new observer'] as const) {
+  test(`L9: a ${role} whose syncs begin to hang during a download still gets the metadata`, async () => {
+    const { world, behind } = await needingSnapshot(role)
+    await untilThirdPiece(world)
+    let endHang = () => {}
+    behind.disk.snapshotSync = new Promise((resolve) => {
+      endHang = resolve
+    })
+    const last = world.append('b')
+    await world.until(() => behind.told.has(last))
+    assert.is(behind.disk.log.startOffset(), 0, 'the snapshot is only in memory')
+    endHang()
+    await world.until(() => behind.quorum!.highWatermark() > last)
+    assert.equal([...behind.told.values()], ['a', 'b'])
+  })
+}
+
 test('a download ends if the size of the snapshot changes', async () => {
   const { world, leader } = await needingSnapshot('voter')
   await untilThirdPiece(world)
