@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../real/support/processes.ts'
+import { writeBack } from './gauge.ts'
 import { load } from './load.ts'
 import { inScope } from './scope.ts'
 import { cliOf } from './systems/samsa-command.ts'
@@ -19,6 +20,8 @@ async function measure(bootstrap: string, seconds: number, slowDown: () => void)
     await load(bootstrap, 'create', { t, p: 3 })
     await load(bootstrap, 'produce', { t, n: records, s: 1_000 })
   }
+  // Otherwise the real disk would write these records during the measurement, which can block appends for a second.
+  writeBack()
   const write = () =>
     load(bootstrap, 'produce', {
       t: 'live',
