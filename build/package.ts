@@ -87,7 +87,7 @@ const buildClients = () =>
     core: './runtime/client/client.ts',
     external: ['@bufbuild/protobuf', '@cfworker/json-schema'],
     plugins: [
-      without((importer) => /(samsa|check-command|init[\\/]command)\.ts$/.test(importer)),
+      without((importer) => /(cli[\\/]program|check-command|init[\\/]command)\.ts$/.test(importer)),
       clientCodecs,
     ],
   })
