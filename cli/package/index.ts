@@ -1,5 +1,6 @@
 /** The public interface of the package: `import ... from 'samsa'`. */
 export type { Logger } from '../../actors/ports/logger.ts'
+export type { Content } from '../../runtime/client/content.ts'
 export type {
   ProduceOptions,
   RecordsOptions,

@@ -45,6 +45,8 @@ const usual: Omit<Traits, 'run'> = {
 
 /** By the beginning of a suite's path. A longer beginning overrides a shorter one. */
 export const traitsByPath: Record<string, Partial<Traits>> = {
+  // It changes where the commands write their help, and TypeScript finds its program by its own path.
+  'tests/unit/docs/reference.test.ts': { isPooled: false, isBundled: false, seconds: 5 },
   // It replaces the times of the process.
   'tests/unit/runtime/storage/prefetch-worker.test.ts': { isPooled: false },
   // A walk patches XState and its chart, before the product makes copies of that.
