@@ -35,7 +35,14 @@ import {
 import { injectedFaults, missingRights, quotas, refusedJoins } from './rules/obstacles.ts'
 import { inHandOf, offsetsOutOfRange, repeatedRecords, stalledMembers } from './rules/progress.ts'
 import { shareLocks } from './rules/share.ts'
-import { missingTopics, mistypedTopics, noRecords, noTopics, waitsAtEnd } from './rules/topics.ts'
+import {
+  mayHaveStartedAtEnd,
+  missingTopics,
+  mistypedTopics,
+  noRecords,
+  noTopics,
+  waitsAtEnd,
+} from './rules/topics.ts'
 import { openTransactions, pendingOffsets } from './rules/transactions.ts'
 
 const FINDINGS_PER_RULE_MAX = 5
@@ -89,6 +96,10 @@ function stateOf(facts: Facts): State {
     return { verdict: 'reading', summary: 'Records are left, and the offsets of the group move.' }
   const held = unread.filter((one) => inHandOf(facts, one))
   const done = group?.kind === 'share' ? 'acknowledged' : 'committed'
+  if (held.length > 0 && held.every(mayHaveStartedAtEnd)) {
+    const summary = `A member waits at the end of ${partitionNames(held)}. It has either started there, or read the records and not committed them yet.`
+    return { verdict: 'working', summary }
+  }
   if (held.length > 0) {
     const summary = held.some(isFetched)
       ? `A member has read records of ${partitionNames(held)}, and has not ${done} them yet.`

@@ -94,13 +94,15 @@ function emptyTopics(facts: Facts): Finding | undefined {
 }
 
 /** KafkaJS and librdkafka commit nothing in a partition until they have handled a record of it. */
-export const waitsAtEnd = ({ notes }: Facts, one: Led): boolean =>
+export const mayHaveStartedAtEnd = (one: Led): boolean =>
   one.committed === null &&
   one.at.share === null &&
   isFetched(one) &&
   !one.fetch?.hasGotRecords &&
-  (one.fetch?.offset ?? Number.POSITIVE_INFINITY) >= one.at.highWatermark &&
-  (notes?.isComplete === true || one.at.stillMs >= STILL_MS)
+  (one.fetch?.offset ?? Number.POSITIVE_INFINITY) >= one.at.highWatermark
+
+export const waitsAtEnd = ({ notes }: Facts, one: Led): boolean =>
+  mayHaveStartedAtEnd(one) && (notes?.isComplete === true || one.at.stillMs >= STILL_MS)
 
 /** Java's consumer commits the end of the log, although it has read nothing. */
 function hasCommittedTheEnd({ notes, events }: Facts, one: Led): boolean {

@@ -12,6 +12,7 @@ import {
   classicMember,
   closeClients,
   consumerMember,
+  fetchAt,
   joinStreams,
   LONG_MS,
   longSessions,
@@ -77,6 +78,14 @@ test('a process that was killed once is no stall after its restart', async () =>
   assert.equal(await causes(), ['sessionExpired'])
   await classicMember(seat).join()
   assert.equal(await causes(), [])
+})
+
+test('a member that may have started at the end is not said to have read the records', async () => {
+  const { seat, look } = await withRecords('latest')
+  await classicMember(seat).join()
+  await look()
+  await fetchAt(seat, 3)
+  assert.match((await look()).summary, 'either started there, or read the records')
 })
 
 test('the sessions of the newer groups expire, too', async () => {
