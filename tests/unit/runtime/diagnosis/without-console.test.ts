@@ -81,7 +81,11 @@ test('a process that was killed once is no stall after its restart', async () =>
 })
 
 test('a member that may have started at the end is not said to have read the records', async () => {
-  const { seat, look } = await withRecords('latest')
+  // The shared cluster has noted all fetches since the diagnoses of earlier tests.
+  await using unwatched = await startCluster({ brokers: 1, config: longSessions })
+  await unwatched.produce('latest', records(3))
+  const seat = seatAt(unwatched, 'latest')
+  const look = examining(seat.client, 'latest')
   await classicMember(seat).join()
   await look()
   await fetchAt(seat, 3)
