@@ -27,7 +27,9 @@ export const scenario: Scenario = {
     function send(): void {
       if (!isOn) return
       for (let each = 0; each < 4; each++) {
-        const value = `load-${sent++}-${String(sent % 10).repeat(random.below(4_000))}`
+        // Only long reads get memory of their own, which the next read can take at once.
+        const bytes = sent % 8 === 0 ? 34_000 : random.below(4_000)
+        const value = `load-${sent++}-${String(sent % 10).repeat(bytes)}`
         const topic = random.pick(names)
         harness.send([value], random.below(partitions), topic).then((outcome) => {
           if (outcome.acked) acked++
