@@ -13,10 +13,11 @@ import type { TopicIdPartition } from './partition-map.ts'
 export type Goal = {
   offset: number
   atMs: number
-  /** What the follower's session had got until then. */
+  /** The leader had sent this many bytes in the follower's fetch session at `atMs`. */
   sentBytes: number
-  /** What producers have written since, with acks=all and without. */
+  /** Producers have written this many bytes with acks=all since `atMs`. */
   awaitedBytes: number
+  /** They have written this many with acks=1 or acks=0. */
   otherBytes: number
 }
 
@@ -35,7 +36,7 @@ export type Follower = {
   /** Its last fetch has reached what the leader had at the fetch before. */
   keepsUp: boolean
   goal: Goal | undefined
-  /** The time of the last goal that has counted. */
+  /** The `atMs` of the last goal that it has reached quickly while most writes waited for it. */
   reachedGoalMs: number | undefined
   /** While it copies a backlog quickly: its last fetch, what producers have written since, and how far they were ahead then. */
   pace?: { atMs: number; writtenBytes: number; excessBytes: number } | undefined
