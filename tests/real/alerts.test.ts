@@ -106,6 +106,8 @@ test('a certificate has ten days left', () =>
 
 test('that alert lasts while the listener cannot use the renewed file', async () => {
   const expiry = 'samsa_certificate_expiry_timestamp_seconds{instance="node-1"}'
+  // The alert fires as soon as one node has read the file. This node must have read it too.
+  await prometheus.untilTrue(`${expiry} - time() < 11 * 86400`)
   writeCertificate(365, newKey())
   await prometheus.untilTrue(`timestamp(${expiry}) > ${Date.now() / 1_000 + 2}`)
   await prometheus.untilTrue(`${expiry} - time() < 11 * 86400`)
