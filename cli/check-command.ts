@@ -1,7 +1,7 @@
 /** Declares `samsa check`. */
 import { type Command, Option } from 'commander'
 import { printable } from '../runtime/system/printable.ts'
-import { expectations, withoutVerdict } from '../testkit/check/types.ts'
+import { expectations, withoutVerdict } from './check/common/types.ts'
 import { clusterCommand, logLevel } from './cluster-command.ts'
 import { collect } from './common/options.ts'
 

@@ -20,7 +20,7 @@ type RunArguments = ClusterArguments & { check?: boolean }
 
 /** @returns a function that tells the risks in the requests since this call */
 async function watchingRisks(cluster: Cluster): Promise<() => string> {
-  const { watchRisks } = await import('../testkit/check/risks.ts')
+  const { watchRisks } = await import('./check/run/risks.ts')
   const kit = kitOfCluster(cluster)
   const { watch, report } = watchRisks(kit.image)
   kit.watch = watch

@@ -3,16 +3,16 @@ import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import { check as checkShape, options } from '../../runtime/config/shape.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
-import { check } from '../../testkit/check/check.ts'
-import { parseFault } from '../../testkit/check/plan.ts'
-import type { CheckResult, Programs, Wishes } from '../../testkit/check/types.ts'
 import { startObservedCluster } from '../../testkit/cluster/cluster.ts'
 import { type ClusterOptions, checkOptions } from '../../testkit/cluster/start-options.ts'
 import type { Cluster } from '../../testkit/cluster/type.ts'
 import { millisecondsOf } from '../../testkit/common/duration.ts'
 import { environmentOf } from '../run/environment.ts'
+import type { CheckResult, Programs, Settings } from './common/types.ts'
 import { type CheckOptions, checkFields } from './options.ts'
-import { hasSignals, type Place, runShell, startApplication } from './processes.ts'
+import { parseFault } from './search/plan.ts'
+import { findVerdict } from './search/verdict.ts'
+import { hasSignals, type Place, runShell, startApplication } from './system/processes.ts'
 
 /** With a repetition that is under way then, a search of a small service ends within 90 s. */
 const DEFAULT_TIME = '80s'
@@ -67,7 +67,7 @@ function linesOf(result: unknown): string {
   throw new UserError("result: the function must return one text, such as rows.join('\\n')")
 }
 
-const wishesOf = (given: CheckOptions): Wishes => ({
+const wishesOf = (given: CheckOptions): Settings => ({
   expect: given.expect ?? 'at-least-once',
   identity: [given.identity ?? []].flat(),
   ignore: [given.ignore ?? []].flat(),
@@ -103,7 +103,7 @@ export async function runCheck(given: CheckOptions, hooks: Hooks = {}): Promise<
   try {
     hooks.onStarted?.(cluster)
     const place = { env: { ...env, ...given.env }, cwd: given.cwd }
-    const result = await check(cluster, programsOf(given, place), wishes)
+    const result = await findVerdict(cluster, programsOf(given, place), wishes)
     await hooks.onResult?.(result, cluster)
     return result
   } finally {

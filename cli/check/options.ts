@@ -13,9 +13,9 @@ import {
   satisfying,
   text,
 } from '../../runtime/config/shape.ts'
-import { type CheckProgress, expectations } from '../../testkit/check/types.ts'
 import type { ClusterOptions } from '../../testkit/cluster/options.ts'
 import { type Duration, durationShape } from '../../testkit/common/duration.ts'
+import { type CheckProgress, expectations } from './common/types.ts'
 
 const duration = () => v.optional(durationShape() as Shape<Duration>)
 

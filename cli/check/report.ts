@@ -2,8 +2,8 @@
 import pc from 'picocolors'
 import { grouped } from '../../actors/common/lists.ts'
 import { printable } from '../../runtime/system/printable.ts'
-import type { CheckResult, Finding } from '../../testkit/check/types.ts'
 import { counted } from '../daily/table.ts'
+import type { CheckResult, Finding } from './common/types.ts'
 
 const FAULTS_SHOWN = 3
 

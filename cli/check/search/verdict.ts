@@ -1,27 +1,27 @@
 /** Searches for faults after which an application loses, doubles or reorders records, or stands still. */
-import { UserError } from '../../runtime/system/user-error.ts'
-import { kitOfCluster } from '../cluster/running.ts'
-import type { Cluster } from '../cluster/type.ts'
-import { deferred } from '../common/deferred.ts'
-import { holdingProcess } from '../common/process.ts'
+import { UserError } from '../../../runtime/system/user-error.ts'
+import { kitOfCluster } from '../../../testkit/cluster/running.ts'
+import type { Cluster } from '../../../testkit/cluster/type.ts'
+import { deferred } from '../../../testkit/common/deferred.ts'
+import { holdingProcess } from '../../../testkit/common/process.ts'
+import type { CheckResult, Programs, Settings } from '../common/types.ts'
+import { type Baseline, learn } from '../learn/learn.ts'
+import type { Check } from '../run/run.ts'
 import { faultKinds } from './faults.ts'
-import { type Baseline, learn } from './learn.ts'
 import { type Planned, plan, replayed } from './plan.ts'
-import type { Bench } from './run.ts'
 import { startSearch } from './search.ts'
 import { TIME_WAS_OVER, tryFault } from './trial.ts'
-import type { CheckResult, Programs, Wishes } from './types.ts'
 
 type Fault = Planned & { baseline: Baseline }
 
-async function learnAndPlan(bench: Bench) {
-  const baseline = await learn(bench)
-  const { replay } = bench.wishes
+async function learnAndPlan(check: Check) {
+  const baseline = await learn(check)
+  const { replay } = check.settings
   const all = replay === undefined ? plan(baseline.places) : [replayed(replay, baseline.places)]
   const faults: Fault[] = []
   const notTried: CheckResult['notTried'] = []
   for (const each of all) {
-    const why = faultKinds[each.name].whyNot?.(bench, baseline)
+    const why = faultKinds[each.name].whyNot?.(check, baseline)
     if (why === undefined) faults.push({ ...each, baseline })
     else notTried.push({ fault: each.id, why })
   }
@@ -29,13 +29,13 @@ async function learnAndPlan(bench: Bench) {
 }
 
 /** Leaves the cluster as it was after the last run. */
-export async function check(
+export async function findVerdict(
   cluster: Cluster,
   programs: Programs,
-  wishes: Wishes,
+  settings: Settings,
 ): Promise<CheckResult> {
   const kit = kitOfCluster(cluster)
-  const bench = { cluster, kit, programs, wishes }
+  const check = { cluster, kit, programs, settings }
   const { clock } = kit.world
   const startedAtMs = clock.monotonic()
   const { promise: halted, resolve: halt } = deferred<unknown>()
@@ -43,14 +43,14 @@ export async function check(
     {
       clock,
       halt,
-      learn: () => learnAndPlan(bench),
-      tryFault: (fault, how) => tryFault(bench, { ...how, fault, baseline: fault.baseline }),
+      learn: () => learnAndPlan(check),
+      tryFault: (fault, how) => tryFault(check, { ...how, fault, baseline: fault.baseline }),
     },
-    wishes,
+    settings,
   )
   const over = Promise.race([ended, halted.then((why) => Promise.reject(why))])
   const { report, untried, error } = await holdingProcess(over).finally(() => actor.stop())
-  const isAborted = error !== undefined && wishes.signal?.aborted === true
+  const isAborted = error !== undefined && settings.signal?.aborted === true
   if (error !== undefined && !isAborted && !(error instanceof UserError)) throw error
   const ending = isAborted
     ? 'the search was interrupted'

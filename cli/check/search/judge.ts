@@ -1,11 +1,12 @@
 /** Judges the output of a run with a fault. */
-import { compare, type Difference } from './compare.ts'
+
+import type { Finding } from '../common/types.ts'
+import type { Baseline } from '../learn/learn.ts'
+import { compare, type Difference } from '../output/compare.ts'
+import { inWords, type Output } from '../output/items.ts'
+import type { Check, Run } from '../run/run.ts'
 import { explain, type Wrong } from './explain.ts'
-import { inWords, type Output } from './items.ts'
-import type { Baseline } from './learn.ts'
 import type { Planned } from './plan.ts'
-import type { Bench, Run } from './run.ts'
-import type { Finding } from './types.ts'
 
 export type Outcome =
   | { type: 'notTried'; why: string }
@@ -30,7 +31,7 @@ async function finalOutput(run: Run, baseline: Baseline): Promise<Output> {
 }
 
 export async function judge(
-  bench: Bench,
+  check: Check,
   run: Run,
   trial: Judged,
   isStuck: boolean,
@@ -49,7 +50,7 @@ export async function judge(
     finding: explain(wrong, { ...trial, events, producer: journal.producer }),
   })
   const [[lost], [doubled], [swapped]] = [all('lost'), all('doubled'), all('swapped')]
-  const minds = bench.wishes.expect === 'exactly-once'
+  const minds = check.settings.expect === 'exactly-once'
 
   const [strange] = differences.flatMap((each) => (each.lost.length > 0 ? each.strange : []))
   const added = [...output].flatMap(([topic, items]) =>

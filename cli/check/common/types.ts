@@ -64,7 +64,7 @@ export type Programs = {
   result?: (() => Promise<string>) | undefined
 }
 
-export type Wishes = {
+export type Settings = {
   expect: Expectation
   identity: readonly string[]
   ignore: readonly string[]

@@ -1,10 +1,11 @@
 /** Names the probable cause of a wrong output, and tells the steps that led to it. */
+
+import type { Finding, RecordPlace } from '../common/types.ts'
+import type { Baseline } from '../learn/learn.ts'
+import { type Item, inWords, RESULT } from '../output/items.ts'
+import { type Event, type Journal, nameOf } from '../run/journal.ts'
 import type { FaultName } from './faults.ts'
-import { type Item, inWords, RESULT } from './items.ts'
-import { type Event, type Journal, nameOf } from './journal.ts'
-import type { Baseline } from './learn.ts'
 import type { Planned } from './plan.ts'
-import type { Finding, RecordPlace } from './types.ts'
 
 export type Wrong = {
   kind: Finding['kind']

@@ -2,21 +2,21 @@
  * `samsa run --check`: finds risks in the requests of clients, and changes none of them.
  * A false alarm is worse than a miss, so a doubtful case is left out.
  */
-import type { Intercepted } from '../../actors/connection/intercept.ts'
-import type { MetadataImage } from '../../actors/metadata/image.ts'
-import { isInternal, SCHEMAS_TOPIC } from '../../actors/metadata/topic-names.ts'
-import { isOwnClient } from '../../runtime/observe/common/console-client.ts'
-import { fieldsOf } from '../../runtime/observe/common/subjects.ts'
-import { printable } from '../../runtime/system/printable.ts'
-import type { Request, Response } from '../../transport/protocol/api.ts'
-import { isLegacy, layout, NONE, wholeBatch } from '../../transport/records/batch.ts'
-import { inflatedBytes } from '../../transport/records/compression.ts'
-import { records } from '../../transport/records/records.ts'
-import type { Produce } from '../../transport/schemas/00-produce.ts'
-import type { Fetch } from '../../transport/schemas/01-fetch.ts'
-import type { Metadata } from '../../transport/schemas/03-metadata.ts'
-import type { OffsetCommit } from '../../transport/schemas/08-offset-commit.ts'
-import type { TxnOffsetCommit } from '../../transport/schemas/28-txn-offset-commit.ts'
+import type { Intercepted } from '../../../actors/connection/intercept.ts'
+import type { MetadataImage } from '../../../actors/metadata/image.ts'
+import { isInternal, SCHEMAS_TOPIC } from '../../../actors/metadata/topic-names.ts'
+import { isOwnClient } from '../../../runtime/observe/common/console-client.ts'
+import { fieldsOf } from '../../../runtime/observe/common/subjects.ts'
+import { printable } from '../../../runtime/system/printable.ts'
+import type { Request, Response } from '../../../transport/protocol/api.ts'
+import { isLegacy, layout, NONE, wholeBatch } from '../../../transport/records/batch.ts'
+import { inflatedBytes } from '../../../transport/records/compression.ts'
+import { records } from '../../../transport/records/records.ts'
+import type { Produce } from '../../../transport/schemas/00-produce.ts'
+import type { Fetch } from '../../../transport/schemas/01-fetch.ts'
+import type { Metadata } from '../../../transport/schemas/03-metadata.ts'
+import type { OffsetCommit } from '../../../transport/schemas/08-offset-commit.ts'
+import type { TxnOffsetCommit } from '../../../transport/schemas/28-txn-offset-commit.ts'
 
 const kinds = {
   acks: [

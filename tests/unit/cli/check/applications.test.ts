@@ -7,7 +7,7 @@ import { root } from '../../../real/support/processes.ts'
 import { rejects } from '../../../support/rejects.ts'
 import { repeats } from '../../../support/run.ts'
 
-const service = join(root, 'tests/unit/testkit/check/service.mjs')
+const service = join(root, 'tests/unit/cli/check/service.mjs')
 const recordsOf = (...values: string[]) => values.map((value) => ({ key: 'ada', value }))
 const orders = { records: recordsOf('o1', 'o2', 'o3') }
 

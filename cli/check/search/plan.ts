@@ -1,9 +1,9 @@
 /** Chooses the faults for the places of a run, with the likely ones first. */
-import { grouped } from '../../actors/common/lists.ts'
-import { noSuch } from '../../runtime/config/shape.ts'
-import { UserError } from '../../runtime/system/user-error.ts'
+import { grouped } from '../../../actors/common/lists.ts'
+import { noSuch } from '../../../runtime/config/shape.ts'
+import { UserError } from '../../../runtime/system/user-error.ts'
+import { type Place, type PlaceApi, placeApis } from '../run/journal.ts'
 import { type FaultName, faultKinds } from './faults.ts'
-import { type Place, type PlaceApi, placeApis } from './journal.ts'
 
 export type Planned = { id: string; name: FaultName; place: Place }
 type Row = readonly [FaultName, PlaceApi]

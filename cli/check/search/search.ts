@@ -1,10 +1,10 @@
 /** Hosts the chart `search`, which belongs to no node, and collects the result. */
-import { invariant, present } from '../../actors/common/invariant.ts'
-import { type ChartPorts, hostChart } from '../../actors/hosting/host-chart.ts'
-import { search } from '../../machines/search.ts'
-import { deferred } from '../common/deferred.ts'
+import { invariant, present } from '../../../actors/common/invariant.ts'
+import { type ChartPorts, hostChart } from '../../../actors/hosting/host-chart.ts'
+import { search } from '../../../machines/search.ts'
+import { deferred } from '../../../testkit/common/deferred.ts'
+import type { CheckResult, Finding, Settings } from '../common/types.ts'
 import type { Outcome } from './judge.ts'
-import type { CheckResult, Finding, Wishes } from './types.ts'
 
 type Ports<Fault> = ChartPorts & {
   learn(): Promise<{ withoutFaults: string; faults: Fault[]; notTried: CheckResult['notTried'] }>
@@ -43,7 +43,7 @@ function noteUnrepeated(report: Report, { kind, subject, replay }: Finding): voi
 /** @returns the actor, and its result. That has the error that has ended the search, if any */
 export function startSearch<Fault extends { id: string }>(
   { learn, tryFault, ...ports }: Ports<Fault>,
-  { timeMs, replay, onProgress }: Pick<Wishes, 'timeMs' | 'replay' | 'onProgress'>,
+  { timeMs, replay, onProgress }: Pick<Settings, 'timeMs' | 'replay' | 'onProgress'>,
 ) {
   const report: Report = { findings: [], tried: [], notTried: [], duplicating: [], notes: [] }
   const { promise: ended, resolve } = deferred<{

@@ -1,13 +1,13 @@
 /** Runs the application twice without faults, to learn what it does and how long that takes. */
-import { counted } from '../../runtime/observe/model/words.ts'
-import { UserError } from '../../runtime/system/user-error.ts'
-import type { Expected } from './compare.ts'
-import { expectationsOf } from './expectations.ts'
-import { type Item, type Output, RESULT, type Sources, sourcesIn } from './items.ts'
-import { type Journal, nameOf, type Place } from './journal.ts'
+import { counted } from '../../../runtime/observe/model/words.ts'
+import { UserError } from '../../../runtime/system/user-error.ts'
+import type { Expected } from '../output/compare.ts'
+import { expectationsOf } from '../output/expectations.ts'
+import { type Item, type Output, RESULT, type Sources, sourcesIn } from '../output/items.ts'
+import { type Journal, nameOf, type Place } from '../run/journal.ts'
 import {
-  type Bench,
   beginRun,
+  type Check,
   isOfStreams,
   type Progress,
   RECORDS_MAX,
@@ -15,7 +15,7 @@ import {
   readResult,
   readTopics,
   topicsIn,
-} from './run.ts'
+} from '../run/run.ts'
 
 export type Baseline = {
   name: string
@@ -63,15 +63,15 @@ async function progressOfAll({ journal, progressOf }: Run): Promise<Map<string, 
   return all
 }
 
-async function settle(bench: Bench, run: Run, setup: Output, initialResult: string): Promise<void> {
+async function settle(check: Check, run: Run, setup: Output, initialResult: string): Promise<void> {
   const { journal, app, clock } = run
-  const { name } = bench.programs
+  const { name } = check.programs
   let [lookedAtMs, result] = [0, initialResult]
   async function isSettled(): Promise<boolean> {
     if (!app.isRunning()) return true
     if (Math.min(journal.quietMs(), clock.monotonic() - lookedAtMs) < LOOK_AGAIN_MS) return false
     const before = result
-    result = await resultText(bench).catch(() => before)
+    result = await resultText(check).catch(() => before)
     if (result !== before) journal.noteActivity('a change of the result')
     const lags = [...(await progressOfAll(run)).values()].map(({ lag }) => lag)
     lookedAtMs = clock.monotonic()
@@ -80,7 +80,7 @@ async function settle(bench: Bench, run: Run, setup: Output, initialResult: stri
     const hasFetched = journal.fetchedTopics.size > 0
     const isCommitted =
       lags.length === journal.groups.size && lags.length > 0 && !lags.some(Boolean)
-    const least = bench.wishes.quietMs ?? 0
+    const least = check.settings.quietMs ?? 0
     const isQuiet = (ms: number) => journal.quietMs() >= Math.max(ms, least)
     // If the setup has records, an application that has written may still join a group to read them.
     const onlyWrites = hasWritten && journal.groups.size === 0 && setup.size === 0
@@ -90,7 +90,7 @@ async function settle(bench: Bench, run: Run, setup: Output, initialResult: stri
       )
     return isQuiet(hasWritten && isCommitted ? quietMs.committed : quietMs.uncommitted)
   }
-  const limitMs = SETTLE_WITHIN_MS + (bench.wishes.quietMs ?? 0)
+  const limitMs = SETTLE_WITHIN_MS + (check.settings.quietMs ?? 0)
   if (!(await run.until(isSettled, limitMs))) {
     throw new UserError(
       `without faults, ${name} never settles: after ${limitMs / 1_000} s, its latest step was ${journal.lastActivity}. Give it less input, or leave out a topic that it writes all the time with --ignore`,
@@ -100,8 +100,8 @@ async function settle(bench: Bench, run: Run, setup: Output, initialResult: stri
   if (failure !== undefined) throw withOutput(`without faults, ${name} ${failure}`, run)
 }
 
-const resultText = async (bench: Bench) =>
-  (await readResult(bench)).map(({ text }) => text).join('\n')
+const resultText = async (check: Check) =>
+  (await readResult(check)).map(({ text }) => text).join('\n')
 
 /** The records of the setup that the application has got. A share group has no positions. */
 function inputOf({ fetchedTopics, places, positions }: Journal, setup: Output): Item[] {
@@ -112,7 +112,7 @@ function inputOf({ fetchedTopics, places, positions }: Journal, setup: Output): 
 
 /** @throws UserError if a pass would mean nothing */
 async function checkFirstRun(
-  { programs, kit }: Bench,
+  { programs, kit }: Check,
   { run, output }: { run: Run; output: Output },
   setup: Output,
 ) {
@@ -145,15 +145,15 @@ async function checkFirstRun(
     throw refusal(`writes nothing. If it writes to a database, print that with --result. ${slowly}`)
 }
 
-async function runWithoutFaults(bench: Bench, setup: Output) {
-  const run = await beginRun(bench, setup, bench.programs.name)
+async function runWithoutFaults(check: Check, setup: Output) {
+  const run = await beginRun(check, setup, check.programs.name)
   try {
     // The application may create its database itself.
-    const initial = await readResult(bench).catch(() => [])
+    const initial = await readResult(check).catch(() => [])
     const initialResult = initial.map(({ text }) => text).join('\n')
     const startedAtMs = run.clock.monotonic()
     run.app.start()
-    await settle(bench, run, setup, initialResult)
+    await settle(check, run, setup, initialResult)
     const durationMs = run.clock.monotonic() - startedAtMs - run.journal.quietMs()
     const [isJob, progress] = [!run.app.isRunning(), await progressOfAll(run)]
     await run.stop('SIGKILL')
@@ -188,16 +188,16 @@ function summaryOf({ name, groups, input, expected }: Omit<Baseline, 'summary'>)
 }
 
 /** @throws UserError if no verdict is possible */
-export async function learn(bench: Bench): Promise<Baseline> {
-  const { kit, programs, wishes } = bench
-  const setup = await readTopics(bench, topicsIn(kit))
+export async function learn(check: Check): Promise<Baseline> {
+  const { kit, programs, settings } = check
+  const setup = await readTopics(check, topicsIn(kit))
   if ([...setup.values()].flat().length > RECORDS_MAX)
     throw new UserError(`the setup has more than ${RECORDS_MAX} records; a dozen are enough`)
-  const first = await runWithoutFaults(bench, setup)
-  await checkFirstRun(bench, first, setup)
-  const second = await runWithoutFaults(bench, setup)
+  const first = await runWithoutFaults(check, setup)
+  await checkFirstRun(check, first, setup)
+  const second = await runWithoutFaults(check, setup)
   const [one, { places, gaps, positions, ...other }] = [first.run.journal, second.run.journal]
-  const unknown = wishes.ignore.find((topic) => !topicsIn(kit).includes(topic))
+  const unknown = settings.ignore.find((topic) => !topicsIn(kit).includes(topic))
   if (unknown !== undefined)
     throw new UserError(
       `--ignore ${unknown}: there is no such topic, only ${topicsIn(kit).join(', ')}`,
@@ -217,8 +217,8 @@ export async function learn(bench: Bench): Promise<Baseline> {
     initial: new Map(setup).set(RESULT, second.initial),
     input,
     sources,
-    identity: wishes.identity,
-    expect: wishes.expect,
+    identity: settings.identity,
+    expect: settings.expect,
     isTable: (topic) => topic !== RESULT && (hasStores || isCompacted(topic)),
   })
   const groups = [...other.groups]

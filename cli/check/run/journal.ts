@@ -1,19 +1,19 @@
 /** Follows the requests of the application in one run, and their answers. */
-import type { Intercepted } from '../../actors/connection/intercept.ts'
-import type { Clock } from '../../actors/ports/clock.ts'
-import type { Answer } from '../../actors/requests/handler.ts'
+import type { Intercepted } from '../../../actors/connection/intercept.ts'
+import type { Clock } from '../../../actors/ports/clock.ts'
+import type { Answer } from '../../../actors/requests/handler.ts'
 import {
   fieldsOf,
   groupsOf,
   type TopicNameOf,
   topicsOf,
-} from '../../runtime/observe/common/subjects.ts'
-import type { Api, Request, Response } from '../../transport/protocol/api.ts'
-import { hasProducerId, holdsHeader, isLegacy } from '../../transport/records/batch.ts'
-import type { Produce } from '../../transport/schemas/00-produce.ts'
-import type { Fetch } from '../../transport/schemas/01-fetch.ts'
-import type { OffsetCommit } from '../../transport/schemas/08-offset-commit.ts'
-import type { RecordPlace } from './types.ts'
+} from '../../../runtime/observe/common/subjects.ts'
+import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
+import { hasProducerId, holdsHeader, isLegacy } from '../../../transport/records/batch.ts'
+import type { Produce } from '../../../transport/schemas/00-produce.ts'
+import type { Fetch } from '../../../transport/schemas/01-fetch.ts'
+import type { OffsetCommit } from '../../../transport/schemas/08-offset-commit.ts'
+import type { RecordPlace } from '../common/types.ts'
 
 /** Faults go to these requests. Idle fetches and repeated commits do not count. */
 export const placeApis = [

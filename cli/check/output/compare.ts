@@ -2,7 +2,7 @@
  * Compares the items of one topic with those of a run without faults. A false alarm is worse than a
  * miss, so a field that has changed is ignored as long as the others still tell the items apart.
  */
-import { grouped } from '../../actors/common/lists.ts'
+import { grouped } from '../../../actors/common/lists.ts'
 import { type Item, RESULT } from './items.ts'
 
 /** Whether a field counts. */

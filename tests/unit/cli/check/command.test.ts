@@ -2,18 +2,18 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
-import { root, start } from '../../real/support/processes.ts'
-import { realSuite } from '../../real/support/real-suite.ts'
-import { temporaryFolder } from '../../support/folders.ts'
-import { until } from '../../support/hang.ts'
-import { samsaArgs } from '../../support/samsa.ts'
+import { root, start } from '../../../real/support/processes.ts'
+import { realSuite } from '../../../real/support/real-suite.ts'
+import { temporaryFolder } from '../../../support/folders.ts'
+import { until } from '../../../support/hang.ts'
+import { samsaArgs } from '../../../support/samsa.ts'
 
 const test = realSuite('samsa check')
 
 const folder = temporaryFolder()
 const setup = join(folder, 'my orders.yaml')
 writeFileSync(setup, 'topics: { orders: { values: [o1, o2, o3] }, invoices: }')
-const service = [process.execPath, join(root, 'tests/unit/testkit/check/service.mjs')]
+const service = [process.execPath, join(root, 'tests/unit/cli/check/service.mjs')]
 
 const samsa = (args: string[], env = {}) =>
   start(process.execPath, [...samsaArgs, 'check', ...args], { env })

@@ -1,12 +1,12 @@
 /** The faults that a search can try. Each holds one request, and does its work while that waits. */
-import { OFFSETS_TOPIC } from '../../actors/metadata/topic-names.ts'
-import type { ErrorName } from '../../transport/protocol/errors.ts'
-import type { FaultEffect } from '../faults/types.ts'
-import type { Place, PlaceApi } from './journal.ts'
-import type { Baseline } from './learn.ts'
-import type { Bench, Run } from './run.ts'
+import { OFFSETS_TOPIC } from '../../../actors/metadata/topic-names.ts'
+import type { FaultEffect } from '../../../testkit/faults/types.ts'
+import type { ErrorName } from '../../../transport/protocol/errors.ts'
+import type { Baseline } from '../learn/learn.ts'
+import type { Place, PlaceApi } from '../run/journal.ts'
+import type { Check, Run } from '../run/run.ts'
 
-export type Stage = Bench & {
+export type Stage = Check & {
   run: Run
   baseline: Baseline
   place: Place
@@ -25,9 +25,9 @@ type Kind = {
   /** Beside `hold`. */
   effect?(api: PlaceApi): FaultEffect
   /** Why this application or cluster cannot have the fault. */
-  whyNot?(bench: Bench, baseline: Baseline): string | undefined
+  whyNot?(check: Check, baseline: Baseline): string | undefined
   /** Runs before the application starts. */
-  prepare?(bench: Bench, baseline: Baseline, place: Place): Promise<void>
+  prepare?(check: Check, baseline: Baseline, place: Place): Promise<void>
   /** An application may stop working without losing anything. It is then restarted, as an operator would. */
   mayHalt?: true
   /** A client may still hold a record that it will send again. */
@@ -49,12 +49,12 @@ const CANNOT_RUN_TWICE =
 const retriableError = (api: PlaceApi): ErrorName =>
   /Commit|Txn/.test(api) ? 'COORDINATOR_LOAD_IN_PROGRESS' : 'NOT_LEADER_OR_FOLLOWER'
 
-const needsSignals = ({ programs }: Bench) =>
+const needsSignals = ({ programs }: Check) =>
   programs.hasSignals ? undefined : 'Windows has no such signal'
-const needsGroup = (_: Bench, { groups }: Baseline) =>
+const needsGroup = (_: Check, { groups }: Baseline) =>
   groups.length > 0 ? undefined : 'the application has no lasting group'
 
-function needsReplicas({ kit }: Bench, { expected }: Baseline): string | undefined {
+function needsReplicas({ kit }: Check, { expected }: Baseline): string | undefined {
   const isAlone = (name: string) =>
     kit.image()?.topicByName(name)?.partition(0)?.replicas.length === 1
   if (kit.running().length < 3) return 'it needs three brokers'
@@ -79,16 +79,16 @@ async function killAndStart(stage: Stage, when: string): Promise<void> {
   stage.run.app.start()
 }
 
-const otherBroker = ({ kit }: Bench, node: number): number =>
+const otherBroker = ({ kit }: Check, node: number): number =>
   kit.running().find((id) => id !== node) ?? node
 
-const groupsOf = ({ kit }: Bench) =>
+const groupsOf = ({ kit }: Check) =>
   kit
     .brokers()
     .flatMap(({ nodeId, groups }) => (kit.running().includes(nodeId) ? [...groups.overview()] : []))
 
-export const isRebalancing = (bench: Bench): boolean =>
-  groupsOf(bench).some(({ state, members }) => members > 0 && state !== 'Stable')
+export const isRebalancing = (check: Check): boolean =>
+  groupsOf(check).some(({ state, members }) => members > 0 && state !== 'Stable')
 
 const kinds = {
   'kill-before': {
@@ -110,13 +110,13 @@ const kinds = {
     effect: () => ({ after: true, disconnect: 'after' }),
     async play(stage) {
       await awaitDone(stage)
-      const { run, place, strike, release, request, wishes } = stage
+      const { run, place, strike, release, request, settings } = stage
       strike(`the connection breaks before the answer to ${request} arrives`)
       release()
       // The output is complete already, so nothing else would wait for the retry.
       const isRetried = () =>
         run.journal.places.some(({ api, nth }) => api === place.api && nth > place.nth)
-      if (place.api === 'Produce' && wishes.expect === 'exactly-once')
+      if (place.api === 'Produce' && settings.expect === 'exactly-once')
         await run.until(() => isRetried() || !run.app.isRunning(), COMMIT_WITHIN_MS)
     },
   },
@@ -181,7 +181,7 @@ const kinds = {
   },
   zombie: {
     effect: () => ({ after: true }),
-    whyNot: (bench, baseline) => needsSignals(bench) ?? needsGroup(bench, baseline),
+    whyNot: (check, baseline) => needsSignals(check) ?? needsGroup(check, baseline),
     mayHalt: true,
     async play(stage) {
       const { run, strike, release, request, baseline } = stage
@@ -206,9 +206,9 @@ const kinds = {
     causesRetry: true,
     whyNot: needsReplicas,
     // If the coordinator died too, the application would repeat its work, and hide the loss.
-    async prepare(bench, { groups }, { node }) {
+    async prepare(check, { groups }, { node }) {
       for (const group of groups)
-        await bench.cluster.moveCoordinator(group, otherBroker(bench, node))
+        await check.cluster.moveCoordinator(group, otherBroker(check, node))
     },
     async play(stage) {
       const { cluster, kit, run, place, strike, release, request } = stage
@@ -230,7 +230,7 @@ const kinds = {
     },
   },
   'move-coordinator': {
-    whyNot: (bench, baseline) => needsGroup(bench, baseline) ?? needsReplicas(bench, baseline),
+    whyNot: (check, baseline) => needsGroup(check, baseline) ?? needsReplicas(check, baseline),
     async play(stage) {
       const { cluster, baseline, place, strike, request } = stage
       const to = otherBroker(stage, place.node)

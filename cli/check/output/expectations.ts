@@ -1,9 +1,9 @@
 /** Learns from two runs without faults which output is right, and which of its fields differ anyway. */
-import { grouped } from '../../actors/common/lists.ts'
-import { UserError } from '../../runtime/system/user-error.ts'
+import { grouped } from '../../../actors/common/lists.ts'
+import { UserError } from '../../../runtime/system/user-error.ts'
+import type { Expectation, RecordPlace } from '../common/types.ts'
 import { type Counts, compare, distinctIn, type Expected, lastOfEachKey } from './compare.ts'
 import { type Item, inWords, type Output, RESULT, type Sources } from './items.ts'
-import type { Expectation, RecordPlace } from './types.ts'
 
 type Runs = {
   first: Output

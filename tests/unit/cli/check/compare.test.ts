@@ -2,10 +2,15 @@
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { compare } from '../../../../cli/check/output/compare.ts'
+import { expectationsOf } from '../../../../cli/check/output/expectations.ts'
+import {
+  itemOfRecord,
+  itemsOfResult,
+  RESULT,
+  sourcesIn,
+} from '../../../../cli/check/output/items.ts'
 import { received } from '../../../../runtime/client/records.ts'
-import { compare } from '../../../../testkit/check/compare.ts'
-import { expectationsOf } from '../../../../testkit/check/expectations.ts'
-import { itemOfRecord, itemsOfResult, RESULT, sourcesIn } from '../../../../testkit/check/items.ts'
 
 /** `key=value`, with `1/` before it for another partition than 0. */
 const recordsOf = (topic: string, texts: string[]) =>

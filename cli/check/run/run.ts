@@ -1,17 +1,17 @@
 /** One run of the application on a reset cluster: its processes, its requests and its output. */
-import { isInternal, SCHEMAS_TOPIC } from '../../actors/metadata/topic-names.ts'
-import { records } from '../../runtime/client/records.ts'
-import { UserError } from '../../runtime/system/user-error.ts'
-import { sleep } from '../../transport/timers.ts'
-import type { Cluster } from '../cluster/type.ts'
-import type { Kit } from '../kit.ts'
-import { decoding } from '../schemas/serializers.ts'
-import { findLag, whyLagging } from '../until/lag.ts'
-import { type Item, itemOfRecord, itemsOfResult, type Output, RESULT } from './items.ts'
+import { isInternal, SCHEMAS_TOPIC } from '../../../actors/metadata/topic-names.ts'
+import { records } from '../../../runtime/client/records.ts'
+import { UserError } from '../../../runtime/system/user-error.ts'
+import type { Cluster } from '../../../testkit/cluster/type.ts'
+import type { Kit } from '../../../testkit/kit.ts'
+import { decoding } from '../../../testkit/schemas/serializers.ts'
+import { findLag, whyLagging } from '../../../testkit/until/lag.ts'
+import { sleep } from '../../../transport/timers.ts'
+import type { Instance, Programs, Settings } from '../common/types.ts'
+import { type Item, itemOfRecord, itemsOfResult, type Output, RESULT } from '../output/items.ts'
 import { type Journal, nameOf, openJournal } from './journal.ts'
-import type { Instance, Programs, Wishes } from './types.ts'
 
-export type Bench = { cluster: Cluster; kit: Kit; programs: Programs; wishes: Wishes }
+export type Check = { cluster: Cluster; kit: Kit; programs: Programs; settings: Settings }
 
 /** How far a group has come: the topics with committed offsets, and the records that are left. */
 export type Progress = { topics: string[]; lag: number }
@@ -35,7 +35,7 @@ export const topicsIn = ({ image }: Kit): string[] =>
   )
 
 /** Reads the topics as a consumer with `read_committed` does. */
-export async function readTopics({ kit }: Bench, topics: readonly string[]): Promise<Output> {
+export async function readTopics({ kit }: Check, topics: readonly string[]): Promise<Output> {
   const output: Output = new Map()
   for (const topic of topics) {
     const found = await records(kit.client(), topic, {
@@ -52,7 +52,7 @@ export async function readTopics({ kit }: Bench, topics: readonly string[]): Pro
   return output
 }
 
-export async function readResult({ programs }: Bench): Promise<Item[]> {
+export async function readResult({ programs }: Check): Promise<Item[]> {
   const lines = itemsOfResult((await programs.result?.()) ?? '')
   if (lines.length <= READ_UP_TO) return lines
   throw new UserError(`--result prints more than ${READ_UP_TO} lines; print a summary`)
@@ -61,10 +61,10 @@ export async function readResult({ programs }: Bench): Promise<Item[]> {
 export type Run = Awaited<ReturnType<typeof beginRun>>
 
 /** @param setup the records that the topics begin with */
-export async function beginRun(bench: Bench, setup: Output, name: string) {
-  const { cluster, kit, programs, wishes } = bench
+export async function beginRun(check: Check, setup: Output, name: string) {
+  const { cluster, kit, programs, settings } = check
   const { clock } = kit.world
-  wishes.signal?.throwIfAborted()
+  settings.signal?.throwIfAborted()
   await cluster.reset()
   await programs.before?.()
   const places = [...setup.values()].flat().flatMap(({ place }) => place ?? [])
@@ -72,7 +72,7 @@ export async function beginRun(bench: Bench, setup: Output, name: string) {
     clock,
     topicNameOf: (id) => kit.image()?.topicById(id)?.name,
     ends: new Map(places.map((place) => [nameOf(place), place.offset + 1])),
-    ignore: wishes.ignore,
+    ignore: settings.ignore,
   })
   kit.watch = journal.watch
 
@@ -83,7 +83,7 @@ export async function beginRun(bench: Bench, setup: Output, name: string) {
       !(await isOver());
       await sleep(clock, LOOK_EVERY_MS)
     ) {
-      wishes.signal?.throwIfAborted()
+      settings.signal?.throwIfAborted()
       if (clock.monotonic() >= endMs) return false
     }
     return true
@@ -110,7 +110,7 @@ export async function beginRun(bench: Bench, setup: Output, name: string) {
     await passTimeouts()
   }
 
-  return { journal, app, clock, until, stop, passTimeouts, ...reading(bench, journal) }
+  return { journal, app, clock, until, stop, passTimeouts, ...reading(check, journal) }
 }
 
 function supervise(programs: Programs, journal: Journal, name: string) {
@@ -150,8 +150,8 @@ function supervise(programs: Programs, journal: Journal, name: string) {
   }
 }
 
-function reading(bench: Bench, journal: Journal) {
-  const { kit, programs, wishes } = bench
+function reading(check: Check, journal: Journal) {
+  const { kit, programs, settings } = check
   async function committedOf(group: string) {
     const found = await findLag(kit.client(), group)
     const isLagAtMost = async (recordsMax: number) =>
@@ -178,12 +178,14 @@ function reading(bench: Bench, journal: Journal) {
         journal.places.flatMap(({ api, topics }) => (api === 'Produce' ? topics : [])),
       )
       const isCompared = (topic: string) =>
-        written.has(topic) && !isOfStreams(topic, journal.groups) && !wishes.ignore.includes(topic)
-      const output = await readTopics(bench, topicsIn(kit).filter(isCompared))
+        written.has(topic) &&
+        !isOfStreams(topic, journal.groups) &&
+        !settings.ignore.includes(topic)
+      const output = await readTopics(check, topicsIn(kit).filter(isCompared))
       if (programs.result === undefined) return output
       return output.set(
         RESULT,
-        await readResult(bench).catch((why) => (mayFail ? [] : Promise.reject(why))),
+        await readResult(check).catch((why) => (mayFail ? [] : Promise.reject(why))),
       )
     },
     /** The diagnosis of the first group that has one. */

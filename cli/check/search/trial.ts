@@ -1,11 +1,12 @@
 /** Runs the application with one fault, as a supervisor would, until its output can be judged. */
+
+import type { Baseline } from '../learn/learn.ts'
+import type { Place } from '../run/journal.ts'
+import { beginRun, type Check, type Run } from '../run/run.ts'
 import { faultKinds, isRebalancing, requestInWords, type Stage } from './faults.ts'
-import type { Place } from './journal.ts'
 import { differencesOf, isComplete, judge, type Outcome } from './judge.ts'
-import type { Baseline } from './learn.ts'
 import { nextStep, type Step } from './next-step.ts'
 import type { Planned } from './plan.ts'
-import { type Bench, beginRun, type Run } from './run.ts'
 
 export type Trial = {
   fault: Planned
@@ -53,12 +54,12 @@ function looking(run: Run, { baseline }: Trial) {
   }
 }
 
-function deciding(bench: Bench, run: Run, trial: Trial) {
+function deciding(check: Check, run: Run, trial: Trial) {
   const { journal, app, clock } = run
   const { baseline, isRepetition, known } = trial
   const { writeMs, commitMs } = baseline.gaps
   const factor = isRepetition ? REPETITION_FACTOR : 1
-  const leastMs = bench.wishes.quietMs ?? 0
+  const leastMs = check.settings.quietMs ?? 0
   // Once `stuck` is reported, a long wait for it would tell nothing new.
   const limitOf = ({ first, repeated }: typeof silenceMs) =>
     (isRepetition ? repeated : known.includes('stuck') ? REBALANCE_MS : first) +
@@ -91,7 +92,7 @@ function deciding(bench: Bench, run: Run, trial: Trial) {
         hasRead,
         isStarting: journal.isStarting,
         mustEnd: baseline.isJob && baseline.input.length === 0,
-        awaitsCommit: bench.wishes.expect === 'exactly-once' || !hasStruck(),
+        awaitsCommit: check.settings.expect === 'exactly-once' || !hasStruck(),
         mayRestart: restarts < RESTARTS_MAX,
         mayHalt: mayHalt && (journal.positions.size > 0 || baseline.positions.size === 0),
         isIdle: quietMs >= IDLE_MS + (seen.isCommitted ? 0 : writeMs),
@@ -99,7 +100,7 @@ function deciding(bench: Bench, run: Run, trial: Trial) {
         isPastRetry: quietMs >= Math.max(leastMs, backoffMs, factor * (RETRY_MS + 2 * writeMs)),
         isOverdue: quietMs >= limitOf(silenceMs) || clock.monotonic() >= endMs,
       })
-      if (step === 'wait' && quietMs >= REBALANCE_MS && isRebalancing(bench)) {
+      if (step === 'wait' && quietMs >= REBALANCE_MS && isRebalancing(check)) {
         // The group waits for a member that the client has given up.
         await run.passTimeouts()
         journal.noteActivity('the end of a session')
@@ -130,19 +131,19 @@ const notMet = {
   why: 'the application sent fewer such requests in this run',
 } as const
 
-export async function tryFault(bench: Bench, trial: Trial): Promise<Outcome> {
+export async function tryFault(check: Check, trial: Trial): Promise<Outcome> {
   const { fault, baseline } = trial
   const { api, nth } = fault.place
   const kind = faultKinds[fault.name]
-  const run = await beginRun(bench, baseline.setup, baseline.name)
+  const run = await beginRun(check, baseline.setup, baseline.name)
   const { journal, app } = run
-  const { decide, supervise, factor } = deciding(bench, run, trial)
+  const { decide, supervise, factor } = deciding(check, run, trial)
   const met: Place[] = []
   const when = () =>
     journal.current?.api === api && journal.current.nth === nth && met.push(journal.current) > 0
   try {
-    await kind.prepare?.(bench, baseline, fault.place)
-    const held = bench.cluster.fault({ api, when }, { hold: true, ...kind.effect?.(api) })
+    await kind.prepare?.(check, baseline, fault.place)
+    const held = check.cluster.fault({ api, when }, { hold: true, ...kind.effect?.(api) })
     app.start()
     await decide(false, () => met.length > 0)
     const [place] = met
@@ -151,7 +152,7 @@ export async function tryFault(bench: Bench, trial: Trial): Promise<Outcome> {
       return trial.isLate() && !trial.isRepetition ? late : notMet
     }
     const stage: Stage = {
-      ...bench,
+      ...check,
       run,
       baseline,
       place,
@@ -173,7 +174,7 @@ export async function tryFault(bench: Bench, trial: Trial): Promise<Outcome> {
     journal.noteActivity('the end of the fault')
     const step = await supervise(kind.mayHalt === true && baseline.input.length > 0)
     if (step === 'wait') return late
-    const outcome = await judge(bench, run, trial, step === 'stuck')
+    const outcome = await judge(check, run, trial, step === 'stuck')
     return outcome.type === 'right' && why !== undefined ? { type: 'notTried', why } : outcome
   } finally {
     app.signal('SIGKILL')

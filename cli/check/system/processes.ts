@@ -1,9 +1,9 @@
 /** Starts the application of `samsa check` and its shell commands, so that none of them outlives Samsa. */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { UserError } from '../../runtime/system/user-error.ts'
-import type { Instance } from '../../testkit/check/types.ts'
-import { killWithChildren } from '../run/windows.ts'
-import { launchOf } from '../run/windows-command.ts'
+import { UserError } from '../../../runtime/system/user-error.ts'
+import { killWithChildren } from '../../run/windows.ts'
+import { launchOf } from '../../run/windows-command.ts'
+import type { Instance } from '../common/types.ts'
 
 export type Place = { env: NodeJS.ProcessEnv; cwd: string | undefined }
 
