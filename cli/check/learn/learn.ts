@@ -1,9 +1,9 @@
 /** Runs the application twice without faults, to learn what it does and how long that takes. */
 import { counted } from '../../../runtime/observe/model/words.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
-import type { Expected } from '../output/compare.ts'
 import { expectationsOf } from '../output/expectations.ts'
 import { type Item, type Output, RESULT, type Sources, sourcesIn } from '../output/items.ts'
+import type { Expected } from '../output/matching.ts'
 import { type Journal, nameOf, type Place } from '../run/journal.ts'
 import {
   beginRun,

@@ -2,8 +2,9 @@
 import { grouped } from '../../../actors/common/lists.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
 import type { Expectation, RecordPlace } from '../common/types.ts'
-import { type Counts, compare, distinctIn, type Expected, lastOfEachKey } from './compare.ts'
+import { compare } from './compare.ts'
 import { type Item, inWords, type Output, RESULT, type Sources } from './items.ts'
+import { distinctIn, type Expected, type FieldFilter, lastOfEachKey } from './matching.ts'
 
 type Runs = {
   first: Output
@@ -27,7 +28,7 @@ const fieldsIn = (items: readonly Item[]): string[] => [
 const isNamedBy = (field: string, name: string): boolean =>
   [name, `value.${name}`].some((whole) => field === whole || field.startsWith(`${whole}.`))
 
-function stableFields(first: readonly Item[], second: readonly Item[]): Counts {
+function stableFields(first: readonly Item[], second: readonly Item[]): FieldFilter {
   const values = (items: readonly Item[], name: string) =>
     JSON.stringify(items.map(({ fields }) => fields.get(name)).sort())
   const varying = new Set(
@@ -73,33 +74,33 @@ function expectedIn(topic: string, runs: Runs): Expected {
     refuse(topic, `the first has ${first.length} entries, and the second ${second.length}`, advice)
   }
   const fields = fieldsIn(items)
-  const named: Counts = (field) => runs.identity.some((name) => isNamedBy(field, name))
+  const named: FieldFilter = (field) => runs.identity.some((name) => isNamedBy(field, name))
   const isNamed = fields.some(named)
-  const counts = isNamed ? named : stableFields(first, second)
+  const isCompared = isNamed ? named : stableFields(first, second)
   const copied = new Set(
     fields.filter((name) => items.every((each) => runs.sources.has(each.fields.get(name)))),
   )
   const expected = {
     items,
     initial,
-    counts,
+    isCompared,
     mayChange: (name: string) => !isNamed && !copied.has(name),
     isTable,
     sums: sumsOf(runs),
     sequences: sequencesOf(items, runs),
   }
-  const { lost, doubled, strange, swapped, ...found } = compare(topic, expected, again)
+  const { lost, doubled, unexpected, swapped, ...found } = compare(topic, expected, again)
   const advice = `Name a field that identifies each with --identity; there are ${fields.slice(0, FIELDS_SHOWN).join(', ')}`
-  const [differing] = [...lost, ...doubled.flat(), ...strange]
+  const [differing] = [...lost, ...doubled.flat(), ...unexpected]
   if (differing !== undefined) refuse(topic, `only one has ${inWords(differing)}`, advice)
-  const isAlike = first.length > 1 && distinctIn(first, found.counts) === 1
-  if (!fields.some(found.counts) || (isAlike && !fields.every(found.counts)))
+  const isAlike = first.length > 1 && distinctIn(first, found.isCompared) === 1
+  if (!fields.some(found.isCompared) || (isAlike && !fields.every(found.isCompared)))
     refuse(topic, 'no field both tells the entries apart and stays the same', advice)
   // A sum that differs in each run would hide every fault.
-  const sum = fields.find((name) => !found.counts(name) && hasGrown(first, second, name))
+  const sum = fields.find((name) => !found.isCompared(name) && hasGrown(first, second, name))
   if (sum !== undefined && !isNamed && (isTable || topic === RESULT))
     refuse(topic, `${sum} has grown from the first to the second`, 'Reset the state with --before')
-  return { ...expected, counts: found.counts, ...(swapped.length > 0 && { sequences: [] }) }
+  return { ...expected, isCompared: found.isCompared, ...(swapped.length > 0 && { sequences: [] }) }
 }
 
 /** If nothing resets a database, its sums are twice as large after the second run. */

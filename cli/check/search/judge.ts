@@ -2,8 +2,9 @@
 
 import type { Finding } from '../common/types.ts'
 import type { Baseline } from '../learn/learn.ts'
-import { compare, type Difference } from '../output/compare.ts'
+import { compare } from '../output/compare.ts'
 import { inWords, type Output } from '../output/items.ts'
+import type { Difference } from '../output/matching.ts'
 import type { Check, Run } from '../run/run.ts'
 import { explain, type Wrong } from './explain.ts'
 import type { Planned } from './plan.ts'
@@ -43,7 +44,7 @@ export async function judge(
   const events = [...journal.events]
   const output = await finalOutput(run, baseline)
   const differences = differencesOf(baseline, output)
-  const all = <Key extends Exclude<keyof Difference, 'counts'>>(key: Key) =>
+  const all = <Key extends Exclude<keyof Difference, 'isCompared'>>(key: Key) =>
     differences.flatMap((each) => each[key]) as Difference[Key]
   const found = (wrong: Wrong): Outcome => ({
     type: 'wrong',
@@ -52,15 +53,15 @@ export async function judge(
   const [[lost], [doubled], [swapped]] = [all('lost'), all('doubled'), all('swapped')]
   const minds = check.settings.expect === 'exactly-once'
 
-  const [strange] = differences.flatMap((each) => (each.lost.length > 0 ? each.strange : []))
+  const [unexpected] = differences.flatMap((each) => (each.lost.length > 0 ? each.unexpected : []))
   const added = [...output].flatMap(([topic, items]) =>
     baseline.expected.has(topic) ? [] : items.slice(baseline.setup.get(topic)?.length),
   )
-  const setAside = [...all('strange'), ...added]
+  const setAside = [...all('unexpected'), ...added]
   if (lost !== undefined && isStuck)
     return found({ kind: 'stuck', items: [lost], diagnosis, printed })
-  if (lost !== undefined && strange !== undefined)
-    return { type: 'unclear', why: `it writes ${inWords(strange)}, but not ${inWords(lost)}` }
+  if (lost !== undefined && unexpected !== undefined)
+    return { type: 'unclear', why: `it writes ${inWords(unexpected)}, but not ${inWords(lost)}` }
   if (lost !== undefined) {
     if (setAside.length < all('lost').length) return found({ kind: 'lost', items: [lost] })
     const note = `after an error, records go to ${setAside[0]?.topic} instead, and do not count as lost`
@@ -78,7 +79,7 @@ export async function judge(
     (/error|sigterm/.test(fault.name) && journal.producer.isIdempotent)
   if (swapped !== undefined && !mayReorder) return found({ kind: 'reordered', items: swapped })
   // It may be a running total that has counted something twice.
-  const [surplus] = all('strange')
+  const [surplus] = all('unexpected')
   if (surplus !== undefined && minds)
     return { type: 'unclear', why: `it also writes ${inWords(surplus)}` }
   const note = 'it reads no input from Kafka, so duplicates after a restart were allowed'

@@ -47,12 +47,12 @@ function learned(first: string[], { again = first, as = 'records', ...given }: C
     isTable: () => as === 'table',
   }).get(topic)!
   return (...found: string[]) => {
-    const { lost, doubled, swapped, strange } = compare(topic, expected, itemsOf(found))
+    const { lost, doubled, swapped, unexpected } = compare(topic, expected, itemsOf(found))
     const named = {
       lost,
       doubled: doubled.map(([each]) => each!),
       swapped: swapped.flat(),
-      strange,
+      unexpected,
     }
     return Object.entries(named)
       .flatMap(([kind, items]) => items.map(({ text }) => `${kind} ${text}`))
@@ -92,7 +92,7 @@ test('a counter that starts again with the application is no loss', () => {
 
 test('a field from the input is never ignored, so another dead letter is no duplicate', () => {
   const after = learned(['=failed o4'], { input: ['=o1', '=o4'] })
-  assert.is(after('=failed o4', '=failed o1'), 'strange failed o1')
+  assert.is(after('=failed o4', '=failed o1'), 'unexpected failed o1')
 })
 
 test('only records from one input partition have an order', () => {
@@ -128,10 +128,10 @@ test('a sum tells by its start whether it has missed something or counted it twi
 
 test('sums that may move both ways give no verdict, unless they must be exact', () => {
   const withdrawals = learned(['ada 70'], { as: 'result', input: ['ada=100', 'ada=-30'] })
-  assert.is(withdrawals('ada 40'), 'lost ada 70, strange ada 40')
+  assert.is(withdrawals('ada 40'), 'lost ada 70, unexpected ada 40')
   const exact = learned(['ada 70'], { as: 'result', input: ['ada=-30'], expect: 'exactly-once' })
   assert.is(exact('ada 40'), 'doubled ada 40 instead of ada 70')
-  assert.match(learned(['ada|50.5|2'], { as: 'result' })('ada|34|3'), 'strange')
+  assert.match(learned(['ada|50.5|2'], { as: 'result' })('ada|34|3'), 'unexpected')
 })
 
 test('row numbers and times of a result may change', () => {
@@ -165,7 +165,7 @@ test('whatever an application repeats after restarts, nothing is lost or swapped
     const run = (some: string[]) => some.map((order, index) => `${order} number${index}`)
     const killedAt = stop % all.length
     const found = [...run(input.slice(0, killedAt)), ...run(input.slice(back % (killedAt + 1)))]
-    assert.not.match(learned(run(input), { input })(...found), /lost|swapped|strange/)
+    assert.not.match(learned(run(input), { input })(...found), /lost|swapped|unexpected/)
   })
   fc.assert(property, { seed: 1, numRuns: 300 })
 })
