@@ -9,7 +9,7 @@
  */
 
 import { spawnSync } from 'node:child_process'
-import { accessSync, constants, existsSync } from 'node:fs'
+import { accessSync, constants, existsSync, readdirSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { isShortRun } from './run.ts'
@@ -59,6 +59,16 @@ export const runtimes = {
 }
 export const winePrefix = join(peersFolder, 'wine')
 
+/** Debian keeps the server's programs outside the PATH, in a folder for each release. */
+export function postgresPrograms(): string | undefined {
+  const debian = '/usr/lib/postgresql'
+  const releases = existsSync(debian) ? readdirSync(debian) : []
+  return releases
+    .map((release) => join(debian, release, 'bin'))
+    .concat((process.env['PATH'] ?? '').split(delimiter))
+    .find((folder) => existsSync(join(folder, 'postgres')))
+}
+
 type Installed =
   | 'avro'
   | 'billing_go'
@@ -99,6 +109,8 @@ const found = {
     inPath('firefox-esr') && existsSync(join(peersFolder, 'node_modules/puppeteer-core')),
   git: () => inPath('git'),
   prometheus: () => inPath('prometheus') && inPath('promtool'),
+  postgresql: () => inPath('psql') && postgresPrograms() !== undefined,
+  curl: () => inPath('curl'),
   kcat: () => inPath('kcat'),
   'nats-server': () => inPath('nats-server') || existsSync('/usr/sbin/nats-server'),
   openssl: () => inPath('openssl'),

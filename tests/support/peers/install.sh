@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Brings what some suites need beside Node: NATS, openssl, iproute2, kcat, librdkafka's Python client,
-# foreman, Chromium, Prometheus, Java, Go, Kafka's jars, wine, Node 24 with @platformatic/kafka, by clients.sh the
+# foreman, Chromium, Prometheus, PostgreSQL, Java, Go, Kafka's jars, wine, Node 24 with @platformatic/kafka, by clients.sh the
 # clients of the client matrix, and by runtimes.sh Bun, Deno and other builds of Node.
 # On Debian and Ubuntu by apt (as root, or by sudo); elsewhere it says what to install.
 # Suites whose software is missing skip themselves.
@@ -14,6 +14,8 @@ packages+=(systemd)
 packages+=(chromium firefox-esr fonts-inter prometheus)
 # The tests of the image copy these packages of examples/Dockerfile from this machine. Other tests ask ps, too.
 packages+=(curl net-tools netcat-openbsd procps)
+# For the examples of samsa check.
+packages+=(postgresql)
 # For the clients that are compiled here: a Java program, and librdkafka inside a package for Node.
 packages+=(python3-venv g++ make libsasl2-dev libzstd-dev liblz4-dev zlib1g-dev libssl-dev libcurl4-openssl-dev)
 # For the newest Node, and for that of Windows.
@@ -29,6 +31,9 @@ if [ "$(command -v node)" = /usr/bin/node ] && [ ! -e /usr/include/node/node.h ]
 fi
 
 as_root() { if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo "$@"; fi; }
+apt_install() {
+  as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@"
+}
 
 missing=()
 if command -v apt-get >/dev/null; then
@@ -37,8 +42,12 @@ if command -v apt-get >/dev/null; then
   done
   if [ ${#missing[@]} -gt 0 ]; then
     as_root apt-get update -qq
-    as_root env DEBIAN_FRONTEND=noninteractive \
-      apt-get install -y -qq --no-install-recommends "${missing[@]}"
+    # The tests start their own PostgreSQL, so a first installation needs no cluster of the system.
+    if [ ! -e /etc/postgresql-common/createcluster.conf ]; then
+      apt_install postgresql-common
+      echo 'create_main_cluster = false' | as_root tee -a /etc/postgresql-common/createcluster.conf >/dev/null
+    fi
+    apt_install "${missing[@]}"
   fi
 else
   echo "no apt here; install by hand: ${packages[*]}" >&2
