@@ -7,11 +7,12 @@ import type { Cluster } from '../testkit/cluster/type.ts'
 import { deferred } from '../testkit/common/deferred.ts'
 import { parseDuration } from '../testkit/common/duration.ts'
 import { errorMessage } from '../transport/error-message.ts'
-import { runCheck } from './check/check.ts'
+import { type Prepared, prepareCheck, runCheck } from './check/check.ts'
 import type { CheckProgress, CheckResult, Expectation, Finding } from './check/common/types.ts'
 import { withoutVerdict } from './check/common/types.ts'
-import { findingText, summaryText } from './check/report.ts'
+import { findingText, planText, summaryText } from './check/report.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
+import { pairsOf } from './common/pairs.ts'
 import { signals } from './common/signals.ts'
 import { shellWord } from './daily/names.ts'
 import { status } from './daily/progress.ts'
@@ -19,7 +20,15 @@ import { reportFailure } from './failure.ts'
 import { launcherEnded } from './launchers.ts'
 
 export type CheckArguments = ClusterArguments & {
-  expect: Expectation
+  setup?: string
+  expect?: Expectation
+  drive?: string
+  ready?: string
+  proxy?: string[]
+  program?: string[]
+  brokersEnv?: string[]
+  bail?: boolean
+  startTime?: string
   identity?: string[]
   ignore?: string[]
   before?: string
@@ -35,16 +44,32 @@ const exitCodes = { passed: 0, failed: 1, none: 2 }
 const inOneLine = (word: string): string =>
   printable(word) === word ? shellWord(word) : `$'${printable(word.replace(/['\\]/g, '\\$&'))}'`
 
+/** The user's shell may have put a password into a word. The variable's name brings it back. */
+function withoutPassword(word: string, { addresses, hide }: Prepared): string {
+  // Without a proxy, a password that the user has typed stays, so that the line works.
+  const quoted = (part: string) => inOneLine(addresses.size > 0 ? hide(part) : part)
+  const [name, value] =
+    Object.entries(process.env).find(
+      ([each, text = '']) => /^\w+$/.test(each) && word.includes(text) && hide(text) !== text,
+    ) ?? []
+  if (value === undefined) return quoted(word)
+  return word
+    .split(value)
+    .map((part) => part && quoted(part))
+    .join(`"$${name}"`)
+}
+
 /** The user's own line, with this fault in place of the whole search. */
-function lineToReplay(command: readonly string[], fault: string): string {
+function lineToReplay(command: readonly string[], fault: string, prepared: Prepared): string {
   const before = process.argv
-    .slice(3, -command.length)
-    .filter((word) => word !== '--' && word !== '--json')
+    .slice(3, process.argv.length - command.length)
+    .filter((word) => !['--', '--json', '--bail'].includes(word))
   const isOfSearch = (word = '') => /^--(time|replay)$/.test(word)
   const kept = before.filter(
     (word, at) => !isOfSearch(word.split('=')[0]) && !isOfSearch(before[at - 1]),
   )
-  return ['samsa', 'check', ...kept, '--replay', fault, '--', ...command].map(inOneLine).join(' ')
+  const words = [...kept, '--replay', fault, ...(command.length > 0 ? ['--', ...command] : [])]
+  return `samsa check ${words.map((word) => withoutPassword(word, prepared)).join(' ')}`
 }
 
 function millisecondsIn(option: string, text: string | undefined): number | undefined {
@@ -60,7 +85,9 @@ function addressOfRecords(consoleUrl: string, { kind, records }: Finding): strin
   return `${consoleUrl}/#/topics/${first.topic}/records?${kind}=${marks}`
 }
 
-function printer(command: string[], { json, expect }: CheckArguments) {
+function printer(command: string[], { json }: CheckArguments, prepared: Prepared) {
+  const { expect, replay, timeMs } = prepared.settings
+  let [hasFinding, hasOffered] = [false, false]
   const line = status(process.stderr)
   function say(text: string): void {
     line.end()
@@ -69,12 +96,26 @@ function printer(command: string[], { json, expect }: CheckArguments) {
   }
   return {
     onProgress(progress: CheckProgress): void {
-      if (progress.doing === 'learning') line.show('learning what it does without faults')
-      else if ('fault' in progress)
-        line.show(`${progress.doing} ${progress.fault}`, progress.done / progress.total)
-      else if (progress.doing === 'learned')
+      if (progress.doing === 'learning') {
+        const { waitingFor } = progress
+        line.show(
+          waitingFor
+            ? printable(`waiting for ${waitingFor}`)
+            : 'learning what it does without faults',
+        )
+      } else if ('fault' in progress) {
+        if (hasFinding && !hasOffered)
+          say('\nThe search goes on. Ctrl-C stops it, and --bail would have stopped here.')
+        hasOffered = hasFinding
+        line.show(printable(`${progress.doing} ${progress.fault}`), progress.done / progress.total)
+      } else if (progress.doing === 'learned') {
         say(printable(`without faults: ${progress.withoutFaults}`))
-      else say(`\n${findingText(progress.finding, lineToReplay(command, progress.finding.replay))}`)
+        if (replay === undefined) say(planText(progress, timeMs))
+      } else {
+        const { finding } = progress
+        say(`\n${findingText(finding, lineToReplay(command, finding.replay, prepared))}`)
+        hasFinding = true
+      }
     },
     print(result: CheckResult): void {
       line.end()
@@ -84,9 +125,22 @@ function printer(command: string[], { json, expect }: CheckArguments) {
   }
 }
 
+function prepare(command: string[], given: CheckArguments, signal: AbortSignal): Promise<Prepared> {
+  const { setup, expect, identity, ignore, before, result, replay } = given
+  const { drive, ready, proxy, program, brokersEnv, bail } = given
+  const usage = { option: '--program', form: "name=command, such as api='node api.js'" }
+  return prepareCheck({
+    ...{ setup, expect, identity, ignore, before, result, replay },
+    ...{ drive, ready, proxy, brokersEnv, bail, signal },
+    command: command.length > 0 ? command : undefined,
+    programs: program && Object.fromEntries(pairsOf(program, usage)),
+    time: millisecondsIn('--time', given.time),
+    quiet: millisecondsIn('--quiet', given.quiet),
+    startTime: millisecondsIn('--start-time', given.startTime),
+  })
+}
+
 async function search(command: string[], given: CheckArguments): Promise<number> {
-  const { expect, identity, ignore, before, result, replay } = given
-  const { onProgress, print } = printer(command, given)
   const aborter = new AbortController()
   const { promise: interrupted, resolve } = deferred()
   function interrupt(signal: NodeJS.Signals): void {
@@ -95,15 +149,12 @@ async function search(command: string[], given: CheckArguments): Promise<number>
   }
   for (const signal of signals) process.on(signal, interrupt)
   void launcherEnded().then(() => interrupt('SIGTERM'))
-  const [time, quiet] = [
-    millisecondsIn('--time', given.time),
-    millisecondsIn('--quiet', given.quiet),
-  ]
-  const cluster = await clusterOptions({ ...given, json: false })
-  const wishes = { expect, identity, ignore, before, result, replay, time, quiet, onProgress }
+  const prepared = await prepare(command, given, aborter.signal)
+  const { onProgress, print } = printer(command, given, prepared)
   let code = exitCodes.none
   await runCheck(
-    { command, cluster, ...wishes, signal: aborter.signal },
+    { ...prepared, settings: { ...prepared.settings, onProgress } },
+    await clusterOptions({ ...given, setup: prepared.setup, json: false }),
     {
       onStarted({ consoleUrl, consolePassword: password }: Cluster) {
         if (consoleUrl)
@@ -114,7 +165,7 @@ async function search(command: string[], given: CheckArguments): Promise<number>
         const signal: NodeJS.Signals | undefined = aborter.signal.reason
         code = signal === undefined ? exitCodes[found.verdict] : 128 + constants.signals[signal]
         const [finding] = found.findings
-        if (replay === undefined || finding === undefined || consoleUrl === undefined) return
+        if (given.replay === undefined || finding === undefined || consoleUrl === undefined) return
         console.error(
           `\nThe console stays open until Ctrl-C: ${addressOfRecords(consoleUrl, finding)}`,
         )

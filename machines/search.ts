@@ -5,11 +5,12 @@
  * In:  the outcomes of the runs that the chart has asked for. Each run answers with exactly one event.
  * Out: runs of the application, and the parts of the report.
  */
-import { and, assign, not, setup } from 'xstate'
+import { and, assign, not, or, setup } from 'xstate'
 import { effect } from './effect.ts'
 
 export type SearchEvent =
-  | { type: 'learned'; faults: number }
+  /** A pass does not need the last `optional` of the faults. */
+  | { type: 'learned'; faults: number; optional: number }
   /** The output was wrong. */
   | { type: 'suspected'; cause: string }
   /** The output was right, or the run tells nothing. */
@@ -17,9 +18,16 @@ export type SearchEvent =
   /** No further run can give a verdict, or the user has ended the search. */
   | { type: 'failed' }
 
-type Input = { timeMs: number; isReplay: boolean }
+type Input = {
+  timeMs: number
+  /** The user has set the time, so it also ends the faults that a pass needs. */
+  isTimeFixed: boolean
+  isReplay: boolean
+  bails: boolean
+}
 type Context = Input & {
   faultsLeft: number
+  optional: number
   isLate: boolean
   /** The causes that were reported. */
   causes: string[]
@@ -37,6 +45,10 @@ export const search = setup({
     isReplay: ({ context }) => context.isReplay,
     hasFaultsLeft: ({ context }) => context.faultsLeft > 0,
     isLate: ({ context }) => context.isLate,
+    isTimeFixed: ({ context }) => context.isTimeFixed,
+    isRestOptional: ({ context }) => context.faultsLeft <= context.optional,
+    hasFinding: ({ context }) => context.causes.length > 0,
+    bails: ({ context }) => context.bails,
     isReported: ({ context, event }) => 'cause' in event && context.causes.includes(event.cause),
     // A wrong output confirms any other, because the order of partitions may decide how a bug shows.
     confirms: ({ context: { suspect }, event }) =>
@@ -53,7 +65,9 @@ export const search = setup({
     reportFinding: effect(),
     reportUnrepeated: effect(),
     unexpected: effect(),
-    countFaults: assign(({ event }) => ('faults' in event ? { faultsLeft: event.faults } : {})),
+    countFaults: assign(({ event }) =>
+      'faults' in event ? { faultsLeft: event.faults, optional: event.optional } : {},
+    ),
     countTrial: assign(({ context }) => ({ faultsLeft: context.faultsLeft - 1, repetitions: 0 })),
     countRepetition: assign({ repetitions: ({ context }) => context.repetitions + 1 }),
     noteLateness: assign({ isLate: true }),
@@ -68,6 +82,7 @@ export const search = setup({
   context: ({ input }) => ({
     ...input,
     faultsLeft: 0,
+    optional: 0,
     isLate: false,
     causes: [],
     suspect: null,
@@ -91,7 +106,11 @@ export const search = setup({
           always: [
             { guard: not('hasFaultsLeft'), target: '#finished' },
             { guard: 'isReplay', target: 'proving', actions: ['countTrial', 'takeNextFault'] },
-            { guard: 'isLate', target: '#finished' },
+            { guard: and(['hasFinding', 'bails']), target: '#finished' },
+            {
+              guard: and(['isLate', or(['isTimeFixed', 'isRestOptional', 'hasFinding'])]),
+              target: '#finished',
+            },
             { target: 'trying', actions: ['countTrial', 'takeNextFault'] },
           ],
         },
@@ -106,7 +125,7 @@ export const search = setup({
           },
         },
         proving: {
-          description: 'The application gets more time, so that a busy machine causes no finding.',
+          description: 'The fault is played again, so that chance causes no finding.',
           entry: ['countRepetition', 'repeatFault'],
           on: {
             suspected: [

@@ -13,5 +13,7 @@ import type { CheckOptions } from './options.ts'
  * @throws UserError if an option is wrong
  */
 export async function checkApplication(options: CheckOptions): Promise<CheckResult> {
-  return (await import('./check.ts')).runCheck(options)
+  const { prepareCheck, runCheck } = await import('./check.ts')
+  const prepared = await prepareCheck(options)
+  return runCheck(prepared, { ...prepared.setup, ...options.cluster })
 }

@@ -4,6 +4,7 @@ import { grouped } from '../../actors/common/lists.ts'
 import { printable } from '../../runtime/system/printable.ts'
 import { counted } from '../daily/table.ts'
 import type { CheckResult, Finding } from './common/types.ts'
+import { riskText } from './run/risks.ts'
 
 const FAULTS_SHOWN = 3
 
@@ -13,7 +14,18 @@ export const indented = (text: string): string => text.split('\n').map(printable
 export function findingText({ kind, subject, steps, advice }: Finding, again: string): string {
   const lines = [...steps.map((step, index) => `${index + 1}. ${step}`), advice, `again: ${again}`]
   const title = `${pc.bold(pc.red(kind.toUpperCase()))}  ${printable(subject)}`
-  return [title, ...lines.map((line) => `  ${printable(line)}`)].join('\n')
+  return [title, ...lines.filter(Boolean).map((line) => `  ${printable(line)}`)].join('\n')
+}
+
+export function planText(
+  { faults, seconds }: { faults: number; seconds: number },
+  timeMs: number | undefined,
+): string {
+  const time =
+    seconds < 120 ? `${10 * Math.ceil(seconds / 10)} s` : `${Math.round(seconds / 60)} min`
+  const warning =
+    timeMs !== undefined && timeMs < 1_000 * seconds ? '; --time may be too short' : ''
+  return `a pass needs ${counted(faults, 'fault')}, which take about ${time}${warning}`
 }
 
 function some(faults: readonly string[]): string {
@@ -21,10 +33,11 @@ function some(faults: readonly string[]): string {
   return `${faults.slice(0, FAULTS_SHOWN).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
 }
 
-function verdictText({ verdict, reason, findings }: CheckResult, expect: string): string {
+function verdictText({ verdict, reason, findings, coverage }: CheckResult, expect: string): string {
   const why = indented(reason ?? '')
   if (verdict === 'none') return `${pc.yellow('no verdict:')} ${why}`
-  if (verdict === 'passed') return `${pc.green('passed:')} these faults did not break ${expect}`
+  if (verdict === 'passed')
+    return `${pc.green('passed:')} these faults did not break ${expect}. ${printable(coverage ?? '')}`
   return `${why && `note: ${why}\n`}${pc.red('failed:')} ${counted(findings.length, 'finding')}`
 }
 
@@ -41,7 +54,9 @@ export function summaryText(result: CheckResult, expect: string): string {
     duplicating.length > 0 && `${duplicating.length} of them caused duplicates${allowed}`,
     ...notes.map((note) => `note: ${note}`),
   ]
+  const risks = result.verdict === 'passed' ? (result.risks ?? []) : []
   return [
+    ...risks.map((risk, index) => `${index === 0 ? '\n' : ''}${riskText(risk)}`),
     ...lines.flatMap((line) => (line ? printable(line) : [])),
     verdictText(result, expect),
   ].join('\n')

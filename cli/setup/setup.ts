@@ -1,7 +1,8 @@
 /** `--setup FILE`: what a cluster contains from its start, as the options of `startCluster` in JSON or YAML. */
 import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
-import { firstMistake, isObject, options } from '../../runtime/config/shape.ts'
+import * as v from 'valibot'
+import { firstMistake, isObject, options, type Shape } from '../../runtime/config/shape.ts'
 import { printable } from '../../runtime/system/printable.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { type ClusterOptions, clusterFields } from '../../testkit/cluster/start-options.ts'
@@ -39,14 +40,21 @@ const flags = new Map([
 
 function setupShape() {
   const fields = clusterFields()
-  return options(Object.fromEntries(contents.map((name) => [name, fields[name]])), {
-    expected: 'an object, such as { "topics": { "orders": {} } }',
-    hint: (key) =>
-      flags.has(key) ? `${key}: give ${flags.get(key)} on the command line` : belongsInConfig(key),
-  })
+  const entries = Object.fromEntries(contents.map((name) => [name, fields[name]]))
+  return options(
+    { ...entries, check: v.optional(v.unknown()) },
+    {
+      expected: 'an object, such as { "topics": { "orders": {} } }',
+      hint: (key) =>
+        flags.has(key)
+          ? `${key}: give ${flags.get(key)} on the command line`
+          : belongsInConfig(key),
+    },
+  )
 }
 
 function isText([first, second, field, ...rest]: Path, isPlain: boolean): boolean {
+  if (first === 'check') return second !== undefined && second !== 'bail'
   if (first === 'topics' && field === 'values') return isValueText(rest, isPlain)
   if (
     first === 'users' ||
@@ -124,14 +132,46 @@ function withFiles(given: unknown): unknown {
 
 type Source = Pick<Document, 'mistake'> & { file: string; warn: Warn }
 
-/** @throws UserError with the line and the cause */
-export async function readSetup(
+const printWarning: Warn = (text) => console.error(`warning: ${printable(text)}`)
+
+/** Leaves out the section `check`. @throws UserError with the line and the cause */
+export const readSetup = async (
   file: string,
   environment: Environment = process.env,
-  warn: Warn = (text) => console.error(`warning: ${printable(text)}`),
+  warn = printWarning,
+): Promise<Setup> =>
+  setupIn(readDocument(file, { isText, isContent }, warn), file, environment, warn)
+
+/** Also reads the section `check`. Variables are filled only into its `env`, because the shell fills those of commands. */
+export async function readSetupOfCheck<Section>(
+  file: string,
+  shape: Shape<Section>,
+): Promise<{ setup?: Setup; check?: Section }> {
+  const document = readDocument(file, { isText, isContent }, printWarning)
+  const { value, mistake } = document
+  const setup = await setupIn(document, file, process.env, printWarning)
+  const check = (isObject(value) ? value['check'] : undefined) ?? {}
+  if (isObject(check)) {
+    const inEnv: Document['mistake'] = (path, why) => mistake(['check', 'env', ...path], why)
+    check['env'] = withVariables(
+      { value: check['env'] ?? {}, mistake: inEnv },
+      process.env,
+      printWarning,
+    )
+  }
+  const found = firstMistake(options({ check: shape }), { check })
+  if (found !== undefined) throw mistake(found.path, found.message)
+  return { setup, check: check as Section }
+}
+
+async function setupIn(
+  { value, mistake }: Document,
+  file: string,
+  environment: Environment,
+  warn: Warn,
 ): Promise<Setup> {
-  const { value, mistake } = readDocument(file, { isText, isContent }, warn)
-  const setup = withVariables({ value, mistake }, environment, warn) ?? {}
+  const rest = isObject(value) ? { ...value, check: null } : value
+  const setup = withVariables({ value: rest, mistake }, environment, warn) ?? {}
   if (isObject(setup)) {
     for (const [key, each] of Object.entries(setup)) {
       // The cluster must not open when the last rule is removed.

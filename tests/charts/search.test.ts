@@ -10,11 +10,11 @@ import { listenToGuards } from './chart.ts'
 import { coverageOf } from './coverage.ts'
 import { type Adapter, walk } from './walk.ts'
 
-const TIME_MS = 80_000
+const TIME_MS = 40_000
 
 const failed = { type: 'failed' } as const
 const cleared = { type: 'cleared' } as const
-const learned = (faults: number) => ({ type: 'learned', faults }) as const
+const learned = (faults: number, optional = 0) => ({ type: 'learned', faults, optional }) as const
 const suspected = (cause: string) => ({ type: 'suspected', cause }) as const
 const ofRun = [cleared, ...['early-commit', 'few-acks', 'stuck'].map(suspected), failed]
 
@@ -26,7 +26,9 @@ function outcomeOf(event: SearchEvent, replay: string): Outcome {
   return { type: 'wrong', finding: { ...finding, kind } }
 }
 
-function open(replay?: string) {
+type Given = { replay?: string; timeMs?: number; bail?: boolean }
+
+function open({ replay, timeMs, bail = false }: Given = {}) {
   const clock = fakeClock(10_000)
   const lines: string[] = []
   let halted: unknown
@@ -46,15 +48,19 @@ function open(replay?: string) {
       },
       async learn() {
         const event = await begin('learn')
-        const length = 'faults' in event ? event.faults : 0
-        const faults = Array.from({ length }, (_, at) => ({ id: `fault-${at + 1}` }))
-        return { withoutFaults: 'it writes invoices', faults, notTried: [] }
+        const { faults: length, optional } = 'faults' in event ? event : learned(0)
+        const faults = Array.from({ length }, (_, at) => ({
+          id: `fault-${at + 1}`,
+          isRequired: at < length - optional,
+        }))
+        return { withoutFaults: 'it writes invoices', faults, notTried: [], trialMs: 1_000 }
       },
       tryFault: async ({ id }, { isRepetition }) =>
         outcomeOf(await begin(isRepetition ? 'repeatFault' : 'tryFault'), id),
     },
     {
-      timeMs: TIME_MS,
+      timeMs,
+      bail,
       replay,
       onProgress: ({ doing }) => void (doing === 'found' && lines.push('reportFinding')),
     },
@@ -80,15 +86,23 @@ function open(replay?: string) {
 /** These show only in the report, which the tests below read. */
 const silent = ['takeNextFault', 'reportUnrepeated', 'unexpected']
 
-const adapterOf = (replay?: string): Adapter<ReturnType<typeof open>> => ({
-  name: replay ? 'a replay' : 'a search',
+const adapterOf = (
+  name: string,
+  { replay, timeMs, bail = false }: Given,
+): Adapter<ReturnType<typeof open>> => ({
+  name,
   machine: search,
-  input: { timeMs: TIME_MS, isReplay: replay !== undefined },
-  open: async () => open(replay),
+  input: {
+    timeMs: TIME_MS,
+    isTimeFixed: timeMs !== undefined,
+    isReplay: replay !== undefined,
+    bails: bail,
+  },
+  open: async () => open({ replay, timeMs, bail }),
   differs: (context) => context,
   events: (snapshot) =>
     snapshot.matches({ working: 'learning' })
-      ? [...(replay ? [0, 1] : [0, 1, 2]).map(learned), failed]
+      ? [learned(0), learned(1), ...(replay ? [] : [learned(2), learned(2, 1)]), failed]
       : ofRun,
   cause: ({ answer }, event: SearchEvent) => answer(event),
   effect: (_, { type }) => (silent.includes(type) ? {} : { now: [type] }),
@@ -98,8 +112,9 @@ listenToGuards(search)
 
 test('a search and a replay take every planned path of their chart', async () => {
   const coverage = coverageOf('search', search)
-  await walk(search, adapterOf(), coverage)
-  await walk(search, adapterOf('fault-1'), coverage)
+  await walk(search, adapterOf('a search', {}), coverage)
+  await walk(search, adapterOf('a short search', { timeMs: TIME_MS, bail: true }), coverage)
+  await walk(search, adapterOf('a replay', { replay: 'fault-1' }), coverage)
   coverage.report()
 })
 
@@ -126,13 +141,20 @@ test('a loss that does not come again prevents a verdict, and a standstill is on
 })
 
 test('when the time is over, a finding is still repeated, and the other faults stay untried', async () => {
-  const { answer, clock, ended } = open()
+  const { answer, clock, ended } = open({ timeMs: TIME_MS })
   await answer(learned(2))
   await clock.advance(TIME_MS)
   await answer(suspected('few-acks'), suspected('few-acks'))
   const { report, untried } = await ended
   assert.is(report.findings.length, 1)
-  assert.equal(untried, [{ id: 'fault-2' }])
+  assert.equal(untried, [{ id: 'fault-2', isRequired: true }])
+})
+
+test('without --time, the faults that a pass needs are tried however long they take', async () => {
+  const { answer, clock, ended } = open()
+  await clock.advance(10 * TIME_MS)
+  await answer(learned(3, 1), cleared, cleared)
+  assert.equal((await ended).report.tried, ['fault-1', 'fault-2'])
 })
 
 test.run()

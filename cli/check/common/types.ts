@@ -1,4 +1,4 @@
-/** Defines the options of `samsa check`, its ports to the operating system, and its report. */
+/** Defines the options of `samsa check` and its report. */
 
 export const expectations = ['at-least-once', 'exactly-once'] as const
 export type Expectation = (typeof expectations)[number]
@@ -7,18 +7,22 @@ export type RecordPlace = { topic: string; partition: number; offset: number }
 
 export type Finding = {
   kind: 'lost' | 'duplicated' | 'reordered' | 'stuck'
-  /** A name for the probable mistake, such as `early-commit`. */
+  /** A name for the probable mistake, such as `early-commit`, or `unknown`. */
   cause: string
   /** Such as `the record with the key o2 in invoices`. */
   subject: string
   /** Lists the events that led to the finding, in order. */
   steps: string[]
+  /** It is empty if the requests do not show the cause. */
   advice: string
   /** The value of the option `replay` that plays it again. */
   replay: string
   /** The input of a lost record, the copies of a doubled one, or the two that changed places. */
   records: RecordPlace[]
 }
+
+/** A habit of a client that can lose or double records, as `samsa run --check` reports it. */
+export type Risk = { title: string; cases: string[]; advice: string }
 
 export type CheckResult = {
   /** `none` is never a pass. `reason` tells why. */
@@ -34,42 +38,28 @@ export type CheckResult = {
   duplicating: string[]
   /** Names further limits of the verdict. */
   notes: string[]
+  /** Says in one line what a pass has covered, and what it has not. */
+  coverage?: string
+  /** The risks in the requests of a run without faults. They do not change the verdict. */
+  risks?: Risk[]
   seconds: number
 }
 
 export type CheckProgress =
-  | { doing: 'learning' }
-  | { doing: 'learned'; withoutFaults: string }
+  | { doing: 'learning'; waitingFor?: string }
+  /** A pass needs so many faults, which take about so many seconds. */
+  | { doing: 'learned'; withoutFaults: string; faults: number; seconds: number }
   | { doing: 'trying' | 'repeating'; fault: string; done: number; total: number }
   | { doing: 'found'; finding: Finding }
-
-/** One run of the user's command, with all processes that it starts. */
-export type Instance = {
-  /** Resolves when all of them have ended: with nothing for the exit code 0, else with how it ended. */
-  ended: Promise<string | undefined>
-  signal(name: 'SIGTERM' | 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void
-  /** The end of what it has printed. */
-  lastOutput(): string
-}
-
-export type Programs = {
-  /** The application's name, unless its group has a better one. */
-  name: string
-  start(): Instance
-  /** False on Windows, where a process can only be killed. */
-  hasSignals: boolean
-  /** Resets what the application keeps outside Kafka. */
-  before?: (() => Promise<unknown>) | undefined
-  /** Lines that describe what the application has done outside Kafka. */
-  result?: (() => Promise<string>) | undefined
-}
 
 export type Settings = {
   expect: Expectation
   identity: readonly string[]
   ignore: readonly string[]
-  timeMs: number
-  quietMs: number | undefined
+  timeMs: number | undefined
+  startMs: number
+  quietMs: number
+  bail: boolean
   replay: string | undefined
   signal: AbortSignal | undefined
   onProgress(progress: CheckProgress): void

@@ -16,11 +16,13 @@ type Runs = {
   identity: readonly string[]
   expect: Expectation
   isTable(topic: string): boolean
+  /** Set with `--drive`. In these topics, the acknowledged ids tell the items apart. */
+  linked?: ReadonlyMap<string, unknown> | undefined
 }
 
 const FIELDS_SHOWN = 12
 
-const fieldsIn = (items: readonly Item[]): string[] => [
+export const fieldsIn = (items: readonly Item[]): string[] => [
   ...new Set(items.flatMap(({ fields }) => [...fields.keys()])),
 ]
 
@@ -87,14 +89,16 @@ function expectedIn(topic: string, runs: Runs): Expected {
     mayChange: (name: string) => !isNamed && !copied.has(name),
     isTable,
     sums: sumsOf(runs),
-    sequences: sequencesOf(items, runs),
+    // Requests from outside have no order that Samsa knows.
+    sequences: runs.linked ? [] : sequencesOf(items, runs),
   }
   const { lost, doubled, unexpected, swapped, ...found } = compare(topic, expected, again)
   const advice = `Name a field that identifies each with --identity; there are ${fields.slice(0, FIELDS_SHOWN).join(', ')}`
   const [differing] = [...lost, ...doubled.flat(), ...unexpected]
   if (differing !== undefined) refuse(topic, `only one has ${inWords(differing)}`, advice)
   const isAlike = first.length > 1 && distinctIn(first, found.isCompared) === 1
-  if (!fields.some(found.isCompared) || (isAlike && !fields.every(found.isCompared)))
+  const isAnonymous = !fields.some(found.isCompared) || (isAlike && !fields.every(found.isCompared))
+  if (isAnonymous && !runs.linked?.has(topic))
     refuse(topic, 'no field both tells the entries apart and stays the same', advice)
   // A sum that differs in each run would hide every fault.
   const sum = fields.find((name) => !found.isCompared(name) && hasGrown(first, second, name))

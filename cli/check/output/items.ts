@@ -18,6 +18,8 @@ export type Item = {
   place?: RecordPlace
   /** It is there, but with a wrong sum. */
   isSum?: boolean
+  /** The id by which `--drive` has reported its input. */
+  acknowledged?: string | undefined
 }
 
 /** The items of each topic: one partition after the other, in the order of their offsets. */
@@ -96,7 +98,7 @@ export const itemsOfResult = (lines: string): Item[] =>
   })
 
 const CHARACTERS_SHOWN = 120
-const shortened = (text: string): string =>
+export const shortened = (text: string): string =>
   text.length > CHARACTERS_SHOWN ? `${text.slice(0, CHARACTERS_SHOWN)}...` : text
 
 export function inWords({ topic, key, text }: Item): string {
@@ -112,6 +114,7 @@ export function sourcesIn(input: readonly Item[]) {
     for (const value of new Set(item.fields.values())) pushTo(owners, value, item)
   return {
     has: (value: string | undefined): boolean => value !== undefined && owners.has(value),
+    isUnique: (value: string): boolean => value !== '' && owners.get(value)?.length === 1,
     /** The input that an item was probably made from: the one with which it shares values that no other has. */
     of(item: Item): RecordPlace | undefined {
       const votes = new Map<Item, number>()

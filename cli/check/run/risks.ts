@@ -17,6 +17,7 @@ import type { Fetch } from '../../../transport/schemas/01-fetch.ts'
 import type { Metadata } from '../../../transport/schemas/03-metadata.ts'
 import type { OffsetCommit } from '../../../transport/schemas/08-offset-commit.ts'
 import type { TxnOffsetCommit } from '../../../transport/schemas/28-txn-offset-commit.ts'
+import type { Risk } from '../common/types.ts'
 
 const kinds = {
   acks: [
@@ -150,7 +151,7 @@ export function watchRisks(image: () => MetadataImage | undefined) {
     }
   }
 
-  return { watch, report: () => printed(notes) }
+  return { watch, risks: () => risksIn(notes), report: () => printed(notes) }
 }
 
 function noteProduce(notes: Notes, client: string, request: Request<typeof Produce>): void {
@@ -355,15 +356,21 @@ function linesOf(notes: Notes): Record<Kind, string[]> {
   }
 }
 
-function printed(notes: Notes): string {
+function risksIn(notes: Notes): Risk[] {
   const found = linesOf(notes)
-  const risks = (Object.keys(kinds) as Kind[]).flatMap((kind) => {
+  return (Object.keys(kinds) as Kind[]).flatMap((kind) => {
     const [title, advice] = kinds[kind]
     const all = [...new Set(found[kind])]
     const more = all.length > LINES_MAX ? [`and ${all.length - LINES_MAX} more`] : []
-    const lines = [...all.slice(0, LINES_MAX).map(printable), ...more, advice]
-    return all.length === 0 ? [] : `RISK  ${[title, ...lines].join('\n  ')}\n`
+    return all.length === 0 ? [] : { title, cases: [...all.slice(0, LINES_MAX), ...more], advice }
   })
+}
+
+export const riskText = ({ title, cases, advice }: Risk): string =>
+  `RISK  ${[title, ...cases.map(printable), advice].join('\n  ')}\n`
+
+function printed(notes: Notes): string {
+  const risks = risksIn(notes).map(riskText)
   const summary = !notes.hasRequests
     ? 'No client has sent a request, so nothing was checked. The brokers are in KAFKA_BROKERS.'
     : !notes.hasRecords

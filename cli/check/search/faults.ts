@@ -1,253 +1,208 @@
-/** The faults that a search can try. Each holds one request, and does its work while that waits. */
-import { OFFSETS_TOPIC } from '../../../actors/metadata/topic-names.ts'
+/**
+ * The faults that a search can try, with the likely ones first. A row says all that the plan, the
+ * verdict and the advice know of its fault, so no other code looks at a fault's name.
+ */
 import type { FaultEffect } from '../../../testkit/faults/types.ts'
-import type { ErrorName } from '../../../transport/protocol/errors.ts'
+import type { Check } from '../common/check.ts'
 import type { Baseline } from '../learn/learn.ts'
-import type { Place, PlaceApi } from '../run/journal.ts'
-import type { Check, Run } from '../run/run.ts'
+import type { PlaceApi, Producer } from '../run/journal.ts'
+import * as plays from './plays.ts'
 
-export type Stage = Check & {
-  run: Run
-  baseline: Baseline
-  place: Place
-  /** Such as `its write to invoices`. */
-  request: string
-  /** Notes the step that does the harm. */
-  strike(text: string): void
-  release(): void
-  /** Waits until the application is quiet for so long. A repetition waits longer. */
-  quiet(ms: number, isEnough?: () => boolean): Promise<unknown>
-  /** Waits until the output is complete, or the application has stopped working. */
-  finishWork(): Promise<unknown>
-}
+/** `eachStep` begins in the middle, and takes as many requests in a row as one input causes. */
+export type Position = 'first' | 'middle' | 'last' | 'eachStep'
+type Ask<Answer> = (check: Check, baseline: Baseline) => Answer
 
-type Kind = {
-  /** Beside `hold`. */
+export type FaultKind = {
+  /** The requests that it can go to. A pass needs the first that the application sends, unless `required` has one. */
+  at: readonly [PlaceApi, ...PlaceApi[]]
+  /** A pass needs it at these places, in each topic, group or sort of request. */
+  required?: Partial<Record<PlaceApi, readonly Position[]>>
+  /** With exactly-once, a pass needs these too. */
+  requiredIfExact?: FaultKind['required']
+  /** False if it can show nothing in this application. */
+  fits?: Ask<boolean>
+  /** Why this application or cluster cannot have it. */
+  whyNot?: Ask<string | undefined>
+  /** The requests make a finding likely, so it goes first. */
+  isSuggested?: Ask<boolean>
+  /** What happens to the request beside being held. */
   effect?(api: PlaceApi): FaultEffect
-  /** Why this application or cluster cannot have the fault. */
-  whyNot?(check: Check, baseline: Baseline): string | undefined
-  /** Runs before the application starts. */
-  prepare?(check: Check, baseline: Baseline, place: Place): Promise<void>
-  /** An application may stop working without losing anything. It is then restarted, as an operator would. */
-  mayHalt?: true
-  /** A client may still hold a record that it will send again. */
-  causesRetry?: true
+  /** Later requests of that api are held too. */
+  holdsLater?: true
+  /** Runs before the application starts. @param node the broker that got the request without faults */
+  prepare?(check: Check, baseline: Baseline, node: number): Promise<unknown>
   /** @returns why the fault had no effect, if so */
-  play(stage: Stage): Promise<string | undefined> | Promise<void>
+  play(held: plays.Held): Promise<string | undefined> | Promise<void>
+  harm: 'kill' | 'stop' | 'failure' | 'lostWrite' | 'rebalance' | 'delay'
+  /** Who gets an error: the Kafka client, which retries, or the application's own code. */
+  errorReaches?: 'client' | 'application'
+  /** Brokers accept the second batch of a new idempotent producer if its first was refused. */
+  refusesBatch?: true
 }
 
-const BRIEFLY_MS = 150
-const LATE_MS = 1_500
-/** A job that sleeps in place of a flush has usually ended by then. */
-const OUTLAST_JOB_MS = 3_000
-const COMMIT_WITHIN_MS = 7_000
-const START_WITHIN_MS = 30_000
+/** A commit that comes later than this after the input comes from a timer, or follows slow work. */
+const TIMER_MS = 400
 
-const CANNOT_RUN_TWICE =
-  'a second instance does not run beside the first; a fixed port or a locked folder may prevent that'
-
-const retriableError = (api: PlaceApi): ErrorName =>
-  /Commit|Txn/.test(api) ? 'COORDINATOR_LOAD_IN_PROGRESS' : 'NOT_LEADER_OR_FOLLOWER'
-
-const needsSignals = ({ programs }: Check) =>
+const needsSignals: Ask<string | undefined> = ({ programs }) =>
   programs.hasSignals ? undefined : 'Windows has no such signal'
-const needsGroup = (_: Check, { groups }: Baseline) =>
+
+const needsGroup: Ask<string | undefined> = (_, { groups }) =>
   groups.length > 0 ? undefined : 'the application has no lasting group'
 
-function needsReplicas({ kit }: Check, { expected }: Baseline): string | undefined {
+const needsSecondInstance: Ask<string | undefined> = (check, baseline) =>
+  needsGroup(check, baseline) ??
+  (baseline.fixedPort === undefined
+    ? undefined
+    : `a second instance would need port ${baseline.fixedPort} too`)
+
+const needsReplicas: Ask<string | undefined> = ({ kit }, { expected }) => {
   const isAlone = (name: string) =>
     kit.image()?.topicByName(name)?.partition(0)?.replicas.length === 1
   if (kit.running().length < 3) return 'it needs three brokers'
   return [...expected.keys()].some(isAlone) ? 'a topic has only one replica' : undefined
 }
 
-/** While a write is held, an application that commits too early has the time to do so. */
-function awaitCommit({ run: { journal }, baseline, place, quiet }: Stage): Promise<unknown> {
-  const before = journal.events.length
-  const hasCommitted = () =>
-    journal.quietMs() >= BRIEFLY_MS &&
-    journal.events.slice(before).some(({ kind }) => kind === 'commit')
-  const mayCommit = place.api === 'Produce' ? 1.3 * baseline.gaps.commitMs : 0
-  return quiet(BRIEFLY_MS + Math.min(mayCommit, COMMIT_WITHIN_MS), hasCommitted)
-}
+const consumes: Ask<boolean> = (_, { readers }) => readers.size > 0
 
-const awaitDone = ({ run, place }: Stage) => run.until(() => place.isDone, LATE_MS)
+/** The work may go to a database that has no proxy, so that no request marks its middle. */
+const mayCommitDuringWork: Ask<boolean> = ({ programs }, { gaps }) =>
+  programs.result !== undefined && gaps.commitMs >= TIMER_MS
 
-async function killAndStart(stage: Stage, when: string): Promise<void> {
-  stage.strike(`${stage.baseline.name} is killed ${when}`)
-  await stage.run.stop('SIGKILL')
-  stage.run.app.start()
-}
+const hasProducer = ({ producers }: Baseline, fits: (producer: Producer) => boolean) =>
+  [...producers.values()].some(fits)
 
-const otherBroker = ({ kit }: Check, node: number): number =>
-  kit.running().find((id) => id !== node) ?? node
-
-const groupsOf = ({ kit }: Check) =>
-  kit
-    .brokers()
-    .flatMap(({ nodeId, groups }) => (kit.running().includes(nodeId) ? [...groups.overview()] : []))
-
-export const isRebalancing = (check: Check): boolean =>
-  groupsOf(check).some(({ state, members }) => members > 0 && state !== 'Stable')
-
-const kinds = {
+const table = {
   'kill-before': {
-    effect: () => ({ disconnect: 'before' }),
-    async play(stage) {
-      await awaitCommit(stage)
-      await killAndStart(stage, `before ${stage.request} reaches the broker`)
+    at: ['Produce', 'Proxy', 'OffsetCommit', 'EndTxn', 'ShareAcknowledge', 'Fetch'],
+    required: {
+      Produce: ['eachStep', 'first'],
+      Proxy: ['middle'],
+      OffsetCommit: ['middle'],
+      EndTxn: ['middle'],
+      ShareAcknowledge: ['middle'],
     },
+    effect: () => ({ disconnect: 'before' }),
+    play: plays.killBefore,
+    harm: 'kill',
+  },
+  'final-error': {
+    at: ['Produce'],
+    required: { Produce: ['eachStep'] },
+    effect: () => ({ error: plays.FINAL_ERROR }),
+    play: plays.refuseFinally,
+    harm: 'failure',
+    errorReaches: 'application',
+  },
+  disconnect: {
+    at: ['Proxy'],
+    required: { Proxy: ['eachStep'] },
+    effect: () => ({ disconnect: 'before' }),
+    play: plays.disconnect,
+    harm: 'failure',
+    errorReaches: 'application',
   },
   'kill-after': {
-    effect: () => ({ after: true }),
-    async play(stage) {
-      await awaitDone(stage)
-      await killAndStart(stage, `just after the broker has stored ${stage.request}`)
+    at: ['OffsetCommit', 'EndTxn', 'ShareAcknowledge', 'Produce', 'Proxy', 'TxnOffsetCommit'],
+    required: {
+      OffsetCommit: ['first'],
+      EndTxn: ['middle'],
+      ShareAcknowledge: ['middle'],
+      Produce: ['middle'],
     },
+    requiredIfExact: { Proxy: ['middle'] },
+    effect: () => ({ after: true }),
+    play: plays.killAfter,
+    harm: 'kill',
+  },
+  pause: {
+    at: ['Fetch'],
+    required: { Fetch: ['first'] },
+    fits: mayCommitDuringWork,
+    whyNot: needsSignals,
+    holdsLater: true,
+    play: plays.pauseInWork,
+    harm: 'kill',
+  },
+  'late-input': {
+    at: ['Fetch'],
+    required: { Fetch: ['first'] },
+    fits: mayCommitDuringWork,
+    holdsLater: true,
+    play: plays.delayInput,
+    harm: 'kill',
   },
   'lost-answer': {
-    causesRetry: true,
+    at: ['Produce', 'Proxy', 'EndTxn', 'OffsetCommit', 'Fetch'],
+    required: { Produce: ['middle'] },
+    requiredIfExact: { Proxy: ['middle'] },
+    isSuggested: ({ settings }, baseline) =>
+      settings.expect === 'exactly-once' && hasProducer(baseline, (each) => !each.isIdempotent),
     effect: () => ({ after: true, disconnect: 'after' }),
-    async play(stage) {
-      await awaitDone(stage)
-      const { run, place, strike, release, request, settings } = stage
-      strike(`the connection breaks before the answer to ${request} arrives`)
-      release()
-      // The output is complete already, so nothing else would wait for the retry.
-      const isRetried = () =>
-        run.journal.places.some(({ api, nth }) => api === place.api && nth > place.nth)
-      if (place.api === 'Produce' && settings.expect === 'exactly-once')
-        await run.until(() => isRetried() || !run.app.isRunning(), COMMIT_WITHIN_MS)
-    },
+    play: plays.loseAnswer,
+    harm: 'failure',
+    errorReaches: 'client',
   },
-  // Later requests queue up behind it, and are carried out before it is sent again.
   error: {
-    causesRetry: true,
-    effect: (api) => ({ error: retriableError(api) }),
-    async play({ quiet, strike, request, place, run, baseline }) {
-      await quiet(baseline.isJob ? OUTLAST_JOB_MS : BRIEFLY_MS, () => !run.app.isRunning())
-      strike(
-        `the broker refuses ${request} with ${retriableError(place.api)}, which a client may retry`,
-      )
-    },
-  },
-  // Clients retry other errors themselves, so only this one reaches the application's code.
-  'final-error': {
-    effect: () => ({ error: 'UNKNOWN_SERVER_ERROR' }),
-    mayHalt: true,
-    async play({ quiet, strike, request }) {
-      await quiet(BRIEFLY_MS)
-      strike(
-        `the broker refuses ${request} with UNKNOWN_SERVER_ERROR, which a client does not retry`,
-      )
-    },
-  },
-  'late-answer': {
-    effect: () => ({ after: true }),
-    async play({ run, strike, request }) {
-      strike(`the answer to ${request} takes ${LATE_MS / 1_000} s`)
-      await run.until(() => !run.app.isRunning(), LATE_MS)
-    },
-  },
-  sigterm: {
-    effect: (api) => ({ error: retriableError(api) }),
-    whyNot: needsSignals,
-    async play({ run, quiet, strike, release, request, baseline }) {
-      await quiet(BRIEFLY_MS)
-      strike(`${baseline.name} gets SIGTERM while ${request} waits, and would need a retry`)
-      const stopped = run.stop('SIGTERM')
-      const waited = run.until(() => !run.app.isRunning(), LATE_MS).then(release)
-      await Promise.all([stopped, waited])
-      run.app.start()
-    },
-  },
-  'second-instance': {
-    whyNot: needsGroup,
-    mayHalt: true,
-    async play(stage) {
-      const { run, strike, release, request } = stage
-      const members = () => groupsOf(stage).reduce((sum, each) => sum + each.members, 0)
-      const before = members()
-      const isAlone = () => run.app.instances() < 2
-      strike(`a second instance joins while ${request} waits`)
-      run.app.start(true)
-      await run.until(() => members() > before || isAlone(), START_WITHIN_MS)
-      const hasJoined = members() > before
-      release()
-      await run.until(() => !isRebalancing(stage) || isAlone(), COMMIT_WITHIN_MS)
-      run.journal.noteActivity('a rebalance')
-      return hasJoined ? undefined : CANNOT_RUN_TWICE
-    },
-  },
-  zombie: {
-    effect: () => ({ after: true }),
-    whyNot: (check, baseline) => needsSignals(check) ?? needsGroup(check, baseline),
-    mayHalt: true,
-    async play(stage) {
-      const { run, strike, release, request, baseline } = stage
-      await awaitDone(stage)
-      strike(`${baseline.name} pauses beyond its session before it gets the answer to ${request}`)
-      run.app.signal('SIGSTOP')
-      // Its last heartbeat may still be on its way.
-      await stage.quiet(BRIEFLY_MS)
-      await run.passTimeouts()
-      run.journal.tell('a second instance takes its partitions')
-      run.app.start()
-      await stage.finishWork()
-      const hasJoined = run.app.instances() > 1 || run.journal.positions.size > 0
-      run.journal.tell('the first instance goes on')
-      run.app.signal('SIGCONT')
-      release()
-      await stage.quiet(3 * BRIEFLY_MS + 2 * baseline.gaps.writeMs)
-      return hasJoined ? undefined : CANNOT_RUN_TWICE
-    },
+    at: ['Produce', 'Fetch', 'OffsetCommit', 'EndTxn'],
+    // Only an early write can be overtaken.
+    required: { Produce: ['first', 'middle'] },
+    isSuggested: (_, { isJob }) => isJob,
+    effect: (api) => ({ error: plays.retriableError(api) }),
+    play: plays.refuseOnce,
+    harm: 'failure',
+    errorReaches: 'client',
+    refusesBatch: true,
   },
   'kill-leader': {
-    causesRetry: true,
+    at: ['Produce'],
+    required: { Produce: ['middle'] },
     whyNot: needsReplicas,
+    isSuggested: (_, baseline) => hasProducer(baseline, ({ acks }) => acks !== 'all'),
     // If the coordinator died too, the application would repeat its work, and hide the loss.
-    async prepare(check, { groups }, { node }) {
-      for (const group of groups)
-        await check.cluster.moveCoordinator(group, otherBroker(check, node))
-    },
-    async play(stage) {
-      const { cluster, kit, run, place, strike, release, request } = stage
-      const ids = cluster.nodes.map(({ id }) => id)
-      run.journal.tell(`broker ${place.node} is cut off from its followers, and gets ${request}`)
-      cluster.network.partition([[place.node], ids.filter((id) => id !== place.node)])
-      release()
-      await stage.quiet(BRIEFLY_MS)
-      strike(`broker ${place.node} dies, and a follower without that write becomes the leader`)
-      cluster.node(place.node).kill()
-      cluster.network.heal()
-      await run.until(
-        () => kit.image()?.brokers().get(place.node)?.fenced === true,
-        START_WITHIN_MS,
-      )
-      await cluster.node(place.node).start()
-      await cluster.until.inSync(undefined, { timeoutMs: START_WITHIN_MS })
-      run.journal.noteActivity('a change of leaders')
-    },
+    prepare: plays.moveCoordinatorsFrom,
+    play: plays.killLeader,
+    harm: 'lostWrite',
+    errorReaches: 'client',
+  },
+  sigterm: {
+    at: ['Produce', 'Proxy', 'OffsetCommit'],
+    required: { Produce: ['middle'] },
+    whyNot: needsSignals,
+    effect: (api) => ({ error: plays.retriableError(api) }),
+    play: plays.terminate,
+    harm: 'stop',
+    refusesBatch: true,
+  },
+  zombie: {
+    at: ['Produce', 'Proxy', 'Fetch'],
+    fits: consumes,
+    whyNot: (check, baseline) =>
+      needsSignals(check, baseline) ?? needsSecondInstance(check, baseline),
+    effect: () => ({ after: true }),
+    play: plays.makeZombie,
+    harm: 'rebalance',
+  },
+  'second-instance': {
+    at: ['Produce', 'Proxy', 'OffsetCommit'],
+    fits: consumes,
+    whyNot: needsSecondInstance,
+    play: plays.addInstance,
+    harm: 'rebalance',
+  },
+  'late-answer': {
+    at: ['Produce', 'Proxy'],
+    effect: () => ({ after: true }),
+    play: plays.delayAnswer,
+    harm: 'delay',
   },
   'move-coordinator': {
+    at: ['OffsetCommit', 'TxnOffsetCommit'],
     whyNot: (check, baseline) => needsGroup(check, baseline) ?? needsReplicas(check, baseline),
-    async play(stage) {
-      const { cluster, baseline, place, strike, request } = stage
-      const to = otherBroker(stage, place.node)
-      await cluster.until.inSync(OFFSETS_TOPIC, { timeoutMs: START_WITHIN_MS })
-      for (const group of baseline.groups) await cluster.moveCoordinator(group, to)
-      strike(`the group's coordinator moves to broker ${to} while ${request} is on its way`)
-    },
+    play: plays.moveCoordinator,
+    harm: 'delay',
   },
-} satisfies Record<string, Kind>
+} satisfies Record<string, FaultKind>
 
-export type FaultName = keyof typeof kinds
-export const faultKinds: Record<FaultName, Kind> = kinds
-
-export function requestInWords({ api, topics }: Place): string {
-  const of = topics.join(' and ')
-  if (api === 'Produce') return `its write to ${of}`
-  if (api === 'Fetch') return `its fetch from ${of}`
-  if (api === 'EndTxn') return 'the end of its transaction'
-  return api === 'ShareAcknowledge' ? 'its acknowledgement of records' : 'its commit of offsets'
-}
+export type FaultName = keyof typeof table
+export const faultKinds: Record<FaultName, FaultKind> = table
+export const faultNames = Object.keys(table) as FaultName[]

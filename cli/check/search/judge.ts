@@ -1,87 +1,154 @@
 /** Judges the output of a run with a fault. */
-
 import type { Finding } from '../common/types.ts'
 import type { Baseline } from '../learn/learn.ts'
+import { patternOf } from '../learn/sorts.ts'
+import { compareAcknowledged } from '../output/acknowledged.ts'
 import { compare } from '../output/compare.ts'
-import { inWords, type Output } from '../output/items.ts'
+import { type Item, inWords, type Output, RESULT, shortened, sourcesIn } from '../output/items.ts'
+import { valuesIn } from '../output/links.ts'
 import type { Difference } from '../output/matching.ts'
-import type { Check, Run } from '../run/run.ts'
-import { explain, type Wrong } from './explain.ts'
-import type { Planned } from './plan.ts'
+import type { Played } from './evidence.ts'
+import { explain } from './explain.ts'
 
-export type Outcome =
+export type Outcome = {
+  /** The fault has gone to this place, because the planned one did not come. */
+  playedAs?: string
+  /** `--drive` has failed before it printed anything. */
+  lacksIds?: boolean
+} & (
   | { type: 'notTried'; why: string }
-  | { type: 'right'; hasDuplicates: boolean; note?: string }
+  | { type: 'right'; hasDuplicates: boolean; notes?: string[] }
   | { type: 'unclear'; why: string }
   | { type: 'wrong'; finding: Finding }
+)
 
-type Judged = { fault: Planned; baseline: Baseline; known: readonly string[] }
-
-export const differencesOf = ({ expected }: Baseline, output: Output): Difference[] =>
-  [...expected].map(([topic, each]) => compare(topic, each, output.get(topic) ?? each.initial))
+/** @param lines what `--drive` has printed */
+export function differencesOf(
+  { expected: all, links }: Baseline,
+  output: Output,
+  lines: readonly Item[],
+): Difference[] {
+  const topics = [...all].map(([topic, expected]) => ({
+    topic,
+    expected,
+    found: output.get(topic) ?? expected.initial,
+  }))
+  if (links !== undefined) return compareAcknowledged(topics, links, lines)
+  return topics.map(({ topic, expected, found }) => compare(topic, expected, found))
+}
 
 export const isComplete = (differences: readonly Difference[]): boolean =>
   differences.every(({ lost }) => lost.length === 0)
 
-/** Stops the application, and reads what it has left. */
-async function finalOutput(run: Run, baseline: Baseline): Promise<Output> {
-  const isMissing = !isComplete(differencesOf(baseline, await run.readOutput(true)))
-  // It may still hold records, and write them when it is told to end.
-  await run.stop(isMissing ? 'SIGTERM' : 'SIGKILL')
-  return run.readOutput()
+/** A dead letter may hold its input as it is, inside a text, in base64, or as an offset. */
+function mentions({ fields }: Item, marks: readonly string[]): boolean {
+  const pattern = patternOf(marks)
+  return [...fields].some(
+    ([name, value]) =>
+      /offset/i.test(name) ||
+      [Buffer.from(value), Buffer.from(value, 'base64')].some((bytes) =>
+        pattern.test(bytes.toString('latin1')),
+      ),
+  )
 }
 
-export async function judge(
-  check: Check,
-  run: Run,
-  trial: Judged,
-  isStuck: boolean,
-): Promise<Outcome> {
-  const { baseline, fault } = trial
-  const { journal, app } = run
-  const diagnosis = isStuck ? await run.diagnosis() : undefined
-  const printed = isStuck ? app.lastOutput() : ''
-  const events = [...journal.events]
-  const output = await finalOutput(run, baseline)
-  const differences = differencesOf(baseline, output)
-  const all = <Key extends Exclude<keyof Difference, 'isCompared'>>(key: Key) =>
-    differences.flatMap((each) => each[key]) as Difference[Key]
-  const found = (wrong: Wrong): Outcome => ({
-    type: 'wrong',
-    finding: explain(wrong, { ...trial, events, producer: journal.producer }),
-  })
-  const [[lost], [doubled], [swapped]] = [all('lost'), all('doubled'), all('swapped')]
-  const minds = check.settings.expect === 'exactly-once'
-
-  const [unexpected] = differences.flatMap((each) => (each.lost.length > 0 ? each.unexpected : []))
-  const added = [...output].flatMap(([topic, items]) =>
+/** @returns the topic that has a record for each input whose output is missing, such as dead letters */
+function topicSetAsideIn(
+  differences: readonly Difference[],
+  output: Output,
+  { baseline, fault }: Played,
+) {
+  const inNewTopics = [...output].flatMap(([topic, items]) =>
     baseline.expected.has(topic) ? [] : items.slice(baseline.setup.get(topic)?.length),
   )
-  const setAside = [...all('unexpected'), ...added]
-  if (lost !== undefined && isStuck)
-    return found({ kind: 'stuck', items: [lost], diagnosis, printed })
-  if (lost !== undefined && unexpected !== undefined)
-    return { type: 'unclear', why: `it writes ${inWords(unexpected)}, but not ${inWords(lost)}` }
-  if (lost !== undefined) {
-    if (setAside.length < all('lost').length) return found({ kind: 'lost', items: [lost] })
-    const note = `after an error, records go to ${setAside[0]?.topic} instead, and do not count as lost`
-    return { type: 'right', hasDuplicates: doubled !== undefined, note }
+  const added = [
+    ...differences.flatMap((each) => (each.lost.length > 0 ? [] : each.unexpected)),
+    ...inNewTopics,
+  ]
+  const sources = sourcesIn(baseline.input)
+  const lost = differences.flatMap((each) => each.lost)
+  const missing = new Set(lost.map((item) => item.acknowledged ?? sources.of(item) ?? item))
+  const marks = lost.flatMap(
+    (item) => item.acknowledged ?? valuesIn([item]).filter(sources.isUnique),
+  )
+  // If the output has no value of its input, any new record after an error may be its dead letter.
+  const letters = added.filter((item) =>
+    marks.length > 0 ? mentions(item, marks) : fault.kind.harm !== 'kill',
+  )
+  return letters.length >= missing.size ? letters[0]?.topic : undefined
+}
+
+/** The first topic that lacks something is judged, because the later ones may only follow from it. */
+function judgeMissing(
+  differences: readonly Difference[],
+  output: Output,
+  played: Played,
+): Outcome | undefined {
+  const lacking = differences.filter(({ lost }) => lost.length > 0)
+  const item = lacking[0]?.lost[0]
+  if (item === undefined) return undefined
+  const topic = topicSetAsideIn(differences, output, played)
+  if (topic !== undefined) {
+    const notes = [`after an error, records go to ${topic} instead, and do not count as lost`]
+    return {
+      type: 'right',
+      hasDuplicates: differences.some(({ doubled }) => doubled.length > 0),
+      notes,
+    }
   }
-  // Without input in Kafka, an application cannot know where it was before a restart.
+  // A row that has not changed since the fault is unfinished. Any other may be the application's answer to an error.
+  const isUnfinished = (row: Item) =>
+    row.topic === RESULT && played.linesAtFault.some(({ text }) => text === row.text)
+  const judged = played.fault.kind.errorReaches ? lacking : lacking.slice(0, 1)
+  const others = judged.flatMap(({ unexpected }) => unexpected)
+  const changed = others.find((each) => !isUnfinished(each))
+  if (changed !== undefined)
+    return { type: 'unclear', why: `it writes ${inWords(changed)}, but not ${inWords(item)}` }
+  const ending = others
+    .slice(0, 1)
+    .map(({ text }) => `the result keeps the line ${shortened(text)}`)
+  return {
+    type: 'wrong',
+    finding: explain({ kind: 'lost', item, stored: [], ending }, output, played),
+  }
+}
+
+/** Any producer goes on with later batches after an error that it does not retry. */
+const mayReorder = ({ fault: { kind }, run }: Played, { topic }: Item): boolean =>
+  kind.errorReaches === 'application' ||
+  (kind.refusesBatch === true && run.journal.producers.get(topic)?.isIdempotent === true)
+
+/** @param standstill the last steps of an application that is stuck */
+export function judge(played: Played, output: Output, standstill: string[] | undefined): Outcome {
+  const { check, run, baseline } = played
+  const differences = differencesOf(baseline, output, run.drive.lines)
+  const wrong = (
+    kind: Finding['kind'],
+    item: Item,
+    stored: Item[],
+    ending: string[] = [],
+  ): Outcome => ({
+    type: 'wrong',
+    finding: explain({ kind, item, stored, ending }, output, played),
+  })
+  const [lost] = differences.flatMap((each) => each.lost)
+  if (lost !== undefined && standstill !== undefined) return wrong('stuck', lost, [], standstill)
+  const ofMissing = judgeMissing(differences, output, played)
+  if (ofMissing !== undefined) return ofMissing
+
+  const isExact = check.settings.expect === 'exactly-once'
+  // Without any input, an application cannot know where it was before a restart.
   const mustRepeat =
-    baseline.input.length === 0 && events.filter(({ kind }) => kind === 'start').length > 1
-  if (doubled !== undefined && minds && !mustRepeat)
-    return found({ kind: 'duplicated', items: doubled })
-  // Any producer goes on with later batches after a final error. Brokers also accept the second batch of a
-  // new idempotent producer before its first.
-  const mayReorder =
-    fault.name === 'final-error' ||
-    (/error|sigterm/.test(fault.name) && journal.producer.isIdempotent)
-  if (swapped !== undefined && !mayReorder) return found({ kind: 'reordered', items: swapped })
+    baseline.input.length === 0 && baseline.links === undefined && run.app.starts() > 1
+  const [copies = []] = differences.flatMap((each) => each.doubled)
+  if (copies[0] && isExact && !mustRepeat) return wrong('duplicated', copies[0], copies)
+  const [pair = []] = differences.flatMap((each) => each.swapped)
+  if (pair[1] && !mayReorder(played, pair[1])) return wrong('reordered', pair[1], pair)
   // It may be a running total that has counted something twice.
-  const [surplus] = all('unexpected')
-  if (surplus !== undefined && minds)
+  const [surplus] = differences.flatMap((each) => each.unexpected)
+  if (surplus !== undefined && isExact)
     return { type: 'unclear', why: `it also writes ${inWords(surplus)}` }
+  const hasDuplicates = copies.length > 0
   const note = 'it reads no input from Kafka, so duplicates after a restart were allowed'
-  return { type: 'right', hasDuplicates: doubled !== undefined, ...(minds && doubled && { note }) }
+  return { type: 'right', hasDuplicates, notes: isExact && hasDuplicates ? [note] : [] }
 }

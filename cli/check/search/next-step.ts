@@ -1,19 +1,21 @@
 /**
  * Decides when a run with a fault is over. An application that commits after its work cannot lack output
- * once its offsets are committed, however slow the machine is. Only `stuck` rests on time alone.
+ * once its offsets are committed, however slow the machine is. One with a database may finish it later.
  */
 
 export type Facts = {
   isRunning: boolean
-  /** It has not connected since its latest start. */
+  /** It has not connected since its latest start, and still has time for that. */
   isStarting: boolean
   /** It has no input, so only its end tells that its work is done. */
   mustEnd: boolean
-  /** Its exit code was not 0. */
+  /** `--drive` has not ended yet. */
+  isDriven: boolean
+  /** One of its programs has ended with an error, or has disappeared. */
   hasFailed: boolean
   /** All output of the run without faults is there. */
   isComplete: boolean
-  /** Its groups have come as far as without faults. Undefined if it commits no offsets. */
+  /** Its groups have come as far as without faults. Undefined if it reads Kafka without commits, or has no input. */
   isCommitted: boolean | undefined
   /** It has fetched all its input since its latest start. */
   hasRead: boolean
@@ -22,36 +24,47 @@ export type Facts = {
   mayRestart: boolean
   /** The fault allows it to stop working, and it has not been restarted for that. */
   mayHalt: boolean
+  /** It may make up for missing output when it starts, and has not started since the fault. */
+  mayRecover: boolean
   /** It has been quiet for longer than between two writes, than before a commit, and than a retry takes. */
   isIdle: boolean
   isPastCommit: boolean
   isPastRetry: boolean
+  /** It has been quiet for longer than its jobs may take to come. */
+  isPastJobs: boolean
+  /** It has been quiet for so long that it seems to have stopped working. */
+  isPastHalt: boolean
   /** It has had all the time that it gets. */
   isOverdue: boolean
 }
 
 export type Step = 'wait' | 'restart' | 'judge' | 'stuck'
 
-const hasInputLeft = ({ isCommitted, hasRead }: Facts) => !(isCommitted ?? hasRead)
+const hasInputLeft = ({ isDriven, isCommitted, hasRead }: Facts) =>
+  isDriven || !(isCommitted ?? hasRead)
+
+const mayWriteMore = (f: Facts) =>
+  f.isDriven || (f.hasFailed && (hasInputLeft(f) || f.awaitsCommit))
 
 /** The first row that fits decides. */
 const rows: readonly [fits: (facts: Facts) => boolean, step: Step][] = [
   // It has ended. A supervisor starts it again, unless its work is done.
-  [
-    (f) => !f.isRunning && f.isComplete && !(f.hasFailed && hasInputLeft(f) && f.mayRestart),
-    'judge',
-  ],
-  [(f) => !f.isRunning && !f.hasFailed && !hasInputLeft(f), 'judge'],
-  [(f) => !f.isRunning && f.mayRestart, 'restart'],
+  [(f) => !f.isRunning && f.isComplete && !(mayWriteMore(f) && f.mayRestart), 'judge'],
+  [(f) => !f.isRunning && !f.hasFailed && !hasInputLeft(f) && !f.mayRecover, 'judge'],
+  [(f) => (!f.isRunning || f.hasFailed) && f.mayRestart, 'restart'],
   [(f) => !f.isRunning, 'stuck'],
-  [(f) => (f.isStarting || f.mustEnd) && !f.isOverdue, 'wait'],
+  [(f) => f.isStarting || (f.mustEnd && !f.isOverdue), 'wait'],
+  // Its caller may wait for an answer, or try again and again.
+  [(f) => f.isDriven && f.mayHalt && f.isOverdue, 'restart'],
+  [(f) => f.isDriven, 'wait'],
   // Nothing is missing, but more may come.
   [(f) => f.isComplete && f.hasRead && f.isIdle && (f.isCommitted || !f.awaitsCommit), 'judge'],
   [(f) => f.isComplete && ((f.hasRead && f.isPastCommit) || f.isOverdue), 'judge'],
   [(f) => f.isComplete, 'wait'],
   // Something is missing.
-  [(f) => f.isCommitted === true && f.isPastRetry, 'judge'],
-  [(f) => f.mayHalt && f.isPastRetry && f.isPastCommit, 'restart'],
+  [(f) => f.mayRecover && !hasInputLeft(f) && f.isPastRetry, 'restart'],
+  [(f) => f.isCommitted === true && f.isPastRetry && f.isPastJobs, 'judge'],
+  [(f) => f.mayHalt && !f.isCommitted && (f.isPastHalt || f.isOverdue), 'restart'],
   [(f) => f.isOverdue && !hasInputLeft(f), 'judge'],
   [(f) => f.isOverdue, 'stuck'],
 ]

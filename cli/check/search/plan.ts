@@ -1,105 +1,128 @@
-/** Chooses the faults for the places of a run, with the likely ones first. */
-import { grouped } from '../../../actors/common/lists.ts'
+/** Chooses a place for each fault: first those that a pass needs, and then further ones. */
 import { noSuch } from '../../../runtime/config/shape.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
-import { type Place, type PlaceApi, placeApis } from '../run/journal.ts'
-import { type FaultName, faultKinds } from './faults.ts'
+import type { Check } from '../common/check.ts'
+import type { Baseline, Series } from '../learn/learn.ts'
+import { kafkaApis, type PlaceApi } from '../run/journal.ts'
+import { type FaultKind, type FaultName, faultKinds, faultNames, type Position } from './faults.ts'
 
-export type Planned = { id: string; name: FaultName; place: Place }
-type Row = readonly [FaultName, PlaceApi]
+export type Planned = {
+  /** Such as `kill-before:Produce:2`. */
+  id: string
+  name: FaultName
+  kind: FaultKind
+  api: PlaceApi
+  /** The api, or the variable of the proxy. */
+  target: string
+  series: string
+  nth: number
+  /** A pass needs it. */
+  isRequired: boolean
+}
 
-/** These find the common mistakes. Each goes to the middle, the first and the last request of its kind. */
-const likely: readonly Row[] = [
-  ['kill-before', 'Produce'],
-  ['kill-before', 'OffsetCommit'],
-  ['kill-after', 'OffsetCommit'],
-  ['lost-answer', 'Produce'],
-  ['error', 'Produce'],
-  ['final-error', 'Produce'],
-  ['kill-leader', 'Produce'],
-  ['sigterm', 'Produce'],
-  ['kill-before', 'EndTxn'],
-  ['kill-after', 'EndTxn'],
-  ['kill-before', 'ShareAcknowledge'],
-  ['kill-after', 'ShareAcknowledge'],
-]
+/** One input rarely causes more requests of one series. */
+const STEPS_OF_INPUT_MAX = 4
 
-/** Each goes to the middle request of its kind. */
-const others: readonly Row[] = [
-  ['zombie', 'Produce'],
-  ['kill-after', 'Produce'],
-  ['second-instance', 'Produce'],
-  ['zombie', 'Fetch'],
-  ['lost-answer', 'EndTxn'],
-  ['kill-after', 'TxnOffsetCommit'],
-  ['late-answer', 'Produce'],
-  ['lost-answer', 'OffsetCommit'],
-  ['second-instance', 'OffsetCommit'],
-  ['sigterm', 'OffsetCommit'],
-  ['kill-before', 'Fetch'],
-  ['lost-answer', 'Fetch'],
-  ['error', 'Fetch'],
-  ['error', 'OffsetCommit'],
-]
+function numbersAt(position: Position, count: number, inputs: number): number[] {
+  const middle = Math.ceil(count / 2)
+  if (position !== 'eachStep') return [{ first: 1, middle, last: count }[position]]
+  const length = Math.min(Math.ceil(count / (inputs || count)), STEPS_OF_INPUT_MAX)
+  return Array.from({ length }, (_, step) => 1 + ((middle - 1 + step) % count))
+}
 
-/** Some clients need half a minute to recover from these. */
-const slow: readonly Row[] = [
-  ['error', 'EndTxn'],
-  ['move-coordinator', 'OffsetCommit'],
-  ['move-coordinator', 'TxnOffsetCommit'],
-]
+export function planned(name: FaultName, api: PlaceApi, series: string, nth: number): Planned {
+  const row = faultKinds[name]
+  // Behind a proxy, there is no Kafka client that would retry.
+  const kind: FaultKind =
+    api === 'Proxy' && row.errorReaches ? { ...row, errorReaches: 'application' } : row
+  return {
+    id: `${name}:${series}:${nth}`,
+    name,
+    kind,
+    api,
+    target: series.replace(/\/.*/s, ''),
+    series,
+    nth,
+    isRequired: true,
+  }
+}
 
-/** The application ends by itself after the others, which takes seconds. The first request would show nothing new. */
-const isQuick = ([name]: Row): boolean => name !== 'final-error' && name !== 'sigterm'
+/** The first of each list, then the second of each, and so on. */
+const inTurns = <T>(lists: readonly T[][]): T[] =>
+  lists
+    .flatMap((list) => list.map((item, turn) => ({ item, turn })))
+    .sort((a, b) => a.turn - b.turn)
+    .map(({ item }) => item)
 
-const planned = (name: FaultName, place: Place): Planned => ({
-  id: `${name}:${place.api}:${place.nth}`,
-  name,
-  place,
-})
-
-export function plan(places: readonly Place[]): Planned[] {
-  // Writes to different topics come from different lines of the application.
-  const alike = [
-    ...grouped(
-      places,
-      ({ api, topics }) => `${api} ${api === 'Produce' && topics.toSorted()}`,
-    ).values(),
-  ]
-  const round = (rows: readonly Row[], share: number) =>
-    rows.flatMap(([name, api]) =>
-      alike.flatMap((same) => {
-        const place = same[Math.floor(share * (same.length - 1))]
-        return place?.api === api ? planned(name, place) : []
-      }),
+function placesOf(name: FaultName, { settings }: Check, baseline: Baseline) {
+  const kind = faultKinds[name]
+  const positions = {
+    ...kind.required,
+    ...(settings.expect === 'exactly-once' && kind.requiredIfExact),
+  }
+  const all = kind.at.flatMap((api) => baseline.series.filter((each) => each.api === api))
+  const inputs = baseline.acknowledged || baseline.input.length
+  const at = (position: Position) => (series: Series) =>
+    numbersAt(position, series.count, inputs).map((nth) =>
+      planned(name, series.api, series.name, nth),
     )
+  const main = all.filter(({ api, isOptional }) => api in positions && !isOptional)
+  const likely = inTurns(
+    main.map((series) => (positions[series.api] ?? []).flatMap((each) => at(each)(series))),
+  )
+  const middles = all.flatMap(at('middle'))
+  return {
+    likely,
+    once: likely.length > 0 ? [] : middles.slice(0, 1),
+    further: kind.holdsLater
+      ? []
+      : [...main.flatMap(at('last')), ...main.flatMap(at('first')), ...middles],
+  }
+}
+
+export function plan(check: Check, baseline: Baseline): Planned[] {
+  const rankOf = (name: FaultName) => (faultKinds[name].isSuggested?.(check, baseline) ? 0 : 1)
+  const places = faultNames
+    .filter((name) => faultKinds[name].fits?.(check, baseline) ?? true)
+    .sort((a, b) => rankOf(a) - rankOf(b))
+    .map((name) => placesOf(name, check, baseline))
   const all = [
-    round(likely, 0.5),
-    round(likely.filter(isQuick), 0),
-    round(others, 0.5),
-    round(likely, 1),
-    round(slow, 0.5),
-  ].flat()
-  return [...new Map(all.map((each) => [each.id, each])).values()]
+    ...inTurns(places.map(({ likely }) => likely)),
+    ...places.flatMap(({ once }) => once),
+    ...inTurns(places.map(({ further }) => further)).map((each) => ({
+      ...each,
+      isRequired: false,
+    })),
+  ]
+  return all.filter(({ id }, index) => all.findIndex((each) => each.id === id) === index)
 }
 
 /** @throws UserError unless the text has the form of a fault's id */
-export function parseFault(id: string): { name: FaultName; api: PlaceApi; nth: number } {
-  const [, named, called, nth] = /^([^:]+):([^:]+):([1-9]\d{0,8})$/.exec(id) ?? []
+export function parseFault(id: string, proxies: readonly string[]): Planned {
+  const [, named, series = '', called = '', nth] =
+    /^([^:]+):(([^:/]+)(?:\/.+)?):([1-9]\d{0,8})$/s.exec(id) ?? []
   if (nth === undefined)
     throw new UserError(`--replay ${id}: copy it from a finding, such as kill-before:Produce:3`)
-  const names = Object.keys(faultKinds) as FaultName[]
-  const name = names.find((each) => each === named)
-  if (name === undefined) throw new UserError(`--replay ${noSuch(named, 'fault', names)}`)
-  const api = placeApis.find((each) => each === called)
-  if (api === undefined) throw new UserError(`--replay ${noSuch(called, 'request', placeApis)}`)
-  return { name, api, nth: Number(nth) }
+  const name = faultNames.find((each) => each === named)
+  if (name === undefined) throw new UserError(`--replay ${noSuch(named, 'fault', faultNames)}`)
+  const api = proxies.includes(called) ? 'Proxy' : kafkaApis.find((each) => each === called)
+  if (api === undefined)
+    throw new UserError(`--replay ${noSuch(called, 'request', [...proxies, ...kafkaApis])}`)
+  if (api === 'Proxy' && !faultKinds[name].at.includes(api))
+    throw new UserError(`--replay ${id}: ${name} goes only to Kafka's requests`)
+  return planned(name, api, series, Number(nth))
 }
 
 /** Batches differ from run to run, so a replay may still meet a place that the runs without faults lacked. */
-export function replayed(id: string, places: readonly Place[]): Planned {
-  const { name, api, nth } = parseFault(id)
-  const near = places.findLast((each) => each.api === api && each.nth <= nth)
-  if (near === undefined) throw new UserError(`--replay ${id}: the application sends no ${api}`)
-  return planned(name, { ...near, nth })
+export function replayed(id: string, { programs }: Check, { places, series }: Baseline): Planned {
+  const fault = parseFault(
+    id,
+    programs.proxies.map(({ name }) => name),
+  )
+  const names = series.map(({ name }) => name)
+  if (names.includes(fault.series) || places.some(({ numbers }) => numbers.has(fault.series)))
+    return fault
+  throw new UserError(
+    `--replay ${id}: the application sends no ${fault.series}, only ${names.join(', ')}`,
+  )
 }

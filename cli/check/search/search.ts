@@ -5,14 +5,23 @@ import { search } from '../../../machines/search.ts'
 import { deferred } from '../../../testkit/common/deferred.ts'
 import type { CheckResult, Finding, Settings } from '../common/types.ts'
 import type { Outcome } from './judge.ts'
+import { type Attempt, notMet } from './trial.ts'
+
+export type Learned<Fault> = Pick<CheckResult, 'notTried'> & {
+  withoutFaults: string
+  /** Those that a pass needs come first. */
+  faults: Fault[]
+  /** About so long takes one of them. */
+  trialMs: number
+}
 
 type Ports<Fault> = ChartPorts & {
-  learn(): Promise<{ withoutFaults: string; faults: Fault[]; notTried: CheckResult['notTried'] }>
-  tryFault(
-    fault: Fault,
-    how: { isRepetition: boolean; known: string[]; isLate(): boolean },
-  ): Promise<Outcome>
+  learn(): Promise<Learned<Fault>>
+  tryFault(fault: Fault, how: Attempt): Promise<Outcome>
 }
+
+/** Without `--time`, further places get the rest of this time. A small service then has its verdict within a minute. */
+const DEFAULT_TIME_MS = 40_000
 
 type Report = Omit<CheckResult, 'verdict' | 'seconds'>
 
@@ -28,7 +37,7 @@ function noteOutcome(report: Report, fault: string, outcome: Outcome): void {
   addOnce(report.tried, fault)
   report.notTried = report.notTried.filter((each) => each.fault !== fault)
   if (outcome.type === 'right' && outcome.hasDuplicates) addOnce(report.duplicating, fault)
-  if (outcome.type === 'right' && outcome.note !== undefined) addOnce(report.notes, outcome.note)
+  if (outcome.type === 'right') for (const note of outcome.notes ?? []) addOnce(report.notes, note)
   if (outcome.type === 'unclear')
     report.reason ??= `the output after ${fault} cannot be compared: ${outcome.why}. If a field identifies each record, name it with --identity`
 }
@@ -41,9 +50,9 @@ function noteUnrepeated(report: Report, { kind, subject, replay }: Finding): voi
 }
 
 /** @returns the actor, and its result. That has the error that has ended the search, if any */
-export function startSearch<Fault extends { id: string }>(
+export function startSearch<Fault extends { id: string; isRequired: boolean }>(
   { learn, tryFault, ...ports }: Ports<Fault>,
-  { timeMs, replay, onProgress }: Pick<Settings, 'timeMs' | 'replay' | 'onProgress'>,
+  { timeMs, replay, bail, onProgress }: Pick<Settings, 'timeMs' | 'replay' | 'bail' | 'onProgress'>,
 ) {
   const report: Report = { findings: [], tried: [], notTried: [], duplicating: [], notes: [] }
   const { promise: ended, resolve } = deferred<{
@@ -52,7 +61,7 @@ export function startSearch<Fault extends { id: string }>(
     error: unknown
   }>()
   let faults: Fault[] = []
-  let taken = 0
+  let [taken, required] = [0, 0]
   let suspected: Finding | undefined
   /** The latest suspicion of this fault, unless a loss was seen before the application got stuck. */
   let worst: Finding | undefined
@@ -67,19 +76,26 @@ export function startSearch<Fault extends { id: string }>(
 
   async function learnAll(): Promise<void> {
     onProgress({ doing: 'learning' })
-    const { withoutFaults, notTried, faults: planned } = await learn()
+    const { withoutFaults, notTried, faults: planned, trialMs } = await learn()
     faults = planned
     Object.assign(report, { withoutFaults, notTried })
-    onProgress({ doing: 'learned', withoutFaults })
-    actor.send({ type: 'learned', faults: faults.length })
+    required = faults.filter(({ isRequired }) => isRequired).length
+    const seconds = Math.ceil((required * trialMs) / 1_000)
+    onProgress({ doing: 'learned', withoutFaults, faults: required, seconds })
+    actor.send({ type: 'learned', faults: faults.length, optional: faults.length - required })
   }
 
   async function tryCurrent(doing: 'trying' | 'repeating', known: string[]): Promise<void> {
     const fault = present(faults[taken - 1], 'the chart has taken a fault')
-    onProgress({ doing, fault: fault.id, done: taken - 1, total: faults.length })
-    const isLate = (): boolean => actor.getSnapshot().context.isLate
+    const total = timeMs === undefined ? Math.max(required, taken) : faults.length
+    onProgress({ doing, fault: fault.id, done: taken - 1, total })
+    const isLate = (): boolean =>
+      doing === 'trying' &&
+      actor.getSnapshot().context.isLate &&
+      (timeMs !== undefined || !fault.isRequired || known.length > 0)
     const outcome = await tryFault(fault, { isRepetition: doing === 'repeating', known, isLate })
-    noteOutcome(report, fault.id, outcome)
+    if (outcome.playedAs !== undefined) noteOutcome(report, fault.id, notMet)
+    noteOutcome(report, outcome.playedAs ?? fault.id, outcome)
     if (outcome.type !== 'wrong') return actor.send({ type: 'cleared' })
     suspected = outcome.finding
     if (doing === 'trying' || suspected.kind !== 'stuck') worst = suspected
@@ -91,8 +107,11 @@ export function startSearch<Fault extends { id: string }>(
       learn: (): void => inBackground(learnAll),
       takeNextFault: () => void taken++,
       tryFault: ({ context }): void => inBackground(() => tryCurrent('trying', context.causes)),
-      repeatFault: ({ context }): void =>
-        inBackground(() => tryCurrent('repeating', context.causes)),
+      repeatFault: ({ context: { causes, suspect } }): void =>
+        // Only time shows a standstill, so its repetition must wait as long again.
+        inBackground(() =>
+          tryCurrent('repeating', suspect && suspect !== 'stuck' ? [...causes, suspect] : causes),
+        ),
       reportFinding() {
         const finding = present(suspected, 'a finding was suspected first')
         report.findings.push(finding)
@@ -106,7 +125,12 @@ export function startSearch<Fault extends { id: string }>(
   }).create({
     id: 'search',
     entity: {},
-    input: { timeMs, isReplay: replay !== undefined },
+    input: {
+      timeMs: timeMs ?? DEFAULT_TIME_MS,
+      isTimeFixed: timeMs !== undefined,
+      isReplay: replay !== undefined,
+      bails: bail,
+    },
     onEnd() {
       const isOpen = ({ id }: Fault) =>
         !report.tried.includes(id) && !report.notTried.some(({ fault }) => fault === id)

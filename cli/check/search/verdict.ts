@@ -1,31 +1,54 @@
 /** Searches for faults after which an application loses, doubles or reorders records, or stands still. */
+import { present } from '../../../actors/common/invariant.ts'
+import { listed } from '../../../runtime/observe/model/words.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
 import { kitOfCluster } from '../../../testkit/cluster/running.ts'
 import type { Cluster } from '../../../testkit/cluster/type.ts'
 import { deferred } from '../../../testkit/common/deferred.ts'
 import { holdingProcess } from '../../../testkit/common/process.ts'
-import type { CheckResult, Programs, Settings } from '../common/types.ts'
-import { type Baseline, learn } from '../learn/learn.ts'
-import type { Check } from '../run/run.ts'
-import { faultKinds } from './faults.ts'
+import type { Check } from '../common/check.ts'
+import type { Programs } from '../common/ports.ts'
+import type { CheckResult, Settings } from '../common/types.ts'
+import { type Baseline, learn, summaryOf } from '../learn/learn.ts'
+import { coverageOf, whyNoPass } from './coverage.ts'
+import type { Outcome } from './judge.ts'
 import { type Planned, plan, replayed } from './plan.ts'
-import { startSearch } from './search.ts'
-import { TIME_WAS_OVER, tryFault } from './trial.ts'
+import { type Learned, startSearch } from './search.ts'
+import { late, tryFault } from './trial.ts'
 
-type Fault = Planned & { baseline: Baseline }
+/** Every second fault starts the application twice. The rest is for the hold and the recovery. */
+const trialMsOf = ({ durationMs }: Baseline) => 1.5 * durationMs + 1_500
 
-async function learnAndPlan(check: Check) {
-  const baseline = await learn(check)
-  const { replay } = check.settings
-  const all = replay === undefined ? plan(baseline.places) : [replayed(replay, baseline.places)]
-  const faults: Fault[] = []
+function possibleIn(
+  check: Check,
+  baseline: Baseline,
+  outcomes: Map<Planned, Outcome>,
+): Learned<Planned> {
+  const faults: Planned[] = []
   const notTried: CheckResult['notTried'] = []
-  for (const each of all) {
-    const why = faultKinds[each.name].whyNot?.(check, baseline)
-    if (why === undefined) faults.push({ ...each, baseline })
+  const { replay } = check.settings
+  for (const each of replay ? [replayed(replay, check, baseline)] : plan(check, baseline)) {
+    const why = each.kind.whyNot?.(check, baseline)
+    outcomes.set(each, why === undefined ? late : { type: 'notTried', why })
+    if (why === undefined) faults.push(each)
     else notTried.push({ fault: each.id, why })
   }
-  return { withoutFaults: baseline.summary, faults, notTried }
+  const { emptyTopics } = baseline
+  const empty = emptyTopics.length > 0 ? `, but nothing to ${listed(emptyTopics)}` : ''
+  return {
+    withoutFaults: summaryOf(baseline) + empty,
+    faults,
+    notTried,
+    trialMs: trialMsOf(baseline),
+  }
+}
+
+/** @throws the error, unless the user has caused it */
+function endingBy(error: unknown, { signal }: Settings): string | undefined {
+  if (error === undefined) return undefined
+  if (signal?.aborted) return 'the search was interrupted'
+  if (error instanceof UserError) return error.message
+  throw error
 }
 
 /** Leaves the cluster as it was after the last run. */
@@ -34,37 +57,48 @@ export async function findVerdict(
   programs: Programs,
   settings: Settings,
 ): Promise<CheckResult> {
-  const kit = kitOfCluster(cluster)
-  const check = { cluster, kit, programs, settings }
-  const { clock } = kit.world
+  const check = { cluster, kit: kitOfCluster(cluster), programs, settings }
+  const { clock } = check.kit.world
   const startedAtMs = clock.monotonic()
   const { promise: halted, resolve: halt } = deferred<unknown>()
-  const { actor, ended } = startSearch<Fault>(
+  let learned: Baseline | undefined
+  const outcomes = new Map<Planned, Outcome>()
+  const baseline = () => present(learned, 'the search learns first')
+  const { actor, ended } = startSearch<Planned>(
     {
       clock,
       halt,
-      learn: () => learnAndPlan(check),
-      tryFault: (fault, how) => tryFault(check, { ...how, fault, baseline: fault.baseline }),
+      async learn() {
+        learned = await learn(check)
+        return possibleIn(check, learned, outcomes)
+      },
+      async tryFault(fault, how) {
+        const outcome = await tryFault({ ...how, check, fault, baseline: baseline() })
+        if (outcomes.get(fault)?.type === 'notTried') outcomes.set(fault, outcome)
+        return outcome
+      },
     },
     settings,
   )
   const over = Promise.race([ended, halted.then((why) => Promise.reject(why))])
   const { report, untried, error } = await holdingProcess(over).finally(() => actor.stop())
-  const isAborted = error !== undefined && settings.signal?.aborted === true
-  if (error !== undefined && !isAborted && !(error instanceof UserError)) throw error
-  const ending = isAborted
-    ? 'the search was interrupted'
-    : error instanceof UserError
-      ? error.message
-      : undefined
-  const why = ending === undefined ? TIME_WAS_OVER : 'the search ended early'
-  const notTried = [...report.notTried, ...untried.map(({ id }) => ({ fault: id, why }))]
-  const nothing =
-    report.tried.length === 0
-      ? `no fault was tried: ${notTried[0]?.why ?? 'the application has no requests for one'}`
-      : undefined
-  const reason = ending ?? (report.findings.length > 0 ? undefined : (report.reason ?? nothing))
-  const verdict = report.findings.length > 0 ? 'failed' : reason === undefined ? 'passed' : 'none'
-  const seconds = Math.round((clock.monotonic() - startedAtMs) / 100) / 10
-  return { verdict, ...report, reason, notTried, seconds }
+  const ending = endingBy(error, settings)
+  const hasFindings = report.findings.length > 0
+  report.notTried.push(...untried.map(({ id }) => ({ fault: id, why: late.why })))
+  const hasEndedEarly = ending !== undefined || (hasFindings && settings.bail)
+  for (const each of report.notTried.filter(({ why }) => why === late.why)) {
+    if (hasEndedEarly) each.why = 'the search ended early'
+    else if (settings.timeMs === undefined)
+      each.why = 'the verdict does not need them (--time 10m goes on)'
+  }
+  const reason = ending ?? (hasFindings ? undefined : (report.reason ?? whyNoPass(outcomes)))
+  const verdict = hasFindings ? 'failed' : reason === undefined ? 'passed' : 'none'
+  return {
+    verdict,
+    ...report,
+    reason,
+    ...(verdict === 'passed' && { coverage: coverageOf(check, baseline(), outcomes) }),
+    risks: learned?.risks ?? [],
+    seconds: Math.round((clock.monotonic() - startedAtMs) / 100) / 10,
+  }
 }

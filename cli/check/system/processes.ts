@@ -1,11 +1,18 @@
 /** Starts the application of `samsa check` and its shell commands, so that none of them outlives Samsa. */
 import { type ChildProcess, spawn } from 'node:child_process'
+import { stripVTControlCharacters } from 'node:util'
 import { UserError } from '../../../runtime/system/user-error.ts'
 import { killWithChildren } from '../../run/windows.ts'
 import { launchOf } from '../../run/windows-command.ts'
-import type { Instance } from '../common/types.ts'
+import type { Instance } from '../common/ports.ts'
+import { watchGroup } from './process-table.ts'
 
-export type Place = { env: NodeJS.ProcessEnv; cwd: string | undefined }
+export type Surroundings = {
+  env: NodeJS.ProcessEnv
+  cwd: string | undefined
+  /** Removes passwords from what the process has printed. */
+  hide(text: string): string
+}
 
 export const hasSignals = process.platform !== 'win32'
 
@@ -13,7 +20,7 @@ const DRAIN_MS = 200
 const CHARACTERS_KEPT = 4_000
 const LINES_SHOWN = 12
 const RESULT_BYTES_MAX = 16 * 1024 * 1024
-const COMMAND_WITHIN_MS = 60_000
+export const COMMAND_WITHIN_MS = 60_000
 
 function signalGroup(child: ChildProcess, name: NodeJS.Signals): void {
   try {
@@ -58,13 +65,13 @@ type Launch = { file: string; args: string[]; env?: Record<string, string>; shel
 /** Each instance is a process group, so that signals also reach what `npm` or a shell has started. */
 function start(
   { file, args, env, ...options }: Launch,
-  place: Place,
+  around: Surroundings,
   onOutput?: (text: string) => void,
 ): Instance {
   const child = spawn(file, args, {
     ...options,
-    cwd: place.cwd,
-    env: { ...place.env, ...env },
+    cwd: around.cwd,
+    env: { ...around.env, ...env },
     // Some programs end with their input, so it stays open.
     stdio: [onOutput ? 'ignore' : 'pipe', 'pipe', 'pipe'],
     detached: hasSignals,
@@ -101,34 +108,51 @@ function start(
   })
   return {
     ended,
+    ...watchGroup(child.pid),
     signal(name) {
       if (isOver) return
       isAsked ||= name === 'SIGTERM'
       if (name === 'SIGKILL') endAll()
       else signalGroup(child, name)
     },
-    lastOutput: () => printed.trimEnd().split(/\r?\n/).slice(-LINES_SHOWN).join('\n'),
+    lastOutput: () =>
+      around
+        .hide(stripVTControlCharacters(printed))
+        .trimEnd()
+        .split(/\r?\n/)
+        .slice(-LINES_SHOWN)
+        .join('\n'),
   }
 }
 
-export function startApplication([file = '', ...args]: readonly string[], place: Place): Instance {
+/** @param command a program with its arguments, or a line for the shell */
+export function startProgram(command: string | readonly string[], around: Surroundings): Instance {
+  if (typeof command === 'string') return start({ file: command, args: [], shell: true }, around)
+  const [file = '', ...args] = command
   try {
-    return start(hasSignals ? { file, args } : launchOf(file, args, place.env), place)
+    return start(hasSignals ? { file, args } : launchOf(file, args, around.env), around)
   } catch (why) {
     throw new UserError(`${file} does not start: ${(why as Error).message}`)
   }
 }
 
 /** @returns its standard output. @throws UserError if it fails */
-export async function runShell(option: string, line: string, place: Place, signal?: AbortSignal) {
+export async function runShell(
+  option: string,
+  line: string,
+  around: Surroundings,
+  signal?: AbortSignal,
+  onOutput?: (text: string) => void,
+) {
   let [output, tooMuch]: [string, string | undefined] = ['', undefined]
   function end(why: string): void {
     tooMuch ??= why
     instance.signal('SIGKILL')
   }
-  const instance = start({ file: line, args: [], shell: true }, place, (text) => {
-    if (output.length < RESULT_BYTES_MAX) output += text
-    else end('prints more than 16 MiB')
+  const instance = start({ file: line, args: [], shell: true }, around, (text) => {
+    if (output.length >= RESULT_BYTES_MAX) return end('prints more than 16 MiB')
+    output += text
+    onOutput?.(text)
   })
   const interrupt = () => end('is interrupted')
   signal?.addEventListener('abort', interrupt)

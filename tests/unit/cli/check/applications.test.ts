@@ -30,6 +30,7 @@ test('a service is not accused of what it has not lost', async () => {
     assertPasses(['dead-letters'], { replay: 'final-error:Produce:1' }),
     assertPasses(['has-child', 'never-retries'], { replay: 'error:Produce:2' }),
     assertPasses(['commits-first', 'retries-slowly'], { replay: 'error:Produce:3' }),
+    assertPasses(['latest', 'joins-late'], { replay: 'kill-before:Produce:2' }),
     assertPasses([], { replay: 'kill-before:Produce:1' }, { orders: old }),
     assertPasses(
       ['starts-slowly', 'refunds'],
@@ -43,10 +44,12 @@ test('a service is not accused of what it has not lost', async () => {
   assert.match(deadLetters.notes.join(), 'records go to failed instead')
 })
 
-test('a bug is not hidden by the name of a topic or by a slow retry', async () => {
-  const [lost, doubled] = await Promise.all([
+test('a bug is not hidden by the name of a topic, a slow retry, the latest offset or a log', async () => {
+  const [lost, doubled, skipped, logged] = await Promise.all([
     check(['commits-first'], { replay: 'kill-before:Produce:2' }, { 'prices-changelog': {} }),
     check(['job', 'retries-slowly'], { replay: 'lost-answer:Produce:1', expect: 'exactly-once' }),
+    check(['latest', 'new-group'], { replay: 'kill-before:Produce:2' }),
+    check(['logs'], { replay: 'final-error:Produce:2' }),
   ])
   assert.equal(lost.findings, [
     {
@@ -64,6 +67,8 @@ test('a bug is not hidden by the name of a topic or by a slow retry', async () =
     },
   ])
   assert.is(doubled.findings[0]?.cause, 'no-idempotence')
+  assert.is(skipped.findings[0]?.cause, 'skips-after-restart')
+  assert.is(logged.findings[0]?.cause, 'ignored-error')
 })
 
 test('a topic of the application is compared even if its name starts with __', async () => {
@@ -74,7 +79,6 @@ test('a topic of the application is compared even if its name starts with __', a
 
 test('a run that shows nothing is never a pass', async () => {
   const cases: [string[], Partial<CheckOptions>, RegExp, object?][] = [
-    [['latest', 'joins-late'], {}, /starts at the end of orders/],
     [['idle'], {}, /writes nothing.*--result/],
     [[], {}, /asks for orders, and gets no input.*--setup/, { orders: {} }],
     [[], { result: () => 'always the same' }, /does not change what --result prints/],
@@ -112,7 +116,7 @@ if (repeats) {
     const [finding] = (await check(['hangs', 'never-retries'], { replay: 'error:Produce:2' }))
       .findings
     assert.is(finding?.kind, 'stuck')
-    assert.match(String(finding?.steps.at(-1)), /group billing has/)
+    assert.match(String(finding?.steps), /group billing has/)
   })
 }
 

@@ -83,8 +83,10 @@ test('a mistake is no finding: the exit code is 2, and the message says what is 
     [['--time', '30', '--', 'true'], /--time 30: give a duration above 0 with its unit/],
     [['--setup', 'missing.yaml', '--', 'true'], /missing\.yaml/],
     [['--', 'no-such-program'], /there is no command no-such-program/],
-    [['--', 'true'], /sends no request.*KAFKA_BROKERS/],
-    [['--', ...service, 'crashes'], /exits with code 1\. It printed:\n.*no database \\u001b/s],
+    [['--', 'true'], /sends no request.*KAFKA_BROKERS.*--brokers-env.*--port 9092/s],
+    [['--start-time', '1s', '--', 'sleep', '60'], /sends no request in \d+ s.*--start-time/],
+    [[], /name the application/],
+    [['--', ...service, 'crashes'], /exits with code 1\. It printed:\n.*no database red \\u0007/s],
   ]
   for (const [args, why] of mistakes) {
     const search = samsa(args)

@@ -1,0 +1,141 @@
+/** Collects what the requests of a run show about a wrong item: its input, and what became of that. */
+import { type Check, mayHaveDatabase } from '../common/check.ts'
+import type { Finding, RecordPlace } from '../common/types.ts'
+import type { Baseline } from '../learn/learn.ts'
+import { patternOf } from '../learn/sorts.ts'
+import { type Item, type Output, RESULT, sourcesIn } from '../output/items.ts'
+import { type Event, nameOf, type Place, type Sender } from '../run/journal.ts'
+import type { Run } from '../run/run.ts'
+import type { Planned } from './plan.ts'
+
+/** A run in which the fault has happened. */
+export type Played = {
+  check: Check
+  run: Run
+  baseline: Baseline
+  fault: Planned
+  place: Place
+  /** The result as it was at the fault. */
+  linesAtFault: readonly Item[]
+}
+
+export type Evidence = ReturnType<typeof evidenceOf>
+
+/** A write after so much silence comes from a timer. */
+const TIMER_MS = 1_000
+
+/** The record from which the item is made. In a chain of topics, it is in the last one that has it. */
+function sourceOf(
+  item: Item,
+  output: Output,
+  { baseline }: Played,
+  by: Sender,
+): RecordPlace | undefined {
+  const topics = [...baseline.expected.keys()]
+  const upstream = topics.slice(0, topics.indexOf(item.topic)).reverse()
+  const isRead = ({ topic }: Item) => {
+    const readers = baseline.readers.get(topic)
+    return readers !== undefined && (by === undefined || readers.has(by))
+  }
+  for (const all of [...upstream.map((topic) => output.get(topic) ?? []), baseline.input]) {
+    const { acknowledged: id } = item
+    // Only the first copy of a doubled record counts.
+    const copies = all
+      .filter(isRead)
+      .map((each): [string, Item] => [`${each.key} ${each.text}`, each])
+    const records = [...new Map(copies.reverse()).values()]
+    const found = id
+      ? records.findLast(({ fields }) => [...fields.values()].includes(id))?.place
+      : sourcesIn(records).of(item)
+    if (found !== undefined) return found
+  }
+  return undefined
+}
+
+/** A line of the result has no producer. It comes from a program that reads a topic, if that has its record. */
+function writerOf(item: Item, output: Output, played: Played): Sender {
+  const { baseline, place } = played
+  if (item.topic !== RESULT) return baseline.producers.get(item.topic)?.by
+  const readers = baseline.readers.get(sourceOf(item, output, played, undefined)?.topic ?? '')
+  return readers?.size === 1 ? [...readers][0] : place.by
+}
+
+/** Without faults, the records of this topic wait in a database, or for a timer, before they are sent. */
+function isRelayed(topic: string, by: Sender, { check, baseline }: Played): boolean {
+  if (check.programs.proxies.length > 0) return baseline.relays.has(by)
+  const { events, gaps } = baseline
+  const firstWrite = events.findIndex((each) => each.kind === 'write' && each.topic === topic)
+  const followsInput = events
+    .slice(0, Math.max(0, firstWrite))
+    .some(({ kind }) => kind === 'commit' || kind === 'acknowledged')
+  return mayHaveDatabase(check) && followsInput && gaps.writeMs >= TIMER_MS
+}
+
+function callerEvidence(id: string | undefined, { run }: Played) {
+  const { events } = run.journal
+  const pattern = patternOf(id === undefined ? [] : [id])
+  const firstExchange = run.exchanges.all.find(({ request }) => pattern.test(request))
+  const lines = events.filter((each) => each.kind === 'acknowledged')
+  const acknowledgement = lines.find(({ values }) => id !== undefined && values.includes(id))
+  const restartAt = events.findLastIndex(({ kind }) => kind === 'start')
+  const isAfterRestart = (event: Event | undefined) =>
+    event !== undefined && events.indexOf(event) > restartAt
+  return {
+    acknowledgement,
+    /** The first request through a proxy that had the acknowledged id. */
+    storedBy: firstExchange?.answer ? firstExchange : undefined,
+    // If no line came before the restart, the script may only have printed late.
+    hasCallerRetried: isAfterRestart(acknowledgement) && !isAfterRestart(lines[0]),
+  }
+}
+
+export function evidenceOf(kind: Finding['kind'], item: Item, output: Output, played: Played) {
+  const { run, baseline, fault, place } = played
+  const by = writerOf(item, output, played)
+  const source = sourceOf(item, output, played, by)
+  const events = run.journal.events.filter((each) => !('by' in each) || !by || each.by === by)
+  const faultAt = events.findIndex((each) => each.kind === 'fault')
+  const isBeforeFault = (event: Event | undefined) =>
+    event !== undefined && events.indexOf(event) < faultAt
+  const commits = events.filter((each) => each.kind === 'commit')
+  const reads = events.slice(faultAt).filter((each) => each.kind === 'read')
+  const isOfSource = (at: RecordPlace) => source !== undefined && nameOf(at) === nameOf(source)
+  const isPastSource = (at: RecordPlace) => isOfSource(at) && at.offset > (source?.offset ?? 0)
+  const { acknowledged: id } = item
+  const isFromCaller =
+    source === undefined &&
+    (id !== undefined || (baseline.links !== undefined && baseline.readers.size === 0))
+  // A transaction that was open at the fault may have been aborted, with its offsets.
+  const certain = commits.filter((each) => !each.isTransactional || !isBeforeFault(each))
+  // Without a known input, the commit that is nearest to the fault is the likely one.
+  const nearest = isFromCaller ? undefined : (certain.findLast(isBeforeFault) ?? certain[0])
+  const commit = source ? certain.find(isPastSource) : nearest
+  const hasRestarted = events.slice(faultAt).some((each) => each.kind === 'start')
+  const isLine = item.topic === RESULT
+  const producer = run.journal.producers.get(item.topic)
+  const hasGroups = baseline.groups.length > 1 && commit !== undefined
+  return {
+    ...{ kind, source, events, commit, isLine, producer, isFromCaller, hasRestarted },
+    fault: fault.kind,
+    /** The program that should have written the item once. */
+    who: by ?? (hasGroups ? commit.group : baseline.name),
+    /** The request with the fault belongs to this program's work, and is no commit or fetch. */
+    isAtWrite: (place.api === 'Produce' || place.api === 'Proxy') && place.by === by,
+    proxy: place.api === 'Proxy' ? place.to[0] : undefined,
+    ...callerEvidence(id, played),
+    isSum: item.isSum === true,
+    isJob: baseline.isJob,
+    isRelayed: !isLine && isRelayed(item.topic, by, played),
+    wasCommittedBefore:
+      isBeforeFault(commit) && (source !== undefined || fault.kind.harm === 'kill'),
+    /** After the fault, it has fetched the item's input again. */
+    hasReadSourceAgain: reads.some(
+      (each) => isOfSource(each) && !isPastSource(each) && (hasRestarted || each.isAgain),
+    ),
+    /** After the fault, it has gone on behind the item's input. */
+    hasSkippedSource: reads.some(isPastSource),
+    hasReadAgain: reads.some(({ isAgain }) => isAgain || hasRestarted),
+    commitsInside: commits.some(({ isTransactional }) => isTransactional),
+    commitsOutside: commits.some(({ isTransactional }) => !isTransactional),
+  }
+}

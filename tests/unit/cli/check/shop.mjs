@@ -1,0 +1,74 @@
+/**
+ * Services with a database, for the tests of `samsa check`. The first argument names one.
+ * The database is the folders `box` and `rows`, or the HTTP server in `STORE_URL`.
+ */
+import { existsSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Kafka, logLevel, Partitioners } from 'kafkajs'
+
+const { SHOP_KAFKA, STORE_URL, PORT } = process.env
+const kafka = new Kafka({ brokers: [SHOP_KAFKA], logLevel: logLevel.NOTHING, connectionTimeout: 30_000 })
+const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner })
+const consumer = kafka.consumer({ groupId: 'billing' })
+const send = (id, acks = -1) => producer.send({ topic: 'invoices', messages: [{ key: id, value: id }], acks })
+const store = (id) => fetch(`${STORE_URL}/rows/${id}`, { method: 'PUT' })
+const touch = (path) => writeFileSync(path, '')
+
+async function run(options) {
+  await consumer.subscribe({ topic: 'orders' })
+  await consumer.run(options)
+}
+const consume = (work) => run({ eachMessage: async ({ message }) => work(String(message.value)) })
+
+async function forEachInBox(pauseMs, work) {
+  while (true) {
+    await sleep(pauseMs)
+    for (const id of readdirSync('box')) await work(id)
+  }
+}
+
+const serve = (work) =>
+  createServer(({ url }, response) =>
+    work(url.slice(1)).then(
+      () => response.writeHead(202).end(),
+      () => response.writeHead(500).end(),
+    ),
+  ).listen(PORT, '127.0.0.1')
+
+const services = {
+  'acks-1': () => consume((id) => send(id, 1)),
+  'fills-box': () => consume((id) => ['box', 'rows'].map((folder) => touch(`${folder}/${id}`))),
+  'deletes-then-sends': () =>
+    forEachInBox(3_000, (id) => {
+      rmSync(`box/${id}`)
+      return send(id)
+    }),
+  async inbox() {
+    await consume((id) => touch(`box/${id}`))
+    await forEachInBox(4_000, (id) => renameSync(`box/${id}`, `rows/${id}`))
+  },
+  'marks-then-sends': () =>
+    consume(async (id) => {
+      if (existsSync(`box/${id}`)) return
+      touch(`box/${id}`)
+      // Slow work must not be taken for a relay.
+      await sleep(1_100)
+      await send(id)
+    }),
+  async 'commits-by-timer'() {
+    let offset
+    async function eachBatch({ batch }) {
+      offset = String(Number(batch.lastOffset()) + 1)
+      for (const { value } of batch.messages) await sleep(500).then(() => touch(`rows/${value}`))
+    }
+    await run({ autoCommit: false, eachBatch })
+    setInterval(() => offset && consumer.commitOffsets([{ topic: 'orders', partition: 0, offset }]), 3_000)
+  },
+  'swallows-errors': () => consume((id) => store(id).catch(() => {})),
+  'returns-errors': () => serve(send),
+  'answers-first': () => serve(async (id) => void send(id)),
+}
+
+await producer.connect()
+await services[process.argv[2]]()
