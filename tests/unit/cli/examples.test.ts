@@ -11,7 +11,7 @@ const test = suite('examples')
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 
 /** These have no property files of Samsa's nodes. */
-const OTHERS = ['go', 'image', 'java', 'prometheus', 'python', 'zookeeper']
+const OTHERS = ['check', 'go', 'image', 'java', 'prometheus', 'python', 'zookeeper']
 const shapes = readdirSync(join(root, 'examples'), { withFileTypes: true })
   .filter((entry) => entry.isDirectory() && !OTHERS.includes(entry.name))
   .map(({ name }) => name)
