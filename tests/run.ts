@@ -10,7 +10,7 @@ import { inOrder, pooled, poolOf } from './runner/pools.ts'
 import { runQueue } from './runner/queue.ts'
 import { jsonReport, type Result, tableOf, textReport } from './runner/report.ts'
 import { SUITE_HANG_MS } from './support/hang.ts'
-import { INSTALL_SCRIPT, missingPeers, node24 } from './support/peers.ts'
+import { installCommand, missingPeers, node24 } from './support/peers.ts'
 import { RUNS } from './support/run.ts'
 
 const { options, words, refuse } = parseOptions()
@@ -50,10 +50,10 @@ async function runAll(): Promise<void> {
   const suites = jobs.length - checks.length
   const parts = suites === 0 ? checks : [...checks, suites === 1 ? '1 suite' : `${suites} suites`]
   report.note(`Running ${parts.join(', ')}.`)
-  const missing = options.all || options.ci ? missingPeers() : []
+  const missing = options.all || options.ci ? missingPeers(options.all === true) : []
   if (missing.length > 0) {
     report.note(`Tests that need these are skipped: ${missing.join(', ')}.`)
-    report.note(`${INSTALL_SCRIPT} installs them.`)
+    report.note(`${installCommand(missing)} installs them.`)
   }
   const results: Result[] = []
   try {

@@ -108,6 +108,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/cli/admin.test.ts': { run: 'ci', node24: 'no' },
   'tests/unit/cli/check/command.test.ts': { needs: 'waits', seconds: 40, node24: 'no' },
   'tests/unit/cli/check/applications.test.ts': { needs: 'waits', seconds: 65 },
+  'tests/unit/cli/check/services.test.ts': { needs: 'waits', seconds: 90 },
   'tests/unit/cli/completion.test.ts': { seconds: 5, node24: 'no' },
   'tests/unit/cli/container/hashed-id.test.ts': { needs: 'waits', seconds: 15, node24: 'no' },
   'tests/unit/cli/container/zookeeper-brokers.test.ts': {
@@ -189,6 +190,8 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/bench-rows.test.ts': { run: 'all', seconds: 90 },
   // It repeats scenarios of the simulation beside a real Kafka.
   'tests/real/damaged-logs.test.ts': { run: 'all', seconds: 90 },
+  // It repeats check.test.ts with frameworks and whole searches.
+  'tests/real/check-frameworks.test.ts': { run: 'all', seconds: 500 },
   // It repeats control-languages.test.ts with the build tools.
   'tests/real/example-projects.test.ts': { run: 'all', seconds: 60 },
   // It repeats the examples of package.test.ts in their earlier forms.

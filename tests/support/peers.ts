@@ -69,7 +69,12 @@ export function postgresPrograms(): string | undefined {
     .find((folder) => existsSync(join(folder, 'postgres')))
 }
 
+/** Only `npm run test:all` needs these, so they are installed only with `--all`. */
+const FRAMEWORKS = ['faststream', 'nestjs', 'spring', 'watermill'] as const
+const isFramework = (peer: string): boolean => FRAMEWORKS.some((name) => name === peer)
+
 type Installed =
+  | (typeof FRAMEWORKS)[number]
   | 'avro'
   | 'billing_go'
   | 'confluent_node'
@@ -148,6 +153,10 @@ const found = {
   junit: () => existsSync(clientFolder('junit')),
   'schema-clients': () =>
     (['schemas_go', 'schemas_node', 'schemas_python'] as const).map(clientFolder).every(existsSync),
+  faststream: () => existsSync(clientFolder('faststream')),
+  nestjs: () => existsSync(clientFolder('nestjs')),
+  spring: () => existsSync(clientFolder('spring')),
+  watermill: () => existsSync(clientFolder('watermill')),
   'go-billing': () => existsSync(clientFolder('billing_go')),
   'go-control': () => existsSync(join(clientFolder('go'), 'control-of-docs')),
   'go-clients': () => existsSync(join(clientFolder('go'), 'hello-of-docs')),
@@ -155,10 +164,13 @@ const found = {
 
 export type Peer = keyof typeof found
 
-export const INSTALL_SCRIPT = 'tests/support/peers/install.sh'
+export const installCommand = (peers: string[]): string =>
+  `tests/support/peers/install.sh${peers.some(isFramework) ? ' --all' : ''}`
 
-export const missingPeers = (): string[] =>
-  Object.entries(found).flatMap(([peer, isFound]) => (isFound() ? [] : [peer]))
+export const missingPeers = (withFrameworks: boolean): string[] =>
+  Object.entries(found)
+    .flatMap(([peer, isFound]) => (isFound() ? [] : [peer]))
+    .filter((peer) => withFrameworks || !isFramework(peer))
 
 /**
  * Returns true if all are installed. Otherwise prints which are missing and how to install them.
@@ -171,6 +183,6 @@ export function skipOneUnless(name: string, peers: Peer[]): boolean {
   if (missing.length === 0) return true
   const what = name === '' ? '' : `${name}: `
   const needs = `${what}needs ${missing.join(', ')}`
-  console.log(isShortRun ? `LATER ${needs}` : `SKIP ${needs}: ${INSTALL_SCRIPT} brings it`)
+  console.log(isShortRun ? `LATER ${needs}` : `SKIP ${needs}: ${installCommand(missing)} brings it`)
   return false
 }

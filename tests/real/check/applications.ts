@@ -7,7 +7,7 @@
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { jvmArgs } from '../../support/jvm.ts'
-import { clientFolder, type Peer } from '../../support/peers.ts'
+import { clientFolder, type Peer, QUICK_JVM } from '../../support/peers.ts'
 
 export type Commands = {
   faulty?: string[]
@@ -21,7 +21,14 @@ export type Commands = {
 
 export type Application = {
   name: string
-  client: 'KafkaJS' | 'confluent-kafka' | 'franz-go' | 'Java' | 'Kafka Streams'
+  client:
+    | 'KafkaJS'
+    | 'confluent-kafka'
+    | 'franz-go'
+    | 'Java'
+    | 'Kafka Streams'
+    | 'aiokafka'
+    | 'Sarama'
   /** The test needs these clients installed. It passes them to `skipOneUnless`. */
   peers: Peer[]
   /** The finding that the faulty application must get. */
@@ -56,6 +63,25 @@ const kafkajs = pairsOf('KafkaJS', [], () => [process.execPath, here('billing.mj
 const go = pairsOf('franz-go', ['go-billing'], () => [join(clientFolder('billing_go'), 'billing')])
 const java = pairsOf('Java', javaPeers, jvm)
 
+const nestjs = pairsOf('KafkaJS', ['nestjs'], () => [
+  process.execPath,
+  join(clientFolder('nestjs'), 'billing.mjs'),
+])
+const spring = pairsOf('Java', ['java', 'spring'], () => [
+  'java',
+  '-Xmx256m',
+  ...QUICK_JVM,
+  '-jar',
+  join(clientFolder('spring'), 'target/billing.jar'),
+])
+const faststream = pairsOf('aiokafka', ['faststream'], () => [
+  'python3',
+  join(clientFolder('faststream'), 'packages/billing.py'),
+])
+const watermill = pairsOf('Sarama', ['watermill'], () => [
+  join(clientFolder('watermill'), 'billing'),
+])
+
 const python = (service: string, faulty: string, twin: string): Program => ({
   client: 'confluent-kafka',
   peers: ['python-clients'],
@@ -80,6 +106,14 @@ const python = (service: string, faulty: string, twin: string): Program => ({
 const loses = { kind: 'lost', expect: 'at-least-once' } as const
 const reorders = { kind: 'reordered', expect: 'at-least-once' } as const
 const duplicates = { kind: 'duplicated', expect: 'exactly-once' } as const
+
+/** Their sources are in `frameworks/`. All start at `latest`, which is their default. */
+export const onFrameworks: Application[] = [
+  { name: 'NestJS with an emit that is not awaited', ...nestjs('no-await', 'await') },
+  { name: 'Spring Boot with a send that is not joined', ...spring('no-join', 'join') },
+  { name: 'FastStream with its default ack policy', ...faststream('default-ack', 'nack-on-error') },
+  { name: 'Watermill with its default acks', ...watermill('default-acks', 'acks-all') },
+].map((pair) => ({ ...pair, ...loses, setup }))
 
 export const applications: Application[] = [
   {
@@ -123,4 +157,5 @@ export const applications: Application[] = [
     setup,
     prepare: async (folder) => ({ twin: [...jvm(), 'streams', folder] }),
   },
+  ...onFrameworks,
 ]

@@ -9,4 +9,3 @@ topics:
       - { key: grace, value: { id: o5, cents: 7500 } }
       - { key: ada, value: { id: o6, cents: 80 } }
   invoices: 2
-  order-counts: 2

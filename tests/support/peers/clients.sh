@@ -4,6 +4,7 @@
 #
 #   clients.sh            installs what is missing; takes a second when all is here
 #   clients.sh --renew    removes the clients first, to get their newest releases
+#   clients.sh --all      adds the frameworks that only `npm run test:all` needs
 #
 # KAFKA_CLIENTS names another folder for them, here and for the suites.
 set -euo pipefail
@@ -12,6 +13,7 @@ root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
 programs="$root/tests/real/clients/matrix"
 schema_programs="$root/tests/real/clients/schemas"
 billing_program="$root/tests/real/check/billing.go"
+services="$root/tests/real/check/frameworks"
 clients="${KAFKA_CLIENTS:-${XDG_CACHE_HOME:-$HOME/.cache}/samsa-tests/clients}"
 mkdir -p "$clients"
 clients=$(cd "$clients" && pwd)
@@ -147,6 +149,37 @@ install_connect() {
   install_java "$1/plugins" 4.3.1 connect-file -DincludeArtifactIds=connect-file
 }
 
+install_nestjs() {
+  echo '{ "private": true }' > "$1/package.json"
+  npm install --prefix "$1" --no-audit --no-fund --loglevel=error --ignore-scripts \
+    @nestjs/{common,core,microservices}@12 reflect-metadata rxjs kafkajs typescript@5 @types/node@20
+  cp "$services"/nestjs/* "$1"
+  (cd "$1" && node_modules/.bin/tsc --strict --skipLibCheck --module nodenext --target es2022 \
+    --experimentalDecorators --emitDecoratorMetadata billing.mts)
+}
+
+# Its pom names one release, because a range would include Spring's milestones.
+install_spring() {
+  cp -R "$services"/spring/* "$1"
+  mvn --quiet --file "$1/pom.xml" package
+}
+
+install_faststream() {
+  install_packages "$1" 'faststream[kafka]>=0.7,<1' pydantic
+  cp "$services"/faststream/billing.py "$1/packages"
+}
+
+install_watermill() {
+  cp "$services"/watermill/* "$1"
+  (
+    use_newer_go
+    cd "$1"
+    go mod init billing
+    go mod tidy
+    go build -o billing .
+  )
+}
+
 # Our part of these programs may have changed since they were built.
 if ! go_sources | cmp -s - "$clients/go/built-from"; then rm -rf "$clients/go"; fi
 if ! cat "$schema_programs"/go/* | cmp -s - "$clients/schemas_go/built-from"; then rm -rf "$clients/schemas_go"; fi
@@ -162,3 +195,12 @@ wait $!
 # Node client loads that library for logins.
 install_librdkafka() { cp "$clients"/python/packages/confluent_kafka.libs/librdkafka-*.so.1 "$1/librdkafka.so.1"; }
 install_client librdkafka
+
+if [ "${1:-}" = --all ]; then
+  for name in nestjs spring faststream watermill; do
+    if diff -r "$services/$name" "$clients/$name/built-from" >/dev/null 2>&1; then continue; fi
+    rm -rf "${clients:?}/$name"
+    install_client "$name"
+    cp -R "$services/$name" "$clients/$name/built-from"
+  done
+fi

@@ -3,6 +3,7 @@
 # foreman, Chromium, Prometheus, PostgreSQL, Java, Go, Kafka's jars, wine, Node 24 with @platformatic/kafka, by clients.sh the
 # clients of the client matrix, and by runtimes.sh Bun, Deno and other builds of Node.
 # On Debian and Ubuntu by apt (as root, or by sudo); elsewhere it says what to install.
+# With --all, it adds the frameworks that only `npm run test:all` needs.
 # Suites whose software is missing skip themselves.
 set -euo pipefail
 
@@ -64,7 +65,7 @@ if ! ls "$peers"/node_modules/{node/bin/node,@platformatic/kafka,puppeteer-core}
   [ -e "$peers/package.json" ] || echo '{ "private": true }' > "$peers/package.json"
   npm install --prefix "$peers" --no-audit --no-fund --loglevel=error node@24 @platformatic/kafka@2 puppeteer-core@24
 fi
-"$root/tests/support/peers/clients.sh"
+"$root/tests/support/peers/clients.sh" "$@"
 "$root/tests/support/peers/class-archives.sh"
 wait "$runtimes"
 echo "all peers are here"
