@@ -50,7 +50,7 @@ export function addCheck(program: Command, running: (work: () => Promise<void>) 
     .option('--before <command>', "before each run, reset the application's database or files")
     .option(
       '--result <command>',
-      'after each run, print lines to compare, such as the rows of a table',
+      'during and after each run, print lines to compare, such as the rows of a table',
     )
     .option(
       '--time <duration>',

@@ -69,7 +69,8 @@ function lineToReplay(command: readonly string[], fault: string, prepared: Prepa
     (word, at) => !isOfSearch(word.split('=')[0]) && !isOfSearch(before[at - 1]),
   )
   const words = [...kept, '--replay', fault, ...(command.length > 0 ? ['--', ...command] : [])]
-  return `samsa check ${words.map((word) => withoutPassword(word, prepared)).join(' ')}`
+  const line = words.map((word) => withoutPassword(word, prepared)).join(' ')
+  return `samsa check ${line}${line.includes('***') ? '  # put the password in place of ***' : ''}`
 }
 
 function millisecondsIn(option: string, text: string | undefined): number | undefined {
@@ -107,7 +108,10 @@ function printer(command: string[], { json }: CheckArguments, prepared: Prepared
         if (hasFinding && !hasOffered)
           say('\nThe search goes on. Ctrl-C stops it, and --bail would have stopped here.')
         hasOffered = hasFinding
-        line.show(printable(`${progress.doing} ${progress.fault}`), progress.done / progress.total)
+        line.show(
+          printable(`${progress.doing} ${progress.fault}`),
+          replay ? undefined : progress.done / progress.total,
+        )
       } else if (progress.doing === 'learned') {
         say(printable(`without faults: ${progress.withoutFaults}`))
         if (replay === undefined) say(planText(progress, timeMs))

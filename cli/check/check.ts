@@ -1,6 +1,6 @@
 /** Gives the search of `samsa check` a cluster, its proxies and the user's programs. */
 import { existsSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { dirname, resolve } from 'node:path'
 import { check as checkShape, INT32_MAX, options } from '../../runtime/config/shape.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { startObservedCluster } from '../../testkit/cluster/cluster.ts'
@@ -82,7 +82,8 @@ export type Prepared = Awaited<ReturnType<typeof prepareCheck>>
 export async function prepareCheck(given: CheckOptions) {
   const expected = "an object of options, such as { command: ['node', 'billing.js'] }"
   checkShape(options(checkFields(), { expected }), given, 'checkApplication')
-  const file = given.setup
+  const isInCwd = given.setup && given.cwd && !existsSync(given.setup)
+  const file = isInCwd ? resolve(given.cwd ?? '', given.setup ?? '') : given.setup
   const { setup = {}, check: section = {} } = file
     ? await (await import('../setup/setup.ts')).readSetupOfCheck(file, sectionShape())
     : {}

@@ -4,6 +4,7 @@ import {
   callback,
   either,
   flag,
+  isObject,
   list,
   name,
   named,
@@ -33,6 +34,13 @@ const command = () =>
     v.check(([program]) => Boolean(program), 'name a program'),
   )
 
+/** The usual message would show the value, with its passwords. */
+const variables = (): Shape<Record<string, string>> =>
+  v.pipe(
+    v.custom<Record<string, string>>(isObject, "write an object, such as { PORT: '0' }"),
+    named(text(), 'an object'),
+  )
+
 export const checkFields = () => ({
   /**
    * The application and its arguments, or a line for the shell. Absent: `programs` or the setup file names it.
@@ -45,7 +53,7 @@ export const checkFields = () => ({
    */
   programs: v.optional(named(command(), "an object such as { api: 'node api.js' }")),
   /** Further variables for the application and the other commands. */
-  env: v.optional(named(text(), "an object such as { PORT: '0' }")),
+  env: v.optional(variables()),
   /** The folder in which they run. Commands of the setup file run in its folder. */
   cwd: v.optional(name('folder')),
   /** A setup file with the application's input. Its section `check` may hold options. */

@@ -50,8 +50,8 @@ export function summaryText(result: CheckResult, expect: string): string {
   const lines = [
     tried.length > 0 &&
       `tried ${tried.length} of ${counted(tried.length + notTried.length, 'fault')} in ${Math.round(seconds)} s`,
-    ...skipped,
     duplicating.length > 0 && `${duplicating.length} of them caused duplicates${allowed}`,
+    ...skipped,
     ...notes.map((note) => `note: ${note}`),
   ]
   const risks = result.verdict === 'passed' ? (result.risks ?? []) : []

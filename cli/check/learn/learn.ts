@@ -92,7 +92,11 @@ function linksOf(first: CleanRun, second: CleanRun): Map<string, Link[]> {
   }
   const links = learnLinks({ ...first, lines }, { ...second, lines: again })
   const [item] = [...first.output.values()].flat()
-  if (links.size > 0 || item === undefined) return links
+  // If the runs differ, the comparison of their output has the better advice.
+  const differs = [...first.output].some(
+    ([topic, { length }]) => second.output.get(topic)?.length !== length,
+  )
+  if (links.size > 0 || item === undefined || differs) return links
   throw new UserError(
     `the lines of --drive do not lead to the output. ${PRINT_IDS}. Its first line is\n${shortened(lines[0]?.text ?? '')}\nand the output has ${inWords(item)}`,
   )
@@ -141,7 +145,12 @@ function baselineOf(check: Check, known: Known, first: CleanRun, second: CleanRu
   const input = inputTopics(other, setup).flatMap((topic) => setup.get(topic) ?? [])
   const observed = ({ run, output, workMs }: CleanRun) => ({
     exchanges: run.exchanges.all,
-    items: [input, run.drive.lines, ...output.values()],
+    // The result may have the names of columns, which are in all statements.
+    items: [
+      input,
+      run.drive.lines,
+      ...[...output].map(([topic, items]) => (topic === RESULT ? [] : items)),
+    ],
     workMs,
   })
   const sorts = learnSorts(observed(first), observed(second))

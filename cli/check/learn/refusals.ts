@@ -37,7 +37,7 @@ function whyNotDriven({ programs, settings }: Check, { run: { drive }, ports, is
   if (programs.drive === undefined || drive.lines.length > 0) return undefined
   const listens = ports.length > 0 ? `It listens on port ${ports.join(' and ')}. ` : ''
   if (drive.signs !== undefined) {
-    return `acknowledges nothing. ${listens}${drive.failure ? 'If it was not ready yet, give --ready' : `--drive prints nothing. ${PRINT_IDS}`}`
+    return `acknowledges nothing. ${listens}${drive.failure ? 'Correct the error of --drive below, or give --ready if that has come too early' : `--drive prints nothing. ${PRINT_IDS}. A function reports an id by calling its first argument`}`
   }
   if (isJob) return 'ends before it is ready for --drive'
   const advice = programs.isReady ? 'Correct --ready' : 'Name its port with --ready'

@@ -41,7 +41,9 @@ export function refusal(
 ): UserError {
   const printed = app.lastOutput()
   const failures = programs.proxies.flatMap((proxy) => proxy.failure() ?? [])
-  const missesBrokers = failures.length === 0 && kit.requests.find().length === 0
+  // An application that has crashed for another reason needs no advice about brokers.
+  const mayMissBrokers = app.failure() === undefined || /kafka|broker|bootstrap|9092/i.test(printed)
+  const missesBrokers = mayMissBrokers && failures.length === 0 && kit.requests.find().length === 0
   const sentences = [`without faults, ${text}`, ...failures, printed && `It printed:\n${printed}`]
   const lines = [sentences.filter(Boolean).join('. '), ending, missesBrokers && FIND_BROKERS]
   return new UserError(lines.filter(Boolean).join('\n'))

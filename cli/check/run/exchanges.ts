@@ -26,6 +26,8 @@ type Ports = {
   seriesOf?: ((exchange: Exchange) => string | undefined) | undefined
 }
 
+/** A finding shows no other part of a request. */
+const VERB = /^(GET|POST|PUT|PATCH)(?= )|(SELECT|INSERT|UPDATE|DELETE|BEGIN|COMMIT)\b/i
 const BYTES_KEPT = 4_096
 const EXCHANGES_MAX = 10_000
 
@@ -57,7 +59,13 @@ export function watchExchanges({ journal, clock, proxies, senderAt, seriesOf }: 
         // A body may come after its headers, so each chunk can be the one that tells the series.
         const series = latest.place ? undefined : seriesOf?.(latest)
         if (series !== undefined)
-          latest.place = journal.addPlace([series], { api: 'Proxy', by, node: -1, to: [proxy] })
+          latest.place = journal.addPlace([series], {
+            api: 'Proxy',
+            by,
+            node: -1,
+            to: [proxy],
+            verb: VERB.exec(latest.request)?.[0].toUpperCase(),
+          })
         return holdAt(latest, false)
       },
       answer(bytes) {

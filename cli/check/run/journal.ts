@@ -20,6 +20,8 @@ export type Place = {
   node: number
   /** Its topics, or the variable of its proxy. */
   to: string[]
+  /** Such as `INSERT`, if a proxied request has such a word. */
+  verb?: string | undefined
   /** The server has carried the request out. */
   isDone: boolean
 }

@@ -24,6 +24,12 @@ const lost: Row[] = [
       `${who} goes on with a total that is too small. Restore totals that are kept in memory after each start or rebalance.`,
   },
   {
+    cause: 'early-answer',
+    fits: (seen) => seen.isFromCaller && seen.wasNeverStored,
+    advice: ({ proxy }) =>
+      `The input was acknowledged, although it never reached ${proxy}. Wait for that request, and return its error to the caller. If the service does so, let --drive print an id only after a success.`,
+  },
+  {
     cause: 'forgotten-before-send',
     fits: (seen) => seen.isRelayed && (seen.hasRestarted || hasFailedWrite(seen)),
     advice: ({ who }) =>

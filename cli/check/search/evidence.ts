@@ -71,7 +71,7 @@ function isRelayed(topic: string, by: Sender, { check, baseline }: Played): bool
   return mayHaveDatabase(check) && followsInput && gaps.writeMs >= TIMER_MS
 }
 
-function callerEvidence(id: string | undefined, { run }: Played) {
+function callerEvidence(id: string | undefined, { run, place }: Played) {
   const { events } = run.journal
   const pattern = patternOf(id === undefined ? [] : [id])
   const firstExchange = run.exchanges.all.find(({ request }) => pattern.test(request))
@@ -84,6 +84,11 @@ function callerEvidence(id: string | undefined, { run }: Played) {
     acknowledgement,
     /** The first request through a proxy that had the acknowledged id. */
     storedBy: firstExchange?.answer ? firstExchange : undefined,
+    /** The fault has kept the first request with this id from its server. */
+    wasNeverStored:
+      firstExchange?.place === place &&
+      !place.isDone &&
+      !run.exchanges.all.some(({ request, answer }) => answer && pattern.test(request)),
     // If no line came before the restart, the script may only have printed late.
     hasCallerRetried: isAfterRestart(acknowledgement) && !isAfterRestart(lines[0]),
   }

@@ -44,12 +44,12 @@ export const retriableError = (api: PlaceApi): ErrorName =>
     ? 'COORDINATOR_LOAD_IN_PROGRESS'
     : 'NOT_LEADER_OR_FOLLOWER'
 
-export function requestInWords({ api, to }: Place): string {
+export function requestInWords({ api, to, verb = 'request' }: Place): string {
   const names = to.join(' and ')
   const words: Record<PlaceApi, string> = {
     Produce: `write to ${names}`,
     Fetch: `fetch from ${names}`,
-    Proxy: `request to ${names}`,
+    Proxy: `${verb} to ${names}`,
     OffsetCommit: 'commit of offsets',
     TxnOffsetCommit: 'commit of offsets',
     EndTxn: 'request to end the transaction',

@@ -54,11 +54,27 @@ function guard(child: ChildProcess): () => void {
 function whyNotStarted(file: string, { code, message }: NodeJS.ErrnoException): string {
   if (code === 'EACCES') return `${file} is not executable; name its interpreter before it`
   if (code !== 'ENOENT') return message
+  if (/^\S+\.(ya?ml|json)$/.test(file)) return `${file} is no command; put --setup before it`
   const advice = /[ =]/.test(file)
     ? '; put sh -c before a whole line, or env before a variable'
     : ''
   return `there is no command ${file}${advice}`
 }
+
+/** A stack would push the error's own line out of the excerpt. */
+function lastLinesOf(printed: string): string {
+  const lines = printed.trimEnd().replaceAll('\t', '  ').split(/\r?\n/)
+  return lines
+    .filter((line) => !/^ +at \S|^$/.test(line))
+    .slice(-LINES_SHOWN)
+    .join('\n')
+}
+
+/** The shell has these codes for a command that it cannot run. */
+const hints = new Map([
+  [126, ' (make the script executable with chmod +x)'],
+  [127, ' (a script in this folder needs ./ before its name, and line ends without CR)'],
+])
 
 type Launch = { file: string; args: string[]; env?: Record<string, string>; shell?: boolean }
 
@@ -95,10 +111,16 @@ function start(
   child.stdout?.setEncoding('utf8').on('data', onOutput ?? keep)
   child.stderr?.setEncoding('utf8').on('data', keep)
   const ended = new Promise<string | undefined>((resolve) => {
-    child.once('error', (why) => resolve(`does not start: ${whyNotStarted(file, why)}`))
+    child.once('error', (why) =>
+      resolve(`does not start: ${around.hide(whyNotStarted(file, why))}`),
+    )
     child.once('close', (code, signal) =>
       resolve(
-        code === 0 ? undefined : signal === null ? `exits with code ${code}` : `ends by ${signal}`,
+        code === 0
+          ? undefined
+          : signal === null
+            ? `exits with code ${code}${hints.get(Number(code)) ?? ''}`
+            : `ends by ${signal}`,
       ),
     )
   }).finally(() => {
@@ -115,13 +137,7 @@ function start(
       if (name === 'SIGKILL') endAll()
       else signalGroup(child, name)
     },
-    lastOutput: () =>
-      around
-        .hide(stripVTControlCharacters(printed))
-        .trimEnd()
-        .split(/\r?\n/)
-        .slice(-LINES_SHOWN)
-        .join('\n'),
+    lastOutput: () => lastLinesOf(around.hide(stripVTControlCharacters(printed))),
   }
 }
 

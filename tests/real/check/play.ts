@@ -23,7 +23,8 @@ export async function play(
 ): Promise<Played> {
   const folder = mkdtempSync(join(tmpdir(), 'billing-'))
   const { env, before, result, ...commands } = await prepare(folder)
-  const ofDatabase = before && result ? ['--before', before, '--result', result] : []
+  const ofDatabase =
+    before && result ? ['--before', before, '--result', result, '--ignore', 'invoices'] : []
   const options = ['--json', '--setup', setup, '--expect', expect, ...ofDatabase, ...flags]
   const args = [...samsa, 'check', ...options, '--', ...(commands[which] ?? [])]
   return new Promise<Played>((resolve, reject) => {

@@ -85,6 +85,7 @@ test('a mistake is no finding: the exit code is 2, and the message says what is 
     [['--', 'no-such-program'], /there is no command no-such-program/],
     [['--', 'true'], /sends no request.*KAFKA_BROKERS.*--brokers-env.*--port 9092/s],
     [['--start-time', '1s', '--', 'sleep', '60'], /sends no request in \d+ s.*--start-time/],
+    [['--', 'DB=pg://me:secret@db'], /no command DB=pg:\/\/me:\*{3}@db.* a variable$/m],
     [[], /name the application/],
     [['--', ...service, 'crashes'], /exits with code 1\. It printed:\n.*no database red \\u0007/s],
   ]

@@ -86,6 +86,7 @@ test('a mistake in that section is named with its line', async () => {
     rejects(prepareCheck({ setup: setupWith(check) }), why)
   await refuses('command: a\nproxi: DB', /check\.yaml.*\d.*did you mean proxy/)
   await refuses('command: a\nquiet: 30', /5.*a duration with its unit/)
+  await refuses('command: a\nenv: [DB=secret]', /env: write an object, such as \{ PORT: '0' \}$/)
   await refuses('command: a\nready: 3000', /no effect without --drive/)
   await refuses('command: a\nprograms: { b: b }', /not both/)
 })
