@@ -51,7 +51,12 @@ async function besideContainers(options: ClusterArguments) {
   return (await import('./container/start.ts')).containerStart(options)
 }
 
-function printAddresses(cluster: Cluster, control: ControlServer | undefined, print: Print): void {
+function printAddresses(
+  cluster: Cluster,
+  control: ControlServer | undefined,
+  files: ClientFiles | undefined,
+  print: Print,
+): void {
   const { bootstrapServers, schemaRegistryUrl, consoleUrl } = cluster
   const addresses = {
     'bootstrap.servers': bootstrapServers,
@@ -60,7 +65,12 @@ function printAddresses(cluster: Cluster, control: ControlServer | undefined, pr
     ...(consoleUrl && { console: consoleUrl }),
   }
   const pairs = Object.entries(addresses).map(([name, value]) => `${name}=${pc.bold(value)}`)
-  print('ready', addresses, `ready  ${pairs.join('  ')}`)
+  // Output often ends up in a log, so it names the file with the secrets and does not hold them.
+  print(
+    'ready',
+    { ...addresses, ...(files && { access: files.access }) },
+    `ready  ${pairs.join('  ')}`,
+  )
 }
 
 /** Tells how clients and people get into a secured cluster. */
@@ -110,20 +120,19 @@ export async function start(
   )
   reportWhileSlow(starting, { doing: 'starting', stage }, terminal)
   let control: ControlServer | undefined
-  let removeFiles = () => {}
+  let files: ClientFiles | undefined
   const ready = starting.then(async (cluster) => {
     control = await startControlServer(cluster, options)
+    const secured = given.security && (await import('./run/client-files.ts'))
     // Scripts wait for the next line, and would use a cluster that is closing.
     if (isStopAsked()) return
-    printAddresses(cluster, control, print)
+    const kept = options.ephemeral ? undefined : options.data
+    files = secured?.writeClientFiles(cluster, kept, given.users)
+    printAddresses(cluster, control, files, print)
     beside?.announce(print)
     const { consolePassword: password } = cluster
     if (password !== undefined) print('console', { password }, `console  password=${password}`)
-    if (given.security === undefined) return
-    const { writeClientFiles } = await import('./run/client-files.ts')
-    const written = writeClientFiles(cluster, options.ephemeral ? undefined : options.data)
-    removeFiles = written.remove
-    printLogins(cluster, given, written, print)
+    if (files) printLogins(cluster, given, files, print)
   })
   const stopped = untilStopped({
     // Works during the start, too, because a temporary folder must be removed.
@@ -132,7 +141,7 @@ export async function start(
       await control?.close()
       const closing = cluster.close()
       reportWhileSlow(closing, stopping, terminal)
-      await closing.finally(removeFiles)
+      await closing.finally(() => files?.remove())
     },
     failed: Promise.all([starting, ready]).then(([cluster]) => cluster.failed),
     outdated: options.outdated,

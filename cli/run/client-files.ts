@@ -5,13 +5,15 @@ import { writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { temporaryFolder } from '../../runtime/system/temporary-folder.ts'
 import type { Cluster } from '../../testkit/cluster/type.ts'
-import type { ClusterAccess } from '../../testkit/security/access.ts'
+import { type ClusterAccess, passwordsOf } from '../../testkit/security/access.ts'
 
 export type ClientFiles = {
   kcat: string
   java: string
   /** As `java`, for the user `admin`. */
   admin: string
+  /** JSON with the options of each user, for test helpers in other languages. */
+  access: string
   /** For the command of `samsa run`: the names of the files, and the settings of the user `client`. */
   env: Record<string, string>
   /** Called when the cluster is closed. Files beside the cluster's data stay. */
@@ -43,8 +45,23 @@ function withRegistry({ java, schemaRegistry }: ClusterAccess): Record<string, s
   }
 }
 
-/** @param folder of the cluster; absent if that is temporary */
-export function writeClientFiles(cluster: Cluster, folder: string | undefined): ClientFiles {
+function accessByUser(cluster: Cluster, users: Record<string, string> | undefined): string {
+  const entries = [...passwordsOf(users).keys()].map((user) => {
+    const { librdkafka, java, schemaRegistry } = cluster.access(user)
+    return [user, { librdkafka, java, schemaRegistry }]
+  })
+  return `${JSON.stringify(Object.fromEntries(entries), null, 2)}\n`
+}
+
+/**
+ * @param folder of the cluster; absent if that is temporary
+ * @param users the cluster's option of that name
+ */
+export function writeClientFiles(
+  cluster: Cluster,
+  folder: string | undefined,
+  users?: Record<string, string>,
+): ClientFiles {
   const access = cluster.access()
   const { path: into, remove } =
     folder === undefined ? temporaryFolder(() => {}) : { path: folder, remove() {} }
@@ -78,6 +95,7 @@ export function writeClientFiles(cluster: Cluster, folder: string | undefined): 
     kcat: properties('kcat.conf', access.librdkafka),
     java: properties('client.properties', withRegistry(access)),
     admin: properties('admin.properties', withRegistry(cluster.access('admin'))),
+    access: write('access.json', accessByUser(cluster, users)),
   }
   const variables = withPemFiles(access.librdkafka).map(([key, value]) => [variableOf(key), value])
   const env = {
@@ -85,6 +103,7 @@ export function writeClientFiles(cluster: Cluster, folder: string | undefined): 
     KCAT_CONFIG: files.kcat,
     SAMSA_COMMAND_CONFIG: files.java,
     SAMSA_ADMIN_CONFIG: files.admin,
+    SAMSA_ACCESS: files.access,
   }
   return { ...files, env, remove }
 }

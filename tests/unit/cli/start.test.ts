@@ -1,6 +1,6 @@
 /** `samsa start`: each obstacle causes a one-line error, and Ctrl-C stops the cluster cleanly. */
 
-import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { createServer } from 'node:net'
 import { dirname, join } from 'node:path'
@@ -292,6 +292,20 @@ test('the password of a temporary cluster is in a folder that nobody else can ma
   assert.is(statSync(own).mode & 0o777, 0o700)
   await ctrlC(program)
   assert.not.ok(existsSync(own))
+})
+
+test('the ready line names a private file with the login of each user, and prints no password', async () => {
+  const setup = join(folder, 'kafka.json')
+  writeFileSync(setup, JSON.stringify({ users: { billing: 'its-own' } }))
+  const program = here('--brokers', '1', '--security', 'sasl_ssl', '--setup', setup, '--json')
+  const { access } = JSON.parse(await program.line(/"ready"/))
+  assert.is(statSync(access).mode & 0o777, 0o600)
+  const users = JSON.parse(readFileSync(access, 'utf8'))
+  assert.equal(Object.keys(users), ['admin', 'client', 'billing'])
+  assert.is(users.billing.librdkafka['sasl.password'], 'its-own')
+  assert.match(users.billing.java['ssl.truststore.certificates'], 'BEGIN CERTIFICATE')
+  await ctrlC(program)
+  assert.not.match(program.lines.join(), 'its-own')
 })
 
 test.run()
