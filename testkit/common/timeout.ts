@@ -31,6 +31,8 @@ export const describedTimeout = () => aboutAll(timeoutFields(), timeoutText)
 const DEFAULT_MS = 10_000
 /** Jest and Vitest end a test after 5 s, and would hide why. Tell it before. */
 const WARN_AFTER_MS = 4_000
+/** A wait counts its time in steps. However long a breakpoint holds the process, that takes only one. */
+const STEP_MS = 250
 
 /** A slow machine needs more time for all waits at once. @throws UserError */
 export function defaultWaitMs(): number {
@@ -57,8 +59,18 @@ export function withTimeout<T>(
   expected: () => string,
   { timeoutMs, clock, closed }: Waiting,
 ): Promise<T> {
-  const timers: Timer[] = []
-  const after = (ms: number, then: () => void) => timers.push(clock.setTimeout(then, ms))
+  const timers = new Set<Timer>()
+  function after(ms: number, then: () => void): void {
+    const timer = clock.setTimeout(
+      () => {
+        timers.delete(timer)
+        if (ms > STEP_MS) after(ms - STEP_MS, then)
+        else then()
+      },
+      Math.min(ms, STEP_MS),
+    )
+    timers.add(timer)
+  }
   const late = new Promise<never>((_, reject) => {
     const limitMs = Number(timeoutMs ?? defaultWaitMs())
     const fail = (why: string) => reject(new UserError(`${why}: ${printable(expected())}`))

@@ -29,6 +29,8 @@ type Seen = {
 
 const RECORDS_SHOWN = 3
 const CHARACTERS_SHOWN = 200
+const DELETED =
+  '; retention or DeleteRecords has deleted its first records. Retention goes by their timestamps, so give a topic with old ones retention.ms=-1'
 
 const nothingOf = (topicId: string | undefined): Seen => ({
   topicId,
@@ -97,7 +99,9 @@ export function followRecords(
     const mayBeOpen = isolation === 'read_committed' && image()?.topicByName(TRANSACTION_TOPIC)
     const written = mayBeOpen ? await offsetsOf(client(), topic, { at: 'latest' }) : range.ends
     const isOpen = [...positions].some(([each, at]) => at < (written.get(each) ?? 0))
-    seen.note = isOpen ? '; a transaction is still open' : ''
+    const isFromStart = (place ?? 'earliest') === 'earliest'
+    const isCut = isFromStart && [...range.positions.values()].some((offset) => offset > 0)
+    seen.note = `${isOpen ? '; a transaction is still open' : ''}${isCut ? DELETED : ''}`
   }
 
   return {

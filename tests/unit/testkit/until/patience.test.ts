@@ -3,8 +3,10 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../../../cli/package/index.ts'
 import { systemClock as clock } from '../../../../runtime/system/clock.ts'
+import { deferred } from '../../../../testkit/common/deferred.ts'
 import { withTimeout } from '../../../../testkit/common/timeout.ts'
 import { rejects } from '../../../support/rejects.ts'
+import { assertTimeout } from '../support.ts'
 
 const test = suite('waiting for an event')
 
@@ -19,6 +21,27 @@ test('a warning tells what is missing before a test runner ends the test', async
   assert.match(String(warning), /waiting for 4 s now: there is no topic orders/)
   happen()
   await waiting
+})
+
+test('the time at a breakpoint does not count', async () => {
+  const due: (() => void)[] = []
+  const stopped = { setTimeout: (run: () => void) => due.push(run), clearTimeout() {} }
+  const { promise, resolve } = deferred()
+  const waiting = withTimeout(promise, String, { clock: stopped as never, timeoutMs: 10_000 })
+  // When the process goes on, all its timers fire at once.
+  for (const run of due.splice(0)) run()
+  resolve()
+  await waiting
+})
+
+test('a wait for records with an old date names retention', async () => {
+  await using cluster = await startCluster({ brokers: 1 })
+  await cluster.produce('orders', [{ value: 'a book', timestamp: 1_000 }])
+  await cluster.clock.advance('10m')
+  await assertTimeout(
+    (timeoutMs) => cluster.until.records('orders', 2, { timeoutMs }),
+    /has 0 records.*retention/,
+  )
 })
 
 test('the error tells it, too', async () => {
