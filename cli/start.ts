@@ -8,6 +8,7 @@ import { backgroundClock } from '../runtime/system/clock.ts'
 import { printable } from '../runtime/system/printable.ts'
 import { startObservedCluster } from '../testkit/cluster/cluster.ts'
 import type { ClusterOptions } from '../testkit/cluster/options.ts'
+import { whenBroken } from '../testkit/cluster/running.ts'
 import type { Cluster } from '../testkit/cluster/type.ts'
 import type { ControlServer } from '../testkit/control/server.ts'
 import { described } from '../testkit/data-folder/folder.ts'
@@ -143,7 +144,7 @@ export async function start(
       reportWhileSlow(closing, stopping, terminal)
       await closing.finally(() => files?.remove())
     },
-    failed: Promise.all([starting, ready]).then(([cluster]) => cluster.failed),
+    failed: Promise.all([starting, ready]).then(([cluster]) => whenBroken(cluster)),
     outdated: options.outdated,
     onStopping: () => print('stopping', {}, pc.dim('stopping; once more to stop at once')),
   })

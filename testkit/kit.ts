@@ -23,6 +23,8 @@ import { deferred } from './common/deferred.ts'
 import type { Operation, Report } from './common/operation.ts'
 import { createFaults, type Faults } from './faults/faults.ts'
 import { type LiveConsumers, liveConsumers } from './faults/live-consumers.ts'
+import { type LiveTransactions, liveTransactions } from './faults/live-transactions.ts'
+import { type StrandedClients, strandedClients } from './faults/stranded-clients.ts'
 import type { NetworkFaults } from './ports/network.ts'
 import { faultyPorts, type NodePorts } from './ports/ports.ts'
 import { type ShiftedClock, shiftedClock } from './ports/shifted-clock.ts'
@@ -51,6 +53,9 @@ export type Kit = {
   watch?: (asked: Intercepted, node: number) => Intercepted
   faults: Faults
   consumers: LiveConsumers
+  transactions: LiveTransactions
+  stranded: StrandedClients
+  warn(text: string): void
   /** The brokers that run. */
   running(): readonly number[]
   requests: Requests
@@ -66,11 +71,6 @@ export type Kit = {
   eachNode: EachNode
   /** Reports everything that is done to the cluster, before it takes effect. */
   readonly operations: Tap<Operation>
-  /**
-   * The nodes whose disk was broken by a button of the console. Their failure does not settle
-   * `cluster.failed`, because that would end `samsa start` and the console with it.
-   */
-  readonly mayFail: Set<number>
   /** The latest incarnation of each node, running or not. */
   nodes(): NodeParts[]
   /** The image of each node. */
@@ -142,6 +142,14 @@ export function createKit({ world, timers, network, log, chance, warn, ...cluste
   const isAvailable = (id: number) => whyUnavailable(id) === undefined
   const { refuse } = faults
   const consumers = liveConsumers({ clock: timers, refuse, topicNameOf, isAvailable, warn })
+  const stranded = strandedClients({ topicNameOf, warn })
+  const transactions = liveTransactions({
+    coordinators: () =>
+      view.brokers().flatMap((each) => (running().includes(each.nodeId) ? each.transactions : [])),
+    client,
+    now: clock.data.now,
+    warn,
+  })
   const registry = () => kit.registry
   const isFrozen = (id: number) => ports.ofNode(id).isFrozen()
   const diagnose = diagnosing({ nodes: view.nodes, isFrozen })
@@ -155,9 +163,11 @@ export function createKit({ world, timers, network, log, chance, warn, ...cluste
       const intercept = faults.intercept(id)
       return {
         ...ports.ofNode(id),
-        intercept: admit(id, (asked) =>
-          intercept(consumers.following(awaitCoordinator(kit.watch?.(asked, id) ?? asked), id)),
-        ),
+        intercept: admit(id, (asked) => {
+          stranded.note(asked)
+          const watched = awaitCoordinator(kit.watch?.(asked, id) ?? asked)
+          return intercept(consumers.following(transactions.following(watched), id))
+        }),
         observe(parts) {
           observed.set(id, parts)
           if (parts.broker) parts.broker.host.registryUrl = () => kit.registry?.toldUrl
@@ -171,6 +181,9 @@ export function createKit({ world, timers, network, log, chance, warn, ...cluste
     client,
     faults,
     consumers,
+    transactions,
+    stranded,
+    warn,
     running,
     requests,
     network: ports.network,
@@ -184,7 +197,6 @@ export function createKit({ world, timers, network, log, chance, warn, ...cluste
       kit.starts.listen(visit)
     },
     operations,
-    mayFail: new Set(),
     writeMetadata: metadataWriter({ nodes: observed, running, lifetime }),
     voters: createVoters({ nodes: observed, canTalk: network.canTalk, lifetime }),
     until: createUntil({ ...seen, requests: requests.find }, lifetime),

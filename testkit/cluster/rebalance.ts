@@ -2,7 +2,8 @@
  * Rebalances a group at its coordinator, so that every member gives up its partitions and gets new ones.
  *
  * Members of the newer kinds of groups would not notice a new epoch alone, because their assignors are
- * sticky. So they first get an empty target assignment, and then one from the assignor.
+ * sticky. So they first get an empty target assignment, and then one from the assignor. Cooperative members
+ * of a classic group keep their partitions too, until an answer to SyncGroup lacks them.
  */
 import {
   type Group as ClassicGroup,
@@ -13,6 +14,10 @@ import type { Environment } from '../../actors/coordinators/group/common/environ
 import { isOfType } from '../../actors/coordinators/group/common/namespace.ts'
 import { dropPlan, storeTargets } from '../../actors/coordinators/group/common/planning.ts'
 import type { Group, Shard } from '../../actors/coordinators/group/common/shard.ts'
+import {
+  PROTOCOL_TYPE,
+  readSubscription,
+} from '../../actors/coordinators/group/consumer/embedded-protocol.ts'
 import type { ConsumerGroup } from '../../actors/coordinators/group/consumer/group.ts'
 import { NOTHING } from '../../actors/coordinators/group/consumer/partitions.ts'
 import * as consumerRecords from '../../actors/coordinators/group/consumer/records.ts'
@@ -29,7 +34,7 @@ import * as streams from '../../actors/coordinators/group/streams/target.ts'
 import type { Tasks } from '../../actors/coordinators/group/streams/tasks.ts'
 import { OFFSETS_TOPIC } from '../../actors/metadata/topic-names.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
-import { KafkaError } from '../../transport/protocol/errors.ts'
+import { unlessRefused } from '../common/refused.ts'
 import { poll, type TimeoutOptions } from '../common/timeout.ts'
 import type { Kit } from '../kit.ts'
 import { meantGroup } from '../until/misspelt.ts'
@@ -102,15 +107,6 @@ function coordinated(kit: Kit, groupId: string) {
   return undefined
 }
 
-function unlessRefused<T>(work: () => T): T | undefined {
-  try {
-    return work()
-  } catch (why) {
-    if (why instanceof KafkaError) return undefined
-    throw why
-  }
-}
-
 /** @returns the group, once its coordinator has taken the step */
 function take(kit: Kit, groupId: string, step: Step): Group | undefined {
   const { env, shard, group } = coordinated(kit, groupId) ?? {}
@@ -141,10 +137,56 @@ function stateOf(kit: Kit, groupId: string): string {
   return isBehind ? 'Reconciling' : env.kindOf(group).listed(group).groupState
 }
 
+/** Some clients list their former partitions with these assignors too, although they have given them up. */
+const eagerAssignors = ['range', 'roundrobin', 'sticky']
+/** Kafka Streams fails unless the partitions of an assignment fit the tasks in its private part. */
+const STREAMS_ASSIGNOR = 'stream'
+
+function keepsPartitions(group: Group | undefined, memberId: string): boolean {
+  if (!group || !isOfType<ClassicGroup>(group, 'classic') || group.protocolType !== PROTOCOL_TYPE)
+    return false
+  const chosen = group.members
+    .get(memberId)
+    ?.protocols.find(({ name }) => name === group.protocolName)
+  if (chosen === undefined || [...eagerAssignors, STREAMS_ASSIGNOR].includes(chosen.name))
+    return false
+  const owned = readSubscription(chosen.metadata)?.ownedPartitions ?? []
+  return owned.some(({ partitions }) => partitions.length > 0)
+}
+
+/** Waits until each member has synced once, and gives the cooperative ones no partitions then. */
+async function revokeClassic(
+  kit: Kit,
+  { groupId, members, protocolName }: ClassicGroup,
+  wait: (look: () => boolean) => Promise<unknown>,
+): Promise<void> {
+  if (protocolName === STREAMS_ASSIGNOR) {
+    kit.warn(
+      `rebalance: the Kafka Streams application ${groupId} keeps its tasks through a rebalance of a classic group; to revoke them, give it group.protocol=streams, or start a second instance`,
+    )
+  }
+  const current = () => coordinated(kit, groupId)?.group
+  const awaited = new Set(members.keys())
+  let hasEmptied = false
+  kit.consumers.revoking.set(groupId, (memberId) => {
+    const mustGiveUp = awaited.delete(memberId) && keepsPartitions(current(), memberId)
+    hasEmptied ||= mustGiveUp
+    return mustGiveUp
+  })
+  try {
+    await wait(() => ![...awaited].some((each) => current()?.members.has(each) ?? true))
+  } finally {
+    kit.consumers.revoking.delete(groupId)
+    // Members join again by themselves, but the group would seem stable until then.
+    if (hasEmptied) take(kit, groupId, 'assign')
+  }
+}
+
 export async function rebalance(kit: Kit, groupId: string, options?: TimeoutOptions) {
   const waiting = { ...options, clock: kit.world.clock, closed: kit.closed }
   const state = () => stateOf(kit, groupId)
-  const why = () => `group ${groupId} has not rebalanced; it is ${state()}`
+  const why = () =>
+    `group ${groupId} has not rebalanced; it is ${state()}. Each consumer must keep polling meanwhile, so poll in another thread than the one that waits`
   const settled = () =>
     poll({ look: () => ['Stable', 'without members'].includes(state()), why }, waiting)
   if (state() === 'without members' || !kit.image()?.topicByName(OFFSETS_TOPIC)) {
@@ -153,8 +195,14 @@ export async function rebalance(kit: Kit, groupId: string, options?: TimeoutOpti
       `rebalance: group ${groupId} has no members${meantGroup(groupId, groups)}; first await cluster.until.group('${groupId}', 'Stable')`,
     )
   }
-  const { type } = await poll({ look: () => take(kit, groupId, 'revoke'), why }, waiting)
-  if (type !== 'classic') {
+  const group = await poll({ look: () => take(kit, groupId, 'revoke'), why }, waiting)
+  if (isOfType<ClassicGroup>(group, 'classic')) {
+    const wait = (look: () => boolean) =>
+      poll({ look: () => look() || state() === 'without members', why }, waiting)
+    // Two calls at the same time share one rebalance.
+    const isFree = () => !kit.consumers.revoking.has(groupId)
+    await (isFree() ? revokeClassic(kit, group, wait) : wait(isFree))
+  } else {
     const isAssigning = () => take(kit, groupId, 'assign') ?? state() === 'without members'
     // Also after a timeout, the group must not stay without partitions.
     await settled().finally(() => poll({ look: isAssigning, why }, waiting))

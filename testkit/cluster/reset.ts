@@ -10,6 +10,7 @@ import { listGroups } from '../../runtime/client/groups.ts'
 import { offsetsOf } from '../../runtime/client/offsets.ts'
 import { AlterClientQuotas } from '../../transport/schemas/49-alter-client-quotas.ts'
 import { restoreMinIsr } from '../data-folder/min-isr.ts'
+import type { Upkeep } from '../data-folder/upkeep.ts'
 import type { Ends } from '../faults/starting-points.ts'
 import type { Kit } from '../kit.ts'
 import type { RegisterSeeds } from '../schemas/seeds.ts'
@@ -51,7 +52,7 @@ export type Beginning = {
   seeds: RegisterSeeds | undefined
 }
 
-type Ports = { kit: Kit; members: Members; controllers: Controllers }
+type Ports = { kit: Kit; members: Members; controllers: Controllers; upkeep: Upkeep }
 
 export function endFaults(kit: Kit, members: readonly Member[]): void {
   kit.faults.clear()
@@ -73,7 +74,7 @@ async function endsOf({ consumers, client }: Kit, topics: TopicsToCreate): Promi
 }
 
 export async function resetCluster(
-  { kit, members, controllers }: Ports,
+  { kit, members, controllers, upkeep }: Ports,
   beginning: Beginning,
 ): Promise<void> {
   kit.checkOpen()
@@ -90,6 +91,7 @@ export async function resetCluster(
   // A client that is still connected may create a topic by asking for it.
   const resume = kit.pauseClients()
   kit.consumers.beginReset()
+  kit.transactions.beginReset()
   try {
     await restoreSecurity(kit, beginning.security)
     await renew(kit, beginning)
@@ -98,6 +100,8 @@ export async function resetCluster(
     resume()
   }
   kit.requests.clear()
+  kit.stranded.noteReset()
+  await upkeep.removeNewStrays()
   await controllers.restore()
 }
 

@@ -17,6 +17,7 @@ import type { Secured } from '../security/secured.ts'
 import { type Until, untilControls } from '../until/until.ts'
 import { controllersOf } from './controllers.ts'
 import { controlsOf } from './controls.ts'
+import type { Life } from './life.ts'
 import type { Member } from './member.ts'
 import { addressesOf, type Members } from './members.ts'
 import { type Beginning, endFaults, resetCluster } from './reset.ts'
@@ -26,10 +27,14 @@ import type { Cluster } from './type.ts'
 const CLOSE_HAND_OVER_MS = 3_000
 
 /** The control port reads records in pieces, which `records` does not offer. */
-const kits = new WeakMap<Cluster, Kit>()
+const internals = new WeakMap<Cluster, Started>()
+const internalsOf = (cluster: Cluster) =>
+  present(internals.get(cluster), 'a cluster comes from startCluster')
 
-export const kitOfCluster = (cluster: Cluster): Kit =>
-  present(kits.get(cluster), 'a cluster comes from startCluster')
+export const kitOfCluster = (cluster: Cluster): Kit => internalsOf(cluster).kit
+
+/** Resolves with the error of a node, if a command must end the cluster for it. */
+export const whenBroken = (cluster: Cluster): Promise<Error> => internalsOf(cluster).life.broken
 
 let onClose: (() => void) | undefined
 
@@ -46,7 +51,7 @@ type Started = {
   members: Members
   upkeep: Upkeep
   kit: Kit
-  failed: Promise<Error>
+  life: Life
   temporary: TemporaryFolder | undefined
   secured: Secured | undefined
   beginning: Beginning
@@ -70,10 +75,11 @@ export async function runningCluster(
   started: Started,
   openConsole: ((cluster: Cluster) => Promise<RunningConsole>) | undefined,
 ): Promise<Cluster> {
-  const { clusterId, members, upkeep, kit, failed, temporary, secured, beginning } = started
+  const { clusterId, members, upkeep, kit, life, temporary, secured, beginning } = started
   const { all } = members
+  const { failed } = life
   const parts = { kit, members, controllers: controllersOf({ members, upkeep, kit }) }
-  const reset = () => endTest(started, () => resetCluster(parts, beginning))
+  const reset = () => endTest(started, () => resetCluster({ ...parts, upkeep }, beginning))
   const controls = controlsOf({ ...parts, secured, reset })
   let served: RunningConsole | undefined
   let closing: Promise<void> | undefined
@@ -127,7 +133,7 @@ export async function runningCluster(
     close,
     [Symbol.asyncDispose]: close,
   }
-  kits.set(cluster, kit)
+  internals.set(cluster, started)
   served = await openConsole?.(cluster)
   return cluster
 }

@@ -14,7 +14,6 @@ import { memoryNetwork } from '../../transport/links/memory/memory.ts'
 import type { Dial } from '../../transport/tcp/dial.ts'
 import { dialNobody } from '../../transport/tcp/failed-socket.ts'
 import { reachable } from '../../transport/tcp/ip.ts'
-import { deferred } from '../common/deferred.ts'
 import { emitWarning } from '../common/process.ts'
 import { chanceOf, withSeededPlacement } from '../common/splitmix.ts'
 import { createFirstTopics, hasUnfinishedTopics } from '../data-folder/first-topics.ts'
@@ -28,6 +27,7 @@ import { aclsOf } from '../security/acl-rules.ts'
 import type { OwnLogin } from '../security/own-login.ts'
 import { addAcls, securityStateOf } from '../security/restore.ts'
 import { withReplicas } from '../topics/topics.ts'
+import { watchLife } from './life.ts'
 import { hostMember, type Member } from './member.ts'
 import { addressesOf, memberList } from './members.ts'
 import type { ConsoleParts } from './observe.ts'
@@ -49,7 +49,7 @@ export type ClusterWorld = Omit<World, 'disk'> & {
 export type Observing = {
   /** Gets the parts of each node before they start, also if it restarts or joins later. */
   observe?: NodeOptions['observe']
-  /** False if nobody can call `cluster.requests()`. */
+  /** False if no test controls the cluster, so that nobody can call `cluster.requests()`. */
   keepsRequests: boolean
   /** Gets the kit and the nodes before these start. */
   onCreated?(parts: ConsoleParts): void
@@ -71,13 +71,13 @@ export async function startClusterIn(
     opened.push(kit)
     if (observe !== undefined) kit.starts.listen(observe)
     const { clusterId, configs, upkeep, isElectionDue } = openFolder(setting, planned, kit)
-    const { promise: failed, resolve: fail } = deferred<Error>()
+    const life = watchLife(kit, keepsRequests && temporary !== undefined)
     const host = (config: NodeConfig) =>
       hostMember(config, {
         link: (self, onHandlerError) => network.link({ clusterId, self, onHandlerError }),
         log,
         inspect: options.inspect,
-        fail: (why) => void (kit.mayFail.has(config.nodeId) || fail(why)),
+        fail: (why) => life.noteFailure(config.nodeId, why),
         ...(offer && { offer }),
         upkeep,
         kit: kit.nodeKit(config.nodeId),
@@ -86,7 +86,7 @@ export async function startClusterIn(
     const parts = { clusterId, members: all, kit, warn }
     onCreated?.(parts)
     const openConsole = await consoleOf(given, parts)
-    await launch(setting, { kit, upkeep, failed, isElectionDue })
+    await launch(setting, { kit, upkeep, failed: life.failed, isElectionDue })
     const image = kit.image()
     const topics = image === undefined ? {} : withReplicas(options.topics ?? {}, image)
     const members = memberList(all, kit, (id, role) => {
@@ -95,7 +95,7 @@ export async function startClusterIn(
       return host(config)
     })
     const beginning = { topics, seeds, security: securityStateOf(image) }
-    const started = { clusterId, members, upkeep, kit, failed, temporary, secured, beginning }
+    const started = { clusterId, members, upkeep, kit, life, temporary, secured, beginning }
     return await runningCluster({ ...started, warn, unmetFaults: given.unmetFaults }, openConsole)
   } catch (why) {
     for (const each of opened) each.close()

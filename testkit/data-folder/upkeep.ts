@@ -12,6 +12,7 @@ import type { Kit } from '../kit.ts'
 import { electSurvivors, noteLoss } from './folder.ts'
 import { checkAnyMetadata, checkReplaceable, isLost } from './lost-folders.ts'
 import { nodeFolder, type Roster, writeRoster } from './roster.ts'
+import { watchStrays } from './strays.ts'
 
 export type Upkeep = ReturnType<typeof createUpkeep>
 
@@ -32,6 +33,8 @@ export function createUpkeep(ports: Ports) {
   const { clusterId, folder, isKept, disk, roster, kit, warn } = ports
   /** The nodes that have lost their folders, until their partitions have leaders again. */
   const emptied = new Set<number>()
+
+  const strays = watchStrays(disk)
 
   /** Formats the folder of a node that joins. */
   function format(node: NodeConfig): void {
@@ -66,9 +69,11 @@ export function createUpkeep(ports: Ports) {
     note,
     giveVote,
     giveDueVote,
+    removeNewStrays: strays.removeNew,
     /** @throws UserError if the node has lost its folder or its metadata, and the others cannot replace that */
     beforeRestart(node: NodeConfig): void {
       const { nodeId: id } = node
+      strays.beforeRestart(node)
       // The configuration of a single node may name other folders.
       if (node.metadataLogDir !== resolve(nodeFolder(folder, id)) || !isLost(disk, folder, id)) {
         if (node.roles.controller && !hasMetadata(disk, node))

@@ -9,6 +9,7 @@ import type { Intercepted } from '../../actors/connection/intercept.ts'
 import type { Clock } from '../../actors/ports/clock.ts'
 import type { Departure } from '../../actors/requests/departure.ts'
 import type { Answer } from '../../actors/requests/handler.ts'
+import { assignmentTo } from '../../runtime/client/consumer-protocol.ts'
 import { type Fields, fieldsOf, type TopicNameOf } from '../../runtime/observe/common/subjects.ts'
 import type { Api, Request, Response } from '../../transport/protocol/api.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
@@ -77,6 +78,8 @@ export function liveConsumers(ports: Ports) {
   let resetsBegun = 0
   /** The client ids that have got an error for a fetch since the latest reset. */
   const told = new Set<string | null>()
+  /** By classic group, during `rebalance()`: whether this member gets no partitions in its answer to SyncGroup. */
+  const revoking = new Map<string, (memberId: string) => boolean>()
 
   /** A fetch names no group. New consumers may have the same client id, but not the old connections. */
   function absentSenders({ caller: { clientId, departure } }: Intercepted): Member[] {
@@ -175,12 +178,23 @@ export function liveConsumers(ports: Ports) {
       if (absentSenders(asked).length === 0) return members.areThere() ? throughReset(asked) : asked
       return { ...asked, handle: (request) => refuseFetch({ ...asked, request }) }
     }
-    const { memberId } = fieldsOf(asked.request)
+    const { memberId, groupId } = fieldsOf(asked.request)
     if (members.away.size > 0) members.hear(memberId)
     if (name === 'OffsetCommit' && isOldId(memberId))
       return then((answer) => toMember(asked, node, answer), withGeneration)
     if (name === 'Heartbeat' && isOldId(memberId))
       return then((answer) => toMember(asked, node, refusedHeartbeat(asked, answer)))
+    const mustGiveUp = name === 'SyncGroup' && revoking.get(String(groupId))
+    if (mustGiveUp) {
+      return then((answer) => {
+        const isEmptied = answer['errorCode'] === errorCodes.NONE && mustGiveUp(String(memberId))
+        return toMember(
+          asked,
+          node,
+          isEmptied ? { ...answer, assignment: assignmentTo([]) } : answer,
+        )
+      })
+    }
     const mayBeAway = members.away.size > 0 && (name === 'JoinGroup' || name === 'OffsetCommit')
     if (ofMembers.has(name) || mayBeAway) return then((answer) => toMember(asked, node, answer))
     if (name === 'OffsetFetch' && (members.hasReturned(asked) || isStillStarting(asked)))
@@ -192,6 +206,7 @@ export function liveConsumers(ports: Ports) {
 
   return {
     following,
+    revoking,
     areThere: members.areThere,
     beginReset: () => void resetsBegun++,
     /** Call it when the topics are new, and before clients go on. */

@@ -10,9 +10,9 @@ import type { Intercepted } from '../../actors/connection/intercept.ts'
 import type { Clock } from '../../actors/ports/clock.ts'
 import { maySee } from '../../actors/security/authorizer/rights.ts'
 import { fieldsOf, groupsOf, transactionsOf } from '../../runtime/observe/common/subjects.ts'
-import { KafkaError } from '../../transport/protocol/errors.ts'
 import { FindCoordinator } from '../../transport/schemas/10-find-coordinator.ts'
 import { sleep } from '../../transport/timers.ts'
+import { unlessRefused } from '../common/refused.ts'
 
 /** If no broker can be the coordinator, the client learns so after about this time. */
 const WAIT_MS = 1_000
@@ -21,16 +21,6 @@ const PAUSE_MS = 2
 const COARSE_PAUSE_MS = 16
 
 type Coordinators = Pick<BrokerHost, 'groups' | 'transactions'>
-
-function succeeds(ask: () => unknown): boolean {
-  try {
-    ask()
-    return true
-  } catch (why) {
-    if (why instanceof KafkaError) return false
-    throw why
-  }
-}
 
 /**
  * The time in which a busy machine lets the process stand still must not count. So each pause counts
@@ -48,7 +38,7 @@ async function waitUntil(clock: Clock, isDone: () => boolean): Promise<void> {
 /** @param brokers the latest broker of each node, running or not */
 export function awaitingCoordinators(clock: Clock, brokers: () => readonly Coordinators[]) {
   const isFound = (ask: (broker: Coordinators) => unknown): boolean =>
-    brokers().some((broker) => succeeds(() => ask(broker)))
+    brokers().some((broker) => unlessRefused(() => [ask(broker)]))
 
   return (asked: Intercepted): Intercepted => {
     if (asked.handler.api !== FindCoordinator) return asked

@@ -102,6 +102,9 @@ export function createTransactionCoordinator(ports: TransactionPorts): Transacti
       const entry = shardOf(env, transactionalId).entries.get(transactionalId)
       return entry && described(entry)
     },
+    adopt({ transactionalId, ...state }) {
+      shardOf(env, transactionalId).entries.set(transactionalId, newEntry(transactionalId, state))
+    },
     list: () => topic.loaded().flatMap(({ entries }) => Array.from(entries.values(), described)),
     stop() {
       upkeep.stop()

@@ -50,6 +50,8 @@ export type TransactionCoordinator = {
   endTransaction(request: Ending, version: number): Promise<Producer>
   /** Undefined if the id is not known. */
   describe(transactionalId: string): DescribedTransaction | undefined
+  /** Takes over an unknown id whose transaction is not decided, for the test kit. Only its next step is stored. */
+  adopt(described: DescribedTransaction): void
   list(): DescribedTransaction[]
   /** Waiting clients are told to find another coordinator. */
   stop(): void

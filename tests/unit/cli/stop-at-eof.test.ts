@@ -4,18 +4,23 @@ import * as assert from 'uvu/assert'
 import { endOf, start } from '../../real/support/processes.ts'
 import { realSuite } from '../../real/support/real-suite.ts'
 import { temporaryFolder } from '../../support/folders.ts'
+import { until } from '../../support/hang.ts'
 import { samsaFile } from '../../support/samsa.ts'
 
 const test = realSuite('samsa start --stop-at-eof')
 
 const options = '--ephemeral --brokers 1 --port 0 --no-console --json --stop-at-eof'.split(' ')
 
-async function started() {
+async function started(...more: string[]) {
   const folder = temporaryFolder()
   const env = { TMPDIR: folder, TEMP: folder }
-  const samsa = start(process.execPath, [samsaFile, 'start', ...options], { env })
-  await samsa.line(/"ready"/)
-  return { samsa, clusters: () => readdirSync(folder).filter((name) => name.startsWith('samsa')) }
+  const samsa = start(process.execPath, [samsaFile, 'start', ...options, ...more], { env })
+  const { control } = JSON.parse(await samsa.line(/"ready"/))
+  return {
+    samsa,
+    control,
+    clusters: () => readdirSync(folder).filter((name) => name.startsWith('samsa')),
+  }
 }
 
 test('it removes its folder when both of its pipes break, as after a crash of its parent', async () => {
@@ -28,6 +33,17 @@ test('it removes its folder when both of its pipes break, as after a crash of it
 
 test('a signal still ends it while its input is open', async () => {
   const { samsa } = await started()
+  await samsa.stop()
+})
+
+test('a full disk stops only the node, and a reset starts that again', async () => {
+  const { samsa, control } = await started('--control', '0')
+  const post = (path: string, body = {}) =>
+    fetch(control + path, { method: 'POST', body: JSON.stringify(body) })
+  await post('/nodes/1/disk', { fault: 'full' })
+  void post('/topics/orders/records', { records: [{ value: 'a book' }] }).catch(() => {})
+  await until(() => samsa.errors.some((line) => line.includes('ENOSPC')))
+  assert.is((await post('/reset')).status, 200)
   await samsa.stop()
 })
 

@@ -37,7 +37,8 @@ function read<T extends RecordType>(
   }
 }
 
-/** Returns undefined if the bytes are malformed. */
+/** These return undefined if the bytes are malformed. */
+export const readSubscription = (bytes: Buffer) => read(ConsumerProtocolSubscription, bytes)
 export const readAssignment = (bytes: Buffer) => read(ConsumerProtocolAssignment, bytes)
 
 export const withTopicIds = (

@@ -1,0 +1,87 @@
+/** `reset()` while producers run, and what it leaves on the disk. */
+import { mkdirSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Producer } from 'kafkajs'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { startCluster } from '../../../../cli/package/index.ts'
+import { temporaryFolder } from '../../../support/folders.ts'
+import { rejects } from '../../../support/rejects.ts'
+import { collectingWarnings, kafkaOf } from '../support.ts'
+
+const topics = { invoices: {} }
+const transactional = { transactionalId: 'shop', idempotent: true }
+
+async function begin(producer: Producer, value: string) {
+  const transaction = await producer.transaction()
+  await transaction.send({ topic: 'invoices', messages: [{ value }] })
+  return transaction
+}
+
+test('a transactional producer goes on after each reset, and an open transaction is named', async () => {
+  const { log, warnings } = collectingWarnings()
+  await using cluster = await startCluster({ topics, log })
+  const producer = kafkaOf(cluster).producer(transactional)
+  await producer.connect()
+  async function assertCommits(value: string) {
+    await (await begin(producer, value)).commit()
+    assert.equal(
+      (await cluster.until.records('invoices', 1)).map((each) => each.text()),
+      [value],
+    )
+  }
+  await assertCommits('first')
+  await cluster.reset()
+  await assertCommits('after one reset')
+  await cluster.reset()
+  await cluster.reset()
+  await assertCommits('after two')
+  assert.equal(warnings, [])
+
+  const open = await begin(producer, 'open')
+  await cluster.reset()
+  assert.match(warnings.join(), 'shop has an open transaction during reset()')
+  await open.abort()
+  await assertCommits('after the abort')
+
+  const continued = await begin(producer, 'deleted')
+  await cluster.reset()
+  await continued.send({ topic: 'invoices', messages: [{ value: 'the rest' }] })
+  await continued.commit()
+  assert.is((await cluster.until.records('invoices', 1))[0]?.text(), 'the rest')
+  await producer.disconnect()
+})
+
+test('a fenced producer stays fenced', async () => {
+  await using cluster = await startCluster({ brokers: 1, topics })
+  const [old, successor] = [1, 2].map(() => kafkaOf(cluster).producer(transactional)) as [
+    Producer,
+    Producer,
+  ]
+  for (const each of [old, successor]) {
+    await each.connect()
+    await (await begin(each, 'a book')).commit()
+  }
+  await cluster.reset()
+  await rejects(begin(old, 'a zombie'), /epoch/)
+  await (await begin(successor, 'a lamp')).commit()
+  await Promise.all([old.disconnect(), successor.disconnect()])
+})
+
+test('the stray logs of a test are removed, and older ones stay', async () => {
+  const dataDir = temporaryFolder()
+  await using cluster = await startCluster({ dataDir })
+  const old = `old-0.${'0'.repeat(32)}-stray`
+  const strays = () =>
+    readdirSync(join(dataDir, 'node-2')).filter((name) => name.endsWith('-stray'))
+  mkdirSync(join(dataDir, 'node-2', old))
+  await cluster.produce('orders', [{ value: 'a book' }])
+  cluster.node(2).kill()
+  await cluster.deleteTopic('orders')
+  await cluster.node(2).start()
+  assert.ok(strays().length > 1)
+  await cluster.reset()
+  assert.equal(strays(), [old])
+})
+
+test.run()
