@@ -93,6 +93,10 @@ export function openJournal(clock: Clock) {
       journal.lastActivity = what
       journal.activities++
     },
+    /** While Samsa itself gets no CPU time, it answers no request, so that silence does not count. */
+    noteStall(ms: number): void {
+      activeAtMs = Math.min(activeAtMs + ms, clock.monotonic())
+    },
     noteStarted(): void {
       if (journal.isStarting) journal.noteActivity('the end of its start')
       journal.isStarting = false

@@ -29,6 +29,8 @@ export type Known = {
 export type Run = Awaited<ReturnType<typeof beginRun>>
 
 const LOOK_EVERY_MS = 20
+/** If a pause between two looks takes longer, the machine has held this process up. */
+const STALL_MS = 200
 const GRACE_MS = 10_000
 /** Brokers look for expired transactions every 10 s. */
 const EXPIRY_CHECK_MS = 11_000
@@ -91,13 +93,15 @@ function waiting({ cluster, kit, programs, settings }: Check, journal: Journal, 
 
   /** @returns false if the time has passed first */
   async function until(isOver: () => boolean | Promise<boolean>, mostMs: number): Promise<boolean> {
-    for (
-      const endMs = clock.monotonic() + mostMs;
-      !(await isOver());
-      await sleep(clock, LOOK_EVERY_MS)
-    ) {
+    let endMs = clock.monotonic() + mostMs
+    while (!(await isOver())) {
       settings.signal?.throwIfAborted()
-      if (clock.monotonic() >= endMs) return false
+      const nowMs = clock.monotonic()
+      if (nowMs >= endMs) return false
+      await sleep(clock, LOOK_EVERY_MS)
+      const stallMs = Math.max(0, clock.monotonic() - nowMs - STALL_MS)
+      journal.noteStall(stallMs)
+      endMs += stallMs
     }
     return true
   }
