@@ -1,18 +1,22 @@
+import pytest
 from confluent_kafka import Producer
 
 
-def test_an_order_is_stored_once_although_the_answer_is_lost(samsa):
-    lost = samsa.post("/faults", match={"api": "Produce"}, effect={"disconnect": "after"})
+def test_an_order_is_stored_once_although_the_answer_is_lost(kafka):
+    lost = kafka.fault({"api": "Produce"}, {"disconnect": "after"})
 
-    producer = Producer({"bootstrap.servers": samsa.brokers, "enable.idempotence": True})
+    producer = Producer({"bootstrap.servers": kafka.bootstrap_servers, "enable.idempotence": True})
     producer.produce("orders", "a book")
     producer.flush()
 
-    assert samsa.get(f"/faults/{lost['fault']}")["count"] == 1
-    assert [record["value"] for record in samsa.get("/topics/orders/records")["records"]] == ["a book"]
+    assert lost.count == 1
+    assert [record.text() for record in kafka.records("orders")] == ["a book"]
 
 
-def test_each_test_begins_without_the_orders_of_others(samsa):
-    samsa.post("/topics/orders", records=[{"value": "a lamp"}])
+@pytest.mark.samsa(brokers=1, security="SASL_SSL")
+def test_an_order_is_stored_after_a_login(kafka):
+    producer = Producer(kafka.access().librdkafka)
+    producer.produce("orders", '{"item": "a lamp"}')
 
-    assert [record["value"] for record in samsa.get("/topics/orders/records")["records"]] == ["a lamp"]
+    [order] = kafka.until.records("orders", 1)
+    assert order.json() == {"item": "a lamp"}

@@ -1,8 +1,8 @@
-/** Runs the example projects in Python, Go and Java with the installed clients, without their build tools. */
+/** Runs the example projects in Go and Java with the installed clients, without their build tools. */
 import { delimiter, join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { clientFolder, type Peer, skipOneUnless } from '../support/peers.ts'
-import { exampleIn, pythonPath } from './support/examples.ts'
+import { exampleIn } from './support/examples.ts'
 import { realSuite } from './support/real-suite.ts'
 
 type Language = {
@@ -23,13 +23,6 @@ const inParallel = ['enabled=true', 'mode.default=concurrent']
   .join(' ')
 
 const languages: Record<string, Language> = {
-  python: {
-    peers: ['python-clients', 'pytest'],
-    command: 'python3 -m pytest',
-    misspell: 's/"api": "Produce"/"topic": "ordrs"/; /"count"/d',
-    env: { PYTHONPATH: pythonPath('python', 'pytest') },
-    passed: /\b2 passed/,
-  },
   go: {
     peers: ['go-control'],
     // `tests/support/peers/clients.sh` has compiled it.

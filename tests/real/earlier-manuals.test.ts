@@ -6,10 +6,9 @@ import { spawnSync } from 'node:child_process'
 import { cpSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
-import { isBuildCurrent } from '../../build/sources.js'
 import { temporaryFolder } from '../support/folders.ts'
 import { clientFolder, node24, peersFolder, skipUnless } from '../support/peers.ts'
-import { cloneInto, createProject } from './package/project.ts'
+import { builtClone, createProject } from './package/project.ts'
 import { nestFiles, ofSharedCluster } from './package/recipes.ts'
 import { root, run } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
@@ -32,19 +31,9 @@ function git(...args: string[]): string | undefined {
   return status === 0 ? stdout : undefined
 }
 
-/** @returns a folder with a build of today's sources. Other suites may be using the checkout's `dist/` */
-async function built(): Promise<string> {
-  if (isBuildCurrent(root)) return root
-  const clone = temporaryFolder()
-  await cloneInto(clone)
-  symlinkSync(join(root, 'node_modules'), join(clone, 'node_modules'))
-  await run('npm', ['run', 'build'], { cwd: clone, isUnlimited: true })
-  return clone
-}
-
 test.before(async () => {
   await run('cp', ['-RP', `${clientFolder('frameworks')}/.`, project.folder])
-  const [from, installed] = [await built(), join(project.folder, 'node_modules/samsa')]
+  const [from, installed] = [await builtClone(), join(project.folder, 'node_modules/samsa')]
   for (const name of ['dist', 'package.json'])
     cpSync(join(from, name), join(installed, name), { recursive: true })
   symlinkSync(join(root, 'node_modules'), join(installed, 'node_modules'))

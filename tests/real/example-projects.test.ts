@@ -6,20 +6,6 @@ import { realSuite } from './support/real-suite.ts'
 
 const test = realSuite('the example projects')
 
-if (skipOneUnless('pytest', ['pytest']))
-  test('pytest passes in two processes, and refuses to share the cluster of samsa run', async () => {
-    const run = exampleIn('python')
-    await run('python3 -m venv .venv && .venv/bin/pip install -r requirements.txt pytest-xdist')
-    assert.match(await run('.venv/bin/pytest -n 2'), '2 passed')
-    const withoutSlash = `def test_path(samsa): assert samsa.post("reset") == samsa.post("/reset")`
-    assert.match(
-      await run(`echo '${withoutSlash}' > path.py && .venv/bin/pytest path.py`),
-      '1 passed',
-    )
-    const shared = await run('samsa run --control -- .venv/bin/pytest -n 2', 'fails')
-    assert.match(shared, 'run pytest -n without samsa run')
-  })
-
 if (skipOneUnless('go test', ['go']))
   test('go test passes, and fails if a fault has met nothing', async () => {
     const run = exampleIn('go')

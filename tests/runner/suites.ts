@@ -194,6 +194,8 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/check-frameworks.test.ts': { run: 'all', seconds: 500 },
   // It repeats control-languages.test.ts with the build tools.
   'tests/real/example-projects.test.ts': { run: 'all', seconds: 60 },
+  // It repeats python.test.ts with the installed wheel.
+  'tests/real/wheel.test.ts': { run: 'all', seconds: 150 },
   // It repeats the examples of package.test.ts in their earlier forms.
   'tests/real/earlier-manuals.test.ts': { run: 'all', seconds: 120 },
   'tests/real/check-examples.test.ts': { needs: 'waits', seconds: 70 },

@@ -4,6 +4,8 @@
  */
 import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { isBuildCurrent } from '../../../build/sources.js'
+import { temporaryFolder } from '../../support/folders.ts'
 import { root, run } from '../support/processes.ts'
 
 const notSources = new Set(['.git', '.cache', 'node_modules', 'dist', 'data'])
@@ -20,6 +22,16 @@ export async function cloneInto(folder: string): Promise<void> {
   await git('add', '--all')
   const author = ['-c', 'user.name=test', '-c', 'user.email=test@localhost']
   await git(...author, 'commit', '--quiet', '--message', 'sources')
+}
+
+/** @returns a folder with a build of today's sources. Other suites may be using the checkout's `dist/` */
+export async function builtClone(): Promise<string> {
+  if (isBuildCurrent(root)) return root
+  const clone = temporaryFolder()
+  await cloneInto(clone)
+  symlinkSync(join(root, 'node_modules'), join(clone, 'node_modules'))
+  await run('npm', ['run', 'build'], { cwd: clone, isUnlimited: true })
+  return clone
 }
 
 export type Project = {

@@ -1,0 +1,66 @@
+"""Sends requests to the control port of a cluster."""
+
+import json
+import os
+from collections.abc import Mapping
+from datetime import datetime, timedelta
+from http.client import HTTPConnection, HTTPException
+from typing import Any
+from urllib.parse import quote, urlencode, urlsplit
+
+# The cluster limits its own waits. This limit only guards against a process that hangs.
+HANG_SECONDS = 300
+
+
+class SamsaError(Exception):
+    """Samsa has refused something, or a wait has timed out. `code` names Kafka's error, if there is one."""
+
+    def __init__(self, message: str, code: str | None = None) -> None:
+        super().__init__(message)
+        self.code = code
+
+
+class Control:
+    """Each request has its own connection, so threads and forked processes may share this object."""
+
+    def __init__(self, url: str) -> None:
+        self.url = url
+
+    def __call__(self, method: str, /, *parts: str | int, **fields: object) -> Any:
+        __tracebackhide__ = True
+        path = "".join(f"/{quote(str(part), safe='')}" for part in parts)
+        given = in_api_terms(fields)
+        body = json.dumps(given, allow_nan=False).encode() if method == "POST" else None
+        query = "" if body else f"?{urlencode(given, doseq=True)}"
+        wait_ms = float(given.get("timeoutMs") or os.environ.get("SAMSA_WAIT_TIMEOUT_MS") or 0)
+        # Unlike urllib, this class ignores the proxies of the environment.
+        connection = HTTPConnection(urlsplit(self.url).netloc, timeout=HANG_SECONDS + wait_ms / 1000)
+        try:
+            connection.request(method, path + query, body)
+            response = connection.getresponse()
+            answer = json.load(response)
+        except (OSError, HTTPException) as error:
+            raise SamsaError(f"the cluster at {self.url} has not answered {method} {path}: {error}") from None
+        finally:
+            connection.close()
+        if response.status != 200:
+            raise SamsaError(answer["message"], answer.get("code"))
+        return answer
+
+
+def in_api_terms(fields: Mapping[str, object]) -> dict[str, Any]:
+    """Turns `timeout_ms` into `timeoutMs` and `from_` into `from`. Nested names are data, so they stay."""
+    return {_camel_case(name): _plain(value) for name, value in fields.items() if value is not None}
+
+
+def _camel_case(name: str) -> str:
+    first, *others = name.split("_")
+    return first + "".join(word.capitalize() for word in others)
+
+
+def _plain(value: object) -> object:
+    if isinstance(value, datetime):
+        return value.astimezone().isoformat(timespec="milliseconds")
+    if isinstance(value, timedelta):
+        return round(value.total_seconds() * 1000)
+    return value

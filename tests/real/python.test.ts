@@ -1,0 +1,36 @@
+/** Runs the quick tests of the Python package on its sources. `wheel.test.ts` runs all of them on the wheel. */
+import { delimiter, join } from 'node:path'
+import * as assert from 'uvu/assert'
+import { HANG_MS } from '../support/hang.ts'
+import { skipUnless } from '../support/peers.ts'
+import { exampleIn, pythonPath } from './support/examples.ts'
+import { root } from './support/processes.ts'
+import { realSuite } from './support/real-suite.ts'
+
+const test = realSuite('the plug-in for pytest')
+
+const project = () =>
+  exampleIn('python', {
+    PYTHONPATH: [join(root, 'python'), pythonPath('python', 'pytest')].join(delimiter),
+    PYTEST_PLUGINS: 'samsa.plugin',
+    SAMSA: 'samsa',
+    SAMSA_WAIT_TIMEOUT_MS: String(HANG_MS),
+  })
+
+test('the example starts its clusters, or takes that of samsa run', async () => {
+  const run = project()
+  assert.match(await run('python3 -m pytest'), /\b2 passed/)
+  const unmarked = 'python3 -m pytest -m "not samsa"'
+  assert.match(await run(`SAMSA=missing samsa run --control -- ${unmarked}`), /\b1 passed/)
+  assert.match(await run(`SAMSA=missing ${unmarked}`, 'fails'), 'SAMSA names missing')
+})
+
+test('the client controls a cluster, an unmet fault fails, and a fork keeps no cluster alive', async () => {
+  const run = project()
+  await run(`rm pyproject.toml && cp '${root}'tests/real/python/*.py .`)
+  const quick = '(test_client and not WholeCluster) or unmet or kill'
+  const files = 'test_client.py test_options.py test_lifetime.py'
+  assert.match(await run(`python3 -m pytest ${files} -k '${quick}'`), /\b16 passed/)
+})
+
+if (skipUnless('python-clients', 'pytest')) test.run()
