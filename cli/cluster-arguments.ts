@@ -1,5 +1,6 @@
 /** The common options of `samsa start` and `samsa run`, which describe a cluster. */
 import { resolve } from 'node:path'
+import type { Logger } from '../actors/ports/logger.ts'
 import { hostNamesOf, httpAddressOf } from '../runtime/config/console.ts'
 import type { SaslMechanism, SecurityProtocol } from '../runtime/config/listeners.ts'
 import { type LogLevel, streamLogger } from '../runtime/system/logging.ts'
@@ -49,6 +50,19 @@ async function releaseNamed(name: string): Promise<Pick<ClusterOptions, 'kafkaVe
   return { kafkaVersion: name }
 }
 
+async function loggerOf({ logLevel, json, control }: ClusterArguments): Promise<Logger> {
+  const log = lateLogger(
+    () => logLevel,
+    () => streamLogger(process.stderr, { level: 'debug', ...(json && { json: true }) }),
+  )
+  if (control === undefined) return log
+  // The kit's warnings give advice, as its errors do.
+  const { inHttpTerms } = await import('../testkit/control/advice.ts')
+  const { warn } = log
+  log.warn = (fields, message) => warn(fields, inHttpTerms(message))
+  return log
+}
+
 export const REGISTRY_PORT = '8081'
 
 /** Options that do nothing but set a configuration, which `--config` would replace. */
@@ -62,7 +76,7 @@ export async function clusterOptions(
   given: ClusterArguments,
   defaultPort = 0,
 ): Promise<ClusterOptions> {
-  const { brokers, controllers, port, racks, data, ephemeral, logLevel: level } = given
+  const { brokers, controllers, port, racks, data, ephemeral } = given
   const usage = { option: '--config', form: 'key=value, such as num.partitions=6' }
   const setup =
     typeof given.setup === 'string'
@@ -90,7 +104,6 @@ export async function clusterOptions(
   const schemaRegistry = registryAt === true ? usual : registryAt
   if (schemaRegistry) httpAddressOf('--schema-registry', schemaRegistry)
   const release = given.kafkaVersion === undefined ? {} : await releaseNamed(given.kafkaVersion)
-  const logs = { level: 'debug', ...(given.json && { json: true }) } as const
   return {
     ...(given.acls && { acls: [] }),
     ...setup,
@@ -111,9 +124,6 @@ export async function clusterOptions(
       saslMechanism: given.saslMechanism.toUpperCase() as SaslMechanism,
     }),
     keepAlive: true,
-    log: lateLogger(
-      () => level,
-      () => streamLogger(process.stderr, logs),
-    ),
+    log: await loggerOf(given),
   }
 }

@@ -14,6 +14,7 @@ import { hostAndPortOf } from '../../runtime/config/console.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { urlDecoded } from '../../transport/url-decoded.ts'
 import type { Cluster } from '../cluster/type.ts'
+import { inHttpTerms } from './advice.ts'
 import { inputOf } from './input.ts'
 import { limits } from './limits.ts'
 import { bytesOf, isListing } from './listing.ts'
@@ -78,6 +79,7 @@ function send(response: ServerResponse, chunks: Buffer[], status = 200, reason =
 
 function refuse({ response }: Exchange, why: unknown): void {
   const refusal = refusalOf(why)
+  refusal.message = inHttpTerms(refusal.message)
   // Many HTTP clients show the status line of an error, but not its body.
   const reason = refusal.message.slice(0, 500).replace(/[^ -~]/g, '?')
   send(response, jsonOf(refusal), statusOf(why), reason)

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert'
 import type { Cluster } from '../../../../cli/package/index.ts'
 import { startCluster } from '../../../../cli/package/index.ts'
 import { type ControlServer, serveControl } from '../../../../testkit/control/server.ts'
-import { type Operation, operationsOf, type Schema, sampleOf } from './operations.ts'
+import { inJavaScript, type Operation, operationsOf, type Schema, sampleOf } from './operations.ts'
 
 const test = suite('every operation of the control port')
 let cluster: Cluster
@@ -26,6 +26,7 @@ async function refusal({ method }: Operation, url: string, body?: unknown): Prom
   const answer = await fetch(control.url + url, { method, body: JSON.stringify(body) })
   const { message } = (await answer.json()) as { message: string }
   assert.is(answer.status, 400, `${method} ${url} ${JSON.stringify(body)}: ${message}`)
+  assert.not.match(message, inJavaScript, message)
   return message
 }
 

@@ -57,3 +57,6 @@ export async function operationsOf(control: string): Promise<Operation[]> {
     })),
   )
 }
+
+/** Finds advice that only a test in JavaScript could follow. */
+export const inJavaScript = /await |\w\(|Buffer|a function|(such as|write) [^;]*(\w: |[[ ]')/
