@@ -136,8 +136,9 @@ export function createRegistry(ports: RegistryPorts): SchemaRegistry {
       clusterId,
       takesNewFields,
     })
+    if (result === undefined) return { status: 204, body: undefined }
     // A caller in this process must not be able to change the state through the answer.
-    return { status: result === undefined ? 204 : 200, body: structuredClone(result) }
+    return { status: 200, body: JSON.parse(JSON.stringify(result)) }
   }
 
   return {

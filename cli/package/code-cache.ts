@@ -68,12 +68,16 @@ function loadFiles(entry: string, wrapperOf: (file: string) => Wrapper): unknown
 /**
  * Loads a bundle with the globals of a test runner's sandbox, and without a cache. The runner's own
  * `require` does not fit: after Jest's `resetModules`, a file that is loaded later would get a second core.
+ *
+ * @param variables take the place of the globals with these names
  */
-export const loadInSandbox = (entry: string): unknown =>
-  loadFiles(entry, (file) =>
+export const loadInSandbox = (entry: string, variables: object = {}): unknown =>
+  loadFiles(entry, (file) => {
+    const scope = `(${Object.keys(variables).join()}) => ${wrapped(sourceOf(file))}`
     // biome-ignore lint/security/noGlobalEval: node:vm cannot name the context of its caller
-    globalThis.eval(`${wrapped(sourceOf(file))}\n//# sourceURL=${pathToFileURL(file)}`),
-  )
+    const enter = globalThis.eval(`${scope}\n//# sourceURL=${pathToFileURL(file)}`)
+    return enter(...Object.values(variables))
+  })
 
 /**
  * @param use names a separate cache, for a use of the bundle that runs other functions

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { runInThisContext } from 'node:vm'
 import { loadCached, loadInSandbox } from './code-cache.ts'
 import type * as Library from './library.ts'
+import { globalsOfNode } from './sandbox-globals.ts'
 
 const file = join(__dirname, 'library.cjs')
 
@@ -11,7 +12,8 @@ function load(): typeof Library {
   // In a bundle that a user made of his program, the library is not a file.
   if (!existsSync(file)) return require('./library.cjs')
   // Jest runs each test file in a context with globals of its own, and the library belongs there.
-  if (runInThisContext('globalThis') !== globalThis) return loadInSandbox(file) as typeof Library
+  if (runInThisContext('globalThis') !== globalThis)
+    return loadInSandbox(file, globalsOfNode()) as typeof Library
   const { exports, keep } = loadCached(file, 'library')
   const library = exports as typeof Library
   library.onFirstClose(keep)

@@ -264,3 +264,7 @@ export function check<T>(shape: Shape<T>, given: unknown, call?: string): assert
   if (found === undefined) return
   throw new UserError(`${call === undefined ? '' : `${call}: `}${found.message}`)
 }
+
+/** Also true for a URL of jsdom, which has a class of its own. */
+export const isUrl = (given: unknown): given is URL =>
+  Object.prototype.toString.call(given) === '[object URL]'

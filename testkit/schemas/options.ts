@@ -3,6 +3,7 @@
 import * as v from 'valibot'
 import {
   isObject,
+  isUrl,
   list,
   name,
   named,
@@ -43,7 +44,7 @@ const versionFields = () => ({
   file: v.optional(
     tolerating<string | URL>(
       name('file'),
-      satisfying('a file: URL', (given) => given instanceof URL && given.protocol === 'file:'),
+      satisfying('a file: URL', (given) => isUrl(given) && given.protocol === 'file:'),
     ),
   ),
   /** Absent: the extension `.avsc` or `.proto` tells it, or else the content. */

@@ -11,6 +11,7 @@ import {
   unlessMissing,
 } from '../../runtime/client/schemas/registry.ts'
 import { readSource, type Source, sourceOf } from '../../runtime/client/schemas/source.ts'
+import { isUrl } from '../../runtime/config/shape.ts'
 import type { AskRegistry } from '../../runtime/schemas/common/rest.ts'
 import { prefixed, UserError } from '../../runtime/system/user-error.ts'
 import { type SchemasToRegister, subjectOf, type VersionOptions } from './options.ts'
@@ -27,7 +28,7 @@ export type RegisterSeeds = (ask: AskRegistry) => Promise<void>
 
 function versionOf(given: VersionOptions, where: string): Version {
   const { schema = '', schemaType, references = [] } = given
-  const file = given.file instanceof URL ? fileURLToPath(given.file) : given.file
+  const file = isUrl(given.file) ? fileURLToPath(given.file.href) : given.file
   const place = file === undefined ? where : `${where}: ${file}`
   try {
     if (file !== undefined) return { place, source: readSource(file, schemaType), references }

@@ -1,4 +1,5 @@
 /** Lets a test manage topics without a client of its own. */
+
 import * as v from 'valibot'
 import type { MetadataImage } from '../../actors/metadata/image.ts'
 import type { Client } from '../../runtime/client/client.ts'
@@ -12,6 +13,7 @@ import { produce } from '../../runtime/client/produce.ts'
 import {
   either,
   flag,
+  isUrl,
   list,
   named,
   type Optional,
@@ -36,7 +38,7 @@ import type { Until } from '../until/until.ts'
 /** Kafka's configurations. A list becomes a text with commas. */
 export function configuration(): Shape<Record<string, string | number | boolean>> {
   const value = either('a text, a number or a boolean', text(), v.number(), flag())
-  const written = satisfying('a text', (given) => typeof given === 'bigint' || given instanceof URL)
+  const written = satisfying('a text', (given) => typeof given === 'bigint' || isUrl(given))
   return named(
     tolerating(value, oneOrList(tolerating(value, written))),
     "an object such as { 'retention.ms': 1000 }",

@@ -12,6 +12,7 @@ import { until } from '../support/hang.ts'
 import { clientFolder, node24, peersFolder, skipUnless } from '../support/peers.ts'
 import { repeats } from '../support/run.ts'
 import { addImageTests } from './package/image.ts'
+import { underJsdom } from './package/jsdom.ts'
 import { cloneInto, createProject } from './package/project.ts'
 import {
   byTsJest,
@@ -485,6 +486,19 @@ test('NestJS runs the manual’s example with the runners of its new projects', 
   const jest = ['--experimental-vm-modules', 'node_modules/jest/bin/jest.js']
   await onNode24(...jest, '--config', 'jest-e2e.json')
 })
+
+if (repeats)
+  test('the library works where Jest and Vitest imitate a browser', async () => {
+    const web = createProject(join(scratch, 'web'))
+    await web.npm('install', 'jest', 'jest-environment-jsdom')
+    for (const name of ['samsa', 'kafkajs']) web.link(name, project.folder)
+    web.write('jsdom.test.js', underJsdom)
+    await web.npx('jest', '--env', 'jsdom', '--testTimeout', '60000')
+    project.link('jsdom', web.folder)
+    project.write('jsdom.test.js', underJsdom)
+    const options = ['--globals', '--environment', 'jsdom', '--testTimeout', '60000']
+    await project.npx('vitest', 'run', ...options, 'jsdom.test.js')
+  })
 
 test('the manual shows no example that was not run here', () => {
   assert.equal([...recipes.keys()].sort(), [...shown].sort())

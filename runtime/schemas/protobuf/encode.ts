@@ -1,4 +1,5 @@
 /** Turns Protobuf's JSON form into the bytes of a message. */
+
 import { create, fromJson, type JsonValue, toBinary } from '@bufbuild/protobuf'
 import { BinaryWriter } from '@bufbuild/protobuf/wire'
 import {
@@ -7,6 +8,7 @@ import {
   FieldDescriptorProto_Type as Type,
   ValueSchema,
 } from '@bufbuild/protobuf/wkt'
+import { isUint8Array } from '../../../transport/platform/values.ts'
 import { JsonNumber } from '../common/json-text.ts'
 import { DEPTH_MAX, InvalidValue } from '../common/schema.ts'
 import { isObject, isRealDay, isUnicode, wantedString } from '../common/values.ts'
@@ -137,7 +139,7 @@ function single(field: Field, value: unknown, at: At): Scalar {
 }
 
 function binaryOf(value: unknown, at: At): Buffer {
-  if (value instanceof Uint8Array) return bufferOf(value)
+  if (isUint8Array(value)) return bufferOf(value)
   const digits = typeof value === 'string' ? /^([\w+/-]*)={0,2}$/.exec(value)?.[1] : undefined
   if (digits !== undefined && digits.length % 4 !== 1) return Buffer.from(digits, 'base64')
   throw mismatch(at, 'a string in base64', value)
