@@ -39,7 +39,8 @@ async function ofBrokers(client: Client) {
   for (const { nodeId, host } of brokers.slice(0, 3)) {
     const url = await toldBy(client, nodeId, host)
     if (url === undefined) continue
-    const ask = askByHttp({ urls: [url], timeoutMs: PROBE_MS })
+    // The command has reached this host without a proxy.
+    const ask = askByHttp({ urls: [url], isDirect: true, timeoutMs: PROBE_MS })
     const { status, body } = await ask({ method: 'GET', path: '/v1/metadata/id' })
     const isConfirmed = Object(body).scope?.clusters?.['kafka-cluster'] === clusterId
     if (isConfirmed || status === 401) return { url, needsLogin: !isConfirmed }
@@ -75,7 +76,7 @@ export async function registryOfBrokers(client: Client): Promise<RegistryClient>
     throw new UserError(
       `the brokers know no Schema Registry; start Samsa with --schema-registry, or ${NAME_IT}`,
     )
-  if (!found.needsLogin) return clientOf({ urls: [found.url] })
+  if (!found.needsLogin) return clientOf({ urls: [found.url], isDirect: true })
   const withLogin = found.url.replace('//', '//USER:PASSWORD@')
   throw new UserError(`the Schema Registry needs a login; add --schema-registry ${withLogin}`)
 }

@@ -1,6 +1,7 @@
 /** `--ready`: asks a port, a URL or a command whether the application takes input. */
 import { once } from 'node:events'
 import { connect } from 'node:net'
+import { sendHttp } from '../../../runtime/system/http-request.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
 
 const ANSWER_WITHIN_MS = 5_000
@@ -15,9 +16,14 @@ async function askPort(host: string, port: number): Promise<boolean> {
 /** Any answer but a server's error shows that it works, even if the path is only for POST. */
 async function askUrl(url: string): Promise<boolean> {
   const signal = AbortSignal.timeout(ANSWER_WITHIN_MS)
-  const { status, body } = await fetch(url, { signal, redirect: 'manual' })
-  await body?.cancel()
-  return status < 500
+  // A proxy would answer in the place of an application that has not started.
+  const answer = await sendHttp(new URL(url), {
+    signal,
+    isDirect: true,
+    headers: { accept: '*/*' },
+  })
+  answer.destroy()
+  return Number(answer.statusCode) < 500
 }
 
 /** @throws UserError if it is no valid port or URL */

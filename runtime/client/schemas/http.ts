@@ -2,6 +2,7 @@
 import type { IncomingMessage } from 'node:http'
 import type { ConnectionOptions } from 'node:tls'
 import type { AskRegistry, RegistryAnswer, RegistryRequest } from '../../schemas/common/rest.ts'
+import { proxyAdvice, sendHttp } from '../../system/http-request.ts'
 import { RegistryError } from './registry.ts'
 
 export type RegistryAccess = {
@@ -15,6 +16,8 @@ export type RegistryAccess = {
   tls?: ConnectionOptions
   /** For each request. @default 30000 */
   timeoutMs?: number
+  /** Bypasses the proxy of the environment. */
+  isDirect?: boolean
 }
 
 const MEDIA_TYPE = 'application/vnd.schemaregistry.v1+json'
@@ -51,9 +54,10 @@ async function answerOf(response: IncomingMessage): Promise<RegistryAnswer> {
  * @returns the answer, or why there is none
  */
 async function send(url: string, access: RegistryAccess, { method, path, body }: RegistryRequest) {
-  const { origin, protocol, pathname } = new URL(url)
-  const { request } = await (protocol === 'https:' ? import('node:https') : import('node:http'))
-  const { timeoutMs = TIMEOUT_MS } = access
+  const { origin, pathname } = new URL(url)
+  const server = new URL(origin)
+  const { timeoutMs = TIMEOUT_MS, isDirect } = access
+  const advice = isDirect ? '' : proxyAdvice(server)
   const signal = AbortSignal.timeout(timeoutMs)
   const headers = {
     accept: `${MEDIA_TYPE}, application/json`,
@@ -63,14 +67,16 @@ async function send(url: string, access: RegistryAccess, { method, path, body }:
   const base = pathname.replace(/\/$/, '')
   const options = { ...access.tls, method, path: base + path, headers, signal }
   try {
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      request(origin, options, resolve).on('error', reject).end(JSON.stringify(body))
-    })
-    return await answerOf(response)
+    const response = await sendHttp(server, { ...options, isDirect, body: JSON.stringify(body) })
+    const answer = await answerOf(response)
+    // A registry explains its errors in JSON, and a proxy does not.
+    if (advice && answer.status >= 400 && answer.body === undefined)
+      throw new Error(`HTTP status ${answer.status}`)
+    return answer
   } catch (why) {
     const { message, code } = Object(why)
     const cause = signal.aborted ? `no answer in ${timeoutMs} ms` : message || code
-    return `cannot ask the Schema Registry at ${origin}${base} (${String(cause).trim()})`
+    return `cannot ask the Schema Registry at ${origin}${base} (${String(cause).trim()})${advice}`
   }
 }
 

@@ -11,11 +11,14 @@ import type { Logger } from '../../../actors/ports/logger.ts'
 import { misconfigured } from '../../config/config-error.ts'
 import { decodeText } from '../../config/file-text.ts'
 import type { KeySource } from '../../config/listener-sasl.ts'
+import { isOnThisMachine, proxyAdvice, sendHttp } from '../../system/http-request.ts'
 
 export type KeyPorts = { clock: Clock; log: Logger }
+type Answer = { status: number; body: AsyncIterable<Uint8Array> | null }
 
 const ANSWER_TIMEOUT_MS = 5_000
 const ANSWER_BYTES_MAX = 1024 * 1024
+const REDIRECTS_MAX = 20
 const FILE_REFRESH_MS = 1_000
 
 /** @throws ConfigError if a file cannot be used. A provider may start later than the node. */
@@ -45,7 +48,8 @@ export async function providerKeys(
     reading ??= read()
       .catch((error: Error) => {
         isFailing = true
-        log.warn({ setting, why: reasonOf(error) }, 'cannot read the keys of the identity provider')
+        const why = reasonOf(error) + proxyAdvice(url)
+        log.warn({ setting, why }, 'cannot read the keys of the identity provider')
       })
       .finally(() => {
         const wasQuiet = clock.monotonic() - notBefore > source.backoffMsMax
@@ -77,11 +81,22 @@ export async function providerKeys(
 const reasonOf = ({ name, message, cause }: Error): string =>
   name === 'SyntaxError' ? 'it is not JSON' : (cause as Error | undefined)?.message || message
 
+/** `fetch` cannot bypass a proxy, so it serves only for other machines. */
+async function answerAt(url: URL, signal: AbortSignal, redirects = 0): Promise<Answer> {
+  if (!isOnThisMachine(url)) return fetch(url, { signal })
+  const body = await sendHttp(url, { signal })
+  const { statusCode: status = 0, headers } = body
+  const isRedirect = status >= 300 && status < 400 && redirects < REDIRECTS_MAX
+  if (!isRedirect || headers.location === undefined) return { status, body }
+  body.destroy()
+  return answerAt(new URL(headers.location, url), signal, redirects + 1)
+}
+
 async function textAt(url: URL): Promise<string> {
   if (url.protocol === 'file:') return decodeText(await readFile(url)).text
   if (url.protocol === 'data:') return decodeURIComponent(url.href.slice(url.href.indexOf(',') + 1))
   if (url.username || url.password) throw new Error('the URL must not contain a user or a password')
-  const { ok, status, body } = await fetch(url, { signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS) })
+  const { status, body } = await answerAt(url, AbortSignal.timeout(ANSWER_TIMEOUT_MS))
   const chunks: Uint8Array[] = []
   let bytes = 0
   for await (const chunk of body ?? []) {
@@ -89,6 +104,6 @@ async function textAt(url: URL): Promise<string> {
     if (bytes > ANSWER_BYTES_MAX) throw new Error(`the answer exceeds ${ANSWER_BYTES_MAX} bytes`)
     chunks.push(chunk)
   }
-  if (!ok) throw new Error(`HTTP status ${status}`)
+  if (status >= 300) throw new Error(`HTTP status ${status}`)
   return Buffer.concat(chunks).toString()
 }
