@@ -1,6 +1,7 @@
 /** Lets the `samsa` command understand the lines that people know from Kafka's scripts. */
-import { readFileSync } from 'node:fs'
+
 import type { Command } from 'commander'
+import { readText } from '../runtime/config/file-text.ts'
 import { isScriptName } from './common/script-names.ts'
 import { type Spelling, type Spellings, tokensOf } from './common/spellings.ts'
 
@@ -17,8 +18,8 @@ const NESTED_FILES_MAX = 4
 function expanded(word: string, depth = 0): string[] {
   if (!word.startsWith('@') || depth === NESTED_FILES_MAX) return [word]
   try {
-    const lines = readFileSync(word.slice(1), 'utf8').split(/\r?\n/)
-    return lines.flatMap((line) => (line === '' ? [] : expanded(line, depth + 1)))
+    const lines = readText(word.slice(1)).split(/\r\n?|\n/)
+    return lines.flatMap((line) => (line.trim() === '' ? [] : expanded(line, depth + 1)))
   } catch {
     // It may be a value. If it is none, the command refuses it.
     return [word]

@@ -55,7 +55,7 @@ export async function runNode(
   })
   if (options.formatWith !== undefined) await formatOnce(config, options.formatWith)
   for (const warning of config.warnings) log.warn({}, warning)
-  if (options.validate) return (await import('./validate.ts')).validate(config)
+  if (options.validate) return (await import('./validate.ts')).validate(config, options)
   checkFormatted(config)
   const endWithoutLog = watchLostLog(config, log)
   const { promise: lacksLog, resolve: fail } = deferred<Error>()

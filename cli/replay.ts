@@ -25,8 +25,10 @@ function beginningOf(file: string): string {
 
 /** @throws UserError */
 export async function replay(file: string, { port }: { port: number }): Promise<void> {
+  const beginning = beginningOf(file)
+  if (beginning.includes('{\0"\0')) throw new UserError(`${file} is UTF-16; save it as UTF-8`)
   // The page checks the rest. This check also keeps a wrong file from being served.
-  if (!/"what": ?"trace"/.test(beginningOf(file))) {
+  if (!/"what": ?"trace"/.test(beginning)) {
     const advice = file.endsWith('.txt') ? 'give the file of the same name without .txt' : HOW_TO
     throw new UserError(`${file} is not a trace that the console can replay; ${advice}`)
   }

@@ -29,7 +29,7 @@ function checkNatsFiles({ config }: NodeConfig): void {
 }
 
 /** It opens no port and no log directory, because the node may run. @throws ConfigError */
-export function validate(node: NodeConfig): void {
+export function validate(node: NodeConfig, { json }: { json?: boolean }): void {
   const listeners = [...node.listeners.broker, ...node.listeners.controller]
   for (const { name } of listeners) {
     const { tls } = securityOf(node, name)
@@ -49,4 +49,8 @@ export function validate(node: NodeConfig): void {
     }
   }
   if (node.links.nats) checkNatsFiles(node)
+  const { nodeId, warnings } = node
+  const but = warnings.length === 1 ? ', with 1 warning' : `, with ${warnings.length} warnings`
+  const line = `the configuration of node ${nodeId} is valid${warnings.length === 0 ? '' : but}`
+  console.log(json ? JSON.stringify({ event: 'valid', node: nodeId, warnings }) : line)
 }

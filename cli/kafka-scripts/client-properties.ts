@@ -1,7 +1,8 @@
 /** The client properties of a call: from its file, its flags, and the JAAS file of `KAFKA_OPTS`. */
-import { readFileSync } from 'node:fs'
+
 import { readClientFile } from '../../runtime/client/client-file.ts'
 import { securityOf } from '../../runtime/client/security.ts'
+import { readText } from '../../runtime/config/file-text.ts'
 import { jaasLineOf, loginSectionsOf } from '../../runtime/config/jaas.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { errorMessage } from '../../transport/error-message.ts'
@@ -17,7 +18,7 @@ function withLogin(properties: Properties): Properties {
   if (file === undefined || !needsLogin) return properties
   let text: string
   try {
-    text = readFileSync(file, 'utf8')
+    text = readText(file)
   } catch (cause) {
     throw new UserError(`KAFKA_OPTS: cannot read ${file}: ${errorMessage(cause)}`, { cause })
   }

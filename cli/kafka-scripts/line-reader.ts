@@ -67,8 +67,12 @@ function cutAtReturns(line: Buffer): Buffer[] {
   return parts.map((part) => Buffer.from(part, 'latin1'))
 }
 
+/** Kafka's script stores these bytes too, and says nothing. */
+const MARKED =
+  'warning: the input begins with a byte-order mark, and is written as it is; save it as UTF-8 without the mark, or use samsa produce'
+
 /** After a signal, the lines that have arrived are still given out, but no line that is only begun. */
-export function inputOf({ input, onSignal }: Terminal) {
+export function inputOf({ input, onSignal, warn }: Terminal) {
   let isStopped = false
   let giveUp = () => {}
   onSignal(() => {
@@ -77,7 +81,7 @@ export function inputOf({ input, onSignal }: Terminal) {
   })
   async function* lines(): AsyncGenerator<Buffer[], void> {
     const all = plainLinesOf(input())
-    for (let isLast = false; !isLast; ) {
+    for (let isFirst = true, isLast = false; !isLast; isFirst = false) {
       isLast = isStopped
       const some = await new Promise<Buffer[] | undefined>((resolve, reject) => {
         giveUp = () => void nextTurn().then(() => resolve(undefined))
@@ -85,6 +89,7 @@ export function inputOf({ input, onSignal }: Terminal) {
         if (isStopped) giveUp()
       })
       if (some === undefined) return
+      if (isFirst && /^(efbbbf|fffe|feff)/.test(some[0]?.toString('hex', 0, 3) ?? '')) warn(MARKED)
       yield some.flatMap(cutAtReturns)
     }
   }

@@ -1,5 +1,5 @@
 /** The CSV that `kafka-consumer-groups` writes with `--export`, and reads with `--from-file`. */
-import { readFileSync } from 'node:fs'
+import { readText } from '../../runtime/config/file-text.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { errorMessage } from '../../transport/error-message.ts'
 import { integerOf } from './arguments.ts'
@@ -13,14 +13,27 @@ const quoted = (text: string): string =>
 export const csvLine = (cells: readonly (string | number)[]): string =>
   cells.map((cell) => quoted(String(cell))).join()
 
-const cellsIn = (line: string): string[] =>
-  [...`${line},`.matchAll(/"((?:[^"]|"")*)",|([^,]*),/gy)].map(
-    ([, inQuotes, plain = '']) => inQuotes?.replaceAll('""', '"') ?? plain,
-  )
+/** Spreadsheets use semicolons where the comma is the decimal sign, and tabs for Unicode text. */
+const CELLS = [...',;\t'].map((end) => ({
+  end,
+  pattern: new RegExp(` *"((?:[^"]|"")*)" *${end}|([^${end}]*)${end}`, 'gy'),
+}))
+const HEADER = /^(group,)?topic,partition,(new-)?offset$/i
+
+/** A group's name may contain each of the separators, but a topic's name may not. */
+function cellsIn(line: string): string[] {
+  const readings = CELLS.map(({ end, pattern }) => {
+    const cells = [...(line.trimEnd() + end).matchAll(pattern)].map(
+      ([, inQuotes, plain = '']) => inQuotes?.replaceAll('""', '"') ?? plain.trim(),
+    )
+    return cells.slice(0, cells.findLastIndex((cell) => cell !== '') + 1)
+  }).filter((cells) => /^[\w.-]+$/.test(cells.at(-3) ?? ''))
+  return readings.find((cells) => /^\d+$/.test(cells.at(-2) ?? '')) ?? readings[0] ?? []
+}
 
 function textOf(file: string): string {
   try {
-    return readFileSync(file, 'utf8')
+    return readText(file)
   } catch (cause) {
     throw new UserError(`cannot read ${file}: ${errorMessage(cause)}`, { cause })
   }
@@ -31,24 +44,25 @@ function textOf(file: string): string {
  * @throws UserError
  */
 export function readOffsets(file: string, groups: readonly string[]): SavedOffset[] {
-  return textOf(file)
-    .split(/\r?\n/)
-    .flatMap((line, at) => {
-      if (line.trim() === '') return []
-      const place = `${file}, line ${at + 1}`
-      const given = cellsIn(line)
-      const cells = given.length === 3 && groups.length === 1 ? [...groups, ...given] : given
-      if (cells.length !== 4) {
-        throw new UserError(
-          `${place}: write group,topic,partition,offset, or with one --group topic,partition,offset`,
-        )
-      }
-      const [group = '', topic = '', partition = '', offset = ''] = cells
-      return {
-        group,
-        topic,
-        partition: integerOf(partition, `${place}: the partition`),
-        offset: integerOf(offset, `${place}: the offset`, 0, Number.POSITIVE_INFINITY),
-      }
-    })
+  const text = textOf(file)
+  if (text.includes('\0')) throw new UserError(`${file} is not a text file; save it as CSV`)
+  return text.split(/\r\n?|\n/).flatMap((line, at) => {
+    if (/^([\s,;"]*|sep=.\s*)$/.test(line)) return []
+    const place = `${file}, line ${at + 1}`
+    const given = cellsIn(line)
+    if (HEADER.test(given.join())) return []
+    const cells = given.length === 3 && groups.length === 1 ? [...groups, ...given] : given
+    if (cells.length !== 4) {
+      throw new UserError(
+        `${place}: write group,topic,partition,offset, or with one --group topic,partition,offset`,
+      )
+    }
+    const [group = '', topic = '', partition = '', offset = ''] = cells
+    return {
+      group,
+      topic,
+      partition: integerOf(partition, `${place}: the partition`),
+      offset: integerOf(offset, `${place}: the offset`, 0, Number.POSITIVE_INFINITY),
+    }
+  })
 }

@@ -6,7 +6,7 @@
  * As in Kafka, a reference without a value stays as it is written. There is a warning for it.
  */
 
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, statSync } from 'node:fs'
 import { isAbsolute, join, normalize, sep } from 'node:path'
 import { errorMessage } from '../../transport/error-message.ts'
 import { misconfigured } from './config-error.ts'
@@ -84,7 +84,7 @@ function folders(parameters: Parameters): Provider {
     if (path === '' || !allows(path) || !existsSync(path)) return nothing
     try {
       const names = readdirSync(path).filter((name) => statSync(join(path, name)).isFile())
-      return new Map(names.map((name) => [name, readFileSync(join(path, name), 'utf8')]))
+      return new Map(names.map((name) => [name, readText(join(path, name))]))
     } catch (error) {
       return misconfigured(`${parameters.name}: cannot read ${path}: ${errorMessage(error)}`)
     }
@@ -126,9 +126,21 @@ const reference =
       /\$\{([^}:]*):(?:((?:[a-z]:[\\/])?[^}]*?):)?([^}]*?)\}/gi
     : /\$\{([^}:]*):(?:([^}]*?):)?([^}]*?)\}/g
 
-/** Kafka takes these characters for the password itself, and so everybody can guess it. */
-const hasVariableAsSecret = (name: string, text: string): boolean =>
-  /(password|secret|token|jaas\.config)$/.test(name) && /\$\{[a-z_][\w.]*(:[^}]*)?\}/i.test(text)
+const isSecret = (name: string): boolean => /(password|secret|token|jaas\.config)$/.test(name)
+const isPath = (name: string): boolean => /\.(dirs?|location|file)$/.test(name)
+
+/**
+ * As in Kafka, a variable of the shell stays as it is. So everybody can guess such a password, and the
+ * data lies in a folder with that name. The warning shows no value, because it may be a secret.
+ */
+function variableWarning(name: string, text: string): string | undefined {
+  // In the rules for principals, this form names a group of a regular expression.
+  const hasBraces = /\$\{[a-z_][\w.]*([:?-][^}]*)?\}/i.test(text) && !name.endsWith('.rules')
+  const [bare] = (isPath(name) && /\$[A-Z_]{2}\w*|%[A-Za-z_]\w{2,}%/.exec(text)) || []
+  if (!hasBraces && bare === undefined) return undefined
+  const meaning = isSecret(name) ? 'the secret itself' : 'a part of the value'
+  return `${name}: ${bare ?? `\${...}`} is not replaced, and counts as ${meaning}; for a variable, write \${env:NAME} and set config.providers=env and config.providers.env.class=${PREFIX}EnvVarConfigProvider`
+}
 
 /** @throws ConfigError */
 export function resolveReferences(properties: Properties): Resolved {
@@ -143,17 +155,16 @@ export function resolveReferences(properties: Properties): Resolved {
     return values
   }
   const resolved = [...properties].map(([name, text]): [string, string] => {
-    if (!text.includes('${')) return [name, text]
-    if (hasVariableAsSecret(name, providers.size === 0 ? text : text.replace(reference, ''))) {
-      warnings.push(
-        `${name}: \${...} is not replaced, and counts as the secret itself; for a variable, write \${env:NAME} and set config.providers=env and config.providers.env.class=${PREFIX}EnvVarConfigProvider`,
-      )
-    }
+    if (!/[$%]/.test(text)) return [name, text]
+    const warning = variableWarning(name, providers.size === 0 ? text : text.replace(reference, ''))
+    if (warning !== undefined) warnings.push(warning)
     if (providers.size === 0) return [name, text]
     const value = text.replace(reference, (written, provider, path = '', key) => {
       const found = valuesAt(provider, path).get(key)
       if (found === undefined)
         warnings.push(`${name}: ${written} has no value and stays as it is written`)
+      else if (isSecret(name) && /^.*\r\n$/.test(found) && written === text)
+        warnings.push(`${name}: the file of ${written} ends in a line break, which counts`)
       return found ?? written
     })
     if (value !== text) references.set(name, text)

@@ -14,6 +14,7 @@ import { endOf, start } from '../../real/support/processes.ts'
 import { HANG_MS, until, within } from '../../support/hang.ts'
 import { freePorts } from '../../support/ports.ts'
 import { samsaArgs } from '../../support/samsa.ts'
+import { asUtf16, saved } from './support/saved-files.ts'
 import { script, startScript } from './support/scripts.ts'
 
 const test = suite('Kafka’s scripts')
@@ -179,7 +180,7 @@ test('logins come from files, flags or KAFKA_OPTS, and a refusal ends the wait',
 
   const list = `kafka-topics ${there} --list --command-config`
   const env = {
-    KAFKA_OPTS: `-Xmx1g -Djava.security.auth.login.config=${fileWith('jaas', `KafkaClient { ${jaas} };`)}`,
+    KAFKA_OPTS: `-Xmx1g -Djava.security.auth.login.config=${saved('jaas', asUtf16(`KafkaClient { ${jaas} };`))}`,
   }
   const listing = start(process.execPath, [...samsaArgs, 'script', ...list.split(' '), part], {
     env,
@@ -269,6 +270,14 @@ test('a few lines without keys keep their order in a topic with many partitions'
 
 const valuesIn = async (topic: string, on = cluster) =>
   (await on.records(topic)).map((record) => record.text())
+
+test('the producer keeps a byte-order mark as Kafka does, and says so', async () => {
+  const write = (input: string) => script(`kafka-console-producer ${at} --topic marked`, { input })
+  await cluster.createTopic('marked', { partitions: 1 })
+  assert.match((await write('\ufeffa\r\n')).errors, 'byte-order mark')
+  assert.is((await write('b\r\n')).errors, '')
+  assert.equal(await valuesIn('marked'), ['\ufeffa', 'b'])
+})
 
 test('the producer goes on after a refused record unless it is --sync, and ends with 1', async () => {
   await cluster.createTopic('small', { config: { 'max.message.bytes': '100' } })

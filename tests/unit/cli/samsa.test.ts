@@ -8,6 +8,7 @@ import * as assert from 'uvu/assert'
 import { temporaryFolder } from '../../support/folders.ts'
 import { samsaArgs } from '../../support/samsa.ts'
 import { hasNatsServer, natsServer } from '../transport/links/nats-server.ts'
+import { asUtf16, saved } from './support/saved-files.ts'
 
 const test = suite('samsa')
 
@@ -75,12 +76,30 @@ test('format reports its work, and refuses a formatted folder', async () => {
   assert.match(oneLine(await samsa('format', '-c', path)), '--cluster-id')
 })
 
+test('node --validate says that a file is valid, and warns of a variable in it', async () => {
+  const validate = (more: string) =>
+    samsa(
+      'node',
+      '--validate',
+      file('valid.properties', `${broker(11).replace(/^log\.dirs=.*$/m, '')}\n${more}\n`),
+    )
+  assert.is((await validate('log.dirs=/data')).out, 'the configuration of node 11 is valid\n')
+  const { out, err } = await validate(`log.dirs=\${DATA_DIR}`)
+  assert.is(out, 'the configuration of node 11 is valid, with 1 warning\n')
+  assert.match(err, /valid.properties:\d+: log.dirs: .* is not replaced/)
+})
+
+test('replay names the encoding of a trace that PowerShell has copied', async () => {
+  const trace = saved('trace.jsonl', asUtf16('{"what":"trace"}\n'))
+  assert.match(oneLine(await samsa('replay', trace)), 'is UTF-16; save it as UTF-8')
+})
+
 test('format and node take the spellings of Kafka’s scripts', async () => {
   const id = '-AAAAAAAQACAAAAAAAAAAQ'
   const path = file('ten.properties', broker(10))
   const first = await samsa('format', `-t=${id}`, '--conf', path, '--')
   assert.is(first.out, `formatted ${join(folder, 'data-10')} for cluster ${id}\n`)
-  const again = await samsa('format', `@${file('arguments', `-gt\n${id}\n-c${path}\n`)}`)
+  const again = await samsa('format', `@${saved('arguments', asUtf16(`-gt\n${id}\n-c${path}\n`))}`)
   assert.is(again.out, 'everything is formatted already\n')
   assert.match((await samsa('format', '-c', path, '--i')).err, "unknown option '--i'")
   const node = await samsa('node', path, '-override=num.partitions=many')

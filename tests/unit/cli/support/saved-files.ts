@@ -16,3 +16,7 @@ export function saved(name: string, content: string | Buffer): string {
 /** The message of the failure, with paths relative to the folder. */
 export const refusal = async (work: Promise<unknown>): Promise<string> =>
   (await failureOf(work)).replaceAll(join(folder, '/'), '')
+
+/** As Windows PowerShell writes the output of a command to a file. */
+export const asUtf16 = (text: string): Buffer =>
+  Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')

@@ -6,6 +6,7 @@ import { credsAuthenticator, nkeys } from 'nats'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { secretIn } from '../../../../cli/container/variables.ts'
+import { readOffsets as readCsv } from '../../../../cli/kafka-scripts/offsets-csv.ts'
 import { readText, trimmedLines } from '../../../../runtime/config/file-text.ts'
 import { loginSectionsOf } from '../../../../runtime/config/jaas.ts'
 import { trustedIn } from '../../../../runtime/config/key-store.ts'
@@ -107,6 +108,58 @@ test('a variable that stays in a password causes a warning that does not show it
     assert.is(properties.get('ssl.key.password'), value)
     assert.match(warnings.join(), /^ssl.key.password: .*config.providers/)
     assert.not.match(warnings.join(), 'SECRET')
+  }
+})
+
+test('a variable of a shell causes a warning in any value, but a group of a rule does not', () => {
+  const warningsOf = (name: string, value: string) =>
+    resolveReferences(new Map([[name, value]])).warnings.join()
+  for (const value of [`\${DATA}`, `/a,\${DATA:-/b}`, `\${env:DATA}`, '$DATA/a', '%AppData%/a'])
+    assert.match(warningsOf('log.dirs', value), /^log.dirs: .* is not replaced/)
+  assert.match(warningsOf('broker.rack', `\${ZONE}`), 'is not replaced')
+  assert.is(warningsOf('log.dirs', '//server/d$/kafka'), '')
+  assert.is(warningsOf('ssl.key.password', 'a$BC'), '')
+  assert.is(warningsOf('ssl.principal.mapping.rules', `RULE:CN=(?<name>.*)/\${name}/`), '')
+})
+
+test('a secret in a folder is decoded, and the line break of Windows is named', () => {
+  const properties = Object.entries({
+    'config.providers': 'dir',
+    'config.providers.dir.class': 'org.apache.kafka.common.config.provider.DirectoryConfigProvider',
+    'nats.password': `\${dir:${folder}:password}`,
+  })
+  writeFileSync(join(folder, 'password'), '\ufeffgeheim\r\n', 'utf16le')
+  const resolved = resolveReferences(new Map(properties))
+  assert.is(resolved.properties.get('nats.password'), 'geheim\r\n')
+  assert.match(resolved.warnings.join(), 'ends in a line break')
+})
+
+test('exported offsets are the same after a spreadsheet has saved them', () => {
+  const expected = [
+    { group: 'a;ü', topic: 'orders', partition: 0, offset: 5 },
+    { group: 'b,c,d', topic: 'orders', partition: 1, offset: 7 },
+  ]
+  for (const text of [
+    'a;ü,orders,0,5\n"b,c,d",orders,1,7\n',
+    'sep=;\n"a;ü";orders;0;5;;\n;;;;;\nb,c,d;orders;1;7;;\n',
+    'Group\tTopic\tPartition\tOffset\na;ü\torders\t0\t5\nb,c,d\torders\t1\t7\n',
+    '"a;ü", "orders", "0", "5"\n"b,c,d", orders, 1, 7\n',
+  ]) {
+    for (const file of savings('offsets.csv', text)) assert.equal(readCsv(file, []), expected)
+  }
+})
+
+test('an offset that a spreadsheet has rounded, grouped or lost is refused with its line', () => {
+  for (const line of [
+    'a,0,1.23E+11',
+    'a;0;1,23E+11',
+    'a,0,"1,234"',
+    'a;0;1.234',
+    'a;0;1,234,567',
+    'g,a,0,',
+  ]) {
+    for (const file of savings('offsets.csv', `a,1,1\n${line}\n`))
+      assert.throws(() => readCsv(file, ['g']), /line 2: /, line)
   }
 })
 
