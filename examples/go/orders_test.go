@@ -23,7 +23,7 @@ func order(t *testing.T, samsa *Samsa) func(string) {
 }
 
 func requireOrders(t *testing.T, samsa *Samsa, count int) {
-	if records := samsa.Get("/topics/orders/records")["records"].([]any); len(records) != count {
+	if records := samsa.Records("orders"); len(records) != count {
 		t.Fatal(records)
 	}
 }

@@ -198,6 +198,8 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/wheel.test.ts': { run: 'all', seconds: 150 },
   // It repeats the recipes of package.test.ts, and interrupts them.
   'tests/real/runner-ends.test.ts': { run: 'all', seconds: 40 },
+  // control-languages.test.ts runs the examples of these two languages.
+  'tests/real/java-and-go.test.ts': { run: 'all', seconds: 120 },
   // It repeats the examples of package.test.ts in their earlier forms.
   'tests/real/earlier-manuals.test.ts': { run: 'all', seconds: 120 },
   'tests/real/check-examples.test.ts': { needs: 'waits', seconds: 70 },

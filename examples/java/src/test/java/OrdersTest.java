@@ -17,10 +17,10 @@ class OrdersTest {
         samsa.post("/faults", """
             {"match": {"api": "Produce"}, "effect": {"disconnect": "after"}}""");
 
-        Map<String, Object> config = Map.of("bootstrap.servers", samsa.brokers());
-        try (var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+        try (var producer = new KafkaProducer<>(samsa.config(), new StringSerializer(), new StringSerializer())) {
             assertEquals(0, producer.send(new ProducerRecord<>("orders", "a book")).get().offset());
         }
+        assertEquals(List.of("a book"), samsa.records("orders").stream().map(order -> order.value()).toList());
     }
 
     @Test
@@ -32,8 +32,8 @@ class OrdersTest {
         samsa.post("/topics/orders/records", """
             {"records": [{"value": "a lamp"}]}""");
 
-        Map<String, Object> config = Map.of(
-            "bootstrap.servers", samsa.brokers(), "group.id", "shipping", "auto.offset.reset", "earliest");
+        var config = samsa.config();
+        config.putAll(Map.of("group.id", "shipping", "auto.offset.reset", "earliest"));
         try (var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
             consumer.subscribe(List.of("orders"));
             assertEquals("a lamp", consumer.poll(Duration.ofSeconds(30)).iterator().next().value());
