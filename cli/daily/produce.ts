@@ -1,4 +1,5 @@
 /** `samsa produce`: writes records from arguments, standard input or files. */
+import { isUtf8 } from 'node:buffer'
 import { createReadStream, readFileSync, statSync } from 'node:fs'
 import type { Readable } from 'node:stream'
 import { grouped } from '../../actors/common/lists.ts'
@@ -129,12 +130,28 @@ const warningOfIndents =
     return parse(line, number)
   }
 
+/** Excel saves CSV in the code page of Windows. But lines may also be binary on purpose. */
+function warningOfEncoding(parse: Parse): Parse {
+  let hasWarned = false
+  return (line, number) => {
+    if (!hasWarned && !isUtf8(line)) {
+      hasWarned = true
+      warn(`line ${number} is not UTF-8, and is written as it is; if it is text, save it as UTF-8`)
+    }
+    return parse(line, number)
+  }
+}
+
 function recordsOfStream(stream: Readable, command: ProduceCommand, parse: Parse) {
   const { fromJson, subject, keySeparator } = command
   const lines = linesOf(stream, returnsOnly(command))
   return fromJson || (subject !== undefined && keySeparator === undefined)
     ? recordsIn(withJsonOnOneLine(lines), parse, isEncoded(command))
-    : recordsIn(lines, warningOfIndents(parse), isEncoded(command))
+    : recordsIn(
+        lines,
+        warningOfIndents(isEncoded(command) ? parse : warningOfEncoding(parse)),
+        isEncoded(command),
+      )
 }
 
 /** @throws UserError, before anything is written */

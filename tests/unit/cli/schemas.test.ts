@@ -111,6 +111,15 @@ test('indented JSON is one record with a subject, and causes a warning without o
   assert.is((await cluster.records('unjoined')).length, 6)
 })
 
+test('lines in the code page of Windows keep their bytes, with one warning', async () => {
+  const file = join(folder, 'cities.csv')
+  writeFileSync(file, 'Bern\r\nZürich\r\nGenève\r\n', 'latin1')
+  const { errors } = await samsa(`produce cities -f ${file}`)
+  assert.match(errors.join('\n'), /^warning: line 2 is not UTF-8[^\n]*$/)
+  const cities = (await cluster.records('cities')).map(({ value }) => value?.toString('latin1'))
+  assert.equal(cities.sort(), ['Bern', 'Genève', 'Zürich'])
+})
+
 test('bytes that cannot be decoded are printed as they are, with one warning', async () => {
   const pill = { value: Buffer.from('\0\0\0\0cake') }
   await cluster.produce('pills', [pill, { value: 'plain' }, pill])
