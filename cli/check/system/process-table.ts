@@ -5,6 +5,8 @@ import type { ProcessGroup } from '../common/ports.ts'
 
 const MS_OF_TICK = 10
 const LISTENING = '0A'
+/** The table of all sockets takes milliseconds to read. It is reused while no socket is new, but an old one may begin to listen. */
+const REUSES_MAX = 10
 
 /** A process may end at any moment, and other systems have no /proc. */
 function orElse<T>(fallback: T, read: () => T): T {
@@ -29,14 +31,17 @@ export function nameOfCommand(words: readonly string[]): string {
 
 const nameOfProcess = (pid: string) => nameOfCommand(textOf(`${pid}/cmdline`).split('\0'))
 
-function socketsOf(pids: readonly string[]) {
-  const owners = new Map<string, string>()
-  for (const pid of pids)
-    for (const file of namesIn(`${pid}/fd`))
-      owners.set(
-        orElse('', () => readlinkSync(`/proc/${pid}/fd/${file}`)),
-        pid,
-      )
+/** The process of each open socket, by a name such as `socket:[123]`. */
+function ownersIn(pids: readonly string[]): Map<string, string> {
+  const files = pids.flatMap((pid) =>
+    namesIn(`${pid}/fd`).map(
+      (file) => [orElse('', () => readlinkSync(`/proc/${pid}/fd/${file}`)), pid] as const,
+    ),
+  )
+  return new Map(files.filter(([name]) => name.startsWith('socket:')))
+}
+
+function socketsOf(owners: ReadonlyMap<string, string>) {
   return `${textOf('net/tcp')}${textOf('net/tcp6')}`.split('\n').flatMap((line) => {
     const columns = line.trim().split(/ +/, 10)
     const pid = owners.get(`socket:[${columns[9]}]`)
@@ -60,13 +65,21 @@ export function watchGroup(leader: number | undefined): ProcessGroup {
       others.add(pid)
       return []
     })
-  const sockets = () => socketsOf(members().map(({ pid }) => pid))
+  const owners = () => ownersIn(members().map(({ pid }) => pid))
+  let latest = { names: '', reuses: 0, sockets: [] as ReturnType<typeof socketsOf> }
+  function sockets() {
+    const now = owners()
+    const names = [...now.keys()].join()
+    if (names !== latest.names || latest.reuses++ === REUSES_MAX)
+      latest = { names, reuses: 0, sockets: socketsOf(now) }
+    return latest.sockets
+  }
   return {
     names: () => members().map(({ pid }) => nameOfProcess(pid)),
     isOffline: () => members().length > 0 && sockets().length === 0,
     listeningPorts: () => sockets().flatMap(({ port, isListening }) => (isListening ? port : [])),
     ownerOf(port) {
-      const socket = sockets().find((each) => each.port === port)
+      const socket = socketsOf(owners()).find((each) => each.port === port)
       return socket && nameOfProcess(socket.pid)
     },
     cpuMs: () => members().reduce((sum, { ticks }) => sum + MS_OF_TICK * ticks, 0),
