@@ -23,7 +23,7 @@ export type FaultKind = {
   fits?: Ask<boolean>
   /** Why this application or cluster cannot have it. */
   whyNot?: Ask<string | undefined>
-  /** The requests make a finding likely, so it goes first. */
+  /** The requests make a finding likely, so it goes first, and to more places. */
   isSuggested?: Ask<boolean>
   /** What happens to the request beside being held. */
   effect?(api: PlaceApi): FaultEffect

@@ -54,11 +54,11 @@ const inTurns = <T>(lists: readonly T[][]): T[] =>
     .sort((a, b) => a.turn - b.turn)
     .map(({ item }) => item)
 
-function placesOf(name: FaultName, { settings }: Check, baseline: Baseline) {
+function placesOf(name: FaultName, check: Check, baseline: Baseline) {
   const kind = faultKinds[name]
   const positions = {
     ...kind.required,
-    ...(settings.expect === 'exactly-once' && kind.requiredIfExact),
+    ...(check.settings.expect === 'exactly-once' && kind.requiredIfExact),
   }
   const all = kind.at.flatMap((api) => baseline.series.filter((each) => each.api === api))
   const inputs = baseline.acknowledged || baseline.input.length
@@ -67,8 +67,12 @@ function placesOf(name: FaultName, { settings }: Check, baseline: Baseline) {
       planned(name, series.api, series.name, nth),
     )
   const main = all.filter(({ api, isOptional }) => api in positions && !isOptional)
+  // A finding is likely then, and one run that misses it must not become a pass.
+  const more: Position[] = kind.isSuggested?.(check, baseline) ? ['first', 'last'] : []
   const likely = inTurns(
-    main.map((series) => (positions[series.api] ?? []).flatMap((each) => at(each)(series))),
+    main.map((series) =>
+      [...(positions[series.api] ?? []), ...more].flatMap((each) => at(each)(series)),
+    ),
   )
   const middles = all.flatMap(at('middle'))
   return {

@@ -20,7 +20,7 @@ export type Held = Check & {
   /** Notes the step that does the harm. */
   noteFault(text: string): void
   release(): void
-  /** Waits until the application is quiet for so long. A repetition waits longer. */
+  /** Waits until the application is quiet for so long. A slow application and a repetition get longer. */
   quiet(ms: number, isEnough?: () => boolean): Promise<unknown>
   /** Waits until the output is complete, or the application has stopped working. */
   finishWork(): Promise<unknown>
@@ -62,7 +62,12 @@ const serverOf = ({ place }: Held) => (place.api === 'Proxy' ? 'the server' : 't
 /** For sentences that do not name the program already. */
 const whoseRequest = ({ place, request }: Held) =>
   place.by ? `${place.by}'s ${requestInWords(place)}` : request
-const awaitDone = ({ run, place }: Held) => run.until(() => place.isDone, LATE_MS)
+
+async function awaitDone({ run, place }: Held): Promise<void> {
+  await run.until(() => place.isDone, BROKER_WITHIN_MS)
+  run.journal.noteActivity('the end of the held request')
+}
+
 const otherBroker = ({ kit }: Check, node: number): number =>
   kit.running().find((id) => id !== node) ?? node
 
@@ -236,11 +241,16 @@ export async function moveCoordinatorsFrom(check: Check, { groups }: Baseline, n
 export async function killLeader(held: Held): Promise<void> {
   const { cluster, kit, run, place, noteFault, release } = held
   const ids = cluster.nodes.map(({ id }) => id)
+  // Without a follower in the ISR, the leader would come back with the write.
+  await cluster.until.inSync(undefined, { timeoutMs: BROKER_WITHIN_MS })
   run.journal.tell(
     `broker ${place.node} is cut off from its followers, and gets ${whoseRequest(held)}`,
   )
   cluster.network.partition([[place.node], ids.filter((id) => id !== place.node)])
   release()
+  // A client that gets no answer sends the write again, which would hide the loss.
+  if (place.to.some((topic) => run.journal.producers.get(topic)?.acks !== 'all'))
+    await awaitDone(held)
   await held.quiet(BRIEFLY_MS)
   noteFault(`broker ${place.node} dies, and a follower without that write becomes the leader`)
   cluster.node(place.node).kill()

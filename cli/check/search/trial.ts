@@ -129,8 +129,15 @@ async function play(trial: Trial, run: Run): Promise<Outcome> {
       journal.add({ kind: 'fault' })
       journal.tell(text)
     },
-    quiet: (ms, isEnough = () => false) =>
-      run.until(() => journal.quietMs() >= factor * ms || isEnough(), 2 * ms + HOLD_SLACK_MS),
+    quiet(ms, isEnough = () => false) {
+      // On a crowded machine, each step of the application takes longer.
+      const quietMs =
+        factor * ms + Math.min(Math.max(journal.gaps.writeMs, baseline.gaps.writeMs), HOLD_SLACK_MS)
+      return run.until(
+        () => journal.quietMs() >= quietMs || isEnough(),
+        2 * quietMs + HOLD_SLACK_MS,
+      )
+    },
     finishWork: () =>
       supervisor.decide({
         ...briefly,

@@ -116,4 +116,16 @@ test('if each input causes two writes, a pass needs an error at both', () => {
   )
 })
 
+test('acks=1 gets three dead leaders, so that one missed loss is no pass', () => {
+  const series = [{ name: 'Produce', api: 'Produce', count: 3 }]
+  const baseline = {
+    series,
+    acknowledged: 3,
+    readers: new Map(),
+    producers: new Map([['orders', { acks: 1 }]]),
+  }
+  const faults = plan({ settings: {}, programs: {} } as never, baseline as never)
+  assert.is(faults.filter(({ name, isRequired }) => name === 'kill-leader' && isRequired).length, 3)
+})
+
 test.run()
