@@ -241,6 +241,8 @@ export async function moveLeader(ports: Ports, topic: string, partition: number,
     topicPartitions,
     timeoutMs,
   })
-  check([elected, ...elected.replicaElectionResults.flatMap((each) => each.partitionResult)])
+  const results = elected.replicaElectionResults.flatMap((each) => each.partitionResult)
+  // Another call may have been faster, for example for a group with the same coordinator.
+  check([elected, ...results.filter((each) => each.errorCode !== errorCodes.ELECTION_NOT_NEEDED)])
   await until.leader(topic, partition, { is: to })
 }

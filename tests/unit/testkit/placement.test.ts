@@ -30,6 +30,14 @@ test('the seed decides them, whatever is created first', async () => {
   assert.not.equal(await placesOf(8, ['audit', 'billing']), first)
 })
 
+test('groups with one coordinator can be moved at the same time', async () => {
+  await using cluster = await startCluster({ config: { 'offsets.topic.num.partitions': 1 } })
+  for (const node of [1, 2, 3]) {
+    await Promise.all([...'abcd'].map((group) => cluster.moveCoordinator(group, node)))
+    assert.is(await cluster.until.leader('__consumer_offsets', 0, { is: node }), node)
+  }
+})
+
 async function groupAt(cluster: Cluster, coordinator: number): Promise<void> {
   await cluster.moveCoordinator('billing', coordinator)
   const { stop } = await consuming(kafkaOf(cluster), 'billing', 'orders')
