@@ -54,6 +54,17 @@ function refusedHeartbeat({ caller }: Intercepted, answer: Fields): Fields {
   }
 }
 
+/** An old commit would make KafkaJS join twice in the same way, once another member has created the group. */
+function refusedCommit({ caller }: Intercepted, answer: Fields): Fields {
+  if (caller.clientSoftwareName) return answer
+  const { topics } = answer as Response<typeof OffsetCommit>
+  for (const each of topics.flatMap(({ partitions }) => partitions)) {
+    if (each.errorCode === errorCodes.UNKNOWN_MEMBER_ID)
+      each.errorCode = errorCodes.ILLEGAL_GENERATION
+  }
+  return answer
+}
+
 /**
  * After ILLEGAL_GENERATION, librdkafka commits its old positions with generation -1. The coordinator would
  * accept that as the commit of a consumer without a group, and the member would skip the new records.
@@ -76,7 +87,7 @@ export function liveConsumers(ports: Ports) {
   const fetchers = new WeakMap<Departure, number>()
   let resets = 0
   let resetsBegun = 0
-  /** The client ids that have got an error for a fetch since the latest reset. */
+  /** The client ids that have got an error for a fetch since a reset has deleted their members. */
   const told = new Set<string | null>()
   /** By classic group, during `rebalance()`: whether this member gets no partitions in its answer to SyncGroup. */
   const revoking = new Map<string, (memberId: string) => boolean>()
@@ -141,19 +152,24 @@ export function liveConsumers(ports: Ports) {
       answer as { errorCode: number },
     ]
     members.note(asked, node, parts[0]?.errorCode)
-    const { groupId } = fieldsOf(asked.request)
+    const { groupId, memberEpoch } = fieldsOf(asked.request)
+    // A member without a connection to its coordinator is not known, but its epoch shows that it had a group.
+    const hadGroup = resetsBegun > 0 && Number(memberEpoch) > 0
     for (const each of parts) {
       if (
         each.errorCode === errorCodes.GROUP_ID_NOT_FOUND &&
-        [...members.away].some(({ group }) => group === groupId)
+        (hadGroup || [...members.away].some(({ group }) => group === groupId))
       )
         each.errorCode = errorCodes.UNKNOWN_MEMBER_ID
     }
     return answer
   }
 
-  /** A member that had just joined before the reset asks for its offsets before it learns of that. */
-  function isStillStarting({ caller, request }: Intercepted): boolean {
+  /**
+   * For requests without a member id. A member that had just joined before the reset asks for its offsets
+   * before it learns of that, and aiokafka commits its old positions after it has dropped its id.
+   */
+  function isFromAbsent({ caller, request }: Intercepted): boolean {
     const { groupId, groups = [] } = request as Partial<Request<typeof OffsetFetch>>
     const group = groupId || groups[0]?.groupId
     const isSender = (each: Member) => each.group === group && each.clientId === caller.clientId
@@ -180,8 +196,8 @@ export function liveConsumers(ports: Ports) {
     }
     const { memberId, groupId } = fieldsOf(asked.request)
     if (members.away.size > 0) members.hear(memberId)
-    if (name === 'OffsetCommit' && isOldId(memberId))
-      return then((answer) => toMember(asked, node, answer), withGeneration)
+    if (name === 'OffsetCommit' && (memberId ? isOldId(memberId) : isFromAbsent(asked)))
+      return then((answer) => toMember(asked, node, refusedCommit(asked, answer)), withGeneration)
     if (name === 'Heartbeat' && isOldId(memberId))
       return then((answer) => toMember(asked, node, refusedHeartbeat(asked, answer)))
     const mustGiveUp = name === 'SyncGroup' && revoking.get(String(groupId))
@@ -197,7 +213,7 @@ export function liveConsumers(ports: Ports) {
     }
     const mayBeAway = members.away.size > 0 && (name === 'JoinGroup' || name === 'OffsetCommit')
     if (ofMembers.has(name) || mayBeAway) return then((answer) => toMember(asked, node, answer))
-    if (name === 'OffsetFetch' && (members.hasReturned(asked) || isStillStarting(asked)))
+    if (name === 'OffsetFetch' && (members.hasReturned(asked) || isFromAbsent(asked)))
       return then((answer) => starts.note(asked, answer))
     if (name === 'ListOffsets' && starts.areWanted())
       return then((answer) => starts.moved(asked, answer))
@@ -212,7 +228,9 @@ export function liveConsumers(ports: Ports) {
     /** Call it when the topics are new, and before clients go on. */
     noteReset(ends: Ends): void {
       resets++
-      told.clear()
+      // A client that is still away may be joining because of the error after the previous reset.
+      const stillAway = new Set(Array.from(members.away, ({ clientId }) => clientId))
+      for (const each of told) if (!stillAway.has(each)) told.delete(each)
       starts.renew(ends)
       const sharing = members.all().filter((each) => each.isShare && !isAway(each))
       for (const group of new Set(sharing.map((each) => each.group))) {

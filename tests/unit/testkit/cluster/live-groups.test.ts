@@ -5,6 +5,7 @@ import { type ClusterOptions, startCluster } from '../../../../cli/package/index
 import { offsetsToContinue } from '../../../../runtime/client/committed.ts'
 import { askCoordinator } from '../../../../runtime/client/groups.ts'
 import { offsetsOf } from '../../../../runtime/client/offsets.ts'
+import { deferred } from '../../../../testkit/common/deferred.ts'
 import { startingPoints } from '../../../../testkit/faults/starting-points.ts'
 import type { Api } from '../../../../transport/protocol/api.ts'
 import { errorCodes, errorName, refuse } from '../../../../transport/protocol/errors.ts'
@@ -98,6 +99,48 @@ test('a heartbeat that is due while a consumer joins again does not make it a se
   await app.disconnect()
   assert.is(joins.filter(({ fields }) => !fields['memberId']).length, 1)
   assert.is(seen, 1)
+})
+
+test('a commit that is due while a consumer joins again does not make it a second member', async () => {
+  await using cluster = await startCluster({ topics: { orders: { partitions: 3 } } })
+  const app = kafkaOf(cluster).consumer({ groupId: 'billing', maxWaitTimeInMs: 20 })
+  const [begun, handled] = [deferred(), deferred()]
+  await app.subscribe({ topic: 'orders', fromBeginning: true })
+  await app.run({
+    eachMessage() {
+      begun.resolve()
+      return handled.promise
+    },
+  })
+  await cluster.produce('orders', [{ value: 'a book', partition: 0 }])
+  await begun.promise
+  await cluster.reset()
+  // The commit has the old member id, and waits behind this request.
+  const hold = cluster.fault({ api: 'JoinGroup' }, { hold: true })
+  await hold.reached()
+  // The group exists again, as if another member had been faster.
+  const client = openClient({ bootstrapServers: cluster.brokers })
+  const topics = [{ name: 'orders', partitions: [{ partitionIndex: 1, committedOffset: 0 }] }]
+  await until(async () => {
+    const answer = await askCoordinator(
+      client,
+      'billing',
+      OffsetCommit,
+      { groupId: 'billing', generationIdOrMemberEpoch: -1, topics },
+      { upTo: 9, checked() {} },
+    )
+    return answer.topics[0]?.partitions[0]?.errorCode === errorCodes.NONE
+  })
+  client.close()
+  const joined = new Promise((resolve) => app.on(app.events.GROUP_JOIN, resolve))
+  handled.resolve()
+  hold.release()
+  await joined
+  await cluster.produce('orders', [{ value: 'a lamp', partition: 0 }])
+  await cluster.until.lag('billing', 0)
+  const joins = cluster.requests({ api: 'JoinGroup' })
+  await app.disconnect()
+  assert.is(joins.filter(({ fields }) => !fields['memberId']).length, 1)
 })
 
 test('a new consumer does not count as the return of one that ended while its broker was down', async () => {

@@ -13,8 +13,9 @@ import { JoinGroup } from '../../../../transport/schemas/11-join-group.ts'
 import { Heartbeat } from '../../../../transport/schemas/12-heartbeat.ts'
 import { LeaveGroup } from '../../../../transport/schemas/13-leave-group.ts'
 import { SyncGroup } from '../../../../transport/schemas/14-sync-group.ts'
+import { ConsumerGroupHeartbeat } from '../../../../transport/schemas/68-consumer-group-heartbeat.ts'
 
-const member = { groupId: 'billing', memberId: 'a' }
+const member = { groupId: 'billing', memberId: 'a', memberEpoch: 1 }
 
 function scene() {
   const at = { nowMs: 0, isBrokerUp: true, warnings: [] as string[] }
@@ -33,17 +34,24 @@ function scene() {
       const errorCode = errorCodes[error]
       const answer =
         api === OffsetCommit ? { topics: [{ partitions: [{ errorCode }] }] } : { errorCode }
-      const asked = { request, caller, handler: { api }, handle: () => answer }
+      const handle = (handled: unknown) => ({ ...answer, handled })
+      const asked = { request, caller, handler: { api }, handle }
       return Object(await consumers.following(asked as never as Intercepted, 1).handle(request))
     }
     return {
       join: () => send(SyncGroup, member),
       send: (api: Api, error?: ErrorName) => send(api, member, error),
+      commitWithoutId: () =>
+        send(OffsetCommit, { ...member, memberId: '', generationIdOrMemberEpoch: -1 }),
       mayFetch: async () => !(await send(Fetch, {})).isRefused,
       close: departure.over,
     }
   }
-  return { at, connect, reset: () => consumers.noteReset(new Map()) }
+  function reset() {
+    consumers.beginReset()
+    consumers.noteReset(new Map())
+  }
+  return { at, connect, reset }
 }
 
 test('a consumer that has not joined again after 10 s may fetch, and the test gets a warning', async () => {
@@ -63,6 +71,20 @@ test('a consumer that has not joined again after 10 s may fetch, and the test ge
     at.warnings.join(),
     /group billing .* within 10 s.*until\.group\('billing', 'Stable'\)/,
   )
+})
+
+test('a consumer gets only one error for its fetches until it is back, also after two resets', async () => {
+  const { connect, reset } = scene()
+  const app = connect()
+  const getsError = async () => (await app.send(Fetch)).responses === undefined
+  await app.join()
+  reset()
+  assert.ok(await getsError())
+  reset()
+  assert.not.ok(await getsError())
+  await app.join()
+  reset()
+  assert.ok(await getsError())
 })
 
 test('a consumer that has closed its connection keeps nobody waiting', async () => {
@@ -100,6 +122,27 @@ for (const api of [Heartbeat, JoinGroup, OffsetCommit]) {
     assert.ok(await fetcher.mayFetch())
   })
 }
+
+test('a member that looked for its coordinator during a reset is told to join again', async () => {
+  const { connect, reset } = scene()
+  const app = connect()
+  await app.send(ConsumerGroupHeartbeat)
+  await app.send(ConsumerGroupHeartbeat, 'NOT_COORDINATOR')
+  reset()
+  const { errorCode } = await connect().send(ConsumerGroupHeartbeat, 'GROUP_ID_NOT_FOUND')
+  assert.is(errorCode, errorCodes.UNKNOWN_MEMBER_ID)
+})
+
+test('a member that has dropped its id cannot commit its old positions as a consumer without a group', async () => {
+  const { connect, reset } = scene()
+  const app = connect()
+  const generation = async () => (await app.commitWithoutId()).handled.generationIdOrMemberEpoch
+  await app.join()
+  reset()
+  assert.is(await generation(), 0)
+  await app.send(LeaveGroup)
+  assert.is(await generation(), -1)
+})
 
 test('a commit from before a reset is refused as that of an unknown member', async () => {
   const { connect, reset } = scene()
