@@ -25,6 +25,7 @@ import { createFaults, type Faults } from './faults/faults.ts'
 import { type LiveConsumers, liveConsumers } from './faults/live-consumers.ts'
 import { type LiveTransactions, liveTransactions } from './faults/live-transactions.ts'
 import { type StrandedClients, strandedClients } from './faults/stranded-clients.ts'
+import { type TopicUsers, topicUsers } from './faults/topic-users.ts'
 import type { NetworkFaults } from './ports/network.ts'
 import { faultyPorts, type NodePorts } from './ports/ports.ts'
 import { type ShiftedClock, shiftedClock } from './ports/shifted-clock.ts'
@@ -55,6 +56,7 @@ export type Kit = {
   consumers: LiveConsumers
   transactions: LiveTransactions
   stranded: StrandedClients
+  topicUsers: TopicUsers
   warn(text: string): void
   /** The brokers that run. */
   running(): readonly number[]
@@ -165,6 +167,7 @@ export function createKit({ world, timers, network, log, chance, warn, ...cluste
         ...ports.ofNode(id),
         intercept: admit(id, (asked) => {
           stranded.note(asked)
+          kit.topicUsers.note(asked, id)
           const watched = awaitCoordinator(kit.watch?.(asked, id) ?? asked)
           return intercept(consumers.following(transactions.following(watched), id))
         }),
@@ -183,6 +186,7 @@ export function createKit({ world, timers, network, log, chance, warn, ...cluste
     consumers,
     transactions,
     stranded,
+    topicUsers: topicUsers({ isAvailable, warn }),
     warn,
     running,
     requests,

@@ -36,6 +36,7 @@ import {
 import { holdingProcess } from '../common/process.ts'
 import { describedTimeout, type TimeoutOptions } from '../common/timeout.ts'
 import { checkFault } from '../faults/check.ts'
+import { remembered } from '../faults/topic-users.ts'
 import {
   effectFields,
   type Fault,
@@ -227,7 +228,12 @@ export const clusterControls: Controls<ClusterControls> & Implementations = {
     parameters: () => ({ name: topic() }),
     route: 'DELETE /topics/{topic}',
     summary: 'Deletes a topic',
-    run: ({ kit }, name) => deleteTopics(kit.client(), [name]),
+    async run({ kit }, name) {
+      const found = kit.image()?.topicByName(name)
+      const deleted = found && remembered(found)
+      await deleteTopics(kit.client(), [name])
+      if (deleted) kit.topicUsers.noteDeletion(deleted)
+    },
   },
   produce: {
     isAsync: true,

@@ -12,6 +12,7 @@ import { AlterClientQuotas } from '../../transport/schemas/49-alter-client-quota
 import { restoreMinIsr } from '../data-folder/min-isr.ts'
 import type { Upkeep } from '../data-folder/upkeep.ts'
 import type { Ends } from '../faults/starting-points.ts'
+import { type OldTopic, raisedEpochs, remembered } from '../faults/topic-users.ts'
 import type { Kit } from '../kit.ts'
 import type { RegisterSeeds } from '../schemas/seeds.ts'
 import { withEncodedRecords } from '../schemas/serializers.ts'
@@ -105,8 +106,15 @@ export async function resetCluster(
   await controllers.restore()
 }
 
+async function keepLeaderEpochs(kit: Kit, old: OldTopic[]): Promise<void> {
+  await kit.writeMetadata(({ image }) => old.flatMap((topic) => raisedEpochs(topic, image)))
+  const now = kit.image()
+  kit.topicUsers.noteReset(old.filter(({ name }) => !now?.topicByName(name)))
+}
+
 async function renew(kit: Kit, { topics, seeds }: Beginning): Promise<void> {
   const image = kit.image()
+  const old = image && kit.topicUsers.needEpochs() && Array.from(image.topics(), remembered)
   const hadGroups = image?.topicByName(OFFSETS_TOPIC) !== undefined
   const kept = image ? await untouchedTopics(topics, image, kit.brokers()) : new Set<string>()
   // The registry clears its topic itself, because that must keep the highest ids.
@@ -127,6 +135,7 @@ async function renew(kit: Kit, { topics, seeds }: Beginning): Promise<void> {
   if (kit.registry) await seeds?.(kit.registry.ask)
   const encoded = await withEncodedRecords(kit.registry, Object.fromEntries(missing))
   await createTopics(kit.client(), encoded, kit.until)
+  if (old) await keepLeaderEpochs(kit, old)
   if (!hadGroups) return
   // A coordinator forgets its groups only after its broker has deleted the replicas.
   for (const { group } of await listGroups(kit.client())) await kit.until.group(group, 'Dead')

@@ -5,8 +5,8 @@ import { fieldsOf, type TopicNameOf, topicsOf } from '../../runtime/observe/comm
 
 type Ports = { topicNameOf: TopicNameOf; warn(text: string): void }
 
-const WARNINGS_MAX = 10
-const STREAM_THREAD = /(-[\da-f-]{36})?-(StreamThread|StateUpdater)-.*/
+export const WARNINGS_MAX = 10
+export const STREAM_THREAD = /(-[\da-f-]{36})?-(StreamThread|StateUpdater)-.*/
 const withRecords = new Set(['Produce', 'Fetch', 'ShareFetch'])
 
 function warningFor(
