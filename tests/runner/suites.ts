@@ -192,6 +192,8 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/damaged-logs.test.ts': { run: 'all', seconds: 90 },
   // It repeats check.test.ts with frameworks and whole searches.
   'tests/real/check-frameworks.test.ts': { run: 'all', seconds: 500 },
+  // It repeats the tests of the test kit with each kind of client.
+  'tests/real/controls/table.test.ts': { run: 'all', seconds: 280 },
   // It repeats control-languages.test.ts with the build tools.
   'tests/real/example-projects.test.ts': { run: 'all', seconds: 60 },
   // It repeats python.test.ts with the installed wheel.

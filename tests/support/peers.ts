@@ -70,7 +70,7 @@ export function postgresPrograms(): string | undefined {
 }
 
 /** Only `npm run test:all` needs these, so they are installed only with `--all`. */
-const FRAMEWORKS = ['faststream', 'nestjs', 'spring', 'watermill'] as const
+const FRAMEWORKS = ['faststream', 'nestjs', 'running_go', 'spring', 'watermill'] as const
 const isFramework = (peer: string): boolean => FRAMEWORKS.some((name) => name === peer)
 
 type Installed =
@@ -155,6 +155,7 @@ const found = {
     (['schemas_go', 'schemas_node', 'schemas_python'] as const).map(clientFolder).every(existsSync),
   faststream: () => existsSync(clientFolder('faststream')),
   nestjs: () => existsSync(clientFolder('nestjs')),
+  running_go: () => existsSync(clientFolder('running_go')),
   spring: () => existsSync(clientFolder('spring')),
   watermill: () => existsSync(clientFolder('watermill')),
   'go-billing': () => existsSync(clientFolder('billing_go')),

@@ -13,6 +13,7 @@ root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
 programs="$root/tests/real/clients/matrix"
 schema_programs="$root/tests/real/clients/schemas"
 billing_program="$root/tests/real/check/billing.go"
+running_program="$root/tests/real/controls/programs/running.go"
 services="$root/tests/real/check/frameworks"
 clients="${KAFKA_CLIENTS:-${XDG_CACHE_HOME:-$HOME/.cache}/samsa-tests/clients}"
 mkdir -p "$clients"
@@ -122,15 +123,17 @@ install_schemas_go() {
 }
 
 # It takes the releases that install_go has chosen, so Go compiles franz-go only once.
-install_billing_go() {
-  cp "$billing_program" "$clients"/go/go.{mod,sum} "$1"
+build_with_franz() {
+  cp "$2" "$clients"/go/go.{mod,sum} "$1"
   (
     use_newer_go
     cd "$1"
-    go build -o billing .
+    go build -o "$(basename "$2" .go)" .
   )
-  cp "$billing_program" "$1/built-from"
+  cp "$2" "$1/built-from"
 }
+install_billing_go() { build_with_franz "$1" "$billing_program"; }
+install_running_go() { build_with_franz "$1" "$running_program"; }
 
 install_java() {
   mvn --quiet --file "$root/tests/support/peers/java-clients.xml" dependency:copy-dependencies \
@@ -197,6 +200,8 @@ install_librdkafka() { cp "$clients"/python/packages/confluent_kafka.libs/librdk
 install_client librdkafka
 
 if [ "${1:-}" = --all ]; then
+  if ! cmp -s "$running_program" "$clients/running_go/built-from"; then rm -rf "$clients/running_go"; fi
+  install_client running_go
   for name in nestjs spring faststream watermill; do
     if diff -r "$services/$name" "$clients/$name/built-from" >/dev/null 2>&1; then continue; fi
     rm -rf "${clients:?}/$name"
