@@ -24,7 +24,6 @@ import type { Operation, Report } from './common/operation.ts'
 import { createFaults, type Faults } from './faults/faults.ts'
 import { type LiveConsumers, liveConsumers } from './faults/live-consumers.ts'
 import { type LiveTransactions, liveTransactions } from './faults/live-transactions.ts'
-import { type StrandedClients, strandedClients } from './faults/stranded-clients.ts'
 import { type TopicUsers, topicUsers } from './faults/topic-users.ts'
 import type { NetworkFaults } from './ports/network.ts'
 import { faultyPorts, type NodePorts } from './ports/ports.ts'
@@ -55,9 +54,11 @@ export type Kit = {
   faults: Faults
   consumers: LiveConsumers
   transactions: LiveTransactions
-  stranded: StrandedClients
   topicUsers: TopicUsers
-  warn(text: string): void
+  /** Reports the clients that cannot follow a control. */
+  readonly warnings: Tap<string>
+  /** The nodes whose disk a button of the console has broken. Their failure does not settle `cluster.failed`. */
+  readonly mayFail: Set<number>
   /** The brokers that run. */
   running(): readonly number[]
   requests: Requests
@@ -112,7 +113,10 @@ type Ports = {
   login: Pick<ClientOptions, 'credentials' | 'dial'>
 }
 
-export function createKit({ world, timers, network, log, chance, warn, ...cluster }: Ports): Kit {
+export function createKit({ world, timers, network, log, chance, ...cluster }: Ports): Kit {
+  const warnings = createTap<string>()
+  warnings.listen(cluster.warn)
+  const warn = warnings.report
   const clock = shiftedClock(world.clock)
   const operations = createTap<Operation>(log)
   const { report } = operations
@@ -144,11 +148,11 @@ export function createKit({ world, timers, network, log, chance, warn, ...cluste
   const isAvailable = (id: number) => whyUnavailable(id) === undefined
   const { refuse } = faults
   const consumers = liveConsumers({ clock: timers, refuse, topicNameOf, isAvailable, warn })
-  const stranded = strandedClients({ topicNameOf, warn })
   const transactions = liveTransactions({
     coordinators: () =>
       view.brokers().flatMap((each) => (running().includes(each.nodeId) ? each.transactions : [])),
     client,
+    whenResumed: pauses.whenResumed,
     now: clock.data.now,
     warn,
   })
@@ -166,7 +170,6 @@ export function createKit({ world, timers, network, log, chance, warn, ...cluste
       return {
         ...ports.ofNode(id),
         intercept: admit(id, (asked) => {
-          stranded.note(asked)
           kit.topicUsers.note(asked, id)
           const watched = awaitCoordinator(kit.watch?.(asked, id) ?? asked)
           return intercept(consumers.following(transactions.following(watched), id))
@@ -185,9 +188,9 @@ export function createKit({ world, timers, network, log, chance, warn, ...cluste
     faults,
     consumers,
     transactions,
-    stranded,
-    topicUsers: topicUsers({ isAvailable, warn }),
-    warn,
+    topicUsers: topicUsers({ isAvailable, topicNameOf, warn }),
+    warnings,
+    mayFail: new Set(),
     running,
     requests,
     network: ports.network,

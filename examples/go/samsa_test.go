@@ -138,6 +138,9 @@ func (s *Samsa) Post(path, body string) map[string]any {
 func (s *Samsa) Request(method, path, body string) (result map[string]any) {
 	s.t.Helper()
 	s.requestInto(&result, method, path, body)
+	if warnings := result["warnings"]; warnings != nil {
+		s.t.Log(warnings)
+	}
 	return result
 }
 

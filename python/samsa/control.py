@@ -2,6 +2,7 @@
 
 import json
 import os
+import warnings
 from collections.abc import Mapping
 from datetime import datetime, timedelta
 from http.client import HTTPConnection, HTTPException
@@ -45,6 +46,8 @@ class Control:
             connection.close()
         if response.status != 200:
             raise SamsaError(answer["message"], answer.get("code"))
+        for warning in answer.get("warnings", []):
+            warnings.warn(warning, stacklevel=3)
         return answer
 
 

@@ -33,7 +33,7 @@ def kafka(request: pytest.FixtureRequest, _samsa_clusters: "Clusters") -> Iterat
         options = {**clusters.of_project, **marked}
         resets, reaction = (_choice(options, name) for name in OF_TEST)
         cluster = clusters.get(marked)
-        if resets and cluster in clusters.used:
+        if resets and (cluster in clusters.used or cluster is clusters.of_fixtures):
             cluster.reset()
     clusters.used.add(cluster)
     yield cluster
@@ -55,7 +55,7 @@ def kafka_cluster(_samsa_clusters: "Clusters") -> Cluster:
     with _without_traceback():
         cluster = _samsa_clusters.get({})
     # Otherwise only the first test would see what such a fixture has written.
-    _samsa_clusters.used.add(cluster)
+    _samsa_clusters.of_fixtures = cluster
     return cluster
 
 
@@ -73,6 +73,8 @@ class Clusters:
         self.of_project = of_project
         # A test has had these clusters since their last reset.
         self.used: set[Cluster] = set()
+        # Other fixtures may write to this one between any two tests.
+        self.of_fixtures: Cluster | None = None
         # The one that was needed last comes last.
         self._running: dict[tuple[str, ...], Cluster] = {}
         self._shared: Cluster | None = None

@@ -34,6 +34,9 @@ export function consoleCalls({ kit, inForce, cluster }: Ports): CallTable {
     endings: inForce.endings,
     perform: (control) => perform(cluster, control),
   })
+  kit.operations.listen(
+    (operation) => void (operation.call === 'disk.heal' && kit.mayFail.delete(operation.node)),
+  )
 
   async function control(given: Control): Promise<void> {
     if (accumulating.includes(given.call) && inForce.count(accumulating) >= IN_FORCE_MAX) {
@@ -44,6 +47,7 @@ export function consoleCalls({ kit, inForce, cluster }: Ports): CallTable {
       cluster,
       given.call === 'advance' ? { ...given, by: millisecondsOf(given.by) } : given,
     )
+    if (given.call === 'disk.full' || given.call === 'disk.fail') kit.mayFail.add(given.node)
   }
 
   const errors = Object.keys(errorCodes).filter((each) => each !== 'NONE')

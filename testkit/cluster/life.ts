@@ -5,7 +5,7 @@ import type { Kit } from '../kit.ts'
 export type Life = {
   /** Resolves with the error of the first node that fails. The other nodes go on. */
   failed: Promise<Error>
-  /** Resolves if the whole cluster must end. */
+  /** Resolves if the whole cluster must end. Only `samsa start` waits for it, since a test or the command of `samsa run` ends its cluster itself. */
   broken: Promise<Error>
   noteFailure(node: number, why: Error): void
 }
@@ -14,7 +14,7 @@ export type Life = {
  * A node that fails by an injected fault stops alone. So does any node of a cluster that belongs to
  * tests, because the next test resets it. Elsewhere nobody would start the node again.
  */
-export function watchLife({ operations }: Kit, belongsToTests: boolean): Life {
+export function watchLife({ operations, mayFail }: Kit, belongsToTests: boolean): Life {
   const [failed, broken] = [deferred<Error>(), deferred<Error>()]
   /** A node may notice a fault of its disk after that is healed, so only its next start clears it. */
   const disks = new Map<number, 'faulty' | 'healed'>()
@@ -25,7 +25,7 @@ export function watchLife({ operations }: Kit, belongsToTests: boolean): Life {
     if (call === 'start' && disks.get(operation.node) === 'healed') disks.delete(operation.node)
   })
   function noteFailure(node: number, why: Error): void {
-    failed.resolve(why)
+    if (!mayFail.has(node)) failed.resolve(why)
     if (!belongsToTests && !disks.has(node)) broken.resolve(why)
   }
   return { failed: failed.promise, broken: broken.promise, noteFailure }

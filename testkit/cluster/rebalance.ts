@@ -161,7 +161,7 @@ async function revokeClassic(
   wait: (look: () => boolean) => Promise<unknown>,
 ): Promise<void> {
   if (protocolName === STREAMS_ASSIGNOR) {
-    kit.warn(
+    kit.warnings.report(
       `rebalance: the Kafka Streams application ${groupId} keeps its tasks through a rebalance of a classic group; to revoke them, give it group.protocol=streams, or start a second instance`,
     )
   }

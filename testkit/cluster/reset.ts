@@ -101,7 +101,7 @@ export async function resetCluster(
     resume()
   }
   kit.requests.clear()
-  kit.stranded.noteReset()
+  kit.topicUsers.warnOfStranded()
   await upkeep.removeNewStrays()
   await controllers.restore()
 }

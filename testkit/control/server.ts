@@ -13,6 +13,7 @@ import { type Exchange, openServer } from '../../http/server.ts'
 import { hostAndPortOf } from '../../runtime/config/console.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { urlDecoded } from '../../transport/url-decoded.ts'
+import { kitOfCluster } from '../cluster/running.ts'
 import type { Cluster } from '../cluster/type.ts'
 import { inHttpTerms } from './advice.ts'
 import { inputOf } from './input.ts'
@@ -63,8 +64,19 @@ async function answer({ request, share }: Exchange, context: Context): Promise<B
   const raw = await readBody(request, route.budget, share)
   return share.inTurn(raw, async () => {
     const input = inputOf(route, { path, query, body: parseBody(raw, { revise: keepNumbers }) })
-    const result: object = (await route.run(context, input)) ?? {}
-    return isListing(result) ? bytesOf(result, share) : jsonOf(result)
+    // A test in another language may not see the log of this process.
+    const warnings: string[] = []
+    const stop =
+      request.method === 'GET'
+        ? undefined
+        : kitOfCluster(context.cluster).warnings.listen((text) => warnings.push(inHttpTerms(text)))
+    try {
+      const result: object = (await route.run(context, input)) ?? {}
+      if (isListing(result)) return await bytesOf(result, share)
+      return jsonOf(warnings.length > 0 ? { ...result, warnings } : result)
+    } finally {
+      stop?.()
+    }
   })
 }
 

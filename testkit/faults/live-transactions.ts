@@ -3,32 +3,36 @@
  *
  * A producer keeps its id and epoch, and would get INVALID_PRODUCER_ID_MAPPING for ever. So its coordinator
  * gets the old state back when the producer sends its next request. Ids that nobody uses again stay deleted.
+ *
+ * The producer also keeps its sequences. A new partition expects 0 once it has a marker of that producer,
+ * so they are counted from 0 again, until the producer has a new epoch.
  */
 import { blockLater, type Intercepted } from '../../actors/connection/intercept.ts'
-import {
-  each as eachOf,
-  noPartitions,
-  partitionsOf,
-} from '../../actors/coordinators/transaction/partitions.ts'
+import { noPartitions } from '../../actors/coordinators/transaction/partitions.ts'
 import type {
   DescribedTransaction,
   TransactionCoordinator,
 } from '../../actors/coordinators/transaction/types.ts'
-import { OFFSETS_TOPIC } from '../../actors/metadata/topic-names.ts'
 import {
   completed,
   isDecided,
   newTransaction,
   type Producer,
-  raisesEpoch,
   type Transaction,
 } from '../../machines/transaction-rules.ts'
 import type { Client } from '../../runtime/client/client.ts'
 import { check } from '../../runtime/client/failures.ts'
 import { askCoordinator } from '../../runtime/client/groups.ts'
 import { type Fields, fieldsOf } from '../../runtime/observe/common/subjects.ts'
-import type { Request } from '../../transport/protocol/api.ts'
-import { holdsHeader, isLegacy, producerEpoch, producerId } from '../../transport/records/batch.ts'
+import type { Api, Request } from '../../transport/protocol/api.ts'
+import {
+  baseSequence,
+  holdsHeader,
+  isLegacy,
+  producerEpoch,
+  producerId,
+  withSequence,
+} from '../../transport/records/batch.ts'
 import type { Produce } from '../../transport/schemas/00-produce.ts'
 import { DescribeTransactions } from '../../transport/schemas/65-describe-transactions.ts'
 import { unlessRefused } from '../common/refused.ts'
@@ -37,11 +41,13 @@ type Ports = {
   /** Those of the brokers that run. */
   coordinators(): TransactionCoordinator[]
   client(): Client
+  whenResumed(): Promise<void>
   now(): number
   warn(text: string): void
 }
 
 type Known = {
+  producerId: number
   timeoutMs: number
   isConnected: boolean
   /** A reset has deleted its state, and no step has been stored since. */
@@ -49,16 +55,20 @@ type Known = {
   /** The state before that reset, unless its coordinator was still loading. */
   last?: DescribedTransaction
   restored?: Transaction
-  /** Its transaction has been open since before the reset. */
-  isOpen?: boolean
+  /** Since the latest reset: the producer's epoch then, and its first sequence in each partition. */
+  sequences?: { epoch: number; firsts: Map<string, number> } | undefined
 }
 
 const IDS_MAX = 10_000
+const PARTITIONS_MAX = 100_000
+
+const isBatch = (bytes?: Buffer | null): bytes is Buffer =>
+  Boolean(bytes && holdsHeader(bytes, 0) && !isLegacy(bytes, 0))
 
 function producerIn(fields: Fields): Producer {
   const { topicData } = fields as Partial<Request<typeof Produce>>
   const batch = topicData?.[0]?.partitionData[0]?.records
-  if (batch && holdsHeader(batch, 0) && !isLegacy(batch, 0))
+  if (isBatch(batch))
     return { producerId: producerId(batch, 0), producerEpoch: producerEpoch(batch, 0) }
   return {
     producerId: Number(fields['producerId'] ?? fields['v3AndBelowProducerId'] ?? -1),
@@ -79,11 +89,7 @@ function stateFor({ last, timeoutMs }: Known, producer: Producer, nowMs: number)
     return { transaction: completed(last.transaction, nowMs), partitions: noPartitions }
   // The reset has set the date back.
   const startMs = Math.min(last.transaction.startMs, nowMs)
-  // A marker in a partition without its batches would make the leader expect sequence 0 from it.
-  const partitions = partitionsOf(
-    [...eachOf(last.partitions)].filter(({ topic }) => topic === OFFSETS_TOPIC),
-  )
-  return { partitions, transaction: { ...last.transaction, startMs, updatedMs: nowMs } }
+  return { ...last, transaction: { ...last.transaction, startMs, updatedMs: nowMs } }
 }
 
 /** The question creates the topic, and is repeated until the coordinator says that the id is unknown. */
@@ -99,45 +105,59 @@ const awaitCoordinator = (client: Client, id: string) =>
     },
   )
 
-/** Up to Produce v11, a producer adds each partition only once to its transaction. */
-async function addAgain(
-  coordinator: TransactionCoordinator | undefined,
-  transactionalId: string,
-  fields: Fields,
-) {
-  const { topicData = [] } = fields as Partial<Request<typeof Produce>>
-  const { version = 0, state } = coordinator?.describe(transactionalId)?.transaction ?? {}
-  if (topicData.length === 0 || state !== 'Ongoing' || raisesEpoch(version)) return
-  const partitions = topicData.flatMap(({ name: topic, partitionData }) =>
-    partitionData.map(({ index: partition }) => ({ topic, partition })),
-  )
-  // If this is refused, so is the write.
-  await coordinator
-    ?.addPartitions({ transactionalId, producer: producerIn(fields), partitions }, version)
-    .catch(() => {})
+/** Notes the first sequences that are not known yet, and subtracts them. */
+function countedFromZero(request: Request<Api>, known: Known, producer: Producer): Request<Api> {
+  const { topicData } = request as Partial<Request<typeof Produce>>
+  if (known.isDeleted) {
+    const epoch = Math.max(producer.producerEpoch, known.last?.transaction.producerEpoch ?? 0)
+    known.sequences ??= { epoch, firsts: new Map() }
+  }
+  if (topicData === undefined || known.sequences?.epoch !== producer.producerEpoch) return request
+  const { firsts } = known.sequences
+  function counted(partition: string, batch: Buffer | null): Buffer | null {
+    if (!isBatch(batch)) return batch
+    const sequence = baseSequence(batch, 0)
+    if (!firsts.has(partition) && firsts.size < PARTITIONS_MAX) firsts.set(partition, sequence)
+    const first = firsts.get(partition) ?? 0
+    return first > 0 && sequence >= first ? withSequence(batch, sequence - first) : batch
+  }
+  const changed = topicData.map((topic) => ({
+    ...topic,
+    partitionData: topic.partitionData.map((each) => ({
+      ...each,
+      records: counted(`${topic.name || topic.topicId} ${each.index}`, each.records),
+    })),
+  }))
+  return { ...request, topicData: changed }
 }
 
-export type LiveTransactions = ReturnType<typeof liveTransactions>
-
-export function liveTransactions({ coordinators, client, now, warn }: Ports) {
-  const ids = new Map<string, Known>()
-
-  const coordinatorOf = (id: string) =>
-    coordinators().find((each) => unlessRefused(() => [each.describe(id)]))
-
-  function noteNewProducer(id: string, { caller, request }: Intercepted): void {
-    const known = {
-      timeoutMs: Number(fieldsOf(request)['transactionTimeoutMs']),
-      isConnected: true,
-    }
+/** Notes the producer that an id has got. A request that is refused replaces none. */
+const notingProducer = (asked: Intercepted, id: string, ids: Map<string, Known>): Intercepted => ({
+  ...asked,
+  async handle(request) {
+    const answer = await asked.handle(request)
+    const { errorCode, producerId } = (answer ?? {}) as Fields
+    if (errorCode !== 0) return answer
+    const timeoutMs = Number(fieldsOf(request)['transactionTimeoutMs'])
+    const known = { producerId: Number(producerId), timeoutMs, isConnected: true }
     ids.delete(id)
     const [oldest = ''] = ids.keys()
     if (ids.size === IDS_MAX) ids.delete(oldest)
     ids.set(id, known)
-    caller.departure?.whenOver(() => {
+    asked.caller.departure?.whenOver(() => {
       known.isConnected = false
     })
-  }
+    return answer
+  },
+})
+
+export type LiveTransactions = ReturnType<typeof liveTransactions>
+
+export function liveTransactions({ coordinators, client, whenResumed, now, warn }: Ports) {
+  const ids = new Map<string, Known>()
+
+  const coordinatorOf = (id: string) =>
+    coordinators().find((each) => unlessRefused(() => [each.describe(id)]))
 
   async function restore(transactionalId: string, known: Known, producer: Producer): Promise<void> {
     // If no coordinator comes, the producer learns that itself.
@@ -159,31 +179,37 @@ export function liveTransactions({ coordinators, client, now, warn }: Ports) {
       const id = fields['transactionalId'] ?? fields['v3AndBelowTransactionalId']
       if (typeof id !== 'string') return asked
       const producer = producerIn(fields)
-      if (asked.handler.api.name === 'InitProducerId' && producer.producerId < 0)
-        noteNewProducer(id, asked)
+      if (producer.producerId < 0)
+        return asked.handler.api.name === 'InitProducerId' ? notingProducer(asked, id, ids) : asked
       const known = ids.get(id)
-      if (known && asked.handler.api.name === 'EndTxn') known.isOpen = false
-      if (!(known?.isDeleted || known?.isOpen) || producer.producerId < 0) return asked
+      // A producer that another one has replaced must not get the id back.
+      if (known?.producerId !== producer.producerId) return asked
+      // A batch that a fault refuses is the first, too, because it comes again.
+      countedFromZero(asked.request, known, producer)
       return {
         ...asked,
-        async handle(request) {
+        // A fault may delay the request into a reset.
+        handle(request) {
+          const handle = () => asked.handle(countedFromZero(request, known, producer))
+          if (!known.isDeleted) return handle()
           blockLater(asked)
-          if (known.isDeleted) await restore(id, known, producer)
-          if (known.isOpen) await addAgain(coordinatorOf(id), id, fields)
-          return asked.handle(request)
+          return whenResumed()
+            .then(() => restore(id, known, producer))
+            .then(handle)
         },
       }
     },
     /** Call it while clients are paused, before the topics are deleted. */
     beginReset(): void {
-      for (const known of ids.values()) known.isDeleted = true
+      for (const known of ids.values())
+        Object.assign(known, { isDeleted: true, sequences: undefined })
       if (ids.size === 0) return
       for (const last of coordinators().flatMap((each) => unlessRefused(each.list) ?? [])) {
         const known = ids.get(last.transactionalId)
         if (known === undefined) continue
         known.last = last
-        known.isOpen = last.transaction.state === 'Ongoing'
-        if (!known.isConnected || !known.isOpen) continue
+        known.producerId = last.transaction.producerId
+        if (!known.isConnected || last.transaction.state !== 'Ongoing') continue
         warn(
           `${last.transactionalId} has an open transaction during reset(), which deletes its records so far; let the producer abort it, or end it before the reset`,
         )

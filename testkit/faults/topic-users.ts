@@ -9,14 +9,26 @@ import type { Intercepted } from '../../actors/connection/intercept.ts'
 import { unchangedPartition } from '../../actors/controller/partition-change.ts'
 import type { MetadataImage, TopicView } from '../../actors/metadata/image.ts'
 import type { Departure } from '../../actors/requests/departure.ts'
+import type { TopicNameOf } from '../../runtime/observe/common/subjects.ts'
 import { isFetch } from './fetched.ts'
-import { STREAM_THREAD, WARNINGS_MAX } from './stranded-clients.ts'
 
-type Ports = { isAvailable(node: number): boolean; warn(text: string): void }
+type Ports = {
+  isAvailable(node: number): boolean
+  topicNameOf: TopicNameOf
+  warn(text: string): void
+}
 type Named = { name?: string; topic?: string; topicId?: string }
 export type OldTopic = { id: string; name: string; epochs: number[] }
-type User = { clientId: string; software: string; isConsumer: boolean; topics: Set<unknown> }
+type User = {
+  clientId: string
+  software: string
+  isConsumer: boolean
+  topics: Set<unknown>
+  hasStore?: boolean
+}
 
+const WARNINGS_MAX = 10
+const STREAM_THREAD = /(-[\da-f-]{36})?-(StreamThread|StateUpdater)-.*/
 const TOPICS_MAX = 1_000
 const RESTART = 'close it before, and create a new one afterwards'
 
@@ -54,9 +66,17 @@ function problemOf(user: User, topic: OldTopic): string | undefined {
   return `the consumer ${clientId} reads ${topic.name}, so it may create the topic again, and skip new records before its old position; ${RESTART}`
 }
 
+/** These clients cannot follow any reset. */
+function whyStranded({ clientId, software, hasStore }: User): string | undefined {
+  if (software === 'kgo')
+    return `the franz-go client ${clientId} runs during reset(), and never accepts the new ids of its topics, so it gets UNKNOWN_TOPIC_ID; close it before the reset, and create a new one afterwards`
+  if (!hasStore && !clientId.endsWith('-restore-consumer')) return undefined
+  return `the Kafka Streams application ${clientId.replace(STREAM_THREAD, '')} runs during reset(), and its local state outlives its topics; close it and call cleanUp() before the reset, and start a new instance afterwards`
+}
+
 export type TopicUsers = ReturnType<typeof topicUsers>
 
-export function topicUsers({ isAvailable, warn }: Ports) {
+export function topicUsers({ isAvailable, topicNameOf, warn }: Ports) {
   const users = new Map<Departure, User>()
   /** Since the latest reset, a librdkafka client has lost its broker, so it may run without a connection. */
   let isOneCutOff = false
@@ -88,8 +108,17 @@ export function topicUsers({ isAvailable, warn }: Ports) {
       const user = users.get(departure) ?? enter(asked, departure, node)
       user.isConsumer ||= isFetch(asked)
       const { topics, topicData } = asked.request as { topics?: Named[]; topicData?: Named[] }
-      for (const { name, topic, topicId } of topics ?? topicData ?? [])
+      const isOfStreams = user.clientId.includes('-StreamThread-')
+      for (const { name, topic, topicId = '' } of topics ?? topicData ?? []) {
         if (user.topics.size < TOPICS_MAX) user.topics.add(name || topic || topicId)
+        user.hasStore ||=
+          isOfStreams &&
+          /-(changelog|repartition)$/.test(name || topic || topicNameOf(topicId) || '')
+      }
+    },
+    warnOfStranded(): void {
+      const found = new Set([...users.values()].flatMap((user) => whyStranded(user) ?? []))
+      for (const each of [...found].slice(0, WARNINGS_MAX)) warn(each)
     },
     needEpochs: (): boolean => isOneCutOff || [...users.values()].some(isLibrdkafka),
     noteDeletion: (topic: OldTopic): void => warnOf('deleteTopic', [topic], problemOf),

@@ -321,6 +321,18 @@ export function writeHeader(b: Buffer, at: number, size: number, header: BatchHe
   writeCrc(b, at)
 }
 
+/** A copy with another first sequence. A damaged batch stays as it is, so that it is still refused. */
+export function withSequence(batch: Buffer, sequence: number): Buffer {
+  const isSound =
+    batchSize(batch, 0) === batch.length &&
+    crc32c(batch, layout.attributes, batch.length) >>> 0 === crc(batch, 0)
+  if (!isSound) return batch
+  const copy = Buffer.from(batch)
+  writeInt32(copy, layout.baseSequence, sequence)
+  writeCrc(copy, 0)
+  return copy
+}
+
 function writeCrc(b: Buffer, at: number) {
   const sum = crc32c(b, at + layout.attributes, at + batchSize(b, at))
   writeInt32(b, at + layout.crc, sum)

@@ -5,6 +5,7 @@ import type { Producer } from 'kafkajs'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../../../cli/package/index.ts'
+import { serveControl } from '../../../../testkit/control/server.ts'
 import { temporaryFolder } from '../../../support/folders.ts'
 import { rejects } from '../../../support/rejects.ts'
 import { collectingWarnings, kafkaOf } from '../support.ts'
@@ -36,6 +37,13 @@ test('a transactional producer goes on after each reset, and an open transaction
   await cluster.reset()
   await cluster.reset()
   await assertCommits('after two')
+
+  await cluster.reset()
+  cluster.fault({ api: 'Produce' }, { error: 'MESSAGE_TOO_LARGE' })
+  const refused = await producer.transaction()
+  await rejects(refused.send({ topic: 'invoices', messages: [{ value: 'refused' }] }), /larger/)
+  await refused.abort()
+  await assertCommits('after a first write that failed')
   assert.equal(warnings, [])
 
   const open = await begin(producer, 'open')
@@ -66,6 +74,23 @@ test('a fenced producer stays fenced', async () => {
   await rejects(begin(old, 'a zombie'), /epoch/)
   await (await begin(successor, 'a lamp')).commit()
   await Promise.all([old.disconnect(), successor.disconnect()])
+})
+
+test('a producer that was replaced between two resets does not get its id back', async () => {
+  await using cluster = await startCluster({ brokers: 1, topics })
+  const producers = [1, 2].map(() => kafkaOf(cluster).producer(transactional))
+  for (const each of producers) {
+    await each.connect()
+    await (await begin(each, 'a book')).commit()
+    await cluster.reset()
+  }
+  await rejects(begin(producers[0]!, 'a zombie'), /producer id/)
+  await begin(producers[1]!, 'a lamp')
+
+  const control = await serveControl(cluster, '0')
+  const answer = await fetch(`${control.url}/reset`, { method: 'POST' })
+  assert.match(await answer.text(), '{"warnings":["shop has an open transaction')
+  await Promise.all([control.close(), ...producers.map((each) => each.disconnect())])
 })
 
 test('the stray logs of a test are removed, and older ones stay', async () => {
