@@ -108,7 +108,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/cli/admin.test.ts': { run: 'ci', node24: 'no' },
   'tests/unit/cli/check/command.test.ts': { needs: 'waits', seconds: 40, node24: 'no' },
   'tests/unit/cli/check/applications.test.ts': { needs: 'waits', seconds: 65 },
-  'tests/unit/cli/check/services.test.ts': { needs: 'waits', seconds: 90 },
+  'tests/unit/cli/check/services.test.ts': { needs: 'waits', seconds: 130 },
   'tests/unit/cli/completion.test.ts': { seconds: 5, node24: 'no' },
   'tests/unit/cli/container/hashed-id.test.ts': { needs: 'waits', seconds: 15, node24: 'no' },
   'tests/unit/cli/container/zookeeper-brokers.test.ts': {

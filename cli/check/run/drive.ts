@@ -45,7 +45,9 @@ export function driving(
     portsSeen = ports
     const signs = { ports, isConnected: journal.connections > 0, topicsRead: journal.readers.size }
     const isOpen = ports > 0 || programs.isReady !== undefined
-    if (!isOpen && !signs.isConnected) return undefined
+    // One program may be connected and calm long before another has opened its port.
+    const awaitsPort = known ? ports < known.ports : !isOpen && app.offlinePrograms().length > 0
+    if ((awaitsPort && !programs.isReady) || (!isOpen && !signs.isConnected)) return undefined
     const hasSigns =
       known &&
       isOpen &&

@@ -53,7 +53,7 @@ test('work that a timer does later is awaited, and the advice names the program 
   assertFinds(marks, 'skipped-redelivery')
 })
 
-async function checkApi(name: string, replay: string) {
+async function checkApi(name: string, replay: string, more: CheckOptions = {}) {
   const [port] = await freePorts(1)
   async function drive(acknowledge: (id: string) => void) {
     for (const id of ids) {
@@ -62,7 +62,7 @@ async function checkApi(name: string, replay: string) {
     }
   }
   return check(
-    { command: shop(name), env: { PORT: String(port) }, ready: port, drive, replay },
+    { command: shop(name), env: { PORT: String(port) }, ready: port, drive, replay, ...more },
     { invoices: {} },
   )
 }
@@ -79,10 +79,17 @@ async function checkWithStore(name: string, replay: string) {
   ).finally(() => store.close())
 }
 
+/** Only Linux shows when the slow program opens its port. */
+const besideQuickProgram: CheckOptions = {
+  command: undefined,
+  programs: { api: [...shop('answers-first'), 'late'], worker: shop('waits') },
+  ...(process.platform === 'linux' && { ready: undefined }),
+}
+
 test('an error may go to the caller, but acknowledged or committed input must arrive', async () => {
   const [honest, hasty, swallowing, acks] = await Promise.all([
     checkApi('returns-errors', 'final-error:Produce:2'),
-    checkApi('answers-first', 'kill-before:Produce:1'),
+    checkApi('answers-first', 'kill-before:Produce:1', besideQuickProgram),
     checkWithStore('swallows-errors', 'disconnect:STORE_URL/1:2'),
     check({ command: shop('acks-1'), bail: true }),
   ])

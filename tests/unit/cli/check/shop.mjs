@@ -67,8 +67,10 @@ const services = {
   },
   'swallows-errors': () => consume((id) => store(id).catch(() => {})),
   'returns-errors': () => serve(send),
+  waits: () => sleep(600_000),
   'answers-first': () => serve(async (id) => void send(id)),
 }
 
+if (process.argv.includes('late')) await sleep(8_000)
 await producer.connect()
 await services[process.argv[2]]()
