@@ -7,7 +7,7 @@ import { compare } from '../output/compare.ts'
 import { type Item, inWords, type Output, RESULT, shortened, sourcesIn } from '../output/items.ts'
 import { valuesIn } from '../output/links.ts'
 import type { Difference } from '../output/matching.ts'
-import type { Played } from './evidence.ts'
+import { evidenceOf, type Played } from './evidence.ts'
 import { explain } from './explain.ts'
 
 export type Outcome = {
@@ -118,6 +118,12 @@ const mayReorder = ({ fault: { kind }, run }: Played, { topic }: Item): boolean 
   kind.errorReaches === 'application' ||
   (kind.refusesBatch === true && run.journal.producers.get(topic)?.isIdempotent === true)
 
+/** Commits that overtake each other leave a lag for ever, although the application has gone on. */
+function isSkipped(item: Item, output: Output, played: Played): boolean {
+  const seen = evidenceOf('lost', item, output, played)
+  return seen.wasCommittedBefore && seen.hasSkippedSource && played.run.app.failure() === undefined
+}
+
 /** @param standstill the last steps of an application that is stuck */
 export function judge(played: Played, output: Output, standstill: string[] | undefined): Outcome {
   const { check, run, baseline } = played
@@ -132,7 +138,8 @@ export function judge(played: Played, output: Output, standstill: string[] | und
     finding: explain({ kind, item, stored, ending }, output, played),
   })
   const [lost] = differences.flatMap((each) => each.lost)
-  if (lost !== undefined && standstill !== undefined) return wrong('stuck', lost, [], standstill)
+  if (lost !== undefined && standstill !== undefined && !isSkipped(lost, output, played))
+    return wrong('stuck', lost, [], standstill)
   const ofMissing = judgeMissing(differences, output, played)
   if (ofMissing !== undefined) return ofMissing
 
