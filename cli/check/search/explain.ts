@@ -47,16 +47,14 @@ function stepsOf({ kind, item, stored }: Wrong, seen: Evidence, played: Played):
     partition ? nameOf(read) === nameOf(partition) : read.isAgain && !seen.isFromCaller
   const names =
     kind === 'reordered' ? ['the later record', 'the earlier record'] : ['it', 'it again']
-  const writes = stored
-    .slice(0, 2)
-    .flatMap(({ place }, index) =>
-      place
-        ? {
-            event: writeOf(events, place),
-            text: `the broker stores ${names[index]} at offset ${place.offset} of ${nameOf(place)}`,
-          }
-        : [],
-    )
+  const writes = stored.slice(0, 2).flatMap(({ place }, index) =>
+    place
+      ? {
+          event: writeOf(events, place),
+          text: `the broker stores ${names[index]} at offset ${place.offset} of ${nameOf(place)}`,
+        }
+      : [],
+  )
   const faultAt = events.findIndex((each) => each.kind === 'fault')
   const steps = events.flatMap((event, at) => {
     if (event.kind === 'told') return event.text

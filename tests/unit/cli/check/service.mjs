@@ -26,7 +26,10 @@ if (has('job') || has('joins-late')) await send('invoices', { key: 'first', valu
 if (has('job')) process.exit(0)
 if (has('joins-late')) await sleep(3_500)
 
-const consumer = kafka.consumer({ groupId: has('new-group') ? `billing-${process.pid}` : 'billing', maxWaitTimeInMs: 100 })
+const consumer = kafka.consumer({
+  groupId: has('new-group') ? `billing-${process.pid}` : 'billing',
+  maxWaitTimeInMs: 100,
+})
 
 async function bill({ topic, partition, message }) {
   const offset = String(Number(message.offset) + 1)

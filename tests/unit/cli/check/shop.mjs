@@ -8,10 +8,15 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Kafka, logLevel, Partitioners } from 'kafkajs'
 
 const { SHOP_KAFKA, STORE_URL, PORT } = process.env
-const kafka = new Kafka({ brokers: [SHOP_KAFKA], logLevel: logLevel.NOTHING, connectionTimeout: 30_000 })
+const kafka = new Kafka({
+  brokers: [SHOP_KAFKA],
+  logLevel: logLevel.NOTHING,
+  connectionTimeout: 30_000,
+})
 const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner })
 const consumer = kafka.consumer({ groupId: 'billing' })
-const send = (id, acks = -1) => producer.send({ topic: 'invoices', messages: [{ key: id, value: id }], acks })
+const send = (id, acks = -1) =>
+  producer.send({ topic: 'invoices', messages: [{ key: id, value: id }], acks })
 const store = (id) => fetch(`${STORE_URL}/rows/${id}`, { method: 'PUT' })
 const touch = (path) => writeFileSync(path, '')
 
@@ -63,7 +68,10 @@ const services = {
       for (const { value } of batch.messages) await sleep(500).then(() => touch(`rows/${value}`))
     }
     await run({ autoCommit: false, eachBatch })
-    setInterval(() => offset && consumer.commitOffsets([{ topic: 'orders', partition: 0, offset }]), 3_000)
+    setInterval(
+      () => offset && consumer.commitOffsets([{ topic: 'orders', partition: 0, offset }]),
+      3_000,
+    )
   },
   'swallows-errors': () => consume((id) => store(id).catch(() => {})),
   'returns-errors': () => serve(send),
