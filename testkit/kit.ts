@@ -152,6 +152,7 @@ export function createKit({ world, timers, network, log, chance, ...cluster }: P
     coordinators: () =>
       view.brokers().flatMap((each) => (running().includes(each.nodeId) ? each.transactions : [])),
     client,
+    hasTopic: (name) => view.image()?.topicByName(name) !== undefined,
     whenResumed: pauses.whenResumed,
     now: clock.data.now,
     warn,

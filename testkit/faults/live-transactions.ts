@@ -23,6 +23,7 @@ import {
 import type { Client } from '../../runtime/client/client.ts'
 import { check } from '../../runtime/client/failures.ts'
 import { askCoordinator } from '../../runtime/client/groups.ts'
+import { leadersOf } from '../../runtime/client/leaders.ts'
 import { type Fields, fieldsOf } from '../../runtime/observe/common/subjects.ts'
 import type { Api, Request } from '../../transport/protocol/api.ts'
 import {
@@ -34,6 +35,7 @@ import {
   withSequence,
 } from '../../transport/records/batch.ts'
 import type { Produce } from '../../transport/schemas/00-produce.ts'
+import type { AddPartitionsToTxn } from '../../transport/schemas/24-add-partitions-to-txn.ts'
 import { DescribeTransactions } from '../../transport/schemas/65-describe-transactions.ts'
 import { unlessRefused } from '../common/refused.ts'
 
@@ -41,6 +43,7 @@ type Ports = {
   /** Those of the brokers that run. */
   coordinators(): TransactionCoordinator[]
   client(): Client
+  hasTopic(name: string): boolean
   whenResumed(): Promise<void>
   now(): number
   warn(text: string): void
@@ -131,6 +134,18 @@ function countedFromZero(request: Request<Api>, known: Known, producer: Producer
   return { ...request, topicData: changed }
 }
 
+/**
+ * librdkafka repeats AddPartitionsToTxn for a deleted topic, and never asks for its metadata, which would
+ * create it. So the kit asks, unless ACLs might forbid that to the producer.
+ */
+async function createMissingTopics({ caller, request }: Intercepted, { client, hasTopic }: Ports) {
+  const { v3AndBelowTopics = [] } = request as Partial<Request<typeof AddPartitionsToTxn>>
+  if (caller.authorizer !== undefined) return
+  const missing = v3AndBelowTopics.map(({ name }) => name).filter((name) => !hasTopic(name))
+  // If the cluster creates no topics, the producer gets Kafka's error.
+  await Promise.allSettled(missing.map((name) => leadersOf(client(), name, true)))
+}
+
 /** Notes the producer that an id has got. A request that is refused replaces none. */
 const notingProducer = (asked: Intercepted, id: string, ids: Map<string, Known>): Intercepted => ({
   ...asked,
@@ -153,7 +168,8 @@ const notingProducer = (asked: Intercepted, id: string, ids: Map<string, Known>)
 
 export type LiveTransactions = ReturnType<typeof liveTransactions>
 
-export function liveTransactions({ coordinators, client, whenResumed, now, warn }: Ports) {
+export function liveTransactions(ports: Ports) {
+  const { coordinators, client, whenResumed, now, warn } = ports
   const ids = new Map<string, Known>()
 
   const coordinatorOf = (id: string) =>
@@ -191,10 +207,12 @@ export function liveTransactions({ coordinators, client, whenResumed, now, warn 
         // A fault may delay the request into a reset.
         handle(request) {
           const handle = () => asked.handle(countedFromZero(request, known, producer))
-          if (!known.isDeleted) return handle()
+          const mayLackTopic = known.sequences && asked.handler.api.name === 'AddPartitionsToTxn'
+          if (!known.isDeleted && !mayLackTopic) return handle()
           blockLater(asked)
           return whenResumed()
-            .then(() => restore(id, known, producer))
+            .then(() => createMissingTopics(asked, ports))
+            .then(() => (known.isDeleted ? restore(id, known, producer) : undefined))
             .then(handle)
         },
       }

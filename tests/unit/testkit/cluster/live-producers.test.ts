@@ -60,6 +60,18 @@ test('a transactional producer goes on after each reset, and an open transaction
   await producer.disconnect()
 })
 
+test('a topic that a transactional producer has created by its first write comes again', async () => {
+  await using cluster = await startCluster({ brokers: 1 })
+  const producer = kafkaOf(cluster).producer(transactional)
+  await producer.connect()
+  await (await begin(producer, 'a book')).commit()
+  await cluster.reset()
+  await (await begin(producer, 'a lamp')).commit()
+  // librdkafka would repeat a refused request for ever, without asking for the topic.
+  assert.is(cluster.requests({ api: 'AddPartitionsToTxn' }).length, 1)
+  await producer.disconnect()
+})
+
 test('a fenced producer stays fenced', async () => {
   await using cluster = await startCluster({ brokers: 1, topics })
   const [old, successor] = [1, 2].map(() => kafkaOf(cluster).producer(transactional)) as [
