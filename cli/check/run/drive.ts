@@ -35,18 +35,21 @@ export function driving(
     signs: undefined as ReadySigns | undefined,
     failure: undefined as string | undefined,
   }
-  let portsSeen = 0
+  let seen = { ports: 0, offline: 0 }
   let openSinceMs: number | undefined
 
   async function signsIfReady(): Promise<ReadySigns | undefined> {
     if ((await programs.isReady?.()) === false) return undefined
     const ports = app.listeningPorts().length
-    if (ports > portsSeen) journal.noteActivity('the opening of a port')
-    portsSeen = ports
+    if (ports > seen.ports) journal.noteActivity('the opening of a port')
+    // A program that has just connected may open its port next.
+    const offline = known ? 0 : app.offlinePrograms().length
+    if (offline < seen.offline) journal.noteActivity('the start of a program')
+    seen = { ports, offline }
     const signs = { ports, isConnected: journal.connections > 0, topicsRead: journal.readers.size }
     const isOpen = ports > 0 || programs.isReady !== undefined
     // One program may be connected and calm long before another has opened its port.
-    const awaitsPort = known ? ports < known.ports : !isOpen && app.offlinePrograms().length > 0
+    const awaitsPort = known ? ports < known.ports : !isOpen && offline > 0
     if ((awaitsPort && !programs.isReady) || (!isOpen && !signs.isConnected)) return undefined
     const hasSigns =
       known &&
