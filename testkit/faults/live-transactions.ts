@@ -13,6 +13,7 @@ import type {
   DescribedTransaction,
   TransactionCoordinator,
 } from '../../actors/coordinators/transaction/types.ts'
+import type { Departure } from '../../actors/requests/departure.ts'
 import {
   completed,
   isDecided,
@@ -52,7 +53,7 @@ type Ports = {
 type Known = {
   producerId: number
   timeoutMs: number
-  isConnected: boolean
+  connection: { isOpen: boolean }
   /** A reset has deleted its state, and no step has been stored since. */
   isDeleted?: boolean
   /** The state before that reset, unless its coordinator was still loading. */
@@ -146,6 +147,19 @@ async function createMissingTopics({ caller, request }: Intercepted, { client, h
   await Promise.allSettled(missing.map((name) => leadersOf(client(), name, true)))
 }
 
+const connections = new WeakMap<Departure, Known['connection']>()
+
+/** All ids of a connection share one listener, which must not keep their requests in memory. */
+function connectionOf(departure: Departure | undefined): Known['connection'] {
+  const connection = (departure && connections.get(departure)) ?? { isOpen: true }
+  if (departure === undefined || connections.has(departure)) return connection
+  connections.set(departure, connection)
+  departure.whenOver(() => {
+    connection.isOpen = false
+  })
+  return connection
+}
+
 /** Notes the producer that an id has got. A request that is refused replaces none. */
 const notingProducer = (asked: Intercepted, id: string, ids: Map<string, Known>): Intercepted => ({
   ...asked,
@@ -154,14 +168,15 @@ const notingProducer = (asked: Intercepted, id: string, ids: Map<string, Known>)
     const { errorCode, producerId } = (answer ?? {}) as Fields
     if (errorCode !== 0) return answer
     const timeoutMs = Number(fieldsOf(request)['transactionTimeoutMs'])
-    const known = { producerId: Number(producerId), timeoutMs, isConnected: true }
+    const known = {
+      producerId: Number(producerId),
+      timeoutMs,
+      connection: connectionOf(asked.caller.departure),
+    }
     ids.delete(id)
     const [oldest = ''] = ids.keys()
     if (ids.size === IDS_MAX) ids.delete(oldest)
     ids.set(id, known)
-    asked.caller.departure?.whenOver(() => {
-      known.isConnected = false
-    })
     return answer
   },
 })
@@ -227,7 +242,7 @@ export function liveTransactions(ports: Ports) {
         if (known === undefined) continue
         known.last = last
         known.producerId = last.transaction.producerId
-        if (!known.isConnected || last.transaction.state !== 'Ongoing') continue
+        if (!known.connection.isOpen || last.transaction.state !== 'Ongoing') continue
         warn(
           `${last.transactionalId} has an open transaction during reset(), which deletes its records so far; let the producer abort it, or end it before the reset`,
         )
