@@ -16,7 +16,7 @@ import { batches } from '../../../../transport/records/batch.ts'
 import { Fetch } from '../../../../transport/schemas/01-fetch.ts'
 import { Vote } from '../../../../transport/schemas/52-vote.ts'
 import { temporaryFolder } from '../../../support/folders.ts'
-import { eventually } from '../../../support/hang.ts'
+import { eventually, until } from '../../../support/hang.ts'
 import { openClient } from '../../../support/patient/client.ts'
 import { freePorts } from '../../../support/ports.ts'
 
@@ -90,6 +90,9 @@ test('only a client with ClusterAction reads the log or votes, and only if nodes
     'allow.everyone.if.no.acl.found': 'true',
   })
   await using guarded = await startController('tcp', withAcls)
+  // A controller that has only just started refuses with another error.
+  const errorNow = async () => errorName((await fetchLog(guarded.anonymous, 18)).errorCode)
+  await until(async () => (await errorNow()) !== 'NOT_CONTROLLER')
   for (const client of [open.anonymous, open.node, guarded.anonymous]) {
     assert.is(errorName((await fetchLog(client, 18)).errorCode), 'CLUSTER_AUTHORIZATION_FAILED')
     assert.is(errorName((await askVote(client, 2, 9)).errorCode), 'CLUSTER_AUTHORIZATION_FAILED')

@@ -108,7 +108,7 @@ test('the control port adds a controller, and removes a broker after its vote', 
   const ask = (method: string, path: string) => fetch(`${control.url}${path}`, { method })
   try {
     assert.equal(await (await ask('POST', '/controllers')).json(), { id: 4 })
-    assert.match(await (await ask('DELETE', '/nodes/3')).text(), 'call removeController(3) first')
+    assert.match(await (await ask('DELETE', '/nodes/3')).text(), 'DELETE /controllers/3')
     assert.ok((await ask('DELETE', '/controllers/3')).ok)
     assert.ok((await ask('DELETE', '/nodes/3')).ok)
     assert.equal(await votersOf(cluster), [1, 2, 4])
