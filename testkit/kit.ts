@@ -6,7 +6,9 @@
 import type { BrokerHost } from '../actors/apis/hosts/broker.ts'
 import { createTap, type Tap } from '../actors/common/tap.ts'
 import { blockLater, type Intercept, type Intercepted } from '../actors/connection/intercept.ts'
+import { partitionOf } from '../actors/coordinators/base/partition.ts'
 import type { MetadataImage } from '../actors/metadata/image.ts'
+import { OFFSETS_TOPIC } from '../actors/metadata/topic-names.ts'
 import type { Clock } from '../actors/ports/clock.ts'
 import type { Logger } from '../actors/ports/logger.ts'
 import { asNode } from '../actors/requests/node-caller.ts'
@@ -120,7 +122,7 @@ export function createKit({ world, timers, network, log, chance, ...cluster }: P
   const clock = shiftedClock(world.clock)
   const operations = createTap<Operation>(log)
   const { report } = operations
-  const { observed, topicNameOf, groups, ...view } = observedNodes()
+  const { observed, topicNameOf, coordinatorOf, groups, ...view } = observedNodes()
   const { closed, checkOpen, close } = closing()
   const lifetime = { clock: timers, closed }
   const requests = recordRequests(clock.steady.now, topicNameOf)
@@ -147,7 +149,14 @@ export function createKit({ world, timers, network, log, chance, ...cluster }: P
     running().includes(id) ? ports.whyUnreachable(id) : 'is dead'
   const isAvailable = (id: number) => whyUnavailable(id) === undefined
   const { refuse } = faults
-  const consumers = liveConsumers({ clock: timers, refuse, topicNameOf, isAvailable, warn })
+  const consumers = liveConsumers({
+    clock: timers,
+    refuse,
+    topicNameOf,
+    coordinatorOf,
+    isAvailable,
+    warn,
+  })
   const transactions = liveTransactions({
     coordinators: () =>
       view.brokers().flatMap((each) => (running().includes(each.nodeId) ? each.transactions : [])),
@@ -243,6 +252,10 @@ function observedNodes() {
     images,
     image,
     groups: () => brokers().flatMap(({ groups }) => [...groups.overview()]),
+    coordinatorOf(group: string) {
+      const offsets = image()?.topicByName(OFFSETS_TOPIC)
+      return offsets?.partition(partitionOf(group, offsets.partitionCount()))?.leader
+    },
     topicNameOf: (topicId: string) => image()?.topicById(topicId)?.name,
     hasAuthorizer: () => brokers().some(({ config }) => config.text('authorizer.class.name')),
   }

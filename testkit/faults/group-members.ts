@@ -8,19 +8,19 @@ import { fieldsOf } from '../../runtime/observe/common/subjects.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 
 /**
- * A member is *away* from a reset until it joins again. It is *cut off* if its connection has ended with its
- * broker. Then it may have ended, too, so the next member with its client id may be another consumer.
+ * A member is *away* from a reset until it joins again. It is *cut off* if its coordinator has died or
+ * moved. Then it may have ended unseen, so the next member with its client id may be another consumer.
  */
 type State = 'joined' | 'returned' | 'cutOff' | 'away' | 'awayCutOff' | 'awayHeard'
 /** `heard`: it has sent its old member id. `moved`: it must find its coordinator again, and Java then hangs up. */
-type Event = 'joins' | 'reset' | 'hangsUp' | 'brokerLost' | 'heard' | 'moved'
+type Event = 'joins' | 'reset' | 'hangsUp' | 'coordinatorLost' | 'heard' | 'moved'
 
 /** Other events change nothing. In every state, a member is gone once it leaves its group. */
 const table: Record<State, Partial<Record<Event, State | 'gone'>>> = {
-  joined: { reset: 'away', hangsUp: 'gone', brokerLost: 'cutOff', moved: 'gone' },
-  returned: { reset: 'away', hangsUp: 'gone', brokerLost: 'cutOff', moved: 'gone' },
+  joined: { reset: 'away', hangsUp: 'gone', coordinatorLost: 'cutOff', moved: 'cutOff' },
+  returned: { reset: 'away', hangsUp: 'gone', coordinatorLost: 'cutOff', moved: 'cutOff' },
   cutOff: { joins: 'joined', reset: 'awayCutOff' },
-  away: { joins: 'returned', hangsUp: 'gone', brokerLost: 'awayCutOff', moved: 'awayHeard' },
+  away: { joins: 'returned', hangsUp: 'gone', coordinatorLost: 'awayCutOff', moved: 'awayHeard' },
   awayCutOff: { joins: 'joined', reset: 'gone', heard: 'awayHeard' },
   awayHeard: { joins: 'returned', reset: 'awayCutOff' },
 }
@@ -36,13 +36,19 @@ export type Member = {
   refusedSinceMs?: number
 }
 
+const withoutCoordinator: State[] = ['cutOff', 'awayCutOff', 'awayHeard']
 const MEMBERS_MAX = 10_000
 const ofCoordinator: unknown[] = [errorCodes.NOT_COORDINATOR, errorCodes.COORDINATOR_NOT_AVAILABLE]
 
 export const isAway = ({ state }: Member): boolean => state.startsWith('away')
 
-/** @param isAvailable false if the broker is dead, frozen or cut off from clients */
-export function groupMembers(isAvailable: (node: number) => boolean) {
+export type Coordinators = {
+  /** False if the broker is dead, frozen or cut off from clients. */
+  isAvailable(node: number): boolean
+  coordinatorOf(group: string): number | undefined
+}
+
+export function groupMembers({ isAvailable, coordinatorOf }: Coordinators) {
   const members = new Map<string, Member>()
   /** Each fetch asks for these, and usually there are none. */
   const away = new Set<Member>()
@@ -68,7 +74,11 @@ export function groupMembers(isAvailable: (node: number) => boolean) {
     if (keysOf.has(departure)) return
     keysOf.set(departure, keys)
     departure.whenOver(() => {
-      for (const each of keys) send(members.get(each), isAvailable(node) ? 'hangsUp' : 'brokerLost')
+      for (const member of [...keys].flatMap((each) => members.get(each) ?? [])) {
+        // librdkafka may find its new coordinator before the old one has refused a heartbeat.
+        const hasMoved = (coordinatorOf(member.group) ?? node) !== node
+        send(member, isAvailable(node) && !hasMoved ? 'hangsUp' : 'coordinatorLost')
+      }
     })
   }
 
@@ -103,10 +113,12 @@ export function groupMembers(isAvailable: (node: number) => boolean) {
       const { name } = asked.handler.api
       const key = `${node} ${connectionId} ${groupId}`
       const isSender = (each: Member) =>
-        each.group === groupId && each.clientId === clientId && each.state === 'awayHeard'
+        each.group === groupId &&
+        each.clientId === clientId &&
+        withoutCoordinator.includes(each.state)
       if (ofCoordinator.includes(errorCode)) send(members.get(key), 'moved')
       else if (name === 'LeaveGroup' || Number(memberEpoch) < 0)
-        remove(members.get(key) ?? [...away].find(isSender))
+        remove(members.get(key) ?? [...away, ...members.values()].find(isSender))
       else if (errorCode === errorCodes.NONE && /Sync|Heartbeat/.test(name)) enter(asked, node, key)
     },
     hear(memberId: unknown): void {

@@ -17,16 +17,14 @@ import type { OffsetCommit } from '../../transport/schemas/08-offset-commit.ts'
 import type { OffsetFetch } from '../../transport/schemas/09-offset-fetch.ts'
 import { sleep } from '../../transport/timers.ts'
 import { isFetch } from './fetched.ts'
-import { groupMembers, isAway, type Member } from './group-members.ts'
+import { type Coordinators, groupMembers, isAway, type Member } from './group-members.ts'
 import type { refusals } from './refusal.ts'
 import { type Ends, startingPoints } from './starting-points.ts'
 
-type Ports = {
+type Ports = Coordinators & {
   clock: Clock
   refuse: ReturnType<typeof refusals>
   topicNameOf: TopicNameOf
-  /** False if the broker is dead, frozen or cut off from clients. */
-  isAvailable(node: number): boolean
   warn(text: string): void
 }
 
@@ -80,7 +78,7 @@ const remedy = (group: string) =>
 export type LiveConsumers = ReturnType<typeof liveConsumers>
 
 export function liveConsumers(ports: Ports) {
-  const members = groupMembers(ports.isAvailable)
+  const members = groupMembers(ports)
   const starts = startingPoints(ports.topicNameOf)
   const { clock, refuse, warn } = ports
   /** How many resets there had been when a connection first fetched. */

@@ -18,12 +18,13 @@ import { ConsumerGroupHeartbeat } from '../../../../transport/schemas/68-consume
 const member = { groupId: 'billing', memberId: 'a', memberEpoch: 1 }
 
 function scene() {
-  const at = { nowMs: 0, isBrokerUp: true, warnings: [] as string[] }
+  const at = { nowMs: 0, isBrokerUp: true, coordinator: 1, warnings: [] as string[] }
   const consumers = liveConsumers({
     clock: { ...systemClock, monotonic: () => at.nowMs },
     refuse: async () => ({ isRefused: true }),
     topicNameOf: () => undefined,
     isAvailable: () => at.isBrokerUp,
+    coordinatorOf: () => at.coordinator,
     warn: (text) => void at.warnings.push(text),
   })
   let connections = 0
@@ -119,6 +120,36 @@ for (const api of [Heartbeat, JoinGroup, OffsetCommit]) {
     app.close()
     assert.not.ok(await fetcher.mayFetch())
     await (api === JoinGroup ? again.send(LeaveGroup) : again.join())
+    assert.ok(await fetcher.mayFetch())
+  })
+}
+
+for (const isTold of [true, false]) {
+  const how = isTold ? 'after NOT_COORDINATOR' : 'because it has found the new one by itself'
+
+  async function leavingOldCoordinator() {
+    const { at, connect, reset } = scene()
+    const [app, fetcher] = [connect(), connect()]
+    await app.join()
+    await fetcher.mayFetch()
+    at.coordinator = 2
+    if (isTold) await app.send(Heartbeat, 'NOT_COORDINATOR')
+    app.close()
+    return { connect, reset, fetcher }
+  }
+
+  test(`a reset awaits a member that has left its old coordinator ${how}`, async () => {
+    const { connect, reset, fetcher } = await leavingOldCoordinator()
+    reset()
+    assert.not.ok(await fetcher.mayFetch())
+    await connect().join()
+    assert.ok(await fetcher.mayFetch())
+  })
+
+  test(`a member that has left its old coordinator ${how} can leave its group at the new one`, async () => {
+    const { connect, reset, fetcher } = await leavingOldCoordinator()
+    await connect().send(LeaveGroup)
+    reset()
     assert.ok(await fetcher.mayFetch())
   })
 }
