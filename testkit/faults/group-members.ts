@@ -28,6 +28,7 @@ const table: Record<State, Partial<Record<Event, State | 'gone'>>> = {
 export type Member = {
   /** The node, the connection and the group. */
   key: string
+  node: number
   state: State
   group: string
   clientId: string | null
@@ -87,17 +88,25 @@ export function groupMembers({ isAvailable, coordinatorOf }: Coordinators) {
     const { memberId, groupId } = fieldsOf(request)
     const known = members.get(key)
     if (known !== undefined) known.memberId = memberId
-    if ((known !== undefined && !isAway(known)) || departure === undefined) return
+    if ((known !== undefined && table[known.state].joins === undefined) || departure === undefined)
+      return
     const group = String(groupId)
     // Its coordinator may have moved, or its connection may have broken.
-    const isAwaited = (each: Member) =>
-      each.group === group && each.clientId === clientId && table[each.state].joins !== undefined
-    const former = known ?? [...away, ...members.values()].find(isAwaited)
+    const mayBeIt = (each: Member) =>
+      each.group === group &&
+      each.clientId === clientId &&
+      (each.node !== node || table[each.state].joins !== undefined)
+    const all = [...away, ...members.values()]
+    const former =
+      known ??
+      all.find((each) => each.group === group && each.memberId === memberId) ??
+      all.find(mayBeIt)
     remove(former)
     if (members.size >= MEMBERS_MAX) return
-    const state = former && table[former.state].joins === 'returned' ? 'returned' : 'joined'
+    const state =
+      former && (table[former.state].joins ?? former.state) === 'returned' ? 'returned' : 'joined'
     const isShare = handler.api.name === 'ShareGroupHeartbeat'
-    members.set(key, { key, state, group, clientId, memberId, isShare })
+    members.set(key, { key, node, state, group, clientId, memberId, isShare })
     watch(departure, node, key)
   }
 

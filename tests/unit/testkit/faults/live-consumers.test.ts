@@ -28,7 +28,7 @@ function scene() {
     warn: (text) => void at.warnings.push(text),
   })
   let connections = 0
-  function connect() {
+  function connect(node = 1) {
     const departure = createDeparture()
     const caller = { clientId: 'billing', connectionId: connections++, departure }
     async function send(api: Api, request: Record<string, unknown>, error: ErrorName = 'NONE') {
@@ -37,7 +37,7 @@ function scene() {
         api === OffsetCommit ? { topics: [{ partitions: [{ errorCode }] }] } : { errorCode }
       const handle = (handled: unknown) => ({ ...answer, handled })
       const asked = { request, caller, handler: { api }, handle }
-      return Object(await consumers.following(asked as never as Intercepted, 1).handle(request))
+      return Object(await consumers.following(asked as never as Intercepted, node).handle(request))
     }
     return {
       join: () => send(SyncGroup, member),
@@ -153,6 +153,17 @@ for (const isTold of [true, false]) {
     assert.ok(await fetcher.mayFetch())
   })
 }
+
+test('a member that stays connected to its old coordinator is awaited only once', async () => {
+  const { connect, reset } = scene()
+  const [old, next] = [connect(1), connect(2)]
+  await old.join()
+  await old.mayFetch()
+  await next.send(Heartbeat)
+  reset()
+  await next.join()
+  assert.ok(await old.mayFetch())
+})
 
 test('a member that looked for its coordinator during a reset is told to join again', async () => {
   const { connect, reset } = scene()
