@@ -1,5 +1,6 @@
 /** The rows of the table. Each uses a control, checks its effect, and leaves all three brokers running. */
 import * as assert from 'uvu/assert'
+import { describeGroup } from '../../../runtime/client/group-members.ts'
 import type { FaultEffect } from '../../../testkit/faults/types.ts'
 import { until } from '../../support/hang.ts'
 import type { Client } from './libraries.ts'
@@ -10,6 +11,7 @@ type Row = (stage: Stage) => Promise<unknown>
 
 const all: Filter = () => true
 const members: Filter = ({ role }) => role !== 'producer'
+const consumers: Filter = ({ role }) => role === 'consumer'
 const streams: Filter = ({ role }) => role === 'streams'
 const franz: Filter = ({ name }) => name.startsWith('franz')
 const transactional: Filter = ({ kind }) => kind === 'transactional'
@@ -46,7 +48,10 @@ async function revoking({ each }: Stage, isMeant: Filter, control: () => Promise
   })
 }
 
-async function reset(stage: Stage, { times = 1, isInTransaction = false } = {}): Promise<void> {
+async function reset(
+  stage: Stage,
+  { times = 1, isInTransaction = false, mayRepeat = false } = {},
+): Promise<void> {
   const { cluster, each, warnsOf, dismiss } = stage
   function remedyOf(client: Client) {
     if (streams(client)) return /cleanUp/
@@ -58,7 +63,7 @@ async function reset(stage: Stage, { times = 1, isInTransaction = false } = {}):
   })
   await dismiss((client) => streams(client) || franz(client))
   await each(all, async ({ name }) => assert.equal(await cluster.records(name), []))
-  if (!isInTransaction) await work(stage, 'once')
+  if (!isInTransaction) await work(stage, mayRepeat ? 'at least once' : 'once')
 }
 
 /** The records of a transaction that is open during the control must never become visible. */
@@ -108,6 +113,15 @@ const faultOfData =
       return stage.cluster.fault(match, effect).used(2)
     })
     await Promise.all([met, work(stage).then(() => work(stage))])
+  }
+
+/** The clients must work while the fault lasts. */
+const hindered =
+  (begin: (cluster: Stage['cluster']) => void): Row =>
+  async (stage) => {
+    begin(stage.cluster)
+    await work(stage)
+    stage.cluster.heal()
   }
 
 export const rows: Record<string, Row> = {
@@ -174,6 +188,62 @@ export const rows: Record<string, Row> = {
     return stall(stage, () => network.partition([[2], [1, 3]]), network.heal)
   },
 
+  'network.delay': hindered(({ network }) =>
+    network.delay(['clients', 1, 2, 3], { ms: 20, jitterMs: 20 }),
+  ),
+  'network.lose': hindered(({ network }) => network.lose([1, 2], 0.02)),
+  'network.limit': hindered(({ network }) =>
+    network.limit(['clients', 1, 2, 3], { pieceBytes: 61 }),
+  ),
+
+  async 'network.cut'(stage) {
+    const { cluster } = stage
+    await relyOn(stage, 2)
+    cluster.network.cut(['clients', 2])
+    cluster.requests.clear()
+    const lookForLeaders = stage.each(
+      ({ kind }) => kind === 'plain',
+      (client) =>
+        client.waitFor(
+          'a request to another node',
+          () => cluster.requests({ clientId: idOf(client) }).length > 0,
+        ),
+    )
+    async function heal() {
+      assert.equal(cluster.requests({ node: 2, api: 'Produce' }), [])
+      cluster.heal()
+    }
+    await Promise.all([work(stage), lookForLeaders.then(heal)])
+  },
+
+  async 'disk.slow'(stage) {
+    const disks = [1, 2, 3].map((node) => stage.cluster.disk(node))
+    for (const disk of disks) disk.slow({ ms: 100 })
+    await relyOn(stage, 3)
+    for (const disk of disks) disk.heal()
+  },
+
+  async 'addController and removeController'(stage) {
+    const { cluster } = stage
+    const [{ id }] = await Promise.all([cluster.addController(), work(stage)])
+    await relyOn(stage, 1)
+    await Promise.all([cluster.removeController(id), work(stage)])
+  },
+
+  deleteRecords: ({ cluster, each }) =>
+    each(consumers, async (client) => {
+      const { name, told, waitFor } = client
+      await cluster.moveLeader(name, 0, 1)
+      const hold = cluster.fault({ api: 'Fetch', clientId: idOf(client), node: 1 }, { hold: true })
+      await hold.reached()
+      const records = ['deleted', 'kept'].map((value) => ({ value, partition: 0 }))
+      const [, kept] = await cluster.produce(name, records)
+      await cluster.deleteRecords(name, 0, kept!.offset)
+      hold.release()
+      await waitFor('the first record that stays', () => told('read').includes('kept'))
+      assert.not.ok(told('read').includes('deleted'))
+    }),
+
   'clock.advance': (stage) =>
     losingTransactions(stage, async () => {
       await revoking(stage, members, () => stage.cluster.clock.advance('2 minutes'))
@@ -223,15 +293,12 @@ export const rows: Record<string, Row> = {
   },
 
   async 'reset with a commit on its way'(stage) {
-    await stage.each(
-      ({ role }) => role === 'consumer',
-      async ({ name, told, waitFor }) => {
-        const hold = stage.cluster.fault({ api: 'OffsetCommit', group: name }, { hold: true })
-        await stage.cluster.produce(name, [{ value: 'uncommitted' }])
-        await waitFor('the record', () => told('read').includes('uncommitted'))
-        await hold.reached()
-      },
-    )
+    await stage.each(consumers, async ({ name, told, waitFor }) => {
+      const hold = stage.cluster.fault({ api: 'OffsetCommit', group: name }, { hold: true })
+      await stage.cluster.produce(name, [{ value: 'uncommitted' }])
+      await waitFor('the record', () => told('read').includes('uncommitted'))
+      await hold.reached()
+    })
     await reset(stage)
   },
 
@@ -244,5 +311,25 @@ export const rows: Record<string, Row> = {
     await relyOn(stage, 2)
     stage.cluster.node(2).kill()
     await reset(stage)
+  },
+
+  async 'rebalance and reset with two members in each group'(stage) {
+    const { cluster, each } = stage
+    const bothJoin = () =>
+      each(consumers, ({ name, waitFor }) =>
+        waitFor('two members', async () => {
+          await cluster.until.group(name, 'Stable')
+          const { members } = await describeGroup(stage.admin, name)
+          return members.length === 2
+        }),
+      )
+    await each(consumers, ({ open }) => open())
+    await bothJoin()
+    await work(stage)
+    await revoking(stage, consumers, () => each(consumers, ({ name }) => cluster.rebalance(name)))
+    await work(stage)
+    // The members return one after the other, and a rebalance may repeat records.
+    await reset(stage, { mayRepeat: true })
+    await bothJoin()
   },
 }

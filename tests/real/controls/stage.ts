@@ -2,6 +2,7 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../../testkit/cluster/cluster.ts'
+import { openClient } from '../../support/patient/client.ts'
 import { type Client, type Library, nameOf, startLibrary } from './libraries.ts'
 
 /** Every broker leads one partition of each client. */
@@ -21,6 +22,7 @@ export async function openStage(libraries: Library[]) {
     { replicas },
   ])
   const cluster = await startCluster({ topics: Object.fromEntries(topics) })
+  const admin = openClient({ bootstrapServers: cluster.bootstrapServers })
   const started = libraries.map((library) => startLibrary(library, cluster.bootstrapServers))
   const playing = new Set(started.flatMap(({ clients }) => clients))
   const failures: string[] = []
@@ -57,9 +59,18 @@ export async function openStage(libraries: Library[]) {
     })
   }
 
+  /** A consumer that the cluster awaits in vain reads nothing for 10 s. */
+  function noteLate({ message }: Error): void {
+    const isNamed = ({ name }: Client) => message.includes(`group ${name} ran during reset()`)
+    if ([...playing].some(isNamed)) failures.push(message)
+  }
+  process.on('warning', noteLate)
+
   async function close(): Promise<void> {
+    process.off('warning', noteLate)
     for (const { program } of started) program.child.kill('SIGKILL')
     await Promise.all(started.map(({ program }) => program.exited))
+    admin.close()
     await cluster.close()
   }
 
@@ -68,6 +79,7 @@ export async function openStage(libraries: Library[]) {
   const dismiss = (isMeant: Filter) => each(isMeant, (client) => playing.delete(client))
   return {
     cluster,
+    admin,
     each,
     warnsOf,
     dismiss,
