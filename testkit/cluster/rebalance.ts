@@ -18,7 +18,7 @@ import {
   PROTOCOL_TYPE,
   readSubscription,
 } from '../../actors/coordinators/group/consumer/embedded-protocol.ts'
-import type { ConsumerGroup } from '../../actors/coordinators/group/consumer/group.ts'
+import { AWAY_EPOCH, type ConsumerGroup } from '../../actors/coordinators/group/consumer/group.ts'
 import { NOTHING } from '../../actors/coordinators/group/consumer/partitions.ts'
 import * as consumerRecords from '../../actors/coordinators/group/consumer/records.ts'
 import * as consumer from '../../actors/coordinators/group/consumer/target.ts'
@@ -182,6 +182,16 @@ async function revokeClassic(
   }
 }
 
+/** @returns the instance id of a static member that has closed, and still has its session */
+function closedInstance(group: Group | undefined): string | null | undefined {
+  const isAway = ({ memberEpoch }: { memberEpoch: number }) => memberEpoch === AWAY_EPOCH
+  if (group && isOfType<ConsumerGroup>(group, 'consumer'))
+    return [...group.members.values()].find(isAway)?.settings.instanceId
+  if (group && isOfType<StreamsGroup>(group, 'streams'))
+    return [...group.members.values()].find(isAway)?.metadata.instanceId
+  return undefined
+}
+
 export async function rebalance(kit: Kit, groupId: string, options?: TimeoutOptions) {
   const waiting = { ...options, clock: kit.world.clock, closed: kit.closed }
   const state = () => stateOf(kit, groupId)
@@ -193,6 +203,13 @@ export async function rebalance(kit: Kit, groupId: string, options?: TimeoutOpti
     const groups = kit.brokers().flatMap((each) => [...each.groups.overview()])
     throw new UserError(
       `rebalance: group ${groupId} has no members${meantGroup(groupId, groups)}; first await cluster.until.group('${groupId}', 'Stable')`,
+    )
+  }
+  // It cannot give up its partitions, so all others would wait without theirs until its session ends.
+  const closed = closedInstance(coordinated(kit, groupId)?.group)
+  if (closed) {
+    throw new UserError(
+      `rebalance: the static member ${closed} of group ${groupId} has closed, and keeps its partitions; start it again, or wait until its session has timed out`,
     )
   }
   const group = await poll({ look: () => take(kit, groupId, 'revoke'), why }, waiting)

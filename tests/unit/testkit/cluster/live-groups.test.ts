@@ -17,7 +17,7 @@ import { StreamsGroupHeartbeat } from '../../../../transport/schemas/88-streams-
 import { until } from '../../../support/hang.ts'
 import { openClient } from '../../../support/patient/client.ts'
 import { rejects } from '../../../support/rejects.ts'
-import { consumer } from '../../actors/coordinators/group/consumers.ts'
+import { consumer, keepAlive } from '../../actors/coordinators/group/consumers.ts'
 import { followAnswers } from '../../actors/coordinators/group/streams/member.ts'
 import { joining, topologyOf } from '../../actors/coordinators/group/streams/requests.ts'
 import { assertTimeout, collectingWarnings, kafkaOf } from '../support.ts'
@@ -261,6 +261,20 @@ test('a rebalance needs members, and leaves them their partitions after a timeou
   await rejects(at.cluster.rebalance('g', { timeoutMs: 20 }), /has not rebalanced; it is Recon/)
   await until(async () => (await beat()) === 2)
   assert.is(await beat(), 2)
+})
+
+test('a rebalance names a static member that has closed, and takes nothing from the others', async () => {
+  await using at = await scene()
+  const send = at.sender(ConsumerGroupHeartbeat)
+  const instanceId = 'till-2'
+  const closed = consumer(send, 'b', { instanceId })
+  await closed.join()
+  const beat = kinds['consumer']!(at, 'a')
+  await until(async () => (await closed.confirm()) === 'NONE' && (await beat()) === 1)
+  assert.is((await send({ ...keepAlive('b', -2), instanceId })).errorCode, errorCodes.NONE)
+  const rebalanced = at.cluster.rebalance('g', { timeoutMs: 1_000 })
+  await rejects(rebalanced, /static member till-2 of group g has closed/)
+  assert.is(await beat(), 1)
 })
 
 test('after a reset, a member of a consumer group is told to join again', async () => {
