@@ -26,6 +26,7 @@ import type { Operation, Report } from './common/operation.ts'
 import { createFaults, type Faults } from './faults/faults.ts'
 import { type LiveConsumers, liveConsumers } from './faults/live-consumers.ts'
 import { type LiveTransactions, liveTransactions } from './faults/live-transactions.ts'
+import { type OpenWrites, openWrites } from './faults/open-writes.ts'
 import { type TopicUsers, topicUsers } from './faults/topic-users.ts'
 import type { NetworkFaults } from './ports/network.ts'
 import { faultyPorts, type NodePorts } from './ports/ports.ts'
@@ -56,6 +57,7 @@ export type Kit = {
   faults: Faults
   consumers: LiveConsumers
   transactions: LiveTransactions
+  writes: OpenWrites
   topicUsers: TopicUsers
   /** Reports the clients that cannot follow a control. */
   readonly warnings: Tap<string>
@@ -161,8 +163,9 @@ export function createKit({ world, timers, network, log, chance, ...cluster }: P
     coordinators: () =>
       view.brokers().flatMap((each) => (running().includes(each.nodeId) ? each.transactions : [])),
     client,
-    hasTopic: (name) => view.image()?.topicByName(name) !== undefined,
-    whenResumed: pauses.whenResumed,
+    image: view.image,
+    isConnected: (id) => kit.topicUsers.hasProducer(id),
+    lifetime,
     now: clock.data.now,
     warn,
   })
@@ -182,7 +185,8 @@ export function createKit({ world, timers, network, log, chance, ...cluster }: P
         intercept: admit(id, (asked) => {
           kit.topicUsers.note(asked, id)
           const watched = awaitCoordinator(kit.watch?.(asked, id) ?? asked)
-          return intercept(consumers.following(transactions.following(watched), id))
+          const counted = kit.writes.following(transactions.following(watched))
+          return intercept(consumers.following(counted, id))
         }),
         observe(parts) {
           observed.set(id, parts)
@@ -198,6 +202,7 @@ export function createKit({ world, timers, network, log, chance, ...cluster }: P
     faults,
     consumers,
     transactions,
+    writes: openWrites(lifetime),
     topicUsers: topicUsers({ isAvailable, topicNameOf, warn }),
     warnings,
     mayFail: new Set(),

@@ -83,17 +83,21 @@ export async function resetCluster(
   kit.clock.resetDate()
   const added = members.all.filter((each) => each.isBroker && !members.isFirst(each))
   members.restore()
+  const hadWaiting = kit.faults.endDelays()
   endFaults(kit, members.all)
   // Brokers can be removed only when the quorum works.
   const stopped = members.all.filter((each) => !each.node.isRunning() && !added.includes(each))
   await Promise.all(stopped.map(({ node }) => node.start()))
   for (const { node } of added) await removeBroker({ members, kit }, node.id)
   await kit.until.ready()
+  // The writes that faults have kept waiting belong in the old topics.
+  if (hadWaiting) await kit.writes.whenQuiet()
   // A client that is still connected may create a topic by asking for it.
   const resume = kit.pauseClients()
   kit.consumers.beginReset()
-  kit.transactions.beginReset()
   try {
+    await kit.writes.whenAnswered()
+    await kit.transactions.save()
     await restoreSecurity(kit, beginning.security)
     await renew(kit, beginning)
     kit.consumers.noteReset(await endsOf(kit, beginning.topics))

@@ -13,14 +13,14 @@ import {
   partitionFilterOf,
 } from '../../runtime/observe/common/subjects.ts'
 import type { Api } from '../../transport/protocol/api.ts'
-import { sleep } from '../../transport/timers.ts'
+import { sleepUntilWoken } from '../../transport/timers.ts'
 import { deferred } from '../common/deferred.ts'
 import type { Requests } from '../requests/requests.ts'
 import type { refusals } from './refusal.ts'
 import type { FaultEffect, FaultMatch } from './types.ts'
 
 export type EffectPorts = {
-  clock: Clock
+  waitFor(fault: ActiveFault): Promise<void>
   log: Logger
   requests: Requests
   refuse: ReturnType<typeof refusals>
@@ -46,12 +46,24 @@ export function activeFault(match: FaultMatch, effect: FaultEffect) {
   return { match, effect, seen: 0, met, released, release, remove, isOver }
 }
 
-export async function waitFor(
-  { effect: { hold, delayMs = 0 }, released }: ActiveFault,
-  clock: Clock,
-): Promise<void> {
-  if (delayMs > 0) await sleep(clock, delayMs)
-  if (hold) await released
+/** The requests that faults delay or hold. */
+export function faultWaits(clock: Clock) {
+  const waiting = new Set<{ wake?: () => void }>()
+  return {
+    async waitFor({ effect: { hold, delayMs = 0 }, released }: ActiveFault): Promise<void> {
+      const request = {}
+      waiting.add(request)
+      if (delayMs > 0)
+        await sleepUntilWoken(clock, delayMs, (wake) => Object.assign(request, { wake }))
+      if (hold) await released
+      waiting.delete(request)
+    },
+    /** @returns whether any request was delayed or held */
+    endDelays(): boolean {
+      for (const { wake } of waiting) wake?.()
+      return waiting.size > 0
+    },
+  }
 }
 
 /** Applies the effects, and tells the console about them. */
@@ -89,7 +101,7 @@ async function answerWithFault(
   fault: ActiveFault,
   asked: Intercepted,
   node: number,
-  { clock, log, requests, refuse }: EffectPorts,
+  { waitFor, log, requests, refuse }: EffectPorts,
 ): Promise<Answer<Api>> {
   const { effect, match } = fault
   const { error, disconnect, after = false, silent, throttleMs } = effect
@@ -102,13 +114,13 @@ async function answerWithFault(
   // Later requests must not overtake this one.
   blockLater(asked)
   fault.met.note()
-  if (!after) await waitFor(fault, clock)
+  if (!after) await waitFor(fault)
   if (disconnect === 'before') return hangUp()
   const { topic, partition } = match
   const wanted = topic === undefined ? undefined : partitionFilterOf(topic, partition)
   const given =
     error === undefined ? await handle(request) : await refuse(asked, { error, wanted, after })
-  if (after) await waitFor(fault, clock)
+  if (after) await waitFor(fault)
   if (disconnect === 'after') return hangUp()
   if (silent) return new Promise(() => {})
   if (given === undefined) return undefined

@@ -4,6 +4,7 @@
  */
 
 import type { Intercept, Intercepted } from '../../actors/connection/intercept.ts'
+import type { Clock } from '../../actors/ports/clock.ts'
 import {
   fieldsOf,
   groupsOf,
@@ -15,13 +16,20 @@ import { withChecks } from '../common/control.ts'
 import type { Report } from '../common/operation.ts'
 import { withTimeout } from '../common/timeout.ts'
 import { fitsClient } from '../requests/requests.ts'
-import { type ActiveFault, activeFault, applyFault, type EffectPorts, waitFor } from './effects.ts'
+import {
+  type ActiveFault,
+  activeFault,
+  applyFault,
+  type EffectPorts,
+  faultWaits,
+} from './effects.ts'
 import { type FetchedPartitions, fetchedPartitions, isFetch } from './fetched.ts'
 import { refusals } from './refusal.ts'
 import { type Fault, type FaultEffect, type FaultMatch, faultControls } from './types.ts'
 import { whyUnmet } from './unmet.ts'
 
-type Ports = Omit<EffectPorts, 'refuse'> & {
+type Ports = Omit<EffectPorts, 'refuse' | 'waitFor'> & {
+  clock: Clock
   /** A number in [0, 1). */
   chance(): number
   topicNameOf: TopicNameOf
@@ -44,7 +52,8 @@ export function createFaults(ports: Ports) {
   const unchecked = new Set<ActiveFault>()
   const explain = (fault: ActiveFault) => whyUnmet(fault, requests.find, lastOfRegistry)
   const fetched = fetchedPartitions()
-  const parts = { ...ports, fetched, refuse: refusals(topicNameOf, fetched) }
+  const { waitFor, endDelays } = faultWaits(clock)
+  const parts = { ...ports, waitFor, fetched, refuse: refusals(topicNameOf, fetched) }
 
   function add(match: FaultMatch, effect: FaultEffect): Fault {
     const fault = activeFault(match, effect)
@@ -87,6 +96,7 @@ export function createFaults(ports: Ports) {
 
   return {
     add,
+    endDelays,
     refuse: parts.refuse,
     /** Explains the faults that have met nothing, unless by chance or the test has read their counts. */
     unmet: (): string[] =>
@@ -113,7 +123,7 @@ export function createFaults(ports: Ports) {
       if (fault === undefined) return undefined
       log.info({ fault: fault.effect, request: asked }, 'injected fault')
       fault.met.note()
-      return { effect: fault.effect, wait: () => waitFor(fault, clock) }
+      return { effect: fault.effect, wait: () => waitFor(fault) }
     },
     /** Removes all faults, and releases what they hold. */
     clear(): void {

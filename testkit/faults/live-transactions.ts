@@ -13,7 +13,9 @@ import type {
   DescribedTransaction,
   TransactionCoordinator,
 } from '../../actors/coordinators/transaction/types.ts'
-import type { Departure } from '../../actors/requests/departure.ts'
+import type { MetadataImage } from '../../actors/metadata/image.ts'
+import { TRANSACTION_TOPIC } from '../../actors/metadata/topic-names.ts'
+import { maySee } from '../../actors/security/authorizer/rights.ts'
 import {
   completed,
   isDecided,
@@ -39,30 +41,46 @@ import type { Produce } from '../../transport/schemas/00-produce.ts'
 import type { AddPartitionsToTxn } from '../../transport/schemas/24-add-partitions-to-txn.ts'
 import { DescribeTransactions } from '../../transport/schemas/65-describe-transactions.ts'
 import { unlessRefused } from '../common/refused.ts'
+import { type Lifetime, poll } from '../common/timeout.ts'
 
 type Ports = {
   /** Those of the brokers that run. */
   coordinators(): TransactionCoordinator[]
   client(): Client
-  hasTopic(name: string): boolean
-  whenResumed(): Promise<void>
+  image(): MetadataImage | undefined
+  /** Whether a producer that has written with this transactional id still has its connection. */
+  isConnected(id: string): boolean
+  lifetime: Lifetime
   now(): number
   warn(text: string): void
 }
 
-type Known = {
-  producerId: number
-  timeoutMs: number
-  connection: { isOpen: boolean }
-  /** A reset has deleted its state, and no step has been stored since. */
-  isDeleted?: boolean
-  /** The state before that reset, unless its coordinator was still loading. */
-  last?: DescribedTransaction
-  restored?: Transaction
-  /** Since the latest reset: the producer's epoch then, and its first sequence in each partition. */
-  sequences?: { epoch: number; firsts: Map<string, number> } | undefined
+/** An id since the latest reset. */
+type Saved = {
+  id: string
+  last: DescribedTransaction
+  /** The state that a coordinator has got back. It is only in memory, so another coordinator needs it again. */
+  adopted?: Transaction
+  /** The new `__transaction_state` has the id. */
+  isStored?: boolean
+  /** The producer's epoch after the reset, and its first sequence in each partition. */
+  sequences?: { epoch: number; firsts: Map<string, number> }
+  hasWarned?: boolean
 }
 
+type Step = 'createTopics' | 'restore' | 'renumber'
+
+/** The steps before a broker gets a request of a saved producer. Other requests pass unchanged. */
+const table: Record<string, Record<'deleted' | 'stored', Step[]>> = {
+  InitProducerId: { deleted: ['restore'], stored: [] },
+  AddPartitionsToTxn: { deleted: ['createTopics', 'restore'], stored: ['createTopics'] },
+  Produce: { deleted: ['restore', 'renumber'], stored: ['renumber'] },
+  AddOffsetsToTxn: { deleted: ['restore'], stored: [] },
+  TxnOffsetCommit: { deleted: ['restore'], stored: [] },
+  EndTxn: { deleted: ['restore'], stored: [] },
+}
+
+const LOADING_MS = 3_000
 const IDS_MAX = 10_000
 const PARTITIONS_MAX = 100_000
 
@@ -80,17 +98,13 @@ function producerIn(fields: Fields): Producer {
   }
 }
 
-function stateFor({ last, timeoutMs }: Known, producer: Producer, nowMs: number) {
-  // A request that was under way at the reset may have raised the epoch. A fenced producer has a lower one.
-  if (
-    last?.transaction.producerId !== producer.producerId ||
-    last.transaction.producerEpoch < producer.producerEpoch
-  ) {
+function stateFor(last: DescribedTransaction, producer: Producer, nowMs: number) {
+  // A step that the reset could not wait for has raised the epoch. A fenced producer has a lower one.
+  if (last.transaction.producerEpoch < producer.producerEpoch) {
+    const { timeoutMs } = last.transaction
     const transaction = { ...newTransaction(producer.producerId, nowMs), ...producer, timeoutMs }
-    return { transaction, partitions: noPartitions }
+    return { ...last, transaction, partitions: noPartitions }
   }
-  if (isDecided(last.transaction))
-    return { transaction: completed(last.transaction, nowMs), partitions: noPartitions }
   // The reset has set the date back.
   const startMs = Math.min(last.transaction.startMs, nowMs)
   return { ...last, transaction: { ...last.transaction, startMs, updatedMs: nowMs } }
@@ -109,99 +123,130 @@ const awaitCoordinator = (client: Client, id: string) =>
     },
   )
 
-/** Notes the first sequences that are not known yet, and subtracts them. */
-function countedFromZero(request: Request<Api>, known: Known, producer: Producer): Request<Api> {
-  const { topicData } = request as Partial<Request<typeof Produce>>
-  if (known.isDeleted) {
-    const epoch = Math.max(producer.producerEpoch, known.last?.transaction.producerEpoch ?? 0)
-    known.sequences ??= { epoch, firsts: new Map() }
-  }
-  if (topicData === undefined || known.sequences?.epoch !== producer.producerEpoch) return request
-  const { firsts } = known.sequences
+const coordinatorOf = ({ coordinators }: Ports, id: string) =>
+  coordinators().find((each) => unlessRefused(() => [each.describe(id)]))
+
+async function restore(ports: Ports, saved: Saved, producer: Producer): Promise<void> {
+  const { id, last } = saved
+  // If no coordinator comes, the producer learns that itself.
+  if (!coordinatorOf(ports, id)) await awaitCoordinator(ports.client(), id).catch(() => {})
+  const coordinator = coordinatorOf(ports, id)
+  const found = coordinator?.describe(id)
+  if (found !== undefined) saved.isStored = found.transaction !== saved.adopted
+  if (found !== undefined || coordinator === undefined) return
+  const state = stateFor(last, producer, ports.now())
+  saved.adopted = state.transaction
+  coordinator.adopt(state)
+}
+
+/** Notes the first sequence of each partition, and gives `change` the batches whose sequence counts from there. */
+function mapSequences(
+  request: Request<Api>,
+  firsts: Map<string, number>,
+  change: (batch: Buffer, sequence: number) => Buffer,
+): Request<Api> {
   function counted(partition: string, batch: Buffer | null): Buffer | null {
     if (!isBatch(batch)) return batch
     const sequence = baseSequence(batch, 0)
     if (!firsts.has(partition) && firsts.size < PARTITIONS_MAX) firsts.set(partition, sequence)
     const first = firsts.get(partition) ?? 0
-    return first > 0 && sequence >= first ? withSequence(batch, sequence - first) : batch
+    if (first <= 0 || sequence < first) return batch
+    // The broker refuses a damaged batch itself.
+    return unlessRefused(() => change(batch, sequence - first)) ?? batch
   }
-  const changed = topicData.map((topic) => ({
+  const topicData = (request as Request<typeof Produce>).topicData.map((topic) => ({
     ...topic,
     partitionData: topic.partitionData.map((each) => ({
       ...each,
       records: counted(`${topic.name || topic.topicId} ${each.index}`, each.records),
     })),
   }))
-  return { ...request, topicData: changed }
+  return { ...request, topicData }
 }
 
 /**
  * librdkafka repeats AddPartitionsToTxn for a deleted topic, and never asks for its metadata, which would
- * create it. So the kit asks, unless ACLs might forbid that to the producer.
+ * create it. So the kit asks, if the producer has the rights for that.
  */
-async function createMissingTopics({ caller, request }: Intercepted, { client, hasTopic }: Ports) {
-  const { v3AndBelowTopics = [] } = request as Partial<Request<typeof AddPartitionsToTxn>>
-  if (caller.authorizer !== undefined) return
-  const missing = v3AndBelowTopics.map(({ name }) => name).filter((name) => !hasTopic(name))
-  // If the cluster creates no topics, the producer gets Kafka's error.
-  await Promise.allSettled(missing.map((name) => leadersOf(client(), name, true)))
+async function createTopics(ports: Ports, saved: Saved, { caller, request }: Intercepted) {
+  for (const { name, partitions } of (request as Request<typeof AddPartitionsToTxn>)
+    .v3AndBelowTopics) {
+    // Without this right, the producer gets an error that ends its attempts.
+    if (!maySee(caller, 'Topic:Write', name)) continue
+    const topic = () => ports.image()?.topicByName(name)
+    const mayCreate = maySee(caller, 'Cluster:Create') || maySee(caller, 'Topic:Create', name)
+    if (!topic() && mayCreate) await leadersOf(ports.client(), name, true).catch(() => {})
+    const missing = partitions.find((index) => !topic()?.partition(index))
+    if (missing === undefined || saved.hasWarned) continue
+    saved.hasWarned = true
+    ports.warn(
+      `the transactional producer ${saved.id} writes to ${name}-${missing}, which no longer exists, and librdkafka would wait for it for ever; create the topic after each reset(), or list it in the option topics`,
+    )
+  }
 }
 
-const connections = new WeakMap<Departure, Known['connection']>()
-
-/** All ids of a connection share one listener, which must not keep their requests in memory. */
-function connectionOf(departure: Departure | undefined): Known['connection'] {
-  const connection = (departure && connections.get(departure)) ?? { isOpen: true }
-  if (departure === undefined || connections.has(departure)) return connection
-  connections.set(departure, connection)
-  departure.whenOver(() => {
-    connection.isOpen = false
-  })
-  return connection
+function withSteps(
+  ports: Ports,
+  saved: Saved,
+  producer: Producer,
+  asked: Intercepted,
+): Intercepted {
+  const steps = table[asked.handler.api.name]?.[saved.isStored ? 'stored' : 'deleted'] ?? []
+  saved.sequences ??= {
+    epoch: Math.max(producer.producerEpoch, saved.last.transaction.producerEpoch),
+    firsts: new Map(),
+  }
+  const { epoch, firsts } = saved.sequences
+  const renumbers = steps.includes('renumber') && epoch === producer.producerEpoch
+  // A batch that a fault refuses is the first, too, because it comes again.
+  if (renumbers) mapSequences(asked.request, firsts, (batch) => batch)
+  const handle: Intercepted['handle'] = (request) =>
+    asked.handle(renumbers ? mapSequences(request, firsts, withSequence) : request)
+  if (steps.every((step) => step === 'renumber')) return { ...asked, handle }
+  return {
+    ...asked,
+    async handle(request) {
+      blockLater(asked)
+      if (steps.includes('createTopics')) await createTopics(ports, saved, asked)
+      if (steps.includes('restore')) await restore(ports, saved, producer)
+      return handle(request)
+    },
+  }
 }
 
-/** Notes the producer that an id has got. A request that is refused replaces none. */
-const notingProducer = (asked: Intercepted, id: string, ids: Map<string, Known>): Intercepted => ({
-  ...asked,
-  async handle(request) {
-    const answer = await asked.handle(request)
-    const { errorCode, producerId } = (answer ?? {}) as Fields
-    if (errorCode !== 0) return answer
-    const timeoutMs = Number(fieldsOf(request)['transactionTimeoutMs'])
-    const known = {
-      producerId: Number(producerId),
-      timeoutMs,
-      connection: connectionOf(asked.caller.departure),
-    }
-    ids.delete(id)
-    const [oldest = ''] = ids.keys()
-    if (ids.size === IDS_MAX) ids.delete(oldest)
-    ids.set(id, known)
-    return answer
-  },
-})
+/** The markers of a decided transaction are deleted with its records. */
+const withoutMarkers = (last: DescribedTransaction, nowMs: number): DescribedTransaction =>
+  isDecided(last.transaction)
+    ? { ...last, transaction: completed(last.transaction, nowMs), partitions: noPartitions }
+    : last
+
+/** Call it before you add the id. The one that was not added for the longest time goes. */
+function makeRoom(ids: Set<string> | Map<string, Saved>, id: string): void {
+  ids.delete(id)
+  const [oldest = ''] = ids.keys()
+  if (ids.size === IDS_MAX) ids.delete(oldest)
+}
 
 export type LiveTransactions = ReturnType<typeof liveTransactions>
 
 export function liveTransactions(ports: Ports) {
-  const { coordinators, client, whenResumed, now, warn } = ports
-  const ids = new Map<string, Known>()
+  /** The ids in the requests since the latest reset. */
+  const used = new Set<string>()
+  const ids = new Map<string, Saved>()
 
-  const coordinatorOf = (id: string) =>
-    coordinators().find((each) => unlessRefused(() => [each.describe(id)]))
-
-  async function restore(transactionalId: string, known: Known, producer: Producer): Promise<void> {
-    // If no coordinator comes, the producer learns that itself.
-    if (coordinatorOf(transactionalId) === undefined)
-      await awaitCoordinator(client(), transactionalId).catch(() => {})
-    const coordinator = coordinatorOf(transactionalId)
-    const found = coordinator?.describe(transactionalId)
-    // The restored state is only in memory, so another coordinator would need it again.
-    if (found !== undefined) known.isDeleted = found.transaction === known.restored
-    if (found !== undefined || coordinator === undefined) return
-    const state = stateFor(known, producer, now())
-    known.restored = state.transaction
-    coordinator.adopt({ ...state, transactionalId })
+  /** @returns false if the coordinator is not ready, as after the start of its broker */
+  function saveOne(id: string): boolean {
+    const coordinator = coordinatorOf(ports, id)
+    const last = coordinator?.describe(id)
+    if (last === undefined) return coordinator !== undefined
+    makeRoom(ids, id)
+    ids.set(id, { id, last: withoutMarkers(last, ports.now()) })
+    if (last.transaction.state === 'Ongoing' && ports.isConnected(id)) {
+      ports.warn(
+        `${id} has an open transaction during reset(), which deletes its records so far; let the producer abort it, or end it before the reset`,
+      )
+    }
+    return true
   }
 
   return {
@@ -209,44 +254,28 @@ export function liveTransactions(ports: Ports) {
       const fields = fieldsOf(asked.request)
       const id = fields['transactionalId'] ?? fields['v3AndBelowTransactionalId']
       if (typeof id !== 'string') return asked
-      const producer = producerIn(fields)
-      if (producer.producerId < 0)
-        return asked.handler.api.name === 'InitProducerId' ? notingProducer(asked, id, ids) : asked
-      const known = ids.get(id)
-      // A producer that another one has replaced must not get the id back.
-      if (known?.producerId !== producer.producerId) return asked
-      // A batch that a fault refuses is the first, too, because it comes again.
-      countedFromZero(asked.request, known, producer)
-      return {
-        ...asked,
-        // A fault may delay the request into a reset.
-        handle(request) {
-          const handle = () => asked.handle(countedFromZero(request, known, producer))
-          const mayLackTopic = known.sequences && asked.handler.api.name === 'AddPartitionsToTxn'
-          if (!known.isDeleted && !mayLackTopic) return handle()
-          blockLater(asked)
-          return whenResumed()
-            .then(() => createMissingTopics(asked, ports))
-            .then(() => (known.isDeleted ? restore(id, known, producer) : undefined))
-            .then(handle)
-        },
-      }
+      if (!used.has(id)) makeRoom(used, id)
+      used.add(id)
+      const [saved, producer] = [ids.get(id), producerIn(fields)]
+      // A new producer needs no old state, and one that was replaced must not get the id back.
+      if (saved?.last.transaction.producerId !== producer.producerId) return asked
+      return withSteps(ports, saved, producer, asked)
     },
-    /** Call it while clients are paused, before the topics are deleted. */
-    beginReset(): void {
-      for (const known of ids.values())
-        Object.assign(known, { isDeleted: true, sequences: undefined })
-      if (ids.size === 0) return
-      for (const last of coordinators().flatMap((each) => unlessRefused(each.list) ?? [])) {
-        const known = ids.get(last.transactionalId)
-        if (known === undefined) continue
-        known.last = last
-        known.producerId = last.transaction.producerId
-        if (!known.connection.isOpen || last.transaction.state !== 'Ongoing') continue
-        warn(
-          `${last.transactionalId} has an open transaction during reset(), which deletes its records so far; let the producer abort it, or end it before the reset`,
-        )
+    /** Call it while clients are paused and their writes are answered, before the topics are deleted. */
+    async save(): Promise<void> {
+      for (const { id, last } of ids.values()) ids.set(id, { id, last })
+      let left = ports.image()?.topicByName(TRANSACTION_TOPIC) ? [...used] : []
+      used.clear()
+      function look(): boolean {
+        left = left.filter((id) => !saveOne(id))
+        return left.length === 0
       }
+      if (look()) return
+      const why = () =>
+        `${left[0]} has no transaction coordinator during reset(), so its producer may fail; create a new one`
+      await poll({ look, why }, { ...ports.lifetime, timeoutMs: LOADING_MS }).catch(() =>
+        ports.warn(why()),
+      )
     },
   }
 }

@@ -18,6 +18,7 @@ type Ports = {
   warn(text: string): void
 }
 type Named = { name?: string; topic?: string; topicId?: string }
+type Using = { topics?: Named[]; topicData?: Named[]; transactionalId?: string | null }
 export type OldTopic = { id: string; name: string; epochs: number[] }
 type User = {
   clientId: string
@@ -25,6 +26,7 @@ type User = {
   isConsumer: boolean
   topics: Set<unknown>
   hasStore?: boolean
+  transactionalId?: string
 }
 
 const WARNINGS_MAX = 10
@@ -107,7 +109,8 @@ export function topicUsers({ isAvailable, topicNameOf, warn }: Ports) {
       if (!departure || !(isFetch(asked) || asked.handler.api.name === 'Produce')) return
       const user = users.get(departure) ?? enter(asked, departure, node)
       user.isConsumer ||= isFetch(asked)
-      const { topics, topicData } = asked.request as { topics?: Named[]; topicData?: Named[] }
+      const { topics, topicData, transactionalId } = asked.request as Using
+      if (transactionalId) user.transactionalId = transactionalId
       const isOfStreams = user.clientId.includes('-StreamThread-')
       for (const { name, topic, topicId = '' } of topics ?? topicData ?? []) {
         if (user.topics.size < TOPICS_MAX) user.topics.add(name || topic || topicId)
@@ -120,6 +123,8 @@ export function topicUsers({ isAvailable, topicNameOf, warn }: Ports) {
       const found = new Set([...users.values()].flatMap((user) => whyStranded(user) ?? []))
       for (const each of [...found].slice(0, WARNINGS_MAX)) warn(each)
     },
+    hasProducer: (id: string): boolean =>
+      [...users.values()].some((user) => user.transactionalId === id),
     needEpochs: (): boolean => isOneCutOff || [...users.values()].some(isLibrdkafka),
     noteDeletion: (topic: OldTopic): void => warnOf('deleteTopic', [topic], problemOf),
     /** @param gone the topics that the reset has not created again */

@@ -321,12 +321,9 @@ export function writeHeader(b: Buffer, at: number, size: number, header: BatchHe
   writeCrc(b, at)
 }
 
-/** A copy with another first sequence. A damaged batch stays as it is, so that it is still refused. */
+/** A copy with another first sequence. @throws KafkaError if the batch is damaged, which a new CRC would hide */
 export function withSequence(batch: Buffer, sequence: number): Buffer {
-  const isSound =
-    batchSize(batch, 0) === batch.length &&
-    crc32c(batch, layout.attributes, batch.length) >>> 0 === crc(batch, 0)
-  if (!isSound) return batch
+  checkBytes(batch, 0)
   const copy = Buffer.from(batch)
   writeInt32(copy, layout.baseSequence, sequence)
   writeCrc(copy, 0)

@@ -72,6 +72,71 @@ test('a topic that a transactional producer has created by its first write comes
   await producer.disconnect()
 })
 
+test('with ACLs, that topic comes again if the producer may create it, and is named otherwise', async () => {
+  const { log, warnings } = collectingWarnings()
+  const acls = [
+    { allow: 'All', transactionalId: '*' },
+    { allow: 'All', topic: '*' },
+  ] as const
+  await using cluster = await startCluster({ brokers: 1, log, acls })
+  const producer = kafkaOf(cluster).producer({ ...transactional, retry: { retries: 3 } })
+  await producer.connect()
+  await (await begin(producer, 'a book')).commit()
+  await cluster.reset()
+  await (await begin(producer, 'a lamp')).commit()
+  assert.is(cluster.requests({ api: 'AddPartitionsToTxn' }).length, 1)
+  assert.equal(warnings, [])
+
+  await cluster.reset()
+  await cluster.setAcls([...acls, { deny: 'Create', topic: '*' }])
+  await rejects(begin(producer, 'a desk'), /authoriz/i)
+  assert.match(warnings.join(), /shop writes to invoices-0, which no longer exists.*option topics/)
+  await producer.disconnect()
+})
+
+for (const effect of [{ delayMs: 2_000 }, { hold: true }]) {
+  test(`writes that wait for ${Object.keys(effect)} do not reach the next test`, async () => {
+    await using cluster = await startCluster({ topics })
+    const producer = kafkaOf(cluster).producer()
+    const send = (value: string) => producer.send({ topic: 'invoices', messages: [{ value }] })
+    await producer.connect()
+    await send('first')
+    const fault = cluster.fault({ api: 'Produce' }, effect)
+    const old = Promise.all(['meets the fault', 'waits behind it', 'waits, too'].map(send))
+    await fault.reached()
+    await cluster.reset()
+    await old
+    assert.is((await send('new'))[0]?.baseOffset, '0')
+    await producer.disconnect()
+  })
+}
+
+for (const api of ['InitProducerId', 'AddPartitionsToTxn', 'EndTxn'] as const) {
+  test(`a producer goes on if its ${api} is under way when the reset begins`, async () => {
+    await using cluster = await startCluster({ topics })
+    const producer = kafkaOf(cluster).producer({ ...transactional, retry: { retries: 5 } })
+    await producer.connect()
+    const hold = cluster.fault({ api }, { hold: true })
+    const old = begin(producer, 'old').then((transaction) => transaction.abort())
+    await hold.reached()
+    await Promise.all([cluster.reset(), old])
+    await (await begin(producer, 'new')).commit()
+    await producer.disconnect()
+  })
+}
+
+test('a producer can abort a transaction whose coordinator the reset has started again', async () => {
+  await using cluster = await startCluster({ brokers: 1, topics })
+  const producer = kafkaOf(cluster).producer(transactional)
+  await producer.connect()
+  const open = await begin(producer, 'open')
+  cluster.node(1).kill()
+  await cluster.reset()
+  await open.abort()
+  await (await begin(producer, 'a lamp')).commit()
+  await producer.disconnect()
+})
+
 test('a fenced producer stays fenced', async () => {
   await using cluster = await startCluster({ brokers: 1, topics })
   const [old, successor] = [1, 2].map(() => kafkaOf(cluster).producer(transactional)) as [

@@ -1,0 +1,71 @@
+/**
+ * Counts the requests of producers that brokers are working on, so that a reset can wait for their answers.
+ *
+ * If a topic is deleted under a write, the producer repeats the write in the new topic. If the state of
+ * a transaction is saved during a step, it lacks what the producer has been told.
+ */
+import type { Intercepted } from '../../actors/connection/intercept.ts'
+import { type Lifetime, poll } from '../common/timeout.ts'
+
+const writes = new Set([
+  'Produce',
+  'InitProducerId',
+  'AddPartitionsToTxn',
+  'AddOffsetsToTxn',
+  'TxnOffsetCommit',
+  'EndTxn',
+])
+
+/** A producer may write without a break, and a write may wait for a follower that does not catch up. */
+const WAIT_MS = 1_000
+
+export type OpenWrites = ReturnType<typeof openWrites>
+
+export function openWrites(lifetime: Lifetime) {
+  let [begun, open] = [0, 0]
+
+  function count({ caller }: Intercepted, answer: Promise<unknown>): void {
+    let isOpen = true
+    function end(): void {
+      if (isOpen) open--
+      isOpen = false
+    }
+    open++
+    // A request whose connection has ended may never get an answer.
+    const stopWatching = caller.departure?.whenOver(end)
+    void answer.then(end, end).then(stopWatching)
+  }
+
+  async function wait(look: () => boolean): Promise<void> {
+    const why = () => 'producers still write'
+    await poll({ look, why }, { ...lifetime, timeoutMs: WAIT_MS }).catch(() => {})
+  }
+
+  return {
+    following(asked: Intercepted): Intercepted {
+      if (!writes.has(asked.handler.api.name)) return asked
+      return {
+        ...asked,
+        handle(request) {
+          begun++
+          const answer = asked.handle(request)
+          if (answer instanceof Promise) count(asked, answer)
+          return answer
+        },
+      }
+    },
+    /** Call it while clients are paused. */
+    async whenAnswered(): Promise<void> {
+      if (open > 0) await wait(() => open === 0)
+    },
+    /** Also waits for the writes that are queued in their connections: two looks must find nothing new. */
+    whenQuiet(): Promise<void> {
+      let idleAt: number | undefined
+      return wait(() => {
+        if (idleAt === begun) return true
+        idleAt = open === 0 ? begun : undefined
+        return false
+      })
+    },
+  }
+}
