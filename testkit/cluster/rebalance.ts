@@ -40,6 +40,7 @@ import type { Kit } from '../kit.ts'
 import { meantGroup } from '../until/misspelt.ts'
 
 type Changing<G> = { env: Environment; shard: Shard; group: G; c: Change }
+type Wait = (look: () => boolean) => Promise<unknown>
 type Step = 'revoke' | 'assign'
 
 const emptyPlan = <Target, Record>(
@@ -158,7 +159,7 @@ function keepsPartitions(group: Group | undefined, memberId: string): boolean {
 async function revokeClassic(
   kit: Kit,
   { groupId, members, protocolName }: ClassicGroup,
-  wait: (look: () => boolean) => Promise<unknown>,
+  wait: Wait,
 ): Promise<void> {
   if (protocolName === STREAMS_ASSIGNOR) {
     kit.warnings.report(
@@ -182,6 +183,16 @@ async function revokeClassic(
   }
 }
 
+/** Waits until all members have reached their empty targets. A member that joins or leaves replaces those. */
+function revokeTargets(kit: Kit, groupId: string, wait: Wait) {
+  const members = () => [...(coordinated(kit, groupId)?.group?.members.keys() ?? [])].join()
+  let emptied = members()
+  return wait(() => {
+    if (members() !== emptied && take(kit, groupId, 'revoke')) emptied = members()
+    return members() === emptied && stateOf(kit, groupId) === 'Stable'
+  })
+}
+
 /** @returns the instance id of a static member that has closed, and still has its session */
 function closedInstance(group: Group | undefined): string | null | undefined {
   const isAway = ({ memberEpoch }: { memberEpoch: number }) => memberEpoch === AWAY_EPOCH
@@ -197,8 +208,6 @@ export async function rebalance(kit: Kit, groupId: string, options?: TimeoutOpti
   const state = () => stateOf(kit, groupId)
   const why = () =>
     `group ${groupId} has not rebalanced; it is ${state()}. Each consumer must keep polling meanwhile, so poll in another thread than the one that waits`
-  const settled = () =>
-    poll({ look: () => ['Stable', 'without members'].includes(state()), why }, waiting)
   if (state() === 'without members' || !kit.image()?.topicByName(OFFSETS_TOPIC)) {
     const groups = kit.brokers().flatMap((each) => [...each.groups.overview()])
     throw new UserError(
@@ -212,17 +221,17 @@ export async function rebalance(kit: Kit, groupId: string, options?: TimeoutOpti
       `rebalance: the static member ${closed} of group ${groupId} has closed, and keeps its partitions; start it again, or wait until its session has timed out`,
     )
   }
+  const wait: Wait = (look) =>
+    poll({ look: () => look() || state() === 'without members', why }, waiting)
   const group = await poll({ look: () => take(kit, groupId, 'revoke'), why }, waiting)
   if (isOfType<ClassicGroup>(group, 'classic')) {
-    const wait = (look: () => boolean) =>
-      poll({ look: () => look() || state() === 'without members', why }, waiting)
     // Two calls at the same time share one rebalance.
     const isFree = () => !kit.consumers.revoking.has(groupId)
     await (isFree() ? revokeClassic(kit, group, wait) : wait(isFree))
   } else {
     const isAssigning = () => take(kit, groupId, 'assign') ?? state() === 'without members'
     // Also after a timeout, the group must not stay without partitions.
-    await settled().finally(() => poll({ look: isAssigning, why }, waiting))
+    await revokeTargets(kit, groupId, wait).finally(() => poll({ look: isAssigning, why }, waiting))
   }
-  await settled()
+  await wait(() => state() === 'Stable')
 }

@@ -251,6 +251,27 @@ for (const [kind, member] of Object.entries(kinds)) {
     await until(async () => (await counts()) === '1,1' && isOver)
     await rebalanced
   })
+
+  test(`a member of a ${kind} group gives up all partitions, although another joins meanwhile`, async () => {
+    await using at = await scene()
+    const [old, late] = [member(at, 'a'), member(at, 'b')]
+    await until(async () => (await old()) === 2)
+    let [isOver, fewest] = [false, 2]
+    const rebalanced = Promise.all([1, 2].map(() => at.cluster.rebalance('g'))).finally(() => {
+      isOver = true
+    })
+    // The coordinator computes a new target only once a second.
+    await late()
+    await at.cluster.clock.advance('2 seconds')
+    for (let beats = 0; beats < 10; beats++) await late()
+    await until(async () => {
+      await late()
+      fewest = Math.min(fewest, await old())
+      return isOver
+    })
+    await rebalanced
+    assert.is(fewest, 0)
+  })
 }
 
 test('a rebalance needs members, and leaves them their partitions after a timeout', async () => {
