@@ -14,7 +14,7 @@ import { serverConfigs } from '../nats-config/servers.ts'
 import { blockText } from '../nats-config/syntax.ts'
 import { adminProperties, nodeProperties, prometheusTargets } from './configs.ts'
 import { type Edits, editNotes, editsIn, withEdits } from './edits.ts'
-import { firstUser, installScript, NATS_UNIT, NODE_UNIT } from './services.ts'
+import { firstUser, installScript } from './services.ts'
 import {
   type Machine,
   newSite,
@@ -23,6 +23,7 @@ import {
   withMachines,
   withoutMachines,
 } from './site.ts'
+import { NATS_UNIT, nodeUnit } from './units.ts'
 
 type Options = {
   out: string
@@ -114,7 +115,7 @@ function writeFiles(
     const properties = nodeProperties(site, machine)
     create(`${host}/node.properties`, edits ? withEdits(properties, edits) : properties)
     create(`${host}/admin.properties`, adminProperties(site))
-    create(`${host}/samsa.service`, NODE_UNIT)
+    create(`${host}/samsa.service`, nodeUnit(true))
     create(`${host}/samsa-nats.service`, NATS_UNIT)
     if (machine.directoryId !== undefined) create(`${host}/first-user`, firstUser(site))
     create(`${host}/install.sh`, installScript(site, machine))
