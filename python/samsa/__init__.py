@@ -2,7 +2,7 @@
 
 from .access import Access
 from .cluster import Cluster, Fault, Node, start_cluster
-from .control import SamsaError
+from .error import SamsaError
 from .records import Record, RecordToSend, Written
 
 __all__ = ["Access", "Cluster", "Fault", "Node", "Record", "RecordToSend", "SamsaError", "Written", "start_cluster"]

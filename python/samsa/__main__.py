@@ -5,7 +5,7 @@ import signal
 import subprocess
 import sys
 
-from .control import SamsaError
+from .error import SamsaError
 from .process import packaged_command
 
 

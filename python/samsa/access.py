@@ -7,7 +7,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from .control import SamsaError
+from .error import SamsaError
 
 KAFKA_PYTHON_NAMES = {
     "security.protocol": "security_protocol",

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Literal
 
 from .access import Access, read_access
 from .control import Control, in_api_terms
+from .names import in_python_terms
 from .options import (
     ClusterOptions,
     FaultEffect,
@@ -118,6 +119,14 @@ class Cluster:
     def disk(self, node: int) -> Disk:
         return Disk(self._call, node)
 
+    def partition(self, groups: Sequence[Sequence[int]]) -> None:
+        """Separates the nodes into groups that cannot reach each other."""
+        self.network.partition(groups)
+
+    def heal(self) -> None:
+        """Ends all faults of the network. A disk has its own `heal()`."""
+        self.network.heal()
+
     def add_broker(self) -> Node:
         return self.node(self._call("POST", "nodes")["id"])
 
@@ -132,7 +141,7 @@ class Cluster:
 
     def reset(self) -> list[str]:
         """Restores the initial state. Returns an explanation of each fault that has met no request."""
-        return list(self._call("POST", "reset").get("unmetFaults", []))
+        return [in_python_terms(each) for each in self._call("POST", "reset").get("unmetFaults", [])]
 
     def close(self) -> None:
         """Stops the cluster and removes its data, if this process has started it."""
@@ -238,10 +247,16 @@ class Network(_Part):
 
 
 class Clock(_Part):
+    def now(self) -> datetime:
+        return _time(self._call("GET", "clock")["now"])
+
     def advance(self, by: timedelta | str | int) -> datetime:
         """Also takes a text such as "8 days", or milliseconds. Returns the new time of the cluster."""
-        now = self._call("POST", "clock", "advance", by=by)["now"]
-        return datetime.fromisoformat(now.replace("Z", "+00:00"))
+        return _time(self._call("POST", "clock", "advance", by=by)["now"])
+
+
+def _time(text: str) -> datetime:
+    return datetime.fromisoformat(text.replace("Z", "+00:00"))
 
 
 class Requests(_Part):

@@ -9,16 +9,11 @@ from http.client import HTTPConnection, HTTPException
 from typing import Any
 from urllib.parse import quote, urlencode, urlsplit
 
+from .error import SamsaError
+from .names import camel_case, in_python_terms
+
 # The cluster limits its own waits. This limit only guards against a process that hangs.
 HANG_SECONDS = 300
-
-
-class SamsaError(Exception):
-    """Samsa has refused something, or a wait has timed out. `code` names Kafka's error, if there is one."""
-
-    def __init__(self, message: str, code: str | None = None) -> None:
-        super().__init__(message)
-        self.code = code
 
 
 class Control:
@@ -41,24 +36,19 @@ class Control:
             response = connection.getresponse()
             answer = json.load(response)
         except (OSError, HTTPException) as error:
-            raise SamsaError(f"the cluster at {self.url} has not answered {method} {path}: {error}") from None
+            raise SamsaError(f"the cluster at {self.url} has not answered: {error}") from None
         finally:
             connection.close()
         if response.status != 200:
-            raise SamsaError(answer["message"], answer.get("code"))
+            raise SamsaError(in_python_terms(answer["message"]), answer.get("code"))
         for warning in answer.get("warnings", []):
-            warnings.warn(warning, stacklevel=3)
+            warnings.warn(in_python_terms(warning), stacklevel=3)
         return answer
 
 
 def in_api_terms(fields: Mapping[str, object]) -> dict[str, Any]:
     """Turns `timeout_ms` into `timeoutMs` and `from_` into `from`. Nested names are data, so they stay."""
-    return {_camel_case(name): _plain(value) for name, value in fields.items() if value is not None}
-
-
-def _camel_case(name: str) -> str:
-    first, *others = name.split("_")
-    return first + "".join(word.capitalize() for word in others)
+    return {camel_case(name): _plain(value) for name, value in fields.items() if value is not None}
 
 
 def _plain(value: object) -> object:

@@ -1,11 +1,12 @@
 """Declares the options of a cluster and of its methods. Samsa itself checks their values."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
+from difflib import get_close_matches
 from os import PathLike
 from typing import Any, Literal, TypedDict
 
-from .control import SamsaError
+from .error import SamsaError
 
 Config = Mapping[str, str | int | float | bool]
 Peer = int | Literal["clients"]
@@ -96,15 +97,23 @@ class Limit(TypedDict, total=False):
     close_after_bytes: int
 
 
+def check_names(names: Iterable[str], also_known: Iterable[str] = ()) -> None:
+    known = [*ClusterOptions.__annotations__, *also_known]
+    for name in names:
+        if name in known:
+            continue
+        similar = get_close_matches(name, known, 1)
+        advice = f"did you mean {similar[0]}?" if similar else f"there are {', '.join(known)}"
+        raise SamsaError(f"{name}: there is no such option; {advice}")
+
+
 def flags_of(options: Mapping[str, Any]) -> tuple[str, ...]:
     """Returns the arguments for `samsa start`. The order of the options does not change them."""
+    check_names(options)
     return tuple(flag for name in sorted(options) for flag in _flags(name, options[name]))
 
 
 def _flags(name: str, value: Any) -> list[str]:
-    known = ClusterOptions.__annotations__
-    if name not in known:
-        raise SamsaError(f"{name}: there is no such option of a cluster; there are {', '.join(known)}")
     flag = f"--{name.replace('_', '-')}"
     match name, value:
         case _, None:
@@ -118,7 +127,10 @@ def _flags(name: str, value: Any) -> list[str]:
         case "topics", {**counts} if all(isinstance(count, int) for count in counts.values()):
             return [f"--topic={topic}:{count}" for topic, count in counts.items()]
         case "topics", _:
-            raise SamsaError("topics: give a list of names, or each name with its number of partitions")
+            raise SamsaError(
+                'topics: give a list of names, or each name with its number of partitions, such as {"orders": 6}; '
+                "for configurations or records, use the file of the option setup, or call create_topic()"
+            )
         case "config", {**config}:
             return [f"{flag}={key}={str(to).lower() if isinstance(to, bool) else to}" for key, to in config.items()]
         case "racks", [*racks]:

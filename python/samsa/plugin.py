@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 
 from .cluster import Cluster, start_cluster
-from .control import SamsaError
-from .options import flags_of
+from .error import SamsaError
+from .options import check_names, flags_of
 
 # Each cluster is a process, so only those of the latest markers stay, beside the project's own.
 MARKED_MAX = 2
@@ -31,6 +31,7 @@ def kafka(request: pytest.FixtureRequest, _samsa_clusters: "Clusters") -> Iterat
     with _without_traceback():
         marked = _marked(request.node, request.config.rootpath)
         options = {**clusters.of_project, **marked}
+        check_names(options, OF_TEST)
         resets, reaction = (_choice(options, name) for name in OF_TEST)
         cluster = clusters.get(marked)
         if resets and (cluster in clusters.used or cluster is clusters.of_fixtures):
@@ -118,8 +119,17 @@ def _of_project(root: Path) -> dict[str, Any]:
         file = folder / "pyproject.toml"
         if file.is_file():
             table = tomllib.loads(file.read_text("utf-8-sig")).get("tool", {}).get("samsa", {})
-            return _located({name.replace("-", "_"): _flat(value) for name, value in table.items()}, folder)
+            options = {name.replace("-", "_"): value for name, value in table.items()}
+            flat = {name: _flat(value) for name, value in options.items() if not _has_topic_options(name, value)}
+            return _located({**options, **flat}, folder)
     return {}
+
+
+def _has_topic_options(name: str, value: Any) -> bool:
+    """`orders = { partitions = 6 }` must be refused, and not become the topic `orders.partitions`."""
+    tables = value.values() if name == "topics" and isinstance(value, dict) else []
+    fields = {"partitions", "replication_factor", "replicationFactor", "config"}
+    return any(isinstance(each, dict) and fields & each.keys() for each in tables)
 
 
 def _flat(table: Any) -> Any:

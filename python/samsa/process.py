@@ -15,7 +15,7 @@ from importlib.util import find_spec
 from pathlib import Path
 from typing import IO
 
-from .control import SamsaError
+from .error import SamsaError
 
 NODE_MIN = 20
 STOP_SECONDS = 60

@@ -7,7 +7,8 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, TypedDict
 
-from .control import SamsaError, in_api_terms
+from .control import in_api_terms
+from .error import SamsaError
 
 
 class RecordToSend(TypedDict, total=False):
@@ -74,6 +75,8 @@ def from_json(source: dict[str, Any]) -> Record:
 
 
 def to_json(records: Iterable[RecordToSend | Record], options: Mapping[str, object]) -> list[dict[str, Any]]:
+    if isinstance(records, (Mapping, str, bytes)) or not isinstance(records, Iterable):
+        raise SamsaError('records: give a list, also for a single record, such as [{"key": "a", "value": "1"}]')
     return [each._source if isinstance(each, Record) else _sendable(each, options) for each in records]
 
 
@@ -81,12 +84,20 @@ def _sendable(record: RecordToSend, options: Mapping[str, object]) -> dict[str, 
     if not isinstance(record, Mapping) or not isinstance(record.get("headers") or {}, Mapping):
         raise SamsaError(f'{record!r} is no record; give a list such as [{{"value": "1", "headers": {{"a": "b"}}}}]')
     sent = in_api_terms(record)
+    if isinstance(sent.get("timestamp"), float):
+        raise SamsaError(
+            f"timestamp: {sent['timestamp']} is a float; "
+            "give a datetime, or whole milliseconds such as int(time.time() * 1000)"
+        )
     for part, subject in ("key", "key_subject"), ("value", "subject"):
         # JavaScript cannot hold a 64-bit number, so only a schema gets the content instead of its bytes.
         if not options.get(subject) or isinstance(sent.get(part), (bytes, bytearray)):
             sent[f"{part}Base64"] = _base64(sent.pop(part, None))
     headers = sent.pop("headers", None) or {}
     sent["headersBase64"] = {name: [_base64(each) for each in _list(given)] for name, given in headers.items()}
+    # JavaScript would put names such as "2" first.
+    if any(str(name).isdigit() for name in headers):
+        sent.setdefault("headerOrder", [str(name) for name, given in headers.items() for _ in _list(given)])
     return sent
 
 

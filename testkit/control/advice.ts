@@ -32,6 +32,10 @@ const phrases: [RegExp, string][] = [
   [/write partition\((\[.{0,40}])\)/, 'write $1'],
   [/the option \w+, or with (--)/, '$1'],
   [/the option schemas or schemaRegistry/, '--schema-registry'],
+  [
+    /faults do not affect the kit’s own$/,
+    'a fault applies only to Kafka clients, and not to requests of the control API',
+  ],
 ]
 
 /** Messages show a user's data in double quotes, and that stays as it is. */

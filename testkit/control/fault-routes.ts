@@ -160,6 +160,13 @@ export const faultRoutes: Route[] = [
     },
   }),
   route({
+    method: 'GET',
+    path: '/clock',
+    summary: 'The time of the cluster',
+    returns: { now: '2026-12-31T12:00:00.000Z' },
+    run: ({ cluster }) => ({ now: cluster.clock.now().toISOString() }),
+  }),
+  route({
     method: 'POST',
     path: '/clock/advance',
     summary: 'Moves the time of the cluster ahead',

@@ -2,6 +2,7 @@ import { UserError } from '../../runtime/system/user-error.ts'
 import { kitOfCluster } from '../cluster/running.ts'
 import { about } from '../common/control.ts'
 import { aclCount, ruleList } from '../security/acl-rules.ts'
+import { inHttpTerms } from './advice.ts'
 import { dataRoutes } from './data-routes.ts'
 import { faultRoutes } from './fault-routes.ts'
 import { limits } from './limits.ts'
@@ -53,7 +54,7 @@ const all: Route[] = [
     returns: { unmetFaults: ["no request met the fault { api: 'Produce' }; ..."] },
     async run({ cluster, faults }) {
       // A test in another language may not see the warnings of this process.
-      const unmetFaults = kitOfCluster(cluster).faults.unmet()
+      const unmetFaults = kitOfCluster(cluster).faults.unmet().map(inHttpTerms)
       await cluster.reset().finally(() => faults.clear())
       return unmetFaults.length > 0 ? { unmetFaults } : {}
     },

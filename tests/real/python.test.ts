@@ -30,7 +30,7 @@ test('the client controls a cluster, an unmet fault fails, and a fork keeps no c
   await run(`rm pyproject.toml && cp '${root}'tests/real/python/*.py .`)
   const quick = '(test_client and not WholeCluster) or unmet or kill'
   const files = 'test_client.py test_options.py test_lifetime.py'
-  assert.match(await run(`python3 -m pytest ${files} -k '${quick}'`), /\b16 passed/)
+  assert.match(await run(`python3 -m pytest ${files} -k '${quick}'`), /\b19 passed/)
 })
 
 if (skipUnless('python-clients', 'pytest')) test.run()

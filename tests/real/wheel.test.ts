@@ -69,9 +69,9 @@ test('the examples of the manual pass, also with the login of samsa run', async 
       ([, code]) => code,
     ).join('\n')
   const cwd = folderWith({ 'test_manual.py': blocks('python'), 'pyproject.toml': blocks('toml') })
-  assert.match(await shell('pytest', { cwd }), '3 passed')
+  assert.match(await shell('pytest', { cwd }), '4 passed')
   const secured = 'SAMSA=missing samsa run --control --security SASL_SSL -- pytest -m "not samsa"'
-  assert.match(await shell(secured, { cwd }), '1 passed')
+  assert.match(await shell(secured, { cwd }), '2 passed')
 })
 
 test('the command has its console, its codecs and its exit code', async () => {

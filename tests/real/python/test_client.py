@@ -56,8 +56,39 @@ def test_errors_have_a_reason_and_the_code_of_kafka(kafka):
     kafka.delete_topic("orders")
     with pytest.raises(SamsaError, match="waited"):
         kafka.until.topic("orders", timeout_ms=1)
-    with pytest.raises(SamsaError, match="is no record"):
-        kafka.produce("orders", {"value": "1"})
+
+
+def test_advice_has_the_names_of_python(kafka):
+    mistakes = {
+        "is no record": lambda: kafka.produce("orders", ["1"]),
+        "also for a single record": lambda: kafka.produce("orders", {"value": "1"}),
+        "give a datetime, or whole milliseconds": lambda: kafka.produce("orders", [{"timestamp": 1.5}]),
+        "timeout_s: there is no such field; did you mean timeout_ms?": lambda: kafka.until.records("a", timeout_s=1),
+        'effect.delay_ms: "delayMs" is not': lambda: kafka.fault({}, {"delay_ms": "delayMs"}),
+        "throttleTimeMs": lambda: kafka.fault({"api": "Produce"}, {"answer": {"throttleTimeM": 1}}),
+        'add "registry": True': lambda: kafka.fault({}, {"http_error": 500}),
+        "from_: ": lambda: kafka.records("orders", from_="soon"),
+        "first call until.group('a/b c', 'Stable')": lambda: kafka.rebalance("a/b c"),
+        "call remove_controller(1) first": lambda: kafka.remove_broker(1),
+        "set_acls: start the cluster with the option acls=True": lambda: kafka.set_acls([]),
+    }
+    for advice, mistake in mistakes.items():
+        with pytest.raises(SamsaError) as refused:
+            mistake()
+        assert advice in str(refused.value)
+
+
+def test_a_reset_explains_why_produce_has_met_no_fault(kafka):
+    kafka.fault({"client_id": "clientId"}, {"hold": True})
+    kafka.produce("orders", [{"value": "1"}])
+    [why] = kafka.reset()
+    assert "{ client_id: 'clientId' }" in why
+    assert why.endswith("only to Kafka clients, and not to methods such as produce() and records()")
+
+
+def test_headers_with_numbers_as_names_keep_their_order(kafka):
+    kafka.produce("orders", [{"headers": {"b": ["x", "y"], "2": b"\xff", "1": "z"}}])
+    assert kafka.records("orders")[0].headers == [("b", b"x"), ("b", b"y"), ("2", b"\xff"), ("1", b"z")]
 
 
 def test_a_fault_holds_a_request(kafka):
@@ -84,7 +115,8 @@ def test_a_fault_holds_a_request(kafka):
 
 def test_the_clock_lets_records_expire(kafka):
     kafka.create_topic("orders", records=[{"value": "a book"}])
-    assert kafka.clock.advance(timedelta(days=8)) > datetime.now(timezone.utc) + timedelta(days=7)
+    later = kafka.clock.advance(timedelta(days=8))
+    assert kafka.clock.now() >= later > datetime.now(timezone.utc) + timedelta(days=7)
     assert kafka.records("orders") == []
 
 
@@ -130,8 +162,8 @@ class TestWholeCluster:
 
     def test_a_leader_that_is_away_is_replaced(self, kafka):
         kafka.create_topic("orders", replicas=[[1, 2, 3]])
-        node, network = kafka.node(1), kafka.network
-        for begin, end in (node.freeze, node.thaw), (lambda: network.partition([[1], [2, 3]]), network.heal):
+        node = kafka.node(1)
+        for begin, end in (node.freeze, node.thaw), (lambda: kafka.partition([[1], [2, 3]]), kafka.heal):
             kafka.move_leader("orders", 0, 1)
             begin()
             assert kafka.until.leader("orders", 0, not_=1) != 1

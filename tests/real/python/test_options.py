@@ -66,12 +66,19 @@ def test_a_wrong_option_is_named(run):
     result = run("""
         import pytest
         wrong = [{"broker": 1}, {"brokers": "many"}, {"reset": "no"}, {"setup": "absent.yaml"}, {"topics": "a"}]
+        wrong += [{"rest": False}, {"topics": {"a": {"partitions": 2}}}]
         @pytest.mark.parametrize("_", [pytest.param(0, marks=pytest.mark.samsa(**each)) for each in wrong])
         def test_wrong(kafka, _): pass
     """)
-    result.assert_outcomes(errors=5)
-    causes = ["broker: there is no such", "--brokers*many", "reset: 'no'", "absent.yaml: no", "topics: give"]
+    result.assert_outcomes(errors=7)
+    causes = ["broker: *mean brokers?", "--brokers*many", "reset: 'no'", "absent.yaml: no", "topics: give"]
+    causes += ["did you mean reset?", "topics: *the option setup"]
     result.stdout.fnmatch_lines([f"*{each}*" for each in causes])
+
+
+def test_the_options_of_a_topic_do_not_become_a_part_of_its_name(run):
+    result = run("def test_wrong(kafka): pass", "topics = { orders = { partitions = 6 } }")
+    result.stdout.fnmatch_lines(["*topics: *the option setup*"])
 
 
 def test_old_clusters_are_stopped_and_a_dead_one_is_replaced(run):
