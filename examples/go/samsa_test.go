@@ -94,7 +94,8 @@ func launchSamsa(options []string) (Samsa, error) {
 	input, _ := process.StdinPipe()
 	output, _ := process.StdoutPipe()
 	if err := process.Start(); err != nil {
-		return Samsa{}, fmt.Errorf("samsa is missing; run `npm install --global FOLDER_OF_SAMSA`, or set SAMSA to its path (%w)", err)
+		return Samsa{}, fmt.Errorf("samsa is missing; run `npm pack ../samsa` and then `npm install --global ./samsa-*.tgz`, "+
+			"where ../samsa is a clone of Samsa, or set SAMSA to the path of the command (%w)", err)
 	}
 	stop := func() {
 		input.Close()

@@ -7,6 +7,7 @@ import { delimiter, join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { temporaryFolder } from '../support/folders.ts'
 import { clientFolder, kafkaLibs, skipOneUnless } from '../support/peers.ts'
+import { builtClone } from './package/project.ts'
 import { exampleIn } from './support/examples.ts'
 import { root } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
@@ -20,6 +21,9 @@ const jars = [kafkaLibs, clientFolder('junit')].map((folder) => join(folder, '*'
 const java = 'java -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1'
 const junit = `${java} -cp "out:$CLASSPATH" org.junit.platform.console.ConsoleLauncher execute`
 const compile = 'javac -proc:none -d out src/test/java/*.java'
+
+const adviceIn = (text: string) => /`(npm pack .*?)` and then `(.*?)`/.exec(text)?.slice(1) ?? []
+const installing = adviceIn(readFileSync(join(root, 'docs/reference/control-api.md'), 'utf8'))
 
 async function projectIn(language: string) {
   const TMPDIR = temporaryFolder()
@@ -40,7 +44,10 @@ if (skipOneUnless('Java', ['javac', 'kafka-jars', 'junit', 'git'])) {
     )
     await run(`printenv JAVA >> Scenarios.java && ${compile} Scenarios.java`)
     const classes = '-c RecordsTest -c ResetTest -c LoginsTest -c SecuredTest'
-    assert.match(await run(`${junit} ${classes}`), /\b6 tests successful/)
+    const output = await run(`${junit} ${classes}`)
+    assert.match(output, /\b7 tests successful/)
+    assert.match(output, 'samsa: warning: till has an open transaction')
+    assert.equal(adviceIn(await run(`SAMSA=missing ${junit} -c SecuredTest`, 'fails')), installing)
     const secured = `SAMSA=missing samsa run --control --security SASL_SSL -- ${junit} -c OrdersTest`
     assert.match(await run(secured), /\b2 tests successful/)
     assert.match(await run(`${junit} -c Crash`, 'fails'), 'crashing')
@@ -82,6 +89,16 @@ if (skipOneUnless('Go', ['go', 'git'])) {
     assert.is(await passes(`${shared} -- ./tests -test.v -test.run 'Certificate|Reset'`), 2)
     assert.match(await run('./tests -test.run Crash; echo "exit $?"'), 'exit 137')
     assert.equal(foldersLeft(), [])
+  })
+
+  test('the advice for a missing samsa is that of the manual, and installs it', async () => {
+    const { run } = await projectIn('go')
+    const prefix = temporaryFolder()
+    const tests = `SAMSA='${prefix}/bin/samsa' go test -count 1 orders_test.go samsa_test.go`
+    assert.equal(adviceIn(await run(tests, 'fails')), installing)
+    const commands = installing.join(' && ').replace('../samsa', `'${await builtClone()}'`)
+    await run(`export npm_config_prefix='${prefix}'; ${commands}`)
+    assert.match(await run(tests), /^ok/m)
   })
 
   test('Go tests of 0.5 pass with the new file, and with that of 0.5', async () => {

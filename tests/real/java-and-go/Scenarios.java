@@ -34,6 +34,18 @@ class RecordsTest {
     }
 
     @Test
+    void aResetWarnsOfAnOpenTransaction() throws Exception {
+        var config = samsa.config();
+        config.put("transactional.id", "till");
+        var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
+        producer.initTransactions();
+        producer.beginTransaction();
+        producer.send(new ProducerRecord<>("sales", "a book")).get();
+        assertTrue(samsa.post("/reset", "{}").contains("warnings"));
+        producer.close(java.time.Duration.ZERO);
+    }
+
+    @Test
     void aWrongOptionIsNamed() {
         var failure = assertThrows(IllegalStateException.class, new Samsa("--topik")::brokers);
         assertTrue(failure.getMessage().contains("--topik"));

@@ -115,6 +115,9 @@ public final class Samsa implements BeforeAllCallback, BeforeEachCallback, After
             .method(method, HttpRequest.BodyPublishers.ofString(json)).build();
         var answer = http.sendAsync(request, HttpResponse.BodyHandlers.ofString()).join();
         if (answer.statusCode() != 200) throw new IllegalStateException(method + " " + path + ": " + answer.body());
+        // Only a request that changes the cluster has warnings.
+        var warnings = method.equals("GET") ? null : Json.object(Json.parse(answer.body())).get("warnings");
+        if (warnings != null) for (var each : (List<?>) warnings) System.err.println("samsa: warning: " + each);
         return answer.body();
     }
 
@@ -266,7 +269,8 @@ public final class Samsa implements BeforeAllCallback, BeforeEachCallback, After
                 process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
             } catch (IOException cause) {
                 throw new IllegalStateException(
-                    "samsa is missing; run `npm install --global FOLDER_OF_SAMSA`, or set SAMSA to its path", cause);
+                    "samsa is missing; run `npm pack ../samsa` and then `npm install --global ./samsa-*.tgz`, "
+                        + "where ../samsa is a clone of Samsa, or set SAMSA to the path of the command", cause);
             }
             processes.add(process);
             var last = "see its output";
