@@ -127,6 +127,9 @@ const reference =
     : /\$\{([^}:]*):(?:([^}]*?):)?([^}]*?)\}/g
 
 const isSecret = (name: string): boolean => /(password|secret|token|jaas\.config)$/.test(name)
+/** A JAAS configuration has its password in quotes. */
+const isWholeValue = (written: string, text: string): boolean =>
+  written === text || text.includes(`"${written}"`)
 const isPath = (name: string): boolean => /\.(dirs?|location|file)$/.test(name)
 
 /**
@@ -163,7 +166,7 @@ export function resolveReferences(properties: Properties): Resolved {
       const found = valuesAt(provider, path).get(key)
       if (found === undefined)
         warnings.push(`${name}: ${written} has no value and stays as it is written`)
-      else if (isSecret(name) && /^.*\r\n$/.test(found) && written === text)
+      else if (isSecret(name) && /^.*\r\s*$/.test(found) && isWholeValue(written, text))
         warnings.push(`${name}: the file of ${written} ends in a line break, which counts`)
       return found ?? written
     })

@@ -127,11 +127,20 @@ test('a secret in a folder is decoded, and the line break of Windows is named', 
     'config.providers': 'dir',
     'config.providers.dir.class': 'org.apache.kafka.common.config.provider.DirectoryConfigProvider',
     'nats.password': `\${dir:${folder}:password}`,
+    'sasl.jaas.config': `Module required password="\${dir:${folder}:password}";`,
   })
-  writeFileSync(join(folder, 'password'), '\ufeffgeheim\r\n', 'utf16le')
-  const resolved = resolveReferences(new Map(properties))
-  assert.is(resolved.properties.get('nats.password'), 'geheim\r\n')
-  assert.match(resolved.warnings.join(), 'ends in a line break')
+  const utf16 = (text: string) => Buffer.from(text, 'utf16le')
+  for (const end of ['', '\r\n', ' \r\n', '\r\n\r\n', '\r']) {
+    const [text, marked] = [`gehüm${end}`, `\ufeffgehüm${end}`]
+    const wide = [text, marked].flatMap((each) => [utf16(each), utf16(each).swap16()])
+    for (const content of [text, marked, Buffer.from(text, 'latin1'), ...wide]) {
+      writeFileSync(join(folder, 'password'), content)
+      const resolved = resolveReferences(new Map(properties))
+      assert.is(resolved.properties.get('nats.password'), text)
+      assert.is(resolved.warnings.length, end === '' ? 0 : 2)
+      for (const each of resolved.warnings) assert.match(each, 'ends in a line break')
+    }
+  }
 })
 
 test('exported offsets are the same after a spreadsheet has saved them', () => {
