@@ -50,10 +50,19 @@ async function releaseNamed(name: string): Promise<Pick<ClusterOptions, 'kafkaVe
   return { kafkaVersion: name }
 }
 
-async function loggerOf({ logLevel, json, control }: ClusterArguments): Promise<Logger> {
+async function loggerOf({
+  logLevel,
+  json,
+  control,
+  ephemeral,
+  data,
+}: ClusterArguments): Promise<Logger> {
+  const isOfTests = control !== undefined && (ephemeral || data === undefined)
   const log = lateLogger(
     () => logLevel,
     () => streamLogger(process.stderr, { level: 'debug', ...(json && { json: true }) }),
+    // The next reset removes stray logs, so a test need not do anything about them.
+    (message) => isOfTests && message.startsWith('logs set aside'),
   )
   if (control === undefined) return log
   // The kit's warnings give advice, as its errors do.

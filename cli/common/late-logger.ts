@@ -10,8 +10,13 @@ const LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent']
  * As in pino, a child follows the level of its parent until it gets one of its own.
  *
  * @param create its logger must write all lines
+ * @param isHarmless such warnings get the level info
  */
-export function lateLogger(inherited: () => string, create: () => Logger): Logger {
+export function lateLogger(
+  inherited: () => string,
+  create: () => Logger,
+  isHarmless?: (message: string) => boolean,
+): Logger {
   let own: string | undefined
   let created: Logger | undefined
   const real = () => (created ??= create())
@@ -23,9 +28,10 @@ export function lateLogger(inherited: () => string, create: () => Logger): Logge
   const logger = {
     debug: at('debug'),
     info: at('info'),
-    warn: at('warn'),
+    warn: (fields: object, message: string) =>
+      at(isHarmless?.(message) ? 'info' : 'warn')(fields, message),
     error: at('error'),
-    child: (fields: object) => lateLogger(level, () => real().child(fields)),
+    child: (fields: object) => lateLogger(level, () => real().child(fields), isHarmless),
     isLevelEnabled,
     get level() {
       return level()

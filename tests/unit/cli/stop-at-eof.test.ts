@@ -47,4 +47,19 @@ test('a full disk stops only the node, and a reset starts that again', async () 
   await samsa.stop()
 })
 
+test('a cluster for tests does not warn of the stray logs that its reset removes', async () => {
+  const { samsa, control } = await started('--control=0', '--brokers=3', '--log-level=info')
+  const send = (method: string, path: string, body = {}) =>
+    fetch(control + path, { method, body: JSON.stringify(body) })
+  await send('POST', '/topics/orders', { records: [{ value: 'a book' }] })
+  await send('POST', '/nodes/3/stop')
+  await send('DELETE', '/topics/orders')
+  await send('POST', '/reset')
+  assert.match(
+    await until(() => samsa.errors.find((line) => line.includes('*-stray'))),
+    '"level":30',
+  )
+  await samsa.stop()
+})
+
 test.run()
