@@ -6,7 +6,7 @@
 import { constants } from 'node:os'
 import { UserError } from '../runtime/system/user-error.ts'
 import { startObservedCluster } from '../testkit/cluster/cluster.ts'
-import { kitOfCluster } from '../testkit/cluster/running.ts'
+import { kitOfCluster, lifeOf } from '../testkit/cluster/running.ts'
 import type { Cluster } from '../testkit/cluster/type.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
 import { signals } from './common/signals.ts'
@@ -40,11 +40,11 @@ export async function run([name, ...args]: string[], options: RunArguments): Pro
   void launcherEnded().then(() => pass('SIGTERM'))
 
   const given = await clusterOptions(options)
-  const cluster = await startObservedCluster(
-    given,
-    await inspected(options),
-    options.control !== undefined,
-  )
+  const cluster = await startObservedCluster(given, await inspected(options), {
+    startedBy: 'samsa run',
+    isControlled: options.control !== undefined,
+  })
+  void lifeOf(cluster).broken.then(() => pass('SIGTERM'))
   const { consoleUrl, consolePassword } = cluster
   if (consoleUrl !== undefined) {
     console.error(`console=${consoleUrl}${consolePassword ? `  password=${consolePassword}` : ''}`)

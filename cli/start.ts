@@ -8,7 +8,7 @@ import { backgroundClock } from '../runtime/system/clock.ts'
 import { printable } from '../runtime/system/printable.ts'
 import { startObservedCluster } from '../testkit/cluster/cluster.ts'
 import type { ClusterOptions } from '../testkit/cluster/options.ts'
-import { whenBroken } from '../testkit/cluster/running.ts'
+import { lifeOf } from '../testkit/cluster/running.ts'
 import type { Cluster } from '../testkit/cluster/type.ts'
 import type { ControlServer } from '../testkit/control/server.ts'
 import { described } from '../testkit/data-folder/folder.ts'
@@ -114,11 +114,10 @@ export async function start(
     pc.dim(`starting ${described(options)} in ${printable(folder)}`),
   )
   const { observe, stage } = startStage(options.brokers + options.controllers, inspect)
-  const starting = startObservedCluster(
-    given,
-    beside?.observing(observe) ?? observe,
-    options.control !== undefined,
-  )
+  const starting = startObservedCluster(given, beside?.observing(observe) ?? observe, {
+    startedBy: 'samsa start',
+    isControlled: options.control !== undefined,
+  })
   reportWhileSlow(starting, { doing: 'starting', stage }, terminal)
   let control: ControlServer | undefined
   let files: ClientFiles | undefined
@@ -144,7 +143,7 @@ export async function start(
       reportWhileSlow(closing, stopping, terminal)
       await closing.finally(() => files?.remove())
     },
-    failed: Promise.all([starting, ready]).then(([cluster]) => whenBroken(cluster)),
+    failed: Promise.all([starting, ready]).then(([cluster]) => lifeOf(cluster).broken),
     outdated: options.outdated,
     onStopping: () => print('stopping', {}, pc.dim('stopping; once more to stop at once')),
   })

@@ -23,6 +23,7 @@ import { UserError } from '../runtime/system/user-error.ts'
 import type { MemoryNetwork } from '../transport/links/memory/memory.ts'
 import { deferred } from './common/deferred.ts'
 import type { Operation, Report } from './common/operation.ts'
+import { type Lifetime, poll } from './common/timeout.ts'
 import { createFaults, type Faults } from './faults/faults.ts'
 import { type LiveConsumers, liveConsumers } from './faults/live-consumers.ts'
 import { type LiveTransactions, liveTransactions } from './faults/live-transactions.ts'
@@ -61,8 +62,6 @@ export type Kit = {
   topicUsers: TopicUsers
   /** Reports the clients that cannot follow a control. */
   readonly warnings: Tap<string>
-  /** The nodes whose disk a button of the console has broken. Their failure does not settle `cluster.failed`. */
-  readonly mayFail: Set<number>
   /** The brokers that run. */
   running(): readonly number[]
   requests: Requests
@@ -117,120 +116,133 @@ type Ports = {
   login: Pick<ClientOptions, 'credentials' | 'dial'>
 }
 
-export function createKit({ world, timers, network, log, chance, ...cluster }: Ports): Kit {
-  const warnings = createTap<string>()
-  warnings.listen(cluster.warn)
-  const warn = warnings.report
-  const clock = shiftedClock(world.clock)
-  const operations = createTap<Operation>(log)
-  const { report } = operations
-  const { observed, topicNameOf, coordinatorOf, groups, ...view } = observedNodes()
-  const { closed, checkOpen, close } = closing()
-  const lifetime = { clock: timers, closed }
-  const requests = recordRequests(clock.steady.now, topicNameOf)
-  if (!cluster.keepsRequests) requests.note = () => {}
-  const faults = createFaults({
-    clock: timers,
-    log,
-    chance,
-    topicNameOf,
-    requests,
-    closed,
-    report,
-    onObstacle: (node, obstacle) => observed.get(node)?.obstacles.report(obstacle),
-    onHit: (node, faulted) => observed.get(node)?.faulted?.report(faulted),
-  })
-  const ownWorld = { ...world, clock: timers }
-  const own = ownClient(ownWorld, clock, cluster)
-  const { admit, ...pauses } = admission(own.clientId)
-  const awaitCoordinator = awaitingCoordinators(timers, view.brokers)
-  const ports = faultyPorts({ world, network, clock, timers, chance, report })
+export function createKit(given: Ports): Kit {
+  const { network, running } = given
+  const base = baseOf(given)
+  const { clock, operations, view, observed, lifetime, ports, own, whyUnavailable } = base
   const { client } = own
-  const { running } = cluster
-  const whyUnavailable = (id: number) =>
-    running().includes(id) ? ports.whyUnreachable(id) : 'is dead'
-  const isAvailable = (id: number) => whyUnavailable(id) === undefined
-  const { refuse } = faults
-  const consumers = liveConsumers({
-    clock: timers,
-    refuse,
-    topicNameOf,
-    coordinatorOf,
-    isAvailable,
-    warn,
-  })
-  const transactions = liveTransactions({
-    coordinators: () =>
-      view.brokers().flatMap((each) => (running().includes(each.nodeId) ? each.transactions : [])),
-    client,
-    image: view.image,
-    isConnected: (id) => kit.topicUsers.hasProducer(id),
-    lifetime,
-    now: clock.data.now,
-    warn,
-  })
+  const { admit, ...pauses } = admission(own.clientId)
+  const ofClients = clientWatchers(given, base)
+  const awaitCoordinator = awaitingCoordinators(given.timers, view.brokers)
   const registry = () => kit.registry
   const isFrozen = (id: number) => ports.ofNode(id).isFrozen()
   const diagnose = diagnosing({ nodes: view.nodes, isFrozen })
-  const seen = { client, image: view.image, groups, registry, running, whyUnavailable, diagnose }
+  const seen = { client, image: view.image, registry, running, whyUnavailable, diagnose }
+
+  function nodeKit(id: number): NodeKit {
+    const intercept = kit.faults.intercept(id)
+    return {
+      ...ports.ofNode(id),
+      intercept: admit(id, (asked) => {
+        kit.topicUsers.note(asked, id)
+        const watched = awaitCoordinator(kit.watch?.(asked, id) ?? asked)
+        const counted = kit.writes.following(kit.transactions.following(watched))
+        return intercept(kit.consumers.following(counted, id))
+      }),
+      observe(parts) {
+        observed.set(id, parts)
+        if (parts.broker) parts.broker.host.registryUrl = () => kit.registry?.toldUrl
+        if (parts.broker) parts.broker.host.diagnoseGroup = diagnose
+        view.starts.report(parts)
+      },
+      report: operations.report,
+      checkOpen: kit.checkOpen,
+    }
+  }
 
   const kit: Kit = {
-    world: ownWorld,
+    world: { ...given.world, clock: given.timers },
     ...view,
     ...pauses,
-    nodeKit(id) {
-      const intercept = faults.intercept(id)
-      return {
-        ...ports.ofNode(id),
-        intercept: admit(id, (asked) => {
-          kit.topicUsers.note(asked, id)
-          const watched = awaitCoordinator(kit.watch?.(asked, id) ?? asked)
-          const counted = kit.writes.following(transactions.following(watched))
-          return intercept(consumers.following(counted, id))
-        }),
-        observe(parts) {
-          observed.set(id, parts)
-          if (parts.broker) parts.broker.host.registryUrl = () => kit.registry?.toldUrl
-          if (parts.broker) parts.broker.host.diagnoseGroup = diagnose
-          kit.starts.report(parts)
-        },
-        report,
-        checkOpen,
-      }
-    },
+    ...ofClients,
+    ...base.end,
+    nodeKit,
     client,
-    faults,
-    consumers,
-    transactions,
-    writes: openWrites(lifetime),
-    topicUsers: topicUsers({ isAvailable, topicNameOf, warn }),
-    warnings,
-    mayFail: new Set(),
     running,
-    requests,
     network: ports.network,
     showMessagesWhile: network.showMessagesWhile,
     clock,
     isCompacting: () =>
       view.brokers().some(({ nodeId, replicas }) => replicas.isCompacting() && !isFrozen(nodeId)),
-    starts: createTap(),
-    eachNode(visit) {
-      for (const node of kit.nodes()) visit(node)
-      kit.starts.listen(visit)
-    },
     operations,
     writeMetadata: metadataWriter({ nodes: observed, running, lifetime }),
     voters: createVoters({ nodes: observed, canTalk: network.canTalk, lifetime }),
-    until: createUntil({ ...seen, requests: requests.find }, lifetime),
-    closed,
-    checkOpen,
+    until: createUntil(
+      { ...seen, groups: base.groups, requests: ofClients.requests.find },
+      lifetime,
+    ),
     close() {
-      close()
+      base.end.close()
       kit.registry?.close()
       own.close()
     },
   }
   return kit
+}
+
+/** All other parts of the kit use these: the time, the nodes with their ports, and a client. */
+function baseOf(given: Ports) {
+  const { world, timers, network, log, chance, running } = given
+  const clock = shiftedClock(world.clock)
+  const operations = createTap<Operation>(log)
+  const end = closing()
+  const lifetime = { clock: timers, closed: end.closed }
+  const own = ownClient(given, clock, awaitingRestart(operations, running, lifetime))
+  const ports = faultyPorts({ world, network, clock, timers, chance, report: operations.report })
+  const whyUnavailable = (id: number) =>
+    running().includes(id) ? ports.whyUnreachable(id) : 'is dead'
+  return { ...observedNodes(), clock, operations, end, lifetime, own, ports, whyUnavailable }
+}
+
+/** These parts record the requests of clients, inject faults into them, and help clients through a reset. */
+function clientWatchers(given: Ports, base: ReturnType<typeof baseOf>) {
+  const { timers, log, chance, running } = given
+  const { clock, view, observed, topicNameOf, coordinatorOf } = base
+  const warnings = createTap<string>()
+  warnings.listen(given.warn)
+  const warn = warnings.report
+  const requests = recordRequests(clock.steady.now, topicNameOf)
+  if (!given.keepsRequests) requests.note = () => {}
+  const faults = createFaults({
+    ...base.lifetime,
+    log,
+    chance,
+    topicNameOf,
+    requests,
+    report: base.operations.report,
+    onObstacle: (node, obstacle) => observed.get(node)?.obstacles.report(obstacle),
+    onHit: (node, faulted) => observed.get(node)?.faulted?.report(faulted),
+  })
+  const isAvailable = (id: number) => base.whyUnavailable(id) === undefined
+  const { refuse } = faults
+  const users = topicUsers({ isAvailable, topicNameOf, warn })
+  return {
+    warnings,
+    requests,
+    faults,
+    consumers: liveConsumers({
+      clock: timers,
+      refuse,
+      topicNameOf,
+      coordinatorOf,
+      isAvailable,
+      warn,
+    }),
+    transactions: liveTransactions({
+      coordinators: () =>
+        view
+          .brokers()
+          .flatMap((each) => (running().includes(each.nodeId) ? each.transactions : [])),
+      client: base.own.client,
+      image: view.image,
+      isConnected: users.hasProducer,
+      lifetime: base.lifetime,
+      now: clock.data.now,
+      warn,
+    }),
+    writes: openWrites(base.lifetime),
+    topicUsers: users,
+  }
 }
 
 const diagnosing =
@@ -250,19 +262,21 @@ function observedNodes() {
       (newest, each) => (newest === undefined || each.offset > newest.offset ? each : newest),
       undefined,
     )
+  const starts = createTap<NodeParts>()
+  const eachNode: EachNode = (visit) => {
+    for (const node of nodes()) visit(node)
+    starts.listen(visit)
+  }
+  const hasAuthorizer = () => brokers().some(({ config }) => config.text('authorizer.class.name'))
   return {
     observed,
-    nodes,
-    brokers,
-    images,
-    image,
+    view: { nodes, brokers, images, image, starts, eachNode, hasAuthorizer },
     groups: () => brokers().flatMap(({ groups }) => [...groups.overview()]),
     coordinatorOf(group: string) {
       const offsets = image()?.topicByName(OFFSETS_TOPIC)
       return offsets?.partition(partitionOf(group, offsets.partitionCount()))?.leader
     },
     topicNameOf: (topicId: string) => image()?.topicById(topicId)?.name,
-    hasAuthorizer: () => brokers().some(({ config }) => config.text('authorizer.class.name')),
   }
 }
 
@@ -281,11 +295,34 @@ function closing() {
   }
 }
 
+/**
+ * When the last broker has failed, the kit's client would retry for a minute, and then report only a
+ * lost connection. The test may still start the broker, so this waits as `until` does, and names the cause.
+ */
+function awaitingRestart(
+  operations: Tap<Operation>,
+  running: Ports['running'],
+  lifetime: Lifetime,
+) {
+  const failures = new Map<number, string>()
+  operations.listen((operation) => {
+    if (operation.call === 'start') failures.delete(operation.node)
+    if (operation.call !== 'failed') return
+    failures.set(operation.node, `node ${operation.node} has failed: ${operation.why.message}`)
+  })
+  const look = () => failures.size === 0 || running().length > 0
+  return async (): Promise<void> => {
+    if (look()) return
+    const cause = `no broker runs, and ${[...failures.values()].at(-1)}`
+    await poll({ look, why: () => cause }, lifetime)
+  }
+}
+
 /** The client connects at its first use. */
 function ownClient(
-  { random, clock: timers }: World,
+  { world: { random }, timers, ...cluster }: Ports,
   clock: ShiftedClock,
-  cluster: Pick<Ports, 'bootstrapServers' | 'login'>,
+  beforeRetry: () => Promise<void>,
 ) {
   // The kit's own requests meet no faults and no ACLs, so other clients must not guess this id.
   const clientId = `${KIT_CLIENT_PREFIX}${random.uuid()}`
@@ -297,6 +334,7 @@ function ownClient(
       // Records get the date of the cluster, since retention would delete older ones at once.
       clock: { ...timers, now: clock.steady.now },
       random,
+      beforeRetry,
       ...cluster.login,
     })
     return opened

@@ -57,7 +57,11 @@ async function startNodes({ time, clock, ofCluster }: World, seed: number) {
     observed = observe(parts)
   }
   await time.perform(() => {
-    const starting = startClusterIn(ofCluster, options, { keepsRequests: false, onCreated })
+    const starting = startClusterIn(ofCluster, options, {
+      startedBy: 'library',
+      isControlled: false,
+      onCreated,
+    })
     const onEnd = () => {
       started = starting
     }

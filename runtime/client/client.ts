@@ -37,6 +37,8 @@ export type ClientOptions = {
   dial?: Dial
   /** A broker has not answered at the address that it advertises. The request may be repeated. */
   onUnreachable?(why: unknown): void
+  /** `retrying` waits for it, and gives up if it rejects. A fork does not inherit it. */
+  beforeRetry?: (() => Promise<void>) | undefined
 }
 
 export type To = SendOptions & {
@@ -110,7 +112,7 @@ export function addressesOf(
 }
 
 /** @throws UserError for an address without port */
-export function openClient(options: ClientOptions): Client {
+export function openClient({ beforeRetry, ...options }: ClientOptions): Client {
   const { clock = systemClock, random = systemRandom, dial = dialTcp } = options
   const { clientId = 'samsa', requestTimeoutMs = 10_000, apiTimeoutMs = 60_000 } = options
   const bootstrap = addressesOf(options.bootstrapServers)
@@ -174,6 +176,7 @@ export function openClient(options: ClientOptions): Client {
       repeated(work, {
         clock,
         timeoutMs: apiTimeoutMs,
+        beforeRetry,
         mayRepeat: (why) =>
           isRetriableError(why) && !pool.isClosed() && (newTopic || !isUnknownTopic(why)),
       }),
@@ -184,11 +187,15 @@ export function openClient(options: ClientOptions): Client {
   return client
 }
 
-type RetryOptions = { clock: Clock; timeoutMs: number; mayRepeat(why: unknown): boolean }
+type RetryOptions = Pick<ClientOptions, 'beforeRetry'> & {
+  clock: Clock
+  timeoutMs: number
+  mayRepeat(why: unknown): boolean
+}
 
 async function repeated<T>(
   work: () => Promise<T>,
-  { clock, timeoutMs, mayRepeat }: RetryOptions,
+  { clock, timeoutMs, mayRepeat, beforeRetry }: RetryOptions,
 ): Promise<T> {
   const deadline = clock.monotonic() + timeoutMs
   for (let waitMs = RETRY_FIRST_MS; ; waitMs = Math.min(waitMs * 2, RETRY_LONGEST_MS)) {
@@ -199,5 +206,6 @@ async function repeated<T>(
     }
     // If this gave up early, a caller with the same timeout would begin it again.
     await sleep(clock, Math.min(waitMs, Math.ceil(deadline - clock.monotonic())))
+    if (beforeRetry) await beforeRetry()
   }
 }

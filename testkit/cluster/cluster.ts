@@ -14,6 +14,7 @@ import { UserError } from '../../runtime/system/user-error.ts'
 import { laterAtCallSite } from '../common/call-site.ts'
 import { holdingProcess, isWithinTest } from '../common/process.ts'
 import { defaultWaitMs } from '../common/timeout.ts'
+import type { Use } from './life.ts'
 import { type ClusterOptions, namesFolders } from './options.ts'
 import { type ClusterWorld, startClusterIn } from './start.ts'
 import { checkOptions } from './start-options.ts'
@@ -36,12 +37,11 @@ export function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
 
 /**
  * @param observe gets the parts of each node before they start, also if it restarts or joins later
- * @param keepsRequests false if nobody can call `cluster.requests()`
  */
 export async function startObservedCluster(
   options: ClusterOptions,
   observe: NodeOptions['observe'],
-  keepsRequests = true,
+  use: Use = { startedBy: 'library', isControlled: true },
 ): Promise<Cluster> {
   checkOptions(options)
   defaultWaitMs() // refuses a wrong value now, and not in the middle of a test
@@ -50,7 +50,7 @@ export async function startObservedCluster(
   }
   const { schemas, schemaRegistry = schemas !== undefined } = options
   const given = schemaRegistry === false ? options : { ...options, schemaRegistry }
-  const starting = startClusterIn(thisProcess(given), given, { observe, keepsRequests })
+  const starting = startClusterIn(thisProcess(given), given, { observe, ...use })
   return holdingProcess(starting).catch((why: unknown) => Promise.reject(explained(why)))
 }
 

@@ -11,6 +11,7 @@ import type { Kit } from '../kit.ts'
 import { createLessons } from '../lessons/lessons.ts'
 import { codeOf, codeTemplates, controlShape, perform } from './console-controls.ts'
 import type { OperationsInForce } from './in-force.ts'
+import { lifeOf } from './running.ts'
 import type { Cluster } from './type.ts'
 
 type Ports = {
@@ -34,9 +35,6 @@ export function consoleCalls({ kit, inForce, cluster }: Ports): CallTable {
     endings: inForce.endings,
     perform: (control) => perform(cluster, control),
   })
-  kit.operations.listen(
-    (operation) => void (operation.call === 'disk.heal' && kit.mayFail.delete(operation.node)),
-  )
 
   async function control(given: Control): Promise<void> {
     if (accumulating.includes(given.call) && inForce.count(accumulating) >= IN_FORCE_MAX) {
@@ -47,7 +45,8 @@ export function consoleCalls({ kit, inForce, cluster }: Ports): CallTable {
       cluster,
       given.call === 'advance' ? { ...given, by: millisecondsOf(given.by) } : given,
     )
-    if (given.call === 'disk.full' || given.call === 'disk.fail') kit.mayFail.add(given.node)
+    if (given.call === 'disk.full' || given.call === 'disk.fail')
+      lifeOf(cluster).noteButton(given.node)
   }
 
   const errors = Object.keys(errorCodes).filter((each) => each !== 'NONE')

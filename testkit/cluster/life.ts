@@ -2,31 +2,51 @@
 import { deferred } from '../common/deferred.ts'
 import type { Kit } from '../kit.ts'
 
+/** The entry points only state these facts. */
+export type Use = {
+  startedBy: 'library' | 'samsa run' | 'samsa start'
+  /** A test has the controls, as methods or over HTTP. */
+  isControlled: boolean
+}
+
 export type Life = {
   /** Resolves with the error of the first node that fails. The other nodes go on. */
   failed: Promise<Error>
-  /** Resolves if the whole cluster must end. Only `samsa start` waits for it, since a test or the command of `samsa run` ends its cluster itself. */
+  /** Resolves if the whole cluster must end. */
   broken: Promise<Error>
   noteFailure(node: number, why: Error): void
+  /** A button of the console has broken this node's disk. The page shows the failure, so `failed` ignores it. */
+  noteButton(node: number): void
 }
 
 /**
  * A node that fails by an injected fault stops alone. So does any node of a cluster that belongs to
- * tests, because the next test resets it. Elsewhere nobody would start the node again.
+ * a program or to tests, because these reset or end it. Elsewhere nobody would start the node again.
  */
-export function watchLife({ operations, mayFail }: Kit, belongsToTests: boolean): Life {
+export function watchLife(
+  operations: Kit['operations'],
+  { startedBy, isControlled, isTemporary }: Use & { isTemporary: boolean },
+): Life {
+  const hasOwner = startedBy !== 'samsa start' || (isControlled && isTemporary)
   const [failed, broken] = [deferred<Error>(), deferred<Error>()]
   /** A node may notice a fault of its disk after that is healed, so only its next start clears it. */
-  const disks = new Map<number, 'faulty' | 'healed'>()
+  const disks = new Map<number, { isHealed?: true; isByButton?: true }>()
   operations.listen((operation) => {
     const { call } = operation
-    if (call === 'disk.full' || call === 'disk.fail') disks.set(operation.node, 'faulty')
-    if (call === 'disk.heal' && disks.has(operation.node)) disks.set(operation.node, 'healed')
-    if (call === 'start' && disks.get(operation.node) === 'healed') disks.delete(operation.node)
+    if (call === 'disk.full' || call === 'disk.fail') disks.set(operation.node, {})
+    if (call !== 'disk.heal' && call !== 'start') return
+    const disk = disks.get(operation.node)
+    if (call === 'disk.heal' && disk) disk.isHealed = true
+    if (call === 'start' && disk?.isHealed) disks.delete(operation.node)
   })
-  function noteFailure(node: number, why: Error): void {
-    if (!mayFail.has(node)) failed.resolve(why)
-    if (!belongsToTests && !disks.has(node)) broken.resolve(why)
+  return {
+    failed: failed.promise,
+    broken: broken.promise,
+    noteButton: (node) => void disks.set(node, { isByButton: true }),
+    noteFailure(node, why) {
+      const injected = disks.get(node)
+      if (!injected?.isByButton) failed.resolve(why)
+      if (!injected && !hasOwner) broken.resolve(why)
+    },
   }
-  return { failed: failed.promise, broken: broken.promise, noteFailure }
 }

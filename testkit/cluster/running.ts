@@ -32,9 +32,7 @@ const internalsOf = (cluster: Cluster) =>
   present(internals.get(cluster), 'a cluster comes from startCluster')
 
 export const kitOfCluster = (cluster: Cluster): Kit => internalsOf(cluster).kit
-
-/** Resolves with the error of a node, if a command must end the cluster for it. */
-export const whenBroken = (cluster: Cluster): Promise<Error> => internalsOf(cluster).life.broken
+export const lifeOf = (cluster: Cluster): Life => internalsOf(cluster).life
 
 let onClose: (() => void) | undefined
 

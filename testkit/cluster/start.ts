@@ -27,7 +27,7 @@ import { aclsOf } from '../security/acl-rules.ts'
 import type { OwnLogin } from '../security/own-login.ts'
 import { addAcls, securityStateOf } from '../security/restore.ts'
 import { withReplicas } from '../topics/topics.ts'
-import { watchLife } from './life.ts'
+import { type Use, watchLife } from './life.ts'
 import { hostMember, type Member } from './member.ts'
 import { addressesOf, memberList } from './members.ts'
 import type { ConsoleParts } from './observe.ts'
@@ -46,11 +46,9 @@ export type ClusterWorld = Omit<World, 'disk'> & {
   carry?: Carry
 }
 
-export type Observing = {
+export type Observing = Use & {
   /** Gets the parts of each node before they start, also if it restarts or joins later. */
   observe?: NodeOptions['observe']
-  /** False if no test controls the cluster, so that nobody can call `cluster.requests()`. */
-  keepsRequests: boolean
   /** Gets the kit and the nodes before these start. */
   onCreated?(parts: ConsoleParts): void
 }
@@ -59,7 +57,7 @@ export type Observing = {
 export async function startClusterIn(
   world: ClusterWorld,
   given: ClusterOptions,
-  { observe, keepsRequests, onCreated }: Observing,
+  { observe, onCreated, ...use }: Observing,
 ): Promise<Cluster> {
   const setting = await settingOf(world, given)
   const { options, all, folder, temporary, secured, seeds, offer, log, warn } = setting
@@ -67,11 +65,11 @@ export async function startClusterIn(
   try {
     // The options are checked before anything is written.
     const planned = plan(setting)
-    const { kit, network } = kitFor(setting, await ownLoginFor(planned.configs), keepsRequests)
+    const { kit, network } = kitFor(setting, await ownLoginFor(planned.configs), use.isControlled)
     opened.push(kit)
     if (observe !== undefined) kit.starts.listen(observe)
     const { clusterId, configs, upkeep, isElectionDue } = openFolder(setting, planned, kit)
-    const life = watchLife(kit, keepsRequests && temporary !== undefined)
+    const life = watchLife(kit.operations, { ...use, isTemporary: temporary !== undefined })
     const host = (config: NodeConfig) =>
       hostMember(config, {
         link: (self, onHandlerError) => network.link({ clusterId, self, onHandlerError }),

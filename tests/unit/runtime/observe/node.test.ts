@@ -168,7 +168,10 @@ test('a listener that throws is logged once, and the node works on', async () =>
 })
 
 test('a cluster whose requests nobody can ask for keeps none, and faults still apply', async () => {
-  const other = await startObservedCluster({ brokers: 1 }, undefined, false)
+  const other = await startObservedCluster({ brokers: 1 }, undefined, {
+    startedBy: 'samsa start',
+    isControlled: false,
+  })
   const client = new Kafka({
     brokers: [other.bootstrapServers],
     logLevel: logLevel.NOTHING,
