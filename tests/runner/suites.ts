@@ -204,6 +204,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/java-and-go.test.ts': { run: 'all', seconds: 120 },
   // It repeats the examples of package.test.ts in their earlier forms.
   'tests/real/earlier-manuals.test.ts': { run: 'all', seconds: 120 },
+  'tests/unit/cli/stop-at-eof.test.ts': { seconds: 6 },
   'tests/real/check-examples.test.ts': { needs: 'waits', seconds: 70 },
   'tests/real/bench.test.ts': { seconds: 50 },
   'tests/real/zookeeper-conformance.test.ts': { seconds: 5 },
