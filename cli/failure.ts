@@ -5,6 +5,7 @@
 
 import type { Command } from 'commander'
 import pc from 'picocolors'
+import { textFor } from '../runtime/system/journal.ts'
 import { printable } from '../runtime/system/printable.ts'
 import { failureLine } from '../runtime/system/system-errors.ts'
 import { errorMessage } from '../transport/error-message.ts'
@@ -16,6 +17,9 @@ import { errorMessage } from '../transport/error-message.ts'
 const refusalLine = (error: unknown): string | undefined =>
   error instanceof Error && error.name === 'KafkaError' ? error.message : undefined
 
+const printError = (text: string) =>
+  console.error(textFor(process.stderr, 'error', `${pc.red('samsa:')} ${text}`))
+
 /**
  * Writes to standard error and sets the exit code. The process ends when nothing keeps it alive.
  */
@@ -24,15 +28,16 @@ export function reportFailure(error: unknown, json = false): void {
   const line = failureLine(error) ?? refusalLine(error)
   if (json) {
     const message = line ?? errorMessage(error)
-    console.log(printable(JSON.stringify({ event: 'error', message })))
+    const event = printable(JSON.stringify({ event: 'error', message }))
+    console.log(textFor(process.stdout, 'error', event))
     return
   }
   if (line !== undefined) {
-    console.error(`${pc.red('samsa:')} ${printable(line)}`)
+    printError(printable(line))
     return
   }
   const stack = error instanceof Error ? (error.stack ?? error.message) : String(error)
-  console.error(`${pc.red('samsa:')} this is a bug\n${stack.split('\n').map(printable).join('\n')}`)
+  printError(`this is a bug\n${stack.split('\n').map(printable).join('\n')}`)
 }
 
 /** After a mistake in its arguments, each command names its own help. */

@@ -10,6 +10,7 @@ import { startNode } from '../runtime/node/node.ts'
 import type { NodeParts } from '../runtime/observe/common/parts.ts'
 import { checkFormatted } from '../runtime/storage/format/check-formatted.ts'
 import { formatOnce } from '../runtime/storage/format/first-start.ts'
+import { textFor } from '../runtime/system/journal.ts'
 import { type LogLevel, streamLogger } from '../runtime/system/logging.ts'
 import { UserError } from '../runtime/system/user-error.ts'
 import { deferred } from '../testkit/common/deferred.ts'
@@ -35,6 +36,9 @@ export async function node(file: string | undefined, options: NodeOptions): Prom
   const overrides = pairsOf(options.override ?? [], usage)
   await runNode(nodeConfigOf(file, Object.fromEntries(overrides)), options)
 }
+
+/** The node's systemd unit takes a line without a priority for an error. */
+const print = (line: string) => console.log(textFor(process.stdout, 'info', line))
 
 type Hooks = {
   /** Stops the node cleanly. */
@@ -87,7 +91,7 @@ export async function runNode(
     },
     failed: Promise.race([running.failed, lacksLog, ...(registry ? [registry.failed] : [])]),
     outdated: hooks.outdated,
-    onStopping: () => console.log(pc.dim(`stopping node ${running.nodeId}`)),
+    onStopping: () => print(pc.dim(`stopping node ${running.nodeId}`)),
   })
   const ready = running.ready().then(async () => {
     await leaderHasAnswered()
@@ -101,7 +105,7 @@ export async function runNode(
     const where = running.listeners.map(({ name, host, port }) => `${name}://${host}:${port}`)
     if (registryUrls) where.push(`schema.registry.url=${registryUrls.join()}`)
     if (nodeConsole) where.push(`console=${nodeConsole.urls.join()}`)
-    console.log(`ready  node=${running.nodeId} pid=${process.pid} ${where.join(' ')}`.trimEnd())
+    print(`ready  node=${running.nodeId} pid=${process.pid} ${where.join(' ')}`.trimEnd())
     if (process.env['SAMSA_CONTAINER'] && options.fromEnv) {
       const { startedLine } = await import('./container/started-line.ts')
       for (const parts of started) console.log(startedLine(parts))

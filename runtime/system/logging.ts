@@ -10,6 +10,7 @@ import { createRequire } from 'node:module'
 import type { DestinationStream } from 'pino'
 import type { Logger } from '../../actors/ports/logger.ts'
 import { systemClock } from './clock.ts'
+import { isJournal, type Priority, withPriority } from './journal.ts'
 import { printable } from './printable.ts'
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent'
@@ -20,6 +21,8 @@ export type LogOptions = {
   json: boolean
   /** Where lines go; each call is one whole line. */
   write: (line: string) => void
+  /** Begins each line with its priority for systemd's journal. */
+  journal?: boolean
   /** On each line, such as `node`. */
   fields?: Record<string, unknown>
 }
@@ -27,11 +30,11 @@ export type LogOptions = {
 /** Fields that every line of pino's has; the rest are ids and belong to the event. */
 const standard = new Set(['level', 'time', 'msg', 'err'])
 
-const shownLevels: Record<number, [name: string, colour: 'dim' | 'green' | 'yellow' | 'red']> = {
+const shownLevels: Record<number, [name: Priority, colour: 'dim' | 'green' | 'yellow' | 'red']> = {
   10: ['trace', 'dim'],
   20: ['debug', 'dim'],
-  30: [' info', 'green'],
-  40: [' warn', 'yellow'],
+  30: ['info', 'green'],
+  40: ['warn', 'yellow'],
   50: ['error', 'red'],
   60: ['fatal', 'red'],
 }
@@ -62,14 +65,21 @@ export function humanLine(json: string): string {
     .map(([name, value]) => pc.dim(`${printable(name)}=`) + shown(value))
   const error = entry['err'] as { message?: string; stack?: string } | undefined
   const why = error === undefined ? [] : [shownStack(error.stack ?? error.message ?? '')]
-  return `${[pc.dim(time), pc[colour](name), printable(String(entry['msg'] ?? '')), ...fields, ...why].join('  ')}\n`
+  return `${[pc.dim(time), pc[colour](name.padStart(5)), printable(String(entry['msg'] ?? '')), ...fields, ...why].join('  ')}\n`
 }
 
-export function createLogger({ level, json, write, fields = {} }: LogOptions): Logger {
+/** pino begins each line with its level. */
+const priorityOf = (json: string): Priority =>
+  shownLevels[Number(/\d+/.exec(json)?.[0])]?.[0] ?? 'info'
+
+export function createLogger({ level, json, write, journal, fields = {} }: LogOptions): Logger {
   const { pino } = createRequire(import.meta.url)('pino') as typeof import('pino')
   const stream: DestinationStream = {
-    // JSON leaves some control characters as they are.
-    write: (line) => write(json ? `${printable(line.trimEnd())}\n` : humanLine(line)),
+    write(line) {
+      // JSON leaves some control characters as they are.
+      const text = json ? `${printable(line.trimEnd())}\n` : humanLine(line)
+      write(journal ? withPriority(priorityOf(line), text) : text)
+    },
   }
   const timestamp = () => `,"time":${systemClock.now()}`
   return pino({ level, base: null, timestamp }, stream).child(fields)
@@ -92,5 +102,6 @@ export function streamLogger(
   options: { level: LogLevel; json?: boolean; fields?: Record<string, unknown> },
 ): Logger {
   const json = options.json ?? !stream.isTTY
-  return createLogger({ ...options, json, write: (line) => stream.write(line) })
+  const journal = isJournal(stream)
+  return createLogger({ ...options, json, journal, write: (line) => stream.write(line) })
 }
