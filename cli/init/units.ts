@@ -5,15 +5,44 @@ Group=samsa
 Restart=always
 RestartSec=2
 LimitNOFILE=131072
+# Log lines carry their own priority. Other output comes from a failed start or a crash.
+SyslogLevel=err
+
+UMask=0027
 NoNewPrivileges=yes
-PrivateTmp=yes
-ProtectSystem=full
+CapabilityBoundingSet=
+LockPersonality=yes
+PrivateDevices=yes
+ProtectClock=yes
+ProtectControlGroups=yes
+ProtectHostname=yes
+ProtectKernelLogs=yes
+ProtectKernelModules=yes
+ProtectKernelTunables=yes
+# Name lookups and the list of network interfaces need the last two.
+RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX AF_NETLINK
+RestrictNamespaces=yes
+RestrictRealtime=yes
+RestrictSUIDSGID=yes
+SystemCallArchitectures=native
+SystemCallFilter=@system-service
+SystemCallFilter=~@privileged
+# Runtimes try optional system calls, and continue without them.
+SystemCallErrorNumber=EPERM
 
 [Install]
 WantedBy=multi-user.target
 `
 
-/** @param hasServer false if the node uses the site's own NATS servers */
+/**
+ * The node lacks these restrictions of the NATS server:
+ * - ProtectSystem, ProtectHome and PrivateTmp, because a log directory may be mounted anywhere.
+ *   File modes already keep its user from changing the system.
+ * - ProtectProc, because it reads in /proc whether the holder of a folder's lock still runs.
+ * - MemoryDenyWriteExecute, because V8 compiles code at run time.
+ *
+ * @param hasServer false if the node uses the site's own NATS servers
+ */
 export const nodeUnit = (hasServer: boolean): string => `[Unit]
 Description=Samsa, a Kafka broker and controller
 Wants=network-online.target${hasServer ? ' samsa-nats.service' : ''}
@@ -30,6 +59,7 @@ ExecStart=/usr/bin/env samsa node /etc/samsa/node.properties
 # The node starts faster with its compiled code.
 CacheDirectory=samsa
 Environment=SAMSA_CACHE_DIR=/var/cache/samsa
+SyslogIdentifier=samsa
 KillMode=mixed
 TimeoutStartSec=infinity
 TimeoutStopSec=180
@@ -43,9 +73,16 @@ StartLimitIntervalSec=0
 
 [Service]
 Environment=GOGC=400
-ExecStart=/usr/bin/env nats-server -c /etc/samsa/nats.conf
+# Through syslog, the journal learns the priority of each line.
+ExecStart=/usr/bin/env nats-server -c /etc/samsa/nats.conf --syslog
+SyslogIdentifier=nats-server
 ExecReload=/bin/sh -c "kill -HUP $MAINPID"
 # In lame duck mode, the nodes move to other servers before this one ends.
 KillSignal=SIGUSR2
 TimeoutStopSec=150
+ProtectSystem=strict
+ProtectHome=yes
+PrivateTmp=yes
+ProtectProc=invisible
+MemoryDenyWriteExecute=yes
 ${COMMON}`

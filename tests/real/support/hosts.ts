@@ -47,7 +47,9 @@ const must = (...args: string[]) => void execFileSync('ip', args, { stdio: 'pipe
 /** Reads a setting from a unit that is installed on the host. It is empty if the unit lacks it. */
 export function unitSetting(host: Host, unit: string, key: string): string {
   const path = join(host.folder('/etc/samsa'), '../systemd/system', `${unit}.service`)
-  return new RegExp(`^${key}=[-+]*(.*)`, 'm').exec(readFileSync(path, 'utf8'))?.[1] ?? ''
+  const value = new RegExp(`^${key}=[-+]*(.*)`, 'm').exec(readFileSync(path, 'utf8'))?.[1] ?? ''
+  // These hosts have no journal, so NATS logs to its standard error.
+  return value.replace(' --syslog', '')
 }
 
 /** Ends all processes in a namespace. Its interfaces are removed with it. */
