@@ -1,8 +1,8 @@
 /** A user's journey with the installed package, on each runtime that this machine can run. */
-import { cpSync } from 'node:fs'
+import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { temporaryFolder } from '../support/folders.ts'
-import { runtimes, skipUnless, winePrefix } from '../support/peers.ts'
+import { armLibraries, runtimes, skipUnless, winePrefix } from '../support/peers.ts'
 import { applies } from '../support/platform.ts'
 import { repeats } from '../support/run.ts'
 import { argumentsOf, install, pack, play } from './platforms/play.ts'
@@ -48,6 +48,22 @@ if (applies(process.arch === 'x64', "wine runs Windows' Node on x86-64") && skip
       NODE_OPTIONS: '--require ./keep-alive.cjs',
     })
   })
+}
+
+if (repeats && applies(process.arch === 'x64', 'x86-64 emulates ARM') && skipUnless('node-arm')) {
+  // The first has only ARMv8.0, which is too old for the add-on for CRC-32C.
+  for (const cpu of ['cortex-a72', 'neoverse-n1']) {
+    test(`the journey passes on ARM, with an emulated ${cpu}`, async () => {
+      const ofArm = await install(packed, '--os=linux', '--cpu=arm64', '--libc=glibc')
+      const [node, preload] = [join(ofArm, 'emulated-node'), join(ofArm, 'emulated.cjs')]
+      cpSync(join(root, 'tests/real/platforms/emulated.cjs'), preload)
+      const emulator = `qemu-aarch64 -cpu ${cpu} -L ${armLibraries}`
+      const script = `#!/bin/sh\nexec ${emulator} '${runtimes['node-arm']}' --require '${preload}' "$@"\n`
+      writeFileSync(node, script, { mode: 0o755 })
+      // Without `--test`, Node runs the tests in its own process.
+      await play(ofArm, node, argumentsOf.node.slice(1))
+    })
+  }
 }
 
 test.run()

@@ -54,9 +54,11 @@ export const runtimes = {
   'node-20': join(peersFolder, 'node-20/bin/node'),
   'node-newest': join(peersFolder, 'node-newest/bin/node'),
   'node-windows': join(peersFolder, 'node-windows/bin/node.exe'),
+  'node-arm': join(peersFolder, 'node-arm/bin/node'),
   bun: join(peersFolder, 'bun/bin/bun'),
   deno: join(peersFolder, 'deno/deno'),
 }
+export const armLibraries = '/usr/aarch64-linux-gnu'
 export const winePrefix = join(peersFolder, 'wine')
 
 /** Debian keeps the server's programs outside the PATH, in a folder for each release. */
@@ -71,7 +73,7 @@ export function postgresPrograms(): string | undefined {
 
 /** Only `npm run test:all` needs these, so they are installed only with `--all`. */
 const FRAMEWORKS = ['faststream', 'nestjs', 'running_go', 'spring', 'watermill'] as const
-const isFramework = (peer: string): boolean => FRAMEWORKS.some((name) => name === peer)
+const isOnlyForAll = (peer: string): boolean => [...FRAMEWORKS, 'node-arm'].includes(peer)
 
 type Installed =
   | (typeof FRAMEWORKS)[number]
@@ -134,6 +136,8 @@ const found = {
   node24: () => existsSync(node24),
   'node-20': () => existsSync(runtimes['node-20']),
   'node-newest': () => existsSync(runtimes['node-newest']),
+  'node-arm': () =>
+    inPath('qemu-aarch64') && [runtimes['node-arm'], armLibraries].every(existsSync),
   bun: () => existsSync(runtimes.bun),
   deno: () => existsSync(runtimes.deno),
   wine: () => inPath('wine') && [runtimes['node-windows'], winePrefix].every(existsSync),
@@ -166,12 +170,12 @@ const found = {
 export type Peer = keyof typeof found
 
 export const installCommand = (peers: string[]): string =>
-  `tests/support/peers/install.sh${peers.some(isFramework) ? ' --all' : ''}`
+  `tests/support/peers/install.sh${peers.some(isOnlyForAll) ? ' --all' : ''}`
 
-export const missingPeers = (withFrameworks: boolean): string[] =>
+export const missingPeers = (isForAll: boolean): string[] =>
   Object.entries(found)
     .flatMap(([peer, isFound]) => (isFound() ? [] : [peer]))
-    .filter((peer) => withFrameworks || !isFramework(peer))
+    .filter((peer) => isForAll || !isOnlyForAll(peer))
 
 /**
  * Returns true if all are installed. Otherwise prints which are missing and how to install them.

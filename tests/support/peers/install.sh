@@ -3,7 +3,7 @@
 # foreman, Chromium, Prometheus, PostgreSQL, Java, Go, Kafka's jars, wine, Node 24 with @platformatic/kafka, by clients.sh the
 # clients of the client matrix, and by runtimes.sh Bun, Deno and other builds of Node.
 # On Debian and Ubuntu by apt (as root, or by sudo); elsewhere it says what to install.
-# With --all, it adds the frameworks that only `npm run test:all` needs.
+# With --all, it adds the frameworks and the emulated ARM that only `npm run test:all` needs.
 # Suites whose software is missing skip themselves.
 set -euo pipefail
 
@@ -22,6 +22,9 @@ packages+=(python3-venv g++ make libsasl2-dev libzstd-dev liblz4-dev zlib1g-dev 
 # For the newest Node, and for that of Windows.
 packages+=(libatomic1)
 [ "$(uname -m)" != x86_64 ] || packages+=(wine wine64)
+if [ "$(uname -m) ${1-}" = 'x86_64 --all' ]; then
+  packages+=(qemu-user {libc6,libstdc++6,libatomic1}-arm64-cross)
+fi
 # Often here already, and newer than the system's.
 command -v javac >/dev/null || packages+=(default-jdk-headless)
 command -v go >/dev/null || packages+=(golang-go)
@@ -54,7 +57,7 @@ else
   echo "no apt here; install by hand: ${packages[*]}" >&2
 fi
 
-"$root/tests/support/peers/runtimes.sh" &
+"$root/tests/support/peers/runtimes.sh" "$@" &
 runtimes=$!
 "$root/tests/support/peers/kafka.sh" >/dev/null
 
