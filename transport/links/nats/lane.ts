@@ -9,6 +9,7 @@
  */
 import { giveBack } from '../../message-memory.ts'
 import type { LinkClock } from '../../timers.ts'
+import { ContractError } from '../contract.ts'
 import { type Dropped, type Endpoint, LinkError, type LinkHandler, senderKey } from '../link.ts'
 import { type AskOptions, openRequests } from '../open-requests.ts'
 import type { Connect, Connection, NatsMessage } from './connection.ts'
@@ -96,7 +97,10 @@ export function natsLane(options: LaneOptions) {
   return {
     /** Call this before `connect`. */
     serve(subject: string, api: string, handler: LinkHandler, isLent = false): void {
-      connection.subscribe(subject, inboxOf(options, parts, { api, handler, isLent }))
+      connection.subscribe(
+        subject,
+        reporting(options, inboxOf(options, parts, { api, handler, isLent })),
+      )
     },
     connect: connection.connect,
     isUp: connection.isUp,
@@ -123,6 +127,18 @@ export function natsLane(options: LaneOptions) {
     },
   }
 }
+
+/** The reader of a socket takes any exception for a broken connection, which would hide a bug. */
+const reporting =
+  ({ lane, handlerFailed }: LaneOptions, receive: (message: NatsMessage) => void) =>
+  (message: NatsMessage): void => {
+    try {
+      receive(message)
+    } catch (error) {
+      if (!(error instanceof ContractError)) throw error
+      handlerFailed(lane, error)
+    }
+  }
 
 /** Reads the prefix of each message that arrives, and joins those that come in parts. */
 function createArrivals(options: LaneOptions, sending: Sending) {
@@ -179,7 +195,7 @@ function ownRequests(options: LaneOptions, { connection, sending, arrivals }: Pa
   const { clusterId, self, clock, lane, dropped } = options
   const answersHere = answers(clusterId, self.nodeId, self.incarnationId, lane)
   const open = openRequests(clock, IN_FLIGHT_BYTES_MAX, options.nobodyThere)
-  connection.subscribe(`${answersHere}.*`, receiveAnswer)
+  connection.subscribe(`${answersHere}.*`, reporting(options, receiveAnswer))
 
   /** A request of this node waits for this answer (N2). */
   const isExpected = ({ from, correlationId }: Prefix): boolean =>
@@ -234,10 +250,14 @@ function ownRequests(options: LaneOptions, { connection, sending, arrivals }: Pa
     const leave = (correlationId: number): void => {
       const reply = `${answersHere}.${correlationId.toString(36)}`
       const [kind, onProgress] = [kinds.request, open.goesOn]
-      transfer = sending.send(
-        { kind, to, subject, reply, correlationId, timeoutMs, onProgress },
-        chunks,
-      )
+      const message = { kind, to, subject, reply, correlationId, timeoutMs, onProgress }
+      try {
+        transfer = sending.send(message, chunks)
+      } catch (error) {
+        // Most callers would just repeat the request.
+        if (error instanceof ContractError) options.handlerFailed(lane, error)
+        throw error
+      }
     }
     const answer = open.ask(to.nodeId, bytes, timeoutMs, leave, more)
     if (transfer !== undefined) answer.catch(sending.giveUp.bind(null, transfer))

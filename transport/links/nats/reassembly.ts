@@ -4,6 +4,7 @@
  */
 import { ampleRoomFor } from '../../message-memory.ts'
 import type { Timer, Timers } from '../../timers.ts'
+import { contract } from '../contract.ts'
 
 type Join = {
   whole: Buffer
@@ -26,6 +27,8 @@ export function joins(timers: Timers, { messageBytesMax, joiningBytesMax }: Boun
     if (!open.delete(key)) return
     timers.clearTimeout(join.timer)
     reserved -= join.whole.length
+    contract(reserved >= 0, 'the memory of a message is released only once')
+    contract(open.size > 0 || reserved === 0, 'only open messages reserve memory')
   }
 
   const begin = (key: string, { total, timeoutMs }: Part): Join | undefined => {
@@ -37,6 +40,7 @@ export function joins(timers: Timers, { messageBytesMax, joiningBytesMax }: Boun
       received: 0,
       timer: timers.setTimeout(() => end(key, join), timeoutMs),
     }
+    contract(join.whole.length === total, 'a message gets exactly the memory that it reserves')
     open.set(key, join)
     return join
   }

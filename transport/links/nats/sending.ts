@@ -7,6 +7,7 @@
  */
 import { giveBack } from '../../message-memory.ts'
 import type { LinkClock } from '../../timers.ts'
+import { contract } from '../contract.ts'
 import type { Endpoint } from '../link.ts'
 import type { Connection } from './connection.ts'
 import { SMALL_BYTES } from './path.ts'
@@ -65,6 +66,7 @@ export function natsSending(ports: Ports) {
       timeoutMs,
       sendPart(transfer, offset, bytesMax) {
         const bytes = Math.min(bytesMax, bytesOfPart(to), total - 1)
+        contract(bytes < total, 'a part is never a whole message, which would get no credit')
         const sentAt = message.kind === kinds.request ? movedAt : clock.monotonic()
         publisher.part(message, { total, offset, transfer, sentAt }, take(bytes), bytes)
         return bytes
@@ -141,6 +143,7 @@ function createPublisher({ self, clock, connection }: Ports) {
         payload.set(chunk, at)
         at += chunk.length
       }
+      contract(at === payload.length, 'no uninitialized byte is sent')
       connection.publish(subject, [payload], reply)
     } else connection.publish(subject, [payload, ...chunks], reply, isLent)
   }
@@ -172,6 +175,7 @@ function cutter(chunks: readonly Buffer[]) {
       at += piece.length
       if (at === chunk.length) [index, at] = [index + 1, 0]
     }
+    contract(bytes === 0, 'the chunks hold all bytes of the part')
     return pieces
   }
 }

@@ -6,6 +6,7 @@
  * Bytes on their way to a connection that has ended do not count for a new one.
  */
 import type { LinkClock, Timer } from '../../timers.ts'
+import { contract } from '../contract.ts'
 import { createPath, type Path, SMALL_BYTES } from './path.ts'
 import type { Prefix } from './prefix.ts'
 
@@ -179,10 +180,15 @@ function nextToSend({ queue, onTheWay, stalledBytes, path }: Peer): Transfer | u
 }
 
 function sendMore(peer: Peer, now: number): void {
+  contract(peer.stalledBytes >= 0, 'stalled bytes are released only once')
+  contract(peer.stalledBytes <= peer.onTheWay, 'stalled bytes are still on their way')
   for (let next = nextToSend(peer); next !== undefined; next = nextToSend(peer)) {
     const { total, sendPart } = next.message
+    contract(next.sent < total, 'a queued transfer has bytes left')
     const bytesMax = Math.min(peer.path.partBytes(total), total - next.sent)
     const bytes = sendPart(next.id, next.sent, bytesMax)
+    contract(bytes > 0, 'N4: each part makes progress')
+    contract(bytes <= bytesMax, 'a part is no larger than its path allows')
     next.sent += bytes
     peer.onTheWay += bytes
     next.uncredited.push({ end: next.sent, bytes, onTheWay: peer.onTheWay, at: now })
