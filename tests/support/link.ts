@@ -14,6 +14,7 @@ export const scriptedLink = (own: Own, handlers = new Map<string, LinkHandler>()
   reconnectMs: 0,
   connect: async () => {},
   serve: (api, handler) => void handlers.set(api, handler),
+  tellVersions() {},
   probe: async () => 'unknown',
   lastHeard: () => undefined,
   isUp: () => true,

@@ -16,6 +16,8 @@ export type Bus = Inboxes &
     readonly dropped: Readonly<Dropped>
     reachesAtOnce?: ReachesAtOnce
     natsStatus?: () => NatsStatus
+    /** Sets the answer to a message for the inbox `namesakes` that is not empty (`versions.ts`). */
+    tellVersions(table: () => Buffer[]): void
     /** Resolves when the bus can send requests and serves its inboxes. */
     connect(): Promise<void>
     /** Stops serving. Open requests fail with 'closed'. */

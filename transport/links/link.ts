@@ -121,7 +121,7 @@ export type Inboxes = {
   request(to: number, api: string, message: Buffer[], options: RequestOptions): Promise<Buffer[]>
 }
 
-export type CallOptions = RequestOptions & {
+export type CallOptions = Omit<RequestOptions, 'incarnationId'> & {
   /**
    * The id that all copies of one request share. It is unique for the incarnation that sends it, and
    * has an effect only if the link has a `bus`.
@@ -134,7 +134,7 @@ export type CallOptions = RequestOptions & {
 /** The highest version of an api that both nodes know. */
 export type Agreed = (api: Api) => number
 
-/** A request, or a function that makes one for the versions of the receiver. */
+/** A request, or a function that makes one for the versions of the receiver. It may run several times. */
 export type Asked<A extends Api> = Request<A> | ((agreed: Agreed) => Request<A>)
 
 /** The version and the sender of a request that came over a bus. */
@@ -156,6 +156,8 @@ export type Link = {
   /** Resolves when the link can send and serve requests. */
   connect(): Promise<void>
   /**
+   * If a bus must first ask the receiver for its versions, each round trip gets the full timeout.
+   *
    * @param version the one to use, unless the receiver knows only older ones
    * @throws LinkError if there is no answer, KafkaError if the request fits no version of the
    * receiver, DecodeError if the answer cannot be read
@@ -179,6 +181,8 @@ export type Link = {
     handle: (request: Request<A>, called: Called) => Response<A> | Promise<Response<A>>,
     isLent?: boolean,
   ): void
+  /** Tells the peers on a bus the versions of an api that arrives in an Envelope. Call this before `connect`. */
+  announce?: ((api: Api, versions: readonly [lowest: number, highest: number]) => void) | undefined
   /** Takes the addresses that a leader of the quorum names in its requests. A bus needs none. */
   noteEndpoints?(
     nodeId: number,

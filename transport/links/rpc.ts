@@ -5,10 +5,14 @@
  *
  * After the version, there may be an int32 that all copies of one request share. A bit of the
  * version says whether it is there.
+ *
+ * Every release serves the versions of `baseline.ts`, so such a request leaves at once, for any process
+ * with the node id. For other requests, the nodes first agree on versions (`versions.ts`).
  */
 import type { Api, Request, Response } from '../protocol/api.ts'
 import { decodeChunks, decoder, encoder } from '../protocol/codec.ts'
 import { DecodeError, refuse } from '../protocol/errors.ts'
+import { isInBaseline } from './baseline.ts'
 import type { Bus } from './bus.ts'
 import { foreignClaim } from './claimed-sender.ts'
 import type {
@@ -19,8 +23,10 @@ import type {
   Inboxes,
   Link,
   LinkHandler,
+  RequestOptions,
   WatchCall,
 } from './link.ts'
+import { agreeOnVersions, type Peer, versionFor } from './versions.ts'
 
 const VERSION_BYTES = 2
 const REQUEST_ID_BYTES = 4
@@ -28,6 +34,7 @@ const REQUEST_ID_BYTES = 4
 const HAS_REQUEST_ID = 0x4000
 
 export function linkOver(bus: Bus): Link {
+  const { announce, withPeer } = agreeOnVersions(bus)
   let watch: WatchCall | undefined
   return {
     clusterId: bus.clusterId,
@@ -38,8 +45,20 @@ export function linkOver(bus: Bus): Link {
     reachesAtOnce: bus.reachesAtOnce,
     natsStatus: bus.natsStatus,
     connect: () => bus.connect(),
-    call: (api, version, to, asked, options) => call(bus, api, version, to, asked, options, watch),
-    serve: (api, versions, handle, isLent) => serveApi(bus, api, versions, handle, isLent),
+    call(api, highest, to, asked, options) {
+      const common = forAnyRelease(api, highest, asked)
+      if (common !== undefined) return call(bus, api, highest, to, common, options, watch)
+      return withPeer(to, options, (peer) => {
+        const agreed: Agreed = (of) => versionFor(peer, of, of === api ? highest : newest(of))
+        const request = asked instanceof Function ? asked(agreed) : asked
+        return call(bus, api, agreed(api), to, request, onlyFor(peer, options), watch)
+      })
+    },
+    serve(api, versions, handle, isLent) {
+      announce(api, versions)
+      serveApi(bus, api, versions, handle, isLent)
+    },
+    announce,
     watchCalls(given) {
       watch = given
     },
@@ -48,17 +67,43 @@ export function linkOver(bus: Bus): Link {
   }
 }
 
-/** All releases of Samsa know the same versions of the requests between nodes. */
+/** The versions that a node agrees on with itself. */
 export const newest: Agreed = (api) => api.versions[1]
 
-/** As `Link.call`. */
+const onlyFor = ({ incarnationId }: Peer, options: CallOptions) => ({ incarnationId, ...options })
+
+/** @returns undefined if the request, or one in its Envelope, may need a version above the baseline */
+function forAnyRelease<A extends Api>(
+  api: A,
+  highest: number,
+  asked: Asked<A>,
+): Asked<A> | undefined {
+  if (!isInBaseline(api.name, highest)) return undefined
+  if (!(asked instanceof Function)) return asked
+  let isCommon = true
+  try {
+    const request = asked((of) => {
+      const version = of === api ? highest : newest(of)
+      isCommon &&= isInBaseline(of.name, version)
+      return version
+    })
+    return isCommon ? request : undefined
+  } catch (why) {
+    // `Link.call` never throws at once. This makes its promise fail instead.
+    return () => {
+      throw why
+    }
+  }
+}
+
+/** As `Link.call`, but in exactly this version. */
 export async function call<A extends Api>(
   bus: Inboxes,
   api: A,
   version: number,
   to: number,
   asked: Asked<A>,
-  options: CallOptions,
+  options: CallOptions & RequestOptions,
   watch?: WatchCall,
 ): Promise<Response<A>> {
   const request = asked instanceof Function ? asked(newest) : asked

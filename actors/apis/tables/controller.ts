@@ -110,6 +110,7 @@ export const controllerTable: HandlerTable<ControllerHost> = handlerTable<Contro
 /** Serves the requests of nodes. Call it before the link connects. */
 export function serveController(link: Link, host: ControllerHost, clock: Clock): void {
   const once = forwardedOnce(clock)
+  for (const { api, versions } of forwardable.values()) link.announce?.(api, versions)
   // A broker that may reach Kafka creates its internal topics without an Envelope.
   for (const handler of [...ofNodes, createTopics]) {
     link.serve(handler.api, handler.versions, (request: Request<Api>, called) => {

@@ -1,5 +1,6 @@
 /** The quorum's APIs. Each node serves them on its link, and a controller also on its listeners. */
 
+import { baseline } from '../../../transport/links/baseline.ts'
 import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
 import { type ErrorName, refuse } from '../../../transport/protocol/errors.ts'
 import { MetadataFetch } from '../../quorum/fetch-wire.ts'
@@ -54,14 +55,14 @@ const onlyForNodes = (of: Handler<QuorumHost>): Handler<QuorumHost> => ({
 
 export const quorumHandlers = ofReplicas.map(onlyForNodes)
 
-/** Serves the latest versions on the link. */
+/** Serves the link. No release sends older versions than the baseline's there. */
 export function serveQuorum(quorum: QuorumHost['quorum']): void {
   const { link, logger, running } = quorum.rpc.replica
   const host = { quorum }
   for (const of of [...ofReplicas, addRaftVoter, removeRaftVoter]) {
     const api = of.api === fetchMetadata.api ? MetadataFetch : of.api
-    const [, latest] = of.versions
-    link.serve(api, [latest, latest], (request: Request<Api>, called) => {
+    const [lowest] = baseline.get(api.name) ?? of.versions
+    link.serve(api, [lowest, of.versions[1]], (request: Request<Api>, called) => {
       if (!running()) {
         refuse(
           'BROKER_NOT_AVAILABLE',

@@ -394,6 +394,9 @@ export function createNetwork(
         }
       },
       serve: (api, handler) => void member.handlers.set(api, handler),
+      tellVersions(table) {
+        member.handlers.set('namesakes', (message) => (message.length > 0 ? table() : []))
+      },
       request(to, api, message, options) {
         if (state === 'closed') return Promise.reject(new LinkError('closed', 'closed'))
         if (!member.isUp) return Promise.reject(new LinkError('disconnected', 'the link is down'))

@@ -226,6 +226,9 @@ function memoryLink({ clusterId, self, onHandlerError }: MemoryLinkOptions, netw
       if (member.handlers.has(api)) throw new Error(`${api} already has a handler`)
       member.handlers.set(api, handler)
     },
+    tellVersions(table) {
+      member.handlers.set('namesakes', (message) => (message.length > 0 ? table() : []))
+    },
     request(to, api, message, options) {
       if (state !== 'up') return Promise.reject(notUp(state))
       const bytes = sizeOf(message)

@@ -218,6 +218,7 @@ export function natsLink(options: NatsLinkOptions): Bus {
   const { routes } = peers
   const duplicateId = watchOwnId(options, lanes)
   const handlers = new Map<string, LinkHandler>()
+  let versions: (() => Buffer[]) | undefined
   let state: 'new' | 'open' | 'closed' = 'new'
 
   return {
@@ -229,7 +230,9 @@ export function natsLink(options: NatsLinkOptions): Bus {
       if (state !== 'new') throw new LinkError('closed', 'this link was connected before')
       state = 'open'
       lanes.control.serve(alive(clusterId, self.nodeId, self.incarnationId), 'alive', () => [])
-      lanes.control.serve(sameNodeId(clusterId, self.nodeId), 'namesakes', duplicateId.age)
+      lanes.control.serve(sameNodeId(clusterId, self.nodeId), 'namesakes', (message) =>
+        message.length > 0 && versions ? versions() : duplicateId.age(),
+      )
       await Promise.all(laneNames.map((lane) => lanes[lane].connect()))
       if ((state as string) !== 'open') return
       duplicateId.start()
@@ -241,6 +244,9 @@ export function natsLink(options: NatsLinkOptions): Bus {
       for (const lane of laneNames) {
         lanes[lane].serve(inbox(clusterId, self.nodeId, api, lane), api, handler, isLent)
       }
+    },
+    tellVersions(table) {
+      versions = table
     },
     request(to, api, message, options) {
       const { timeoutMs, lane, incarnationId = null, answeredBy } = options

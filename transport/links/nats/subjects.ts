@@ -34,7 +34,7 @@ export const alive = (clusterId: string, nodeId: number, incarnationId: string):
 export const listening = (clusterId: string, nodeId: number, incarnationId: string): string =>
   `${nodeRoot(clusterId, nodeId)}.listening.${token(incarnationId)}`
 
-/** The subject on which all processes with the same node id are asked for their age. */
+/** The subject on which all processes with the same node id are asked for their age, or for their versions. */
 export const sameNodeId = (clusterId: string, nodeId: number): string =>
   `${nodeRoot(clusterId, nodeId)}.namesakes`
 

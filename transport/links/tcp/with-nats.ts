@@ -122,6 +122,7 @@ export function natsAndTcpLink(ports: Ports): Link {
       nats.serve(api, versions, handle, isLent)
       tcp.serve(api, versions, handle)
     },
+    announce: nats.announce,
     watchCalls(watch) {
       nats.watchCalls(watch)
       tcp.watchCalls(watch)

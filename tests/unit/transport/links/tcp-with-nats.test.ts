@@ -17,6 +17,7 @@ function both() {
   const bus: Partial<Bus> = {
     connect: () => new Promise(() => {}),
     isUp: () => nats.isUp,
+    tellVersions() {},
     async request(_, api) {
       if (api === Envelope.name) nats.requests++
       if (nats.failure !== undefined) throw new LinkError(nats.failure, 'as the test says')

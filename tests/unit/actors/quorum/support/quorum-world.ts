@@ -200,7 +200,7 @@ export function quorumWorld(options: WorldOptions): World {
       })
       serveQuorum(quorum)
       const maxVersion = options.kraftVersionsMax?.[id] ?? 1
-      quorum.rpc.replica.link.serve(ApiVersions, [4, 4], () => ({
+      quorum.rpc.replica.link.serve(ApiVersions, ApiVersions.versions, () => ({
         ...unsupportedApiVersions([4, 4]),
         errorCode: 0,
         supportedFeatures: [{ name: 'kraft.version', minVersion: 0, maxVersion }],

@@ -1,0 +1,121 @@
+/**
+ * Lets nodes on a bus agree on versions above the baseline, so that no node gets a request that it
+ * cannot read (N15).
+ *
+ * Kafka asks once for each connection. A bus has no connections, but the versions of a process never
+ * change. So a node asks once for each incarnation, and addresses its requests to that incarnation.
+ * If the peer restarts as another release, its bus rejects them unread (N2), and the sender asks again.
+ * An outdated table therefore costs time, but never causes a wrong version.
+ *
+ * The question goes to the inbox `namesakes`, which every release answers without a log line. With a
+ * new inbox, an old node would look the same as a new one that is reconnecting.
+ */
+import { joined } from '../joined.ts'
+import type { Api } from '../protocol/api.ts'
+import { codec, decoder, encoder, type Versions } from '../protocol/codec.ts'
+import { DecodeError, KafkaError, refuse } from '../protocol/errors.ts'
+import { array, int16, string, type Value } from '../protocol/schema.ts'
+import { baseline, type VersionTable } from './baseline.ts'
+import type { Bus } from './bus.ts'
+import { contract } from './contract.ts'
+import { type CallOptions, type Endpoint, LinkError } from './link.ts'
+
+export type Peer = Endpoint & { versions: VersionTable }
+
+/** A table begins with these bytes, too. Releases up to 0.5 answer with their age instead. */
+const question = Buffer.from('versions')
+/** Later releases may add tagged fields. */
+const Table = codec(
+  'Versions of a node',
+  { apis: array({ name: string, lowest: int16, highest: int16 }) },
+  { versions: [0, 0], flexible: 0 },
+)
+/** A node with both roles needs about 1 KiB. */
+const TABLE_BYTES_MAX = 16 * 1024
+const PEERS_MAX = 4_096
+
+export function agreeOnVersions(bus: Bus) {
+  const own = new Map<string, Versions>()
+  const peers = new Map<number, Peer>()
+  bus.tellVersions(() => encodeTable(own))
+
+  /** Requests do not share a question, because a vote must not wait for the timeout of a fetch. */
+  async function askPeer(to: number, { timeoutMs, mayLackInbox = false }: CallOptions) {
+    if (to === bus.self.nodeId) return { ...bus.self, versions: own }
+    let from: Endpoint | undefined
+    const answer = await bus.request(to, 'namesakes', [question], {
+      timeoutMs,
+      mayLackInbox,
+      lane: 'control',
+      answeredBy(endpoint) {
+        from = endpoint
+      },
+    })
+    contract(from !== undefined, 'a bus names the incarnation that answers')
+    const peer = { ...from, versions: decodeTable(joined(answer)) }
+    if (peers.size >= PEERS_MAX) peers.clear()
+    peers.set(to, peer)
+    return peer
+  }
+
+  const knownPeer = (to: number) => peers.get(to)
+
+  return {
+    announce({ name }: Api, versions: Versions): void {
+      const [lowest, highest] = baseline.get(name) ?? versions
+      const isCovered = versions[0] <= lowest && highest <= versions[1]
+      contract(isCovered, `N15: a node serves ${name} in versions ${lowest} to ${highest}`)
+      own.set(name, versions)
+    },
+
+    /** Calls `send` at most twice, and never twice for the same process (N9). */
+    async withPeer<T>(to: number, options: CallOptions, send: (peer: Peer) => Promise<T>) {
+      const known = knownPeer(to) ?? (await askPeer(to, options))
+      try {
+        return await send(known)
+      } catch (why) {
+        if (!mayHaveRestarted(why)) throw why
+        peers.delete(to)
+        const current = await askPeer(to, options)
+        if (current.incarnationId !== known.incarnationId) return send(current)
+        if (why instanceof KafkaError) throw why
+        // A second process with this node id may have rejected the request, while this one handled it.
+        throw new LinkError('timeout', `node ${to} runs, but its answer did not arrive`)
+      }
+    },
+  }
+}
+
+/** A request that fits no version is not sent, so only a new question can show an upgrade. */
+const mayHaveRestarted = (why: unknown): boolean =>
+  (why instanceof LinkError && why.failure === 'noResponders') ||
+  (why instanceof KafkaError && why.code === 'UNSUPPORTED_VERSION')
+
+/** The highest version that both nodes know. @throws KafkaError UNSUPPORTED_VERSION */
+export function versionFor({ nodeId, versions }: Peer, api: Api, upTo: number): number {
+  const served = versions.get(api.name)
+  const version = Math.min(upTo, served?.[1] ?? -1)
+  if (served !== undefined && version >= Math.max(api.versions[0], served[0])) return version
+  const theirs = served ? `versions ${served.join(' to ')}` : 'no version'
+  return refuse(
+    'UNSUPPORTED_VERSION',
+    `node ${nodeId} serves ${theirs} of ${api.name}, but this node needs one of ${api.versions[0]} to ${upTo}`,
+  )
+}
+
+function encodeTable(table: VersionTable): Buffer[] {
+  const apis = Array.from(table, ([name, [lowest, highest]]) => ({ name, lowest, highest }))
+  return [question, ...encoder(Table, 0)({ apis })]
+}
+
+/** @throws DecodeError */
+function decodeTable(answer: Buffer): VersionTable {
+  if (!question.equals(answer.subarray(0, question.length))) return baseline
+  if (answer.length > TABLE_BYTES_MAX) {
+    throw new DecodeError(
+      `a table of versions has ${answer.length} bytes, the limit is ${TABLE_BYTES_MAX}`,
+    )
+  }
+  const { apis } = decoder(Table, 0)(answer, question.length) as Value<typeof Table.struct>
+  return new Map(apis.map(({ name, lowest, highest }) => [name, [lowest, highest]]))
+}
