@@ -21,6 +21,7 @@ export type BaseOptions = {
   /** A bus that the caller creates, which takes the place of NATS. */
   link?: LinkTo
   tcpCode?: LinkPorts['tcpCode']
+  linkOver?: LinkPorts['linkOver']
   log: Logger
   /** If absent: the real world. */
   world?: World

@@ -22,6 +22,8 @@ export type LinkPorts = Omit<TcpPorts, 'onHandlerError'> & {
   link?: LinkTo | undefined
   /** For a simulation, which cannot wait for an import. */
   tcpCode?: typeof import('./tcp/link.ts') | undefined
+  /** For a simulation, whose nodes can be of other releases. */
+  linkOver?: typeof linkOver | undefined
   halt(why: unknown): void
   transitions?: Transitions | undefined
 }
@@ -47,7 +49,7 @@ export async function linkOf(ports: LinkPorts): Promise<Link> {
     import('./nats-bus.ts').then(({ natsBus }) => natsBus(ports, onHandlerError, onOlderProcess))
   if (!node.links.tcp) {
     return {
-      ...linkOver(await busOf()),
+      ...(ports.linkOver ?? linkOver)(await busOf()),
       askBootstrapServer: async (address, ms) =>
         (await import('./tcp/link.ts')).askBootstrapServer(ports, address, ms),
     }

@@ -2,11 +2,16 @@
 import { headOf } from '../../../transport/links/rpc.ts'
 import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
 import { decodeChunks, decoder } from '../../../transport/protocol/codec.ts'
+import { nextOf } from '../world/releases.ts'
+
+const knowing = (api: Api, version: number): Api => (version > api.versions[1] ? nextOf(api) : api)
 
 export function requestOf<A extends Api>(api: A, request: Buffer): Request<A> {
   const { version, bytes } = headOf(request)
-  return decoder(api.request, version)(request, bytes) as Request<A>
+  return decoder(knowing(api, version).request, version)(request, bytes) as Request<A>
 }
 
-export const answerOf = <A extends Api>(api: A, request: Buffer, answer: Buffer): Response<A> =>
-  decodeChunks(api.response, headOf(request).version, [answer]) as Response<A>
+export function answerOf<A extends Api>(api: A, request: Buffer, answer: Buffer): Response<A> {
+  const { version } = headOf(request)
+  return decodeChunks(knowing(api, version).response, version, [answer]) as Response<A>
+}

@@ -96,7 +96,14 @@ export function drawScript(options: DrawOptions): Script {
   const script = drawHistory(options)
   const isAimed =
     options.migration || script.bulk || options.mix || options.rates || options.workload
-  return isAimed ? script : withBusyNodes(withSlowDisks(script))
+  return isAimed ? script : withMixedReleases(withBusyNodes(withSlowDisks(script)))
+}
+
+/** The suites choose among the seeds up to 100, and rely on their histories. */
+function withMixedReleases(script: Script): Script {
+  const { seed, shape } = script
+  if (seed <= 100 || seed % 10 !== 6 || shape.link === 'tcp') return script
+  return { ...script, shape: { ...shape, mixesReleases: true } }
 }
 
 function drawHistory(options: DrawOptions): Script {

@@ -33,6 +33,7 @@ import { streamsMutants } from './streams.ts'
 import { tcpMutants } from './tcp.ts'
 import { transactionMutants } from './transactions.ts'
 import { unusedMutants } from './unused.ts'
+import { versionMutants } from './versions.ts'
 import { voterMutants } from './voters.ts'
 
 const bugs: readonly Mutant[] = [
@@ -42,6 +43,7 @@ const bugs: readonly Mutant[] = [
   ...replicaMutants,
   ...nodeMutants,
   ...tcpMutants,
+  ...versionMutants,
   ...directFetchMutants,
   ...namedMutants,
   ...controllerMutants,

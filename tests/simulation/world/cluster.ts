@@ -13,6 +13,7 @@ import { type RunningNode, startNode } from '../../../runtime/node/node.ts'
 import type { NodeParts } from '../../../runtime/observe/common/parts.ts'
 import type { TraceMark } from '../../../runtime/observe/model/trace.ts'
 import { UserError } from '../../../runtime/system/user-error.ts'
+import { ContractError } from '../../../transport/links/contract.ts'
 import type { Dial } from '../../../transport/tcp/dial.ts'
 import { dialNobody } from '../../../transport/tcp/failed-socket.ts'
 import { createSecondProcesses, type DuplicateProcess } from '../faults/second-process.ts'
@@ -24,6 +25,7 @@ import { createNetwork, type SimNetwork } from './network.ts'
 import type { SimLogDirectory, SimNode } from './node.ts'
 import { diskOn } from './platforms.ts'
 import type { SeededRandom } from './random.ts'
+import { linksOf, releases, wrongVersion } from './releases.ts'
 import { createMachine, type Scheduler, withTurns } from './scheduler.ts'
 import { createSockets, type SimSockets } from './sockets.ts'
 import { createTcpNetwork, isForNodes } from './tcp-network.ts'
@@ -172,7 +174,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     node.endedBy = why
     if (isCurrent) ended(node)
     // No fault excuses a broken invariant.
-    if (why instanceof InvariantError) ports.onFailure(node, why)
+    if (why instanceof InvariantError || why instanceof ContractError) ports.onFailure(node, why)
     else if (isCurrent && refused !== undefined && !isStricken) {
       node.refused = undefined
       trace.note(
@@ -240,7 +242,12 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
       ...own,
       fail: (violation) => ports.onFailure(node, violation),
     })
+    if (shape.mixesReleases) {
+      node.release = random.fork(`release ${node.id} life ${number}`).pick(releases)
+      trace.note('release', { node: node.id, release: node.release })
+    }
     const starting = startNode({
+      linkOver: linksOf[node.release ?? 'current'],
       tcpCode: overTcp?.code,
       migrationCode,
       node: configOf(node, node.isController && shape.autoJoin),
@@ -249,7 +256,11 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
           clusterId,
           self,
           machine,
-          onHandlerError,
+          onHandlerError(api, error) {
+            const violation = wrongVersion(error)
+            if (violation !== undefined) network.onViolation(violation)
+            onHandlerError(api, error)
+          },
           onOlderProcess,
           charts,
         })

@@ -35,6 +35,8 @@ export type ClusterShape = {
   features?: string[]
   /** Use the production link over a simulated NATS server. If absent, use simulated links. */
   nats?: NatsShape
+  /** At each start, a node gets the link of a release that is drawn (`releases.ts`). */
+  mixesReleases?: boolean
   /** The nodes are at two sites. Only the production links use the line between them. */
   line?: LineShape
   /**

@@ -5,6 +5,7 @@ import type { NodeParts } from '../../../runtime/observe/common/parts.ts'
 import type { Dial } from '../../../transport/tcp/dial.ts'
 import type { SimDisk } from './disk.ts'
 import type { SeededRandom } from './random.ts'
+import type { Release } from './releases.ts'
 import type { Machine } from './scheduler.ts'
 import type { TcpNetwork } from './tcp-network.ts'
 
@@ -57,6 +58,8 @@ export type SimNode = {
   slowTurnMs?: number
   /** Settings of this node alone, from its next start on. */
   config?: Record<string, string>
+  /** The release whose link it has, from its next start on. It has no effect over TCP. */
+  release?: Release
   /** Runs in place of the production node. It needs the link over TCP. */
   model?: ((life: ModelLife) => void) | undefined
   /** Connects to hosts that are not nodes. */
