@@ -34,7 +34,8 @@ export type NodeProcess = {
   port: number | undefined
   file: string
   program: Program | undefined
-  start(): void
+  /** @param samsa the arguments with which Node runs the command of another build */
+  start(samsa?: string[]): void
   /** Sends SIGKILL. */
   kill(): Promise<void>
   /** Sends SIGTERM, which causes a controlled shutdown. */
@@ -58,7 +59,7 @@ type Layout = { id: number; roles: 'broker' | 'controller' | 'broker,controller'
 export async function startProcesses(
   layout: Layout[],
   config: Record<string, string> = {},
-  { areVotersStatic = false } = {},
+  { areVotersStatic = false, samsa = samsaArgs, flags = [] as string[] } = {},
 ): Promise<ProcessCluster> {
   const folder = mkdtempSync(join(tmpdir(), 'samsa-real-'))
   const [natsPort, ...ports] = await freePorts(1 + 2 * layout.length)
@@ -106,8 +107,8 @@ export async function startProcesses(
       port: roles.includes('broker') ? port : undefined,
       file,
       program: undefined,
-      start() {
-        node.program = last(start(process.execPath, [...samsaArgs, 'node', file]))
+      start(build = samsa) {
+        node.program = last(start(process.execPath, [...build, 'node', file, ...flags]))
       },
       async kill() {
         node.program?.child.kill('SIGKILL')
@@ -121,7 +122,7 @@ export async function startProcesses(
   const files = nodes.flatMap(({ file }) => ['-c', file])
   const alone = nodes.length === 1 && !areVotersStatic ? ['--standalone'] : []
   await run(process.execPath, [
-    ...samsaArgs,
+    ...samsa,
     ...['format', '-t', 'AAAAAAAAQACAAAAAAAAAAQ', ...alone, ...files],
   ])
   for (const node of nodes) node.start()

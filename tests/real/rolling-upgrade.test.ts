@@ -1,0 +1,204 @@
+/**
+ * Processes of three builds in one cluster over NATS (N15): the release 0.5, today's code, and today's code
+ * with one more version of Fetch.
+ */
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { connect } from 'nats'
+import * as assert from 'uvu/assert'
+import { linkToNats } from '../../actors/nats/link.ts'
+import { systemClock } from '../../runtime/system/clock.ts'
+import { baseline } from '../../transport/links/baseline.ts'
+import { LinkError } from '../../transport/links/link.ts'
+import { PREFIX_BYTES, readPrefix } from '../../transport/links/nats/prefix.ts'
+import { headOf } from '../../transport/links/rpc.ts'
+import { agreeOnVersions } from '../../transport/links/versions.ts'
+import { Fetch } from '../../transport/schemas/01-fetch.ts'
+import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
+import { apisByName } from '../../transport/schemas/all.ts'
+import { temporaryFolder } from '../support/folders.ts'
+import { HANG_MS, until } from '../support/hang.ts'
+import { skipUnless } from '../support/peers.ts'
+import { rejectionOf } from '../support/rejects.ts'
+import { samsaFile } from '../support/samsa.ts'
+import { requestOf } from '../unit/actors/security/authorizer/requests.ts'
+import {
+  createTopic,
+  fullIsr,
+  readAll,
+  startWriting,
+} from '../unit/testkit/cluster/support/clients.ts'
+import { cloneInto } from './package/project.ts'
+import { combined, type ProcessCluster, startProcesses } from './support/clusters.ts'
+import { type Program, root, run, runSync } from './support/processes.ts'
+import { dialRaw } from './support/raw.ts'
+import { realSuite } from './support/real-suite.ts'
+
+const RELEASED = '2c16bc59'
+const [, TODAY] = Fetch.versions
+const options = { timeoutMs: HANG_MS, lane: 'control' } as const
+const test = realSuite('rolling upgrades')
+
+/** @returns the arguments with which Node runs the command of this build */
+async function build(cwd: string): Promise<string[]> {
+  symlinkSync(join(root, 'node_modules'), join(cwd, 'node_modules'))
+  await run('npm', ['run', 'build'], { cwd, isUnlimited: true })
+  return [join(cwd, 'dist/runtime/cli/samsa.cjs')]
+}
+
+async function buildReleased(): Promise<string[]> {
+  const cwd = temporaryFolder()
+  await run('git', ['archive', '--output', join(cwd, 'sources.tar'), RELEASED])
+  await run('tar', ['-xf', 'sources.tar'], { cwd })
+  return build(cwd)
+}
+
+/** Raises the version as docs/internals/contributing.md describes. */
+async function buildNext(): Promise<string[]> {
+  const folder = temporaryFolder()
+  await cloneInto(folder)
+  const version = new RegExp(`(?<=versions: \\[\\d+, |FETCH_VERSION = )${TODAY}`)
+  for (const file of [
+    'transport/schemas/01-fetch.ts',
+    'actors/apis/01-fetch.ts',
+    'actors/apis/01-fetch-metadata.ts',
+    'actors/quorum/fetch-wire.ts',
+    'actors/replica/follower/follower.ts',
+  ]) {
+    const text = readFileSync(join(folder, file), 'utf8')
+    assert.match(text, version, file)
+    writeFileSync(join(folder, file), text.replace(version, String(TODAY + 1)))
+  }
+  return build(folder)
+}
+
+const logOf = ({ lines, errors }: Program) => [...lines, ...errors]
+const serverOf = ({ nats }: ProcessCluster) => ({ servers: [`127.0.0.1:${nats.port}`] })
+const isComplaint = (line: string) => /"level":[456]0/.test(line)
+
+/** The versions of the fetches by api, sender and receiver. */
+async function watchFetches(cluster: ProcessCluster) {
+  const connection = await connect(serverOf(cluster))
+  const seen = new Map<string, { ends: number[]; version: number }>()
+  connection.subscribe('samsa.*.node.>', {
+    callback(_, { subject, data }) {
+      const [, to, api] = /node\.(\d+)\.(?:bulk\.)?(Fetch|Fetch\.metadata)$/.exec(subject) ?? []
+      const message = Buffer.from(data)
+      const prefix = readPrefix(message)
+      if (api === undefined || prefix?.offset !== 0) return
+      const ends = [prefix.from.nodeId, Number(to)]
+      seen.set(`${api} ${ends}`, { ends, version: headOf(message.subarray(PREFIX_BYTES)).version })
+    },
+  })
+  return { seen, close: () => connection.close() }
+}
+
+if (runSync('git', ['rev-parse', `${RELEASED}^{commit}`]).status !== 0) {
+  console.log(`SKIP needs the commit ${RELEASED}: git fetch --unshallow brings it`)
+} else if (skipUnless('nats-server')) {
+  const released = { samsa: await buildReleased(), fetch: 18 }
+  const today = { samsa: [samsaFile], fetch: TODAY }
+  const next = { samsa: await buildNext(), fetch: TODAY + 1 }
+  const startReleased = async (count: number) => {
+    const flags = ['--log-level', 'debug']
+    const cluster = await startProcesses(combined(count), {}, { samsa: released.samsa, flags })
+    for (const { program } of cluster.nodes) await program!.line(/ready/)
+    return cluster
+  }
+
+  test('the baseline is what a node of 0.5 serves, and the question for it causes no complaint', async () => {
+    const cluster = await startReleased(1)
+    const log = () => logOf(cluster.node(1).program!)
+    const bus = linkToNats({
+      clusterId: 'AAAAAAAAQACAAAAAAAAAAQ',
+      self: { nodeId: 9, incarnationId: Buffer.alloc(16, 9).toString('base64url') },
+      clock: systemClock,
+      nats: serverOf(cluster),
+    })
+    const refusals = () => log().filter((line) => line.includes('a request was refused'))
+    /** No request has this body. The log tells whether the node got as far as reading it. */
+    async function isServed(name: string, version: number): Promise<boolean> {
+      const before = refusals().length
+      const asking = bus.request(1, name, [Buffer.from([0, version, 0xff])], options)
+      if ((await rejectionOf(asking, LinkError)).failure === 'noResponders') return false
+      return !(await until(() => refusals()[before])).includes('is not served')
+    }
+    try {
+      await bus.connect()
+      const complaints = log().filter(isComplaint)
+      const { versions } = await agreeOnVersions(bus).withPeer(1, options, async (peer) => peer)
+      assert.is(versions, baseline)
+      const controller = await dialRaw(cluster.controllers)
+      const { apiKeys } = await controller.send(ApiVersions, 0, requestOf(ApiVersions, 0, {}))
+      controller.socket.destroy()
+      for (const name of new Set([...baseline.keys(), ...apisByName.keys()])) {
+        const served: number[] = []
+        for (let version = 0; version <= 20; version++)
+          if (await isServed(name, version)) served.push(version)
+        // An Envelope reaches the same handlers as the listener does.
+        const offered = apiKeys.find(({ apiKey }) => apiKey === apisByName.get(name)?.key)
+        if (served.length > 0) assert.equal(baseline.get(name), [served[0], served.at(-1)], name)
+        else if (baseline.has(name))
+          assert.equal(baseline.get(name), [offered?.minVersion, offered?.maxVersion], name)
+      }
+      assert.match(refusals()[0]!, '"level":20', 'the levels in the log are numbers')
+      assert.equal(log().filter(isComplaint), complaints)
+    } finally {
+      await bus.close()
+      await cluster.close()
+    }
+  })
+
+  test('under load, 0.5 is upgraded to a build with a new version of Fetch, and rolled back', async () => {
+    const cluster = await startReleased(3)
+    const { bootstrap, nodes } = cluster
+    const programs = nodes.map(({ program }) => program!)
+    const builds = new Map(nodes.map(({ id }) => [id, released]))
+    try {
+      await createTopic(bootstrap, { topic: 'orders', numPartitions: 3, replicationFactor: 3 })
+      const writing = await startWriting(bootstrap, 'orders')
+      const steps = [
+        [1, next],
+        [2, today],
+        [3, next],
+        [2, next],
+        [1, released],
+        [2, released],
+        [3, released],
+      ] as const
+      for (const [id, build] of steps) {
+        const node = cluster.node(id)
+        await node.stop()
+        node.start(build.samsa)
+        builds.set(id, build)
+        programs.push(node.program!)
+        await node.program!.line(/ready/)
+        await fullIsr(bootstrap, 'orders')
+        await writing.goesOn()
+        const { seen, close } = await watchFetches(cluster)
+        const areAgreed = () =>
+          ['Fetch ', 'Fetch.metadata '].every(
+            (api) => [...seen.keys()].filter((key) => key.startsWith(api)).length >= 2,
+          ) &&
+          [...seen.values()].every(
+            ({ ends, version }) =>
+              version === Math.min(...ends.map((end) => builds.get(end)!.fetch)),
+          )
+        await until(
+          areAgreed,
+          () => `the highest common versions: ${JSON.stringify([...seen])}`,
+        ).finally(close)
+      }
+      await readAll(bootstrap, 'orders', await writing.end())
+      const wrong = /"level":[56]0|is not served|UNSUPPORTED_VERSION/
+      assert.equal(
+        programs.flatMap(logOf).filter((line) => wrong.test(line)),
+        [],
+      )
+    } finally {
+      await cluster.close()
+    }
+  })
+}
+
+test.run()
