@@ -27,11 +27,18 @@ export type NodeOptions = InspectArguments & {
   formatWith?: string[]
   fromEnv?: boolean
   validate?: boolean
+  connect?: boolean
+  clusterId?: string
 }
 
 /** @throws UserError, or the error that ended the node */
 export async function node(file: string | undefined, options: NodeOptions): Promise<void> {
   if (file === undefined) throw new UserError('name a property file, or give --from-env')
+  if (options.connect && !options.validate) throw new UserError('--connect needs --validate')
+  if (options.clusterId !== undefined && !options.connect)
+    throw new UserError(
+      '--cluster-id needs --validate --connect; samsa format sets the id of a cluster',
+    )
   const usage = { option: '--override', form: 'key=value, such as num.partitions=6' }
   const overrides = pairsOf(options.override ?? [], usage)
   await runNode(nodeConfigOf(file, Object.fromEntries(overrides)), options)
@@ -59,6 +66,7 @@ export async function runNode(
   })
   if (options.formatWith !== undefined) await formatOnce(config, options.formatWith)
   for (const warning of config.warnings) log.warn({}, warning)
+  if (options.connect) return (await import('./validate.ts')).validateWithNats(config, options, log)
   if (options.validate) return (await import('./validate.ts')).validate(config, options)
   checkFormatted(config)
   const endWithoutLog = watchLostLog(config, log)

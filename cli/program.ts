@@ -190,6 +190,18 @@ program
       'only check the file and its certificates; ports and log directories are not opened',
     ).conflicts(['fromEnv', 'formatWith', 'inspect', 'inspectPort']),
   )
+  .addOption(
+    new Option(
+      '--connect',
+      'with --validate: also check the login, the permissions, the routes and the payload limit at each NATS server',
+    ).conflicts('fromEnv'),
+  )
+  .addOption(
+    new Option(
+      '--cluster-id <id>',
+      'with --connect: the id in the subjects; default: the one in meta.properties',
+    ).conflicts('fromEnv'),
+  )
   .option('--json', 'log JSON at a terminal, too')
   .option('--inspect', 'show the running statecharts in the Stately inspector')
   .addOption(inspectPort())

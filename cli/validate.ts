@@ -1,4 +1,6 @@
 /** `samsa node --validate`: finds the mistakes that a node would meet only during its start. */
+
+import type { Logger } from '../actors/ports/logger.ts'
 import { httpTlsOf } from '../http/server.ts'
 import { misconfigured } from '../runtime/config/config-error.ts'
 import { consoleAddressesOf } from '../runtime/config/console.ts'
@@ -6,8 +8,15 @@ import { securityOf } from '../runtime/config/listener-security.ts'
 import { readPem } from '../runtime/config/pem.ts'
 import { registryAddressesOf } from '../runtime/config/registry.ts'
 import type { NodeConfig } from '../runtime/config/types.ts'
+import { readMetaProperties } from '../runtime/storage/files/meta-properties.ts'
+import { checkClusterId } from '../runtime/storage/format/format.ts'
+import { nodeDisk } from '../runtime/system/disk/node-disk.ts'
+import { UserError } from '../runtime/system/user-error.ts'
 import { errorMessage } from '../transport/error-message.ts'
 import { checkStores } from '../transport/tcp/tls.ts'
+import { checkNats, type NatsFindings } from './validate-nats.ts'
+
+type Options = { json?: boolean; clusterId?: string }
 
 function attempt<T>(subject: string, work: () => T): T {
   try {
@@ -28,8 +37,7 @@ function checkNatsFiles({ config }: NodeConfig): void {
   )
 }
 
-/** It opens no port and no log directory, because the node may run. @throws ConfigError */
-export function validate(node: NodeConfig, { json }: { json?: boolean }): void {
+function checkFiles(node: NodeConfig): void {
   const listeners = [...node.listeners.broker, ...node.listeners.controller]
   for (const { name } of listeners) {
     const { tls } = securityOf(node, name)
@@ -49,8 +57,42 @@ export function validate(node: NodeConfig, { json }: { json?: boolean }): void {
     }
   }
   if (node.links.nats) checkNatsFiles(node)
-  const { nodeId, warnings } = node
+}
+
+function report(node: NodeConfig, { json }: Options, nats?: NatsFindings): void {
+  const { nodeId } = node
+  const warnings = [...node.warnings, ...(nats?.warnings ?? [])]
   const but = warnings.length === 1 ? ', with 1 warning' : `, with ${warnings.length} warnings`
   const line = `the configuration of node ${nodeId} is valid${warnings.length === 0 ? '' : but}`
-  console.log(json ? JSON.stringify({ event: 'valid', node: nodeId, warnings }) : line)
+  const passed = (nats?.servers ?? []).map(
+    ({ address, maxPayload }) =>
+      `${address} accepts the login and the subjects, and messages of up to ${maxPayload} bytes`,
+  )
+  const event = { event: 'valid', node: nodeId, warnings, natsServers: nats?.servers }
+  console.log(json ? JSON.stringify(event) : [...passed, line].join('\n'))
+}
+
+/** It opens no port and no log directory, because the node may run. @throws ConfigError */
+export function validate(node: NodeConfig, options: Options): void {
+  checkFiles(node)
+  report(node, options)
+}
+
+/** @throws UserError */
+export async function validateWithNats(node: NodeConfig, options: Options, log: Logger) {
+  checkFiles(node)
+  if (!node.links.nats)
+    throw new UserError(
+      '--connect checks NATS, but this node has inter.node.link=tcp; leave it out',
+    )
+  if (options.clusterId !== undefined) checkClusterId(options.clusterId)
+  const clusterId =
+    options.clusterId ?? readMetaProperties(nodeDisk, node.metadataLogDir)?.clusterId
+  if (clusterId === undefined)
+    throw new UserError(
+      `${node.metadataLogDir} is not formatted, and the subjects contain the cluster's id; give --cluster-id`,
+    )
+  const findings = await checkNats(node, clusterId)
+  for (const warning of findings.warnings) log.warn({}, warning)
+  report(node, options, findings)
 }

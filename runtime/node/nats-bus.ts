@@ -50,12 +50,12 @@ export function natsBus(
   }
 }
 
-const adviceFor = ({ message }: RefusalError): string =>
+export const adviceFor = ({ message }: Error): string =>
   /Authorization Violation/i.test(message)
     ? 'check nats.user and nats.password, or the login in nats.token, nats.creds.file or nats.servers'
     : "check this node's nats.* settings"
 
-function natsOptionsOf(settings: NatsSettings): NatsOptions {
+export function natsOptionsOf(settings: NatsSettings): NatsOptions {
   const { servers, user, password, token, credsFile, tls } = settings
   const { handshakeFirst } = tls
   const files = defined({ caFile: tls.caFile, certFile: tls.certFile, keyFile: tls.keyFile })

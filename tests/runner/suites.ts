@@ -131,6 +131,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/cli/run.test.ts': { seconds: 10 },
   'tests/unit/cli/schemas.test.ts': { seconds: 5, node24: 'no' },
   'tests/unit/cli/setup.test.ts': { seconds: 5 },
+  'tests/unit/cli/validate-nats.test.ts': { needs: 'waits', seconds: 20, node24: 'no' },
   'tests/unit/cli/start.test.ts': { seconds: 15 },
   'tests/unit/runtime/client/client-file.test.ts': { run: 'ci' },
   'tests/unit/runtime/client/group.test.ts': { needs: 'waits', seconds: 10 },

@@ -89,6 +89,30 @@ test('node --validate says that a file is valid, and warns of a variable in it',
   assert.match(err, /valid.properties:\d+: log.dirs: .* is not replaced/)
 })
 
+test('node --validate --connect takes the cluster id from its option or from the folder', async () => {
+  if (!hasNatsServer()) return
+  const id = 'AAAAAAAAQACAAAAAAAAAAQ'
+  const user = `{ user: a, password: secret, permissions: { publish: "samsa.${id}.>" } }`
+  const server = await natsServer(65_536, `authorization { users: [${user}] }`)
+  const servers = server.url.replace('//', '//a:secret@')
+  const path = file('connect.properties', `${broker(12)}nats.servers=${servers}`)
+  const check = (...more: string[]) => samsa('node', path, '--validate', '--connect', ...more)
+  try {
+    assert.match(oneLine(await samsa('node', path, '--connect')), 'needs --validate')
+    assert.match(oneLine(await check()), 'give --cluster-id')
+    assert.match((await check('--cluster-id', id)).out, `${server.url} accepts the login`)
+    await samsa('format', '-t', id, '-c', path)
+    assert.equal(JSON.parse((await check('--json')).out), {
+      event: 'valid',
+      node: 12,
+      warnings: [],
+      natsServers: [{ address: server.url, maxPayload: 65_536 }],
+    })
+  } finally {
+    await server.stop()
+  }
+})
+
 test('replay names the encoding of a trace that PowerShell has copied', async () => {
   const trace = saved('trace.jsonl', asUtf16('{"what":"trace"}\n'))
   assert.match(oneLine(await samsa('replay', trace)), 'is UTF-16; save it as UTF-8')

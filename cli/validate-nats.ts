@@ -1,0 +1,180 @@
+/**
+ * `samsa node --validate --connect`: tries each NATS server with the login of a node.
+ *
+ * The node may run meanwhile. Each subject of the check has the form of one that the node uses, but
+ * contains a new random name. So the check gets no message of a node, and no node gets one from it.
+ */
+import type { NodeConfig } from '../runtime/config/types.ts'
+import { adviceFor, natsOptionsOf } from '../runtime/node/nats-bus.ts'
+import { systemClock } from '../runtime/system/clock.ts'
+import { systemRandom } from '../runtime/system/random.ts'
+import { UserError } from '../runtime/system/user-error.ts'
+import { AddressError } from '../transport/links/nats/address.ts'
+import { DialError } from '../transport/links/nats/dial-errors.ts'
+import type { Dialer, NatsSocket, Server } from '../transport/links/nats/dialer.ts'
+import { PREFIX_BYTES } from '../transport/links/nats/prefix.ts'
+import { natsServers } from '../transport/links/nats/servers.ts'
+import {
+  alive,
+  answers,
+  inbox,
+  listening,
+  permissionsOf,
+  withSender,
+} from '../transport/links/nats/subjects.ts'
+import { sleep, sleepUntilWoken } from '../transport/timers.ts'
+
+export type NatsFindings = {
+  /** The servers that have passed. The addresses contain no passwords. */
+  servers: { address: string; maxPayload: number }[]
+  warnings: string[]
+}
+
+type Check = { node: NodeConfig; clusterId: string; name: string }
+
+type Connection = {
+  address: string
+  socket: NatsSocket
+  /** The server's objections, each with its advice. */
+  errors: string[]
+  /** The positions of the connections whose messages have arrived here. */
+  heard: Set<number>
+}
+
+/** The limit for each of the three steps: the login, the permissions and the routes. */
+const STEP_MS = 5_000
+const REPEAT_MS = 100
+const SMALL_PAYLOAD_BYTES = 16 * 1024
+/** The file of a node does not name all others, so this id stands for them. */
+const ANY_NODE_ID = 2 ** 31 - 1
+
+/** A server that cannot be reached causes only a warning, if another one passes. @throws UserError */
+export async function checkNats(node: NodeConfig, clusterId: string): Promise<NatsFindings> {
+  const check = { node, clusterId, name: `check-${systemRandom.uuid()}` }
+  const dialer = dialerOf(node)
+  const results = await Promise.allSettled(dialer.servers.map((to) => connect(dialer, to, check)))
+  const open = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
+  try {
+    const warnings = results.flatMap((result, at) =>
+      result.status === 'rejected' ? unreached(dialer.servers[at]?.shown, result.reason) : [],
+    )
+    if (open.length === 0)
+      throw new UserError(`${warnings.join('; ')}; check nats.servers, and that NATS runs there`)
+    await Promise.all(open.map((connection) => checkPermissions(connection, check)))
+    await checkRoutes(open, check)
+    const servers = open.map(({ address, socket }) => ({
+      address,
+      maxPayload: socket.maxPayload(),
+    }))
+    return { servers, warnings: [...warnings, ...servers.flatMap(checkPayload)] }
+  } finally {
+    await Promise.all(open.map(({ socket }) => socket.close()))
+  }
+}
+
+function dialerOf({ nats }: NodeConfig): Dialer {
+  try {
+    return natsServers(natsOptionsOf(nats), systemClock)
+  } catch (why) {
+    throw why instanceof AddressError ? new UserError(`nats.servers: ${why.message}`) : why
+  }
+}
+
+/** @throws DialError */
+async function connect(dialer: Dialer, server: Server, check: Check): Promise<Connection> {
+  await dialer.lookUp(server)
+  const errors: string[] = []
+  return new Promise((resolve, onFailed) => {
+    const socket = dialer.dial(server, {
+      name: `samsa-validate-${check.node.nodeId}`,
+      timeoutMs: STEP_MS,
+      isBulk: true,
+      onOpen: () => resolve({ address: server.shown, socket, errors, heard: new Set() }),
+      onFailed,
+      onLost: ({ why }) => errors.push(`the connection has ended: ${why}; see the server's log`),
+      onLameDuck() {},
+      onTrouble: (what) => errors.push(`${what}. ${needs(check)}`),
+    })
+  })
+}
+
+/** @returns a warning. @throws UserError if waiting would not help */
+function unreached(address: string | undefined, why: unknown): string {
+  if (!(why instanceof DialError)) throw why
+  if (why.kind !== 'refused') return `cannot reach NATS at ${address} (${why.message})`
+  throw new UserError(`cannot log in to NATS at ${address}: ${why.message}; ${adviceFor(why)}`)
+}
+
+function needs({ node: { nodeId, nats }, clusterId }: Check): string {
+  const { publish, subscribe } = permissionsOf(clusterId, nodeId, nats.isSenderInSubject)
+  return `The user of node ${nodeId} must be allowed to subscribe to ${subscribe} and to publish on ${publish}`
+}
+
+const subjectsOf = ({ clusterId, name }: Check, nodeId: number): string[] => [
+  inbox(clusterId, nodeId, name, 'control'),
+  inbox(clusterId, nodeId, name, 'bulk'),
+  alive(clusterId, nodeId, name),
+  listening(clusterId, nodeId, name),
+  `${answers(clusterId, nodeId, name, 'control')}.0`,
+]
+
+function send({ socket }: Connection, { node }: Check, subject: string, text: string): void {
+  const named = node.nats.isSenderInSubject ? withSender(subject, node.nodeId) : subject
+  socket.publish(named, [Buffer.from(text)], undefined, false)
+}
+
+function throwFirstError({ address, errors: [first] }: Connection): void {
+  if (first !== undefined) throw new UserError(`${address}: ${first}`)
+}
+
+async function checkPermissions(connection: Connection, check: Check): Promise<void> {
+  const { socket, errors, heard } = connection
+  const { nodeId, staticVoters } = check.node
+  const deliver = ({ data }: { data: Buffer }) => heard.add(Number.parseInt(data.toString(), 10))
+  for (const subject of subjectsOf(check, nodeId).flatMap((own) => [own, withSender(own, '*')]))
+    socket.subscribe({ subject, deliver }, () =>
+      errors.push(`NATS refuses the subscription to ${subject}. ${needs(check)}`),
+    )
+  for (const to of new Set([nodeId, ...staticVoters.map(({ id }) => id), ANY_NODE_ID]))
+    for (const subject of subjectsOf(check, to)) send(connection, check, subject, '')
+  let hasAnswered = false
+  await sleepUntilWoken(systemClock, STEP_MS, async (wake) => {
+    // The server objects before its first answer, but nats.js passes that on a little later.
+    hasAnswered = (await socket.flush()) && (await socket.flush())
+    wake()
+  })
+  if (!hasAnswered) errors.push("the server does not answer after the login; see the server's log")
+  throwFirstError(connection)
+}
+
+/** A subscription needs some time to reach the other servers, so the messages are repeated. */
+async function checkRoutes(open: Connection[], check: Check): Promise<void> {
+  const subject = inbox(check.clusterId, check.node.nodeId, check.name, 'control')
+  for (let waitedMs = 0; ; waitedMs += REPEAT_MS) {
+    for (const [at, from] of open.entries()) send(from, check, subject, String(at))
+    await sleep(systemClock, REPEAT_MS)
+    open.forEach(throwFirstError)
+    const [lost] = open.flatMap((from, at) =>
+      open.filter(({ heard }) => !heard.has(at)).map((to) => ({ from, to })),
+    )
+    if (lost === undefined) return
+    if (waitedMs < STEP_MS) continue
+    const { from, to } = lost
+    throw new UserError(
+      from === to
+        ? `${to.address} does not deliver the node's messages; check its deny lists and subject mappings. ${needs(check)}`
+        : `messages from ${from.address} do not arrive at ${to.address}; check the routes between these servers, and that the node's user is in the same account on both`,
+    )
+  }
+}
+
+/** @returns warnings */
+function checkPayload({ address, maxPayload }: NatsFindings['servers'][number]): string[] {
+  const limit = `${address} limits a message to ${maxPayload} bytes`
+  const advice = 'raise max_payload of the server, the account or the user; its default is 1 MiB'
+  if (maxPayload <= PREFIX_BYTES)
+    throw new UserError(`${limit}, but the header alone has ${PREFIX_BYTES}; ${advice}`)
+  return maxPayload < SMALL_PAYLOAD_BYTES
+    ? [`${limit}, so records travel in many small parts; ${advice}`]
+    : []
+}
