@@ -27,8 +27,12 @@ const POLL_MS = 50
 const CALLED_MS = 5_000
 
 type Parts = {
-  node: Pick<NodeConfig, 'links' | 'staticVoters' | 'bootstrapServers'>
-  quorum: { highWatermark(): number; voters(): readonly Pick<Voter, 'id' | 'endpoints'>[] }
+  node: Pick<NodeConfig, 'links' | 'staticVoters' | 'bootstrapServers' | 'roles'>
+  quorum: {
+    highWatermark(): number
+    endOffset(): number
+    voters(): readonly Pick<Voter, 'id' | 'endpoints'>[]
+  }
   clock: Clock
 }
 
@@ -62,6 +66,21 @@ function storedAddresses({ node, quorum }: Omit<Parts, 'clock'>): string {
   return `. The metadata log has other addresses for the voters (${stored.join()}). If the controllers have moved, restart them with ${setting}, which names their new addresses. Remove that line when all of them are ready`
 }
 
+const lacksVoters = ({ node, quorum }: Omit<Parts, 'clock'>): boolean =>
+  node.staticVoters.length === 0 && quorum.voters().length === 0
+
+const MISSING_VOTERS =
+  'controller.quorum.voters is missing, but the voters of this cluster are static (kraft.version 0), so a controller without that line has no vote. Put the line back as it was. controller.quorum.bootstrap.servers can replace it only after kafka-features upgrade --feature kraft.version=1'
+
+function adviceFor(parts: Omit<Parts, 'clock'>): string {
+  const { node, quorum } = parts
+  const usual = `check that a majority of the controllers runs, and ${checks(node)}${storedAddresses(parts)}`
+  if (!lacksVoters(parts)) return usual
+  // A log with records would name dynamic voters. A broker can find even static ones without the line.
+  if (node.roles.controller && quorum.endOffset() > 0) return MISSING_VOTERS
+  return `${usual}. If the voters are static (kraft.version 0), each controller needs controller.quorum.voters`
+}
+
 /** The id of a leader proves nothing, since a node remembers it from its last run. */
 const hasHeardLeader = (quorum: Parts['quorum']): boolean => quorum.highWatermark() >= 0
 
@@ -73,10 +92,16 @@ export async function untilLeaderAnswers({ quorum, clock }: Parts): Promise<void
 export function warnWithoutLeader({ node, quorum, clock }: Parts, log: Logger): void {
   clock.setTimeout(look, FIRST_MS)
   function look(): void {
-    if (hasHeardLeader(quorum)) return
+    if (hasHeardLeader(quorum)) {
+      // The other voters are still a majority, but the next step of a rolling restart can end that.
+      const hasCaughtUp = quorum.endOffset() > 0 && quorum.endOffset() >= quorum.highWatermark()
+      if (node.roles.controller && hasCaughtUp && lacksVoters({ node, quorum }))
+        log.warn({}, MISSING_VOTERS)
+      return
+    }
     log.warn(
       {},
-      `still waiting for a leader of the metadata quorum; check that a majority of the controllers runs, and ${checks(node)}${storedAddresses({ node, quorum })}`,
+      `still waiting for a leader of the metadata quorum; ${adviceFor({ node, quorum })}`,
     )
     clock.setTimeout(look, AGAIN_MS)
   }

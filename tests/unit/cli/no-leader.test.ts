@@ -10,9 +10,14 @@ function waiting(link: string, staticVoters: StaticVoter[] = [], storedHost = 'a
   const clock = fakeClock()
   const logged: LogLine[] = []
   const links = { nats: link.includes('nats'), tcp: link.includes('tcp') }
-  const node = { links, staticVoters, bootstrapServers: ['a:9092', 'b:9092'] }
+  const roles = { broker: true, controller: true }
+  const node = { roles, links, staticVoters, bootstrapServers: ['a:9092', 'b:9092'] }
   const endpoints = [{ name: 'CONTROLLER', host: storedHost, port: 9092 }]
-  const quorum = { highWatermark: () => -1, voters: () => [{ id: 1, endpoints }] }
+  const quorum = {
+    highWatermark: () => -1,
+    endOffset: () => 7,
+    voters: () => [{ id: 1, endpoints }],
+  }
   warnWithoutLeader({ node, quorum, clock }, loggedTo(logged))
   return { node, clock, logged, quorum }
 }
@@ -46,6 +51,36 @@ test('the warning names stored addresses only if the link uses them and the file
   assert.not.match(await firstWarning('tcp'), 'HOST:PORT')
   assert.not.match(await firstWarning('nats', [], 'old'), 'HOST:PORT')
 })
+
+async function withoutVoters(
+  link: string,
+  { controller = true, endOffset = 7, highWatermark = -1 },
+) {
+  const { node, clock, logged, quorum } = waiting(link)
+  node.roles.controller = controller
+  quorum.voters = () => []
+  quorum.endOffset = () => endOffset
+  quorum.highWatermark = () => highWatermark
+  await clock.advance(10_000)
+  return JSON.stringify(logged)
+}
+
+for (const link of ['tcp', 'nats']) {
+  test(`over ${link}, a static voter names its missing line, even if the others have a leader`, async () => {
+    for (const highWatermark of [-1, 7]) {
+      const said = await withoutVoters(link, { highWatermark })
+      assert.match(said, /controller.quorum.voters is missing.*kraft.version=1/)
+      assert.not.match(said, 'check that')
+    }
+  })
+
+  test(`over ${link}, a broker and a new controller name that line only as one possible cause`, async () => {
+    for (const node of [{ controller: false }, { endOffset: 0 }]) {
+      assert.match(await withoutVoters(link, node), /check that.*If the voters are static/)
+      assert.is(await withoutVoters(link, { ...node, highWatermark: 7 }), '[]')
+    }
+  })
+}
 
 test('a node is ready only when a leader has told it the high watermark', async () => {
   const parts = waiting('tcp')
