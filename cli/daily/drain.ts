@@ -31,7 +31,16 @@ async function nextSteps(
   // The drained broker will be down. But this option would turn off a profile or SAMSA_COMMAND_CONFIG.
   if (file === undefined || commandConfig) named.push('--bootstrap-server', server)
   const samsa = (command: string) => ['samsa', command, ...named.map(shellWord)].join(' ')
-  return brokers.flatMap((id) => {
+  const voters = quorum?.voters ?? []
+  const left = voters.filter(({ id }) => !brokers.includes(id)).length
+  const replacement =
+    left < voters.length && left < 3
+      ? [
+          `The metadata quorum would keep ${left} of its ${voters.length} voters, but needs 3 to survive a failure. First give another controller a vote:`,
+          `  ${samsa('nodes add-controller ID')}`,
+        ]
+      : []
+  const removals = brokers.flatMap((id) => {
     const isRegistered = registered.includes(id)
     const steps = [
       quorum?.voters.some((voter) => voter.id === id) && samsa(`nodes remove-controller ${id}`),
@@ -51,6 +60,7 @@ async function nextSteps(
         : [`It is not cordoned, so new topics may get replicas on it while it is registered.`]),
     ]
   })
+  return [...replacement, ...removals]
 }
 
 export const drain = (ids: number[], options: Options): Promise<void> =>
