@@ -1,4 +1,5 @@
 /** `samsa users`: lists SCRAM users, sets their passwords, and deletes them. */
+import { createInterface } from 'node:readline'
 import { ITERATIONS_MIN, scramMechanisms } from '../../actors/security/scram-keys.ts'
 import {
   type Credential,
@@ -8,6 +9,7 @@ import {
 } from '../../runtime/client/users.ts'
 import { systemRandom } from '../../runtime/system/random.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
+import { ownLoginWarning, superUserWarning } from './lockout.ts'
 import { chosenItems, isPattern } from './names.ts'
 import { passwordOf } from './password.ts'
 import { lines, table } from './table.ts'
@@ -64,14 +66,31 @@ export const set = (verb: 'add' | 'set', user: string, options: Options): Promis
     showDone(options, 'set', credentials)
   })
 
-export const remove = (names: string[], options: Options): Promise<void> =>
-  withClient(options, async (client) => {
+/** Asks only at a terminal, so that scripts go on. @throws UserError */
+async function confirm(): Promise<void> {
+  const { stdin, stdout, stderr } = process
+  if (!stdin.isTTY || !stdout.isTTY || !stderr.isTTY) return
+  stderr.write('Delete anyway? [y/N] ')
+  const reader = createInterface({ input: stdin })
+  const { value = '' } = await reader[Symbol.asyncIterator]().next()
+  reader.close()
+  if (!/^y(es)?$/i.test(value.trim())) throw new UserError('nothing was deleted')
+}
+
+export const remove = (names: string[], options: Options & { yes?: boolean }): Promise<void> =>
+  withClient(options, async (client, _, { file }) => {
     const { mechanism } = options
     const found = named(await listCredentials(client), names).filter(
       ({ scram }) => mechanism === undefined || scram.name === mechanism,
     )
     if (found.length === 0)
       throw new UserError(`${names.join(', ')}: no ${mechanism} password is set`)
+    const deletion = { deleted: found, login: file?.security.credentials }
+    const ofOwnLogin = ownLoginWarning(deletion)
+    const warning = ofOwnLogin ?? (await superUserWarning(client, deletion))
+    if (warning) warn(warning)
+    // The caller can undo any other deletion.
+    if (ofOwnLogin && !options.yes && !options.json) await confirm()
     for (const credential of found) await deleteCredential(client, credential)
     showDone(options, 'deleted', found)
   })

@@ -124,6 +124,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/cli/inspector.test.ts': { needs: 'waits', seconds: 5 },
   'tests/unit/cli/kafka-scripts.test.ts': { needs: 'waits', seconds: 15, node24: 'no' },
   'tests/unit/cli/launchers.test.ts': { needs: 'waits', seconds: 15 },
+  'tests/unit/cli/lockout.test.ts': { seconds: 6, node24: 'no' },
   'tests/unit/cli/mistakes.test.ts': { seconds: 15 },
   'tests/unit/cli/open-files.test.ts': { needs: 'waits', seconds: 10 },
   'tests/unit/cli/raft-perf.test.ts': { seconds: 5 },
