@@ -10,7 +10,7 @@ export type GroupType = 'classic' | 'consumer' | 'share' | 'streams'
 export type Group = {
   readonly type: GroupType
   readonly groupId: string
-  readonly members: { readonly size: number; has(memberId: string): boolean }
+  readonly members: Pick<ReadonlyMap<string, unknown>, 'size' | 'has' | 'keys'>
 }
 
 export type Shard = CoordinatedPartition & {
