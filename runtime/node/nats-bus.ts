@@ -21,7 +21,7 @@ export function natsBus(
     log,
     halt,
     transitions,
-  }: Omit<TcpPorts, 'onHandlerError'> & ChartPorts,
+  }: Pick<TcpPorts, 'node' | 'clusterId' | 'self' | 'log'> & ChartPorts,
   onHandlerError: (api: string, error: unknown) => void,
   onOlderProcess: () => void,
 ): Bus {

@@ -1,0 +1,60 @@
+/** Finds the mistakes that would make a service fail, before `samsa install` changes anything. */
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { consoleAddressesOf } from '../../runtime/config/console.ts'
+import { readText } from '../../runtime/config/file-text.ts'
+import { registryAddressesOf } from '../../runtime/config/registry.ts'
+import { UserError } from '../../runtime/system/user-error.ts'
+import { validate } from '../validate.ts'
+import type { Folder } from './folder.ts'
+import { tryToListen } from './machine.ts'
+import { attempt, checkRunsInService, isActive } from './system.ts'
+
+async function checkFree(addresses: { host: string | null; port: number }[], advice: string) {
+  for (const { host, port } of addresses) {
+    if ((await tryToListen(host || '0.0.0.0', port)) === 'EADDRINUSE')
+      throw new UserError(`another program has port ${port}, and ss -ltnp shows which; ${advice}`)
+  }
+}
+
+async function checkNatsServer({ path, beforeInstalling }: Folder): Promise<void> {
+  checkRunsInService('nats-server')
+  const text = readText(join(path, 'nats.conf'))
+  const scratch = mkdtempSync(join(tmpdir(), 'samsa-install-'))
+  try {
+    writeFileSync(join(scratch, 'nats.conf'), beforeInstalling(text))
+    const { isOk, errors } = attempt('nats-server', '-t', '-c', join(scratch, 'nats.conf'))
+    if (!isOk) throw new UserError(`nats-server refuses nats.conf: ${errors}`)
+  } finally {
+    rmSync(scratch, { recursive: true })
+  }
+  if (isActive('samsa-nats')) return
+  const ports = [...text.matchAll(/^ *listen: ".*:(\d+)"/gm)].map(([, port]) => ({
+    host: null,
+    port: Number(port),
+  }))
+  await checkFree(
+    ports,
+    "if nothing needs it, stop it, as with systemctl disable --now nats-server. To use your site's NATS, write a new folder with samsa init --nats URLS",
+  )
+}
+
+/** @throws UserError */
+export async function checkServices(folder: Folder): Promise<void> {
+  const { node } = folder
+  const { credsFile } = node.nats
+  if (credsFile && !existsSync(credsFile))
+    throw new UserError(
+      `${credsFile} is missing; get it from the administrator of NATS, who runs nats-account.sh, and put it beside install.sh`,
+    )
+  await validate(node, {})
+  checkRunsInService('samsa')
+  if (folder.hasNatsServer) await checkNatsServer(folder)
+  if (isActive('samsa')) return
+  const { broker, controller } = node.listeners
+  await checkFree(
+    [...broker, ...controller, ...consoleAddressesOf(node.config), ...registryAddressesOf(node)],
+    'stop it, or choose another port in node.properties',
+  )
+}

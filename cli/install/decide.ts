@@ -1,0 +1,99 @@
+/**
+ * Decides what `samsa install` does, from what it has found on the machine and in the cluster.
+ *
+ * Raft is safe only if a voter remembers its votes and its log. Two steps could make it forget them:
+ * formatting an empty disk with the voter's first directory id, and starting from a backup. So these
+ * need proof that no other node relies on the voter. Without an answer there is no proof, and the
+ * command refuses. Joining is harmless, because an empty disk then gets a new id, which has no vote.
+ */
+import { present } from '../../actors/common/invariant.ts'
+
+export const possibleFacts = {
+  mode: ['newCluster', 'join', 'restore', 'update'],
+  /** According to /etc/samsa. */
+  installed: ['nothing', 'thisNode', 'otherNode'],
+  /** Whose address this machine has. */
+  address: ['thisNode', 'otherNode', 'none'],
+  /** `partly`: only some log directories are formatted. */
+  data: ['empty', 'partly', 'thisNode', 'otherNode', 'damaged'],
+  isFirstVoter: [true, false],
+  isRunning: [true, false],
+  /**
+   * `isNew`: some first voters run, but have never had a majority.
+   * `awaitsNode`: it lists this first voter, and has never heard from it.
+   * `knowsMore`: its leader has seen a longer log at this node than the disk has.
+   */
+  cluster: ['notAsked', 'stopped', 'isNew', 'awaitsNode', 'runs', 'knowsMore', 'unknown'],
+} as const
+
+export type Facts = { [Name in keyof typeof possibleFacts]: (typeof possibleFacts)[Name][number] }
+export type Action = 'formatAsVoter' | 'formatToJoin' | 'restore' | 'update'
+/** `because` names the fact whose details the message begins with. */
+export type Refusal = { refuse: string; because?: 'address' | 'data' | 'cluster' }
+export type Decision = Action | 'askCluster' | Refusal
+
+type Row = [when: { [Name in keyof Facts]?: Facts[Name] | Facts[Name][] }, then: Decision]
+
+const AS_LOST_DISK = 'empty its log directories, and use --join to copy the records from the others'
+const UNLESS_LOST = 'use --join if the cluster runs, or --restore if the whole cluster was lost'
+
+/** The first row that fits applies. */
+// biome-ignore format: a row reads better in one or two lines
+const table: Row[] = [
+  [{ installed: 'otherNode' },
+    { refuse: 'this machine has another node; use the folder of that one. To discard it, run systemctl stop samsa samsa-nats, remove /etc/samsa, and empty its log directories' }],
+  [{ installed: 'nothing', address: 'otherNode' },
+    { because: 'address', refuse: 'use the folder of this machine' }],
+  [{ installed: 'nothing', address: 'none' },
+    { because: 'address', refuse: 'if the address is forwarded to it, add --behind-nat. If it has a new name, run samsa init --rename OLD NEW' }],
+  [{ data: 'otherNode' },
+    { because: 'data', refuse: 'use the folder of that node, or the disk or backup of this one' }],
+
+  // A node with a failed disk goes on running, and still needs new certificates.
+  [{ mode: 'update', installed: 'thisNode', isRunning: true }, 'update'],
+  [{ isRunning: true },
+    { refuse: 'a node runs here; give no option to update its files, or first run systemctl stop samsa' }],
+  [{ data: 'damaged' },
+    { because: 'data', refuse: 'repair that, or empty the directory and use --join' }],
+  [{ mode: 'update', installed: 'nothing' },
+    { refuse: 'give --new-cluster at the first start, --join if the cluster runs, or --restore with a backup' }],
+  [{ mode: 'update', data: 'thisNode' }, 'update'],
+  [{ mode: 'update' },
+    { because: 'data', refuse: 'mount its disk, or give --join for a new one' }],
+
+  [{ mode: 'newCluster', isFirstVoter: false },
+    { refuse: 'this machine is none of the first voters; use --join' }],
+  [{ mode: 'newCluster', installed: 'thisNode' },
+    { refuse: 'this node was formatted before; use --join for a new disk, or no option' }],
+  [{ mode: 'newCluster', data: ['partly', 'thisNode'] },
+    { refuse: `this machine has data of the node; ${UNLESS_LOST}` }],
+  [{ mode: 'restore', data: ['empty', 'partly'] },
+    { because: 'data', refuse: 'first unpack its backup there. A node without a backup needs --join, once the cluster runs' }],
+  [{ mode: 'join', installed: 'thisNode' }, 'formatToJoin'],
+
+  [{ cluster: 'notAsked' }, 'askCluster'],
+  [{ cluster: 'unknown' },
+    { because: 'cluster', refuse: 'nothing is installed while it is unknown whether the cluster runs' }],
+  [{ mode: 'newCluster', cluster: ['stopped', 'isNew', 'awaitsNode'] }, 'formatAsVoter'],
+  [{ mode: 'newCluster' },
+    { refuse: 'the cluster runs, and knows this node; use --join' }],
+  [{ mode: 'restore', cluster: 'stopped' }, 'restore'],
+  [{ mode: 'restore', cluster: 'isNew' },
+    { refuse: 'other machines were installed with --new-cluster, and would begin an empty one; stop their nodes, and empty their log directories' }],
+  [{ mode: 'restore' },
+    { refuse: `the cluster runs, and may rely on what this node did after its backup; ${AS_LOST_DISK}` }],
+  [{ cluster: ['stopped', 'isNew'] },
+    { refuse: 'no broker answers; start the cluster first. If it has never run, each of its first machines needs --new-cluster. If all were lost, begin with --restore' }],
+  [{ cluster: 'knowsMore' },
+    { refuse: `this is an old copy of the node's data; ${AS_LOST_DISK}` }],
+  [{ mode: 'join' }, 'formatToJoin'],
+]
+
+export function decide(facts: Facts): Decision {
+  const found = new Map<string, unknown>(Object.entries(facts))
+  const fits = ([when]: Row) =>
+    Object.entries(when).every(([name, values]) =>
+      [values].flat().some((each) => each === found.get(name)),
+    )
+  return present(table.find(fits), 'the table has a row for all facts')[1]
+}

@@ -1,0 +1,141 @@
+/** `samsa install`: checks the folder and the machine, decides by one table, and only then changes anything. */
+import { writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { match } from 'ts-pattern'
+import { readText } from '../../runtime/config/file-text.ts'
+import { type FormatOptions, formatNodes } from '../../runtime/storage/format/format.ts'
+import { scramUserRecord } from '../../runtime/storage/format/scram-users.ts'
+import { printable } from '../../runtime/system/printable.ts'
+import { UserError } from '../../runtime/system/user-error.ts'
+import { checkServices } from './checks.ts'
+import { findCluster } from './cluster.ts'
+import { type Action, decide, type Facts } from './decide.ts'
+import { ETC, type Folder, readFolder } from './folder.ts'
+import { type Found, findAddress, findData, installedNode, MARKER, markerOf } from './machine.ts'
+import { checkStayUp, hasServiceUser, isStarted, run } from './system.ts'
+
+type Options = {
+  newCluster?: boolean
+  join?: boolean
+  restore?: boolean
+  down?: string
+  behindNat?: boolean
+}
+
+const DATA = '/var/lib/samsa'
+const say = (line: string) => console.log(printable(line))
+
+function hostsThatAreDown({ hosts }: Folder, { down }: Options): string[] {
+  const named = down?.toLowerCase().split(',') ?? []
+  const stranger = named.find((host) => !hosts.includes(host))
+  if (stranger === undefined) return named
+  throw new UserError(`--down: the cluster has no machine ${stranger}, only ${hosts.join(', ')}`)
+}
+
+/** @throws UserError if the table refuses */
+async function chooseAction(folder: Folder, options: Options): Promise<Action> {
+  const down = hostsThatAreDown(folder, options)
+  const address = await findAddress(folder, options.behindNat)
+  let cluster: Found<'cluster'> = { is: 'notAsked' }
+  // Asking takes seconds, so the machine is read again afterwards.
+  for (;;) {
+    const data = findData(folder)
+    const facts: Facts = {
+      mode: (['newCluster', 'join', 'restore'] as const).find((mode) => options[mode]) ?? 'update',
+      installed: installedNode(folder),
+      address: address.is,
+      data: data.is,
+      isFirstVoter: folder.voters !== undefined,
+      isRunning: isStarted('samsa'),
+      cluster: cluster.is,
+    }
+    const decision = decide(facts)
+    if (typeof decision === 'object') {
+      const detail = decision.because && { address, data, cluster }[decision.because].detail
+      throw new UserError(detail ? `${detail}; ${decision.refuse}` : decision.refuse)
+    }
+    if (cluster.is === 'notAsked') await checkServices(folder)
+    if (decision !== 'askCluster') return decision
+    say('asking the other machines whether the cluster runs')
+    cluster = await findCluster(folder, down)
+  }
+}
+
+function formatOptionsOf({ path, voters }: Folder, action: Action): FormatOptions | undefined {
+  return match(action)
+    .with('formatAsVoter', () => {
+      const user = readText(join(path, 'first-user')).trim()
+      // A missing or damaged file must fail before anything is installed.
+      scramUserRecord(user)
+      return { initialControllers: voters, addScram: [user] }
+    })
+    .with('formatToJoin', () => ({ initialControllers: false as const, ignoreFormatted: true }))
+    .with('restore', 'update', () => undefined)
+    .exhaustive()
+}
+
+function copyFiles({ path, ofServices, units }: Folder): void {
+  /** A file that differs stays as a backup, with a ~ behind its name. */
+  function copy(names: string[], to: string, ...rights: string[]): void {
+    const said = run(
+      'install',
+      '-v',
+      '-C',
+      '-b',
+      ...rights,
+      ...names.map((name) => join(path, name)),
+      to,
+    )
+    for (const line of said.split('\n').filter(Boolean)) say(line)
+  }
+  if (!hasServiceUser()) run('useradd', '--system', '--user-group', '--home-dir', DATA, 'samsa')
+  run('install', '-d', '-g', 'samsa', '-m', '750', ETC)
+  run('install', '-d', '-o', 'samsa', '-g', 'samsa', '-m', '750', DATA)
+  copy([...ofServices], ETC, '-g', 'samsa', '-m', '640')
+  copy(['admin.properties'], ETC, '-m', '600')
+  copy(
+    units.map((unit) => `${unit}.service`),
+    '/etc/systemd/system',
+    '-m',
+    '644',
+  )
+}
+
+const AFTER_RESTORE = `installed; the node starts at the next boot, but does not run yet.
+If you restore all nodes, install them all first. Then run systemctl start samsa on each.
+If this is the only backup, name the other nodes, and then start this one:
+  samsa recover-quorum -c ${ETC}/node.properties --lost IDS --execute
+  systemctl start samsa`
+
+/** @throws UserError */
+export async function install(path: string, options: Options): Promise<void> {
+  if (process.platform !== 'linux') throw new UserError('samsa install needs Linux with systemd')
+  if (process.getuid?.() !== 0) throw new UserError('run it as root')
+  const folder = readFolder(resolve(path))
+  const { node, clusterId, units } = folder
+  for (const warning of node.warnings) console.error(printable(`warning: ${warning}`))
+  const action = await chooseAction(folder, options)
+  const formatting = formatOptionsOf(folder, action)
+
+  copyFiles(folder)
+  const formatted = formatting && formatNodes([node], { ...formatting, clusterId }, Date.now())
+  for (const directory of formatted?.directories ?? [])
+    say(`formatted ${directory} for cluster ${clusterId}`)
+  if (action !== 'update') {
+    // A backup or a disk from another machine has the user ids of that machine.
+    run('chown', '-R', '-H', 'samsa:samsa', ...new Set([node.metadataLogDir, ...node.logDirs]))
+    writeFileSync(MARKER, `${markerOf(folder)}\n`)
+  }
+  run('systemctl', 'daemon-reload')
+  run('systemctl', 'enable', '--quiet', ...units)
+  // After a power cut, the node must still find its files and its backup.
+  run('sync', '-f', ETC, ...(action === 'update' ? [] : [node.metadataLogDir, ...node.logDirs]))
+  if (folder.hasNatsServer) run('systemctl', 'reload-or-restart', 'samsa-nats')
+  // The first restored nodes would form a running cluster, which the last ones may not enter.
+  if (action === 'restore') return console.log(AFTER_RESTORE)
+  run('systemctl', 'start', 'samsa')
+  await checkStayUp(units)
+  say(
+    'installed; journalctl -u samsa has the log. A changed node.properties needs systemctl restart samsa',
+  )
+}

@@ -1,0 +1,72 @@
+/** Finds out what is on this machine. It changes nothing. */
+import { existsSync, readdirSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { readText } from '../../runtime/config/file-text.ts'
+import { META_DRAFT, readMetaProperties } from '../../runtime/storage/files/meta-properties.ts'
+import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
+import { errorMessage } from '../../transport/error-message.ts'
+import type { Facts } from './decide.ts'
+import { ETC, type Folder } from './folder.ts'
+
+/** A fact, and the words for a refusal that follows from it. */
+export type Found<Name extends keyof Facts> = { is: Facts[Name]; detail?: string }
+
+/** This file outlives the data disk, so it shows that the node has been formatted before. */
+export const MARKER = `${ETC}/formatted`
+export const markerOf = ({ clusterId, nodeId }: Folder): string => `${clusterId} ${nodeId}`
+
+export function installedNode(folder: Folder): Facts['installed'] {
+  if (!existsSync(MARKER)) return 'nothing'
+  return readText(MARKER).trim() === markerOf(folder) ? 'thisNode' : 'otherNode'
+}
+
+/** @returns the code of the error, if there is one */
+export const tryToListen = (host: string, port: number): Promise<string | undefined> =>
+  new Promise((resolve) => {
+    const server = createServer((socket) => socket.destroy())
+    server.on('error', ({ code }: NodeJS.ErrnoException) => resolve(code ?? 'UNKNOWN'))
+    server.listen(port, host, () => server.close(() => resolve(undefined)))
+  })
+
+export async function findAddress(
+  { host, hosts }: Folder,
+  isBehindNat = false,
+): Promise<Found<'address'>> {
+  if ((await tryToListen(host, 0)) === undefined) return { is: 'thisNode' }
+  for (const other of hosts) {
+    if ((await tryToListen(other, 0)) === undefined)
+      return {
+        is: 'otherNode',
+        detail: `this is the folder of ${host}, but the machine is ${other}`,
+      }
+  }
+  return { is: isBehindNat ? 'thisNode' : 'none', detail: `${host} is no address of this machine` }
+}
+
+function findDirectory(folder: Folder, path: string): Found<'data'> {
+  try {
+    const meta = readMetaProperties(nodeDisk, path)
+    if (meta?.clusterId === folder.clusterId && meta.nodeId === folder.nodeId)
+      return { is: 'thisNode' }
+    if (meta)
+      return {
+        is: 'otherNode',
+        detail: `${path} belongs to node ${meta.nodeId} of cluster ${meta.clusterId}`,
+      }
+    const names = existsSync(path) ? readdirSync(path) : []
+    // A formatting that was interrupted leaves its draft, and can be repeated.
+    if (!names.includes(META_DRAFT) && names.some((name) => /-\d+$/.test(name)))
+      return { is: 'damaged', detail: `${path} has logs, but no meta.properties` }
+    return { is: 'empty', detail: `${path} is not formatted` }
+  } catch (why) {
+    return { is: 'damaged', detail: errorMessage(why) }
+  }
+}
+
+export function findData(folder: Folder): Found<'data'> {
+  const { metadataLogDir, logDirs } = folder.node
+  const all = [metadataLogDir, ...logDirs].map((path) => findDirectory(folder, path))
+  const first = (state: Facts['data']) => all.find(({ is }) => is === state)
+  const worst = first('otherNode') ?? first('damaged') ?? first('empty') ?? { is: 'thisNode' }
+  return worst.is === 'empty' && first('thisNode') ? { ...worst, is: 'partly' } : worst
+}
