@@ -8,7 +8,7 @@ import { controlledClusterCommand, inspectPort, logLevel } from './cluster-comma
 import { collect, count, refuseIgnoredOptions, repeatable } from './common/options.ts'
 import { addDailyCommands } from './daily/commands.ts'
 import { hintAfterErrors, reportFailure } from './failure.ts'
-import { addInit } from './init/command.ts'
+import { addInit, addInstall } from './init/command.ts'
 import { addMigrate } from './migrate/commands.ts'
 
 /** Runs a command. A failure becomes one line and exit code 1. */
@@ -170,6 +170,7 @@ program
 program.commandsGroup('Run one process per node:')
 
 addInit(program, (work) => running(false, work))
+addInstall(program, (work) => running(false, work))
 
 program
   .command('node')

@@ -1,10 +1,42 @@
 /** The configurations of a node, of the administrator's client, and of Prometheus. */
 import type { Machine, Site } from './site.ts'
 
-export function nodeProperties(site: Site, { host, nodeId, natsPassword }: Machine): string {
-  // A node stays connected to each server of its list, so the list is short.
-  const oldest = site.machines.slice(0, 5).map((each) => each.host)
-  const servers = [...new Set([host, ...oldest])]
+/** A node stays connected to each server of its list, so the list is short. */
+const oldestOf = ({ machines }: Site) => machines.slice(0, 5).map(({ host }) => host)
+
+/** All accounts of a NATS server share the names of users. */
+export const natsUserOf = ({ nats }: Site, { nodeId }: Pick<Machine, 'nodeId'>): string =>
+  nats ? `${nats.account}-node${nodeId}` : `node${nodeId}`
+
+/** A node prefers a server on its own machine. Nodes that share a server send no records over routes. */
+function natsServersOf(site: Site, { host }: Machine): string[] {
+  const all = site.nats?.servers ?? [host, ...oldestOf(site)].map((each) => `tls://${each}:4222`)
+  return [...new Set([...all.filter((url) => url.includes(`//${host}:`)), ...all])]
+}
+
+function natsProperties(site: Site, machine: Machine): string {
+  const login = site.nats?.hasCreds
+    ? ['creds.file=/etc/samsa/nats.creds']
+    : [`user=${natsUserOf(site, machine)}`, `password=${machine.natsPassword}`]
+  const ofCluster = [
+    'tls.ca.file=/etc/samsa/ca.pem',
+    'tls.cert.file=/etc/samsa/node.pem',
+    'tls.key.file=/etc/samsa/node.pem',
+  ]
+  const ofSite = site.nats?.ca ? ['tls.ca.file=/etc/samsa/nats-ca.pem'] : []
+  return [
+    `servers=${natsServersOf(site, machine).join()}`,
+    ...login,
+    'sender.in.subject=true',
+    ...(site.nats ? ofSite : ofCluster),
+  ]
+    .map((line) => `nats.${line}`)
+    .join('\n')
+}
+
+export function nodeProperties(site: Site, machine: Machine): string {
+  const { host, nodeId } = machine
+  const oldest = oldestOf(site)
   return `# Edit this file in the cluster's folder, because install.sh replaces its copy in /etc/samsa.
 process.roles=broker,controller
 node.id=${nodeId}
@@ -28,13 +60,7 @@ authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users=User:admin
 
 # The node prefers the first server.
-nats.servers=${servers.map((each) => `tls://${each}:4222`).join()}
-nats.user=node${nodeId}
-nats.password=${natsPassword}
-nats.sender.in.subject=true
-nats.tls.ca.file=/etc/samsa/ca.pem
-nats.tls.cert.file=/etc/samsa/node.pem
-nats.tls.key.file=/etc/samsa/node.pem
+${natsProperties(site, machine)}
 
 # The console, /metrics, /health and /ready.
 console.listeners=https://0.0.0.0:9404
@@ -43,13 +69,20 @@ console.password=${site.passwords.console}
 `
 }
 
+export const adminLogin = ({ passwords }: Pick<Site, 'passwords'>): string =>
+  `org.apache.kafka.common.security.scram.ScramLoginModule required username="admin" password="${passwords.admin}";`
+
+/** In an argument, all users of the machine could see the password. */
+export const firstUser = ({ passwords }: Site): string =>
+  `SCRAM-SHA-512=[name=admin,password=${passwords.admin}]\n`
+
 /** It contains the authority's certificate, so it works on any machine. */
 export const adminProperties = ({ machines, passwords, authority }: Site): string =>
   `# For --command-config of Samsa's commands and of Kafka's tools.
 bootstrap.servers=${machines.map(({ host }) => `${host}:9092`).join()}
 security.protocol=SASL_SSL
 sasl.mechanism=SCRAM-SHA-512
-sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="admin" password="${passwords.admin}";
+sasl.jaas.config=${adminLogin({ passwords })}
 ssl.truststore.type=PEM
 ssl.truststore.certificates=${authority.certificate.trim().replaceAll('\n', '\\n\\\n  ')}
 `

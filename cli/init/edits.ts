@@ -2,7 +2,8 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { propertiesOf, readPropertyLines } from '../../runtime/config/properties.ts'
+import { propertiesOf, readPropertyLines, valuesOf } from '../../runtime/config/properties.ts'
+import type { Changes } from './changes.ts'
 import { nodeProperties } from './configs.ts'
 import type { Site } from './site.ts'
 
@@ -29,6 +30,12 @@ const OF_ONE_MACHINE = [
 
 const linesOf = (properties: { name: string; written: string }[]): Lines =>
   new Map(properties.map(({ name, written }) => [name, written]))
+
+/** A missing file has no values. @throws ConfigError */
+export const valuesIn = (files: Changes, name: string): Map<string, string> =>
+  valuesOf(propertiesOf(files.read(name) ?? '', files.pathOf(name)))
+
+export const listOf = (value = ''): string[] => value.split(/[\s,]+/).filter(Boolean)
 
 /** @throws ConfigError */
 export function editsIn(out: string, site: Site): Edits {

@@ -1,58 +1,74 @@
 /** `samsa init`: writes a folder for each machine of a cluster. Each run adds the files that are missing. */
 import { X509Certificate } from 'node:crypto'
-import { existsSync, mkdirSync, readdirSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { nodeConfig } from '../../runtime/config/config.ts'
-import { readText } from '../../runtime/config/file-text.ts'
-import { readPropertyLines, valuesOf } from '../../runtime/config/properties.ts'
-import type { NodeConfig } from '../../runtime/config/types.ts'
+import { existsSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { printable } from '../../runtime/system/printable.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
-import { machineCertificate } from '../../testkit/security/certificate.ts'
-import { textOf, writeSecret } from '../nats-config/command.ts'
-import { serverConfigs } from '../nats-config/servers.ts'
-import { blockText } from '../nats-config/syntax.ts'
-import { adminProperties, nodeProperties, prometheusTargets } from './configs.ts'
-import { type Edits, editNotes, editsIn, withEdits } from './edits.ts'
-import { firstUser, installScript } from './services.ts'
+import { type Changes, changesIn } from './changes.ts'
+import { adminProperties, prometheusTargets } from './configs.ts'
+import { type Edits, editNotes, editsIn } from './edits.ts'
+import { addMachineFiles, hasOldScript } from './machine-files.ts'
+import {
+  accountFileOf,
+  addNatsFiles,
+  type NatsOptions,
+  natsOfFiles,
+  natsOfOptions,
+} from './nats.ts'
+import { removeHosts, renameHost, replaceAdminPassword } from './rewrites.ts'
 import {
   type Machine,
+  newPassword,
   newSite,
   readSite,
   type Site,
   withMachines,
+  withNewName,
   withoutMachines,
 } from './site.ts'
-import { NATS_UNIT, nodeUnit } from './units.ts'
 
-type Options = {
+type Options = NatsOptions & {
   out: string
   add?: boolean
   remove?: boolean
+  rename?: boolean
   renew?: boolean
+  upgrade?: boolean
+  newAdminPassword?: boolean
   days?: number
   json?: boolean
 }
 
 const SITE_FILE = 'cluster.json'
-const NATS_HEADING = '# samsa init replaces this file. It contains passwords.\n'
 
-function siteAfter(before: Site | undefined, hosts: string[], options: Options): Site {
-  const { out, add, remove, renew, days } = options
-  if (before === undefined) {
-    if (add || remove || renew)
-      throw new UserError(`${out} has no ${SITE_FILE}; name the cluster's folder with --out`)
-    if (existsSync(out) && readdirSync(out).length > 0)
-      throw new UserError(`${out} is not empty, and has no ${SITE_FILE}; choose another --out`)
-    return newSite(hosts, Date.now())
-  }
+function siteBefore(options: Options): Site | undefined {
+  const path = join(options.out, SITE_FILE)
+  if (!existsSync(path)) return undefined
+  const site = readSite(path)
+  return { ...site, nats: natsOfFiles(site, changesIn(options.out), options) }
+}
+
+function firstSite(hosts: string[], options: Options): Site {
+  const { out, add, remove, rename, renew, upgrade, newAdminPassword } = options
+  if (add || remove || rename || renew || upgrade || newAdminPassword)
+    throw new UserError(`${out} has no ${SITE_FILE}; name the cluster's folder with --out`)
+  if (existsSync(out) && readdirSync(out).length > 0)
+    throw new UserError(`${out} is not empty, and has no ${SITE_FILE}; choose another --out`)
+  return { ...newSite(hosts, Date.now()), nats: natsOfOptions(options) }
+}
+
+function siteAfter(before: Site, hosts: string[], options: Options): Site {
+  const { out, add, remove, rename, renew, days } = options
   if ((add || remove) && hosts.length === 0) throw new UserError('name the machine')
-  if (days !== undefined && !renew && !add)
+  if (days !== undefined && !renew && !add && !rename)
     throw new UserError('--days: the certificates exist; add --renew')
   if (remove) return withoutMachines(before, hosts)
-  if (add) {
-    const site = withMachines(before, hosts)
-    const left = hosts.map((host) => join(out, host)).find(existsSync)
+  if (add || rename) {
+    const site = add ? withMachines(before, hosts) : withNewName(before, hosts)
+    const left = hosts
+      .slice(add ? 0 : 1)
+      .map((host) => join(out, host))
+      .find(existsSync)
     if (left === undefined) return site
     throw new UserError(`${left} is the folder of a removed machine; delete it first`)
   }
@@ -63,84 +79,87 @@ function siteAfter(before: Site | undefined, hosts: string[], options: Options):
       `${out} has the cluster of ${known}; name only new machines, with --add, or choose another --out. To correct a name before anything is installed, delete the folder`,
     )
   }
-  return before
+  if (!options.newAdminPassword) return before
+  return { ...before, passwords: { ...before.passwords, admin: newPassword() } }
 }
 
-/** The rest of the file may name stores and variables that exist only on the node's machine. */
-function natsPartOf(file: string, { machines }: Site): NodeConfig {
-  const all = [...valuesOf(readPropertyLines(file).properties)]
-  const own = new Map(all.filter(([name]) => name === 'node.id' || name.startsWith('nats.')))
-  for (const [name, value] of own) {
-    if (/\$\{/.test(value))
-      throw new UserError(
-        `${file}: nats.conf needs the value of ${name}; write it there, and run samsa init again without hosts`,
-      )
-  }
-  const isOfMachine = (url: string) => machines.some(({ host }) => url.includes(`//${host}:`))
-  const node = nodeConfig(own.set('process.roles', 'broker'))
-  return { ...node, nats: { ...node.nats, servers: node.nats.servers.filter(isOfMachine) } }
-}
-
-/** @returns the paths of the files that have changed */
-function writeFiles(
-  site: Site,
-  { out, renew, days = 365 }: Options,
-  edits: Edits | undefined,
-): string[] {
-  const written: string[] = []
-  function replace(name: string, text: string): void {
-    const path = join(out, name)
-    if (textOf(path) === text) return
-    mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
-    writeSecret(path, text)
-    written.push(path)
-  }
-  function create(name: string, text: string): void {
-    if (!existsSync(join(out, name))) replace(name, text)
-  }
-
-  // The secrets come first, so that the next run can complete an interrupted one.
-  replace(SITE_FILE, `${JSON.stringify(site, null, 2)}\n`)
-  create('.gitignore', '*\n')
-  create('ca.pem', site.authority.certificate)
-  create('admin.properties', adminProperties(site))
-  create('console-password', site.passwords.console)
-  replace('targets.json', prometheusTargets(site))
+function changedFiles(site: Site, hosts: string[], options: Options, edits?: Edits): Changes {
+  const { out, renew = false, upgrade = false, days = 365 } = options
+  const [from, to] = options.rename ? hosts : []
+  const renamed = from && to ? { from, to } : undefined
+  const files = changesIn(out, renamed)
+  if (renamed && !upgrade && site.machines.some((each) => hasOldScript(files, each)))
+    throw new UserError(
+      '--rename: the scripts of Samsa 0.5 have the old name in them; add --upgrade',
+    )
+  // The secrets come first, so that the next run can complete one that was killed.
+  files.replace(SITE_FILE, `${JSON.stringify(site, null, 2)}\n`)
+  files.create('.gitignore', '*\n')
+  files.create('ca.pem', site.authority.certificate)
+  files.create('admin.properties', adminProperties(site))
+  files.create('console-password', site.passwords.console)
+  files.replace('targets.json', prometheusTargets(site))
   for (const machine of site.machines) {
-    const { host, key } = machine
-    const certificate = machineCertificate(site.authority, { host, key, days, nowMs: Date.now() })
-    const writeCertificate = renew ? replace : create
-    writeCertificate(`${host}/node.pem`, key + certificate)
-    create(`${host}/ca.pem`, site.authority.certificate)
-    const properties = nodeProperties(site, machine)
-    create(`${host}/node.properties`, edits ? withEdits(properties, edits) : properties)
-    create(`${host}/admin.properties`, adminProperties(site))
-    create(`${host}/samsa.service`, nodeUnit(true))
-    create(`${host}/samsa-nats.service`, NATS_UNIT)
-    if (machine.directoryId !== undefined) create(`${host}/first-user`, firstUser(site))
-    create(`${host}/install.sh`, installScript(site, machine))
+    const isRenewed = renew || machine.host === to
+    addMachineFiles(site, machine, files, { isRenewed, isUpgraded: upgrade, days, edits })
   }
-  const nodes = site.machines.map(({ host }) =>
-    natsPartOf(join(out, host, 'node.properties'), site),
-  )
-  const { clusterId, passwords } = site
-  for (const server of serverConfigs(nodes, { clusterId, routePassword: passwords.route }))
-    replace(`${server.host}/nats.conf`, NATS_HEADING + blockText(server.config))
-  return written
+  if (renamed) renameHost(site, files, renamed)
+  if (options.remove) removeHosts(site, files, hosts)
+  if (options.newAdminPassword) replaceAdminPassword(site, files)
+  addNatsFiles(site, files)
+  return files
 }
 
-function expiryOf(out: string, { host }: Machine): string {
-  const { validTo } = new X509Certificate(readText(join(out, host, 'node.pem')))
-  return new Date(validTo).toISOString().slice(0, 10)
+function expiryOf(files: Changes, { host }: Machine): string {
+  const name = `${host}/node.pem`
+  try {
+    return new Date(new X509Certificate(files.read(name) ?? '').validTo).toISOString().slice(0, 10)
+  } catch {
+    throw new UserError(`${files.pathOf(name)} is damaged; delete it to get a new one`)
+  }
+}
+
+function notesOn({ nats, machines }: Site, files: Changes, isNew: boolean): string[] {
+  const isInClear = nats?.ca === undefined && nats?.servers.some((url) => url.startsWith('nats:'))
+  return [
+    isNew &&
+      isInClear &&
+      'warning: with nats://, logins and records may travel in the clear; tls:// demands TLS',
+    isNew &&
+      nats?.servers.length === 1 &&
+      'warning: the cluster stands still while its only NATS server is down; name several, separated by commas',
+    machines.some((each) => hasOldScript(files, each)) &&
+      'The scripts and units are those of Samsa 0.5. Once all machines have a newer Samsa, run samsa init --upgrade.',
+  ].filter((note) => typeof note === 'string')
+}
+
+function stepsAtNats({ nats }: Site, out: string, written: string[]): string[] {
+  const file = nats && join(out, accountFileOf(nats))
+  if (file === undefined || !written.includes(file)) return []
+  return [
+    nats?.hasCreds
+      ? `First let the administrator of NATS run ${file}, and put each nats.creds into its machine's folder.`
+      : `First let the administrator of NATS include ${file} in the accounts of each server, and reload them.`,
+  ]
 }
 
 /** Machines that run must learn of a new one before it starts, so they come first. */
-function nextSteps(site: Site, before: Site | undefined, { out }: Options): string[] {
+function stepsOnMachines(site: Site, before: Site | undefined, options: Options): string[] {
+  const { out } = options
   const steps = site.machines.map(({ host, directoryId }, at) => {
     const isNew = at >= (before?.machines.length ?? 0)
     const how = directoryId === undefined ? ' --join' : ' --new-cluster'
     return `  on ${host}: sh ${host}/install.sh${isNew ? how : ''}`
   })
+  const first = site.machines[0]?.host
+  if (options.newAdminPassword)
+    steps.unshift(
+      `  on ${first}: samsa users set admin --command-config /etc/samsa/admin.properties < ${first}/admin-password`,
+    )
+  if (options.rename)
+    steps.push('A new machine needs --join, or --restore if the whole cluster was lost.')
+  if (options.rename || options.upgrade)
+    steps.push('Restart the services that run, on one machine after the other.')
   const removed = before?.machines.filter(({ nodeId }) =>
     site.machines.every((each) => each.nodeId !== nodeId),
   )
@@ -148,7 +167,7 @@ function nextSteps(site: Site, before: Site | undefined, { out }: Options): stri
     ...(removed ?? []).flatMap(({ host, nodeId }) => [
       `${host} is removed from these files. Unless you have done so, take it out of the cluster first:`,
       `  samsa nodes drain ${nodeId}, and the steps that it prints`,
-      `  on ${host}: systemctl disable --now samsa samsa-nats`,
+      `  on ${host}: systemctl disable --now samsa${site.nats ? '' : ' samsa-nats'}`,
       `  here: delete ${join(out, host)}, which has its key`,
     ]),
     `Copy each machine's folder from ${out} to it, and run as root, in this order:`,
@@ -158,30 +177,38 @@ function nextSteps(site: Site, before: Site | undefined, { out }: Options): stri
   ]
 }
 
-/** @throws UserError */
-export function init(hosts: string[], options: Options): void {
-  const path = join(options.out, SITE_FILE)
-  const before = existsSync(path) ? readSite(path) : undefined
-  const named = hosts.map((host) => host.toLowerCase())
-  const site = siteAfter(before, named, options)
-  const lacksFile = site.machines.some(
-    ({ host }) => !existsSync(join(options.out, host, 'node.properties')),
-  )
-  const edits = before && lacksFile ? editsIn(options.out, before) : undefined
-  const written = writeFiles(site, options, edits)
-  for (const note of edits ? editNotes(edits) : []) console.error(printable(note))
+/** @throws UserError, and then no file has changed */
+export function init(named: string[], options: Options): void {
+  const { out } = options
+  const hosts = named.map((host) => host.toLowerCase())
+  const before = siteBefore(options)
+  const site = before ? siteAfter(before, hosts, options) : firstSite(hosts, options)
+  const lacksFile = ({ host }: Machine) => !existsSync(join(out, host, 'node.properties'))
+  const edits =
+    before && (options.add || before.machines.some(lacksFile)) ? editsIn(out, before) : undefined
+  const files = changedFiles(site, hosts, options, edits)
   const machines = site.machines.map((machine) => ({
     host: machine.host,
     nodeId: machine.nodeId,
-    certificateExpires: expiryOf(options.out, machine),
+    certificateExpires: expiryOf(files, machine),
   }))
+  const notes = [...(edits ? editNotes(edits) : []), ...notesOn(site, files, before === undefined)]
+  const written = files.write()
+
+  for (const note of notes) console.error(printable(note))
+  const backups = written.filter((path) => path.endsWith('.service~'))
+  if (backups.length > 0)
+    console.error(
+      'The new units keep your log directories. If you had other edits, copy them from the files *.service~.',
+    )
+  const steps = [...stepsAtNats(site, out, written), ...stepsOnMachines(site, before, options)]
   const lines = [
     `cluster ${site.clusterId}`,
     ...machines.map(
       ({ host, nodeId, certificateExpires }) =>
         `  node ${nodeId} on ${host}, with a certificate until ${certificateExpires}`,
     ),
-    ...(written.length === 0 ? ['No file has changed.'] : nextSteps(site, before, options)),
+    ...(written.length === 0 ? ['No file has changed.'] : steps),
   ]
   const json = { clusterId: site.clusterId, machines, written }
   console.log(options.json ? JSON.stringify(json) : lines.map(printable).join('\n'))

@@ -23,19 +23,30 @@ const machineShape = v.object({
   natsPassword: word,
   key: v.string(),
 })
+const natsShape = v.object({
+  servers: v.array(v.string()),
+  account: word,
+  /** The servers run in operator mode, so nodes log in with credentials files. */
+  hasCreds: v.boolean(),
+  /** The certificates of their authority, unless the system trusts it. */
+  ca: v.optional(v.string()),
+})
 const siteShape = v.object({
   clusterId: word,
   authority: v.object({ key: v.string(), certificate: v.string() }),
   passwords: v.object({ admin: word, console: word, route: word }),
   machines: v.array(machineShape),
+  /** The site's own NATS. Without it, each machine runs a server. */
+  nats: v.optional(natsShape),
   /** The id of a removed machine is not given out again. */
   lastNodeId: v.pipe(v.number(), v.integer()),
 })
 
 export type Machine = v.InferOutput<typeof machineShape>
+export type SiteNats = v.InferOutput<typeof natsShape>
 export type Site = v.InferOutput<typeof siteShape>
 
-const newPassword = (): string => randomBytes(24).toString('hex')
+export const newPassword = (): string => randomBytes(24).toString('hex')
 
 function checkHost(host: string, known: readonly Machine[]): void {
   if (!isHost(host)) {
@@ -69,6 +80,19 @@ export function withoutMachines(site: Site, hosts: readonly string[]): Site {
   const machines = site.machines.filter(({ host }) => !hosts.includes(host))
   if (machines.length >= MACHINES_MIN) return { ...site, machines }
   throw new UserError('--remove: three machines must remain; first add another one with --add')
+}
+
+/** @throws UserError */
+export function withNewName(site: Site, [from, to, ...more]: readonly string[]): Site {
+  if (from === undefined || to === undefined || more.length > 0)
+    throw new UserError('--rename: name one machine, and then its new name')
+  if (!site.machines.some(({ host }) => host === from))
+    throw new UserError(`--rename: the cluster has no machine ${from}`)
+  checkHost(to, site.machines)
+  return {
+    ...site,
+    machines: site.machines.map((each) => (each.host === from ? { ...each, host: to } : each)),
+  }
 }
 
 /** @throws UserError */

@@ -10,7 +10,14 @@ import { eventually, HANG_MS } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { samsaFile } from '../support/samsa.ts'
 import { isEarly } from './support/fences.ts'
-import { createHosts, type Host, type Hosts, hasHosts, unitSetting } from './support/hosts.ts'
+import {
+  createHosts,
+  type Host,
+  type Hosts,
+  hasHosts,
+  PASSIVE_SYSTEMCTL,
+  unitSetting,
+} from './support/hosts.ts'
 import { type Program, root, run, start } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
 
@@ -70,7 +77,7 @@ test.before(async () => {
   script('samsa', `exec "${process.execPath}" "${samsaFile}" "$@"`)
   // Only root may be able to read this checkout. So skip the change of user and of PATH.
   script('setpriv', 'shift 9; exec "$@"')
-  script('systemctl', '[ "$1" != is-active ]')
+  script('systemctl', PASSIVE_SYSTEMCTL)
   machines = createHosts(names, folder)
   assert.is(blocks.length, 5)
   await atDesk(create)
@@ -82,7 +89,7 @@ test('the first machines start, after a wrong folder, a wrong option and a wrong
   const ofThird = (at: number) =>
     hostAt(at).run(`sh ${site}/${names[2]}/install.sh --new-cluster`).catch(String)
   assert.match(String(await ofThird(0)), 'has another node')
-  assert.match(String(await ofThird(1)), `use that of ${names[1]}`)
+  assert.match(String(await ofThird(1)), `the machine is ${names[1]}`)
   assert.match(String(await install(1, '--join').catch(String)), 'needs --new-cluster')
   await Promise.all([1, 2].map((at) => install(at, '--new-cluster')))
   await Promise.all(nodes.map((node) => node.line(/^ready/)))

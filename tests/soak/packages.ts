@@ -3,6 +3,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync
 import { join } from 'node:path'
 import { buildNatsServer, natsServer } from '../bench/go-programs.ts'
 import { pack } from '../real/platforms/play.ts'
+import { PASSIVE_SYSTEMCTL } from '../real/support/hosts.ts'
 import { root, run } from '../real/support/processes.ts'
 import { changed } from '../simulation/mutants/change.ts'
 import { type Change, instead } from '../simulation/mutants/mutant.ts'
@@ -82,7 +83,7 @@ export async function installPrograms(folder: string, wanted: Wanted): Promise<v
   // The user of the services may be unable to read the originals.
   cpSync(wanted.natsServer ?? natsServer, join(bin, 'nats-server'), { dereference: true })
   cpSync(wanted.node, join(bin, 'node'), { dereference: true })
-  writeFileSync(join(bin, 'systemctl'), '#!/bin/sh\n[ "$1" != is-active ]\n', { mode: 0o755 })
+  writeFileSync(join(bin, 'systemctl'), `#!/bin/sh\n${PASSIVE_SYSTEMCTL}\n`, { mode: 0o755 })
   const ofBenchmark = { cwd: join(root, 'tests/bench/load') }
   const sources = ['client.go', 'crowd.go'].map(sourceOf)
   await run('go', ['build', '-o', join(bin, 'franz-go'), ...sources], ofBenchmark)

@@ -52,6 +52,12 @@ export function unitSetting(host: Host, unit: string, key: string): string {
   return value.replace(' --syslog', '')
 }
 
+/** Stands in for systemctl where a test starts the services itself. It only tells whether one runs. */
+export const PASSIVE_SYSTEMCTL = `case "$*" in
+  'is-active --quiet samsa') pgrep --ns $$ --nslist net -f ' node /etc/samsa/node.properties' ;;
+  'is-active --quiet samsa-nats') pgrep --ns $$ --nslist net -f '/etc/samsa/nats.conf' ;;
+esac`
+
 /** Ends all processes in a namespace. Its interfaces are removed with it. */
 function removeNamespace(name: string): void {
   const listed = () => ip('netns', 'pids', name).stdout?.split('\n').filter(Boolean) ?? []

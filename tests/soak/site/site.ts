@@ -64,7 +64,11 @@ async function createMachine(
       rmSync(link, { force: true })
       symlinkSync(join(folder, version, 'bin/samsa'), link)
     },
-    install: (option = '') => host.run(`sh '${folder}/cluster/${name}/install.sh' ${option}`),
+    /** The released version has no samsa install. */
+    install: (option = '') =>
+      host.run(
+        `PATH='${folder}/current/bin':$PATH sh '${folder}/cluster/${name}/install.sh' ${option}`,
+      ),
     /** Runs commands as the user `admin`. */
     run: (script: string) =>
       host.run(`export SAMSA_COMMAND_CONFIG=/etc/samsa/admin.properties\n${script}`),

@@ -1,0 +1,60 @@
+/** Collects the new files of a cluster's folder, and writes them together, so that a failed command changes nothing. */
+import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { textOf } from '../nats-config/command.ts'
+
+export type Changes = ReturnType<typeof changesIn>
+export type Rename = { from: string; to: string }
+
+/** @param renamed a machine's folder, which has its new name in all calls, and gets it in `write` */
+export function changesIn(out: string, renamed?: Rename) {
+  const texts = new Map<string, string>()
+  const pathOf = (name: string) =>
+    join(
+      out,
+      renamed && dirname(name) === renamed.to ? name.replace(renamed.to, renamed.from) : name,
+    )
+  const read = (name: string): string | undefined => texts.get(name) ?? textOf(pathOf(name))
+
+  function replace(name: string, text: string): void {
+    if (read(name) !== text) texts.set(name, text)
+  }
+
+  /** A full disk and missing rights show here, while all old files are still in place. */
+  function writeDrafts(): void {
+    const made: string[] = []
+    try {
+      for (const [name, text] of texts) {
+        const draft = `${pathOf(name)}.draft`
+        const folder = mkdirSync(dirname(draft), { recursive: true, mode: 0o700 })
+        rmSync(draft, { force: true })
+        made.push(folder ?? draft)
+        writeFileSync(draft, text, { mode: 0o600, flag: 'wx' })
+      }
+    } catch (why) {
+      for (const path of made) rmSync(path, { recursive: true, force: true })
+      throw why
+    }
+  }
+
+  return {
+    pathOf,
+    read,
+    replace,
+    create(name: string, text: string): void {
+      if (read(name) === undefined) replace(name, text)
+    },
+    /** A missing file stays missing. */
+    edit(name: string, change: (text: string) => string): void {
+      const text = read(name)
+      if (text !== undefined) replace(name, change(text))
+    },
+    /** @returns the paths of the files that have changed */
+    write(): string[] {
+      writeDrafts()
+      for (const name of texts.keys()) renameSync(`${pathOf(name)}.draft`, pathOf(name))
+      if (renamed) renameSync(join(out, renamed.from), join(out, renamed.to))
+      return [...texts.keys()].map((name) => join(out, name))
+    },
+  }
+}

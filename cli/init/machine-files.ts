@@ -1,0 +1,87 @@
+/** The files in the folder of one machine. */
+import { machineCertificate } from '../../testkit/security/certificate.ts'
+import { MACHINE_FILE, type MachineFile } from '../install/folder.ts'
+import type { Changes } from './changes.ts'
+import { adminProperties, firstUser, nodeProperties } from './configs.ts'
+import { type Edits, withEdits } from './edits.ts'
+import type { Machine, Site } from './site.ts'
+import { NATS_UNIT, nodeUnit } from './units.ts'
+
+/** The units never format: on an empty disk, a node with its first directory id could vote twice. */
+const INSTALL_SCRIPT = `#!/bin/sh
+# Installs this folder on its machine. Run it there as root; --help lists the options.
+if grep -q "$(printf '\\r')" "$0"; then echo 'install.sh: the files have line ends of Windows; run dos2unix on all of them' >&2; exit 1; fi # This comment takes the CR.
+PATH=$PATH:/usr/local/bin
+case $(samsa --version) in
+  '' | 0.[0-5].*) echo 'install.sh: first install Samsa 0.6 or later on this machine' >&2; exit 1 ;;
+esac
+exec samsa install "$(dirname "$0")" "$@"
+`
+
+/** The script of 0.5 has the hosts in it, and makes its own decisions. */
+export const hasOldScript = (files: Changes, { host }: Machine): boolean =>
+  files.read(`${host}/install.sh`)?.includes('samsa install ') === false
+
+function machineFile(site: Site, { nodeId, host, directoryId }: Machine): MachineFile {
+  const voters = site.machines
+    .filter((each) => each.directoryId !== undefined)
+    .map((each) => `${each.nodeId}@${each.host}:9093:${each.directoryId}`)
+  return {
+    clusterId: site.clusterId,
+    nodeId,
+    host,
+    hosts: site.machines.map((each) => each.host),
+    voters: directoryId && voters.join(),
+    hasNatsServer: site.nats === undefined,
+  }
+}
+
+/** Operators name further log directories in these lines. */
+const DIRECTORY_LINES = /^(RequiresMountsFor|ExecStartPre)=.*/gm
+
+function upgrade(files: Changes, name: string, text: string): void {
+  const old = files.read(name) ?? text
+  const edited = old.match(DIRECTORY_LINES) ?? []
+  const upgraded = text.replace(
+    DIRECTORY_LINES,
+    (line, key) => edited.filter((each) => each.startsWith(key)).join('\n') || line,
+  )
+  if (upgraded !== old) files.replace(`${name}~`, old)
+  files.replace(name, upgraded)
+}
+
+type Wanted = { isRenewed: boolean; isUpgraded: boolean; days: number; edits: Edits | undefined }
+
+export function addMachineFiles(
+  site: Site,
+  machine: Machine,
+  files: Changes,
+  wanted: Wanted,
+): void {
+  const { host, key } = machine
+  const { days, edits } = wanted
+  const certificate = machineCertificate(site.authority, { host, key, days, nowMs: Date.now() })
+  const writeCertificate = wanted.isRenewed ? files.replace : files.create
+  writeCertificate(`${host}/node.pem`, key + certificate)
+  files.create(`${host}/ca.pem`, site.authority.certificate)
+  const properties = nodeProperties(site, machine)
+  files.create(`${host}/node.properties`, edits ? withEdits(properties, edits) : properties)
+  // The operator may have changed the password there.
+  files.create(`${host}/admin.properties`, files.read('admin.properties') ?? adminProperties(site))
+  if (machine.directoryId !== undefined) files.create(`${host}/first-user`, firstUser(site))
+  files.replace(
+    `${host}/${MACHINE_FILE}`,
+    `${JSON.stringify(machineFile(site, machine), null, 2)}\n`,
+  )
+
+  const hasServer = site.nats === undefined
+  const ofServices = {
+    'install.sh': INSTALL_SCRIPT,
+    'samsa.service': nodeUnit(hasServer),
+    ...(hasServer && { 'samsa-nats.service': NATS_UNIT }),
+  }
+  for (const [name, text] of Object.entries(ofServices)) {
+    if (wanted.isUpgraded) upgrade(files, `${host}/${name}`, text)
+    else files.create(`${host}/${name}`, text)
+  }
+}

@@ -1,0 +1,214 @@
+/** The NATS of a cluster: a server on each machine, or an account on the servers that the site has. */
+import { X509Certificate } from 'node:crypto'
+import { nodeConfig } from '../../runtime/config/config.ts'
+import { readPem } from '../../runtime/config/pem.ts'
+import type { NodeConfig } from '../../runtime/config/types.ts'
+import { UserError } from '../../runtime/system/user-error.ts'
+import { parseAddress } from '../../transport/links/nats/address.ts'
+import { permissionsOf } from '../../transport/links/nats/subjects.ts'
+import { serverConfigs } from '../nats-config/servers.ts'
+import { blockText } from '../nats-config/syntax.ts'
+import type { Changes } from './changes.ts'
+import { natsUserOf } from './configs.ts'
+import { listOf, valuesIn } from './edits.ts'
+import type { Machine, Site, SiteNats } from './site.ts'
+
+export type NatsOptions = {
+  nats?: string
+  natsAccount?: string
+  natsCa?: string
+  natsCreds?: boolean
+}
+
+const HEADING = '# samsa init replaces this file. It contains passwords.\n'
+const DEFAULT_ACCOUNT = 'samsa'
+
+export const accountFileOf = ({ hasCreds }: SiteNats) =>
+  hasCreds ? 'nats-account.sh' : 'nats-account.conf'
+
+function serverOf(text: string): string {
+  const address = parseAddress(text)
+  if (typeof address === 'string') throw new UserError(`--nats: an address ${address}`)
+  if (address.credentials)
+    throw new UserError('--nats: leave the login out, because each node gets a user of its own')
+  if (/^(nats|tls):\/\/[\w.:[\]-]+$/.test(address.shown)) return address.shown
+  throw new UserError(
+    `--nats: ${address.shown} is no address of NATS; write tls://host:port or nats://host:port`,
+  )
+}
+
+function certificatesIn(file: string): string {
+  const all = readPem(file).match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)
+  try {
+    return (all ?? ['']).map((pem) => new X509Certificate(pem).toString()).join('')
+  } catch {
+    throw new UserError(`--nats-ca: ${file} has no certificate in PEM`)
+  }
+}
+
+/** @throws UserError */
+export function natsOfOptions({
+  nats,
+  natsAccount,
+  natsCa,
+  natsCreds,
+}: NatsOptions): SiteNats | undefined {
+  if (nats === undefined) {
+    if ((natsAccount ?? natsCa ?? natsCreds) === undefined) return undefined
+    throw new UserError('--nats-account, --nats-ca and --nats-creds need --nats URLS')
+  }
+  const account = natsAccount ?? DEFAULT_ACCOUNT
+  if (!/^[a-z][\w-]{0,63}$/i.test(account))
+    throw new UserError(
+      '--nats-account: begin with a letter, and use only letters, digits, - and _',
+    )
+  const servers = [
+    ...new Set(
+      nats
+        .trim()
+        .split(/[\s,]+/)
+        .map(serverOf),
+    ),
+  ]
+  const ca = natsCa === undefined ? undefined : certificatesIn(natsCa)
+  return { servers, account, hasCreds: natsCreds === true, ca }
+}
+
+const isOnMachine = ({ machines }: Site, url: string): boolean => {
+  const address = parseAddress(url)
+  return (
+    typeof address === 'object' && machines.some(({ host }) => host === address.host.toLowerCase())
+  )
+}
+
+/**
+ * The nodes' files say which servers an existing cluster uses, because the operator may have edited them.
+ * Only if the site's servers run on the cluster's own machines does it take `--nats` to tell them from Samsa's.
+ */
+export function natsOfFiles(
+  site: Site,
+  files: Changes,
+  options: NatsOptions,
+): SiteNats | undefined {
+  const given = natsOfOptions(options)
+  const nodes = site.machines.map(({ host }) => valuesIn(files, `${host}/node.properties`))
+  const named = nodes.flatMap((values) => listOf(values.get('nats.servers')))
+  const servers = [...new Set([...(site.nats?.servers ?? []), ...named])].filter((url) =>
+    named.includes(url),
+  )
+  const hasCreds = nodes.some((values) => values.has('nats.creds.file'))
+  if (given !== undefined) {
+    const used = servers.map(serverOf)
+    if (given.servers.every((url) => used.includes(url)) && (hasCreds || !given.hasCreds)) {
+      const account = options.natsAccount ?? site.nats?.account ?? DEFAULT_ACCOUNT
+      return { servers, account, hasCreds, ca: given.ca ?? site.nats?.ca }
+    }
+    throw new UserError(
+      '--nats: the nodes have other servers or another kind of login. If nothing is installed yet, delete the folder. Otherwise change the lines nats.* in each node.properties',
+    )
+  }
+  if (servers.length === 0) return site.nats
+  if (site.nats === undefined && servers.some((url) => isOnMachine(site, url))) return undefined
+  return { account: DEFAULT_ACCOUNT, ...site.nats, servers, hasCreds }
+}
+
+/** The rest of the file may name stores and variables that exist only on the node's machine. */
+function natsPartOf(site: Site, files: Changes, { host }: Machine): NodeConfig {
+  const file = `${host}/node.properties`
+  const own = new Map(
+    [...valuesIn(files, file)].filter(([name]) => /^(node\.id$|nats\.)/.test(name)),
+  )
+  for (const [name, value] of own) {
+    if (value.includes('${'))
+      throw new UserError(
+        `${files.pathOf(file)}: nats.conf needs the value of ${name}; write it there`,
+      )
+  }
+  const node = nodeConfig(own.set('process.roles', 'broker'))
+  const servers = node.nats.servers.filter((url) => isOnMachine(site, url))
+  if (servers.length > 0) return { ...node, nats: { ...node.nats, servers } }
+  throw new UserError(
+    `${files.pathOf(file)}: nats.servers names no machine of the cluster, unlike that of other nodes; let all nodes use the same NATS`,
+  )
+}
+
+function usersOf(site: Site, files: Changes) {
+  return site.machines.map((machine) => {
+    const values = valuesIn(files, `${machine.host}/node.properties`)
+    const isSenderInSubject = values.get('nats.sender.in.subject')?.trim().toLowerCase() === 'true'
+    return {
+      ...machine,
+      user: values.get('nats.user')?.trim() ?? natsUserOf(site, machine),
+      password: values.get('nats.password'),
+      permissions: permissionsOf(site.clusterId, machine.nodeId, isSenderInSubject),
+    }
+  })
+}
+
+type Users = ReturnType<typeof usersOf>
+
+/** Logins that the operator has arranged in another way are left to the operator. */
+function accountConfig({ account }: SiteNats, all: Users): string {
+  const isKnown = ({ user, password }: Users[number]) =>
+    password &&
+    !`${user}${password}`.includes('${') &&
+    all.filter((each) => each.user === user).length === 1
+  const users = all
+    .filter(isKnown)
+    .map(({ user, password, permissions }) => ({ user, password, permissions }))
+  const missing = all
+    .filter((each) => !isKnown(each))
+    .map(
+      ({ host, permissions }) =>
+        `# ${host} has another login, which must publish to ${permissions.publish} and subscribe to ${permissions.subscribe}\n`,
+    )
+  return `${HEADING}# Include it inside the block accounts of each NATS server, and reload the servers.
+${missing.join('')}${blockText({ [account]: { users } })}`
+}
+
+function accountScript(site: Site, { account }: SiteNats, users: Users): string {
+  const lines = users.map(
+    ({ host, nodeId, permissions: { publish, subscribe } }) =>
+      `add_node ${natsUserOf(site, { nodeId })} ${host} '${publish}' '${subscribe}'`,
+  )
+  const removed = Array.from({ length: site.lastNodeId }, (_, at) => ({ nodeId: at + 1 }))
+    .filter(({ nodeId }) => site.machines.every((each) => each.nodeId !== nodeId))
+    .map((machine) => `remove_node ${natsUserOf(site, machine)}`)
+  return `#!/bin/sh
+# samsa init replaces this file. The administrator of NATS runs it where nsc has the operator's keys.
+# It adds what is missing, and writes HOST/nats.creds for each machine, beside this file.
+set -eu
+umask 077
+cd "$(dirname "$0")"
+
+has_user() { nsc describe user --account ${account} --name "$1" >/dev/null 2>&1; }
+add_node() {
+  has_user "$1" || nsc add user --account ${account} --name "$1" --allow-pub "$3" --allow-sub "$4"
+  mkdir -p "$2"
+  nsc generate creds --account ${account} --name "$1" >"$2/nats.creds.draft"
+  mv "$2/nats.creds.draft" "$2/nats.creds"
+}
+remove_node() { ! has_user "$1" || nsc delete user --account ${account} --name "$1" --revoke; }
+
+nsc describe account --name ${account} >/dev/null 2>&1 || nsc add account --name ${account}
+${[...lines, ...removed].join('\n')}
+echo 'Now give the account to the servers, as with: nsc push --account ${account}'
+`
+}
+
+/** Call it when each machine has its node.properties. @throws UserError */
+export function addNatsFiles(site: Site, files: Changes): void {
+  const { nats, clusterId, passwords } = site
+  if (nats !== undefined) {
+    const users = usersOf(site, files)
+    files.replace(
+      accountFileOf(nats),
+      nats.hasCreds ? accountScript(site, nats, users) : accountConfig(nats, users),
+    )
+    for (const { host } of site.machines) if (nats.ca) files.replace(`${host}/nats-ca.pem`, nats.ca)
+    return
+  }
+  const nodes = site.machines.map((machine) => natsPartOf(site, files, machine))
+  for (const server of serverConfigs(nodes, { clusterId, routePassword: passwords.route }))
+    files.replace(`${server.host}/nats.conf`, HEADING + blockText(server.config))
+}
