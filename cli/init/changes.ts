@@ -1,5 +1,5 @@
 /** Collects the new files of a cluster's folder, and writes them together, so that a failed command changes nothing. */
-import { mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, renameSync, rmSync, unlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { textOf } from '../nats-config/command.ts'
 
@@ -27,7 +27,7 @@ export function changesIn(out: string, renamed?: Rename) {
       for (const [name, text] of texts) {
         const draft = `${pathOf(name)}.draft`
         const folder = mkdirSync(dirname(draft), { recursive: true, mode: 0o700 })
-        rmSync(draft, { force: true })
+        if (existsSync(draft)) unlinkSync(draft)
         made.push(folder ?? draft)
         writeFileSync(draft, text, { mode: 0o600, flag: 'wx' })
       }

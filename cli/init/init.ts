@@ -22,6 +22,7 @@ import {
   newSite,
   readSite,
   type Site,
+  siteText,
   withMachines,
   withNewName,
   withoutMachines,
@@ -93,7 +94,7 @@ function changedFiles(site: Site, hosts: string[], options: Options, edits?: Edi
       '--rename: the scripts of Samsa 0.5 have the old name in them; add --upgrade',
     )
   // The secrets come first, so that the next run can complete one that was killed.
-  files.replace(SITE_FILE, `${JSON.stringify(site, null, 2)}\n`)
+  files.replace(SITE_FILE, siteText(site))
   files.create('.gitignore', '*\n')
   files.create('ca.pem', site.authority.certificate)
   files.create('admin.properties', adminProperties(site))

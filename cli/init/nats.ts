@@ -4,6 +4,7 @@ import { nodeConfig } from '../../runtime/config/config.ts'
 import { readPem } from '../../runtime/config/pem.ts'
 import type { NodeConfig } from '../../runtime/config/types.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
+import { errorMessage } from '../../transport/error-message.ts'
 import { parseAddress } from '../../transport/links/nats/address.ts'
 import { permissionsOf } from '../../transport/links/nats/subjects.ts'
 import { serverConfigs } from '../nats-config/servers.ts'
@@ -38,11 +39,12 @@ function serverOf(text: string): string {
 }
 
 function certificatesIn(file: string): string {
-  const all = readPem(file).match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)
   try {
-    return (all ?? ['']).map((pem) => new X509Certificate(pem).toString()).join('')
-  } catch {
-    throw new UserError(`--nats-ca: ${file} has no certificate in PEM`)
+    const all = readPem(file).match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)
+    if (all === null) throw new Error(`${file} has no certificate`)
+    return all.map((pem) => new X509Certificate(pem).toString()).join('')
+  } catch (why) {
+    throw new UserError(`--nats-ca: ${errorMessage(why)}`)
   }
 }
 

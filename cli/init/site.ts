@@ -106,6 +106,10 @@ export function newSite(hosts: readonly string[], nowMs: number): Site {
   throw new UserError('name at least three machines, so that the cluster survives the loss of one')
 }
 
+/** The shape gives the keys their order, so the same site has the same text. */
+export const siteText = (site: Site): string =>
+  `${JSON.stringify(v.parse(siteShape, site), null, 2)}\n`
+
 /** @throws UserError that does not quote the file, since it has secrets */
 export function readSite(path: string): Site {
   const text = readText(path)

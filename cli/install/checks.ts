@@ -5,8 +5,10 @@ import { join } from 'node:path'
 import { consoleAddressesOf } from '../../runtime/config/console.ts'
 import { readText } from '../../runtime/config/file-text.ts'
 import { registryAddressesOf } from '../../runtime/config/registry.ts'
+import { printable } from '../../runtime/system/printable.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { validate } from '../validate.ts'
+import { checkNats } from '../validate-nats.ts'
 import type { Folder } from './folder.ts'
 import { tryToListen } from './machine.ts'
 import { attempt, checkRunsInService, isActive } from './system.ts'
@@ -40,6 +42,18 @@ async function checkNatsServer({ path, beforeInstalling }: Folder): Promise<void
   )
 }
 
+async function checkLogin({ node, clusterId }: Folder): Promise<void> {
+  if (!node.links.nats) return
+  const { warnings } = await checkNats(node, clusterId).catch((cause: unknown) => {
+    if (!(cause instanceof UserError)) throw cause
+    throw new UserError(
+      `${cause.message}. The administrator of NATS must first add the account that samsa init has written`,
+      { cause },
+    )
+  })
+  for (const warning of warnings) console.error(printable(`warning: ${warning}`))
+}
+
 /** @throws UserError */
 export async function checkServices(folder: Folder): Promise<void> {
   const { node } = folder
@@ -51,6 +65,7 @@ export async function checkServices(folder: Folder): Promise<void> {
   await validate(node, {})
   checkRunsInService('samsa')
   if (folder.hasNatsServer) await checkNatsServer(folder)
+  else await checkLogin(folder)
   if (isActive('samsa')) return
   const { broker, controller } = node.listeners
   await checkFree(

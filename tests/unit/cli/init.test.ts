@@ -3,6 +3,7 @@ import { X509Certificate } from 'node:crypto'
 import {
   appendFileSync,
   existsSync,
+  mkdirSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -57,7 +58,7 @@ test('a new machine becomes known to all NATS servers, and edits stay', async ()
   assert.match(said.join('\n'), /a\.example\/install\.sh\n[\s\S]*d\.example\/install\.sh --join/)
   assert.match(read('a.example/node.properties'), 'broker.rack=east')
   assert.match(read('a.example/nats.conf'), /node4[\s\S]*d\.example:6222/)
-  assert.not.match(read('d.example/install.sh'), ' --initial-controllers')
+  assert.not.match(read('d.example/machine.json'), 'voters')
   const { authority } = JSON.parse(read('cluster.json'))
   for (const name of readdirSync(join(out, 'd.example')))
     assert.not.match(read(`d.example/${name}`), authority.key)
@@ -91,10 +92,67 @@ test('a new machine gets the edits that all others share, and the rest are named
 test('a removed machine loses its NATS user, and its id is not used again', async () => {
   await succeeded(init(`${HOSTS} d.example`))
   assert.match((await succeeded(init('--remove d.example'))).join(), /drain 4.*systemctl disable/)
-  assert.not.match(read('a.example/nats.conf') + read('targets.json'), /node4|d\.example/)
+  assert.not.match(
+    read('a.example/nats.conf') +
+      read('targets.json') +
+      read('a.example/node.properties') +
+      read('admin.properties'),
+    /node4|d\.example/,
+  )
   assert.match(await refused(init('--remove a.example')), 'three machines must remain')
   assert.match(await refused(init('--add d.example')), 'delete it first')
   assert.match((await succeeded(init('--add e.example'))).join(), 'node 5 on e.example')
+})
+
+const edit = (name: string, from: RegExp, to: string) =>
+  writeFileSync(join(out, name), read(name).replace(from, to))
+
+test('a folder that was pointed at other NATS servers by hand can be extended and renewed', async () => {
+  await succeeded(init(HOSTS))
+  const servers = 'nats.servers=tls://n1.example:4222,tls://n2.example:4222'
+  for (const host of HOSTS.toLowerCase().split(' '))
+    edit(`${host}/node.properties`, /^nats.servers=.*/m, servers)
+  edit('admin.properties', /password=".*"/, 'password="changed"')
+  assert.match((await succeeded(init('--add d.example'))).join(), 'administrator of NATS')
+  assert.match(read('d.example/node.properties'), servers)
+  assert.match(read('d.example/admin.properties'), 'password="changed"')
+  assert.not.ok(existsSync(join(out, 'd.example/samsa-nats.service')))
+  assert.match(read('nats-account.conf'), /"node1".*"samsa-node4"/s)
+  assert.equal(
+    (await writtenBy('--renew')).map((path) => basename(path)),
+    Array(4).fill('node.pem'),
+  )
+})
+
+test('a command that fails changes nothing', async () => {
+  await succeeded(init(HOSTS))
+  const all = () =>
+    readdirSync(out, { recursive: true, encoding: 'utf8' })
+      .sort()
+      .map((name) => (statSync(join(out, name)).isFile() ? read(name) : name))
+  async function changesNothing(why: string) {
+    const before = all()
+    for (const words of ['--add d.example --renew', '--rename a.example e.example']) {
+      assert.match(await refused(init(words)), why)
+      assert.equal(all(), before)
+    }
+  }
+  // The last file cannot be written.
+  mkdirSync(join(out, '192.0.2.3/nats.conf.draft'))
+  await changesNothing('nats.conf.draft')
+  edit('b.example/node.properties', /^nats.servers=.*/m, 'nats.servers=tls://n1.example')
+  await changesNothing('let all nodes use the same NATS')
+})
+
+test('a new name replaces only the whole name, and an upgrade keeps the log directories', async () => {
+  await succeeded(init('192.0.2.1 192.0.2.11 192.0.2.3'))
+  edit('192.0.2.1/samsa.service', /^RequiresMountsFor=.*/m, '$& /disk2\nWants=backup.timer')
+  await succeeded(init('--rename 192.0.2.1 a.example --upgrade'))
+  assert.not.ok(existsSync(join(out, '192.0.2.1')))
+  assert.match(read('admin.properties'), '=a.example:9092,192.0.2.11:9092,')
+  assert.match(read('a.example/samsa.service'), '/var/lib/samsa /disk2\n')
+  assert.match(read('a.example/samsa.service~'), 'backup.timer')
+  assert.ok(new X509Certificate(read('a.example/node.pem')).checkHost('a.example'))
 })
 
 test('mistakes are refused before a file is written', async () => {
@@ -105,6 +163,11 @@ test('mistakes are refused before a file is written', async () => {
     ['a b A', 'name each machine once'],
     ['a b localhost', 'cannot reach localhost'],
     ['--renew', 'has no cluster.json'],
+    ['a b c --nats-creds', 'need --nats URLS'],
+    ['a b c --nats nats://me:secret@n1', 'leave the login out'],
+    ['a b c --nats http://n1:8222', 'is no address of NATS'],
+    ['a b c --nats n1 --nats-account $SYS', 'begin with a letter'],
+    ['a b c --nats n1 --nats-ca package.json', 'package.json'],
   ] as const) {
     assert.match(await refused(init(words)), why)
     assert.not.ok(existsSync(out))
