@@ -2,7 +2,7 @@
  * Processes of three builds in one cluster over NATS (N15): the release 0.5, today's code, and today's code
  * with one more version of Fetch.
  */
-import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { connect } from 'nats'
 import * as assert from 'uvu/assert'
@@ -29,29 +29,15 @@ import {
   startWriting,
 } from '../unit/testkit/cluster/support/clients.ts'
 import { cloneInto } from './package/project.ts'
+import { build, buildReleased } from './support/builds.ts'
 import { combined, type ProcessCluster, startProcesses } from './support/clusters.ts'
-import { type Program, root, run, runSync } from './support/processes.ts'
+import { type Program, runSync } from './support/processes.ts'
 import { dialRaw } from './support/raw.ts'
 import { realSuite } from './support/real-suite.ts'
 
-const RELEASED = '2c16bc59'
 const [, TODAY] = Fetch.versions
 const options = { timeoutMs: HANG_MS, lane: 'control' } as const
 const test = realSuite('rolling upgrades')
-
-/** @returns the arguments with which Node runs the command of this build */
-async function build(cwd: string): Promise<string[]> {
-  symlinkSync(join(root, 'node_modules'), join(cwd, 'node_modules'))
-  await run('npm', ['run', 'build'], { cwd, isUnlimited: true })
-  return [join(cwd, 'dist/runtime/cli/samsa.cjs')]
-}
-
-async function buildReleased(): Promise<string[]> {
-  const cwd = temporaryFolder()
-  await run('git', ['archive', '--output', join(cwd, 'sources.tar'), RELEASED])
-  await run('tar', ['-xf', 'sources.tar'], { cwd })
-  return build(cwd)
-}
 
 /** Raises the version as docs/internals/contributing.md describes. */
 async function buildNext(): Promise<string[]> {

@@ -72,7 +72,7 @@ export function postgresPrograms(): string | undefined {
 }
 
 /** Only `npm run test:all` needs these, so they are installed only with `--all`. */
-const FRAMEWORKS = ['faststream', 'nestjs', 'running_go', 'spring', 'watermill'] as const
+const FRAMEWORKS = ['faststream', 'nestjs', 'nsc', 'running_go', 'spring', 'watermill'] as const
 const isOnlyForAll = (peer: string): boolean => [...FRAMEWORKS, 'node-arm'].includes(peer)
 
 type Installed =
@@ -159,6 +159,7 @@ const found = {
     (['schemas_go', 'schemas_node', 'schemas_python'] as const).map(clientFolder).every(existsSync),
   faststream: () => existsSync(clientFolder('faststream')),
   nestjs: () => existsSync(clientFolder('nestjs')),
+  nsc: () => existsSync(clientFolder('nsc')),
   running_go: () => existsSync(clientFolder('running_go')),
   spring: () => existsSync(clientFolder('spring')),
   watermill: () => existsSync(clientFolder('watermill')),

@@ -183,6 +183,8 @@ install_watermill() {
   )
 }
 
+install_nsc() { (use_newer_go && GOBIN="$1" go install github.com/nats-io/nsc/v2@latest); }
+
 # Our part of these programs may have changed since they were built.
 if ! go_sources | cmp -s - "$clients/go/built-from"; then rm -rf "$clients/go"; fi
 if ! cat "$schema_programs"/go/* | cmp -s - "$clients/schemas_go/built-from"; then rm -rf "$clients/schemas_go"; fi
@@ -202,6 +204,7 @@ install_client librdkafka
 if [ "${1:-}" = --all ]; then
   if ! cmp -s "$running_program" "$clients/running_go/built-from"; then rm -rf "$clients/running_go"; fi
   install_client running_go
+  install_client nsc
   for name in nestjs spring faststream watermill; do
     if diff -r "$services/$name" "$clients/$name/built-from" >/dev/null 2>&1; then continue; fi
     rm -rf "${clients:?}/$name"

@@ -1,0 +1,58 @@
+/** Follows docs/operate/own-nats.md with the real nsc, and servers in operator mode. */
+import * as assert from 'uvu/assert'
+import { clientFolder, skipUnless } from '../../support/peers.ts'
+import { hasHosts } from '../support/hosts.ts'
+import { realSuite } from '../support/real-suite.ts'
+import { INIT, natsHosts, startServers } from './servers.ts'
+import { blocksOf, FIRST_RECORDS, isWhole, nameOf, openSite, type Site } from './site.ts'
+
+const test = realSuite('a cluster on NATS in operator mode')
+const [addAccount = ''] = blocksOf('own-nats', 'Servers in operator mode')
+
+let site: Site
+
+/** nsc runs on a test host, which reaches only the other hosts. */
+const asAdministrator = (script: string) =>
+  site.host(natsHosts[0]!).run(`cd ${site.desk}
+    export HOME=$PWD XDG_CONFIG_HOME=$PWD XDG_DATA_HOME=$PWD SSL_CERT_FILE=site-ca.pem NSC_NO_GITHUB_UPDATES=1
+    export PATH=${clientFolder('nsc')}:$PATH\n${script}`)
+
+test.before(async () => {
+  site = openSite([...[1, 2, 3, 4].map(nameOf), ...natsHosts])
+  await asAdministrator(`nsc add operator --name site --sys
+    nsc edit operator --account-jwt-server-url nats://${natsHosts[0]}:4222`)
+  const resolver = (await asAdministrator('nsc generate config --nats-resolver')).join('\n')
+  await startServers(site, () => resolver.replace('./jwt', '/var/lib/jwt'))
+})
+test.after(() => site.remove())
+
+test('the machines start once they have their credentials files', async () => {
+  await site.atDesk(`${INIT} --nats-creds`)
+  await site.refuses(1, '--new-cluster', /nats.creds is missing; get it from the administrator/)
+  await asAdministrator(addAccount)
+  await site.onAll([1, 2, 3], 'sh install.sh --new-cluster')
+  await site.on(1, FIRST_RECORDS)
+  await isWhole(site, [1, 2, 3], 100)
+})
+
+test('a fourth machine needs credentials of its own', async () => {
+  await site.atDesk(`samsa init --add ${nameOf(4)} --renew`)
+  await site.on(4, `cp ../${nameOf(1)}/nats.creds .`)
+  await site.refuses(4, '--join', /node\.4/)
+  await asAdministrator(addAccount)
+  await site.onAll([1, 2, 3], 'sh install.sh')
+  await site.onAll([4], 'sh install.sh --join')
+})
+
+test('a removed machine can no longer log in', async () => {
+  await site.on(4, 'systemctl stop samsa')
+  const connect = () =>
+    site.host(nameOf(4)).run('samsa node --validate --connect /etc/samsa/node.properties')
+  await connect()
+  await site.atDesk(`samsa init --remove ${nameOf(4)}`)
+  await asAdministrator(addAccount)
+  assert.match(String(await connect().catch(String)), /Authorization Violation/i)
+  await isWhole(site, [1, 2, 3], 100)
+})
+
+if (skipUnless('nats-server', 'nsc') && hasHosts()) test.run()

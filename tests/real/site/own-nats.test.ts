@@ -1,0 +1,79 @@
+/** Follows docs/operate/own-nats.md with servers that have a configuration file, and restores that cluster. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import * as assert from 'uvu/assert'
+import { until } from '../../support/hang.ts'
+import { skipUnless } from '../../support/peers.ts'
+import { hasHosts } from '../support/hosts.ts'
+import type { Program } from '../support/processes.ts'
+import { realSuite } from '../support/real-suite.ts'
+import { INIT, natsHosts, startServers } from './servers.ts'
+import {
+  blocksOf,
+  FIRST_RECORDS,
+  follow,
+  isWhole,
+  nameOf,
+  openSite,
+  runbook,
+  type Site,
+} from './site.ts'
+
+const test = realSuite("a cluster on the site's NATS")
+
+let site: Site
+let servers: Program[]
+const logged = (pattern: RegExp) =>
+  servers.flatMap(({ errors }) => errors).filter((line) => pattern.test(line))
+
+async function addAccount(): Promise<void> {
+  const before = logged(/Reloaded server/).length
+  await site.atDesk('cp samsa-cluster/nats-account.conf .')
+  for (const { child } of servers) child.kill('SIGHUP')
+  await until(() => logged(/Reloaded server/).length === before + servers.length)
+}
+
+test.before(async () => {
+  site = openSite([...[1, 2, 3, 4].map(nameOf), ...natsHosts])
+  writeFileSync(join(site.desk, 'nats-account.conf'), '')
+  const [accounts = ''] = blocksOf('own-nats', 'Servers with a configuration file', 'text')
+  servers = await startServers(site, () => accounts)
+})
+test.after(() => site.remove())
+
+test('a machine on which another server has the port of NATS is refused', async () => {
+  await site.atDesk(`samsa init ${natsHosts.join(' ')} ${nameOf(1)}`)
+  await site.refuses(1, '--new-cluster', /another program has port 4222.*--nats URLS/)
+  await site.atDesk('rm -r samsa-cluster')
+})
+
+test('the machines start once the administrator has added the account', async () => {
+  assert.match(await site.atDesk(INIT), 'nats-account.conf')
+  await site.refuses(1, '--new-cluster', /must first add the account/)
+  await addAccount()
+  await site.on(1, 'sh install.sh --new-cluster')
+  await site.onAll([2], 'sh install.sh --new-cluster')
+  await site.onAll([3], 'sh install.sh --new-cluster')
+  assert.is(await site.on(1, 'ls /etc/systemd/system'), 'samsa.service')
+  await site.on(1, FIRST_RECORDS)
+  await isWhole(site, [1, 2, 3], 100)
+})
+
+test('the backup of one node brings the cluster back on new machines', async () => {
+  await follow(site, runbook('Backup and restore').slice(0, 1))
+  await site.lose(1, 2, 3)
+  await follow(site, runbook('Restoring on new machines'))
+  await isWhole(site, [1, 2, 3], 100)
+})
+
+test('the restored cluster gets new certificates and a fourth machine', async () => {
+  await site.atDesk(`samsa init --renew; samsa init --add ${nameOf(4)}`)
+  await addAccount()
+  await site.onAll([1, 2, 3], 'sh install.sh; cmp node.pem /etc/samsa/node.pem')
+  await site.onAll([4], 'sh install.sh --join')
+  await site.on(4, 'samsa nodes rebalance; seq 101 200 | samsa produce orders')
+  await isWhole(site, [1, 2, 3], 200)
+  assert.equal(logged(/(Publish|Subscription) Violation/), [])
+})
+
+if (skipUnless('nats-server') && hasHosts()) test.run()

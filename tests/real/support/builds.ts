@@ -1,0 +1,21 @@
+/** Builds other sources than today's, such as those of the last release. */
+import { symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { temporaryFolder } from '../../support/folders.ts'
+import { root, run } from './processes.ts'
+
+const RELEASED = '2c16bc59'
+
+/** @returns the arguments with which Node runs the command of this build */
+export async function build(cwd: string): Promise<string[]> {
+  symlinkSync(join(root, 'node_modules'), join(cwd, 'node_modules'))
+  await run('npm', ['run', 'build'], { cwd, isUnlimited: true })
+  return [join(cwd, 'dist/runtime/cli/samsa.cjs')]
+}
+
+export async function buildReleased(): Promise<string[]> {
+  const cwd = temporaryFolder()
+  await run('git', ['archive', '--output', join(cwd, 'sources.tar'), RELEASED])
+  await run('tar', ['-xf', 'sources.tar'], { cwd })
+  return build(cwd)
+}
