@@ -6,6 +6,7 @@ import { Command, InvalidArgumentError, Option } from 'commander'
 import pc from 'picocolors'
 import { isBuildCurrent } from '../../build/sources.js'
 import { count } from '../../cli/common/options.ts'
+import { hasHosts } from '../real/support/hosts.ts'
 import { root } from '../real/support/processes.ts'
 import { hasChanges } from '../support/commit.ts'
 import { kafkaLibs, kafkaVersion } from '../support/peers.ts'
@@ -18,6 +19,7 @@ import { buildKfake, buildLoad, buildNatsServer, natsServer } from './go-program
 import { measureHeadline, trials } from './headline/headline.ts'
 import { buildLibrdkafkaMock, librdkafkaFolder } from './headline/programs.ts'
 import { publish, RESULTS_FILE, readResults } from './headline/publish.ts'
+import { measureNeighbour, NEIGHBOUR } from './neighbour/neighbour.ts'
 import { sizedWorkloads } from './scale/catalogue.ts'
 import { measureSizes } from './scale/sizes.ts'
 import { samsaEmbedded } from './systems/samsa-embedded.ts'
@@ -91,7 +93,7 @@ const program = new Command('npm run bench --')
   .option('--tcp', 'also one process for each node over TCP, compared with the same runs of Kafka')
   .option(
     '--workload <name...>',
-    `these only, in this order: ${[...workloads, ...sizedWorkloads].map(({ name }) => name).join(', ')}, ${THIN_LINK}, ${COLD_READERS}, ${DAY}`,
+    `these only, in this order: ${[...workloads, ...sizedWorkloads].map(({ name }) => name).join(', ')}, ${THIN_LINK}, ${NEIGHBOUR}, ${COLD_READERS}, ${DAY}`,
   )
   .option('--heat <heat>', 'cold, warm or both (default: both; with --quick warm)')
   .option('--pairs <n>', 'alternating pairs of each workload', positive, 5)
@@ -108,11 +110,15 @@ const program = new Command('npm run bench --')
   .option('--session <ms>', 'broker.session.timeout.ms of both sides; for trying out', positive)
   .option('--json', 'one JSON object a comparison, with every single figure')
   .option('--sizes <partitions...>', 'the sizes of scale or scale-controllers', sizes)
-  .option('--mbit <rate>', 'thin-link: only this rate; default: 2, 20 and 100', positive)
+  .option(
+    '--mbit <rate>',
+    'thin-link: only this rate; default: 2, 20 and 100. neighbour: default 20',
+    positive,
+  )
   .addOption(new Option('--only <system>', 'scale: measure one system').choices(['samsa', 'kafka']))
   .option(
     '--limit <seconds>',
-    'scale and thin-link: a size that takes longer is given up',
+    'scale, thin-link and neighbour: a size that takes longer is given up',
     positive,
     300,
   )
@@ -325,7 +331,14 @@ if (await preparesAlone(THIN_LINK, ['scale', 'mbit', 'limit'])) {
   await measureThinLinks({ natsServers, rates, scale, limit, ...output })
   process.exit(0)
 }
-if (options.mbit) refuse(`--mbit belongs to --workload ${THIN_LINK}: omit it`)
+
+if (await preparesAlone(NEIGHBOUR, ['scale', 'mbit', 'limit'])) {
+  if (!hasHosts()) refuse(`${NEIGHBOUR} needs network namespaces: run it as root on Linux`)
+  const { mbit = 20, scale, limit } = options
+  await measureNeighbour({ mbit, scale, limit, ...output })
+  process.exit(0)
+}
+if (options.mbit) refuse(`--mbit belongs to --workload ${THIN_LINK} or ${NEIGHBOUR}: omit it`)
 
 const forms = [
   ...(options.both || options.embedded ? [samsaEmbedded] : []),
