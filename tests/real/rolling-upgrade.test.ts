@@ -29,7 +29,7 @@ import {
   startWriting,
 } from '../unit/testkit/cluster/support/clients.ts'
 import { cloneInto } from './package/project.ts'
-import { build, buildReleased } from './support/builds.ts'
+import { build, buildReleased, RELEASED } from './support/builds.ts'
 import { combined, type ProcessCluster, startProcesses } from './support/clusters.ts'
 import { type Program, runSync } from './support/processes.ts'
 import { dialRaw } from './support/raw.ts'

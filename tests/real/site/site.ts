@@ -2,6 +2,7 @@
 import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
+import { readSite } from '../../../cli/init/site.ts'
 import { temporaryFolder } from '../../support/folders.ts'
 import { eventually, until } from '../../support/hang.ts'
 import { samsaFile } from '../../support/samsa.ts'
@@ -46,8 +47,9 @@ export function openSite(names: string[]) {
   const folder = join(desk, 'samsa-cluster')
   const { hosts, remove } = createHosts(names, desk)
   const host = (name: string) => hosts[names.indexOf(name)]!
-  const cluster = () => JSON.parse(readFileSync(join(folder, 'cluster.json'), 'utf8'))
-  const hostOf = (id: number): string => cluster().machines.find(({ nodeId }) => nodeId === id).host
+  const cluster = () => readSite(join(folder, 'cluster.json'))
+  const hostOf = (id: number): string =>
+    cluster().machines.find(({ nodeId }) => nodeId === id)!.host
 
   async function on(id: number, script: string): Promise<string> {
     const variables = `CONFIG=/etc/samsa/node.properties DATA=/var/lib/samsa BACKUP=${desk}/backup-${id}.tgz
@@ -133,7 +135,9 @@ export async function isWhole({ on }: Site, voters: number[], count: number) {
         .slice(1)
         .every((line) => line.endsWith(' 0')),
   )
-  const { nodes } = JSON.parse(await ask('nodes --json'))
+  const { nodes }: { nodes: { node: number; quorum: string }[] } = JSON.parse(
+    await ask('nodes --json'),
+  )
   assert.equal(
     nodes.filter(({ quorum }) => /voter|leader/.test(quorum)).map(({ node }) => node),
     voters.toSorted(),

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { temporaryFolder } from '../../support/folders.ts'
 import { root, run } from './processes.ts'
 
-const RELEASED = '2c16bc59'
+export const RELEASED = '2c16bc59'
 
 /** @returns the arguments with which Node runs the command of this build */
 export async function build(cwd: string): Promise<string[]> {

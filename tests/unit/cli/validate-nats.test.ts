@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { linkToNats } from '../../../actors/nats/link.ts'
-import { checkNats } from '../../../cli/validate-nats.ts'
+import { checkNats } from '../../../cli/validate/nats.ts'
 import { nodeConfigOf } from '../../../runtime/config/node-file.ts'
 import { systemClock } from '../../../runtime/system/clock.ts'
 import { systemRandom } from '../../../runtime/system/random.ts'

@@ -4,16 +4,16 @@
  * The node may run meanwhile. Each subject of the check has the form of one that the node uses, but
  * contains a new random name. So the check gets no message of a node, and no node gets one from it.
  */
-import type { NodeConfig } from '../runtime/config/types.ts'
-import { adviceFor, natsOptionsOf } from '../runtime/node/nats-bus.ts'
-import { systemClock } from '../runtime/system/clock.ts'
-import { systemRandom } from '../runtime/system/random.ts'
-import { UserError } from '../runtime/system/user-error.ts'
-import { AddressError } from '../transport/links/nats/address.ts'
-import { DialError } from '../transport/links/nats/dial-errors.ts'
-import type { Dialer, NatsSocket, Server } from '../transport/links/nats/dialer.ts'
-import { PREFIX_BYTES } from '../transport/links/nats/prefix.ts'
-import { natsServers } from '../transport/links/nats/servers.ts'
+import type { NodeConfig } from '../../runtime/config/types.ts'
+import { adviceFor, natsOptionsOf } from '../../runtime/node/nats-bus.ts'
+import { systemClock } from '../../runtime/system/clock.ts'
+import { systemRandom } from '../../runtime/system/random.ts'
+import { UserError } from '../../runtime/system/user-error.ts'
+import { AddressError } from '../../transport/links/nats/address.ts'
+import { DialError } from '../../transport/links/nats/dial-errors.ts'
+import type { Dialer, NatsSocket, Server } from '../../transport/links/nats/dialer.ts'
+import { PREFIX_BYTES } from '../../transport/links/nats/prefix.ts'
+import { natsServers } from '../../transport/links/nats/servers.ts'
 import {
   alive,
   answers,
@@ -21,8 +21,8 @@ import {
   listening,
   permissionsOf,
   withSender,
-} from '../transport/links/nats/subjects.ts'
-import { sleep, sleepUntilWoken } from '../transport/timers.ts'
+} from '../../transport/links/nats/subjects.ts'
+import { sleep, sleepUntilWoken } from '../../transport/timers.ts'
 
 export type NatsFindings = {
   /** The servers that have passed. The addresses contain no passwords. */
