@@ -36,8 +36,7 @@ WantedBy=multi-user.target
 
 /**
  * The node lacks these restrictions of the NATS server:
- * - ProtectSystem, ProtectHome and PrivateTmp, because a log directory may be mounted anywhere.
- *   File modes already keep its user from changing the system.
+ * - ProtectSystem=strict, ProtectHome and PrivateTmp, because a log directory may be mounted anywhere.
  * - ProtectProc, because it reads in /proc whether the holder of a folder's lock still runs.
  * - MemoryDenyWriteExecute, because V8 compiles code at run time.
  *
@@ -63,6 +62,7 @@ SyslogIdentifier=samsa
 KillMode=mixed
 TimeoutStartSec=infinity
 TimeoutStopSec=180
+ProtectSystem=full
 ${COMMON}`
 
 export const NATS_UNIT = `[Unit]
@@ -73,8 +73,8 @@ StartLimitIntervalSec=0
 
 [Service]
 Environment=GOGC=400
-# Through syslog, the journal learns the priority of each line.
-ExecStart=/usr/bin/env nats-server -c /etc/samsa/nats.conf --syslog
+# sed gives each line its priority. With --syslog, the server would not exit after a fatal error.
+ExecStart=/bin/bash -c 'exec nats-server -c /etc/samsa/nats.conf 2> >(trap "" USR2; exec sed -u "/ [[]INF] /s/^/<5>/; / [[]WRN] /s/^/<4>/")'
 SyslogIdentifier=nats-server
 ExecReload=/bin/sh -c "kill -HUP $MAINPID"
 # In lame duck mode, the nodes move to other servers before this one ends.

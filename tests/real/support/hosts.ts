@@ -48,8 +48,8 @@ const must = (...args: string[]) => void execFileSync('ip', args, { stdio: 'pipe
 export function unitSetting(host: Host, unit: string, key: string): string {
   const path = join(host.folder('/etc/samsa'), '../systemd/system', `${unit}.service`)
   const value = new RegExp(`^${key}=[-+]*(.*)`, 'm').exec(readFileSync(path, 'utf8'))?.[1] ?? ''
-  // These hosts have no journal, so NATS logs to its standard error.
-  return value.replace(' --syslog', '')
+  // These hosts have no journal, so the lines of NATS need no priorities.
+  return /nats-server -c \S+/.exec(value)?.[0] ?? value
 }
 
 /** Stands in for systemctl where a test starts the services itself. It only tells whether one runs. */
