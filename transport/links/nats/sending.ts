@@ -57,6 +57,7 @@ export function natsSending(ports: Ports) {
     const { to, timeoutMs } = message
     const total = chunks.reduce((sum, { length }) => sum + length, 0)
     if (goesWhole(to, total)) return void publisher.whole(message, total, chunks, total)
+    contract(bytesOfPart(to) > 0, 'the max_payload of the NATS server is above 64 bytes')
     const take = cutter(chunks)
     /** The timeout of a request runs from here, also while its next part waits for the window (N3). */
     let movedAt = clock.monotonic()
