@@ -23,15 +23,16 @@ export const hasOldScript = (files: Changes, { host }: Machine): boolean =>
   files.read(`${host}/install.sh`)?.includes('samsa install ') === false
 
 function machineFile(site: Site, { nodeId, host, directoryId }: Machine): MachineFile {
-  const voters = site.machines
-    .filter((each) => each.directoryId !== undefined)
-    .map((each) => `${each.nodeId}@${each.host}:9093:${each.directoryId}`)
+  const first = site.machines.filter((each) => each.directoryId !== undefined)
+  const voters = first.map((each) => `${each.nodeId}@${each.host}:9093:${each.directoryId}`)
+  // Once a first voter is removed, the others must not found a smaller quorum.
+  const mayFound = ['1,2,3', '1,2,3,4,5'].includes(first.map((each) => each.nodeId).join())
   return {
     clusterId: site.clusterId,
     nodeId,
     host,
     hosts: site.machines.map((each) => each.host),
-    voters: directoryId && voters.join(),
+    voters: mayFound ? directoryId && voters.join() : undefined,
     hasNatsServer: site.nats === undefined,
   }
 }

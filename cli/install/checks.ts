@@ -45,7 +45,8 @@ async function checkNatsServer({ path, beforeInstalling }: Folder): Promise<void
 async function checkLogin({ node, clusterId }: Folder): Promise<void> {
   if (!node.links.nats) return
   const { warnings } = await checkNats(node, clusterId).catch((cause: unknown) => {
-    if (!(cause instanceof UserError)) throw cause
+    if (!(cause instanceof UserError) || !/Authorization Violation/i.test(cause.message))
+      throw cause
     throw new UserError(
       `${cause.message}. The administrator of NATS must first add the account that samsa init has written`,
       { cause },

@@ -12,7 +12,6 @@ import { describeCluster } from '../../runtime/client/nodes.ts'
 import { describeQuorum } from '../../runtime/client/quorum.ts'
 import { readMetaProperties } from '../../runtime/storage/files/meta-properties.ts'
 import { parseInitialControllers } from '../../runtime/storage/format/voters.ts'
-import { readStoredMetadata } from '../../runtime/storage/quorum/stored-metadata.ts'
 import { systemClock } from '../../runtime/system/clock.ts'
 import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
 import { errorMessage } from '../../transport/error-message.ts'
@@ -23,8 +22,9 @@ import type { Folder } from './folder.ts'
 import type { Found } from './machine.ts'
 
 const ANSWER_MS = 5_000
+const ROUTE_PORT = 6222
 /** The other machines may be starting at this moment. */
-const ATTEMPTS = 4
+const PATIENCE_MS = 20_000
 const PAUSE_MS = 2_000
 
 const unknown = (detail: string): Found<'cluster'> => ({ is: 'unknown', detail })
@@ -68,11 +68,11 @@ async function askBrokers(client: Client, folder: Folder): Promise<Found<'cluste
   if (voter === undefined) return { is: 'runs' }
 
   const directory = folder.node.metadataLogDir
-  // A voter syncs its log before it tells the leader how long that is.
-  const isOldCopy =
-    readMetaProperties(nodeDisk, directory)?.directoryId === voter.directoryId &&
-    readStoredMetadata(nodeDisk, directory).endOffset < voter.logEndOffset
-  if (isOldCopy) return { is: 'knowsMore' }
+  if (readMetaProperties(nodeDisk, directory)?.directoryId === voter.directoryId)
+    return {
+      is: 'diskHasVote',
+      detail: `node ${voter.id} is a voter, and ${directory} may be an old copy of its data`,
+    }
 
   const first = firstVoters(folder).find(isThis)
   const hasRun =
@@ -80,7 +80,21 @@ async function askBrokers(client: Client, folder: Folder): Promise<Found<'cluste
   return { is: first?.directoryId === voter.directoryId && !hasRun ? 'awaitsNode' : 'runs' }
 }
 
-async function look(folder: Folder, down: string[]): Promise<Found<'cluster'>> {
+/** Samsa's NATS server shows that a machine is installed, also while its node is stopped. */
+async function findInstalled(folder: Folder, hosts: string[]): Promise<string | undefined> {
+  const others = folder.hasNatsServer ? hosts.filter((host) => host !== folder.host) : []
+  const states = await Promise.all(others.map((host) => tryToConnect(host, ROUTE_PORT)))
+  return others[states.indexOf('open')]
+}
+
+type Question = {
+  /** The operator knows that no node runs on these hosts. */
+  down: string[]
+  /** A stopped node is no danger to a restore, but it may have the data of a cluster that has run. */
+  isFounding: boolean
+}
+
+async function look(folder: Folder, { down, isFounding }: Question): Promise<Found<'cluster'>> {
   const { properties, security } = readClientFile(join(folder.path, 'admin.properties'))
   const listed = addressesOf(properties.get('bootstrap.servers') ?? '')
   const machines = await Promise.all(
@@ -89,14 +103,10 @@ async function look(folder: Folder, down: string[]): Promise<Found<'cluster'>> {
       return { host, place: `${host}:${port}`, state: await tryToConnect(host, port) }
     }),
   )
+  const hostsThatAre = (wanted: string) =>
+    machines.filter(({ state }) => state === wanted).map(({ host }) => host)
   const open = machines.filter(({ state }) => state === 'open')
-  if (
-    open.length > 0 &&
-    !(await haveNeverRun(
-      folder,
-      open.map(({ host }) => host),
-    ))
-  ) {
+  if (open.length > 0 && !(await haveNeverRun(folder, hostsThatAre('open')))) {
     const bootstrapServers = open.map(({ place }) => place)
     const client = openClient({
       ...security,
@@ -105,7 +115,7 @@ async function look(folder: Folder, down: string[]): Promise<Found<'cluster'>> {
       apiTimeoutMs: ANSWER_MS,
     })
     const advice =
-      'Check the password in admin.properties, that this machine reaches NATS, and that a majority of the voters runs'
+      'Check the password in admin.properties, that this machine reaches NATS, and that a majority of the voters runs. If a majority must be installed again on its old disks, stop all nodes, and use --restore'
     return askBrokers(client, folder)
       .catch((why) =>
         unknown(
@@ -124,14 +134,19 @@ async function look(folder: Folder, down: string[]): Promise<Found<'cluster'>> {
       `this machine cannot reach ${places}. If you are sure that no node runs there, add --down ${[...down, ...silent.map(({ host }) => host)].join()}`,
     )
   }
+  const stopped = isFounding && (await findInstalled(folder, hostsThatAre('ECONNREFUSED')))
+  if (stopped)
+    return unknown(
+      `${stopped} runs a NATS server, but no node that could be asked. If it is installed, start its node`,
+    )
   return { is: open.length > 0 ? 'isNew' : 'stopped' }
 }
 
-/** @param down the operator knows that no node runs on these hosts */
-export async function findCluster(folder: Folder, down: string[]): Promise<Found<'cluster'>> {
-  for (let attempt = 1; ; attempt++) {
-    const found = await look(folder, down)
-    if (found.is !== 'unknown' || attempt === ATTEMPTS) return found
+export async function findCluster(folder: Folder, question: Question): Promise<Found<'cluster'>> {
+  const endMs = systemClock.monotonic() + PATIENCE_MS
+  for (;;) {
+    const found = await look(folder, question)
+    if (found.is !== 'unknown' || systemClock.monotonic() >= endMs) return found
     await sleep(systemClock, PAUSE_MS)
   }
 }

@@ -5,6 +5,9 @@
  * formatting an empty disk with the voter's first directory id, and starting from a backup. So these
  * need proof that no other node relies on the voter. Without an answer there is no proof, and the
  * command refuses. Joining is harmless, because an empty disk then gets a new id, which has no vote.
+ *
+ * Two things cannot be seen: the data on a machine whose services are all stopped, and a backup that was
+ * unpacked under an installed node. There the option is the operator's word, and the runbooks warn of both.
  */
 import { present } from '../../actors/common/invariant.ts'
 
@@ -21,9 +24,9 @@ export const possibleFacts = {
   /**
    * `isNew`: some first voters run, but have never had a majority.
    * `awaitsNode`: it lists this first voter, and has never heard from it.
-   * `knowsMore`: its leader has seen a longer log at this node than the disk has.
+   * `diskHasVote`: it runs, and a voter has the id of this metadata directory. A backup has that id too.
    */
-  cluster: ['notAsked', 'stopped', 'isNew', 'awaitsNode', 'runs', 'knowsMore', 'unknown'],
+  cluster: ['notAsked', 'stopped', 'isNew', 'awaitsNode', 'runs', 'diskHasVote', 'unknown'],
 } as const
 
 export type Facts = { [Name in keyof typeof possibleFacts]: (typeof possibleFacts)[Name][number] }
@@ -62,14 +65,14 @@ const table: Row[] = [
     { because: 'data', refuse: 'mount its disk, or give --join for a new one' }],
 
   [{ mode: 'newCluster', isFirstVoter: false },
-    { refuse: 'this machine is none of the first voters; use --join' }],
+    { refuse: 'this machine is none of the first voters, or one of those was removed; use --join' }],
   [{ mode: 'newCluster', installed: 'thisNode' },
     { refuse: 'this node was formatted before; use --join for a new disk, or no option' }],
   [{ mode: 'newCluster', data: ['partly', 'thisNode'] },
     { refuse: `this machine has data of the node; ${UNLESS_LOST}` }],
   [{ mode: 'restore', data: ['empty', 'partly'] },
     { because: 'data', refuse: 'first unpack its backup there. A node without a backup needs --join, once the cluster runs' }],
-  [{ mode: 'join', installed: 'thisNode' }, 'formatToJoin'],
+  [{ mode: 'join', installed: 'thisNode', data: ['empty', 'partly'] }, 'formatToJoin'],
 
   [{ cluster: 'notAsked' }, 'askCluster'],
   [{ cluster: 'unknown' },
@@ -84,8 +87,8 @@ const table: Row[] = [
     { refuse: `the cluster runs, and may rely on what this node did after its backup; ${AS_LOST_DISK}` }],
   [{ cluster: ['stopped', 'isNew'] },
     { refuse: 'no broker answers; start the cluster first. If it has never run, each of its first machines needs --new-cluster. If all were lost, begin with --restore' }],
-  [{ cluster: 'knowsMore' },
-    { refuse: `this is an old copy of the node's data; ${AS_LOST_DISK}` }],
+  [{ cluster: 'diskHasVote' },
+    { because: 'cluster', refuse: 'take its vote with samsa nodes remove-controller, run this again, and give it back with samsa nodes add-controller' }],
   [{ mode: 'join' }, 'formatToJoin'],
 ]
 

@@ -57,7 +57,7 @@ async function chooseAction(folder: Folder, options: Options): Promise<Action> {
     if (cluster.is === 'notAsked') await checkServices(folder)
     if (decision !== 'askCluster') return decision
     say('asking the other machines whether the cluster runs')
-    cluster = await findCluster(folder, down)
+    cluster = await findCluster(folder, { down, isFounding: facts.mode === 'newCluster' })
   }
 }
 

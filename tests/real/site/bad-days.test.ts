@@ -18,6 +18,8 @@ const voters = [4, 2, 1]
 const [backUp = '', restoreInPlace = ''] = runbook('Backup and restore')
 const [unpack = '', ...recover] = runbook('Restoring on new machines')
 const BACK_UP_DESK = 'tar -czf desk.tgz samsa-cluster'
+/** The copy on a machine may still be the one with which the cluster was founded. */
+const USE_FIRST_FOLDER = 'cp ../../first-machine.json machine.json'
 const RESTORE_DESK = 'rm -r samsa-cluster; tar -xzf desk.tgz'
 
 async function serves(): Promise<void> {
@@ -39,6 +41,7 @@ test('a folder of 0.5 is installed, renewed, and extended after a lost machine',
   await site.on(1, FIRST_RECORDS)
   await site.lose(3)
   await site.atDesk(`samsa init --renew; samsa init --add ${nameOf(4)}`)
+  await site.on(1, 'cp machine.json ../../first-machine.json')
   await site.onAll([1, 2], 'sh install.sh')
   await follow(site, runbook('A lost machine'))
   await site.atDesk(`samsa init --remove ${nameOf(3)}; samsa init --upgrade`)
@@ -73,6 +76,8 @@ test('root regains access after admin was deleted', async () => {
 test('a first voter gets its old vote back neither by formatting nor from a backup', async () => {
   await follow(site, [backUp])
   await site.lose(1)
+  await site.refuses(1, '--new-cluster', /one of those was removed/)
+  await site.on(1, USE_FIRST_FOLDER)
   await site.on(1, 'mv admin.properties right; cp ../../old.properties admin.properties')
   await site.refuses(1, '--new-cluster', /cannot be asked.*Check the password/)
   await site.on(1, 'mv right admin.properties')
@@ -80,13 +85,19 @@ test('a first voter gets its old vote back neither by formatting nor from a back
   await site.refuses(
     1,
     '--new-cluster',
-    /cannot reach kafka2.*add --down kafka2.example.org,kafka4/,
+    /cannot reach kafka2.*add --down kafka2.example.org,kafka3/,
   )
   plugIn()
   await site.refuses(1, '--new-cluster', /knows this node/)
   await site.on(1, 'mkdir "$DATA"; tar -xzf "$BACKUP" -C "$DATA"')
   await site.refuses(1, '--restore', /the cluster runs/)
-  await site.refuses(1, '--join', /an old copy/)
+  await site.refuses(1, '--join', /may be an old copy/)
+  await site.on(2, 'samsa nodes remove-controller 1')
+  await site.onAll([1], 'sh install.sh --join')
+  await site.on(2, 'samsa nodes add-controller 1')
+  await serves()
+  await site.on(1, 'systemctl stop samsa')
+  await site.refuses(1, '--join', /may be an old copy/)
   await site.on(1, 'rm -r "$DATA"')
   await follow(site, runbook('A lost disk'), voters)
   await serves()
@@ -99,6 +110,8 @@ test('after a lost majority, the first voters cannot found a second cluster besi
     'kill -KILL $(cat /var/lib/services/samsa.pid); systemctl restart samsa; until ss -ltn | grep -q :9092; do sleep 0.2; done',
   )
   await site.refuses(1, '--new-cluster', /a majority of the voters/)
+  await site.on(2, 'systemctl stop samsa')
+  await site.refuses(1, '--new-cluster', /kafka2.example.org runs a NATS server, but no node/)
   await follow(site, runbook('A lost majority'), [2, 1, 4])
   await serves()
 })
