@@ -1,6 +1,8 @@
 /** Collects the new files of a cluster's folder, and writes them together, so that a failed command changes nothing. */
 import { existsSync, mkdirSync, renameSync, rmSync, unlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { UserError } from '../../runtime/system/user-error.ts'
+import { errorMessage } from '../../transport/error-message.ts'
 import { textOf } from '../nats-config/command.ts'
 
 export type Changes = ReturnType<typeof changesIn>
@@ -33,7 +35,9 @@ export function changesIn(out: string, renamed?: Rename) {
       }
     } catch (why) {
       for (const path of made) rmSync(path, { recursive: true, force: true })
-      throw why
+      throw new UserError(
+        `nothing has changed, because a file cannot be written: ${errorMessage(why)}`,
+      )
     }
   }
 

@@ -14,6 +14,9 @@ function natsServersOf(site: Site, { host }: Machine): string[] {
   return [...new Set([...all.filter((url) => url.includes(`//${host}:`)), ...all])]
 }
 
+export const isInClear = ({ nats }: Site): boolean =>
+  nats !== undefined && nats.ca === undefined && !nats.servers.some((url) => url.startsWith('tls:'))
+
 function natsProperties(site: Site, machine: Machine): string {
   const login = site.nats?.hasCreds
     ? ['creds.file=/etc/samsa/nats.creds']
@@ -37,6 +40,10 @@ function natsProperties(site: Site, machine: Machine): string {
 export function nodeProperties(site: Site, machine: Machine): string {
   const { host, nodeId } = machine
   const oldest = oldestOf(site)
+  // A node refuses a link without TLS if the listeners that Kafka would use between nodes have it.
+  const betweenNodes = isInClear(site)
+    ? 'controller.listener.names=NATS,CONTROLLER'
+    : 'inter.broker.listener.name=SASL_SSL\ncontroller.listener.names=CONTROLLER'
   return `# Edit this file in the cluster's folder, because install.sh replaces its copy in /etc/samsa.
 process.roles=broker,controller
 node.id=${nodeId}
@@ -47,8 +54,7 @@ min.insync.replicas=2
 listeners=SASL_SSL://0.0.0.0:9092,CONTROLLER://0.0.0.0:9093
 advertised.listeners=SASL_SSL://${host}:9092,CONTROLLER://${host}:9093
 listener.security.protocol.map=SASL_SSL:SASL_SSL,CONTROLLER:SASL_SSL
-inter.broker.listener.name=SASL_SSL
-controller.listener.names=CONTROLLER
+${betweenNodes}
 controller.quorum.bootstrap.servers=${oldest.map((each) => `${each}:9093`).join()}
 
 ssl.keystore.type=PEM

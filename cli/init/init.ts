@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { printable } from '../../runtime/system/printable.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { type Changes, changesIn } from './changes.ts'
-import { adminProperties, prometheusTargets } from './configs.ts'
+import { adminProperties, isInClear, prometheusTargets } from './configs.ts'
 import { type Edits, editNotes, editsIn } from './edits.ts'
 import { addMachineFiles, hasOldScript } from './machine-files.ts'
 import {
@@ -120,15 +120,17 @@ function expiryOf(files: Changes, { host }: Machine): string {
   }
 }
 
-function notesOn({ nats, machines }: Site, files: Changes, isNew: boolean): string[] {
-  const isInClear = nats?.ca === undefined && nats?.servers.some((url) => url.startsWith('nats:'))
+function notesOn(site: Site, files: Changes, isNew: boolean): string[] {
+  const { nats, machines } = site
   return [
     isNew &&
-      isInClear &&
+      isInClear(site) &&
       'warning: with nats://, logins and records may travel in the clear; tls:// demands TLS',
     isNew &&
       nats?.servers.length === 1 &&
       'warning: the cluster stands still while its only NATS server is down; name several, separated by commas',
+    nats?.isByHand &&
+      "nats.servers names none of the machines, so these files are for your site's own NATS. If those are Samsa's servers, write their names as they are listed below, and run samsa init again.",
     machines.some((each) => hasOldScript(files, each)) &&
       'The scripts and units are those of Samsa 0.5. Once all machines have a newer Samsa, run samsa init --upgrade.',
   ].filter((note) => typeof note === 'string')

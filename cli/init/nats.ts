@@ -111,7 +111,7 @@ export function natsOfFiles(
   }
   if (servers.length === 0) return site.nats
   if (site.nats === undefined && servers.some((url) => isOnMachine(site, url))) return undefined
-  return { account: DEFAULT_ACCOUNT, ...site.nats, servers, hasCreds }
+  return { ...(site.nats ?? { account: DEFAULT_ACCOUNT, isByHand: true }), servers, hasCreds }
 }
 
 /** The rest of the file may name stores and variables that exist only on the node's machine. */
@@ -165,6 +165,8 @@ function accountConfig({ account }: SiteNats, all: Users): string {
         `# ${host} has another login, which must publish to ${permissions.publish} and subscribe to ${permissions.subscribe}\n`,
     )
   return `${HEADING}# Include it inside the block accounts of each NATS server, and reload the servers.
+# If the servers have no such block yet, do not add one: that turns off JetStream for their other users.
+# See "Servers without accounts" in Samsa's docs/operate/own-nats.md.
 ${missing.join('')}${blockText({ [account]: { users } })}`
 }
 
@@ -184,16 +186,24 @@ umask 077
 cd "$(dirname "$0")"
 
 has_user() { nsc describe user --account ${account} --name "$1" >/dev/null 2>&1; }
+check_owner() {
+  if has_user "$1" && ! nsc describe user --account ${account} --name "$1" --json | grep -qF 'samsa.${site.clusterId}.'; then
+    echo "$1 belongs to another cluster; run samsa init with another --nats-account, or delete the old users with nsc delete user" >&2
+    exit 1
+  fi
+}
 add_node() {
+  check_owner "$1"
   has_user "$1" || nsc add user --account ${account} --name "$1" --allow-pub "$3" --allow-sub "$4"
   mkdir -p "$2"
   nsc generate creds --account ${account} --name "$1" >"$2/nats.creds.draft"
   mv "$2/nats.creds.draft" "$2/nats.creds"
 }
-remove_node() { ! has_user "$1" || nsc delete user --account ${account} --name "$1" --revoke; }
+remove_node() { check_owner "$1"; ! has_user "$1" || nsc delete user --account ${account} --name "$1" --revoke; }
 
 nsc describe account --name ${account} >/dev/null 2>&1 || nsc add account --name ${account}
 ${[...lines, ...removed].join('\n')}
+echo 'The current account of nsc may be ${account} now; nsc env --account NAME selects another.'
 echo 'Now give the account to the servers, as with: nsc push --account ${account}'
 `
 }

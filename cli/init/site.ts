@@ -28,6 +28,8 @@ const natsShape = v.object({
   account: word,
   /** The servers run in operator mode, so nodes log in with credentials files. */
   hasCreds: v.boolean(),
+  /** Only the nodes' files name these servers. Such an edit can be undone, so it is not stored. */
+  isByHand: v.optional(v.boolean()),
   /** The certificates of their authority, unless the system trusts it. */
   ca: v.optional(v.string()),
 })
@@ -108,7 +110,7 @@ export function newSite(hosts: readonly string[], nowMs: number): Site {
 
 /** The shape gives the keys their order, so the same site has the same text. */
 export const siteText = (site: Site): string =>
-  `${JSON.stringify(v.parse(siteShape, site), null, 2)}\n`
+  `${JSON.stringify(v.parse(siteShape, { ...site, nats: site.nats?.isByHand ? undefined : site.nats }), null, 2)}\n`
 
 /** @throws UserError that does not quote the file, since it has secrets */
 export function readSite(path: string): Site {

@@ -41,8 +41,9 @@ type Connection = {
   heard: Set<number>
 }
 
-/** The limit for each of the three steps: the login, the permissions and the routes. */
-const STEP_MS = 5_000
+/** For the login, and for the permissions. A node, too, gives a busy server this much time. */
+const STEP_MS = 30_000
+const ROUTE_MS = 5_000
 const REPEAT_MS = 100
 const SMALL_PAYLOAD_BYTES = 16 * 1024
 /** The file of a node does not name all others, so this id stands for them. */
@@ -158,7 +159,7 @@ async function checkRoutes(open: Connection[], check: Check): Promise<void> {
       open.filter(({ heard }) => !heard.has(at)).map((to) => ({ from, to })),
     )
     if (lost === undefined) return
-    if (waitedMs < STEP_MS) continue
+    if (waitedMs < ROUTE_MS) continue
     const { from, to } = lost
     throw new UserError(
       from === to

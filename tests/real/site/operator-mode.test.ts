@@ -1,4 +1,4 @@
-/** Follows docs/operate/own-nats.md with the real nsc, and servers in operator mode. */
+/** Follows docs/operate/own-nats.md with the real nsc, and servers in operator mode, without TLS. */
 import * as assert from 'uvu/assert'
 import { clientFolder, skipUnless } from '../../support/peers.ts'
 import { hasHosts } from '../support/hosts.ts'
@@ -9,12 +9,14 @@ import { blocksOf, FIRST_RECORDS, isWhole, nameOf, openSite, type Site } from '.
 const test = realSuite('a cluster on NATS in operator mode')
 const [addAccount = ''] = blocksOf('own-nats', 'Servers in operator mode')
 
+const init = INIT.replaceAll('tls:', 'nats:').replace(/--nats-ca .*/, '--nats-creds')
+
 let site: Site
 
 /** nsc runs on a test host, which reaches only the other hosts. */
 const asAdministrator = (script: string) =>
   site.host(natsHosts[0]!).run(`cd ${site.desk}
-    export HOME=$PWD XDG_CONFIG_HOME=$PWD XDG_DATA_HOME=$PWD SSL_CERT_FILE=site-ca.pem NSC_NO_GITHUB_UPDATES=1
+    export HOME=$PWD XDG_CONFIG_HOME=$PWD XDG_DATA_HOME=$PWD NSC_NO_GITHUB_UPDATES=1
     export PATH=${clientFolder('nsc')}:$PATH\n${script}`)
 
 test.before(async () => {
@@ -22,17 +24,25 @@ test.before(async () => {
   await asAdministrator(`nsc add operator --name site --sys
     nsc edit operator --account-jwt-server-url nats://${natsHosts[0]}:4222`)
   const resolver = (await asAdministrator('nsc generate config --nats-resolver')).join('\n')
-  await startServers(site, () => resolver.replace('./jwt', '/var/lib/jwt'))
+  await startServers(site, resolver.replace('./jwt', '/var/lib/jwt'), { hasTls: false })
 })
 test.after(() => site.remove())
 
 test('the machines start once they have their credentials files', async () => {
-  await site.atDesk(`${INIT} --nats-creds`)
+  await site.atDesk(init)
   await site.refuses(1, '--new-cluster', /nats.creds is missing; get it from the administrator/)
   await asAdministrator(addAccount)
   await site.onAll([1, 2, 3], 'sh install.sh --new-cluster')
   await site.on(1, FIRST_RECORDS)
   await isWhole(site, [1, 2, 3], 100)
+})
+
+test("a second cluster does not get the first one's users", async () => {
+  await site.atDesk(`${init} --out second`)
+  assert.match(
+    String(await asAdministrator('sh second/nats-account.sh').catch(String)),
+    'belongs to another cluster',
+  )
 })
 
 test('a fourth machine needs credentials of its own', async () => {
@@ -42,10 +52,12 @@ test('a fourth machine needs credentials of its own', async () => {
   await asAdministrator(addAccount)
   await site.onAll([1, 2, 3], 'sh install.sh')
   await site.onAll([4], 'sh install.sh --join')
+  await site.on(4, 'samsa nodes add-controller 4')
+  await isWhole(site, [1, 2, 3, 4], 100)
 })
 
 test('a removed machine can no longer log in', async () => {
-  await site.on(4, 'systemctl stop samsa')
+  await site.on(4, 'samsa nodes remove-controller 4; systemctl stop samsa')
   const connect = () =>
     site.host(nameOf(4)).run('samsa node --validate --connect /etc/samsa/node.properties')
   await connect()

@@ -1,9 +1,12 @@
 /** Follows docs/operate/own-nats.md with servers that have a configuration file, and restores that cluster. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { connect } from 'nats'
 import * as assert from 'uvu/assert'
 import { until } from '../../support/hang.ts'
 import { skipUnless } from '../../support/peers.ts'
+import { rejects } from '../../support/rejects.ts'
+import { natsServer } from '../../unit/transport/links/nats-server.ts'
 import { hasHosts } from '../support/hosts.ts'
 import type { Program } from '../support/processes.ts'
 import { realSuite } from '../support/real-suite.ts'
@@ -37,7 +40,7 @@ test.before(async () => {
   site = openSite([...[1, 2, 3, 4].map(nameOf), ...natsHosts])
   writeFileSync(join(site.desk, 'nats-account.conf'), '')
   const [accounts = ''] = blocksOf('own-nats', 'Servers with a configuration file', 'text')
-  servers = await startServers(site, () => accounts)
+  servers = await startServers(site, accounts)
 })
 test.after(() => site.remove())
 
@@ -45,6 +48,36 @@ test('a machine on which another server has the port of NATS is refused', async 
   await site.atDesk(`samsa init ${natsHosts.join(' ')} ${nameOf(1)}`)
   await site.refuses(1, '--new-cluster', /another program has port 4222.*--nats URLS/)
   await site.atDesk('rm -r samsa-cluster')
+})
+
+test('a server without accounts and logins keeps its streams, and hides the records', async () => {
+  const jetStream = `jetstream { store_dir: "${site.desk}/streams" }\n`
+  const server = await natsServer(undefined, jetStream)
+  try {
+    const before = await connect({ servers: server.url })
+    await (await before.jetstreamManager()).streams.add({ name: 'carts', subjects: ['carts'] })
+    await before.close()
+    const { clusterId } = JSON.parse(
+      await site.atDesk(`samsa init a b c --nats ${server.url} --out plain --json`),
+    )
+    const [, users = ''] = /users: \[(.*)\]/s.exec(
+      await site.atDesk('cat plain/nats-account.conf'),
+    )!
+    server.configure(
+      jetStream +
+        blocksOf('own-nats', 'Servers without accounts', 'text')[0]!.replace(/#.*/, users),
+    )
+    await server.kill()
+    await server.start()
+
+    await site.atDesk(`cd plain/a; sed -i "s|/etc/samsa|$PWD|" node.properties
+      samsa node --validate --connect --cluster-id=${clusterId} node.properties`)
+    const shop = await connect({ servers: server.url, reconnect: false })
+    assert.is((await shop.jetstream().publish('carts')).stream, 'carts')
+    await rejects(shop.subscribe('samsa.>')[Symbol.asyncIterator]().next(), /Permissions Violation/)
+  } finally {
+    await server.stop()
+  }
 })
 
 test('the machines start once the administrator has added the account', async () => {

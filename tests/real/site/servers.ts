@@ -8,7 +8,7 @@ import { blocksOf, type Site } from './site.ts'
 export const natsHosts = ['nats1.example.org', 'nats2.example.org']
 export const INIT = blocksOf('own-nats', "Using your site's NATS")[0]!.trim()
 
-export async function startServers(site: Site, loginsOf: (host: string) => string) {
+export async function startServers(site: Site, logins: string, { hasTls = true } = {}) {
   const nowMs = Date.now()
   const authority = siteAuthority('The site', nowMs)
   writeFileSync(join(site.desk, 'site-ca.pem'), authority.certificate)
@@ -18,8 +18,9 @@ export async function startServers(site: Site, loginsOf: (host: string) => strin
       `${path}.pem`,
       key + machineCertificate(authority, { host, key, days: 30, nowMs }),
     )
-    const config = `tls { cert_file: "${path}.pem", key_file: "${path}.pem", timeout: 30 }
-      cluster { name: site, port: 6222, routes: ["nats://${natsHosts[0]}:6222"] }\n${loginsOf(host)}`
+    const tls = `tls { cert_file: "${path}.pem", key_file: "${path}.pem", timeout: 30 }`
+    const config = `${hasTls ? tls : 'authorization { timeout: 30 }'}
+      cluster { name: site, port: 6222, routes: ["nats://${natsHosts[0]}:6222"] }\n${logins}`
     writeFileSync(`${path}.conf`, config)
     return site.host(host).start(`nats-server -c ${path}.conf`)
   })

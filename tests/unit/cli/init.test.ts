@@ -117,6 +117,7 @@ test('a folder that was pointed at other NATS servers by hand can be extended an
   assert.match(read('d.example/node.properties'), servers)
   assert.match(read('d.example/admin.properties'), 'password="changed"')
   assert.not.ok(existsSync(join(out, 'd.example/samsa-nats.service')))
+  assert.is(JSON.parse(read('cluster.json')).nats, undefined)
   assert.match(read('nats-account.conf'), /"node1".*"samsa-node4"/s)
   assert.equal(
     (await writtenBy('--renew')).map((path) => basename(path)),
