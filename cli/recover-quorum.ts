@@ -109,6 +109,8 @@ function checkLost({ source: { image, voters }, voter, lost }: Recovery): void {
   if (hasOwnVote && lost.includes(voter.id)) {
     throw new UserError(`--lost: node ${voter.id} is this node, and has its folder; leave it out`)
   }
+  if (hasOwnVote && voters.length === 1)
+    throw new UserError(`node ${voter.id} is already the only voter; start it`)
   const left = ids.filter(
     (id) => !lost.includes(id) && (id !== voter.id || hasOwnVote || voters.length === 0),
   )

@@ -15,7 +15,7 @@ import {
   natsOfFiles,
   natsOfOptions,
 } from './nats.ts'
-import { removeHosts, renameHost, replaceAdminPassword } from './rewrites.ts'
+import { removeHosts, renameHost, replaceAdminPassword, trustNatsCa } from './rewrites.ts'
 import {
   type Machine,
   newPassword,
@@ -52,7 +52,9 @@ function siteBefore(options: Options): Site | undefined {
 function firstSite(hosts: string[], options: Options): Site {
   const { out, add, remove, rename, renew, upgrade, newAdminPassword } = options
   if (add || remove || rename || renew || upgrade || newAdminPassword)
-    throw new UserError(`${out} has no ${SITE_FILE}; name the cluster's folder with --out`)
+    throw new UserError(
+      `${out} has no ${SITE_FILE}; name the cluster's folder with --out${existsSync(SITE_FILE) ? ', here as --out .' : ''}`,
+    )
   if (existsSync(out) && readdirSync(out).length > 0)
     throw new UserError(`${out} is not empty, and has no ${SITE_FILE}; choose another --out`)
   return { ...newSite(hosts, Date.now()), nats: natsOfOptions(options) }
@@ -107,6 +109,7 @@ function changedFiles(site: Site, hosts: string[], options: Options, edits?: Edi
   if (renamed) renameHost(site, files, renamed)
   if (options.remove) removeHosts(site, files, hosts)
   if (options.newAdminPassword) replaceAdminPassword(site, files)
+  if (options.natsCa !== undefined) trustNatsCa(site, files)
   addNatsFiles(site, files)
   return files
 }
@@ -142,7 +145,7 @@ function stepsAtNats({ nats }: Site, out: string, written: string[]): string[] {
   return [
     nats?.hasCreds
       ? `First let the administrator of NATS run ${file}, and put each nats.creds into its machine's folder.`
-      : `First let the administrator of NATS include ${file} in the accounts of each server, and reload them.`,
+      : `First let the administrator of NATS include ${file} in the accounts of each server. If they have no accounts yet, see docs/operate/own-nats.md.`,
   ]
 }
 
@@ -159,10 +162,12 @@ function stepsOnMachines(site: Site, before: Site | undefined, options: Options)
     steps.unshift(
       `  on ${first}: samsa users set admin --command-config /etc/samsa/admin.properties < ${first}/admin-password`,
     )
-  if (options.rename)
-    steps.push('A new machine needs --join, or --restore if the whole cluster was lost.')
-  if (options.rename || options.upgrade)
-    steps.push('Restart the services that run, on one machine after the other.')
+  if (before !== undefined && !options.add)
+    steps.push(
+      'A machine that is not installed yet needs an option; sh install.sh --help lists them.',
+    )
+  if (options.upgrade)
+    steps.push('New units apply once you restart the services, on one machine after the other.')
   const removed = before?.machines.filter(({ nodeId }) =>
     site.machines.every((each) => each.nodeId !== nodeId),
   )
@@ -173,6 +178,11 @@ function stepsOnMachines(site: Site, before: Site | undefined, options: Options)
       `  on ${host}: systemctl disable --now samsa${site.nats ? '' : ' samsa-nats'}`,
       `  here: delete ${join(out, host)}, which has its key`,
     ]),
+    ...(options.rename
+      ? [
+          'If all machines were lost, go on with the runbook "Restoring on new machines". Otherwise:',
+        ]
+      : []),
     `Copy each machine's folder from ${out} to it, and run as root, in this order:`,
     ...steps,
     'Then, on any of them: samsa nodes --command-config /etc/samsa/admin.properties',

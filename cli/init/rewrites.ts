@@ -73,6 +73,18 @@ export function renameHost(site: Site, files: Changes, { from, to }: Rename): vo
     )
 }
 
+/** For a folder that was first written without `--nats-ca`. */
+export function trustNatsCa({ machines }: Site, files: Changes): void {
+  const [name, value] = ['nats.tls.ca.file', '/etc/samsa/nats-ca.pem']
+  for (const { host } of machines) {
+    files.edit(`${host}/node.properties`, (text) =>
+      parseProperties(text).has(name)
+        ? withValues(text, [name], () => value)
+        : `${text}\n${name}=${value}\n`,
+    )
+  }
+}
+
 export function replaceAdminPassword(site: Site, files: Changes): void {
   for (const name of adminFiles(site))
     files.edit(name, (text) => withValues(text, ['sasl.jaas.config'], () => adminLogin(site)))

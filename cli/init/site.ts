@@ -51,6 +51,8 @@ export type Site = v.InferOutput<typeof siteShape>
 export const newPassword = (): string => randomBytes(24).toString('hex')
 
 function checkHost(host: string, known: readonly Machine[]): void {
+  if (/^(nats|tls):/.test(host))
+    throw new UserError('give all NATS servers to --nats, separated by commas without blanks')
   if (!isHost(host)) {
     throw new UserError(
       `${host} is no host name or IPv4 address; separate hosts by blanks, and give no port`,

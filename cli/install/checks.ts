@@ -12,6 +12,7 @@ import { validate } from '../validate/validate.ts'
 import type { Folder } from './folder.ts'
 import { tryToListen } from './machine.ts'
 import { attempt, checkRunsInService, isActive } from './system.ts'
+import { checkUpdate } from './update.ts'
 
 async function checkFree(addresses: { host: string | null; port: number }[], advice: string) {
   for (const { host, port } of addresses) {
@@ -42,15 +43,20 @@ async function checkNatsServer({ path, beforeInstalling }: Folder): Promise<void
   )
 }
 
+const natsAdvice = [
+  [
+    /Authorization Violation/i,
+    'The administrator of NATS must first add the account that samsa init has written',
+  ],
+  [/not signed by a CA/, 'Run samsa init again with --nats URLS --nats-ca FILE'],
+] as const
+
 async function checkLogin({ node, clusterId }: Folder): Promise<void> {
   if (!node.links.nats) return
   const { warnings } = await checkNats(node, clusterId).catch((cause: unknown) => {
-    if (!(cause instanceof UserError) || !/Authorization Violation/i.test(cause.message))
-      throw cause
-    throw new UserError(
-      `${cause.message}. The administrator of NATS must first add the account that samsa init has written`,
-      { cause },
-    )
+    if (!(cause instanceof UserError)) throw cause
+    const advice = natsAdvice.find(([pattern]) => pattern.test(cause.message))?.[1]
+    throw advice ? new UserError(`${cause.message}. ${advice}`, { cause }) : cause
   })
   for (const warning of warnings) console.error(printable(`warning: ${warning}`))
 }
@@ -67,7 +73,7 @@ export async function checkServices(folder: Folder): Promise<void> {
   checkRunsInService('samsa')
   if (folder.hasNatsServer) await checkNatsServer(folder)
   else await checkLogin(folder)
-  if (isActive('samsa')) return
+  if (isActive('samsa')) return checkUpdate(folder)
   const { broker, controller } = node.listeners
   await checkFree(
     [...broker, ...controller, ...consoleAddressesOf(node.config), ...registryAddressesOf(node)],

@@ -87,6 +87,11 @@ async function findInstalled(folder: Folder, hosts: string[]): Promise<string | 
   return others[states.indexOf('open')]
 }
 
+const adviceFor = (why: unknown): string =>
+  /authentication/i.test(errorMessage(why))
+    ? 'Check the password in admin.properties. A restored cluster has the password of its backup; if that is lost, follow the runbook "Regaining access"'
+    : 'Check that this machine reaches NATS, and that a majority of the voters runs. If only one node is left or restored, it first needs samsa recover-quorum. If the other voters have their disks, stop all nodes, and use --restore'
+
 type Question = {
   /** The operator knows that no node runs on these hosts. */
   down: string[]
@@ -114,12 +119,10 @@ async function look(folder: Folder, { down, isFounding }: Question): Promise<Fou
       requestTimeoutMs: ANSWER_MS,
       apiTimeoutMs: ANSWER_MS,
     })
-    const advice =
-      'Check the password in admin.properties, that this machine reaches NATS, and that a majority of the voters runs. If a majority must be installed again on its old disks, stop all nodes, and use --restore'
     return askBrokers(client, folder)
       .catch((why) =>
         unknown(
-          `${bootstrapServers[0]} is open, but cannot be asked (${errorMessage(why)}). ${advice}`,
+          `${bootstrapServers[0]} is open, but cannot be asked (${errorMessage(why).split('; ')[0]}). ${adviceFor(why)}`,
         ),
       )
       .finally(client.close)

@@ -11,8 +11,17 @@ import { checkServices } from './checks.ts'
 import { findCluster } from './cluster.ts'
 import { type Action, decide, type Facts } from './decide.ts'
 import { ETC, type Folder, readFolder } from './folder.ts'
-import { type Found, findAddress, findData, installedNode, MARKER, markerOf } from './machine.ts'
+import {
+  directoriesOf,
+  type Found,
+  findAddress,
+  findData,
+  installedNode,
+  MARKER,
+  markerOf,
+} from './machine.ts'
 import { checkStayUp, hasServiceUser, isStarted, run } from './system.ts'
+import { differs } from './update.ts'
 
 type Options = {
   newCluster?: boolean
@@ -103,7 +112,7 @@ function copyFiles({ path, ofServices, units }: Folder): void {
 
 const AFTER_RESTORE = `installed; the node starts at the next boot, but does not run yet.
 If you restore all nodes, install them all first. Then run systemctl start samsa on each.
-If this is the only backup, name the other nodes, and then start this one:
+If this is the only backup, replace IDS with the ids of all other nodes, such as 2,3:
   samsa recover-quorum -c ${ETC}/node.properties --lost IDS --execute
   systemctl start samsa`
 
@@ -117,25 +126,29 @@ export async function install(path: string, options: Options): Promise<void> {
   const action = await chooseAction(folder, options)
   const formatting = formatOptionsOf(folder, action)
 
+  const needsRestart = isStarted('samsa') && differs(folder, 'node.properties')
   copyFiles(folder)
   const formatted = formatting && formatNodes([node], { ...formatting, clusterId }, Date.now())
   for (const directory of formatted?.directories ?? [])
     say(`formatted ${directory} for cluster ${clusterId}`)
   if (action !== 'update') {
     // A backup or a disk from another machine has the user ids of that machine.
-    run('chown', '-R', '-H', 'samsa:samsa', ...new Set([node.metadataLogDir, ...node.logDirs]))
+    run('chown', '-R', '-H', 'samsa:samsa', ...directoriesOf(folder))
     writeFileSync(MARKER, `${markerOf(folder)}\n`)
   }
   run('systemctl', 'daemon-reload')
   run('systemctl', 'enable', '--quiet', ...units)
   // After a power cut, the node must still find its files and its backup.
-  run('sync', '-f', ETC, ...(action === 'update' ? [] : [node.metadataLogDir, ...node.logDirs]))
+  run('sync', '-f', ETC, ...(action === 'update' ? [] : directoriesOf(folder)))
   if (folder.hasNatsServer) run('systemctl', 'reload-or-restart', 'samsa-nats')
   // The first restored nodes would form a running cluster, which the last ones may not enter.
   if (action === 'restore') return console.log(AFTER_RESTORE)
   run('systemctl', 'start', 'samsa')
   await checkStayUp(units)
-  say(
-    'installed; journalctl -u samsa has the log. A changed node.properties needs systemctl restart samsa',
-  )
+  say('installed; journalctl -u samsa has the log')
+  if (needsRestart) say('node.properties has changed, and applies after systemctl restart samsa')
+  if (action === 'formatToJoin' && formatted?.directories.includes(node.metadataLogDir))
+    say(
+      `This node has no vote. If it replaces a voter, go on with the runbook, up to samsa nodes add-controller ${node.nodeId}`,
+    )
 }

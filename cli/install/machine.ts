@@ -1,8 +1,13 @@
 /** Finds out what is on this machine. It changes nothing. */
 import { existsSync, readdirSync } from 'node:fs'
 import { createServer } from 'node:net'
+import { join } from 'node:path'
 import { readText } from '../../runtime/config/file-text.ts'
-import { META_DRAFT, readMetaProperties } from '../../runtime/storage/files/meta-properties.ts'
+import {
+  META_DRAFT,
+  META_PROPERTIES,
+  readMetaProperties,
+} from '../../runtime/storage/files/meta-properties.ts'
 import { nodeDisk } from '../../runtime/system/disk/node-disk.ts'
 import { errorMessage } from '../../transport/error-message.ts'
 import type { Facts } from './decide.ts'
@@ -43,6 +48,10 @@ export async function findAddress(
   return { is: isBehindNat ? 'thisNode' : 'none', detail: `${host} is no address of this machine` }
 }
 
+export const directoriesOf = ({ node }: Folder): string[] => [
+  ...new Set([node.metadataLogDir, ...node.logDirs]),
+]
+
 function findDirectory(folder: Folder, path: string): Found<'data'> {
   try {
     const meta = readMetaProperties(nodeDisk, path)
@@ -57,6 +66,16 @@ function findDirectory(folder: Folder, path: string): Found<'data'> {
     // A formatting that was interrupted leaves its draft, and can be repeated.
     if (!names.includes(META_DRAFT) && names.some((name) => /-\d+$/.test(name)))
       return { is: 'damaged', detail: `${path} has logs, but no meta.properties` }
+    const nested = [...names, path.slice(1)].find(
+      (name) =>
+        existsSync(join(path, name, META_PROPERTIES)) &&
+        !directoriesOf(folder).includes(join(path, name)),
+    )
+    if (nested)
+      return {
+        is: 'damaged',
+        detail: `the files in ${join(path, nested)} belong directly in ${path}`,
+      }
     return { is: 'empty', detail: `${path} is not formatted` }
   } catch (why) {
     return { is: 'damaged', detail: errorMessage(why) }
@@ -64,8 +83,7 @@ function findDirectory(folder: Folder, path: string): Found<'data'> {
 }
 
 export function findData(folder: Folder): Found<'data'> {
-  const { metadataLogDir, logDirs } = folder.node
-  const all = [metadataLogDir, ...logDirs].map((path) => findDirectory(folder, path))
+  const all = directoriesOf(folder).map((path) => findDirectory(folder, path))
   const first = (state: Facts['data']) => all.find(({ is }) => is === state)
   const worst = first('otherNode') ?? first('damaged') ?? first('empty') ?? { is: 'thisNode' }
   return worst.is === 'empty' && first('thisNode') ? { ...worst, is: 'partly' } : worst

@@ -81,7 +81,9 @@ test('a server without accounts and logins keeps its streams, and hides the reco
 })
 
 test('the machines start once the administrator has added the account', async () => {
-  assert.match(await site.atDesk(INIT), 'nats-account.conf')
+  assert.match(await site.atDesk(INIT.replace(/--nats-ca.*/, '')), 'nats-account.conf')
+  await site.refuses(1, '--new-cluster', /--nats-ca FILE/)
+  await site.atDesk(INIT)
   await site.refuses(1, '--new-cluster', /must first add the account/)
   await addAccount()
   await site.on(1, 'sh install.sh --new-cluster')
@@ -92,9 +94,18 @@ test('the machines start once the administrator has added the account', async ()
   await isWhole(site, [1, 2, 3], 100)
 })
 
+test('a new password of admin is installed only after the cluster has it', async () => {
+  await site.atDesk('samsa init --new-admin-password')
+  await site.refuses(1, '', /first run samsa users set admin/)
+  await follow(site, runbook('Changing the password of admin'))
+})
+
 test('the backup of one node brings the cluster back on new machines', async () => {
   await follow(site, runbook('Backup and restore').slice(0, 1))
   await site.lose(1, 2, 3)
+  await site.on(1, 'mkdir -p "$DATA/samsa"; tar -xzf "$BACKUP" -C "$DATA/samsa"')
+  await site.refuses(1, '--restore', /belong directly in/)
+  await site.on(1, 'rm -r "$DATA"')
   await follow(site, runbook('Restoring on new machines'))
   await isWhole(site, [1, 2, 3], 100)
 })

@@ -164,6 +164,7 @@ test('mistakes are refused before a file is written', async () => {
     ['a b A', 'name each machine once'],
     ['a b localhost', 'cannot reach localhost'],
     ['--renew', 'has no cluster.json'],
+    ['a b c --nats tls://n1 tls://n2', 'separated by commas'],
     ['a b c --nats-creds', 'need --nats URLS'],
     ['a b c --nats nats://me:secret@n1', 'leave the login out'],
     ['a b c --nats http://n1:8222', 'is no address of NATS'],

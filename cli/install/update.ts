@@ -1,0 +1,50 @@
+/** Notices a folder that is older than the installed files, or ahead of the cluster. */
+import { X509Certificate } from 'node:crypto'
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { openClient } from '../../runtime/client/client.ts'
+import { readClientFile } from '../../runtime/client/client-file.ts'
+import { readPem } from '../../runtime/config/pem.ts'
+import { UserError } from '../../runtime/system/user-error.ts'
+import { ETC, type Folder } from './folder.ts'
+
+export const differs = ({ path }: Folder, name: string): boolean =>
+  existsSync(join(ETC, name)) &&
+  !readFileSync(join(ETC, name)).equals(readFileSync(join(path, name)))
+
+async function logIn(folder: string): Promise<void> {
+  const { properties, security } = readClientFile(join(folder, 'admin.properties'))
+  const client = openClient({
+    ...security,
+    bootstrapServers: properties.get('bootstrap.servers') ?? '',
+  })
+  await client.metadata([]).finally(client.close)
+}
+
+const logsIn = (folder: string) =>
+  logIn(folder).then(
+    () => true,
+    () => false,
+  )
+
+function issuedAt(folder: string): number {
+  try {
+    return Date.parse(new X509Certificate(readPem(join(folder, 'node.pem'))).validFrom)
+  } catch {
+    // The update may be the repair of this file.
+    return Number.NaN
+  }
+}
+
+/** @throws UserError if the update would replace the only login that works */
+export async function checkUpdate(folder: Folder): Promise<void> {
+  if (differs(folder, 'admin.properties') && !(await logsIn(folder.path)) && (await logsIn(ETC))) {
+    throw new UserError(
+      `the installed admin.properties can log in, but the new one cannot. If this folder is outdated, copy it again. After --new-admin-password, first run samsa users set admin --command-config ${ETC}/admin.properties < admin-password`,
+    )
+  }
+  if (issuedAt(folder.path) < issuedAt(ETC))
+    console.error(
+      'warning: this folder has an older certificate than the installed one; if it is outdated, copy and install it again',
+    )
+}
