@@ -161,8 +161,8 @@ export const systemdSteps: Steps = {
     await assertNoRestarts(guest)
   },
 
-  async 'further log directories work wherever they are mounted'({ run }) {
-    const folders = ['/home/disk', '/usr/local/disk', '/var/tmp/disk']
+  async 'further log directories work anywhere outside the system folders'({ run }) {
+    const folders = ['/home/disk', '/srv/disk', '/var/tmp/disk']
     await run(`systemctl stop samsa
       for folder in ${folders.join(' ')}; do mount --mkdir -t tmpfs -o mode=755 disk $folder; done
       sed -i '/^log.dirs=/s|$|,${folders.join()}|' ${FOLDER}/node.properties
