@@ -245,6 +245,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/prometheus.test.ts': { needs: 'waits', seconds: 25 },
   'tests/real/quotas.test.ts': { needs: 'waits', seconds: 20 },
   'tests/real/releases.test.ts': { needs: 'waits', seconds: 35 },
+  // These two repeat runbooks.test.ts and site/own-nats.test.ts with a build of 0.5, and with nsc.
   'tests/real/site/bad-days.test.ts': { run: 'all', seconds: 300 },
   'tests/real/site/operator-mode.test.ts': { run: 'all', needs: 'waits', seconds: 50 },
   'tests/real/site/own-nats.test.ts': { seconds: 90 },
