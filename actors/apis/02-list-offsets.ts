@@ -12,6 +12,7 @@
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes, KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
+import { EARLIEST, LATEST } from '../../transport/protocol/timestamps.ts'
 import { ListOffsets } from '../../transport/schemas/02-list-offsets.ts'
 import { repeatedIn } from '../controller/repeated.ts'
 import { StorageError } from '../ports/partition-log.ts'
@@ -29,8 +30,6 @@ type Topic = Request<typeof ListOffsets>['topics'][number]
 type RequestedPartition = Topic['partitions'][number]
 type PartitionAnswer = Response<typeof ListOffsets>['topics'][number]['partitions'][number]
 
-const LATEST = -1
-const EARLIEST = -2
 const MAX_TIMESTAMP = -3
 const EARLIEST_LOCAL = -4
 const LATEST_TIERED = -5

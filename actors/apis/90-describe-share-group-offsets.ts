@@ -10,6 +10,7 @@ import { LinkError } from '../../transport/links/link.ts'
 import type { Request } from '../../transport/protocol/api.ts'
 import { errorCodes, KafkaError } from '../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
+import { LATEST } from '../../transport/protocol/timestamps.ts'
 import { ListOffsets } from '../../transport/schemas/02-list-offsets.ts'
 import { OWN_SOFTWARE } from '../../transport/schemas/18-api-versions.ts'
 import { DescribeShareGroupOffsets } from '../../transport/schemas/90-describe-share-group-offsets.ts'
@@ -28,7 +29,6 @@ type GroupContext = { host: BrokerHost; caller: Caller; groupId: string }
 
 /** How many partitions to ask for at the same time. */
 const CALLS_MAX = 100
-const LATEST = -1
 const notSet = { startOffset: UNKNOWN, leaderEpoch: 0, lag: UNKNOWN, ...noError }
 
 export const describeShareGroupOffsets = handler<typeof DescribeShareGroupOffsets, BrokerHost>(

@@ -6,6 +6,7 @@
 import type { Client } from '../../runtime/client/client.ts'
 import { check } from '../../runtime/client/failures.ts'
 import { errorCodes, refuse } from '../../transport/protocol/errors.ts'
+import { EARLIEST, LATEST } from '../../transport/protocol/timestamps.ts'
 import { Produce } from '../../transport/schemas/00-produce.ts'
 import { Fetch } from '../../transport/schemas/01-fetch.ts'
 import { ListOffsets } from '../../transport/schemas/02-list-offsets.ts'
@@ -19,8 +20,6 @@ const REQUEST_MS = 4_000
 const COMMIT_MS = 3_000
 const FETCH_BYTES = 1024 * 1024
 const CONSUMER = -1
-const EARLIEST = -2
-const LATEST = -1
 
 /** Another batch has the sequence number. */
 const SEQUENCE_TAKEN: readonly number[] = [

@@ -6,6 +6,7 @@ import type { Intercepted } from '../../actors/connection/intercept.ts'
 import type { Fields, TopicNameOf } from '../../runtime/observe/common/subjects.ts'
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
+import { LATEST } from '../../transport/protocol/timestamps.ts'
 import type { ListOffsets } from '../../transport/schemas/02-list-offsets.ts'
 import type { OffsetFetch } from '../../transport/schemas/09-offset-fetch.ts'
 
@@ -13,7 +14,6 @@ import type { OffsetFetch } from '../../transport/schemas/09-offset-fetch.ts'
 export type Ends = ReadonlyMap<string, ReadonlyMap<number, number>>
 
 const PARTITIONS_MAX = 100_000
-const LATEST = -1
 
 export function startingPoints(topicNameOf: TopicNameOf) {
   /** For each client id and partition, how often no committed offset was found. */

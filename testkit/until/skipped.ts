@@ -4,11 +4,10 @@
  * recorded the earlier requests.
  */
 import type { Request } from '../../transport/protocol/api.ts'
+import { LATEST } from '../../transport/protocol/timestamps.ts'
 import type { Fetch } from '../../transport/schemas/01-fetch.ts'
 import type { ListOffsets } from '../../transport/schemas/02-list-offsets.ts'
 import type { ClusterView } from './conditions.ts'
-
-const LATEST = -1
 
 /** @returns undefined unless the group has skipped records, and has fetched none since */
 export function whySkipping({ requests, groups, image }: ClusterView, group: string) {

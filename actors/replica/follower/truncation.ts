@@ -6,6 +6,7 @@
  */
 
 import { errorName, KafkaError } from '../../../transport/protocol/errors.ts'
+import { EARLIEST, LATEST } from '../../../transport/protocol/timestamps.ts'
 import { ListOffsets } from '../../../transport/schemas/02-list-offsets.ts'
 import { sleep } from '../../../transport/timers.ts'
 import { InvariantError } from '../../common/invariant.ts'
@@ -25,10 +26,6 @@ type Ports = PortsOf<'nodeId' | 'link' | 'clock' | 'log' | 'send' | 'isStopped' 
   DivergencePorts
 
 const LIST_OFFSETS_VERSION = 9
-
-/** Timestamps that stand for the log end and the log start. */
-const LATEST = -1
-const EARLIEST = -2
 
 export function takeDivergence(
   ports: Ports,

@@ -3,6 +3,7 @@ import type { BrokerHost } from '../../../actors/apis/hosts/broker.ts'
 import type { TimeSlices } from '../../../actors/common/slices.ts'
 import { isOfTopic } from '../../../actors/coordinators/group/common/offsets.ts'
 import type { GroupOverview } from '../../../actors/coordinators/group/types.ts'
+import { LATEST } from '../../../transport/protocol/timestamps.ts'
 import { ListOffsets } from '../../../transport/schemas/02-list-offsets.ts'
 import { backgroundClock } from '../../system/clock.ts'
 import { labels } from './family.ts'
@@ -14,7 +15,6 @@ export const groupLimits = { groups: 10_000, offsets: 100_000 }
 const PARTITIONS_PER_REQUEST = 500
 /** A leader that does not answer must not fail the scrape. */
 const LEADERS_WAIT_MS = 2_000
-const LATEST = -1
 const LIST_OFFSETS = { replicaId: -1, isolationLevel: 0, timeoutMs: 0 }
 
 /** `end` is the high watermark, once the leader has told it. */
