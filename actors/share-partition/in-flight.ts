@@ -8,6 +8,7 @@
  */
 
 import { type ShareRecordEvent, shareRecord } from '../../machines/share-record.ts'
+import { bisect } from '../common/bisect.ts'
 import { present } from '../common/invariant.ts'
 import type { StateBatch } from '../coordinators/share-state/types.ts'
 import { tableOf } from '../hosting/table.ts'
@@ -101,14 +102,7 @@ export function extendTo(flight: InFlight, lastOffset: number): Span | undefined
 
 /** The index of the first span that ends at `offset` or later. */
 export function indexAt({ spans }: InFlight, offset: number): number {
-  let low = 0
-  let high = spans.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if ((spans[middle]?.lastOffset ?? offset) < offset) low = middle + 1
-    else high = middle
-  }
-  return low
+  return bisect(0, spans.length, (at) => (spans[at]?.lastOffset ?? offset) < offset)
 }
 
 /** The spans that contain any of these offsets. */

@@ -3,6 +3,7 @@ import {
   FieldDescriptorProto_Label as Label,
   FieldDescriptorProto_Type as Type,
 } from '@bufbuild/protobuf/wkt'
+import { bisect } from '../../../actors/common/bisect.ts'
 import { checkName } from './link.ts'
 import {
   type Enum,
@@ -61,13 +62,8 @@ export const sorted = (ranges: { start: number; end: number }[], beyond: number)
 
 /** @param ranges sorted, and without overlaps */
 export function holds(ranges: Range[], number: number): boolean {
-  let [low, high] = [0, ranges.length]
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if ((ranges[middle]?.end ?? number) < number) low = middle + 1
-    else high = middle
-  }
-  return (ranges[low]?.start ?? Infinity) <= number
+  const first = bisect(0, ranges.length, (at) => (ranges[at]?.end ?? number) < number)
+  return (ranges[first]?.start ?? Infinity) <= number
 }
 
 function checkMessage({ file, fullName, proto, fields }: Message): void {

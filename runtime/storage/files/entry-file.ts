@@ -4,6 +4,7 @@
  * need not be complete on disk. Lookups read the file, so that its entries take no memory.
  */
 
+import { bisect } from '../../../actors/common/bisect.ts'
 import type { Disk } from '../../system/disk/disk.ts'
 import { closedFile, type OpenFile, type OpenFiles } from './open-files.ts'
 
@@ -178,14 +179,7 @@ export function searchEntries(
 }
 
 function lastBelow(bytes: Buffer, count: number, entryBytes: number, isBelow: IsBelow): number {
-  let low = 0
-  let high = count
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (isBelow(bytes, middle * entryBytes)) low = middle + 1
-    else high = middle
-  }
-  return low - 1
+  return bisect(0, count, (at) => isBelow(bytes, at * entryBytes)) - 1
 }
 
 /** Keeps the first `count` entries. */

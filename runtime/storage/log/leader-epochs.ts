@@ -4,6 +4,8 @@
  * The table in memory is the valid one. Its file is written before a flush or a clean close
  * completes. After a crash, missing epochs are read from the batches above the recovery point.
  */
+
+import { bisect } from '../../../actors/common/bisect.ts'
 import { invariant } from '../../../actors/common/invariant.ts'
 import type { EpochEntry } from '../files/checkpoints.ts'
 
@@ -31,17 +33,8 @@ export function assignEpoch(epochs: LeaderEpochs, epoch: number, startOffset: nu
 
 /** Reads and recoveries ask this for each batch, and an old log has hundreds of epochs. */
 export function epochAt({ entries }: LeaderEpochs, offset: number): number | undefined {
-  let found: EpochEntry | undefined
-  for (let low = 0, high = entries.length; low < high; ) {
-    const middle = (low + high) >>> 1
-    const entry = entries[middle]
-    if (entry === undefined || entry.startOffset > offset) high = middle
-    else {
-      found = entry
-      low = middle + 1
-    }
-  }
-  return found?.epoch
+  const begun = bisect(0, entries.length, (at) => (entries[at]?.startOffset ?? Infinity) <= offset)
+  return begun === 0 ? undefined : entries[begun - 1]?.epoch
 }
 
 /** An epoch that is older than all known ones ended where the first of them began. */

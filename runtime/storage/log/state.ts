@@ -3,6 +3,7 @@
  * in the other files append, read, truncate and sync. `store/log.ts` offers them to replicas as a port.
  */
 
+import { bisect } from '../../../actors/common/bisect.ts'
 import { InvariantError, invariant } from '../../../actors/common/invariant.ts'
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Logger } from '../../../actors/ports/logger.ts'
@@ -194,14 +195,7 @@ export const activeSegment = (log: LogState): Segment => segmentAt(log, log.segm
 
 /** The last segment that begins at or below an offset; -1 if the log begins above it. */
 export function segmentIndexAt(log: LogState, offset: number): number {
-  let low = 0
-  let high = log.segments.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (segmentAt(log, middle).baseOffset <= offset) low = middle + 1
-    else high = middle
-  }
-  return low - 1
+  return bisect(0, log.segments.length, (at) => segmentAt(log, at).baseOffset <= offset) - 1
 }
 
 /** Whether offsets may be missing because of compaction, here or at the leader. */

@@ -11,6 +11,8 @@
  * The memory is shared with answers that are being sent. So nobody overwrites records before all
  * users have given them back (S12).
  */
+
+import { bisect } from '../../../actors/common/bisect.ts'
 import { invariant, present } from '../../../actors/common/invariant.ts'
 import { createCutter, giveBack, hold } from '../../../transport/message-memory.ts'
 
@@ -164,13 +166,10 @@ export const isInTail = (tail: LogTail, offset: number): boolean =>
 export function findInTail(tail: LogTail, offset: number): number {
   const { entries } = tail
   if (!isInTail(tail, offset)) return -1
-  let low = tail.head
-  let high = entries.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (present(entries[middle], 'a search stays inside the tail').nextOffset <= offset)
-      low = middle + 1
-    else high = middle
-  }
-  return low < entries.length ? low : -1
+  const found = bisect(
+    tail.head,
+    entries.length,
+    (at) => present(entries[at], 'a search stays inside the tail').nextOffset <= offset,
+  )
+  return found < entries.length ? found : -1
 }

@@ -1,4 +1,6 @@
 /** The trace of a simulation in memory, and what it shows at one moment. */
+
+import { bisect } from '../../../../actors/common/bisect.ts'
 import {
   EVENTS_MAX,
   type EventKind,
@@ -38,13 +40,7 @@ export type Moment = {
 
 /** How many entries are not later than this time. */
 export function countUntil(entries: readonly { timeMs: number }[], timeMs: number): number {
-  let [low, high] = [0, entries.length]
-  while (low < high) {
-    const middle = (low + high) >> 1
-    if ((entries[middle]?.timeMs ?? 0) <= timeMs) low = middle + 1
-    else high = middle
-  }
-  return low
+  return bisect(0, entries.length, (at) => (entries[at]?.timeMs ?? 0) <= timeMs)
 }
 
 export const statusAt = ({ statuses }: Trace, timeMs: number): ClusterStatus =>
