@@ -1,4 +1,6 @@
 /** The calls of the test kit for which the page has buttons. The kit declares and checks them. */
+
+import { cutText } from '../../transport/cut-text.ts'
 import { listed } from './words.ts'
 
 export type Peer = number | 'clients'
@@ -41,7 +43,7 @@ export function literal(value: unknown, depth = 0): string {
     const fields = given.map(([name, each]) => `${name}: ${inner(each)}`).join(', ')
     text = fields === '' ? '{}' : `{ ${fields} }`
   } else text = String(value)
-  return text.length > LITERAL_LENGTH_MAX ? `${text.slice(0, LITERAL_LENGTH_MAX)}…` : text
+  return cutText(text, LITERAL_LENGTH_MAX)
 }
 
 /** Replaces each `{name}` in a line of code or a sentence by that field of the control. */

@@ -7,6 +7,7 @@
  */
 
 import * as v from 'valibot'
+import { cutText } from '../../transport/cut-text.ts'
 import { isDate, isPromise, isRegExp, outlineOf } from '../../transport/platform/values.ts'
 import { UserError } from '../system/user-error.ts'
 import { nearest } from './edit-distance.ts'
@@ -30,8 +31,7 @@ const CHARACTERS_SHOWN = 80
 const NAMES_SHOWN = 30
 const MISSING = 'is missing'
 
-const shortened = (text: string): string =>
-  text.length > CHARACTERS_SHOWN ? `${text.slice(0, CHARACTERS_SHOWN)}...` : text
+const shortened = (text: string): string => cutText(text, CHARACTERS_SHOWN, '...')
 
 /** A value in a message: one short line, whatever it contains. */
 export const shown = (value: unknown): string =>

@@ -6,6 +6,7 @@ import { offsetsOf } from '../../runtime/client/offsets.ts'
 import { read } from '../../runtime/client/reading.ts'
 import { type ReceivedRecord, rangeOf, received } from '../../runtime/client/records.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
+import { cutText } from '../../transport/cut-text.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { decoding } from '../schemas/serializers.ts'
 import type { ClusterView } from './conditions.ts'
@@ -45,7 +46,7 @@ function shown(record: ReceivedRecord): string {
   const decoded = record.decoded?.value
   const text = decoded?.error ?? (decoded ? JSON.stringify(decoded.json) : record.text())
   if (record.value === null) return 'a tombstone'
-  return text.length > CHARACTERS_SHOWN ? `${text.slice(0, CHARACTERS_SHOWN)}...` : text
+  return cutText(text, CHARACTERS_SHOWN, '...')
 }
 
 function described(topic: string, { count, test, from }: Wanted, seen: Seen): string {

@@ -4,6 +4,7 @@
  * Source: Kafka 4.4.0, `Errors`. A refusal that the protocol provides for is a `KafkaError`. The
  *         code that answers the request writes its error code into the response.
  */
+import { cutText } from '../cut-text.ts'
 
 export const errorCodes = {
   UNKNOWN_SERVER_ERROR: -1,
@@ -218,8 +219,6 @@ export class DecodeError extends KafkaError {
 
 /** A message may quote the request, and must still fit into a string of the protocol. */
 const MESSAGE_CHARACTERS_MAX = 10_000
-const clipped = (message: string): string =>
-  message.length > MESSAGE_CHARACTERS_MAX ? `${message.slice(0, MESSAGE_CHARACTERS_MAX)}…` : message
 
 /**
  * Ends the current request with one of Kafka's error codes. The error has no stack: a refusal is no
@@ -228,7 +227,7 @@ const clipped = (message: string): string =>
 export function refuse(code: ErrorName, message: string): never {
   const { stackTraceLimit } = Error
   Reflect.set(Error, 'stackTraceLimit', 0)
-  const error = new KafkaError(code, clipped(message))
+  const error = new KafkaError(code, cutText(message, MESSAGE_CHARACTERS_MAX))
   Reflect.set(Error, 'stackTraceLimit', stackTraceLimit)
   throw error
 }

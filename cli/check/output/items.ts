@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { pushTo } from '../../../actors/common/lists.ts'
 import type { ReceivedRecord } from '../../../runtime/client/records.ts'
 import { contentOf, mayBeLong, type Part } from '../../../runtime/client/wire-format.ts'
+import { cutText } from '../../../transport/cut-text.ts'
 import type { RecordPlace } from '../common/types.ts'
 
 /** No topic can have this name. */
@@ -98,8 +99,7 @@ export const itemsOfResult = (lines: string): Item[] =>
   })
 
 const CHARACTERS_SHOWN = 120
-export const shortened = (text: string): string =>
-  text.length > CHARACTERS_SHOWN ? `${text.slice(0, CHARACTERS_SHOWN)}...` : text
+export const shortened = (text: string): string => cutText(text, CHARACTERS_SHOWN, '...')
 
 export function inWords({ topic, key, text }: Item): string {
   if (topic === RESULT) return `the line of the result: ${shortened(text)}`

@@ -1,6 +1,7 @@
 /** The facts from which a diagnosis is made, and the words that its findings share. */
 
 import type { Right } from '../../../actors/security/authorizer/rights.ts'
+import { cutText } from '../../../transport/cut-text.ts'
 import type { Finding } from '../../observe/model/diagnosis.ts'
 import type {
   ClientName,
@@ -139,8 +140,7 @@ export function eachOf<T>(all: readonly T[], sentence: (one: T) => string): stri
 }
 
 /** Clients choose their ids, and one can have 32 KB. */
-export const clipped = (text: string): string =>
-  text.length > NAME_LENGTH_MAX ? `${text.slice(0, NAME_LENGTH_MAX)}…` : text
+export const clipped = (text: string): string => cutText(text, NAME_LENGTH_MAX)
 
 export const clientName = ({ clientId, host }: ClientName): string =>
   `client “${clipped(clientId)}” on ${host}`

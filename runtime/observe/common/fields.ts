@@ -8,6 +8,7 @@ import {
   groupDefinitions,
   topicDefinitions,
 } from '../../../actors/config/definitions.ts'
+import { cutText } from '../../../transport/cut-text.ts'
 import { Encoded, entriesIn } from '../../../transport/protocol/encoded.ts'
 import type { Fields } from '../model/events.ts'
 
@@ -49,15 +50,11 @@ const hasSecret = (value: unknown): boolean =>
 
 type Copying = { values: number; characters: number; hidesMessages: boolean }
 
-/** Cuts a text that is too long. The result is a copy, since a slice would keep the whole text in memory. */
-const cutAt = (length: number, text: string): string =>
-  text.length > length ? `${Buffer.from(text.slice(0, length)).toString()}…` : text
-
-export const clipped = (text: string): string => cutAt(limits.textLength, text)
+export const clipped = (text: string): string => cutText(text, limits.textLength)
 
 function copyText(text: string, left: Copying): string {
   // Names and ids stay readable even after long texts have used up the limit.
-  const shown = left.characters > 0 ? clipped(text) : cutAt(40, text)
+  const shown = left.characters > 0 ? clipped(text) : cutText(text, 40)
   left.characters -= shown.length
   return shown
 }

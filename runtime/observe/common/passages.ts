@@ -2,6 +2,7 @@
 import type { Served } from '../../../actors/connection/served.ts'
 import { controlRecords } from '../../../actors/quorum/control-records.ts'
 import type { Progress } from '../../../actors/replica/state/progress.ts'
+import { cutText } from '../../../transport/cut-text.ts'
 import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
 import { errorName } from '../../../transport/protocol/errors.ts'
 import * as batch from '../../../transport/records/batch.ts'
@@ -32,11 +33,7 @@ type Answered<A extends Api> = { request: Request<A>; answer: Response<A>; clien
 const ID_LENGTH_MAX = 200
 const READ_COMMITTED = 1
 
-/** A slice would keep the whole text in memory. */
-const shortened = (id: string | null): string =>
-  id !== null && id.length > ID_LENGTH_MAX
-    ? `${Buffer.from(id.slice(0, ID_LENGTH_MAX))}…`
-    : (id ?? '')
+const shortened = (id: string | null): string => cutText(id ?? '', ID_LENGTH_MAX)
 
 function stepOfAppend({ replica, records, options }: Progress & { step: 'appended' }): Step {
   const producerId = batch.producerId(records, 0)

@@ -1,4 +1,6 @@
 /** Prints Avro types letter for letter as Avro's Java library does, since a schema's GUID hashes the text. */
+
+import { cutText } from '../../../transport/cut-text.ts'
 import {
   type Json,
   JsonNumber,
@@ -61,7 +63,7 @@ export function definitionOf(type: NamedType): string {
 /** The beginning of some JSON, for an error. */
 export function excerpt(json: Json): string {
   const text = printJson(json)
-  return text.length > EXCERPT_LENGTH ? `${text.slice(0, EXCERPT_LENGTH)}...` : text
+  return cutText(text, EXCERPT_LENGTH, '...')
 }
 
 function typeJson(type: AvroType, printer: Printer, outer: Place): Json {

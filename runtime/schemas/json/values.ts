@@ -1,4 +1,6 @@
 /** JSON values: their types, their equality, exact arithmetic, and their form in JavaScript. */
+
+import { cutText } from '../../../transport/cut-text.ts'
 import { type Json, JsonNumber, printJson, withSortedKeys } from '../common/json-text.ts'
 import { DEPTH_MAX, InvalidValue } from '../common/schema.ts'
 
@@ -71,8 +73,7 @@ export const keyOf = (json: Json): string =>
     isUnsafeInteger(digits) ? digits : String(Number(digits)),
   )
 
-export const shortened = (text: string): string =>
-  text.length > 200 ? `${text.slice(0, 200)}…` : text
+export const shortened = (text: string): string => cutText(text, 200)
 
 /** @example `customer.phones[0]` */
 export const pathTo = (path: string, key: string | number): string =>

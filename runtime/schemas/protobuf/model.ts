@@ -14,6 +14,7 @@ import {
   type ServiceDescriptorProto,
   FieldDescriptorProto_Type as Type,
 } from '@bufbuild/protobuf/wkt'
+import { cutText } from '../../../transport/cut-text.ts'
 import { InvalidSchema } from '../common/schema.ts'
 
 /** The limit for one file, in characters. It also holds for the text that is printed. */
@@ -124,8 +125,7 @@ export const invalid = (source: Source, part: object, cause: string): InvalidSch
   invalidAt(source, source.lines.get(part), cause)
 
 /** Keeps an error message short, whatever the user wrote. */
-export const shortened = (text: string): string =>
-  text.length > 80 ? `${text.slice(0, 80)}…` : text
+export const shortened = (text: string): string => cutText(text, 80)
 
 export const typeWord = (type: Type): string => (Type[type] ?? 'unknown').toLowerCase()
 
