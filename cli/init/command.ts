@@ -20,7 +20,7 @@ export function addInit(program: Command, running: Running) {
     .option('--add', 'add these machines to the cluster of that folder')
     .addOption(new Option('--remove', 'take these machines out of its files').conflicts('add'))
     .addOption(
-      new Option('--rename', 'give the first of two hosts the name of the second').conflicts([
+      new Option('--rename', 'give a machine a new name, as in --rename OLD NEW').conflicts([
         'add',
         'remove',
       ]),
@@ -40,8 +40,8 @@ export function addInit(program: Command, running: Running) {
       'after',
       `
 Each machine gets a folder with the files of a node and a NATS server, their systemd units, and
-install.sh. The command contacts no machine. It keeps your edits of node.properties and of the
-units, and changes nothing if it fails.
+install.sh. The command contacts no machine. It keeps your edits, except that --upgrade replaces the
+scripts and units. It changes nothing if it fails.
 
 Examples:
   $ samsa init kafka1.example.org kafka2.example.org kafka3.example.org
