@@ -10,6 +10,7 @@ import { machineCertificate, newKey, siteAuthority } from '../../testkit/securit
 import { temporaryFolder } from '../support/folders.ts'
 import { openClient } from '../support/patient/client.ts'
 import { skipUnless } from '../support/peers.ts'
+import { applies } from '../support/platform.ts'
 import { samsaOn, succeeded } from '../unit/cli/support/daily.ts'
 import { PASSWORD, type Prometheus, readExample, startPrometheus } from './support/prometheus.ts'
 
@@ -21,9 +22,8 @@ let prometheus: Prometheus
 
 function mountSmallDisk(): boolean {
   const { status } = spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=64m', 'samsa', disk])
-  if (status !== 0) console.log('TOLD no small disk can be mounted here (root, Linux): not tested')
-  else process.prependListener('exit', () => spawnSync('umount', ['--lazy', disk]))
-  return status === 0
+  if (status === 0) process.prependListener('exit', () => spawnSync('umount', ['--lazy', disk]))
+  return applies(status === 0, 'mounting a small disk needs root on Linux')
 }
 
 function writeCertificate(days: number, otherKey?: string): void {

@@ -15,6 +15,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { applies } from '../../support/platform.ts'
 import { last, type Program, run, start } from './processes.ts'
 
 export type Host = {
@@ -94,8 +95,7 @@ export function hasHosts(): boolean {
     ip('netns', 'add', name).status === 0 &&
     ip('netns', 'exec', name, 'mount', '--bind', tmpdir(), '/var/lib').status === 0
   ip('netns', 'del', name)
-  if (!works) console.log('TOLD no network namespaces here (root, Linux, iproute2): not tested')
-  return works
+  return applies(works, 'test hosts need network namespaces: root on Linux, with iproute2')
 }
 
 const hub = `${prefix}${process.pid}-hub`

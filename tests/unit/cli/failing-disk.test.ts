@@ -8,6 +8,7 @@ import * as assert from 'uvu/assert'
 import { realSuite } from '../../real/support/real-suite.ts'
 import { eventually } from '../../support/hang.ts'
 import { Kafka } from '../../support/patient/kafkajs.ts'
+import { applies } from '../../support/platform.ts'
 import { createTopic, readAll } from '../testkit/cluster/support/clients.ts'
 import { lastWords, samsa, scratch, serving, toldOn, within } from './support/limited.ts'
 
@@ -50,8 +51,9 @@ function onVolume(options: string, ...command: string[]) {
 
 const hasVolumes =
   spawnSync('unshare', ['-rm', 'mount', '-t', 'tmpfs', 'none', tmpdir()]).status === 0
-if (!hasVolumes) console.log('TOLD no mount namespaces here: full and read-only disks not tested')
-const onVolumes = hasVolumes ? test : test.skip
+const onVolumes = applies(hasVolumes, 'full and read-only disks need mount namespaces')
+  ? test
+  : () => {}
 
 onVolumes('for a read-only disk, the message says how to correct it', async () => {
   const line = await lastWords(onVolume('ro', ...samsa(data, 1)))
