@@ -20,7 +20,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        os: [macos-latest, windows-latest, ubuntu-24.04-arm]
+        os: [ubuntu-latest, macos-latest, windows-latest, ubuntu-24.04-arm]
         node: ['20', latest]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 60
@@ -34,6 +34,8 @@ jobs:
           cache: npm
       - id: install
         run: npm ci
+      - run: npm run typecheck && npm run lint
+        if: ${{ matrix.os == 'ubuntu-latest' }}
       - run: npm run journey
       - run: npm test
         # Also after a failed journey, so that one run shows all that fails on a platform.

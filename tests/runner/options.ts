@@ -25,13 +25,13 @@ const USAGE_EXIT_CODE = 2
 /** Node's timers end at once if they are much longer. */
 const NUMBER_MAX = 1_000_000
 
-const DESCRIPTION = `Runs types, lint and the suites (tests/**/*.test.ts). Short suites of a folder share a process.
+const DESCRIPTION = `Runs the suites (tests/**/*.test.ts). Short suites of a folder share a process.
 The last line is "N passed, N failed".`
 
 const EXAMPLES = `
 Examples:
   $ npm test                      the short run, which needs only Node
-  $ npm test -- --ci              also other clients, Kafka, NATS, scenarios, mutants
+  $ npm test -- --ci              also types, lint, other clients, Kafka, NATS, scenarios, mutants
   $ npm run test:all              also repetitions on further runtimes and clients
   $ npm test -- quorum config/    suites of any run with one of these in their path
   $ npm test -- types lint        only these two checks

@@ -18,7 +18,7 @@ test('the whole run has every suite once, and with that all of the short run', (
 
 test('a new suite is in the short run, unless its folder is left to the whole run', () => {
   const files = ['tests/elsewhere/new.test.ts', 'tests/real/new.test.ts']
-  assert.equal(namesOf(files, { run: 'short' }), ['types', 'types of the page', 'lint', files[0]])
+  assert.equal(namesOf(files, { run: 'short' }), [files[0]])
   assert.equal(namesOf(files, { words: ['new'] }).sort(), files)
 })
 
@@ -26,6 +26,7 @@ test('CI has every suite but the known repetitions', () => {
   const files = suiteFiles()
   const inCi = namesOf(files, { run: 'ci', repeatsOnNode24: true })
   assert.not.match(inCi.join(), '(node 24)')
+  assert.equal(inCi.slice(0, 3), ['types', 'types of the page', 'lint'])
   for (const file of files)
     assert.ok(
       inCi.includes(file) ||

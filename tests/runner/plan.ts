@@ -34,7 +34,7 @@ const check = (name: string, program: string, ...args: string[]): Job => ({
   kind: 'check',
   name,
   command: [process.execPath, join(root, 'node_modules', program), ...args],
-  run: 'short',
+  run: 'ci',
   needs: 'core',
   seconds: 15,
 })
