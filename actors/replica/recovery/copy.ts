@@ -10,10 +10,10 @@ import { type Log, StorageError } from '../../ports/partition-log.ts'
 import { commonEnd } from '../follower/truncation.ts'
 import type { Assigned } from '../state/assignments.ts'
 import type { PortsOf } from '../state/ports.ts'
-import { hasNewLeader, type InspectPorts, mayTakeRecords } from './inspect.ts'
-import type { Source } from './offers.ts'
+import { positionOf, type Source } from './best-log.ts'
+import { hasNewLeader, type InspectPorts, localLog, mayTakeRecords } from './inspect.ts'
 import type { Peers } from './peers.ts'
-import { BYTES_MAX, endOf, type Longer } from './serve-replicas.ts'
+import { BYTES_MAX, type Longer } from './serve-replicas.ts'
 
 /** `isStopped` must also tell that the recovery of this replica has ended. */
 export type CopyPorts = InspectPorts & PortsOf<'log' | 'table' | 'isStopped'>
@@ -34,7 +34,8 @@ export async function copy(
 ): Promise<boolean> {
   const { log, store, isStopped } = ports
   const { topic, partition } = assigned
-  const from = endOf(store.get(assigned)).endOffset
+  const before = store.get(assigned)
+  const from = before === undefined ? 0 : positionOf(localLog(before)).endOffset
   let own: Log | undefined
   try {
     let mayDiverge = source.divergingEnd >= 0

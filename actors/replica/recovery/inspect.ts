@@ -3,8 +3,10 @@ import { conditionOf, type LogCondition } from '../../../machines/log-condition.
 import type { Role } from '../../../machines/replica-recovery.ts'
 import type { Log } from '../../ports/partition-log.ts'
 import type { Placement } from '../directories/placement.ts'
+import { endOfEpoch } from '../reading/read.ts'
 import { type Assigned, isAwaited, stateOf } from '../state/assignments.ts'
 import type { PortsOf } from '../state/ports.ts'
+import type { LocalLog } from './best-log.ts'
 
 export type InspectPorts = PortsOf<'nodeId' | 'store' | 'image' | 'settingsOf'> & {
   placement: Pick<Placement, 'isOnline' | 'waitsForDirectory'>
@@ -20,6 +22,23 @@ export function inspect({ nodeId, store, placement }: InspectPorts, of: Assigned
     lacksEnd: own?.isSuspect() === true,
   })
 }
+
+/** The epochs are looked up in the log itself, so use the result before the next await. */
+export const localLog = (own: Log, highWatermark = 0): LocalLog => ({
+  startOffset: own.startOffset(),
+  endOffset: own.endOffset(),
+  highWatermark,
+  latestEpoch: own.latestEpoch() ?? -1,
+  hasHole: own.hasHole === true,
+  isSuspect: own.isSuspect(),
+  epochAt: (offset) => own.epochAt(offset) ?? -1,
+  epochAtStop: (offset) => own.epochAtStop?.(offset) ?? own.epochAt(offset) ?? -1,
+  endOfEpoch: (epoch) => endOfEpoch(own, epoch),
+})
+
+/** The epoch rises when a partition loses its leader, but the metadata may still name that leader. */
+export const epochWithoutLeader = ({ state }: Assigned): number =>
+  state.leaderEpoch + (state.leader < 0 ? 0 : 1)
 
 /** The log itself shows a loss, whatever the metadata says. */
 export const lacksRecords = (own: Log | undefined): boolean =>

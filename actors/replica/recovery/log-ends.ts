@@ -1,6 +1,6 @@
 /**
- * Tells how the log of a partition without a leader ends on a broker, and which of several logs is the
- * best. It uses only Kafka's requests, so it also works over TCP, and with Kafka's brokers.
+ * Tells how the log of a partition without a leader ends on a broker. It uses only Kafka's requests,
+ * so it also works over TCP, and with Kafka's brokers.
  *
  * Source: Kafka's Partition.readRecords, which lets a follower tell where an epoch ends (KIP-392, 595).
  */
@@ -10,6 +10,7 @@ import { LONG_MAX, ZERO_UUID } from '../../../transport/protocol/schema.ts'
 import { Fetch } from '../../../transport/schemas/01-fetch.ts'
 import { ListOffsets } from '../../../transport/schemas/02-list-offsets.ts'
 import type { Divergence } from '../reading/read.ts'
+import type { KnownLog } from './best-log.ts'
 
 export type Ask = <A extends Api>(api: A, request: Request<A>) => Promise<Response<A>>
 export type Leaderless = { topic: string; topicId: string; partition: number; leaderEpoch: number }
@@ -91,26 +92,9 @@ export function epochAt({ epochs, startOffset }: LogEnd, offset: number): number
   return epochs.findLast(({ endOffset }) => offset < endOffset)?.epoch ?? -1
 }
 
-const latestEpoch = ({ epochs }: LogEnd): number => epochs[0]?.epoch ?? -1
-
-/** Whether a log lacks records that the other one knows to be committed, and that still count. */
-function lacksCommitted(log: LogEnd, other: LogEnd, leaderEpoch: number): boolean {
-  // The epoch has risen once more when the partition lost its leader.
-  const isOfLastLeader = latestEpoch(log) >= leaderEpoch - 1
-  const provedEpoch = isOfLastLeader ? latestEpoch(log) : epochAt(log, log.highWatermark - 1)
-  // An unclean election has given up the other log's records.
-  if (latestEpoch(other) >= 0 && provedEpoch > latestEpoch(other)) return false
-  const epochs = [log, other].map((each) => epochAt(each, other.highWatermark - 1))
-  return log.endOffset < other.highWatermark || (!epochs.includes(-1) && epochs[0] !== epochs[1])
-}
-
-/**
- * The log with the latest epoch, and the longest of these (KIP-966). But the records of an epoch may
- * never have been committed, so logs that lack committed records come last. The first of equal logs wins.
- */
-export function bestLog<L extends LogEnd>(logs: readonly L[], leaderEpoch: number): L | undefined {
-  const lacks = (log: L) => Number(logs.some((other) => lacksCommitted(log, other, leaderEpoch)))
-  return logs.toSorted(
-    (a, b) => lacks(a) - lacks(b) || latestEpoch(b) - latestEpoch(a) || b.endOffset - a.endOffset,
-  )[0]
-}
+/** The log as `best-log.ts` reads it. */
+export const knownLog = <L extends LogEnd>(log: L): L & KnownLog => ({
+  ...log,
+  latestEpoch: log.epochs[0]?.epoch ?? -1,
+  epochAt: (offset: number) => epochAt(log, offset),
+})

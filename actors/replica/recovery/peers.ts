@@ -11,18 +11,19 @@ import {
 } from '../../metadata/directory-ids.ts'
 import { provesLogs } from '../../metadata/features.ts'
 import type { BrokerState } from '../../metadata/image.ts'
-import type { Log } from '../../ports/partition-log.ts'
 import type { Assigned } from '../state/assignments.ts'
 import { createPartitionMap, type TopicIdPartition } from '../state/partition-map.ts'
 import type { PortsOf } from '../state/ports.ts'
 import { explainChangedLogs } from './advice.ts'
+import { type Position, positionOf } from './best-log.ts'
+import { epochWithoutLeader, localLog } from './inspect.ts'
 import { type Ask, type LogEnd, logEndOf } from './log-ends.ts'
-import { type AskedTopic, type Asking, BYTES_MAX, endOf, type Longer } from './serve-replicas.ts'
+import { type AskedTopic, BYTES_MAX, type Longer } from './serve-replicas.ts'
 
 type Ports = PortsOf<'link' | 'clock' | 'log' | 'store' | 'image' | 'isStopped'>
 
 /** `instead` asks about the log of a third replica, in place of this broker's. */
-export type Asked = Assigned & { instead?: Omit<Asking, 'leaderEpoch'> }
+export type Asked = Assigned & { instead?: Position }
 
 const OFFLINE = ['KAFKA_STORAGE_ERROR', 'REPLICA_NOT_AVAILABLE']
 const BYTES_MIN = 512
@@ -60,12 +61,6 @@ const afterAnswer = ({ bytes }: Limits, tookMs: number): Limits => ({
   timeoutMs: Math.min(TIMEOUT_MS_MAX, Math.max(TIMEOUT_MS, Math.ceil(2 * tookMs))),
 })
 
-const describe = (own: Log): Omit<Asking, 'leaderEpoch'> => ({
-  ...endOf(own),
-  latestEpoch: own.latestEpoch() ?? -1,
-  isEmptied: own.startOffset() > 0 && own.startOffset() === own.endOffset(),
-})
-
 function ask({ link, store }: Ports, brokerId: number, all: readonly Asked[], limits: Limits) {
   const byId = new Map<string, AskedTopic>()
   for (const of of all) {
@@ -76,11 +71,9 @@ function ask({ link, store }: Ports, brokerId: number, all: readonly Asked[], li
       byId.set(topicId, named)
     }
     const own = store.get(of)
-    const end = of.instead ?? (own && describe(own))
-    // The epoch that the partition has without its leader.
-    const leaderEpoch = of.state.leaderEpoch + (of.state.leader < 0 ? 0 : 1)
+    const end = of.instead ?? (own && positionOf(localLog(own)))
     if (end === undefined) named.empty.push(partition)
-    else named.partitions.push({ partition, ...end, leaderEpoch })
+    else named.partitions.push({ partition, ...end, leaderEpoch: epochWithoutLeader(of) })
   }
   const topics = [...byId.values()]
   const options = { timeoutMs: limits.timeoutMs, lane: 'bulk', mayLackInbox: true } as const

@@ -1,10 +1,12 @@
 /** The work that the recovery chart asks for. Each step answers with one event. */
-import type { Offer, Others, RecoveryEvent } from '../../../machines/replica-recovery.ts'
+import type { Others, RecoveryEvent } from '../../../machines/replica-recovery.ts'
 import { present } from '../../common/invariant.ts'
 import type { Log } from '../../ports/partition-log.ts'
 import type { Assigned } from '../state/assignments.ts'
+import { choose, NO_LOG, type Other, rivalsOf, type Source, unheardOf } from './best-log.ts'
 import { type CopyPorts, copy } from './copy.ts'
-import { fillsHole, isRival, offersFor, rivalsOf, type Source, usableOffers } from './offers.ts'
+import { knownLog } from './log-ends.ts'
+import { gather, offersFor, ownFacts } from './offers.ts'
 import type { Peers } from './peers.ts'
 
 /** The steps of a recovery keep their results here. */
@@ -29,10 +31,12 @@ export const steps = {
     const { assigned } = found
     const offered = found.offered ?? (await offersFor(ports, peers, [assigned])).get(assigned)
     found.offered = undefined
-    found.sources = await usableOffers(ports, peers, assigned, offered ?? [])
+    const { facts, answers } = await gather(ports, peers, assigned, offered ?? [])
     found.ends = await peers.logEnds(assigned)
-    found.waitsFor = withoutAnswer(peers, found)
-    const offer = offerOf(found.sources[0], ports.store.get(assigned))
+    found.withoutDirectory = peers.withoutDirectory(assigned)
+    const { sources, offer } = choose(facts, answers)
+    found.sources = sources
+    found.waitsFor = unheardOf(replicasOf(peers, found))
     return { type: 'answered', offer, ...othersOf(ports, found) }
   },
 
@@ -60,31 +64,31 @@ export const steps = {
   },
 
   async compare(ports, peers, found) {
-    const own = ports.store.get(found.assigned)
-    const isShort = own?.isSuspect() === true
-    const differing = isShort ? await rivalsOf(ports, peers, found.assigned, own) : []
-    // A log that was offered has been ranked below the one that was copied.
-    const rivals = differing.filter((id) => !found.sources.some(({ brokerId }) => brokerId === id))
-    for (const other of found.ends)
-      if (own && isRival(ports, other, own)) rivals.push(other.brokerId)
-    found.waitsFor = isShort ? withoutAnswer(peers, found) : []
+    const { assigned } = found
+    const own = ownFacts(ports, assigned)
+    const isShort = own?.isSuspect === true
+    // Each broker shows its log to an empty one.
+    const shown = await offersFor(ports, peers, isShort ? [{ ...assigned, instead: NO_LOG }] : [])
+    found.withoutDirectory = peers.withoutDirectory(assigned)
+    const replicas = replicasOf(peers, found, shown.get(assigned))
+    const rivals = own === undefined ? [] : rivalsOf(own, replicas)
+    found.waitsFor = isShort ? unheardOf(replicas) : []
     const others = othersOf(ports, found)
     if (others.haveAllAnswered) found.waitsFor = rivals
     return { type: 'compared', hasRival: rivals.length > 0, ...others }
   },
 } satisfies Record<string, Step>
 
-function offerOf(best: Source | undefined, own: Log | undefined): Offer {
-  if (best === undefined) return 'none'
-  if (fillsHole(best, own)) return 'fillsHole'
-  return best.divergingEnd >= 0 ? 'otherEnd' : 'longer'
-}
-
-function withoutAnswer(peers: Peers, found: Findings): number[] {
-  found.withoutDirectory = peers.withoutDirectory(found.assigned)
-  return found.assigned.state.replicas
-    .filter((id) => peers.isSilent(id) || found.withoutDirectory.includes(id))
-    .filter((id) => !found.ends.some(({ brokerId }) => brokerId === id))
+function replicasOf(peers: Peers, found: Findings, shown: readonly Source[] = []): Other[] {
+  return found.assigned.state.replicas.map((brokerId) => {
+    const isIts = (log: { brokerId: number }) => log.brokerId === brokerId
+    const end = found.ends.find(isIts)
+    if (end !== undefined) return { brokerId, is: 'notCopyable', log: knownLog(end) }
+    if (peers.isSilent(brokerId) || found.withoutDirectory.includes(brokerId))
+      return { brokerId, is: 'unheard' }
+    const log = found.sources.some(isIts) ? undefined : shown.find(isIts)
+    return log === undefined ? { brokerId, is: 'settled' } : { brokerId, is: 'notOffered', log }
+  })
 }
 
 const othersOf = (ports: CopyPorts, { assigned, waitsFor }: Findings): Others => ({

@@ -1,9 +1,10 @@
 /** Compares the logs of the partitions without a leader, and plans their elections. */
 import { portionsOf, sortedBy } from '../../../actors/common/lists.ts'
+import { bestLog } from '../../../actors/replica/recovery/best-log.ts'
 import {
   type Ask,
-  bestLog,
   epochAt,
+  knownLog,
   type Leaderless,
   type LogEnd,
   logEndOf,
@@ -89,7 +90,8 @@ export async function planElections(
         error ??= log?.error
       } else candidates.push({ broker, lastEpoch: epochAt(log, log.endOffset - 1), ...log })
     }
-    const best = bestLog(candidates, of.leaderEpoch)
+    const winner = bestLog(candidates.map(knownLog), of.leaderEpoch)
+    const best = candidates.find(({ broker }) => broker === winner?.broker)
     const planned = { ...of, removing: move?.removingReplicas ?? [], candidates, absent, best }
     if (best === undefined) error ??= 'each of its replicas is down or offline'
     // Samsa's controller elects a replica that is still being added last, whatever the order.

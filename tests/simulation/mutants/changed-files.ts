@@ -4,6 +4,7 @@ import { instead, type Mutant, restless } from './mutant.ts'
 const asking = 'actors/replica/recovery/peers.ts'
 const working = 'actors/replica/recovery/steps.ts'
 const offering = 'actors/replica/recovery/serve-replicas.ts'
+const choosing = 'actors/replica/recovery/best-log.ts'
 const lastReplica = { scenario: 'last-replica-copies-missing-records' }
 const onlyTheLastWaits = instead(
   'actors/replica/directories/placement.ts',
@@ -42,7 +43,7 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'the last replica copies no missing records',
     rules: ['P2'],
-    patches: instead(offering, 'continues', '() => false'),
+    patches: instead(choosing, 'continues', '() => false'),
     run: lastReplica,
   },
   {
@@ -90,14 +91,14 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'the last replica keeps records that a later leader has replaced',
     rules: ['P27', 'P2', 'P10'],
-    patches: instead(offering, 'replaces', '() => false'),
+    patches: instead(choosing, 'replaces', '() => false'),
     run: { scenario: 'old-copy-ends-in-truncated-records' },
   },
   {
     name: 'the last replica asks only once, although it drops an outdated end',
     rules: ['P2', 'P3', 'P10', 'scenario: all replicas are in the ISR'],
     patches: instead(
-      working,
+      choosing,
       'offerOf',
       "(best, own) => original(best, own).replace('otherEnd', 'longer')",
     ),
@@ -106,11 +107,7 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'a log with a hole makes way for any other log',
     rules: ['S22', 'P2', 'P3', 'P10'],
-    patches: instead(
-      'actors/replica/recovery/offers.ts',
-      'withCommitted',
-      'async (_, __, ___, offers) => offers',
-    ),
+    patches: instead(choosing, 'mayReplaceHole', '() => true'),
     run: { scenario: 'hole-meets-a-later-uncommitted-epoch' },
   },
   {
@@ -181,7 +178,7 @@ export const changedFileMutants: Mutant[] = [
     name: 'an old copy keeps its end before the log start of its source',
     rules: ['P4'],
     patches: instead(
-      offering,
+      choosing,
       'continues',
       '(own, other, isDeleted) => original(own, other, isDeleted) || isDeleted',
     ),
@@ -190,7 +187,7 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'a log that has begun anew is offered no records',
     rules: ['P2', 'P3'],
-    patches: instead(asking, 'describe', '(own) => ({ ...original(own), isEmptied: false })'),
+    patches: instead(choosing, 'positionOf', '(own) => ({ ...original(own), isEmptied: false })'),
     run: { scenario: 'emptied-log-has-no-epochs' },
   },
   {
@@ -203,7 +200,7 @@ export const changedFileMutants: Mutant[] = [
     name: 'a source trusts where its epochs begin after a compaction',
     rules: ['P10'],
     patches: instead(
-      offering,
+      choosing,
       'continues',
       '(own, end, isDeleted) => original(own, end, isDeleted) && own.epochAt(end.endOffset - 1) === end.lastEpoch',
     ),
@@ -213,9 +210,9 @@ export const changedFileMutants: Mutant[] = [
     name: 'the last replica gives way to uncommitted records of a later epoch',
     rules: ['P27', 'P2', 'P3'],
     patches: instead(
-      offering,
+      choosing,
       'replaces',
-      '(own, _, other) => original(own, own.endOffset(), other)',
+      '(own, other) => original({ ...own, highWatermark: own.endOffset }, other)',
     ),
     run: { scenario: 'later-epoch-was-never-committed' },
   },
@@ -234,7 +231,7 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'the last replica leads with files that an operator has changed',
     rules: ['P2', 'P3', 'P10'],
-    patches: instead(offering, 'continues', '() => false'),
+    patches: instead(choosing, 'continues', '() => false'),
     run: withChangedFiles,
   },
   {
@@ -268,26 +265,26 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'a short log leads although another one differs from it',
     rules: ['S22'],
-    patches: instead('actors/replica/recovery/offers.ts', 'rivalsOf', 'async () => []'),
+    patches: instead(choosing, 'rivalsOf', '() => []'),
     run: { scenario: 'short-log-differs-from-a-later-one' },
   },
   {
     name: 'a damaged replica leads over TCP although another log is longer',
     rules: ['S22', 'P2', 'P3'],
-    patches: instead('actors/replica/recovery/offers.ts', 'isRival', '() => false'),
+    patches: instead(choosing, 'isRival', '() => false'),
     run: { scenario: 'longer-log-is-elected-over-tcp' },
   },
   {
     name: 'a damaged replica waits over TCP for a shorter log',
     rules: ['S27'],
-    patches: instead('actors/replica/recovery/offers.ts', 'isRival', '() => true'),
+    patches: instead(choosing, 'isRival', '() => true'),
     run: { scenario: 'short-log-is-the-best-over-tcp' },
   },
   {
     name: 'samsa elect takes the longest log, whatever its epoch',
     rules: ['S28', 'P2'],
     patches: instead(
-      'actors/replica/recovery/log-ends.ts',
+      choosing,
       'bestLog',
       '(logs) => logs.toSorted((a, b) => b.endOffset - a.endOffset)[0]',
     ),

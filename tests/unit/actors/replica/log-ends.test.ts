@@ -1,7 +1,8 @@
 /** Which of several logs is the best, by their epochs and high watermarks. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { bestLog } from '../../../../actors/replica/recovery/log-ends.ts'
+import { bestLog } from '../../../../actors/replica/recovery/best-log.ts'
+import { knownLog } from '../../../../actors/replica/recovery/log-ends.ts'
 
 const test = suite('the best log')
 
@@ -21,7 +22,7 @@ function log(name: string, ends: Record<number, number>, highWatermark: number, 
 
 function requireBest(leaderEpoch: number, ...logs: ReturnType<typeof log>[]) {
   for (const order of [logs, logs.toReversed()])
-    assert.is(bestLog(order, leaderEpoch)?.name, 'best')
+    assert.is(bestLog(order.map(knownLog), leaderEpoch)?.name, 'best')
 }
 
 test('in one epoch, the longest log wins', () => {
@@ -50,6 +51,11 @@ test('a log that began anew and has no epochs beats one that ends before its sta
 
 test('a log that has deleted its committed records is not taken for another one', () => {
   requireBest(9, log('shorter', { 2: 5 }, 4, 4), log('best', { 1: 4, 2: 10 }, 4))
+})
+
+test('records that an unclean election gave up do not count against the longest later log', () => {
+  const [outdated, shorter] = [log('outdated', { 0: 8 }, 8), log('shorter', { 0: 5, 1: 6 }, 6)]
+  requireBest(9, outdated, shorter, log('best', { 0: 5, 1: 7 }, 5))
 })
 
 test.run()

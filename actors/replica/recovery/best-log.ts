@@ -1,0 +1,348 @@
+/**
+ * Decides which log wins when a partition has no leader (P27). The broker that asks, the brokers that
+ * answer and `samsa elect` gather the facts, and then call this module, which does no I/O.
+ *
+ * As an example, broker 1 has lost its log, and finds these two. Each record shows its leader epoch,
+ * and `|` is the high watermark:
+ *
+ *     offset     0   1   2   3
+ *     broker 2   0   0   0 |
+ *     broker 3   0 | 1   1   1
+ *
+ * Broker 3 has the later epoch and the longer log. But broker 2 knows that its offset 2 is committed,
+ * and broker 3 has another record there. So nobody fetched what broker 3 wrote in epoch 1, and a leader
+ * of epoch 2 committed the older records without writing any. Broker 2 wins.
+ *
+ * If both high watermarks were 1, either end might be committed. Broker 3 would win by its epoch, which
+ * is only a guess. It is a proof if epoch 1 had the last leader, since no later one can have undone it.
+ *
+ * The rules rest on three arguments:
+ *
+ * 1. An epoch has one leader. So two logs with the same epoch at an offset are equal up to it (KIP-101).
+ * 2. A high watermark may lag. It proves that the records below it are committed, and nothing else.
+ * 3. A leader begins with all committed records that still count. So once its log can no longer be
+ *    undone, the records of earlier epochs that it lacks are outdated (Raft §5.4.2).
+ *
+ * An unknown epoch is -1. `machines/replica-recovery.ts` turns the results into work or a wait.
+ */
+import { match } from 'ts-pattern'
+import type { Offer } from '../../../machines/replica-recovery.ts'
+import { invariant, present } from '../../common/invariant.ts'
+import type { Divergence } from '../reading/read.ts'
+
+/** `lastEpoch` is the epoch of the record before `endOffset`. */
+type End = { endOffset: number; lastEpoch: number }
+
+/** A place in a log. `latestEpoch` is the newest epoch known of that log, even one without records. */
+type Mark = End & { latestEpoch: number }
+
+/** The end of the log that asks. It `isEmptied` if it has no records, although it ends above 0. */
+export type Position = Mark & { isEmptied: boolean }
+
+/** `leaderEpoch` is always the epoch that the partition has without its leader. */
+export type Asking = Position & { leaderEpoch: number }
+
+/** A log whose epochs can be looked up. */
+export type KnownLog = {
+  startOffset: number
+  endOffset: number
+  /** It comes from a checkpoint, so it may be above the end of a damaged log. */
+  highWatermark: number
+  latestEpoch: number
+  epochAt(offset: number): number
+}
+
+/** A log on this broker. `Log` explains the fields. */
+export type LocalLog = KnownLog & {
+  hasHole: boolean
+  isSuspect: boolean
+  epochAtStop(offset: number): number
+  endOfEpoch(epoch: number): Divergence
+}
+
+/** A broker's answer. If `divergingEnd` is not -1, the log that asks must first drop its end. */
+export type Offered = End & {
+  startOffset: number
+  committedEnd: number
+  committedEpoch: number
+  divergingEpoch: number
+  divergingEnd: number
+}
+
+export type Source = Offered & { brokerId: number }
+
+export const NO_LOG: Position = { endOffset: 0, lastEpoch: -1, latestEpoch: -1, isEmptied: false }
+
+// The ranking
+
+/** All that the ranking needs of a log. */
+type Summary = Mark & { committed: Mark }
+
+/** Looks up whether a log that goes on in a later epoch has the record before the mark. */
+type Passes<L> = (log: L, mark: Mark) => boolean
+
+function summaryOf({ endOffset, highWatermark, latestEpoch, epochAt }: KnownLog): Summary {
+  const end = Math.min(highWatermark, endOffset)
+  const committed = { endOffset: end, lastEpoch: epochAt(end - 1), latestEpoch }
+  return { endOffset, lastEpoch: epochAt(endOffset - 1), latestEpoch, committed }
+}
+
+/**
+ * The latest epoch of a log that no leader can have undone (argument 3): it has a committed record, or
+ * it had the last leader. The partition's epoch has risen once more when it lost that leader.
+ */
+const provedEpoch = (epoch: number, committedEpoch: number, leaderEpoch: number): number =>
+  epoch >= leaderEpoch - 1 ? epoch : committedEpoch
+
+/**
+ * The high watermarks that the winner should reach. One does not count if another log has proved a
+ * later epoch: that log has the same records, or an unclean election has given them up.
+ */
+function marksOf(logs: readonly Summary[], leaderEpoch: number): Mark[] {
+  const isOutdated = ({ latestEpoch }: Mark) =>
+    latestEpoch >= 0 &&
+    logs.some(
+      (by) => provedEpoch(by.latestEpoch, by.committed.lastEpoch, leaderEpoch) > latestEpoch,
+    )
+  return logs.map(({ committed }) => committed).filter((mark) => !isOutdated(mark))
+}
+
+/** Whether a log has the records below a mark, or undefined if its end does not show that. */
+function reaches({ endOffset, lastEpoch }: End, mark: Mark): boolean | undefined {
+  if (endOffset < mark.endOffset) return false
+  // Deleted records have no epoch, so only the offsets can be compared.
+  if (lastEpoch < 0 || mark.lastEpoch < 0) return true
+  if (lastEpoch < mark.lastEpoch) return false
+  // If both logs have this epoch, one is the beginning of the other (argument 1).
+  return lastEpoch === mark.lastEpoch || lastEpoch === mark.latestEpoch ? true : undefined
+}
+
+/** A later leader has usually replaced the end of an earlier one, however long that is (KIP-966). */
+const latestFirst = (a: Mark, b: Mark): number =>
+  b.latestEpoch - a.latestEpoch || b.endOffset - a.endOffset
+
+/** A mark is a proof and an epoch is a guess, so the marks decide first. Equal logs keep their order. */
+function rank<L extends Summary>(logs: readonly L[], marks: Mark[], passes: Passes<L>): L[] {
+  const lacks = (log: L) => Number(!marks.every((mark) => reaches(log, mark) ?? passes(log, mark)))
+  return logs.toSorted((a, b) => lacks(a) - lacks(b) || latestFirst(a, b))
+}
+
+/** The choice of `samsa elect`, which knows the epochs of each log. */
+export function bestLog<L extends KnownLog>(
+  logs: readonly L[],
+  leaderEpoch: number,
+): L | undefined {
+  const all = logs.map((log) => ({ log, ...summaryOf(log) }))
+  const passes: Passes<{ log: L }> = ({ log }, { endOffset, lastEpoch }) =>
+    [-1, lastEpoch].includes(log.epochAt(endOffset - 1))
+  return rank(all, marksOf(all, leaderEpoch), passes)[0]?.log
+}
+
+// The broker that answers
+
+/** @returns undefined if this log neither continues the other one, nor proves its end outdated */
+export function answerTo(own: LocalLog, other: Asking): Offered | undefined {
+  // A copy of this log would hide the hole.
+  if (own.hasHole) return undefined
+  const isDeleted = hasOnlyDeleted(own, other)
+  if (continues(own, other, isDeleted)) return offered(own, -1, -1)
+  if (!isDeleted && !replaces(own, other)) return undefined
+  const { epoch, endOffset } = own.endOfEpoch(other.lastEpoch)
+  return offered(own, epoch, isDeleted ? Math.min(endOffset, own.startOffset) : endOffset)
+}
+
+function offered(own: LocalLog, divergingEpoch: number, divergingEnd: number): Offered {
+  invariant(!own.hasHole, 'P27: a log with a hole is not offered')
+  const { endOffset, lastEpoch, committed } = summaryOf(own)
+  return {
+    startOffset: own.startOffset,
+    endOffset,
+    lastEpoch,
+    committedEnd: committed.endOffset,
+    committedEpoch: committed.lastEpoch,
+    divergingEpoch,
+    divergingEnd,
+  }
+}
+
+/** Whether the other log is the beginning of this one (argument 1). It then loses nothing by a copy. */
+function continues(own: LocalLog, other: Asking, isDeleted: boolean): boolean {
+  const { endOffset, lastEpoch } = other
+  if (own.endOffset <= endOffset) return false
+  // A log that has begun anew has nothing to compare, and nothing to lose.
+  if (endOffset === 0 || (other.isEmptied && lastEpoch < 0)) return true
+  if (endOffset < own.startOffset) return isDeleted
+  if (lastEpoch < 0 || hasForgotten(own, lastEpoch)) return false
+  // A log that was copied after a compaction does not know where its epochs began.
+  const known = own.endOfEpoch(lastEpoch)
+  return known.epoch === lastEpoch && known.endOffset >= endOffset
+}
+
+/** Whether the log has lost its beginning, and knows only later epochs. */
+const hasForgotten = (own: LocalLog, epoch: number): boolean =>
+  own.startOffset > 0 && own.epochAt(own.endOfEpoch(epoch).endOffset - 1) < 0
+
+/**
+ * Whether the other log ends among the records that this one has deleted or compacted, so that nobody
+ * needs it. If it has a later epoch there, an unclean election has let it go on, and it still counts.
+ */
+function hasOnlyDeleted(own: LocalLog, { endOffset, lastEpoch }: End): boolean {
+  if (own.endOffset <= endOffset) return false
+  if (endOffset > own.startOffset) {
+    const endsInFirstGap = own.epochAt(endOffset - 1) < 0
+    return lastEpoch >= 0 && endsInFirstGap && hasForgotten(own, lastEpoch)
+  }
+  const firstEpoch = own.epochAt(own.startOffset)
+  return lastEpoch <= (firstEpoch < 0 ? own.latestEpoch : firstEpoch)
+}
+
+/**
+ * Whether this log proves that the end of the other one is outdated (argument 3). The other replica may
+ * have been elected uncleanly and have written nothing, so its latest epoch counts, not its last record.
+ */
+function replaces(own: LocalLog, other: Asking): boolean {
+  if (other.lastEpoch < 0 || other.leaderEpoch < 0) return false
+  const { lastEpoch, committed } = summaryOf(own)
+  return provedEpoch(lastEpoch, committed.lastEpoch, other.leaderEpoch) > other.latestEpoch
+}
+
+// The broker that asks
+
+/** A log with a hole asks as an empty one, since it needs the whole log of another replica. */
+export function positionOf(own: LocalLog): Position {
+  const endOffset = own.hasHole ? 0 : own.endOffset
+  const isEmptied = own.startOffset > 0 && own.startOffset === own.endOffset
+  return {
+    endOffset,
+    lastEpoch: own.epochAt(endOffset - 1),
+    latestEpoch: own.latestEpoch,
+    isEmptied,
+  }
+}
+
+/** The log that asks, as plain data that stays the same while the broker waits for answers. */
+export type Own = End & { hasHole: boolean; isSuspect: boolean; committed: Mark }
+
+export function ownOf(log: LocalLog, minIsr: number): Own {
+  const { endOffset, hasHole, isSuspect } = log
+  // The files of a log with a hole may be an old copy, with other records at the same offsets.
+  const epochAt = hasHole ? log.epochAtStop : log.epochAt
+  // Without a checkpoint, any record may be one that only this replica has acknowledged.
+  const end = log.highWatermark || (minIsr < 2 ? endOffset : 0)
+  const committed = { endOffset: end, lastEpoch: epochAt(end - 1), latestEpoch: epochAt(end - 1) }
+  return { endOffset, lastEpoch: epochAt(endOffset - 1), hasHole, isSuspect, committed }
+}
+
+export type Facts = {
+  own: Own | undefined
+  offers: readonly Source[]
+  leaderEpoch: number
+  mayElectUncleanly: boolean
+}
+
+/** An offer shows only two epochs of its log. For others, ask its broker as a log that ends at `mark`. */
+export type Question = { brokerId: number; mark: Mark }
+export type Answer = Question & { isOffered: boolean }
+
+/** The offers as the ranking sees them. They do not tell of an epoch without records. */
+const summariesOf = ({ offers }: Facts) =>
+  offers.map((source) => {
+    const { endOffset, lastEpoch, committedEpoch } = source
+    // Without its epoch, a high watermark may date from before an unclean election.
+    const end = committedEpoch < 0 ? 0 : source.committedEnd
+    const committed = { endOffset: end, lastEpoch: committedEpoch, latestEpoch: lastEpoch }
+    return { source, endOffset, lastEpoch, latestEpoch: lastEpoch, committed }
+  })
+
+/** If the topic allows unclean elections, any later leader may have given up committed records. */
+const marksFor = (facts: Facts, logs: readonly Summary[]): Mark[] =>
+  facts.mayElectUncleanly ? [] : marksOf(logs, facts.leaderEpoch)
+
+/** The questions whose answers `choose` needs. Logs that end in one epoch raise none about each other. */
+export function questionsOf(facts: Facts): Question[] {
+  const marks = marksFor(facts, summariesOf(facts))
+  if (facts.own?.hasHole) marks.push(facts.own.committed)
+  return facts.offers.flatMap((log) =>
+    marks
+      .filter((mark) => reaches(log, mark) === undefined)
+      .map((mark) => ({ brokerId: log.brokerId, mark })),
+  )
+}
+
+const isSameMark = (a: Mark, b: Mark): boolean =>
+  a.endOffset === b.endOffset && a.lastEpoch === b.lastEpoch && a.latestEpoch === b.latestEpoch
+
+/** @returns the logs to copy, the best one first, and what that one means for the log that asks */
+export function choose(facts: Facts, answers: readonly Answer[]) {
+  const passes: Passes<Source> = ({ brokerId }, mark) =>
+    present(
+      answers.find((each) => each.brokerId === brokerId && isSameMark(each.mark, mark)),
+      'P27: each question is asked before a log is chosen',
+    ).isOffered
+  const logs = summariesOf(facts)
+  const sources = rank(logs, marksFor(facts, logs), ({ source }, mark) => passes(source, mark))
+    .map(({ source }) => source)
+    .filter((source) => !facts.own?.hasHole || mayReplaceHole(source, facts.own, passes))
+  return { sources, offer: offerOf(sources[0], facts.own) }
+}
+
+/** A log with a hole is set aside as a whole, so the other one must have its committed records. */
+function mayReplaceHole<L extends End>(other: L, own: Own, passes: Passes<L>): boolean {
+  invariant(own.hasHole, 'P27: only a log with a hole is replaced as a whole')
+  if (other.lastEpoch < own.committed.lastEpoch) return false
+  return reaches(other, own.committed) ?? passes(other, own.committed)
+}
+
+function offerOf(best: Source | undefined, own: Own | undefined): Offer {
+  if (best === undefined) return 'none'
+  if (own !== undefined && fillsHole(best, own)) return 'fillsHole'
+  return best.divergingEnd >= 0 ? 'otherEnd' : 'longer'
+}
+
+/** If only its middle is missing, a whole log with the same end has all that it had (argument 1). */
+const fillsHole = (other: End, own: Own): boolean =>
+  own.hasHole &&
+  !own.isSuspect &&
+  own.lastEpoch >= 0 &&
+  other.endOffset === own.endOffset &&
+  other.lastEpoch === own.lastEpoch
+
+// The brokers to wait for
+
+/** The state of another replica, as far as the broker that asks knows it. */
+export type Other = { brokerId: number } & (
+  | { is: 'unheard' } // its broker is silent, or its log directory is offline
+  | { is: 'settled' } // its log was ranked, or it has shown none
+  | { is: 'notOffered'; log: Offered } // it offers its log only to an empty one
+  | { is: 'notCopyable'; log: KnownLog } // its broker answers only Kafka's requests
+)
+
+/** Any of these replicas may have the records that a damaged log has lost. */
+export const unheardOf = (others: readonly Other[]): number[] =>
+  others.filter(({ is }) => is === 'unheard').map(({ brokerId }) => brokerId)
+
+/** The replicas that may have lost records, but cannot be copied. Only the operator can choose them. */
+export function rivalsOf(own: Own, others: readonly Other[]): number[] {
+  const rivals = others.filter((other) =>
+    match(other)
+      .with({ is: 'settled' }, { is: 'unheard' }, () => false)
+      .with({ is: 'notOffered' }, ({ log }) => mayHaveMore(log, log.committedEnd, own))
+      .with({ is: 'notCopyable' }, ({ log }) => isRival(summaryOf(log), own))
+      .exhaustive(),
+  )
+  return rivals.map(({ brokerId }) => brokerId)
+}
+
+/** The broker of this log cannot answer a question, so a doubt counts in its favour. */
+function isRival(log: Summary, own: Own): boolean {
+  if (!own.hasHole) return mayHaveMore(log, log.committed.endOffset, own)
+  return log.endOffset > 0 && mayReplaceHole(log, own, () => true)
+}
+
+/** A later epoch may be committed. The end of an earlier one counts only as far as that is proved. */
+function mayHaveMore(other: End, committedEnd: number, own: End): boolean {
+  const isOlder = other.lastEpoch >= 0 && other.lastEpoch < own.lastEpoch
+  return (
+    other.lastEpoch > own.lastEpoch || (isOlder ? committedEnd : other.endOffset) > own.endOffset
+  )
+}
