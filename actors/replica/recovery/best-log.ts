@@ -87,25 +87,28 @@ function summaryOf({ endOffset, highWatermark, latestEpoch, epochAt }: KnownLog)
   return { endOffset, lastEpoch: epochAt(endOffset - 1), latestEpoch, committed }
 }
 
-/**
- * The latest epoch of a log that no leader can have undone (argument 3): it has a committed record, or
- * it had the last leader. The partition's epoch has risen once more when it lost that leader.
- */
+/** The partition's epoch has risen once more when it lost its leader. */
+const isOfLastLeader = (epoch: number, leaderEpoch: number): boolean => epoch >= leaderEpoch - 1
+
+/** No leader can have undone an epoch that is the last one, or has a committed record (argument 3). */
 const provedEpoch = (epoch: number, committedEpoch: number, leaderEpoch: number): number =>
-  epoch >= leaderEpoch - 1 ? epoch : committedEpoch
+  isOfLastLeader(epoch, leaderEpoch) ? epoch : committedEpoch
 
 /**
- * The high watermarks that the winner should reach. One does not count if another log has proved a
- * later epoch: that log has the same records, or an unclean election has given them up.
+ * A mark does not count if another log has proved a later epoch. That log has the committed records
+ * below the mark, or an unclean election has given them up.
  */
-function marksOf(logs: readonly Summary[], leaderEpoch: number): Mark[] {
-  const isOutdated = ({ latestEpoch }: Mark) =>
-    latestEpoch >= 0 &&
-    logs.some(
-      (by) => provedEpoch(by.latestEpoch, by.committed.lastEpoch, leaderEpoch) > latestEpoch,
-    )
-  return logs.map(({ committed }) => committed).filter((mark) => !isOutdated(mark))
-}
+const isOutdated = (
+  { latestEpoch }: Mark,
+  logs: readonly Summary[],
+  leaderEpoch: number,
+): boolean =>
+  latestEpoch >= 0 &&
+  logs.some((by) => provedEpoch(by.latestEpoch, by.committed.lastEpoch, leaderEpoch) > latestEpoch)
+
+/** The high watermarks that the winner should reach (argument 2). */
+const marksOf = (logs: readonly Summary[], leaderEpoch: number): Mark[] =>
+  logs.map(({ committed }) => committed).filter((mark) => !isOutdated(mark, logs, leaderEpoch))
 
 /** Whether a log has the records below a mark, or undefined if its end does not show that. */
 function reaches({ endOffset, lastEpoch }: End, mark: Mark): boolean | undefined {
@@ -121,11 +124,25 @@ function reaches({ endOffset, lastEpoch }: End, mark: Mark): boolean | undefined
 const latestFirst = (a: Mark, b: Mark): number =>
   b.latestEpoch - a.latestEpoch || b.endOffset - a.endOffset
 
-/** A mark is a proof and an epoch is a guess, so the marks decide first. Equal logs keep their order. */
-function rank<L extends Summary>(logs: readonly L[], marks: Mark[], passes: Passes<L>): L[] {
-  const lacks = (log: L) => Number(!marks.every((mark) => reaches(log, mark) ?? passes(log, mark)))
-  return logs.toSorted((a, b) => lacks(a) - lacks(b) || latestFirst(a, b))
+/**
+ * An epoch alone is a guess, so it decides only between logs that meet the same goals. Equal logs keep
+ * their order.
+ *
+ * @param goals lists of marks to reach, the most important list first
+ */
+function rank<L extends Summary>(logs: readonly L[], goals: Mark[][], passes: Passes<L>): L[] {
+  const meets = (log: L, marks: Mark[]) =>
+    marks.every((mark) => reaches(log, mark) ?? passes(log, mark))
+  return logs.toSorted((a, b) => {
+    const deciding = goals.find((marks) => meets(a, marks) !== meets(b, marks))
+    if (deciding === undefined) return latestFirst(a, b)
+    return meets(a, deciding) ? -1 : 1
+  })
 }
+
+/** A log that has deleted the record before the mark had it, since only committed ones are deleted. */
+const agreesWith = (log: KnownLog, { endOffset, lastEpoch }: End): boolean =>
+  lastEpoch < 0 || [-1, lastEpoch].includes(log.epochAt(endOffset - 1))
 
 /** The choice of `samsa elect`, which knows the epochs of each log. */
 export function bestLog<L extends KnownLog>(
@@ -133,10 +150,19 @@ export function bestLog<L extends KnownLog>(
   leaderEpoch: number,
 ): L | undefined {
   const all = logs.map((log) => ({ log, ...summaryOf(log) }))
-  const passes: Passes<{ log: L }> = ({ log }, { endOffset, lastEpoch }) =>
-    [-1, lastEpoch].includes(log.epochAt(endOffset - 1))
-  return rank(all, marksOf(all, leaderEpoch), passes)[0]?.log
+  const ranked = rank(all, [marksOf(all, leaderEpoch)], ({ log }, mark) => agreesWith(log, mark))
+  // An epoch without records can put a log before one that has all its records and more. A later
+  // leader may have committed those, so the longer log wins, unless there was no later leader.
+  let [best] = ranked
+  for (const next of ranked)
+    if (best && !isOfLastLeader(best.latestEpoch, leaderEpoch) && extendsLog(next.log, best))
+      best = next
+  return best?.log
 }
+
+const extendsLog = (log: KnownLog, { endOffset, lastEpoch }: End): boolean =>
+  log.endOffset > endOffset &&
+  (endOffset === 0 || (lastEpoch >= 0 && log.epochAt(endOffset - 1) === lastEpoch))
 
 // The broker that answers
 
@@ -254,13 +280,23 @@ const summariesOf = ({ offers }: Facts) =>
     return { source, endOffset, lastEpoch, latestEpoch: lastEpoch, committed }
   })
 
+/**
+ * A log with a hole asks as an empty one, so it also gets offers that differ from its end. It is the
+ * last replica's, so that end counts as it would without the hole: until a later epoch is proved.
+ */
+function endToKeep({ own, leaderEpoch }: Facts, logs: readonly Summary[]): Mark[] {
+  if (!own?.hasHole || own.isSuspect || own.lastEpoch < 0) return []
+  const end = { endOffset: own.endOffset, lastEpoch: own.lastEpoch, latestEpoch: own.lastEpoch }
+  return isOutdated(end, logs, leaderEpoch) ? [] : [end]
+}
+
 /** If the topic allows unclean elections, any later leader may have given up committed records. */
-const marksFor = (facts: Facts, logs: readonly Summary[]): Mark[] =>
-  facts.mayElectUncleanly ? [] : marksOf(logs, facts.leaderEpoch)
+const goalsOf = (facts: Facts, logs: readonly Summary[]): Mark[][] =>
+  facts.mayElectUncleanly ? [] : [marksOf(logs, facts.leaderEpoch), endToKeep(facts, logs)]
 
 /** The questions whose answers `choose` needs. Logs that end in one epoch raise none about each other. */
 export function questionsOf(facts: Facts): Question[] {
-  const marks = marksFor(facts, summariesOf(facts))
+  const marks = goalsOf(facts, summariesOf(facts)).flat()
   if (facts.own?.hasHole) marks.push(facts.own.committed)
   return facts.offers.flatMap((log) =>
     marks
@@ -280,7 +316,7 @@ export function choose(facts: Facts, answers: readonly Answer[]) {
       'P27: each question is asked before a log is chosen',
     ).isOffered
   const logs = summariesOf(facts)
-  const sources = rank(logs, marksFor(facts, logs), ({ source }, mark) => passes(source, mark))
+  const sources = rank(logs, goalsOf(facts, logs), ({ source }, mark) => passes(source, mark))
     .map(({ source }) => source)
     .filter((source) => !facts.own?.hasHole || mayReplaceHole(source, facts.own, passes))
   return { sources, offer: offerOf(sources[0], facts.own) }
@@ -322,16 +358,36 @@ export const unheardOf = (others: readonly Other[]): number[] =>
   others.filter(({ is }) => is === 'unheard').map(({ brokerId }) => brokerId)
 
 /** The replicas that may have lost records, but cannot be copied. Only the operator can choose them. */
-export function rivalsOf(own: Own, others: readonly Other[]): number[] {
+export function rivalsOf(
+  local: LocalLog,
+  others: readonly Other[],
+  { minIsr, leaderEpoch }: { minIsr: number; leaderEpoch: number },
+): number[] {
+  const own = ownOf(local, minIsr)
+  const counts = (log: Summary) => isRival(log, own) || disputes(log.committed, local, leaderEpoch)
   const rivals = others.filter((other) =>
     match(other)
       .with({ is: 'settled' }, { is: 'unheard' }, () => false)
-      .with({ is: 'notOffered' }, ({ log }) => mayHaveMore(log, log.committedEnd, own))
-      .with({ is: 'notCopyable' }, ({ log }) => isRival(summaryOf(log), own))
+      .with({ is: 'notOffered' }, ({ log }) => {
+        const committed = { endOffset: log.committedEnd, lastEpoch: log.committedEpoch }
+        return (
+          mayHaveMore(log, log.committedEnd, summaryOf(local)) ||
+          disputes(committed, local, leaderEpoch)
+        )
+      })
+      .with({ is: 'notCopyable' }, ({ log }) => counts(summaryOf(log)))
       .exhaustive(),
   )
   return rivals.map(({ brokerId }) => brokerId)
 }
+
+/**
+ * Whether another replica has a committed record where this short log has a different one. Either this
+ * log is an old copy, or an unclean election gave that record up. Its own high watermark cannot tell
+ * which, because the checkpoint is not in the log's folder, and may be newer than a copy.
+ */
+const disputes = (committed: End, own: LocalLog, leaderEpoch: number): boolean =>
+  own.isSuspect && !isOfLastLeader(own.latestEpoch, leaderEpoch) && !agreesWith(own, committed)
 
 /** The broker of this log cannot answer a question, so a doubt counts in its favour. */
 function isRival(log: Summary, own: Own): boolean {

@@ -2,7 +2,14 @@
 import type { Assigned } from '../state/assignments.ts'
 import { createPartitionMap } from '../state/partition-map.ts'
 import type { PortsOf } from '../state/ports.ts'
-import { type Answer, type Facts, type Own, ownOf, questionsOf, type Source } from './best-log.ts'
+import {
+  type Answer,
+  type Facts,
+  type LocalLog,
+  ownOf,
+  questionsOf,
+  type Source,
+} from './best-log.ts'
 import { epochWithoutLeader, localLog } from './inspect.ts'
 import type { Asked, Peers } from './peers.ts'
 
@@ -24,17 +31,17 @@ export async function offersFor({ nodeId }: Ports, peers: Peers, batch: readonly
   return sources
 }
 
-export function ownFacts({ store, settingsOf }: Ports, of: Assigned): Own | undefined {
+export function ownLog({ store }: Ports, of: Assigned): LocalLog | undefined {
   const own = store.get(of)
-  if (own === undefined) return undefined
-  return ownOf(localLog(own, store.checkpointedHighWatermark(own)), settingsOf(of.topic).minIsr)
+  return own && localLog(own, store.checkpointedHighWatermark(own))
 }
 
 /** Asks the questions that the offers leave open. */
 export async function gather(ports: Ports, peers: Peers, of: Assigned, offers: readonly Source[]) {
-  const { mayElectUncleanly } = ports.settingsOf(of.topic)
+  const { minIsr, mayElectUncleanly } = ports.settingsOf(of.topic)
   const leaderEpoch = epochWithoutLeader(of)
-  const facts: Facts = { own: ownFacts(ports, of), offers, leaderEpoch, mayElectUncleanly }
+  const own = ownLog(ports, of)
+  const facts: Facts = { own: own && ownOf(own, minIsr), offers, leaderEpoch, mayElectUncleanly }
   const answers: Answer[] = []
   for (const { brokerId, mark } of questionsOf(facts)) {
     const logs = await peers.read(brokerId, [{ ...of, instead: { ...mark, isEmptied: false } }])

@@ -5,8 +5,9 @@ import type { Log } from '../../ports/partition-log.ts'
 import type { Assigned } from '../state/assignments.ts'
 import { choose, NO_LOG, type Other, rivalsOf, type Source, unheardOf } from './best-log.ts'
 import { type CopyPorts, copy } from './copy.ts'
+import { epochWithoutLeader } from './inspect.ts'
 import { knownLog } from './log-ends.ts'
-import { gather, offersFor, ownFacts } from './offers.ts'
+import { gather, offersFor, ownLog } from './offers.ts'
 import type { Peers } from './peers.ts'
 
 /** The steps of a recovery keep their results here. */
@@ -65,13 +66,15 @@ export const steps = {
 
   async compare(ports, peers, found) {
     const { assigned } = found
-    const own = ownFacts(ports, assigned)
-    const isShort = own?.isSuspect === true
+    const isShort = ports.store.get(assigned)?.isSuspect() === true
     // Each broker shows its log to an empty one.
     const shown = await offersFor(ports, peers, isShort ? [{ ...assigned, instead: NO_LOG }] : [])
     found.withoutDirectory = peers.withoutDirectory(assigned)
     const replicas = replicasOf(peers, found, shown.get(assigned))
-    const rivals = own === undefined ? [] : rivalsOf(own, replicas)
+    const own = ownLog(ports, assigned)
+    const { minIsr } = ports.settingsOf(assigned.topic)
+    const leaderEpoch = epochWithoutLeader(assigned)
+    const rivals = own === undefined ? [] : rivalsOf(own, replicas, { minIsr, leaderEpoch })
     found.waitsFor = isShort ? unheardOf(replicas) : []
     const others = othersOf(ports, found)
     if (others.haveAllAnswered) found.waitsFor = rivals

@@ -11,6 +11,7 @@ const onlyTheLastWaits = instead(
   'waitsForDirectory',
   '(assigned, isLast) => isLast && original(assigned, true)',
 )
+const ignoresItsEnd = instead(choosing, 'endToKeep', '() => []')
 const lastRun = 'runtime/storage/store/last-run.ts'
 const trustsHighWatermarks = instead(lastRun, 'hasOtherHighWatermarks', '() => false')
 const comparesNothing = [
@@ -107,7 +108,7 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'a log with a hole makes way for any other log',
     rules: ['S22', 'P2', 'P3', 'P10'],
-    patches: instead(choosing, 'mayReplaceHole', '() => true'),
+    patches: [...instead(choosing, 'mayReplaceHole', '() => true'), ...ignoresItsEnd],
     run: { scenario: 'hole-meets-a-later-uncommitted-epoch' },
   },
   {
@@ -289,6 +290,24 @@ export const changedFileMutants: Mutant[] = [
       '(logs) => logs.toSorted((a, b) => b.endOffset - a.endOffset)[0]',
     ),
     run: { scenario: 'diverged-replica-reaches-as-far' },
+  },
+  {
+    name: 'samsa elect prefers an epoch without records to a log that has more',
+    rules: ['S28', 'P10'],
+    patches: instead(choosing, 'extendsLog', '() => false'),
+    run: { scenario: 'former-leader-wrote-nothing' },
+  },
+  {
+    name: 'a short log leads although another one has a different committed record',
+    rules: ['S22', 'P2', 'P3'],
+    patches: instead(choosing, 'disputes', '() => false'),
+    run: { scenario: 'old-copy-contradicts-a-committed-record' },
+  },
+  {
+    name: 'the last leader fills a hole from a log with another end',
+    rules: ['S22', 'P2', 'P3', 'P10'],
+    patches: ignoresItsEnd,
+    run: { scenario: 'hole-meets-a-lagging-high-watermark' },
   },
   {
     name: 'a replica in an offline directory counts as empty',
