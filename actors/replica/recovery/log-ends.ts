@@ -7,6 +7,7 @@
 import type { Api, Request, Response } from '../../../transport/protocol/api.ts'
 import { errorName, refuse } from '../../../transport/protocol/errors.ts'
 import { LONG_MAX, ZERO_UUID } from '../../../transport/protocol/schema.ts'
+import { EARLIEST, LATEST } from '../../../transport/protocol/timestamps.ts'
 import { Fetch } from '../../../transport/schemas/01-fetch.ts'
 import { ListOffsets } from '../../../transport/schemas/02-list-offsets.ts'
 import type { Divergence } from '../reading/read.ts'
@@ -25,8 +26,6 @@ export type LogEnd = {
 
 /** With this replica id, followers answer ListOffsets, and tell their log end. */
 const DEBUGGER = -2
-const LATEST = -1
-const EARLIEST = -2
 const EPOCHS_MAX = 64
 
 /** @throws KafkaError if the broker refuses (REPLICA_NOT_AVAILABLE during a recovery), and whatever `ask` throws */
