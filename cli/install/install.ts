@@ -133,7 +133,8 @@ export async function install(path: string, options: Options): Promise<void> {
     say(`formatted ${directory} for cluster ${clusterId}`)
   if (action !== 'update') {
     // A backup or a disk from another machine has the user ids of that machine.
-    run('chown', '-R', '-H', 'samsa:samsa', ...directoriesOf(folder))
+    // The slash follows a directory that is a link. Links inside it must not give away other files.
+    run('chown', '-R', 'samsa:samsa', ...directoriesOf(folder).map((each) => `${each}/`))
     writeFileSync(MARKER, `${markerOf(folder)}\n`)
   }
   run('systemctl', 'daemon-reload')
