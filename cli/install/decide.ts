@@ -15,7 +15,7 @@ export const possibleFacts = {
   mode: ['newCluster', 'join', 'restore', 'update'],
   /** According to /etc/samsa. */
   installed: ['nothing', 'thisNode', 'otherNode'],
-  /** Whose address this machine has. */
+  /** This machine has the address of this node's host, of another one, or of none. */
   address: ['thisNode', 'otherNode', 'none'],
   /** `partly`: only some log directories are formatted. */
   data: ['empty', 'partly', 'thisNode', 'otherNode', 'damaged'],

@@ -1,4 +1,4 @@
-/** What the failure of a node means for its cluster, and for the kit's own client. */
+/** Checks how a cluster and the kit's own client react when a node fails. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createTap } from '../../../../actors/common/tap.ts'
