@@ -73,7 +73,8 @@ export async function checkServices(folder: Folder): Promise<void> {
   checkRunsInService('samsa')
   if (folder.hasNatsServer) await checkNatsServer(folder)
   else await checkLogin(folder)
-  if (isActive('samsa')) return checkUpdate(folder)
+  await checkUpdate(folder)
+  if (isActive('samsa')) return
   const { broker, controller } = node.listeners
   await checkFree(
     [...broker, ...controller, ...consoleAddressesOf(node.config), ...registryAddressesOf(node)],

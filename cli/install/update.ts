@@ -8,6 +8,9 @@ import { readPem } from '../../runtime/config/pem.ts'
 import { UserError } from '../../runtime/system/user-error.ts'
 import { ETC, type Folder } from './folder.ts'
 
+/** The whole cluster may be stopped, and then neither login can be tried. */
+const ANSWER_MS = 10_000
+
 export const differs = ({ path }: Folder, name: string): boolean =>
   existsSync(join(ETC, name)) &&
   !readFileSync(join(ETC, name)).equals(readFileSync(join(path, name)))
@@ -17,6 +20,7 @@ async function logIn(folder: string): Promise<void> {
   const client = openClient({
     ...security,
     bootstrapServers: properties.get('bootstrap.servers') ?? '',
+    apiTimeoutMs: ANSWER_MS,
   })
   await client.metadata([]).finally(client.close)
 }

@@ -97,6 +97,9 @@ test('the machines start once the administrator has added the account', async ()
 test('a new password of admin is installed only after the cluster has it', async () => {
   await site.atDesk('samsa init --new-admin-password')
   await site.refuses(1, '', /first run samsa users set admin/)
+  await site.on(1, 'systemctl stop samsa')
+  await site.refuses(1, '', /first run samsa users set admin/)
+  await site.onAll([1], 'systemctl start samsa')
   await follow(site, runbook('Changing the password of admin'))
 })
 
@@ -114,7 +117,13 @@ test('the restored cluster gets new certificates and a fourth machine', async ()
   await site.atDesk(`samsa init --renew; samsa init --add ${nameOf(4)}`)
   await addAccount()
   await site.onAll([1, 2, 3], 'sh install.sh; cmp node.pem /etc/samsa/node.pem')
+  // Its log directory is a link to a disk, and has a link to a file of root.
+  await site.on(
+    4,
+    'mv "$DATA" "$DATA-disk"; ln -s "$DATA-disk" "$DATA"; touch "$DATA-secret"; ln -s "$DATA-secret" "$DATA/link"',
+  )
   await site.onAll([4], 'sh install.sh --join')
+  assert.is(await site.on(4, 'stat -c %U "$DATA/meta.properties" "$DATA-secret"'), 'samsa\nroot')
   await site.on(4, 'samsa nodes rebalance; seq 101 200 | samsa produce orders')
   await isWhole(site, [1, 2, 3], 200)
   assert.equal(logged(/(Publish|Subscription) Violation/), [])
