@@ -108,7 +108,7 @@ function unreached(address: string | undefined, why: unknown): string {
 
 function needs({ node: { nodeId, nats }, clusterId }: Check): string {
   const { publish, subscribe } = permissionsOf(clusterId, nodeId, nats.isSenderInSubject)
-  return `The user of node ${nodeId} must be allowed to subscribe to ${subscribe} and to publish on ${publish}`
+  return `Check the cluster's id, and that the node logs in as its own user. The user of node ${nodeId} must be allowed to subscribe to ${subscribe} and to publish on ${publish}`
 }
 
 const subjectsOf = ({ clusterId, name }: Check, nodeId: number): string[] => [

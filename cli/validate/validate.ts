@@ -90,7 +90,7 @@ export async function validateWithNats(node: NodeConfig, options: Options, log: 
     options.clusterId ?? readMetaProperties(nodeDisk, node.metadataLogDir)?.clusterId
   if (clusterId === undefined)
     throw new UserError(
-      `${node.metadataLogDir} is not formatted, and the subjects contain the cluster's id; give --cluster-id`,
+      `${node.metadataLogDir} is not formatted, and the subjects contain the cluster's id; give --cluster-id (samsa init writes it into cluster.json)`,
     )
   const findings = await checkNats(node, clusterId)
   for (const warning of findings.warnings) log.warn({}, warning)

@@ -65,7 +65,7 @@ test('a server without accounts and logins keeps its streams, and hides the reco
     )!
     server.configure(
       jetStream +
-        blocksOf('own-nats', 'Servers without accounts', 'text')[0]!.replace(/#.*/, users),
+        blocksOf('own-nats', 'Servers without accounts', 'text').join('').replace(/#.*/, users),
     )
     await server.kill()
     await server.start()
