@@ -31,7 +31,7 @@ export type Offer = 'none' | 'longer' | 'fillsHole' | 'otherEnd'
 
 export type RecoveryEvent =
   | { type: 'inspected'; condition: LogCondition; role: Role }
-  | ({ type: 'answered'; offer: Offer } & Others)
+  | ({ type: 'answered'; offer: Offer; hasRival: boolean } & Others)
   | ({ type: 'copied' } & Others)
   | ({ type: 'compared'; hasRival: boolean } & Others)
   | { type: 'truncated' | 'askAgain' | 'directoryFailed' }
@@ -63,7 +63,7 @@ export const replicaRecovery = setup({
     fillsHole: ({ event }) => event.type === 'answered' && event.offer === 'fillsHole',
     mustTruncate: ({ context, event }) =>
       event.type === 'answered' && event.offer === 'otherEnd' && !context.hasTruncated,
-    hasRival: ({ event }) => event.type === 'compared' && event.hasRival,
+    hasRival: ({ event }) => 'hasRival' in event && event.hasRival,
   },
   actions: {
     ask: effect(),
@@ -112,6 +112,11 @@ export const replicaRecovery = setup({
             target: 'waitsForReplica',
             description: 'It copies nothing yet: with a part of its records it would look whole.',
           },
+          {
+            guard: and(['isDamagedLast', 'hasRival']),
+            target: 'waitsForOperator',
+            description: 'Two offers have diverged, and either one may be committed.',
+          },
           { guard: 'mustTruncate', target: 'truncating' },
           { guard: 'hasOffer', target: 'copying' },
           { guard: 'isDamagedLast', target: 'comparing' },
@@ -127,6 +132,12 @@ export const replicaRecovery = setup({
     copying: {
       entry: ['replaceLogWithHole', 'copy'],
       on: {
+        truncated: {
+          description:
+            'The source has deleted all records of this log, so others may now continue it.',
+          target: 'asking',
+          actions: 'noteTruncation',
+        },
         copied: [
           { guard: not('isDamagedLast'), target: 'complete' },
           { guard: or(['haveAllAnswered', 'mayLeadUncleanly']), target: 'comparing' },

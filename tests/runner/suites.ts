@@ -96,7 +96,12 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/actors/coordinators/group/large-groups.test.ts': { seconds: 5 },
   'tests/unit/actors/quorum/random.test.ts': { seconds: 5 },
   'tests/unit/actors/quorum/real-disk.test.ts': { needs: 'waits', seconds: 5 },
-  'tests/unit/actors/replica/best-log/': { isPooled: false, seconds: 20 },
+  'tests/unit/actors/replica/best-log/': {
+    isPooled: false,
+    needs: 'spare',
+    node24: 'instead',
+    seconds: 40,
+  },
   'tests/unit/actors/security/stores.test.ts': { seconds: 10 },
   'tests/unit/actors/share-partition/new-leader.test.ts': { needs: 'waits', seconds: 5 },
   'tests/unit/console/access.test.ts': { run: 'short', needs: 'waits', seconds: 20 },

@@ -13,8 +13,8 @@
  * and broker 3 has another record there. So nobody fetched what broker 3 wrote in epoch 1, and a leader
  * of epoch 2 committed the older records without writing any. Broker 2 wins.
  *
- * If both high watermarks were 1, either end might be committed. Broker 3 would win by its epoch, which
- * is only a guess. It is a proof if epoch 1 had the last leader, since no later one can have undone it.
+ * If both high watermarks were 1, either end might be committed, so broker 1 would wait for the operator.
+ * Broker 3 would win only if epoch 1 had the last leader, since no later one can then have undone it.
  *
  * The rules rest on three arguments:
  *
@@ -27,6 +27,7 @@
  */
 import { match } from 'ts-pattern'
 import type { Offer } from '../../../machines/replica-recovery.ts'
+import { bisect } from '../../common/bisect.ts'
 import { invariant, present } from '../../common/invariant.ts'
 import type { Divergence } from '../reading/read.ts'
 
@@ -125,20 +126,23 @@ const latestFirst = (a: Mark, b: Mark): number =>
   b.latestEpoch - a.latestEpoch || b.endOffset - a.endOffset
 
 /**
- * An epoch alone is a guess, so it decides only between logs that meet the same goals. Equal logs keep
- * their order.
+ * Compares two logs by the first goal that only one of them meets.
  *
  * @param goals lists of marks to reach, the most important list first
  */
-function rank<L extends Summary>(logs: readonly L[], goals: Mark[][], passes: Passes<L>): L[] {
+function byGoals<L extends End>(goals: Mark[][], passes: Passes<L>) {
   const meets = (log: L, marks: Mark[]) =>
     marks.every((mark) => reaches(log, mark) ?? passes(log, mark))
-  return logs.toSorted((a, b) => {
+  return (a: L, b: L): number => {
     const deciding = goals.find((marks) => meets(a, marks) !== meets(b, marks))
-    if (deciding === undefined) return latestFirst(a, b)
+    if (deciding === undefined) return 0
     return meets(a, deciding) ? -1 : 1
-  })
+  }
 }
+
+/** An epoch alone is a guess, so it decides only if no goal does. Equal logs keep their order. */
+const rank = <L extends Mark>(logs: readonly L[], compare: (a: L, b: L) => number): L[] =>
+  logs.toSorted((a, b) => compare(a, b) || latestFirst(a, b))
 
 /** A log that has deleted the record before the mark had it, since only committed ones are deleted. */
 const agreesWith = (log: KnownLog, { endOffset, lastEpoch }: End): boolean =>
@@ -150,7 +154,10 @@ export function bestLog<L extends KnownLog>(
   leaderEpoch: number,
 ): L | undefined {
   const all = logs.map((log) => ({ log, ...summaryOf(log) }))
-  const ranked = rank(all, [marksOf(all, leaderEpoch)], ({ log }, mark) => agreesWith(log, mark))
+  const ranked = rank(
+    all,
+    byGoals([marksOf(all, leaderEpoch)], ({ log }, mark) => agreesWith(log, mark)),
+  )
   // An epoch without records can put a log before one that has all its records and more. A later
   // leader may have committed those, so the longer log wins, unless there was no later leader.
   let [best] = ranked
@@ -247,16 +254,30 @@ export function positionOf(own: LocalLog): Position {
 }
 
 /** The log that asks, as plain data that stays the same while the broker waits for answers. */
-export type Own = End & { hasHole: boolean; isSuspect: boolean; committed: Mark }
+export type Own = Summary & {
+  hasHole: boolean
+  isSuspect: boolean
+  /** For each offer, the most that it can have in common with this log. The highest one is first. */
+  shared: Mark[]
+}
 
-export function ownOf(log: LocalLog, minIsr: number): Own {
+export function ownOf(log: LocalLog, minIsr: number, offers: readonly End[] = []): Own {
   const { endOffset, hasHole, isSuspect } = log
   // The files of a log with a hole may be an old copy, with other records at the same offsets.
   const epochAt = hasHole ? log.epochAtStop : log.epochAt
+  function markAt(end: number): Mark {
+    const latestEpoch = epochAt(Math.max(end, endOffset) - 1)
+    return { endOffset: end, lastEpoch: epochAt(end - 1), latestEpoch }
+  }
   // Without a checkpoint, any record may be one that only this replica has acknowledged.
-  const end = log.highWatermark || (minIsr < 2 ? endOffset : 0)
-  const committed = { endOffset: end, lastEpoch: epochAt(end - 1), latestEpoch: epochAt(end - 1) }
-  return { endOffset, lastEpoch: epochAt(endOffset - 1), hasHole, isSuspect, committed }
+  const committed = markAt(log.highWatermark || (minIsr < 2 ? endOffset : 0))
+  const shared = offers
+    .map((other) =>
+      bisect(0, Math.min(endOffset, other.endOffset), (at) => epochAt(at) <= other.lastEpoch),
+    )
+    .sort((a, b) => b - a)
+    .map(markAt)
+  return { ...markAt(endOffset), hasHole, isSuspect, committed, shared }
 }
 
 export type Facts = {
@@ -273,30 +294,55 @@ export type Answer = Question & { isOffered: boolean }
 /** The offers as the ranking sees them. They do not tell of an epoch without records. */
 const summariesOf = ({ offers }: Facts) =>
   offers.map((source) => {
-    const { endOffset, lastEpoch, committedEpoch } = source
+    const { lastEpoch, committedEpoch } = source
     // Without its epoch, a high watermark may date from before an unclean election.
     const end = committedEpoch < 0 ? 0 : source.committedEnd
     const committed = { endOffset: end, lastEpoch: committedEpoch, latestEpoch: lastEpoch }
-    return { source, endOffset, lastEpoch, latestEpoch: lastEpoch, committed }
+    return { ...source, latestEpoch: lastEpoch, committed }
   })
 
 /**
- * A log with a hole asks as an empty one, so it also gets offers that differ from its end. It is the
- * last replica's, so that end counts as it would without the hole: until a later epoch is proved.
+ * A log with a hole asks as an empty one, so it also gets offers that differ from it. It is the last
+ * replica's, so its records count as they would without the hole: until a later epoch is proved.
  */
-function endToKeep({ own, leaderEpoch }: Facts, logs: readonly Summary[]): Mark[] {
+function endsToKeep({ own, leaderEpoch }: Facts, logs: readonly Summary[]): Mark[] {
   if (!own?.hasHole || own.isSuspect || own.lastEpoch < 0) return []
-  const end = { endOffset: own.endOffset, lastEpoch: own.lastEpoch, latestEpoch: own.lastEpoch }
-  return isOutdated(end, logs, leaderEpoch) ? [] : [end]
+  return isOutdated(own, logs, leaderEpoch) ? [] : own.shared
 }
 
-/** If the topic allows unclean elections, any later leader may have given up committed records. */
-const goalsOf = (facts: Facts, logs: readonly Summary[]): Mark[][] =>
-  facts.mayElectUncleanly ? [] : [marksOf(logs, facts.leaderEpoch), endToKeep(facts, logs)]
+function goalsOf(facts: Facts, logs: readonly Summary[]): Mark[][] {
+  const { own, leaderEpoch, mayElectUncleanly } = facts
+  // Any later leader may then have given up committed records.
+  if (mayElectUncleanly) return []
+  const marks = marksOf(logs, leaderEpoch).filter((mark) => !outdates(own, mark, leaderEpoch))
+  return [marks, ...endsToKeep(facts, logs).map((mark) => [mark])]
+}
+
+/**
+ * Whether the log that asks proves a mark outdated (argument 3). Its high watermark is no proof,
+ * because the checkpoint is not in the log's folder, and may be newer than an old copy.
+ */
+const outdates = (own: Mark | undefined, { latestEpoch }: Mark, leaderEpoch: number): boolean =>
+  own !== undefined &&
+  latestEpoch >= 0 &&
+  provedEpoch(own.latestEpoch, -1, leaderEpoch) > latestEpoch
+
+/** High watermarks lag, so each of these logs may be committed up to its end (arguments 2 and 3). */
+const notOutdated = <L extends Summary>(facts: Facts, logs: readonly L[]): L[] =>
+  facts.mayElectUncleanly
+    ? []
+    : logs.filter((log) => log.lastEpoch >= 0 && !isOutdated(log, logs, facts.leaderEpoch))
+
+const endOf = ({ endOffset, lastEpoch }: End): Mark => ({
+  endOffset,
+  lastEpoch,
+  latestEpoch: lastEpoch,
+})
 
 /** The questions whose answers `choose` needs. Logs that end in one epoch raise none about each other. */
 export function questionsOf(facts: Facts): Question[] {
-  const marks = goalsOf(facts, summariesOf(facts)).flat()
+  const logs = summariesOf(facts)
+  const marks = [...goalsOf(facts, logs).flat(), ...notOutdated(facts, logs).map(endOf)]
   if (facts.own?.hasHole) marks.push(facts.own.committed)
   return facts.offers.flatMap((log) =>
     marks
@@ -308,7 +354,10 @@ export function questionsOf(facts: Facts): Question[] {
 const isSameMark = (a: Mark, b: Mark): boolean =>
   a.endOffset === b.endOffset && a.lastEpoch === b.lastEpoch && a.latestEpoch === b.latestEpoch
 
-/** @returns the logs to copy, the best one first, and what that one means for the log that asks */
+/**
+ * @returns the logs to copy, the best one first, and what that one means for the log that asks. If
+ * it is only a guess, `diverged` names its broker and those whose records it lacks.
+ */
 export function choose(facts: Facts, answers: readonly Answer[]) {
   const passes: Passes<Source> = ({ brokerId }, mark) =>
     present(
@@ -316,10 +365,34 @@ export function choose(facts: Facts, answers: readonly Answer[]) {
       'P27: each question is asked before a log is chosen',
     ).isOffered
   const logs = summariesOf(facts)
-  const sources = rank(logs, goalsOf(facts, logs), ({ source }, mark) => passes(source, mark))
-    .map(({ source }) => source)
-    .filter((source) => !facts.own?.hasHole || mayReplaceHole(source, facts.own, passes))
-  return { sources, offer: offerOf(sources[0], facts.own) }
+  const compare = byGoals(goalsOf(facts, logs), passes)
+  const { own } = facts
+  const ranked = rank(logs, compare).filter(
+    (log) => !own?.hasHole || mayReplaceHole(log, own, passes),
+  )
+  const [best] = ranked
+  const tied = ranked.filter((log) => best && compare(best, log) === 0)
+  // Once a log with a hole is set aside, nothing would keep a worse offer from replacing the best one.
+  const sources = own?.hasHole ? tied : ranked
+  return { sources, offer: offerOf(best, own), diverged: divergedOf(facts, logs, tied, passes) }
+}
+
+/** Only their epochs have ranked the `tied` offers. That is safe if the first has all that the others have. */
+function divergedOf<L extends Source & Summary>(
+  facts: Facts,
+  logs: readonly L[],
+  tied: readonly L[],
+  passes: Passes<L>,
+): number[] {
+  const open = notOutdated(facts, logs)
+  const [best, ...others] = tied.filter((log) => open.includes(log))
+  if (best === undefined) return []
+  const has = (mark: Mark) => reaches(best, mark) ?? passes(best, mark)
+  // Beyond what it shares with the last replica's log, no offer has committed records.
+  const [mostShared] = endsToKeep(facts, logs)
+  if (mostShared !== undefined && has(mostShared)) return []
+  const rivals = others.filter((log) => !has(log))
+  return rivals.length === 0 ? [] : [best, ...rivals].map(({ brokerId }) => brokerId)
 }
 
 /** A log with a hole is set aside as a whole, so the other one must have its committed records. */
@@ -342,6 +415,10 @@ const fillsHole = (other: End, own: Own): boolean =>
   own.lastEpoch >= 0 &&
   other.endOffset === own.endOffset &&
   other.lastEpoch === own.lastEpoch
+
+/** Whether a copy drops all records of a log. They may have kept another broker from making an offer. */
+export const dropsAll = ([best]: readonly Source[], endOffset: number): boolean =>
+  best !== undefined && endOffset > 0 && endOffset < best.startOffset
 
 // The brokers to wait for
 
@@ -370,6 +447,7 @@ export function rivalsOf(
       .with({ is: 'settled' }, { is: 'unheard' }, () => false)
       .with({ is: 'notOffered' }, ({ log }) => {
         const committed = { endOffset: log.committedEnd, lastEpoch: log.committedEpoch }
+        if (outdates(own, endOf(log), leaderEpoch)) return false
         return (
           mayHaveMore(log, log.committedEnd, summaryOf(local)) ||
           disputes(committed, local, leaderEpoch)
@@ -383,8 +461,7 @@ export function rivalsOf(
 
 /**
  * Whether another replica has a committed record where this short log has a different one. Either this
- * log is an old copy, or an unclean election gave that record up. Its own high watermark cannot tell
- * which, because the checkpoint is not in the log's folder, and may be newer than a copy.
+ * log is an old copy, or an unclean election gave that record up.
  */
 const disputes = (committed: End, own: LocalLog, leaderEpoch: number): boolean =>
   own.isSuspect && !isOfLastLeader(own.latestEpoch, leaderEpoch) && !agreesWith(own, committed)

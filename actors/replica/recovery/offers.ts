@@ -41,7 +41,12 @@ export async function gather(ports: Ports, peers: Peers, of: Assigned, offers: r
   const { minIsr, mayElectUncleanly } = ports.settingsOf(of.topic)
   const leaderEpoch = epochWithoutLeader(of)
   const own = ownLog(ports, of)
-  const facts: Facts = { own: own && ownOf(own, minIsr), offers, leaderEpoch, mayElectUncleanly }
+  const facts: Facts = {
+    own: own && ownOf(own, minIsr, offers),
+    offers,
+    leaderEpoch,
+    mayElectUncleanly,
+  }
   const answers: Answer[] = []
   for (const { brokerId, mark } of questionsOf(facts)) {
     const logs = await peers.read(brokerId, [{ ...of, instead: { ...mark, isEmptied: false } }])

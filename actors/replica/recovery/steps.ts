@@ -3,7 +3,15 @@ import type { Others, RecoveryEvent } from '../../../machines/replica-recovery.t
 import { present } from '../../common/invariant.ts'
 import type { Log } from '../../ports/partition-log.ts'
 import type { Assigned } from '../state/assignments.ts'
-import { choose, NO_LOG, type Other, rivalsOf, type Source, unheardOf } from './best-log.ts'
+import {
+  choose,
+  dropsAll,
+  NO_LOG,
+  type Other,
+  rivalsOf,
+  type Source,
+  unheardOf,
+} from './best-log.ts'
 import { type CopyPorts, copy } from './copy.ts'
 import { epochWithoutLeader } from './inspect.ts'
 import { knownLog } from './log-ends.ts'
@@ -35,10 +43,12 @@ export const steps = {
     const { facts, answers } = await gather(ports, peers, assigned, offered ?? [])
     found.ends = await peers.logEnds(assigned)
     found.withoutDirectory = peers.withoutDirectory(assigned)
-    const { sources, offer } = choose(facts, answers)
+    const { sources, offer, diverged } = choose(facts, answers)
     found.sources = sources
     found.waitsFor = unheardOf(replicasOf(peers, found))
-    return { type: 'answered', offer, ...othersOf(ports, found) }
+    const others = othersOf(ports, found)
+    if (others.haveAllAnswered) found.waitsFor = diverged
+    return { type: 'answered', offer, hasRival: diverged.length > 0, ...others }
   },
 
   async truncate(ports, peers, { assigned, sources }) {
@@ -50,6 +60,7 @@ export const steps = {
     const { assigned, sources } = found
     const best = present(sources[0], 'an offer')
     const isSuspect = ports.store.get(assigned)?.isSuspect() === true
+    const formerEnd = ports.store.get(assigned)?.endOffset() ?? 0
     // The checkpoints may be too low, and a copy that is interrupted must not pass for whole.
     await ports.store.expectEnd(assigned, best.endOffset)
     found.waitsFor = []
@@ -61,6 +72,7 @@ export const steps = {
       // The next log is worse, and would make this one look whole.
       if (isSuspect) break
     }
+    if (found.waitsFor.length === 0 && dropsAll(sources, formerEnd)) return { type: 'truncated' }
     return { type: 'copied', ...othersOf(ports, found) }
   },
 

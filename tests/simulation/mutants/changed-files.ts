@@ -11,7 +11,7 @@ const onlyTheLastWaits = instead(
   'waitsForDirectory',
   '(assigned, isLast) => isLast && original(assigned, true)',
 )
-const ignoresItsEnd = instead(choosing, 'endToKeep', '() => []')
+const ignoresItsEnd = instead(choosing, 'endsToKeep', '() => []')
 const lastRun = 'runtime/storage/store/last-run.ts'
 const trustsHighWatermarks = instead(lastRun, 'hasOtherHighWatermarks', '() => false')
 const comparesNothing = [
@@ -262,6 +262,12 @@ export const changedFileMutants: Mutant[] = [
     rules: ['S28'],
     patches: instead('actors/replica/hosting/unused.ts', 'blocksElection', '() => false'),
     run: { scenario: 'unloaded-last-replica-loses-its-disk' },
+  },
+  {
+    name: 'the later epoch wins between two offers that have diverged',
+    rules: ['S22'],
+    patches: instead(choosing, 'divergedOf', '() => []'),
+    run: { scenario: 'two-offers-have-diverged' },
   },
   {
     name: 'a short log leads although another one differs from it',

@@ -1,6 +1,6 @@
 /**
  * Checks the choice of a log in every history of a small model (P27). The numbers count groups of
- * histories with the same facts. They are exact, so that no exception can grow unnoticed.
+ * histories with the same facts. They are exact, so that no kind of guess can grow unnoticed.
  */
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -17,65 +17,43 @@ import { judgeElection, judgeRecovery, WRONG } from './verdicts.ts'
 
 const WORLDS = [
   {
-    name: 'clean elections',
-    bounds: { records: 3, epochs: 3, minIsr: 1, isUnclean: false },
+    name: 'three records and three epochs',
+    bounds: { records: 3, epochs: 3 },
     recovery: {
-      'wins with all committed records that are left': 71_478,
-      'wins with all committed records': 198_481,
-      'unproved, waits for the silent replicas': 7_030,
-      'unproved, waits for the operator, since logs diverge': 555,
-      'unproved, but leads: it has noticed no loss, and a replica is silent': 4_170,
-      'unproved, but leads: all have answered, and logs diverge': 2_122,
-      'unproved, but leads: a log with a gap is not merged': 39_038,
-      'proved, but waits for the silent replicas': 2_135,
-      'proved, but waits for the operator, since logs diverge': 1_219,
-      'proved, but loses: only a shorter log shows that an old copy is outdated': 1,
-      'proved, but loses: an old copy looks whole, and no single log shows that it is outdated': 34,
+      'a proved log wins': 365_373,
+      'waits for the operator, since logs have diverged': 4_268,
+      'waits for the silent replicas': 8_320,
+      'is right unless an election was unclean': 9_700,
+      'is right unless its log is an old copy': 1_980,
+      'keeps its hole, since no other log has all that it has': 15_990,
+      'guesses, since an election was unclean': 11_348,
+      'guesses, since it has noticed no loss': 9_693,
     },
     election: {
-      'wins with all committed records that are left': 147_838,
-      'unproved, but leads: logs diverge': 2_308,
+      'a proved log wins': 125_668,
+      'is right unless an election was unclean': 2_494,
+      'guesses, since an election was unclean': 3_131,
+      'guesses, since logs have diverged': 816,
     },
   },
   {
-    name: 'unclean elections',
-    bounds: { records: 2, epochs: 3, minIsr: 1, isUnclean: true },
+    name: 'two records and four epochs',
+    bounds: { records: 2, epochs: 4 },
     recovery: {
-      'wins with all committed records that are left': 9_313,
-      'wins with all committed records': 34_429,
-      'unproved, waits for the silent replicas': 814,
-      'unproved, waits for the operator, since logs diverge': 18,
-      'unproved, but leads: it has noticed no loss, and a replica is silent': 776,
-      'unproved, but leads: all have answered, and logs diverge': 1_016,
-      'proved, but waits for the silent replicas': 492,
-      'proved, but waits for the operator, since logs diverge': 721,
-      'proved, but loses: a high watermark dates from before an unclean election': 385,
+      'a proved log wins': 123_881,
+      'waits for the operator, since logs have diverged': 1_752,
+      'waits for the silent replicas': 1_866,
+      'is right unless an election was unclean': 7_307,
+      'is right unless its log is an old copy': 2_445,
+      'guesses, since an election was unclean': 8_843,
+      'guesses, since it has noticed no loss': 5_806,
     },
     election: {
-      'wins with all committed records that are left': 41_302,
-      'unproved, but leads: logs diverge': 1_194,
-      'proved, but loses: a high watermark dates from before an unclean election': 159,
-    },
-  },
-  {
-    name: 'four epochs and min.insync.replicas=2',
-    bounds: { records: 2, epochs: 4, minIsr: 2, isUnclean: false },
-    recovery: {
-      'wins with all committed records that are left': 7_093,
-      'wins with all committed records': 86_682,
-      'unproved, waits for the silent replicas': 1_605,
-      'unproved, waits for the operator, since logs diverge': 37,
-      'unproved, but leads: it has noticed no loss, and a replica is silent': 1_698,
-      'unproved, but leads: all have answered, and logs diverge': 1_859,
-      'proved, but waits for the silent replicas': 1_108,
-      'proved, but waits for the operator, since logs diverge': 436,
-      'proved, but loses: an old copy looks whole, and no single log shows that it is outdated': 602,
-      'proved, but loses: a later epoch meets a lagging high watermark': 20,
-    },
-    election: {
-      'wins with all committed records that are left': 68_636,
-      'unproved, but leads: logs diverge': 318,
-      'proved, but loses: a later epoch meets a lagging high watermark': 522,
+      'a proved log wins': 79_286,
+      'is right unless an election was unclean': 3_319,
+      'guesses between the logs of three former leaders': 24,
+      'guesses, since an election was unclean': 4_626,
+      'guesses, since logs have diverged': 837,
     },
   },
 ]
@@ -92,7 +70,11 @@ const checks = WORLDS.flatMap(({ name, bounds, ...counts }) => {
     const { play, judge } = KINDS[kind]
     function verdictOn(rules: Rules, group: Group): string {
       try {
-        return judge(group, play(rules, group, bounds), bounds)
+        // min.insync.replicas matters only to a log with a hole that has lost its high watermark.
+        const { hasHole, highWatermark } = group.disks[0]!
+        if (hasHole && highWatermark === 0 && judge(group, play(rules, group, 2)) === WRONG)
+          return WRONG
+        return judge(group, play(rules, group))
       } catch (error) {
         // For example, the epochs of a mixture of two logs may fall (P14).
         if (error instanceof InvariantError) return WRONG
@@ -129,12 +111,16 @@ const BUGS: [kind: Kind, bug: string, name: string, by: string][] = [
   ['recovery', 'only offsets are compared', 'reaches', '(log, mark) => log.endOffset >= mark.endOffset'],
   ['recovery', 'any log fills a hole', 'fillsHole', '(_, own) => own.hasHole'],
   ['recovery', 'any log replaces one with a hole', 'mayReplaceHole', '() => true'],
-  ['recovery', 'a log with a hole ignores its end', 'endToKeep', '() => []'],
+  ['recovery', 'a log with a hole ignores its end', 'endsToKeep', '() => []'],
   ['recovery', 'nobody waits for a silent replica', 'unheardOf', '() => []'],
   ['recovery', 'a wait names only one replica', 'unheardOf', '(all) => original(all).slice(0, 1)'],
   ['recovery', 'a later epoch is no rival', 'mayHaveMore', '() => false'],
   ['recovery', 'every log is a rival', 'mayHaveMore', '() => true'],
   ['recovery', 'another committed record is no rival', 'disputes', '() => false'],
+  ['recovery', 'an epoch decides between diverged offers', 'divergedOf', '() => []'],
+  ['recovery', 'an outdated offer causes a wait', 'notOutdated', '(_, logs) => logs'],
+  ['recovery', 'its own last epoch proves nothing', 'outdates', '() => false'],
+  ['recovery', 'a log that begins anew does not ask again', 'dropsAll', '() => false'],
   ['election', 'the longest log wins', 'latestFirst', '(a, b) => b.endOffset - a.endOffset'],
   ['election', 'high watermarks are ignored', 'marksOf', '() => []'],
   ['election', 'an outdated high watermark counts', 'isOutdated', '() => false'],

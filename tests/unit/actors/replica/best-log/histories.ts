@@ -2,12 +2,13 @@
  * A small model of Kafka's replication, which finds every state that three replicas can reach. It
  * imports nothing from the product. A log is a string with the epoch of each record, such as '001'.
  */
-export type Bounds = { records: number; epochs: number; minIsr: number; isUnclean: boolean }
+export type Bounds = { records: number; epochs: number }
 
 /** `latestEpoch` is above the epoch of the last record if the replica has led without writing. */
 export type Replica = { log: string; latestEpoch: number; highWatermark: number; leads: boolean }
 
-type State = { epoch: number; committed: string; replicas: Replica[] }
+/** A history `isClean` until it elects a replica that lacks a committed record. */
+type State = { epoch: number; committed: string; isClean: boolean; replicas: Replica[] }
 
 /** `backups` has all earlier states of the first replica, in any history that leads here. */
 export type Reached = State & { backups: Set<Replica> }
@@ -28,26 +29,27 @@ function* stepsFrom(state: State, bounds: Bounds): Generator<State> {
 
   // The ISR is not modelled: any replica with all committed records may be in it.
   for (const next of epoch + 1 < bounds.epochs ? replicas : []) {
-    if (!bounds.isUnclean && !next.log.startsWith(committed)) continue
+    const isClean = state.isClean && next.log.startsWith(committed)
     const elected = replicas.map((each) =>
       each === next ? { ...each, leads: true, latestEpoch: epoch + 1 } : { ...each, leads: false },
     )
     // An unclean election gives up records, and may bring back some that an earlier one gave up.
     const kept = Math.max(common(committed, next.log).length, next.highWatermark)
-    yield { epoch: epoch + 1, committed: next.log.slice(0, kept), replicas: elected }
+    const after = { epoch: epoch + 1, committed: next.log.slice(0, kept), isClean }
+    yield { ...after, replicas: elected }
+    // The replica may fail before it learns of its election.
+    yield { ...after, replicas: replicas.map((each) => ({ ...each, leads: false })) }
   }
   if (leader === undefined) return
 
   if (leader.log.length < bounds.records)
     yield { ...state, replicas: change(leader, { log: leader.log + epoch }) }
 
+  // min.insync.replicas may have been 1 at any time, so a leader needs no follower to commit.
   const highWatermark = leader.highWatermark + 1
-  const holders = replicas.filter(
-    ({ log }) => log.length >= highWatermark && leader.log.startsWith(log),
-  )
-  if (holders.length >= bounds.minIsr) {
+  if (highWatermark <= leader.log.length) {
     const now = leader.log.slice(0, Math.max(highWatermark, committed.length))
-    yield { epoch, committed: now, replicas: change(leader, { highWatermark }) }
+    yield { ...state, committed: now, replicas: change(leader, { highWatermark }) }
   }
 
   // A fetch either truncates, or brings the high watermark and at most one record.
@@ -69,13 +71,15 @@ export function statesWithin(bounds: Bounds): Reached[] {
   function reach(state: State): Reached {
     const [first = '', ...others] = state.replicas.map(nameOf)
     // The second and the third replica are interchangeable.
-    const key = `${state.epoch} ${state.committed} ${first} ${others.sort()}`
+    const key = `${state.epoch} ${state.committed} ${state.isClean} ${first} ${others.sort()}`
     if (!backups.has(first)) backups.set(first, state.replicas[0]!)
     if (!states.has(key)) states.set(key, { ...state, backups: new Set([backups.get(first)!]) })
     return states.get(key)!
   }
   const empty = () => ({ log: '', latestEpoch: -1, highWatermark: 0, leads: false })
-  const open = new Set([reach({ epoch: -1, committed: '', replicas: [empty(), empty(), empty()] })])
+  const open = new Set([
+    reach({ epoch: -1, committed: '', isClean: true, replicas: [empty(), empty(), empty()] }),
+  ])
   const successors = new Map<Reached, Reached[]>()
   for (const state of open) {
     open.delete(state)

@@ -4,7 +4,7 @@ import type * as BestLog from '../../../../../actors/replica/recovery/best-log.t
 import { type RecoveryEvent, replicaRecovery } from '../../../../../machines/replica-recovery.ts'
 import * as table from '../../../../../runtime/storage/log/leader-epochs.ts'
 import { cut, type Disk, EMPTY, type Group } from './groups.ts'
-import { type Bounds, lastEpochOf } from './histories.ts'
+import { lastEpochOf } from './histories.ts'
 
 export type Rules = typeof BestLog
 export type Outcome = { leads: Disk } | { waitsFor: number[] }
@@ -31,7 +31,7 @@ export function logOf(disk: Disk): BestLog.LocalLog {
     endOffset: disk.log.length,
     highWatermark: disk.highWatermark,
     latestEpoch: disk.latestEpoch,
-    hasHole: disk.hasGap,
+    hasHole: disk.hasHole,
     isSuspect: disk.log.length < disk.recoveryPoint,
     epochAt,
     epochAtStop: epochAt,
@@ -74,7 +74,8 @@ function copy(rules: Rules, read: Read, to: Disk, source: BestLog.Source, record
     else {
       const all =
         own.log.length < more.startOffset ? records : own.log + records.slice(own.log.length)
-      return { ...own, log: all, latestEpoch: lastEpochOf(all) }
+      const start = Math.max(own.start, more.startOffset)
+      return { ...own, start, log: all, latestEpoch: lastEpochOf(all) }
     }
   }
   return own
@@ -86,7 +87,7 @@ export function elect(rules: Rules, { disks, epoch }: Group): Outcome {
 }
 
 /** The topic does not allow unclean elections, so those of a history were the operator's. */
-export function recover(rules: Rules, { disks, epoch }: Group, { minIsr }: Bounds): Outcome {
+export function recover(rules: Rules, { disks, epoch }: Group, minIsr = 1): Outcome {
   const leaderEpoch = epoch + 1
   const peers = disks.map(logOf)
   let own = disks[0]!
@@ -109,27 +110,41 @@ export function recover(rules: Rules, { disks, epoch }: Group, { minIsr }: Bound
 
   const work: Record<string, () => RecoveryEvent> = {
     inspecting() {
-      const condition = own.hasGap ? 'hasHole' : own.recoveryPoint > 0 ? 'lacksEnd' : 'whole'
+      const condition = own.hasHole ? 'hasHole' : own.recoveryPoint > 0 ? 'lacksEnd' : 'whole'
       return { type: 'inspected', condition, role: 'last' }
     },
     asking() {
       const log = logOf(own)
       const offers = [1, 2].map((id) => read(id, rules.positionOf(log))).filter((each) => !!each)
-      const facts = { own: rules.ownOf(log, minIsr), offers, leaderEpoch, mayElectUncleanly: false }
+      const facts = {
+        own: rules.ownOf(log, minIsr, offers),
+        offers,
+        leaderEpoch,
+        mayElectUncleanly: false,
+      }
       const answers = rules.questionsOf(facts).map(({ brokerId, mark }) => {
         return { brokerId, mark, isOffered: !!read(brokerId, { ...mark, isEmptied: false }) }
       })
       const choice = rules.choose(facts, answers)
       sources = choice.sources
-      return { type: 'answered', offer: choice.offer, haveAllAnswered, mayLeadUncleanly }
+      rivals = choice.diverged
+      return {
+        type: 'answered',
+        offer: choice.offer,
+        hasRival: rivals.length > 0,
+        haveAllAnswered,
+        mayLeadUncleanly,
+      }
     },
     truncating() {
       own = copy(rules, read, own, sources[0]!)
       return { type: 'truncated' }
     },
     copying() {
-      if (own.hasGap) own = { ...EMPTY, recoveryPoint: Math.max(1, own.highWatermark) }
+      if (own.hasHole) own = { ...EMPTY, recoveryPoint: Math.max(1, own.highWatermark) }
+      const dropsAll = rules.dropsAll(sources, own.log.length)
       for (const each of sources) own = copy(rules, read, own, each, disks[each.brokerId]!.log)
+      if (dropsAll) return { type: 'truncated' }
       return { type: 'copied', haveAllAnswered: true, mayLeadUncleanly }
     },
     comparing() {

@@ -1,98 +1,99 @@
 /**
- * Judges the outcome of a group of histories. A log is *proved* if, in every history of the group, it has
- * all committed records that any disk still has. Such a log must win, and without one the replica must
- * wait. Each exception is named here, and is a limit of recovery in docs/operate/data-folders.md.
+ * Judges the outcome of a group of histories. A log is *proved* if it has all committed records that are
+ * left, in every history of the group. Such a log must win. Without one, a damaged replica must wait.
+ *
+ * Taken strictly, few logs are proved: an unclean election or an old copy can explain almost any facts.
+ * So a log may also win if it is right in all histories without these two.
  */
 import { cut, type Disk, type Group, holds, recordsOf } from './groups.ts'
-import { type Bounds, lastEpochOf } from './histories.ts'
+import { lastEpochOf } from './histories.ts'
 import type { Outcome } from './recover.ts'
 
 export const WRONG = 'WRONG'
-const GIVEN_UP = 'proved, but loses: a high watermark dates from before an unclean election'
-const LAGGING = 'proved, but loses: a later epoch meets a lagging high watermark'
 
 const diverge = (a: Disk, b: Disk) => !a.log.startsWith(b.log) && !b.log.startsWith(a.log)
-const committedOf = (disk: Disk) => cut(disk, disk.highWatermark)
-const isDamaged = (disk: Disk) => disk.hasGap || disk.recoveryPoint > 0
-const provedOf = ({ disks, needed }: Group) =>
-  disks.filter((disk) => !disk.isSilent && holds(disk, needed))
+const isDamaged = (disk: Disk) => disk.hasHole || disk.recoveryPoint > 0
+const isUsable = (disk: Disk) => !disk.isSilent && !disk.hasHole
 
-/** Another log claims that different records are committed, and no later epoch refutes that. */
-const isContradicted = ({ disks, epoch }: Group, proved: Disk) =>
-  lastEpochOf(proved.log) < epoch &&
-  disks.some(
-    (disk) =>
-      disk.highWatermark > 0 &&
-      diverge(disk, proved) &&
-      disks.every(
-        (other) =>
-          diverge(other, proved) || lastEpochOf(committedOf(other).log) <= disk.latestEpoch,
-      ),
-  )
+const someHolds = ({ disks }: Group, records: number | undefined) =>
+  records !== undefined && disks.some((disk) => isUsable(disk) && holds(disk, records))
 
-/** The logs differ only above the high watermark, and the winner has the later epoch. */
-const looksOutdated = (disk: Disk, winner: Disk) =>
-  diverge(disk, winner) &&
-  lastEpochOf(disk.log) < winner.latestEpoch &&
-  !diverge(committedOf(disk), winner)
+/**
+ * After an unclean election, two logs may each have a committed record at one offset. Only a record of
+ * the last leader then shows which one counts.
+ */
+function hasProvedLog(group: Group): boolean {
+  const { disks, epoch, needed } = group
+  const showsLastLeader = (disk: Disk) =>
+    (disk === disks[0] || isUsable(disk)) && lastEpochOf(disk.log.slice(disk.start)) === epoch
+  return someHolds(group, needed.any) && (needed.clean !== undefined || disks.some(showsLastLeader))
+}
 
 function judgeWait(group: Group, waitsFor: number[]): string {
   const { disks } = group
   if (!isDamaged(disks[0]!) || waitsFor.length === 0) return WRONG
-  const proof = provedOf(group).length > 0 ? 'proved, but' : 'unproved,'
+  if (hasProvedLog(group)) return WRONG
   const silent = [1, 2].filter((id) => disks[id]!.isSilent)
   if (silent.length > 0)
-    return `${silent}` === `${waitsFor}` ? `${proof} waits for the silent replicas` : WRONG
+    return `${silent}` === `${waitsFor}` ? 'waits for the silent replicas' : WRONG
   const areRivals = waitsFor.every((id) => disks.some((disk) => diverge(disk, disks[id]!)))
-  return areRivals ? `${proof} waits for the operator, since logs diverge` : WRONG
+  return areRivals ? 'waits for the operator, since logs have diverged' : WRONG
 }
 
-/** The winner lacks records that another disk has, and that are committed in some history. */
-function judgeLoss(group: Group, winner: Disk, { isUnclean }: Bounds): string {
-  const { disks, needed, epoch } = group
-  const own = disks[0]!
-  const lost = needed & ~recordsOf(winner)
-  const proved = provedOf(group).filter(({ hasGap }) => !hasGap)
-  const hasSilent = disks.some(({ isSilent }) => isSilent)
-  if (hasSilent && isDamaged(own)) return WRONG
-  if (own.hasGap && lost & recordsOf(committedOf(own)) && !isUnclean) return WRONG
-  if (proved.length === 0) {
-    if (hasSilent) return 'unproved, but leads: it has noticed no loss, and a replica is silent'
-    if (winner.hasGap || disks.some((disk) => disk.hasGap && recordsOf(disk) & lost))
-      return 'unproved, but leads: a log with a gap is not merged'
-    const haveDiverged = disks.some((a) => disks.some((b) => diverge(a, b)))
-    return haveDiverged ? 'unproved, but leads: all have answered, and logs diverge' : WRONG
-  }
-  if (isUnclean && isContradicted(group, proved[0]!)) return GIVEN_UP
-  const isOldCopy = proved.every((disk) => diverge(disk, own))
-  if (isOldCopy && winner.log !== own.log && disks.some(({ start }) => start > own.log.length))
-    return 'proved, but loses: only a shorter log shows that an old copy is outdated'
-  // The oracle draws conclusions from all three disks at once. A broker needs the proof in one log.
-  const isBeyondDoubt = (disk: Disk) =>
-    lastEpochOf(disk.log) === epoch || lastEpochOf(committedOf(disk).log) > own.latestEpoch
-  const looksWhole = !own.hasGap && winner.log.length >= own.recoveryPoint
-  if (isOldCopy && looksWhole && winner.log.startsWith(own.log) && !proved.some(isBeyondDoubt))
-    return 'proved, but loses: an old copy looks whole, and no single log shows that it is outdated'
-  if (own.hasGap && proved.some(({ log }) => log.startsWith(own.log))) return WRONG
-  return proved.every((disk) => looksOutdated(disk, winner)) ? LAGGING : WRONG
+/** @returns undefined if the winner may lack committed records, even in an ordinary history */
+function judgeWinner(group: Group, winner: Disk): string | undefined {
+  const { any, clean, unrestored, ordinary } = group.needed
+  // No broker knows the epochs of deleted records.
+  if (holds(winner, clean === undefined ? any & (-1 << (4 * winner.start)) : any))
+    return 'a proved log wins'
+  if (hasProvedLog(group)) return WRONG
+  if (clean === undefined) return 'guesses, since an election was unclean'
+  if (holds(winner, clean)) return 'is right unless an election was unclean'
+  if (!holds(winner, ordinary ?? 0)) return undefined
+  const mayBeRight =
+    !someHolds(group, clean) || (unrestored !== undefined && holds(winner, unrestored))
+  return mayBeRight ? 'is right unless its log is an old copy' : WRONG
 }
 
-export function judgeRecovery(group: Group, outcome: Outcome, bounds: Bounds): string {
+export function judgeRecovery(group: Group, outcome: Outcome): string {
   if ('waitsFor' in outcome) return judgeWait(group, outcome.waitsFor)
   const { leads } = outcome
+  const { disks, needed } = group
+  const own = disks[0]!
   // No leader has written a mixture of two logs.
-  if (!group.disks.some(({ log }) => log.startsWith(leads.log))) return WRONG
-  if (holds(leads, group.committed)) return 'wins with all committed records'
-  if (holds(leads, group.needed)) return 'wins with all committed records that are left'
-  return judgeLoss(group, leads, bounds)
+  if (!disks.some(({ log }) => log.startsWith(leads.log))) return WRONG
+  if (!holds(leads, needed.undamaged ?? 0)) return WRONG
+  if (own.hasHole) {
+    const committed = { ...cut(own, own.highWatermark || own.log.length), hasHole: false }
+    const mayBeFilled =
+      disks.some(({ isSilent }) => isSilent) || someHolds(group, recordsOf(committed))
+    if (leads.hasHole)
+      return mayBeFilled ? WRONG : 'keeps its hole, since no other log has all that it has'
+    if (needed.clean !== undefined && !holds(leads, recordsOf(cut(own, own.highWatermark))))
+      return WRONG
+  }
+  // A log that is still short may be an old copy, so it may give up only the end of an earlier epoch.
+  if (leads.log.length < own.recoveryPoint && !holds(leads, needed.clean ?? 0)) {
+    const isLater = (disk: Disk) => isUsable(disk) && lastEpochOf(disk.log) > lastEpochOf(leads.log)
+    if (disks.some(isLater) || someHolds(group, needed.clean)) return WRONG
+  }
+  // After any crash, a log may lack records that were not synced. If that were a reason to wait, no
+  // partition could go on without all its replicas.
+  const mayGuess = !isDamaged(own) && !someHolds(group, needed.ordinary)
+  return judgeWinner(group, leads) ?? (mayGuess ? 'guesses, since it has noticed no loss' : WRONG)
 }
 
 /** The operator has decided not to wait. */
-export function judgeElection(group: Group, outcome: Outcome, { isUnclean }: Bounds): string {
+export function judgeElection(group: Group, outcome: Outcome): string {
   if (!('leads' in outcome)) return WRONG
-  if (holds(outcome.leads, group.needed)) return 'wins with all committed records that are left'
-  const proved = provedOf(group)
-  if (proved.length === 0) return 'unproved, but leads: logs diverge'
-  if (isUnclean && isContradicted(group, proved[0]!)) return GIVEN_UP
-  return proved.every((disk) => looksOutdated(disk, outcome.leads)) ? LAGGING : WRONG
+  const verdict = judgeWinner(group, outcome.leads)
+  if (verdict !== undefined) return verdict
+  if (!someHolds(group, group.needed.ordinary)) return 'guesses, since logs have diverged'
+  // The epoch of a third log can show when a high watermark was set. The command does not infer that.
+  const epochs = new Set(
+    group.disks
+      .map(({ latestEpoch }) => latestEpoch)
+      .filter((epoch) => epoch >= 0 && epoch < group.epoch),
+  )
+  return epochs.size === 3 ? 'guesses between the logs of three former leaders' : WRONG
 }

@@ -1,0 +1,31 @@
+import { replicaScript, type Scenario } from '../world/harness.ts'
+import { leaveLaterEpoch } from '../world/later-epoch-setup.ts'
+import { shortLog } from '../world/short-log-setup.ts'
+
+export const scenario: Scenario = {
+  lesson:
+    'S22: the last in-sync replica loses its folder. The other two logs end in different records, and ' +
+    'the one of the earlier epoch is committed. No high watermark shows that, so the replica must wait ' +
+    'instead of copying the later epoch. The operator can then choose the right log.',
+  script: replicaScript(418, [3, 2, 1], { 'min.insync.replicas': '1' }),
+  async play(harness) {
+    const steps = shortLog(harness)
+    const { last } = steps
+    await leaveLaterEpoch(harness)
+    await steps.stop(1)
+    last.disk.wipe(`${last.directory}/first-0`)
+    steps.remove(last, /cleanshutdown/)
+    steps.start(2, 3, 1)
+    await steps.until('all run', () =>
+      [1, 2, 3].map(harness.cluster.node).every(harness.isUnfenced),
+    )
+    await harness.pass(5_000)
+    harness.require(harness.partition().leader < 0, 'S22: no replica leads')
+    await steps.untilIn('waitsForOperator')
+    await steps.stop(2)
+    await steps.requireElects(3)
+    steps.start(2)
+    await steps.untilWhole()
+    harness.require(harness.entries(last)[4]?.epoch === 0, 'S22: the committed record is back')
+  },
+}
