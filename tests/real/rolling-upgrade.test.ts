@@ -2,11 +2,13 @@
  * Processes of three builds in one cluster over NATS (N15): the release 0.5, today's code, and today's code
  * with one more version of Fetch.
  */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { connect } from 'nats'
 import * as assert from 'uvu/assert'
 import { linkToNats } from '../../actors/nats/link.ts'
+import { produce } from '../../runtime/client/produce.ts'
+import { records } from '../../runtime/client/records.ts'
 import { systemClock } from '../../runtime/system/clock.ts'
 import { baseline } from '../../transport/links/baseline.ts'
 import { LinkError } from '../../transport/links/link.ts'
@@ -18,6 +20,7 @@ import { ApiVersions } from '../../transport/schemas/18-api-versions.ts'
 import { apisByName } from '../../transport/schemas/all.ts'
 import { temporaryFolder } from '../support/folders.ts'
 import { HANG_MS, until } from '../support/hang.ts'
+import { openClient } from '../support/patient/client.ts'
 import { skipUnless } from '../support/peers.ts'
 import { rejectionOf } from '../support/rejects.ts'
 import { samsaFile } from '../support/samsa.ts'
@@ -79,6 +82,44 @@ async function watchFetches(cluster: ProcessCluster) {
   return { seen, close: () => connection.close() }
 }
 
+/** Broker 1 is the last in-sync replica, and loses its folder. Only broker 3 has both records (P27). */
+async function recoverLostLog(asks: string[], answers: string[]) {
+  const brokers = [1, 2, 3].map((id) => ({ id, roles: 'broker' as const }))
+  const cluster = await startProcesses(
+    [...brokers, { id: 4, roles: 'controller' }],
+    {},
+    { samsa: answers },
+  )
+  const { bootstrap, folder, node } = cluster
+  const client = openClient({ bootstrapServers: bootstrap })
+  try {
+    for (const { program } of cluster.nodes) await program!.line(/ready/)
+    await createTopic(bootstrap, {
+      topic: 'orders',
+      replicaAssignment: [{ partition: 0, replicas: [1, 2, 3] }],
+    })
+    for (const [value, id] of Object.entries({ a: 2, b: 3 })) {
+      await produce(client, 'orders', [{ value }])
+      await node(id).stop()
+    }
+    await node(1).stop()
+    for (const name of ['orders-0', '.kafka_cleanshutdown'])
+      rmSync(join(folder, 'data-1', name), { recursive: true })
+    node(2).start()
+    node(1).start(asks)
+    await until(() => logOf(node(1).program!).some((line) => /waits for.* broker 3/.test(line)))
+    node(3).start()
+    await fullIsr(bootstrap, 'orders')
+    assert.equal(
+      (await records(client, 'orders')).map(({ value }) => String(value)),
+      ['a', 'b'],
+    )
+  } finally {
+    client.close()
+    await cluster.close()
+  }
+}
+
 if (runSync('git', ['rev-parse', `${RELEASED}^{commit}`]).status !== 0) {
   console.log(`SKIP needs the commit ${RELEASED}: git fetch --unshallow brings it`)
 } else if (skipUnless('nats-server')) {
@@ -134,6 +175,12 @@ if (runSync('git', ['rev-parse', `${RELEASED}^{commit}`]).status !== 0) {
       await cluster.close()
     }
   })
+
+  for (const [name, asks, answers] of [
+    ['a broker copies its lost log from brokers of 0.5', today, released],
+    ['a broker of 0.5 copies its lost log from newer ones', released, today],
+  ] as const)
+    test(name, () => recoverLostLog(asks.samsa, answers.samsa))
 
   test('under load, 0.5 is upgraded to a build with a new version of Fetch, and rolled back', async () => {
     const cluster = await startReleased(3)
