@@ -4,7 +4,8 @@
  */
 export function bisect(low: number, high: number, isBefore: (index: number) => boolean): number {
   while (low < high) {
-    const middle = (low + high) >>> 1
+    // Offsets exceed the 32 bits of a shift.
+    const middle = low + Math.floor((high - low) / 2)
     if (isBefore(middle)) low = middle + 1
     else high = middle
   }
