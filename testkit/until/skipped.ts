@@ -40,6 +40,6 @@ export function whySkipping({ requests, groups, image }: ClusterView, group: str
   const [partition] = [...fetched].find(([, offsets]) => offsets.size > 0 && !offsets.has(0)) ?? []
   return (
     partition &&
-    `The group has started at the end of ${partition}, behind the older records. To read them, set fromBeginning or auto.offset.reset=earliest.`
+    `The group has started at the end of ${partition}, after the older records. To read them, set fromBeginning or auto.offset.reset=earliest.`
   )
 }

@@ -125,7 +125,7 @@ function skippedRecords(facts: Facts): Finding | undefined {
   return {
     cause: 'atEnd',
     level: 'note',
-    title: `The group has started at the end of ${partitionNames(filled)}, behind the older records, and no new one has arrived.`,
+    title: `The group has started at the end of ${partitionNames(filled)}, after the older records, and no new one has arrived.`,
     evidence: eachOf(
       filled,
       ({ at }) =>

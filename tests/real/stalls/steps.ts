@@ -21,5 +21,5 @@ export const restarted = (client: ClientKind, consumer: Consumer) => async (stag
 export const startsAtEnd = {
   cause: 'atEnd',
   level: 'note',
-  says: /has started at the end of .*-0, behind the older records/,
+  says: /has started at the end of .*-0, after the older records/,
 } as const
