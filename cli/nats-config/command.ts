@@ -86,7 +86,9 @@ function formattedId(nodes: NodeConfig[]): string {
     ),
   )
   if (id === undefined) {
-    throw new UserError('--cluster-id is missing, and no node is formatted on this machine')
+    throw new UserError(
+      '--cluster-id is missing, and no node is formatted on this machine; give it, or run samsa format first',
+    )
   }
   if (other !== undefined)
     throw new UserError(`the nodes belong to two clusters: ${id} and ${other}`)

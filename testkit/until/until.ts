@@ -64,7 +64,7 @@ export type Until = {
   /** All replicas are in sync: of this topic, or of all topics. */
   inSync(topic?: string, waitOptions?: TimeoutOptions): Promise<void>
   /**
-   * The partition has a leader, which is one of these nodes or none of those.
+   * The partition has a leader. With `is`, it must be that node; with `not`, any other.
    * @returns its node id
    * @example const leader = await cluster.until.leader('orders', 0, { not: 2 })
    */
