@@ -21,6 +21,8 @@ export type Waiting = TopicPartition & {
   brokerIds: readonly number[]
   /** One of them, whose replica is offline. */
   withoutDirectory: number | undefined
+  /** Their logs could be copied, but differ from each other. */
+  haveDiverged: boolean
   log: 'empty' | 'future' | 'records'
 }
 
@@ -40,9 +42,18 @@ export const explainWait: Record<Wait, (waiting: Waiting) => string> = {
       return `${waits}. The replica on broker ${withoutDirectory} is offline: repair its log directory, or remove that from log.dirs, and restart the broker${keepOwn(waiting)}`
     return `${waits}. Start what is stopped, and this replica continues by itself. If a broker is gone for good, run ${unregister(brokerIds, 'or')}: the best of the other logs then leads`
   },
-  rival: (waiting) =>
-    `${DAMAGED}, and cannot copy the log of ${brokers(waiting.brokerIds)}, which may have the missing records. ` +
-    `To continue with the best other log, ${elect(waiting)}${keepOwn(waiting)}`,
+  rival(waiting) {
+    const others = brokers(waiting.brokerIds)
+    if (waiting.haveDiverged)
+      return (
+        `${DAMAGED}, and the logs of ${others} have diverged. Each may have committed records that an election of another one would delete, so first copy this partition's folders on those brokers. ` +
+        `Then ${elect(waiting)}. It takes the log with the latest leader epoch; to choose another one, first stop the broker that the command shows as the best without --execute`
+      )
+    return (
+      `${DAMAGED}, and cannot copy the log of ${others}, which may have the missing records. ` +
+      `To continue with the best other log, ${elect(waiting)}${keepOwn(waiting)}`
+    )
+  },
   directory: (waiting) =>
     waiting.log === 'future'
       ? 'the last in-sync replica was moving, and its log may be in an offline directory; repair that directory, or remove it from log.dirs to continue with the copy'

@@ -14,14 +14,16 @@
  * of epoch 2 committed the older records without writing any. Broker 2 wins.
  *
  * If both high watermarks were 1, either end might be committed, so broker 1 would wait for the operator.
- * Broker 3 would win only if epoch 1 had the last leader, since no later one can then have undone it.
+ * But if the partition had no leader after epoch 1, nobody can have replaced those records, and broker 3
+ * wins. If the topic allows unclean elections, the latest epoch always wins, and nobody waits.
  *
  * The rules rest on three arguments:
  *
  * 1. An epoch has one leader. So two logs with the same epoch at an offset are equal up to it (KIP-101).
  * 2. A high watermark may lag. It proves that the records below it are committed, and nothing else.
- * 3. A leader begins with all committed records that still count. So once its log can no longer be
- *    undone, the records of earlier epochs that it lacks are outdated (Raft §5.4.2).
+ * 3. A leader begins with all committed records, except those that an unclean election gave up. Its
+ *    epoch is *proved* if it has a committed record, or if no leader came after it. The records of
+ *    earlier epochs that its log lacks are then *outdated*: nobody can commit them (Raft §5.4.2).
  *
  * An unknown epoch is -1. `machines/replica-recovery.ts` turns the results into work or a wait.
  */
@@ -40,7 +42,7 @@ type Mark = End & { latestEpoch: number }
 /** The end of the log that asks. It `isEmptied` if it has no records, although it ends above 0. */
 export type Position = Mark & { isEmptied: boolean }
 
-/** `leaderEpoch` is always the epoch that the partition has without its leader. */
+/** `leaderEpoch` is the partition's current epoch. If the last leader had epoch 7, it is at least 8. */
 export type Asking = Position & { leaderEpoch: number }
 
 /** A log whose epochs can be looked up. */
@@ -79,7 +81,7 @@ export const NO_LOG: Position = { endOffset: 0, lastEpoch: -1, latestEpoch: -1, 
 /** All that the ranking needs of a log. */
 type Summary = Mark & { committed: Mark }
 
-/** Looks up whether a log that goes on in a later epoch has the record before the mark. */
+/** Looks up whether a log has the record before the mark, has deleted it, or proves it outdated. */
 type Passes<L> = (log: L, mark: Mark) => boolean
 
 function summaryOf({ endOffset, highWatermark, latestEpoch, epochAt }: KnownLog): Summary {
@@ -88,10 +90,10 @@ function summaryOf({ endOffset, highWatermark, latestEpoch, epochAt }: KnownLog)
   return { endOffset, lastEpoch: epochAt(endOffset - 1), latestEpoch, committed }
 }
 
-/** The partition's epoch has risen once more when it lost its leader. */
+/** The loss of a leader raises the partition's epoch by one, so no leader came after this epoch. */
 const isOfLastLeader = (epoch: number, leaderEpoch: number): boolean => epoch >= leaderEpoch - 1
 
-/** No leader can have undone an epoch that is the last one, or has a committed record (argument 3). */
+/** The latest epoch that a log proves (argument 3). */
 const provedEpoch = (epoch: number, committedEpoch: number, leaderEpoch: number): number =>
   isOfLastLeader(epoch, leaderEpoch) ? epoch : committedEpoch
 
@@ -117,7 +119,7 @@ function reaches({ endOffset, lastEpoch }: End, mark: Mark): boolean | undefined
   // Deleted records have no epoch, so only the offsets can be compared.
   if (lastEpoch < 0 || mark.lastEpoch < 0) return true
   if (lastEpoch < mark.lastEpoch) return false
-  // If both logs have this epoch, one is the beginning of the other (argument 1).
+  // If the mark's log also has the epoch in which this log ends, they agree up to the mark (argument 1).
   return lastEpoch === mark.lastEpoch || lastEpoch === mark.latestEpoch ? true : undefined
 }
 
@@ -206,7 +208,7 @@ function continues(own: LocalLog, other: Asking, isDeleted: boolean): boolean {
   if (endOffset === 0 || (other.isEmptied && lastEpoch < 0)) return true
   if (endOffset < own.startOffset) return isDeleted
   if (lastEpoch < 0 || hasForgotten(own, lastEpoch)) return false
-  // A log that was copied after a compaction does not know where its epochs began.
+  // A log that was copied after a compaction does not know where its epochs began, so use their ends.
   const known = own.endOfEpoch(lastEpoch)
   return known.epoch === lastEpoch && known.endOffset >= endOffset
 }
@@ -216,8 +218,8 @@ const hasForgotten = (own: LocalLog, epoch: number): boolean =>
   own.startOffset > 0 && own.epochAt(own.endOfEpoch(epoch).endOffset - 1) < 0
 
 /**
- * Whether the other log ends among the records that this one has deleted or compacted, so that nobody
- * needs it. If it has a later epoch there, an unclean election has let it go on, and it still counts.
+ * Whether the other log ends among the records that this one has deleted or compacted. Nobody needs
+ * the other log then, unless it ends in a later epoch, which an unclean election must have begun.
  */
 function hasOnlyDeleted(own: LocalLog, { endOffset, lastEpoch }: End): boolean {
   if (own.endOffset <= endOffset) return false
@@ -257,7 +259,7 @@ export function positionOf(own: LocalLog): Position {
 export type Own = Summary & {
   hasHole: boolean
   isSuspect: boolean
-  /** For each offer, the most that it can have in common with this log. The highest one is first. */
+  /** With a hole: the places up to which the offers may agree with this log, the highest one first. */
   shared: Mark[]
 }
 
@@ -271,7 +273,7 @@ export function ownOf(log: LocalLog, minIsr: number, offers: readonly End[] = []
   }
   // Without a checkpoint, any record may be one that only this replica has acknowledged.
   const committed = markAt(log.highWatermark || (minIsr < 2 ? endOffset : 0))
-  const shared = offers
+  const shared = (hasHole ? offers : [])
     .map((other) =>
       bisect(0, Math.min(endOffset, other.endOffset), (at) => epochAt(at) <= other.lastEpoch),
     )
@@ -287,7 +289,7 @@ export type Facts = {
   mayElectUncleanly: boolean
 }
 
-/** An offer shows only two epochs of its log. For others, ask its broker as a log that ends at `mark`. */
+/** An offer shows only two epochs of its log. To learn more, ask its broker as a log that ends at `mark`. */
 export type Question = { brokerId: number; mark: Mark }
 export type Answer = Question & { isOffered: boolean }
 
@@ -302,8 +304,8 @@ const summariesOf = ({ offers }: Facts) =>
   })
 
 /**
- * A log with a hole asks as an empty one, so it also gets offers that differ from it. It is the last
- * replica's, so its records count as they would without the hole: until a later epoch is proved.
+ * A log with a hole asks as an empty one, so it also gets offers that differ from it. But it was the
+ * last in-sync replica, so the winner should agree with it, unless an offer proves a later epoch.
  */
 function endsToKeep({ own, leaderEpoch }: Facts, logs: readonly Summary[]): Mark[] {
   if (!own?.hasHole || own.isSuspect || own.lastEpoch < 0) return []
@@ -312,7 +314,7 @@ function endsToKeep({ own, leaderEpoch }: Facts, logs: readonly Summary[]): Mark
 
 function goalsOf(facts: Facts, logs: readonly Summary[]): Mark[][] {
   const { own, leaderEpoch, mayElectUncleanly } = facts
-  // Any later leader may then have given up committed records.
+  // With unclean elections, a later leader may have given up the records below any high watermark.
   if (mayElectUncleanly) return []
   const marks = marksOf(logs, leaderEpoch).filter((mark) => !outdates(own, mark, leaderEpoch))
   return [marks, ...endsToKeep(facts, logs).map((mark) => [mark])]
@@ -327,7 +329,10 @@ const outdates = (own: Mark | undefined, { latestEpoch }: Mark, leaderEpoch: num
   latestEpoch >= 0 &&
   provedEpoch(own.latestEpoch, -1, leaderEpoch) > latestEpoch
 
-/** High watermarks lag, so each of these logs may be committed up to its end (arguments 2 and 3). */
+/**
+ * The offers that may be committed up to their ends (arguments 2 and 3). A topic that allows unclean
+ * elections would rather lose such records than wait, so none counts there.
+ */
 const notOutdated = <L extends Summary>(facts: Facts, logs: readonly L[]): L[] =>
   facts.mayElectUncleanly
     ? []
@@ -355,8 +360,8 @@ const isSameMark = (a: Mark, b: Mark): boolean =>
   a.endOffset === b.endOffset && a.lastEpoch === b.lastEpoch && a.latestEpoch === b.latestEpoch
 
 /**
- * @returns the logs to copy, the best one first, and what that one means for the log that asks. If
- * it is only a guess, `diverged` names its broker and those whose records it lacks.
+ * @returns `sources`, which the broker copies in this order; `offer`, the kind of the first source;
+ * and `diverged`, the brokers between whose logs only the operator can choose
  */
 export function choose(facts: Facts, answers: readonly Answer[]) {
   const passes: Passes<Source> = ({ brokerId }, mark) =>
@@ -372,7 +377,8 @@ export function choose(facts: Facts, answers: readonly Answer[]) {
   )
   const [best] = ranked
   const tied = ranked.filter((log) => best && compare(best, log) === 0)
-  // Once a log with a hole is set aside, nothing would keep a worse offer from replacing the best one.
+  // Each source is copied in turn. Once a log with a hole is set aside, its epochs can no longer
+  // keep a worse source from replacing the best one.
   const sources = own?.hasHole ? tied : ranked
   return { sources, offer: offerOf(best, own), diverged: divergedOf(facts, logs, tied, passes) }
 }
@@ -388,7 +394,7 @@ function divergedOf<L extends Source & Summary>(
   const [best, ...others] = tied.filter((log) => open.includes(log))
   if (best === undefined) return []
   const has = (mark: Mark) => reaches(best, mark) ?? passes(best, mark)
-  // Beyond what it shares with the last replica's log, no offer has committed records.
+  // The log with the hole had all committed records, so an offer has none beyond what the two share.
   const [mostShared] = endsToKeep(facts, logs)
   if (mostShared !== undefined && has(mostShared)) return []
   const rivals = others.filter((log) => !has(log))
@@ -416,7 +422,7 @@ const fillsHole = (other: End, own: Own): boolean =>
   other.endOffset === own.endOffset &&
   other.lastEpoch === own.lastEpoch
 
-/** Whether a copy drops all records of a log. They may have kept another broker from making an offer. */
+/** Whether a copy drops all records of a log. They may have prevented an offer, so the broker asks again. */
 export const dropsAll = ([best]: readonly Source[], endOffset: number): boolean =>
   best !== undefined && endOffset > 0 && endOffset < best.startOffset
 
@@ -434,14 +440,17 @@ export type Other = { brokerId: number } & (
 export const unheardOf = (others: readonly Other[]): number[] =>
   others.filter(({ is }) => is === 'unheard').map(({ brokerId }) => brokerId)
 
-/** The replicas that may have lost records, but cannot be copied. Only the operator can choose them. */
+/** The replicas that may have the missing records, but cannot be copied. Only the operator can choose them. */
 export function rivalsOf(
   local: LocalLog,
   others: readonly Other[],
-  { minIsr, leaderEpoch }: { minIsr: number; leaderEpoch: number },
+  { minIsr, leaderEpoch, hasCopied }: { minIsr: number; leaderEpoch: number; hasCopied: boolean },
 ): number[] {
   const own = ownOf(local, minIsr)
-  const counts = (log: Summary) => isRival(log, own) || disputes(log.committed, local, leaderEpoch)
+  // A copy was chosen without the logs that cannot be copied, so it is as doubtful as a short log.
+  const doubted = { ...local, isSuspect: local.isSuspect || hasCopied }
+  const counts = (log: Summary) =>
+    isRival(log, own) || disputes(log.committed, doubted, leaderEpoch)
   const rivals = others.filter((other) =>
     match(other)
       .with({ is: 'settled' }, { is: 'unheard' }, () => false)

@@ -124,12 +124,12 @@ function hostRecoveries(ports: RecoveryPorts, recoveryOf: (actor: object) => Rec
   }
 
   function explain(recovery: Recovery, wait: Wait) {
-    const { assigned, waitsFor: brokerIds } = recovery
+    const { assigned, waitsFor: brokerIds, haveDiverged = false } = recovery
     const { topic, partition, directoryId } = assigned
     const withoutDirectory = brokerIds.find((id) => recovery.withoutDirectory.includes(id))
     const log = kindOf(store.get(assigned))
     const about = (of: TopicPartition) =>
-      explainWait[wait]({ ...of, brokerIds, withoutDirectory, log })
+      explainWait[wait]({ ...of, brokerIds, withoutDirectory, haveDiverged, log })
     const fields = { topic, partition, ...(wait === 'directory' && { directoryId }) }
     logError(fields, about({ topic, partition }), about({ topic: '', partition: 0 }))
   }

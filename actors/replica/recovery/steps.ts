@@ -29,7 +29,9 @@ export type Findings = {
   ends: Awaited<ReturnType<Peers['logEnds']>>
   /** The brokers whose logs the last step could not use or exclude. */
   waitsFor: number[]
-  /** Those of them that may have the log in an offline directory. */
+  /** The last `ask` has found offers that differ, and cannot tell which is right. */
+  haveDiverged?: boolean
+  /** Those of `waitsFor` that may have the log in an offline directory. */
   withoutDirectory: number[]
 }
 
@@ -48,7 +50,8 @@ export const steps = {
     found.waitsFor = unheardOf(replicasOf(peers, found))
     const others = othersOf(ports, found)
     if (others.haveAllAnswered) found.waitsFor = diverged
-    return { type: 'answered', offer, hasRival: diverged.length > 0, ...others }
+    found.haveDiverged = diverged.length > 0
+    return { type: 'answered', offer, hasRival: found.haveDiverged, ...others }
   },
 
   async truncate(ports, peers, { assigned, sources }) {
@@ -86,7 +89,9 @@ export const steps = {
     const own = ownLog(ports, assigned)
     const { minIsr } = ports.settingsOf(assigned.topic)
     const leaderEpoch = epochWithoutLeader(assigned)
-    const rivals = own === undefined ? [] : rivalsOf(own, replicas, { minIsr, leaderEpoch })
+    const hasCopied = found.sources.length > 0
+    const rivals =
+      own === undefined ? [] : rivalsOf(own, replicas, { minIsr, leaderEpoch, hasCopied })
     found.waitsFor = isShort ? unheardOf(replicas) : []
     const others = othersOf(ports, found)
     if (others.haveAllAnswered) found.waitsFor = rivals

@@ -10,9 +10,9 @@ import * as assert from 'uvu/assert'
 import * as product from '../../../../../actors/replica/recovery/best-log.ts'
 import { InvariantError } from '../../../../../machines/invariant.ts'
 import { changed } from '../../../../simulation/mutants/change.ts'
-import { type Group, groupsOf, show } from './groups.ts'
+import { EMPTY, type Group, groupsOf, show } from './groups.ts'
 import { statesWithin } from './histories.ts'
-import { elect, type Rules, recover } from './recover.ts'
+import { elect, logOf, type Rules, recover } from './recover.ts'
 import { judgeElection, judgeRecovery, WRONG } from './verdicts.ts'
 
 const WORLDS = [
@@ -20,19 +20,19 @@ const WORLDS = [
     name: 'three records and three epochs',
     bounds: { records: 3, epochs: 3 },
     recovery: {
-      'a proved log wins': 365_373,
+      'a proved log wins': 362_816,
       'waits for the operator, since logs have diverged': 4_268,
       'waits for the silent replicas': 8_320,
       'is right unless an election was unclean': 9_700,
       'is right unless its log is an old copy': 1_980,
       'keeps its hole, since no other log has all that it has': 15_990,
-      'guesses, since an election was unclean': 11_348,
+      'guesses, since an election was unclean': 13_905,
       'guesses, since it has noticed no loss': 9_693,
     },
     election: {
-      'a proved log wins': 125_668,
+      'a proved log wins': 125_003,
       'is right unless an election was unclean': 2_494,
-      'guesses, since an election was unclean': 3_131,
+      'guesses, since an election was unclean': 3_796,
       'guesses, since logs have diverged': 816,
     },
   },
@@ -40,19 +40,19 @@ const WORLDS = [
     name: 'two records and four epochs',
     bounds: { records: 2, epochs: 4 },
     recovery: {
-      'a proved log wins': 123_881,
+      'a proved log wins': 121_449,
       'waits for the operator, since logs have diverged': 1_752,
       'waits for the silent replicas': 1_866,
       'is right unless an election was unclean': 7_307,
       'is right unless its log is an old copy': 2_445,
-      'guesses, since an election was unclean': 8_843,
+      'guesses, since an election was unclean': 11_275,
       'guesses, since it has noticed no loss': 5_806,
     },
     election: {
-      'a proved log wins': 79_286,
+      'a proved log wins': 77_756,
       'is right unless an election was unclean': 3_319,
       'guesses between the logs of three former leaders': 24,
-      'guesses, since an election was unclean': 4_626,
+      'guesses, since an election was unclean': 6_156,
       'guesses, since logs have diverged': 837,
     },
   },
@@ -97,6 +97,13 @@ for (const { name, kind, groups, verdictOn, expected } of checks) {
     assert.equal(counts, expected)
   })
 }
+
+test('a log that cannot be copied is a rival if it contradicts the copy with a committed record', () => {
+  const copied = logOf({ ...EMPTY, log: '0111', latestEpoch: 1 })
+  const log = logOf({ ...EMPTY, log: '000', latestEpoch: 0, highWatermark: 3 })
+  const facts = { minIsr: 1, leaderEpoch: 3, hasCopied: true }
+  assert.equal(product.rivalsOf(copied, [{ brokerId: 2, is: 'notCopyable', log }], facts), [2])
+})
 
 // biome-ignore format: one bug on each line
 const BUGS: [kind: Kind, bug: string, name: string, by: string][] = [

@@ -149,7 +149,11 @@ export function recover(rules: Rules, { disks, epoch }: Group, minIsr = 1): Outc
     },
     comparing() {
       const log = logOf(own)
-      rivals = rules.rivalsOf(log, others(log.isSuspect), { minIsr, leaderEpoch })
+      rivals = rules.rivalsOf(log, others(log.isSuspect), {
+        minIsr,
+        leaderEpoch,
+        hasCopied: sources.length > 0,
+      })
       const hasRival = rivals.length > 0
       return {
         type: 'compared',

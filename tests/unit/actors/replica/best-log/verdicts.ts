@@ -10,6 +10,7 @@ import { lastEpochOf } from './histories.ts'
 import type { Outcome } from './recover.ts'
 
 export const WRONG = 'WRONG'
+const AFTER_UNCLEAN = 'guesses, since an election was unclean'
 
 const diverge = (a: Disk, b: Disk) => !a.log.startsWith(b.log) && !b.log.startsWith(a.log)
 const isDamaged = (disk: Disk) => disk.hasHole || disk.recoveryPoint > 0
@@ -43,11 +44,11 @@ function judgeWait(group: Group, waitsFor: number[]): string {
 /** @returns undefined if the winner may lack committed records, even in an ordinary history */
 function judgeWinner(group: Group, winner: Disk): string | undefined {
   const { any, clean, unrestored, ordinary } = group.needed
+  if (holds(winner, any)) return 'a proved log wins'
   // No broker knows the epochs of deleted records.
-  if (holds(winner, clean === undefined ? any & (-1 << (4 * winner.start)) : any))
-    return 'a proved log wins'
+  if (clean === undefined && holds(winner, any & (-1 << (4 * winner.start)))) return AFTER_UNCLEAN
   if (hasProvedLog(group)) return WRONG
-  if (clean === undefined) return 'guesses, since an election was unclean'
+  if (clean === undefined) return AFTER_UNCLEAN
   if (holds(winner, clean)) return 'is right unless an election was unclean'
   if (!holds(winner, ordinary ?? 0)) return undefined
   const mayBeRight =
