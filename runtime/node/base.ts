@@ -85,6 +85,7 @@ export async function openBase(options: BaseOptions) {
     openListener,
     dial,
     resolveHost: world.resolveHost,
+    isEmbedded: world.isEmbedded === true,
     directories,
     self,
     link,

@@ -72,7 +72,8 @@ export async function openMetadata(base: NodeBase) {
   }))
   base.showCluster({ voters: quorum.voters, image: loader.image, config })
   loader.listen(endIfUnsupported(node.roles.broker, halt))
-  if (node.roles.broker) loader.listen(warnOfOverriddenMinIsr(config, base.log))
+  // An embedded cluster first applies a changed value, and then checks it itself.
+  if (node.roles.broker && !base.isEmbedded) loader.listen(warnOfOverriddenMinIsr(config, base.log))
   const commits = createTap<CommittedBatch>(base.log)
   quorum.listen({
     ...loader,

@@ -237,7 +237,7 @@ async function launch(setting: Setting, { kit, upkeep, failed, isElectionDue }: 
   await readyInTime(ready, { clock: kit.world.clock, images: kit.images, failed })
   for (const { node } of all) await upkeep.giveDueVote(node.id)
   if (isElectionDue) await electSurvivors(kit, disk, folder)
-  await applyChangedMinIsr(kit, disk, folder)
+  await applyChangedMinIsr(kit, disk, folder, log)
   if (acls.length > 0) await addAcls(kit, acls)
   await secured?.addUsers(kit)
   await openRegistry?.()

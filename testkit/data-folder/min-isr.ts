@@ -5,8 +5,10 @@
 import { present } from '../../actors/common/invariant.ts'
 import { staticMinIsr } from '../../actors/controller/min-isr.ts'
 import { clusterMinIsr, isElrEnabled, MIN_ISR } from '../../actors/metadata/elr-version.ts'
+import type { Logger } from '../../actors/ports/logger.ts'
 import { alterConfigs } from '../../runtime/client/configs.ts'
 import { storedProperties } from '../../runtime/config/properties.ts'
+import { checkMinIsr } from '../../runtime/node/min-isr.ts'
 import { type Disk, exists } from '../../runtime/system/disk/disk.ts'
 import { join } from '../../transport/platform/paths.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
@@ -17,8 +19,8 @@ import type { Kit } from '../kit.ts'
 const FILE_NAME = 'min-isr.properties'
 const RETRY_MS = 2_000
 
-const optionOf = (kit: Kit): string =>
-  staticMinIsr(present(kit.brokers()[0], 'a ready cluster has a broker').config)
+const configOf = (kit: Kit) => present(kit.brokers()[0], 'a ready cluster has a broker').config
+const optionOf = (kit: Kit): string => staticMinIsr(configOf(kit))
 
 async function setOption(kit: Kit): Promise<void> {
   const image = kit.image()
@@ -43,11 +45,19 @@ export async function restoreMinIsr(kit: Kit): Promise<void> {
 }
 
 /** A value that a client has set stays until the option changes. */
-export async function applyChangedMinIsr(kit: Kit, disk: Disk, folder: string): Promise<void> {
+export async function applyChangedMinIsr(
+  kit: Kit,
+  disk: Disk,
+  folder: string,
+  log: Logger,
+): Promise<void> {
   const file = join(folder, FILE_NAME)
   const option = optionOf(kit)
   // A crash may have left the file empty, and then the value in force is unknown.
-  if (option === (exists(disk, file) ? storedProperties(disk, file).get(MIN_ISR) : '1')) return
+  if (option === (exists(disk, file) ? storedProperties(disk, file).get(MIN_ISR) : '1')) {
+    const image = kit.image()
+    return image && checkMinIsr(configOf(kit), image, log)
+  }
   await restoreMinIsr(kit)
   disk.writeFile(file, Buffer.from(`${MIN_ISR}=${option}\n`))
 }

@@ -2,6 +2,7 @@
 
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { pino } from 'pino'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Cluster, ClusterOptions } from '../../../../cli/package/index.ts'
@@ -89,6 +90,23 @@ test('the option min.insync.replicas applies after a reset, and after a start wi
   // After a crash in the middle of the write, nobody knows the option of the last start.
   writeFileSync(join(dataDir, 'min-isr.properties'), '')
   await run(undefined, (cluster) => has(cluster, '1').then(() => {}))
+})
+
+test('a start warns of the option only if a value that a client has set stays in force', async () => {
+  const dataDir = temporaryFolder()
+  async function warns(option: number, setByClient?: string) {
+    const lines: string[] = []
+    const log = pino({}, { write: (line) => lines.push(line) })
+    await using cluster = await startCluster({
+      brokers: 1,
+      dataDir,
+      log,
+      config: { [MIN_ISR]: option },
+    })
+    await minIsrOf(cluster, setByClient)
+    return lines.join().includes('has no effect')
+  }
+  assert.equal([await warns(1), await warns(2, '3'), await warns(2)], [false, false, true])
 })
 
 /** Node 1 leads `orders` and has one record, like node 2. */
