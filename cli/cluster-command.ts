@@ -42,7 +42,7 @@ export const clusterCommand = (command: Command, port: number): Command =>
     )
     .option(
       '--schema-registry [port]',
-      `serve a Schema Registry with Confluent's API on this port, or on host:port; 0: a free port${port === 0 ? ', as without a value' : '; without a value: 8081, but a free port with --port'}`,
+      `serve a Schema Registry with Confluent's API on this port, or on host:port; 0: a free port${port === 0 ? ', as without a value' : '; without a value: 8081, or a free port if you give --port'}`,
     )
     .option(
       '--allow-host <name>',

@@ -82,12 +82,12 @@ controlledClusterCommand(program.command('start'), KAFKA_PORT)
   )
   .option(
     '--console <port>',
-    'serve the console and the metrics on this port, or on host:port; default: 9404, but a free port with --port',
+    'serve the console and the metrics on this port, or on host:port; default: 9404, or a free port if you give --port',
   )
   .option('--no-console', 'serve no console and no metrics')
   .option(
     '--host <address>',
-    'listen on this address, such as 0.0.0.0, also with a port of --console or --schema-registry; default: 127.0.0.1',
+    'listen on this address, such as 0.0.0.0; a port that you give to --console or --schema-registry opens there too; default: 127.0.0.1',
   )
   .option(
     '--advertised-host <name[:port]>',
