@@ -91,8 +91,8 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/transport/': { node24: 'again' },
 
   'tests/unit/actors/broker/long-metadata.test.ts': { seconds: 10 },
-  'tests/unit/actors/connection/frames.test.ts': { seconds: 4 },
-  'tests/unit/actors/coordinators/group/offsets.test.ts': { seconds: 3 },
+  'tests/unit/actors/connection/frames.test.ts': { run: 'ci', seconds: 4 },
+  'tests/unit/actors/coordinators/group/offsets.test.ts': { run: 'ci', seconds: 3 },
   'tests/unit/actors/coordinators/group/large-groups.test.ts': { seconds: 5 },
   'tests/unit/actors/quorum/random.test.ts': { seconds: 5 },
   'tests/unit/actors/quorum/real-disk.test.ts': { needs: 'waits', seconds: 5 },
@@ -188,6 +188,23 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/transport/links/nats-silence.test.ts': { needs: 'waits', seconds: 10 },
   'tests/unit/transport/links/nats-tls.test.ts': { seconds: 5 },
   'tests/unit/transport/protocol/specs.test.ts': { run: 'ci' },
+
+  // These take five seconds or more beside other suites.
+  'tests/unit/actors/connection/budget.test.ts': { run: 'ci' },
+  'tests/unit/actors/coordinators/group/transactional-offsets.test.ts': { run: 'ci' },
+  'tests/unit/actors/coordinators/share-state/coordinator.test.ts': { run: 'ci' },
+  'tests/unit/cli/container/hosts.test.ts': { run: 'ci' },
+  'tests/unit/cli/run-on-windows.test.ts': { run: 'ci' },
+  'tests/unit/console/many-partitions.test.ts': { run: 'ci' },
+  'tests/unit/registry/access.test.ts': { run: 'ci' },
+  'tests/unit/registry/stored.test.ts': { run: 'ci' },
+  'tests/unit/runtime/advice/damaged-replica.test.ts': { run: 'ci' },
+  'tests/unit/runtime/advice/lost-log.test.ts': { run: 'ci' },
+  'tests/unit/runtime/advice/lost-partition.test.ts': { run: 'ci' },
+  'tests/unit/runtime/storage/producers.test.ts': { run: 'ci' },
+  'tests/unit/testkit/cluster/live-groups.test.ts': { run: 'ci' },
+  'tests/unit/testkit/cluster/live-producers.test.ts': { run: 'ci' },
+  'tests/unit/testkit/faults/table.test.ts': { run: 'ci' },
 
   // It repeats check/anomalies.test.ts on real clusters.
   'tests/soak/bugs.test.ts': {
