@@ -60,7 +60,7 @@ export function addCheck(program: Command, running: (work: () => Promise<void>) 
     .option('--start-time <duration>', 'the application may take so long to start; default: 90s')
     .option(
       '--quiet <duration>',
-      'the application may be silent for so long although it has work left',
+      'the longest pause that the application may make while it has work left',
     )
     .addOption(
       new Option('--replay <fault>', 'play only this fault of a finding').conflicts('time'),

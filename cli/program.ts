@@ -111,7 +111,7 @@ controlledClusterCommand(program.command('start'), KAFKA_PORT)
   .option('--json', 'print one JSON object a line, for scripts')
   .option(
     '--stop-at-eof',
-    'stop when standard input ends; a program that gives samsa a pipe takes the cluster along, even if it crashes',
+    'stop when standard input ends; if a program starts samsa with a pipe, the cluster stops when that program ends or crashes',
   )
   .addHelpText(
     'after',
