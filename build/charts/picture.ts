@@ -99,7 +99,8 @@ async function levelOf(level: AnyStateNode, style: Style): Promise<Picture> {
     boxes: parts,
     arrows,
     frame: style.isCompact ? COMPACT_FRAME : isTop ? FRAME : innerFrameOf(level),
-    gap: style.isCompact ? 9 : 12,
+    // A level with many states fits its frame only if the arrows lie closer.
+    gap: style.isCompact ? 9 : parts.length > 12 ? 8 : 12,
   })
   const placed = parts.map((part, index) => moved(part, layout.boxes[index] ?? [0, 0]))
   const picture = joined(layout, placed)
