@@ -91,6 +91,8 @@ public class Running {
     config.put("application.id", name);
     config.put("state.dir", System.getenv("STATE_DIR"));
     config.put("processing.guarantee", "exactly_once_v2");
+    // A frozen broker can outlast the default of 10 s. As in Kafka, the late commit would end the application.
+    config.put("transaction.timeout.ms", 60_000);
     if (kind.equals("kip1071")) config.put("group.protocol", "streams");
     else config.put("heartbeat.interval.ms", 1000);
     var store = Stores.keyValueStoreBuilder(Stores.persistentKeyValueStore("counts"), Serdes.String(), Serdes.Long());
