@@ -71,6 +71,7 @@ export function launcherOf(pools: Pool[], { run, strict, bundles, timeoutMs }: S
   const hasMeasuring = pools.some(({ needs }) => needs === 'alone')
 
   return async (pool: Pool, report: Pick<Report, 'started' | 'ended'>): Promise<void> => {
+    const hasLowPriority = pool.needs === 'spare' && hasMeasuring
     const { jobs } = pool
     const entry = entries.get(pool)
     const bundle = entry && (await bundleOf(entry))
@@ -92,8 +93,9 @@ export function launcherOf(pools: Pool[], { run, strict, bundles, timeoutMs }: S
         command: jobs.length > 1 ? [...command, String(done)] : command,
         env: { ...env, SAMSA_PORT_RANGE: range?.toString() },
         cwd: root,
-        timeoutMs,
-        hasLowPriority: pool.needs === 'spare' && hasMeasuring,
+        // With a low priority, it may get almost no CPU time until the other suites have ended.
+        timeoutMs: hasLowPriority ? 3 * timeoutMs : timeoutMs,
+        hasLowPriority,
         ended,
       })
     }

@@ -78,7 +78,11 @@ export function parseOptions() {
     .addOption(new Option('--table', 'show wall and CPU time of each suite').conflicts('json'))
     .option('--json', 'print one JSON line for each suite, and one with the sums')
     .option('--jobs <count>', 'how many cores to keep busy', jobCount, CORES)
-    .option('--timeout <seconds>', 'end a suite that takes longer (default: an hour)', wholeNumber)
+    .option(
+      '--timeout <seconds>',
+      'end a suite that takes longer (default: an hour); one with a low priority gets three times as long',
+      wholeNumber,
+    )
     .addHelpText('after', EXAMPLES)
     .showHelpAfterError('npm test -- --help lists the options.')
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : USAGE_EXIT_CODE))
