@@ -11,7 +11,9 @@ const onlyTheLastWaits = instead(
   'waitsForDirectory',
   '(assigned, isLast) => isLast && original(assigned, true)',
 )
-const ignoresItsEnd = instead(choosing, 'endsToKeep', '() => []')
+const guesses = instead(choosing, 'divergedOf', '() => []')
+/** Without the guess, the replica would wait for the operator, and lose nothing. */
+const ignoresItsEnd = [...instead(choosing, 'endsToKeep', '() => []'), ...guesses]
 const lastRun = 'runtime/storage/store/last-run.ts'
 const trustsHighWatermarks = instead(lastRun, 'hasOtherHighWatermarks', '() => false')
 const comparesNothing = [
@@ -266,7 +268,7 @@ export const changedFileMutants: Mutant[] = [
   {
     name: 'the later epoch wins between two offers that have diverged',
     rules: ['S22'],
-    patches: instead(choosing, 'divergedOf', '() => []'),
+    patches: guesses,
     run: { scenario: 'two-offers-have-diverged' },
   },
   {
