@@ -8,6 +8,7 @@
  * replicas be killed. `last-replica.ts` and `change-files.ts` take the data of an
  * ISR's last member.
  */
+
 import type { Checker } from '../checkers/checker.ts'
 import type { Client } from '../clients/client.ts'
 import { sendInvalidRequests } from '../clients/invalid-requests.ts'
@@ -23,6 +24,7 @@ import { createDiskFaults } from './disk-faults.ts'
 import { createLastReplicaFault } from './last-replica.ts'
 import { createLinkFaults } from './link-faults.ts'
 import { HEALED, markOfFault } from './marks.ts'
+import { endDuplicates } from './second-process.ts'
 import { createOperator } from './voter-faults.ts'
 import { createZombieFaults } from './zombie-faults.ts'
 
@@ -180,11 +182,8 @@ export function createFaults(ports: FaultPorts): Faults {
     pause({ node: target, forMs }) {
       const node = find(target)
       if (node?.end === undefined || node.machine.isPaused()) return false
-      // Another process with this id may take over during a long pause, and clients would continue
-      // with that one. So end such processes first.
-      for (const end of [...node.duplicates]) end()
-      node.awakeSinceMs = scheduler.now() + forMs
-      node.machine.pauseUntil(node.awakeSinceMs)
+      endDuplicates(node, scheduler.now() + forMs)
+      node.machine.pauseUntil(scheduler.now() + forMs)
       return true
     },
     // While the first process starts, either of the two may win. Only a running node certainly
@@ -228,6 +227,8 @@ export function createFaults(ports: FaultPorts): Faults {
       if (how === 'hangs') {
         faults.hangsUntil = node.machine.monotonic() + forMs
         faults.readsHangUntil = faults.hangsUntil
+        // A synchronous call stops the node meanwhile, and its last check may be a second old.
+        if (forMs + 2_000 > cluster.sessionMs) endDuplicates(node, scheduler.now() + forMs)
       }
       // Return to the calm value. The value before may come from another fault that has ended
       // since.

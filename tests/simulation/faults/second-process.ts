@@ -163,3 +163,12 @@ export function createSecondProcesses(ports: Ports) {
 
   return { startTwin, startDuplicate }
 }
+
+/**
+ * Another process with this id may take over while the node stands still, and clients would continue
+ * with that one. So end such processes first, and start none until the node runs again.
+ */
+export function endDuplicates(node: SimNode, untilMs: number): void {
+  for (const end of [...node.duplicates]) end()
+  node.awakeSinceMs = Math.max(node.awakeSinceMs, untilMs)
+}
