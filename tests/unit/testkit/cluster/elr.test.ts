@@ -2,7 +2,6 @@
 
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { pino } from 'pino'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Cluster, ClusterOptions } from '../../../../cli/package/index.ts'
@@ -13,6 +12,7 @@ import type { MetadataChange } from '../../../../runtime/observe/model/metadata-
 import { callConsole } from '../../../support/console.ts'
 import { temporaryFolder } from '../../../support/folders.ts'
 import { eventually } from '../../../support/hang.ts'
+import { type LogLine, loggedTo } from '../../../support/logger.ts'
 import { openClient } from '../../../support/patient/client.ts'
 import { rejects } from '../../../support/rejects.ts'
 import { samsaOn } from '../../cli/support/daily.ts'
@@ -95,8 +95,8 @@ test('the option min.insync.replicas applies after a reset, and after a start wi
 test('a start warns of the option only if a value that a client has set stays in force', async () => {
   const dataDir = temporaryFolder()
   async function warns(option: number, setByClient?: string) {
-    const lines: string[] = []
-    const log = pino({}, { write: (line) => lines.push(line) })
+    const lines: LogLine[] = []
+    const log = loggedTo(lines)
     await using cluster = await startCluster({
       brokers: 1,
       dataDir,
@@ -104,7 +104,7 @@ test('a start warns of the option only if a value that a client has set stays in
       config: { [MIN_ISR]: option },
     })
     await minIsrOf(cluster, setByClient)
-    return lines.join().includes('has no effect')
+    return JSON.stringify(lines).includes('has no effect')
   }
   assert.equal([await warns(1), await warns(2, '3'), await warns(2)], [false, false, true])
 })
