@@ -15,7 +15,7 @@
  *
  * If both high watermarks were 1, either end might be committed, so broker 1 would wait for the operator.
  * But if the partition had no leader after epoch 1, nobody can have replaced those records, and broker 3
- * wins. If the topic allows unclean elections, the latest epoch always wins, and nobody waits.
+ * wins. If the topic allows unclean elections, the latest epoch wins in both cases.
  *
  * The rules rest on three arguments:
  *

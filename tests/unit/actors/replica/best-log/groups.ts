@@ -21,11 +21,11 @@ export type Needed = {
   any: number
   /** No election was unclean. */
   clean: number | undefined
-  /** Nobody has restored a copy with records that were truncated since. */
+  /** The first log is not an old copy that has diverged. */
   unrestored: number | undefined
-  /** Both hold. */
+  /** The history is both `clean` and `unrestored`. */
   ordinary: number | undefined
-  /** Both hold, and the first replica has lost nothing. */
+  /** The history is `ordinary`, and the first replica has lost nothing. */
   undamaged: number | undefined
 }
 
