@@ -58,4 +58,9 @@ test('records that an unclean election gave up do not count against the longest 
   requireBest(9, outdated, shorter, log('best', { 0: 5, 1: 7 }, 5))
 })
 
+test('a log is not blamed for old epochs that its broker was not asked for', () => {
+  // Both begin with a record of epoch 0. The search for epochs ends below the high watermark.
+  requireBest(9, log('never committed', { 0: 1, 1: 2, 3: 3 }, 1), log('best', { 1: 2, 2: 4 }, 4))
+})
+
 test.run()
