@@ -51,6 +51,7 @@ import { lastIndexedOffset } from '../segment/offset-index.ts'
 import { READS_MAX } from '../segment/read-batches.ts'
 import {
   ABORTED_INDEX_SUFFIX,
+  closeSegment,
   createSegment,
   emptySegment,
   LOG_SUFFIX,
@@ -148,9 +149,9 @@ function trustAll(origin: LogOrigin, left: LogAsLeft): LogState | undefined {
     // The folder may be a copy from a running node, which keeps the last entries in memory.
     loadIndexes(log, log.segments, left.hasOwnMarker ? active : undefined, left.hasOwnMarker)
     const isTableOld = epochsKnown && left.epochs === undefined && lacksEpochs(log, log.segments)
-    if (isTableOld) return undefined
+    if (isTableOld) return abandon(log)
     const { endOffset, position } = findEnd(log)
-    if (position < active.sizeBytes || left.recoveryPoint > endOffset) return undefined
+    if (position < active.sizeBytes || left.recoveryPoint > endOffset) return abandon(log)
     log.endOffset = endOffset
     // As in Kafka: a clean stop has synced everything, whatever the checkpoint says.
     log.recoveryPoint = endOffset
@@ -158,9 +159,14 @@ function trustAll(origin: LogOrigin, left: LogAsLeft): LogState | undefined {
     if (!epochsKnown) rebuildEpochs(log)
     return log
   } catch (error) {
-    if (error instanceof KafkaError) return undefined
+    if (error instanceof KafkaError) return abandon(log)
     throw error
   }
+}
+
+/** The next attempt opens the files anew, so nobody else would close these handles (S29). */
+function abandon({ segments, shared }: LogState): undefined {
+  for (const segment of segments) closeSegment(segment, shared.files)
 }
 
 /**
@@ -181,16 +187,17 @@ function findEnd(log: LogState) {
  * is not enough.
  */
 async function verify(origin: LogOrigin, left: LogAsLeft, pause: Pause) {
+  const log = blankLog(origin)
   try {
-    return await verifyFrom(origin, left, left.recoveryPoint, pause)
+    return await verifyFrom(log, left, left.recoveryPoint, pause)
   } catch (error) {
     if (!(error instanceof KafkaError) || left.recoveryPoint === 0) throw error
-    return verifyFrom(origin, left, 0, pause)
+    abandon(log)
+    return verifyFrom(blankLog(origin), left, 0, pause)
   }
 }
 
-async function verifyFrom(origin: LogOrigin, left: LogAsLeft, from: number, pause: Pause) {
-  const log = blankLog(origin)
+async function verifyFrom(log: LogState, left: LogAsLeft, from: number, pause: Pause) {
   const epochsKnown = findFiles(log, left)
   log.recoveryPoint = Math.max(from, firstSegment(log).baseOffset)
   log.namesChanged = true
