@@ -259,11 +259,16 @@ export function positionOf(own: LocalLog): Position {
 export type Own = Summary & {
   hasHole: boolean
   isSuspect: boolean
-  /** With a hole: the places up to which the offers may agree with this log, the highest one first. */
+  /** With a hole: the places up to which other logs may agree with this one, the highest first. */
   shared: Mark[]
 }
 
-export function ownOf(log: LocalLog, minIsr: number, offers: readonly End[] = []): Own {
+export function ownOf(
+  log: LocalLog,
+  minIsr: number,
+  offers: readonly End[] = [],
+  notCopyable: readonly KnownLog[] = [],
+): Own {
   const { endOffset, hasHole, isSuspect } = log
   // The files of a log with a hole may be an old copy, with other records at the same offsets.
   const epochAt = hasHole ? log.epochAtStop : log.epochAt
@@ -273,7 +278,7 @@ export function ownOf(log: LocalLog, minIsr: number, offers: readonly End[] = []
   }
   // Without a checkpoint, any record may be one that only this replica has acknowledged.
   const committed = markAt(log.highWatermark || (minIsr < 2 ? endOffset : 0))
-  const shared = (hasHole ? offers : [])
+  const shared = (hasHole ? [...offers, ...notCopyable.map(summaryOf)] : [])
     .map((other) =>
       bisect(0, Math.min(endOffset, other.endOffset), (at) => epochAt(at) <= other.lastEpoch),
     )
@@ -285,6 +290,8 @@ export function ownOf(log: LocalLog, minIsr: number, offers: readonly End[] = []
 export type Facts = {
   own: Own | undefined
   offers: readonly Source[]
+  /** The logs of the brokers that answer only Kafka's requests. */
+  notCopyable: readonly (KnownLog & { brokerId: number })[]
   leaderEpoch: number
   mayElectUncleanly: boolean
 }
@@ -324,10 +331,8 @@ function goalsOf(facts: Facts, logs: readonly Summary[]): Mark[][] {
  * Whether the log that asks proves a mark outdated (argument 3). Its high watermark is no proof,
  * because the checkpoint is not in the log's folder, and may be newer than an old copy.
  */
-const outdates = (own: Mark | undefined, { latestEpoch }: Mark, leaderEpoch: number): boolean =>
-  own !== undefined &&
-  latestEpoch >= 0 &&
-  provedEpoch(own.latestEpoch, -1, leaderEpoch) > latestEpoch
+const outdates = (own: Mark | undefined, mark: Mark, leaderEpoch: number): boolean =>
+  own !== undefined && isOutdated(mark, [{ ...own, committed: NO_LOG }], leaderEpoch)
 
 /**
  * The offers that may be committed up to their ends (arguments 2 and 3). A topic that allows unclean
@@ -344,10 +349,17 @@ const endOf = ({ endOffset, lastEpoch }: End): Mark => ({
   latestEpoch: lastEpoch,
 })
 
+type Held = Summary & { brokerId: number }
+
+const notCopyableOf = ({ notCopyable }: Facts): Held[] =>
+  notCopyable.map((log) => ({ ...summaryOf(log), brokerId: log.brokerId }))
+
 /** The questions whose answers `choose` needs. Logs that end in one epoch raise none about each other. */
 export function questionsOf(facts: Facts): Question[] {
-  const logs = summariesOf(facts)
-  const marks = [...goalsOf(facts, logs).flat(), ...notOutdated(facts, logs).map(endOf)]
+  const offers = summariesOf(facts)
+  const logs = [...offers, ...notCopyableOf(facts)]
+  const marks = [...goalsOf(facts, offers).flat(), ...notOutdated(facts, logs).map(endOf)]
+  if (logs.length > offers.length) marks.push(...goalsOf(facts, logs).flat())
   if (facts.own?.hasHole) marks.push(facts.own.committed)
   return facts.offers.flatMap((log) =>
     marks
@@ -364,15 +376,16 @@ const isSameMark = (a: Mark, b: Mark): boolean =>
  * and `diverged`, the brokers between whose logs only the operator can choose
  */
 export function choose(facts: Facts, answers: readonly Answer[]) {
-  const passes: Passes<Source> = ({ brokerId }, mark) =>
-    present(
-      answers.find((each) => each.brokerId === brokerId && isSameMark(each.mark, mark)),
-      'P27: each question is asked before a log is chosen',
-    ).isOffered
-  const logs = summariesOf(facts)
-  const compare = byGoals(goalsOf(facts, logs), passes)
+  const passes: Passes<Held> = ({ brokerId }, mark) => {
+    const known = facts.notCopyable.find((log) => log.brokerId === brokerId)
+    if (known !== undefined) return agreesWith(known, mark)
+    const answer = answers.find((each) => each.brokerId === brokerId && isSameMark(each.mark, mark))
+    return present(answer, 'P27: each question is asked before a log is chosen').isOffered
+  }
+  const offers = summariesOf(facts)
+  const compare = byGoals(goalsOf(facts, offers), passes)
   const { own } = facts
-  const ranked = rank(logs, compare).filter(
+  const ranked = rank(offers, compare).filter(
     (log) => !own?.hasHole || mayReplaceHole(log, own, passes),
   )
   const [best] = ranked
@@ -380,24 +393,29 @@ export function choose(facts: Facts, answers: readonly Answer[]) {
   // Each source is copied in turn. Once a log with a hole is set aside, its epochs can no longer
   // keep a worse source from replacing the best one.
   const sources = own?.hasHole ? tied : ranked
-  return { sources, offer: offerOf(best, own), diverged: divergedOf(facts, logs, tied, passes) }
+  return { sources, offer: offerOf(best, own), diverged: divergedOf(facts, offers, tied, passes) }
 }
 
-/** Only their epochs have ranked the `tied` offers. That is safe if the first has all that the others have. */
-function divergedOf<L extends Source & Summary>(
-  facts: Facts,
-  logs: readonly L[],
-  tied: readonly L[],
-  passes: Passes<L>,
-): number[] {
+/**
+ * Only their epochs have ranked the `tied` offers. That is safe if the first has all that the others have.
+ * A log that cannot be copied counts too if its epoch is earlier, since it would look outdated after the
+ * copy. One with a later epoch stays a rival, and `rivalsOf` finds it.
+ */
+function divergedOf(facts: Facts, offers: Held[], tied: Held[], passes: Passes<Held>): number[] {
+  const notCopyable = notCopyableOf(facts)
+  const logs = [...offers, ...notCopyable]
   const open = notOutdated(facts, logs)
-  const [best, ...others] = tied.filter((log) => open.includes(log))
+  const best = tied.find((log) => open.includes(log))
   if (best === undefined) return []
   const has = (mark: Mark) => reaches(best, mark) ?? passes(best, mark)
-  // The log with the hole had all committed records, so an offer has none beyond what the two share.
+  // The log with the hole had all committed records, so another log has none beyond what the two share.
   const [mostShared] = endsToKeep(facts, logs)
   if (mostShared !== undefined && has(mostShared)) return []
-  const rivals = others.filter((log) => !has(log))
+  const compare = byGoals(goalsOf(facts, logs), passes)
+  const mayBeBetter = (log: Held) =>
+    compare(log, best) < 0 || (compare(log, best) === 0 && open.includes(log) && !has(endOf(log)))
+  const earlier = notCopyable.filter(({ lastEpoch }) => lastEpoch < best.lastEpoch)
+  const rivals = [...tied, ...earlier].filter(mayBeBetter)
   return rivals.length === 0 ? [] : [best, ...rivals].map(({ brokerId }) => brokerId)
 }
 
@@ -444,13 +462,13 @@ export const unheardOf = (others: readonly Other[]): number[] =>
 export function rivalsOf(
   local: LocalLog,
   others: readonly Other[],
-  { minIsr, leaderEpoch, hasCopied }: { minIsr: number; leaderEpoch: number; hasCopied: boolean },
+  { minIsr, leaderEpoch }: { minIsr: number; leaderEpoch: number },
 ): number[] {
   const own = ownOf(local, minIsr)
-  // A copy was chosen without the logs that cannot be copied, so it is as doubtful as a short log.
-  const doubted = { ...local, isSuspect: local.isSuspect || hasCopied }
+  // Even an outdated log may have the records of a hole.
   const counts = (log: Summary) =>
-    isRival(log, own) || disputes(log.committed, doubted, leaderEpoch)
+    (own.hasHole || !outdates(own, log, leaderEpoch)) &&
+    (isRival(log, own) || disputes(log.committed, local, leaderEpoch))
   const rivals = others.filter((other) =>
     match(other)
       .with({ is: 'settled' }, { is: 'unheard' }, () => false)

@@ -37,13 +37,20 @@ export function ownLog({ store }: Ports, of: Assigned): LocalLog | undefined {
 }
 
 /** Asks the questions that the offers leave open. */
-export async function gather(ports: Ports, peers: Peers, of: Assigned, offers: readonly Source[]) {
+export async function gather(
+  ports: Ports,
+  peers: Peers,
+  of: Assigned,
+  offers: Facts['offers'],
+  notCopyable: Facts['notCopyable'],
+) {
   const { minIsr, mayElectUncleanly } = ports.settingsOf(of.topic)
   const leaderEpoch = epochWithoutLeader(of)
   const own = ownLog(ports, of)
   const facts: Facts = {
-    own: own && ownOf(own, minIsr, offers),
+    own: own && ownOf(own, minIsr, offers, notCopyable),
     offers,
+    notCopyable,
     leaderEpoch,
     mayElectUncleanly,
   }

@@ -6,6 +6,7 @@ import type { Assigned } from '../state/assignments.ts'
 import {
   choose,
   dropsAll,
+  type Facts,
   NO_LOG,
   type Other,
   rivalsOf,
@@ -26,7 +27,7 @@ export type Findings = {
   /** The usable offers of the last `ask`, the best one first. */
   sources: Source[]
   /** The logs that the last `ask` has found, but that cannot be copied. */
-  ends: Awaited<ReturnType<Peers['logEnds']>>
+  ends: Facts['notCopyable']
   /** The brokers whose logs the last step could not use or exclude. */
   waitsFor: number[]
   /** The last `ask` has found offers that differ, and cannot tell which is right. */
@@ -42,8 +43,8 @@ export const steps = {
     const { assigned } = found
     const offered = found.offered ?? (await offersFor(ports, peers, [assigned])).get(assigned)
     found.offered = undefined
-    const { facts, answers } = await gather(ports, peers, assigned, offered ?? [])
-    found.ends = await peers.logEnds(assigned)
+    found.ends = (await peers.logEnds(assigned)).map(knownLog)
+    const { facts, answers } = await gather(ports, peers, assigned, offered ?? [], found.ends)
     found.withoutDirectory = peers.withoutDirectory(assigned)
     const { sources, offer, diverged } = choose(facts, answers)
     found.sources = sources
@@ -89,9 +90,7 @@ export const steps = {
     const own = ownLog(ports, assigned)
     const { minIsr } = ports.settingsOf(assigned.topic)
     const leaderEpoch = epochWithoutLeader(assigned)
-    const hasCopied = found.sources.length > 0
-    const rivals =
-      own === undefined ? [] : rivalsOf(own, replicas, { minIsr, leaderEpoch, hasCopied })
+    const rivals = own === undefined ? [] : rivalsOf(own, replicas, { minIsr, leaderEpoch })
     found.waitsFor = isShort ? unheardOf(replicas) : []
     const others = othersOf(ports, found)
     if (others.haveAllAnswered) found.waitsFor = rivals
@@ -103,7 +102,7 @@ function replicasOf(peers: Peers, found: Findings, shown: readonly Source[] = []
   return found.assigned.state.replicas.map((brokerId) => {
     const isIts = (log: { brokerId: number }) => log.brokerId === brokerId
     const end = found.ends.find(isIts)
-    if (end !== undefined) return { brokerId, is: 'notCopyable', log: knownLog(end) }
+    if (end !== undefined) return { brokerId, is: 'notCopyable', log: end }
     if (peers.isSilent(brokerId) || found.withoutDirectory.includes(brokerId))
       return { brokerId, is: 'unheard' }
     const log = found.sources.some(isIts) ? undefined : shown.find(isIts)

@@ -272,6 +272,18 @@ export const changedFileMutants: Mutant[] = [
     run: { scenario: 'two-offers-have-diverged' },
   },
   {
+    name: 'an offer is copied although a log that cannot be copied differs from it',
+    rules: ['S22'],
+    patches: instead(choosing, 'notCopyableOf', '() => []'),
+    run: { scenario: 'offer-differs-from-an-old-brokers-log' },
+  },
+  {
+    name: 'a log that begins anew does not ask the other replicas again',
+    rules: ['scenario: all replicas are in the ISR'],
+    patches: instead(choosing, 'dropsAll', '() => false'),
+    run: { scenario: 'source-has-deleted-all-of-an-old-copy' },
+  },
+  {
     name: 'a short log leads although another one differs from it',
     rules: ['S22'],
     patches: instead(choosing, 'rivalsOf', '() => []'),

@@ -22,6 +22,10 @@ export const scenario: Scenario = {
     await harness.pass(5_000)
     harness.require(harness.partition().leader < 0, 'S22: no replica leads')
     await steps.untilIn('waitsForOperator')
+    const advice = harness.trace.recent().find(({ what }) => what.includes('have diverged'))?.what
+    const names =
+      /broker 2 and broker 3 .* "samsa elect --execute --partition 0 first".* first stop/
+    harness.require(names.test(advice ?? ''), 'S28: the advice names these steps', { advice })
     await steps.stop(2)
     await steps.requireElects(3)
     steps.start(2)

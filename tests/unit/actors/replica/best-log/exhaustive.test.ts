@@ -10,9 +10,9 @@ import * as assert from 'uvu/assert'
 import * as product from '../../../../../actors/replica/recovery/best-log.ts'
 import { InvariantError } from '../../../../../machines/invariant.ts'
 import { changed } from '../../../../simulation/mutants/change.ts'
-import { EMPTY, type Group, groupsOf, show } from './groups.ts'
+import { besideKafka, type Group, groupsOf, show } from './groups.ts'
 import { statesWithin } from './histories.ts'
-import { elect, logOf, type Rules, recover } from './recover.ts'
+import { elect, type Rules, recover } from './recover.ts'
 import { judgeElection, judgeRecovery, WRONG } from './verdicts.ts'
 
 const WORLDS = [
@@ -20,7 +20,7 @@ const WORLDS = [
     name: 'three records and three epochs',
     bounds: { records: 3, epochs: 3 },
     recovery: {
-      'a proved log wins': 362_816,
+      'a proved log wins': 363_608,
       'waits for the operator, since logs have diverged': 4_268,
       'waits for the silent replicas': 8_320,
       'is right unless an election was unclean': 9_700,
@@ -28,6 +28,15 @@ const WORLDS = [
       'keeps its hole, since no other log has all that it has': 15_990,
       'guesses, since an election was unclean': 13_905,
       'guesses, since it has noticed no loss': 9_693,
+    },
+    'recovery beside Kafka': {
+      'a proved log wins': 174_206,
+      'waits for a log that cannot be copied': 119_213,
+      'waits for a log that cannot be copied, although another one is proved': 3_429,
+      'waits for the operator, since logs have diverged': 1_824,
+      'is right unless an election was unclean': 3_508,
+      'keeps its hole, since no other log has all that it has': 31_096,
+      'guesses, since an election was unclean': 2_996,
     },
     election: {
       'a proved log wins': 125_003,
@@ -40,13 +49,22 @@ const WORLDS = [
     name: 'two records and four epochs',
     bounds: { records: 2, epochs: 4 },
     recovery: {
-      'a proved log wins': 121_449,
+      'a proved log wins': 123_183,
       'waits for the operator, since logs have diverged': 1_752,
       'waits for the silent replicas': 1_866,
       'is right unless an election was unclean': 7_307,
       'is right unless its log is an old copy': 2_445,
-      'guesses, since an election was unclean': 11_275,
+      'guesses, since an election was unclean': 11_584,
       'guesses, since it has noticed no loss': 5_806,
+    },
+    'recovery beside Kafka': {
+      'a proved log wins': 28_071,
+      'waits for a log that cannot be copied': 24_382,
+      'waits for a log that cannot be copied, although another one is proved': 27,
+      'waits for the operator, since logs have diverged': 712,
+      'is right unless an election was unclean': 1_663,
+      'is right unless its log is an old copy': 42,
+      'guesses, since an election was unclean': 1_455,
     },
     election: {
       'a proved log wins': 77_756,
@@ -60,13 +78,20 @@ const WORLDS = [
 
 const KINDS = {
   recovery: { play: recover, judge: judgeRecovery },
+  'recovery beside Kafka': { play: recover, judge: judgeRecovery },
   election: { play: elect, judge: judgeElection },
 }
 type Kind = keyof typeof KINDS
 
 const checks = WORLDS.flatMap(({ name, bounds, ...counts }) => {
   const states = statesWithin(bounds)
-  return (['recovery', 'election'] as const).map((kind) => {
+  const recoveries = groupsOf(states, 'recovery')
+  const groups = {
+    recovery: recoveries,
+    'recovery beside Kafka': besideKafka(recoveries),
+    election: groupsOf(states, 'election'),
+  }
+  return (Object.keys(KINDS) as Kind[]).map((kind) => {
     const { play, judge } = KINDS[kind]
     function verdictOn(rules: Rules, group: Group): string {
       try {
@@ -81,7 +106,7 @@ const checks = WORLDS.flatMap(({ name, bounds, ...counts }) => {
         throw error
       }
     }
-    return { name, kind, groups: groupsOf(states, kind), verdictOn, expected: counts[kind] }
+    return { name, kind, groups: groups[kind], verdictOn, expected: counts[kind] }
   })
 })
 
@@ -97,13 +122,6 @@ for (const { name, kind, groups, verdictOn, expected } of checks) {
     assert.equal(counts, expected)
   })
 }
-
-test('a log that cannot be copied is a rival if it contradicts the copy with a committed record', () => {
-  const copied = logOf({ ...EMPTY, log: '0111', latestEpoch: 1 })
-  const log = logOf({ ...EMPTY, log: '000', latestEpoch: 0, highWatermark: 3 })
-  const facts = { minIsr: 1, leaderEpoch: 3, hasCopied: true }
-  assert.equal(product.rivalsOf(copied, [{ brokerId: 2, is: 'notCopyable', log }], facts), [2])
-})
 
 // biome-ignore format: one bug on each line
 const BUGS: [kind: Kind, bug: string, name: string, by: string][] = [
@@ -128,6 +146,9 @@ const BUGS: [kind: Kind, bug: string, name: string, by: string][] = [
   ['recovery', 'an outdated offer causes a wait', 'notOutdated', '(_, logs) => logs'],
   ['recovery', 'its own last epoch proves nothing', 'outdates', '() => false'],
   ['recovery', 'a log that begins anew does not ask again', 'dropsAll', '() => false'],
+  ['recovery beside Kafka', 'a copy ignores its log', 'notCopyableOf', '() => []'],
+  ['recovery beside Kafka', 'a log with a hole ignores its log', 'ownOf', '(log, minIsr, offers) => original(log, minIsr, offers)'],
+  ['recovery beside Kafka', 'its log is no rival', 'isRival', '() => false'],
   ['election', 'the longest log wins', 'latestFirst', '(a, b) => b.endOffset - a.endOffset'],
   ['election', 'high watermarks are ignored', 'marksOf', '() => []'],
   ['election', 'an outdated high watermark counts', 'isOutdated', '() => false'],

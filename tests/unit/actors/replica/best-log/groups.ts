@@ -43,6 +43,8 @@ export type Group = {
   /** The first one is the last in-sync replica. */
   disks: Disk[]
   needed: Needed
+  /** This broker answers only Kafka's requests, so its log cannot be copied. */
+  kafka?: number
 }
 
 export const EMPTY: Disk = {
@@ -57,6 +59,8 @@ export function recordsOf({ log, hasHole }: Pick<Disk, 'log' | 'hasHole'>): numb
     if (!hasHole || offset !== 1) records |= 1 << (4 * offset + Number(log[offset]))
   return records
 }
+
+export const isDamaged = (disk: Disk): boolean => disk.hasHole || disk.recoveryPoint > 0
 
 export const holds = (disk: Disk, records: number): boolean => (records & ~recordsOf(disk)) === 0
 
@@ -106,7 +110,7 @@ const restored = (copy: Disk, now: Replica): Disk[] =>
   )
 
 /** An answer to ReadReplicas tells nothing of a log with a hole, or of an epoch without records. */
-const toldOf = (disk: Disk): Disk => (disk.hasHole ? EMPTY : cut(disk, disk.log.length))
+export const toldOf = (disk: Disk): Disk => (disk.hasHole ? EMPTY : cut(disk, disk.log.length))
 
 /** A record that the last leader has written after the model's last one. */
 const ONE_MORE = 1 << 16
@@ -146,8 +150,8 @@ function withoutCovered(states: readonly Reached[]): Reached[] {
     [...b.backups].every((backup) => a.backups.has(backup))
   const kept = new Map<string, Reached[]>()
   for (const state of states) {
-    const { epoch, committed, replicas } = state
-    const key = `${epoch} ${committed} ${replicas[0]!.leads} ${replicas.map(({ log, latestEpoch }) => [log, latestEpoch])}`
+    const { epoch, committed, isFirstElected, replicas } = state
+    const key = `${epoch} ${committed} ${isFirstElected} ${replicas[0]!.leads} ${replicas.map(({ log, latestEpoch }) => [log, latestEpoch])}`
     const similar = kept.get(key) ?? []
     if (!similar.some((other) => covers(other, state)))
       kept.set(key, [state, ...similar.filter((other) => !covers(state, other))])
@@ -226,7 +230,7 @@ export function groupsOf(states: readonly Reached[], kind: 'recovery' | 'electio
       const others = variants('last', a, (disk) =>
         damaged(disk).flatMap((to) => noticedOrNot(to, a)),
       )
-      const last = a.leads
+      const last = state.isFirstElected
         ? distinct([...oldCopies, ...others])
         : variants('intact', a, (disk) => [disk])
       add(state, last, whole(b), [...whole(c), ...broken(c)])
@@ -235,3 +239,9 @@ export function groupsOf(states: readonly Reached[], kind: 'recovery' | 'electio
   }
   return [...groups.values()].flatMap((similar) => [...similar.values()])
 }
+
+/** Only a damaged replica looks at logs that it cannot copy, and only when all brokers have answered. */
+export const besideKafka = (recoveries: readonly Group[]): Group[] =>
+  recoveries
+    .filter(({ disks }) => isDamaged(disks[0]!) && !disks.some(({ isSilent }) => isSilent))
+    .flatMap((group) => [1, 2].map((kafka) => ({ ...group, kafka })))

@@ -7,8 +7,15 @@ export type Bounds = { records: number; epochs: number }
 /** `latestEpoch` is above the epoch of the last record if the replica has led without writing. */
 export type Replica = { log: string; latestEpoch: number; highWatermark: number; leads: boolean }
 
-/** A history `isClean` until it elects a replica that lacks a committed record. */
-type State = { epoch: number; committed: string; isClean: boolean; replicas: Replica[] }
+type State = {
+  epoch: number
+  committed: string
+  /** No election has chosen a replica that lacks a committed record. */
+  isClean: boolean
+  /** The last election has chosen the first replica, which may not have learned of that. */
+  isFirstElected: boolean
+  replicas: Replica[]
+}
 
 /** `backups` has all earlier states of the first replica, in any history that leads here. */
 export type Reached = State & { backups: Set<Replica> }
@@ -35,7 +42,12 @@ function* stepsFrom(state: State, bounds: Bounds): Generator<State> {
     )
     // An unclean election gives up records, and may bring back some that an earlier one gave up.
     const kept = Math.max(common(committed, next.log).length, next.highWatermark)
-    const after = { epoch: epoch + 1, committed: next.log.slice(0, kept), isClean }
+    const after = {
+      epoch: epoch + 1,
+      committed: next.log.slice(0, kept),
+      isClean,
+      isFirstElected: next === replicas[0],
+    }
     yield { ...after, replicas: elected }
     // The replica may fail before it learns of its election.
     yield { ...after, replicas: replicas.map((each) => ({ ...each, leads: false })) }
@@ -71,14 +83,20 @@ export function statesWithin(bounds: Bounds): Reached[] {
   function reach(state: State): Reached {
     const [first = '', ...others] = state.replicas.map(nameOf)
     // The second and the third replica are interchangeable.
-    const key = `${state.epoch} ${state.committed} ${state.isClean} ${first} ${others.sort()}`
+    const key = `${state.epoch} ${state.committed} ${state.isClean} ${state.isFirstElected} ${first} ${others.sort()}`
     if (!backups.has(first)) backups.set(first, state.replicas[0]!)
     if (!states.has(key)) states.set(key, { ...state, backups: new Set([backups.get(first)!]) })
     return states.get(key)!
   }
   const empty = () => ({ log: '', latestEpoch: -1, highWatermark: 0, leads: false })
   const open = new Set([
-    reach({ epoch: -1, committed: '', isClean: true, replicas: [empty(), empty(), empty()] }),
+    reach({
+      epoch: -1,
+      committed: '',
+      isClean: true,
+      isFirstElected: false,
+      replicas: [empty(), empty(), empty()],
+    }),
   ])
   const successors = new Map<Reached, Reached[]>()
   for (const state of open) {

@@ -3,7 +3,7 @@ import { initialTransition, type SnapshotFrom, transition } from 'xstate'
 import type * as BestLog from '../../../../../actors/replica/recovery/best-log.ts'
 import { type RecoveryEvent, replicaRecovery } from '../../../../../machines/replica-recovery.ts'
 import * as table from '../../../../../runtime/storage/log/leader-epochs.ts'
-import { cut, type Disk, EMPTY, type Group } from './groups.ts'
+import { cut, type Disk, EMPTY, type Group, toldOf } from './groups.ts'
 import { lastEpochOf } from './histories.ts'
 
 export type Rules = typeof BestLog
@@ -87,20 +87,25 @@ export function elect(rules: Rules, { disks, epoch }: Group): Outcome {
 }
 
 /** The topic does not allow unclean elections, so those of a history were the operator's. */
-export function recover(rules: Rules, { disks, epoch }: Group, minIsr = 1): Outcome {
+export function recover(rules: Rules, { disks, epoch, kafka = -1 }: Group, minIsr = 1): Outcome {
   const leaderEpoch = epoch + 1
   const peers = disks.map(logOf)
+  const notCopyable = kafka < 0 ? [] : [{ ...logOf(toldOf(disks[kafka]!)), brokerId: kafka }]
   let own = disks[0]!
   let sources: BestLog.Source[] = []
   let rivals: number[] = []
   const read: Read = (brokerId, { endOffset, lastEpoch, latestEpoch, isEmptied }) => {
     const asking = { endOffset, lastEpoch, latestEpoch, isEmptied, leaderEpoch }
-    const offer = disks[brokerId]!.isSilent ? undefined : rules.answerTo(peers[brokerId]!, asking)
+    const offer =
+      disks[brokerId]!.isSilent || brokerId === kafka
+        ? undefined
+        : rules.answerTo(peers[brokerId]!, asking)
     return offer && Object.assign(offer, { brokerId })
   }
   const others = (isShort: boolean) =>
     [1, 2].map((brokerId): BestLog.Other => {
       if (disks[brokerId]!.isSilent) return { brokerId, is: 'unheard' }
+      if (brokerId === kafka) return { brokerId, is: 'notCopyable', log: notCopyable[0]! }
       const isRanked = sources.some((each) => each.brokerId === brokerId)
       const log = isShort && !isRanked ? read(brokerId, rules.NO_LOG) : undefined
       return log ? { brokerId, is: 'notOffered', log } : { brokerId, is: 'settled' }
@@ -117,8 +122,9 @@ export function recover(rules: Rules, { disks, epoch }: Group, minIsr = 1): Outc
       const log = logOf(own)
       const offers = [1, 2].map((id) => read(id, rules.positionOf(log))).filter((each) => !!each)
       const facts = {
-        own: rules.ownOf(log, minIsr, offers),
+        own: rules.ownOf(log, minIsr, offers, notCopyable),
         offers,
+        notCopyable,
         leaderEpoch,
         mayElectUncleanly: false,
       }
@@ -152,7 +158,6 @@ export function recover(rules: Rules, { disks, epoch }: Group, minIsr = 1): Outc
       rivals = rules.rivalsOf(log, others(log.isSuspect), {
         minIsr,
         leaderEpoch,
-        hasCopied: sources.length > 0,
       })
       const hasRival = rivals.length > 0
       return {
@@ -163,8 +168,11 @@ export function recover(rules: Rules, { disks, epoch }: Group, minIsr = 1): Outc
       }
     },
   }
-  let step = FIRST
-  while (step.state.value in work) step = after(step, work[step.state.value]!())
+  const run = (step: Step): Step =>
+    step.state.value in work ? run(after(step, work[step.state.value]!())) : step
+  let step = run(FIRST)
+  // A wait must follow from the disks alone, since a broker may ask again or restart at any time.
+  if (step.state.value === 'waitsForOperator') step = run(after(step, { type: 'askAgain' }))
   if (step.state.value === 'waitsForReplica') return { waitsFor: unheard }
   return step.state.value === 'waitsForOperator' ? { waitsFor: rivals } : { leads: own }
 }

@@ -5,7 +5,7 @@
  * Taken strictly, few logs are proved: an unclean election or an old copy can explain almost any facts.
  * So a log may also win if it is right in all histories without these two.
  */
-import { cut, type Disk, type Group, holds, recordsOf } from './groups.ts'
+import { cut, type Disk, type Group, holds, isDamaged, recordsOf } from './groups.ts'
 import { lastEpochOf } from './histories.ts'
 import type { Outcome } from './recover.ts'
 
@@ -13,7 +13,6 @@ export const WRONG = 'WRONG'
 const AFTER_UNCLEAN = 'guesses, since an election was unclean'
 
 const diverge = (a: Disk, b: Disk) => !a.log.startsWith(b.log) && !b.log.startsWith(a.log)
-const isDamaged = (disk: Disk) => disk.hasHole || disk.recoveryPoint > 0
 const isUsable = (disk: Disk) => !disk.isSilent && !disk.hasHole
 
 const someHolds = ({ disks }: Group, records: number | undefined) =>
@@ -31,8 +30,13 @@ function hasProvedLog(group: Group): boolean {
 }
 
 function judgeWait(group: Group, waitsFor: number[]): string {
-  const { disks } = group
+  const { disks, kafka = -1 } = group
   if (!isDamaged(disks[0]!) || waitsFor.length === 0) return WRONG
+  if (waitsFor.includes(kafka)) {
+    const copyable = { ...group, disks: disks.toSpliced(kafka, 1) }
+    const waits = 'waits for a log that cannot be copied'
+    return hasProvedLog(copyable) ? `${waits}, although another one is proved` : waits
+  }
   if (hasProvedLog(group)) return WRONG
   const silent = [1, 2].filter((id) => disks[id]!.isSilent)
   if (silent.length > 0)

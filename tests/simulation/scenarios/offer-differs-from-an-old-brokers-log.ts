@@ -1,0 +1,49 @@
+import { UNUSED_REPLICAS } from '../../../actors/metadata/features.ts'
+import { replicaScript, type Scenario } from '../world/harness.ts'
+import { leaveLaterEpoch } from '../world/later-epoch-setup.ts'
+import { shortLog } from '../world/short-log-setup.ts'
+
+/** Lowers the feature's maximum, which follows its name and its minimum, to that of Samsa 0.3. */
+function asOldRelease(registration: Buffer): Buffer {
+  const { name } = UNUSED_REPLICAS
+  const bytes = Buffer.from(registration)
+  bytes.writeInt16BE(1, bytes.indexOf(name) + name.length + 2)
+  return bytes
+}
+
+export const scenario: Scenario = {
+  lesson:
+    'S22: the last in-sync replica loses its folder. Broker 3 has the committed record, but runs an old ' +
+    'release, from which no log can be copied. Broker 2 offers an uncommitted record of a later epoch. ' +
+    'After a copy, broker 3 would look outdated, so the replica must wait first, also after a restart.',
+  script: replicaScript(418, [3, 2, 1], { 'min.insync.replicas': '1' }),
+  async play(harness) {
+    const steps = shortLog(harness)
+    const { last } = steps
+    await leaveLaterEpoch(harness)
+    await steps.stop(1)
+    last.disk.wipe(`${last.directory}/first-0`)
+    steps.remove(last, /cleanshutdown/)
+    harness.intercept(({ what, from, bytes, alter }) => {
+      if (from === 3 && what === 'BrokerRegistration') alter(asOldRelease(bytes))
+      return false
+    })
+    steps.start(2, 3)
+    await steps.until('the others run', () =>
+      [2, 3].map(harness.cluster.node).every(harness.isUnfenced),
+    )
+    for (const life of ['first', 'second']) {
+      steps.start(1)
+      await steps.until('broker 1 runs', () => harness.isUnfenced(last))
+      await harness.pass(5_000)
+      harness.require(harness.partition().leader < 0, 'S22: no replica leads', { life })
+      await steps.untilIn('waitsForOperator')
+      if (life === 'first') await steps.stop(1)
+    }
+    await steps.stop(2)
+    await steps.requireElects(3)
+    steps.start(2)
+    await steps.untilWhole()
+    harness.require(harness.entries(last)[4]?.epoch === 0, 'S22: the committed record is back')
+  },
+}
