@@ -21,7 +21,7 @@ export type Waiting = TopicPartition & {
   brokerIds: readonly number[]
   /** One of them, whose replica is offline. */
   withoutDirectory: number | undefined
-  /** Their logs could be copied, but differ from each other. */
+  /** Their logs differ from each other. */
   haveDiverged: boolean
   log: 'empty' | 'future' | 'records'
 }

@@ -146,7 +146,7 @@ function byGoals<L extends End>(goals: Mark[][], passes: Passes<L>) {
 const rank = <L extends Mark>(logs: readonly L[], compare: (a: L, b: L) => number): L[] =>
   logs.toSorted((a, b) => compare(a, b) || latestFirst(a, b))
 
-/** A log that has deleted the record before the mark had it, since only committed ones are deleted. */
+/** An unknown epoch agrees: that record is deleted or below the high watermark, so it was committed. */
 const agreesWith = (log: KnownLog, { endOffset, lastEpoch }: End): boolean =>
   lastEpoch < 0 || [-1, lastEpoch].includes(log.epochAt(endOffset - 1))
 
@@ -335,7 +335,7 @@ const outdates = (own: Mark | undefined, mark: Mark, leaderEpoch: number): boole
   own !== undefined && isOutdated(mark, [{ ...own, committed: NO_LOG }], leaderEpoch)
 
 /**
- * The offers that may be committed up to their ends (arguments 2 and 3). A topic that allows unclean
+ * The logs that may be committed up to their ends (arguments 2 and 3). A topic that allows unclean
  * elections would rather lose such records than wait, so none counts there.
  */
 const notOutdated = <L extends Summary>(facts: Facts, logs: readonly L[]): L[] =>
@@ -349,9 +349,9 @@ const endOf = ({ endOffset, lastEpoch }: End): Mark => ({
   latestEpoch: lastEpoch,
 })
 
-type Held = Summary & { brokerId: number }
+type OnBroker = Summary & { brokerId: number }
 
-const notCopyableOf = ({ notCopyable }: Facts): Held[] =>
+const notCopyableOf = ({ notCopyable }: Facts): OnBroker[] =>
   notCopyable.map((log) => ({ ...summaryOf(log), brokerId: log.brokerId }))
 
 /** The questions whose answers `choose` needs. Logs that end in one epoch raise none about each other. */
@@ -359,7 +359,7 @@ export function questionsOf(facts: Facts): Question[] {
   const offers = summariesOf(facts)
   const logs = [...offers, ...notCopyableOf(facts)]
   const marks = [...goalsOf(facts, offers).flat(), ...notOutdated(facts, logs).map(endOf)]
-  if (logs.length > offers.length) marks.push(...goalsOf(facts, logs).flat())
+  if (facts.notCopyable.length > 0) marks.push(...goalsOf(facts, logs).flat())
   if (facts.own?.hasHole) marks.push(facts.own.committed)
   return facts.offers.flatMap((log) =>
     marks
@@ -376,7 +376,7 @@ const isSameMark = (a: Mark, b: Mark): boolean =>
  * and `diverged`, the brokers between whose logs only the operator can choose
  */
 export function choose(facts: Facts, answers: readonly Answer[]) {
-  const passes: Passes<Held> = ({ brokerId }, mark) => {
+  const passes: Passes<OnBroker> = ({ brokerId }, mark) => {
     const known = facts.notCopyable.find((log) => log.brokerId === brokerId)
     if (known !== undefined) return agreesWith(known, mark)
     const answer = answers.find((each) => each.brokerId === brokerId && isSameMark(each.mark, mark))
@@ -398,23 +398,30 @@ export function choose(facts: Facts, answers: readonly Answer[]) {
 
 /**
  * Only their epochs have ranked the `tied` offers. That is safe if the first has all that the others have.
- * A log that cannot be copied counts too if its epoch is earlier, since it would look outdated after the
- * copy. One with a later epoch stays a rival, and `rivalsOf` finds it.
+ * A log that cannot be copied counts too if its last record has an earlier epoch, since it would look
+ * outdated after the copy. With a later epoch it stays a rival, and `rivalsOf` finds it.
  */
-function divergedOf(facts: Facts, offers: Held[], tied: Held[], passes: Passes<Held>): number[] {
+function divergedOf(
+  facts: Facts,
+  offers: OnBroker[],
+  tied: OnBroker[],
+  passes: Passes<OnBroker>,
+): number[] {
+  const [best] = tied
+  if (best === undefined || facts.mayElectUncleanly) return []
   const notCopyable = notCopyableOf(facts)
   const logs = [...offers, ...notCopyable]
-  const open = notOutdated(facts, logs)
-  const best = tied.find((log) => open.includes(log))
-  if (best === undefined) return []
   const has = (mark: Mark) => reaches(best, mark) ?? passes(best, mark)
   // The log with the hole had all committed records, so another log has none beyond what the two share.
   const [mostShared] = endsToKeep(facts, logs)
   if (mostShared !== undefined && has(mostShared)) return []
   const compare = byGoals(goalsOf(facts, logs), passes)
-  const mayBeBetter = (log: Held) =>
+  const open = notOutdated(facts, logs)
+  const mayBeBetter = (log: OnBroker) =>
     compare(log, best) < 0 || (compare(log, best) === 0 && open.includes(log) && !has(endOf(log)))
-  const earlier = notCopyable.filter(({ lastEpoch }) => lastEpoch < best.lastEpoch)
+  const earlier = notCopyable.filter(
+    ({ lastEpoch }) => lastEpoch >= 0 && lastEpoch < best.lastEpoch,
+  )
   const rivals = [...tied, ...earlier].filter(mayBeBetter)
   return rivals.length === 0 ? [] : [best, ...rivals].map(({ brokerId }) => brokerId)
 }
@@ -465,7 +472,7 @@ export function rivalsOf(
   { minIsr, leaderEpoch }: { minIsr: number; leaderEpoch: number },
 ): number[] {
   const own = ownOf(local, minIsr)
-  // Even an outdated log may have the records of a hole.
+  // If this log has a hole, even an outdated log may have the missing records.
   const counts = (log: Summary) =>
     (own.hasHole || !outdates(own, log, leaderEpoch)) &&
     (isRival(log, own) || disputes(log.committed, local, leaderEpoch))

@@ -28,8 +28,8 @@ export type LogEnd = {
 const DEBUGGER = -2
 const EPOCHS_MAX = 64
 
-/** Each epoch costs a request, and logs rarely differ below a high watermark. */
-const isEnough = (epochs: readonly Divergence[], highWatermark: number): boolean =>
+/** Each epoch costs a request. Below a high watermark, only unclean elections and old copies make logs differ. */
+const endsSearch = (epochs: readonly Divergence[], highWatermark: number): boolean =>
   epochs.length >= EPOCHS_MAX || epochs.some(({ endOffset }) => endOffset < highWatermark)
 
 /** @throws KafkaError if the broker refuses (REPLICA_NOT_AVAILABLE during a recovery), and whatever `ask` throws */
@@ -47,7 +47,7 @@ export async function logEndOf(ask: Ask, of: Leaderless): Promise<LogEnd> {
   // Only committed records are deleted.
   const highWatermark = Math.min(Math.max(known?.highWatermark ?? 0, startOffset), endOffset)
   const epochs = known === undefined ? [] : [known.divergingEpoch]
-  for (let last = epochs[0]; last && last.epoch > 0 && !isEnough(epochs, highWatermark); ) {
+  for (let last = epochs[0]; last && last.epoch > 0 && !endsSearch(epochs, highWatermark); ) {
     const before = (await endOfEpoch(ask, of, last.epoch - 1))?.divergingEpoch
     // A broker says that each epoch before its first one ends where that begins.
     const isUnknown = epochs.length > 1 && before?.endOffset === last.endOffset
@@ -88,12 +88,12 @@ async function endOfEpoch(ask: Ask, of: Leaderless, epoch: number) {
   return error === 'NONE' ? answer : refuse(error, `Fetch: ${error}`)
 }
 
-/** @returns -1 if the log does not know, as for a deleted record */
+/** @returns -1 for a deleted record, and for one that is older than the epochs found */
 export function epochAt({ epochs, startOffset, highWatermark }: LogEnd, offset: number): number {
   const found = epochs.findLast(({ endOffset }) => offset < endOffset)
   if (found === undefined || offset < startOffset) return -1
   // If the search has ended early, the record may be from any epoch before the oldest one found.
-  const mayBeOlder = found === epochs.at(-1) && found.epoch > 0 && isEnough(epochs, highWatermark)
+  const mayBeOlder = found === epochs.at(-1) && found.epoch > 0 && endsSearch(epochs, highWatermark)
   return mayBeOlder ? -1 : found.epoch
 }
 

@@ -30,7 +30,7 @@ export type Findings = {
   ends: Facts['notCopyable']
   /** The brokers whose logs the last step could not use or exclude. */
   waitsFor: number[]
-  /** The last `ask` has found offers that differ, and cannot tell which is right. */
+  /** The last `ask` has found logs that differ, and cannot tell which is right. */
   haveDiverged?: boolean
   /** Those of `waitsFor` that may have the log in an offline directory. */
   withoutDirectory: number[]

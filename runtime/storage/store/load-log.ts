@@ -149,9 +149,9 @@ function trustAll(origin: LogOrigin, left: LogAsLeft): LogState | undefined {
     // The folder may be a copy from a running node, which keeps the last entries in memory.
     loadIndexes(log, log.segments, left.hasOwnMarker ? active : undefined, left.hasOwnMarker)
     const isTableOld = epochsKnown && left.epochs === undefined && lacksEpochs(log, log.segments)
-    if (isTableOld) return abandon(log)
+    if (isTableOld) return closeFiles(log)
     const { endOffset, position } = findEnd(log)
-    if (position < active.sizeBytes || left.recoveryPoint > endOffset) return abandon(log)
+    if (position < active.sizeBytes || left.recoveryPoint > endOffset) return closeFiles(log)
     log.endOffset = endOffset
     // As in Kafka: a clean stop has synced everything, whatever the checkpoint says.
     log.recoveryPoint = endOffset
@@ -159,13 +159,13 @@ function trustAll(origin: LogOrigin, left: LogAsLeft): LogState | undefined {
     if (!epochsKnown) rebuildEpochs(log)
     return log
   } catch (error) {
-    if (error instanceof KafkaError) return abandon(log)
+    if (error instanceof KafkaError) return closeFiles(log)
     throw error
   }
 }
 
 /** The next attempt opens the files anew, so nobody else would close these handles (S29). */
-function abandon({ segments, shared }: LogState): undefined {
+function closeFiles({ segments, shared }: LogState): undefined {
   for (const segment of segments) closeSegment(segment, shared.files)
 }
 
@@ -192,7 +192,7 @@ async function verify(origin: LogOrigin, left: LogAsLeft, pause: Pause) {
     return await verifyFrom(log, left, left.recoveryPoint, pause)
   } catch (error) {
     if (!(error instanceof KafkaError) || left.recoveryPoint === 0) throw error
-    abandon(log)
+    closeFiles(log)
     return verifyFrom(blankLog(origin), left, 0, pause)
   }
 }

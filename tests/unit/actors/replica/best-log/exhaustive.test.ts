@@ -10,10 +10,11 @@ import * as assert from 'uvu/assert'
 import * as product from '../../../../../actors/replica/recovery/best-log.ts'
 import { InvariantError } from '../../../../../machines/invariant.ts'
 import { changed } from '../../../../simulation/mutants/change.ts'
-import { besideKafka, type Group, groupsOf, show } from './groups.ts'
+import { besideKafka } from './beside-kafka.ts'
+import { EMPTY, type Group, groupsOf, show } from './groups.ts'
 import { statesWithin } from './histories.ts'
-import { elect, type Rules, recover } from './recover.ts'
-import { judgeElection, judgeRecovery, WRONG } from './verdicts.ts'
+import { elect, logOf, type Rules, recover } from './recover.ts'
+import { judgeBesideKafka, judgeElection, judgeRecovery, WRONG } from './verdicts.ts'
 
 const WORLDS = [
   {
@@ -30,13 +31,15 @@ const WORLDS = [
       'guesses, since it has noticed no loss': 9_693,
     },
     'recovery beside Kafka': {
-      'a proved log wins': 174_206,
-      'waits for a log that cannot be copied': 119_213,
-      'waits for a log that cannot be copied, although another one is proved': 3_429,
-      'waits for the operator, since logs have diverged': 1_824,
+      'a proved log wins': 180_969,
+      'waits for a log that cannot be copied': 111_691,
+      'keeps its hole, since no other log has all that it has': 32_210,
+      'guesses, since an election was unclean': 6_111,
+      'differs from Kafka only at deleted offsets': 3_751,
       'is right unless an election was unclean': 3_508,
-      'keeps its hole, since no other log has all that it has': 31_096,
-      'guesses, since an election was unclean': 2_996,
+      'waits for a log that cannot be copied, although another one is proved': 3_332,
+      'waits for the operator, since logs have diverged': 2_252,
+      'is right unless its log is an old copy': 60,
     },
     election: {
       'a proved log wins': 125_003,
@@ -58,13 +61,15 @@ const WORLDS = [
       'guesses, since it has noticed no loss': 5_806,
     },
     'recovery beside Kafka': {
-      'a proved log wins': 28_071,
-      'waits for a log that cannot be copied': 24_382,
+      'a proved log wins': 29_500,
+      'waits for a log that cannot be copied': 22_146,
+      'guesses, since an election was unclean': 2_665,
+      'is right unless an election was unclean': 1_714,
+      'waits for the operator, since logs have diverged': 1_013,
+      'differs from Kafka only at deleted offsets': 925,
+      'is right unless its log is an old copy': 105,
       'waits for a log that cannot be copied, although another one is proved': 27,
-      'waits for the operator, since logs have diverged': 712,
-      'is right unless an election was unclean': 1_663,
-      'is right unless its log is an old copy': 42,
-      'guesses, since an election was unclean': 1_455,
+      'guesses, since Kafka has deleted the records that would decide': 18,
     },
     election: {
       'a proved log wins': 77_756,
@@ -78,17 +83,17 @@ const WORLDS = [
 
 const KINDS = {
   recovery: { play: recover, judge: judgeRecovery },
-  'recovery beside Kafka': { play: recover, judge: judgeRecovery },
+  'recovery beside Kafka': { play: recover, judge: judgeBesideKafka },
   election: { play: elect, judge: judgeElection },
 }
 type Kind = keyof typeof KINDS
 
-const checks = WORLDS.flatMap(({ name, bounds, ...counts }) => {
+async function checksOf({ name, bounds, ...counts }: (typeof WORLDS)[number]) {
   const states = statesWithin(bounds)
   const recoveries = groupsOf(states, 'recovery')
   const groups = {
     recovery: recoveries,
-    'recovery beside Kafka': besideKafka(recoveries),
+    'recovery beside Kafka': await besideKafka(recoveries),
     election: groupsOf(states, 'election'),
   }
   return (Object.keys(KINDS) as Kind[]).map((kind) => {
@@ -108,7 +113,20 @@ const checks = WORLDS.flatMap(({ name, bounds, ...counts }) => {
     }
     return { name, kind, groups: groups[kind], verdictOn, expected: counts[kind] }
   })
+}
+
+test('a replica waits for a log that outdates all offers by an epoch without records', () => {
+  // The model lacks this case, because its damaged replica is always the last leader.
+  const disks = [
+    { ...EMPTY, recoveryPoint: 1 },
+    { ...EMPTY, log: '1', latestEpoch: 1 },
+    { ...EMPTY, log: '0', latestEpoch: 2, highWatermark: 1 },
+  ]
+  const group = { epoch: 2, disks, kafka: { ...logOf(disks[2]!), brokerId: 2 } }
+  assert.equal(recover(product, group as Group), { waitsFor: [1, 2] })
 })
+
+const checks = (await Promise.all(WORLDS.map(checksOf))).flat()
 
 for (const { name, kind, groups, verdictOn, expected } of checks) {
   test(`each ${kind} in the histories with ${name}`, () => {
@@ -122,6 +140,12 @@ for (const { name, kind, groups, verdictOn, expected } of checks) {
     assert.equal(counts, expected)
   })
 }
+
+test('with unclean elections, a log with a hole waits for nobody', () => {
+  for (const { groups } of checks.filter(({ kind }) => kind !== 'election'))
+    for (const group of groups.filter(({ disks }) => disks[0]!.hasHole))
+      assert.ok('leads' in recover(product, group, 1, true))
+})
 
 // biome-ignore format: one bug on each line
 const BUGS: [kind: Kind, bug: string, name: string, by: string][] = [

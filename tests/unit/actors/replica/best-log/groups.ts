@@ -2,6 +2,7 @@
  * Damages the replicas of each history, and groups the histories that then look the same. This is the
  * oracle: it knows which records were committed, and no rule for comparing logs.
  */
+import type { Facts } from '../../../../../actors/replica/recovery/best-log.ts'
 import { lastEpochOf, type Reached, type Replica } from './histories.ts'
 
 /** A replica as its broker finds it. It knows of a loss if its log ends below `recoveryPoint`. */
@@ -44,7 +45,7 @@ export type Group = {
   disks: Disk[]
   needed: Needed
   /** This broker answers only Kafka's requests, so its log cannot be copied. */
-  kafka?: number
+  kafka?: Facts['notCopyable'][number] | undefined
 }
 
 export const EMPTY: Disk = {
@@ -239,9 +240,3 @@ export function groupsOf(states: readonly Reached[], kind: 'recovery' | 'electio
   }
   return [...groups.values()].flatMap((similar) => [...similar.values()])
 }
-
-/** Only a damaged replica looks at logs that it cannot copy, and only when all brokers have answered. */
-export const besideKafka = (recoveries: readonly Group[]): Group[] =>
-  recoveries
-    .filter(({ disks }) => isDamaged(disks[0]!) && !disks.some(({ isSilent }) => isSilent))
-    .flatMap((group) => [1, 2].map((kafka) => ({ ...group, kafka })))

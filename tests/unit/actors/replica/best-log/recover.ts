@@ -3,7 +3,7 @@ import { initialTransition, type SnapshotFrom, transition } from 'xstate'
 import type * as BestLog from '../../../../../actors/replica/recovery/best-log.ts'
 import { type RecoveryEvent, replicaRecovery } from '../../../../../machines/replica-recovery.ts'
 import * as table from '../../../../../runtime/storage/log/leader-epochs.ts'
-import { cut, type Disk, EMPTY, type Group, toldOf } from './groups.ts'
+import { cut, type Disk, EMPTY, type Group } from './groups.ts'
 import { lastEpochOf } from './histories.ts'
 
 export type Rules = typeof BestLog
@@ -86,18 +86,18 @@ export function elect(rules: Rules, { disks, epoch }: Group): Outcome {
   return { leads: disks[logs.indexOf(rules.bestLog(logs, epoch + 1)!)]! }
 }
 
-/** The topic does not allow unclean elections, so those of a history were the operator's. */
-export function recover(rules: Rules, { disks, epoch, kafka = -1 }: Group, minIsr = 1): Outcome {
+/** Unless the topic allows unclean elections, those of a history were the operator's. */
+export function recover(rules: Rules, { disks, epoch, kafka }: Group, minIsr = 1, isUnclean = false): Outcome {
   const leaderEpoch = epoch + 1
   const peers = disks.map(logOf)
-  const notCopyable = kafka < 0 ? [] : [{ ...logOf(toldOf(disks[kafka]!)), brokerId: kafka }]
+  const notCopyable = kafka === undefined ? [] : [kafka]
   let own = disks[0]!
   let sources: BestLog.Source[] = []
   let rivals: number[] = []
   const read: Read = (brokerId, { endOffset, lastEpoch, latestEpoch, isEmptied }) => {
     const asking = { endOffset, lastEpoch, latestEpoch, isEmptied, leaderEpoch }
     const offer =
-      disks[brokerId]!.isSilent || brokerId === kafka
+      disks[brokerId]!.isSilent || brokerId === kafka?.brokerId
         ? undefined
         : rules.answerTo(peers[brokerId]!, asking)
     return offer && Object.assign(offer, { brokerId })
@@ -105,13 +105,13 @@ export function recover(rules: Rules, { disks, epoch, kafka = -1 }: Group, minIs
   const others = (isShort: boolean) =>
     [1, 2].map((brokerId): BestLog.Other => {
       if (disks[brokerId]!.isSilent) return { brokerId, is: 'unheard' }
-      if (brokerId === kafka) return { brokerId, is: 'notCopyable', log: notCopyable[0]! }
+      if (brokerId === kafka?.brokerId) return { brokerId, is: 'notCopyable', log: kafka }
       const isRanked = sources.some((each) => each.brokerId === brokerId)
       const log = isShort && !isRanked ? read(brokerId, rules.NO_LOG) : undefined
       return log ? { brokerId, is: 'notOffered', log } : { brokerId, is: 'settled' }
     })
   const unheard = rules.unheardOf(others(false))
-  const [haveAllAnswered, mayLeadUncleanly] = [unheard.length === 0, false]
+  const [haveAllAnswered, mayLeadUncleanly] = [unheard.length === 0, isUnclean]
 
   const work: Record<string, () => RecoveryEvent> = {
     inspecting() {
@@ -126,7 +126,7 @@ export function recover(rules: Rules, { disks, epoch, kafka = -1 }: Group, minIs
         offers,
         notCopyable,
         leaderEpoch,
-        mayElectUncleanly: false,
+        mayElectUncleanly: isUnclean,
       }
       const answers = rules.questionsOf(facts).map(({ brokerId, mark }) => {
         return { brokerId, mark, isOffered: !!read(brokerId, { ...mark, isEmptied: false }) }

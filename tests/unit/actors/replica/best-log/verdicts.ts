@@ -5,7 +5,7 @@
  * Taken strictly, few logs are proved: an unclean election or an old copy can explain almost any facts.
  * So a log may also win if it is right in all histories without these two.
  */
-import { cut, type Disk, type Group, holds, isDamaged, recordsOf } from './groups.ts'
+import { cut, type Disk, EMPTY, type Group, holds, isDamaged, recordsOf } from './groups.ts'
 import { lastEpochOf } from './histories.ts'
 import type { Outcome } from './recover.ts'
 
@@ -30,10 +30,10 @@ function hasProvedLog(group: Group): boolean {
 }
 
 function judgeWait(group: Group, waitsFor: number[]): string {
-  const { disks, kafka = -1 } = group
+  const { disks, kafka } = group
   if (!isDamaged(disks[0]!) || waitsFor.length === 0) return WRONG
-  if (waitsFor.includes(kafka)) {
-    const copyable = { ...group, disks: disks.toSpliced(kafka, 1) }
+  if (kafka !== undefined && waitsFor.includes(kafka.brokerId)) {
+    const copyable = { ...group, disks: disks.toSpliced(kafka.brokerId, 1) }
     const waits = 'waits for a log that cannot be copied'
     return hasProvedLog(copyable) ? `${waits}, although another one is proved` : waits
   }
@@ -86,6 +86,19 @@ export function judgeRecovery(group: Group, outcome: Outcome): string {
   // partition could go on without all its replicas.
   const mayGuess = !isDamaged(own) && !someHolds(group, needed.ordinary)
   return judgeWinner(group, leads) ?? (mayGuess ? 'guesses, since it has noticed no loss' : WRONG)
+}
+
+/** Kafka's requests do not tell the epochs of deleted records, so nobody can compare those. */
+export function judgeBesideKafka(group: Group, outcome: Outcome): string {
+  const verdict = judgeRecovery(group, outcome)
+  const { brokerId, startOffset } = group.kafka!
+  if (verdict !== WRONG || startOffset === 0) return verdict
+  if ('waitsFor' in outcome)
+    return judgeWait({ ...group, disks: group.disks.with(brokerId, EMPTY) }, outcome.waitsFor)
+  const kept = recordsOf(group.disks[brokerId]!) & (-1 << (4 * startOffset))
+  return holds(outcome.leads, group.needed.any & kept)
+    ? 'differs from Kafka only at deleted offsets'
+    : 'guesses, since Kafka has deleted the records that would decide'
 }
 
 /** The operator has decided not to wait. */
