@@ -100,7 +100,8 @@ function protocolsOf(
     const protocol = isImplied ? 'PLAINTEXT' : protocols.get(name)
     if (protocol === undefined) {
       const or = misnamed ? "; if it is the controllers', set controller.listener.names to it" : ''
-      misconfigured(`${MAP}: add ${name}:PLAINTEXT for listener ${name}${or}`)
+      const meant = isProtocol(name) ? name : 'PLAINTEXT'
+      misconfigured(`${MAP}: add ${name}:${meant} for listener ${name}${or}`)
     }
     if (!isProtocol(protocol)) {
       misconfigured(`${MAP}: ${protocol} is none of ${securityProtocols.join(', ')}`)

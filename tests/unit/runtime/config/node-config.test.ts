@@ -170,6 +170,11 @@ const wrong: [string, string, string | RegExp][] = [
     `${combined}advertised.listeners=B://h:1`,
     'not among listeners',
   ],
+  [
+    'a listener SSL that the map lacks',
+    `${combined}listeners=SSL://:1,CONTROLLER://:2\nlistener.security.protocol.map=CONTROLLER:PLAINTEXT`,
+    'add SSL:SSL',
+  ],
   ['no broker listener', `${combined}listeners=CONTROLLER://:1`, 'a broker needs one'],
   ['a controller that is not a voter', `${combined}controller.quorum.voters=2@h:1`, 'add node 1'],
   [
