@@ -3,7 +3,7 @@
  * with the same producer id and sequence, so the leader stores it once (KIP-98). For that, each
  * partition gets one batch at a time.
  */
-import { isRetriable, KafkaError, refuse } from '../../transport/protocol/errors.ts'
+import { errorName, isRetriable, KafkaError, refuse } from '../../transport/protocol/errors.ts'
 import type { Compression } from '../../transport/records/compression.ts'
 import { encodeBatch, type NewRecord } from '../../transport/records/records.ts'
 import { Produce } from '../../transport/schemas/00-produce.ts'
@@ -85,13 +85,17 @@ export function leadersToWrite(client: Client, topic: string): Promise<Leaders> 
   return lookup
 }
 
+const NO_ID_YET =
+  'the broker has no producer id to give. It gets them from the active controller, so check that a majority of the controllers runs'
+
 /** Other servers, and clusters that deny it to this client, give no id. Kafka's clients go on, too. */
 async function newProducer(client: Client): Promise<Producer> {
   try {
     return await client.retrying(async () => {
       const body = { transactionalId: null, transactionTimeoutMs: 60_000, producerId: NONE }
       const answer = await client.request(InitProducerId, { ...body, producerEpoch: NONE })
-      check(answer.errorCode, 'no producer id')
+      const isLoading = errorName(answer.errorCode) === 'COORDINATOR_LOAD_IN_PROGRESS'
+      check(answer.errorCode, 'no producer id', isLoading ? NO_ID_YET : undefined)
       return { id: answer.producerId, epoch: answer.producerEpoch, sequences: new Map() }
     })
   } catch (why) {

@@ -57,6 +57,14 @@ test('objects are written as JSON, bytes as they are, and null as a tombstone', 
   assert.is(number?.text(), '7')
 })
 
+test('a broker without producer ids gets advice about the controllers', async ({ cluster }) => {
+  const client = openClient({ bootstrapServers: cluster.bootstrapServers, apiTimeoutMs: 0 })
+  cluster.fault({ api: 'InitProducerId' }, { error: 'COORDINATOR_LOAD_IN_PROGRESS' })
+  const why = await produce(client, 'parts', [{ value: 'a' }]).catch(String)
+  client.close()
+  assert.match(String(why), 'check that a majority of the controllers runs')
+})
+
 test('each codec is written and read', async ({ client }) => {
   for (const compression of compressions) {
     const many = Array.from({ length: 100 }, (_, index) => ({ value: `${compression} ${index}` }))
