@@ -6,9 +6,11 @@ import { logOf } from './recover.ts'
 
 const OFFSET_OUT_OF_RANGE = 1
 
-function brokerWith(disk: Disk) {
+type Asked = { topics: [{ partitions: [{ timestamp: number; lastFetchedEpoch: number }] }] }
+
+function brokerWith(disk: Disk): unknown {
   const { startOffset, endOffset, highWatermark, latestEpoch, endOfEpoch } = logOf(disk)
-  return async ({ name }, { topics }) => {
+  return async ({ name }: { name: string }, { topics }: Asked) => {
     const { timestamp, lastFetchedEpoch } = topics[0].partitions[0]
     if (name === 'ListOffsets') {
       const offset = timestamp === LATEST ? endOffset : startOffset

@@ -13,7 +13,7 @@ import { changed } from '../../../../simulation/mutants/change.ts'
 import { besideKafka } from './beside-kafka.ts'
 import { EMPTY, type Group, groupsOf, show } from './groups.ts'
 import { statesWithin } from './histories.ts'
-import { elect, logOf, type Rules, recover } from './recover.ts'
+import { elect, logOf, type Outcome, type Rules, recover } from './recover.ts'
 import { judgeBesideKafka, judgeElection, judgeRecovery, WRONG } from './verdicts.ts'
 
 const WORLDS = [
@@ -81,12 +81,17 @@ const WORLDS = [
   },
 ]
 
-const KINDS = {
+type Check = {
+  play(rules: Rules, group: Group, minIsr?: number): Outcome
+  judge(group: Group, outcome: Outcome): string
+}
+type Kind = 'recovery' | 'recovery beside Kafka' | 'election'
+
+const KINDS: Record<Kind, Check> = {
   recovery: { play: recover, judge: judgeRecovery },
   'recovery beside Kafka': { play: recover, judge: judgeBesideKafka },
   election: { play: elect, judge: judgeElection },
 }
-type Kind = keyof typeof KINDS
 
 async function checksOf({ name, bounds, ...counts }: (typeof WORLDS)[number]) {
   const states = statesWithin(bounds)
@@ -123,7 +128,7 @@ test('a replica waits for a log that outdates all offers by an epoch without rec
     { ...EMPTY, log: '0', latestEpoch: 2, highWatermark: 1 },
   ]
   const group = { epoch: 2, disks, kafka: { ...logOf(disks[2]!), brokerId: 2 } }
-  assert.equal(recover(product, group as Group), { waitsFor: [1, 2] })
+  assert.equal(recover(product, group), { waitsFor: [1, 2] })
 })
 
 const checks = (await Promise.all(WORLDS.map(checksOf))).flat()

@@ -87,7 +87,12 @@ export function elect(rules: Rules, { disks, epoch }: Group): Outcome {
 }
 
 /** Unless the topic allows unclean elections, those of a history were the operator's. */
-export function recover(rules: Rules, { disks, epoch, kafka }: Group, minIsr = 1, isUnclean = false): Outcome {
+export function recover(
+  rules: Rules,
+  { disks, epoch, kafka }: Omit<Group, 'needed'>,
+  minIsr = 1,
+  isUnclean = false,
+): Outcome {
   const leaderEpoch = epoch + 1
   const peers = disks.map(logOf)
   const notCopyable = kafka === undefined ? [] : [kafka]
