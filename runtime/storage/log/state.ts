@@ -16,7 +16,7 @@ import type { PrefetchQueue } from '../files/prefetch-queue.ts'
 import type { SyncQueue } from '../files/sync-queue.ts'
 import type { CompletedTransaction, ProducerChange, Producers } from '../producers/state.ts'
 import type { Verifications } from '../producers/verification.ts'
-import type { Segment } from '../segment/segment.ts'
+import { closeSegment, type Segment } from '../segment/segment.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LogTail, TailCache } from './tail-cache.ts'
 
@@ -192,6 +192,11 @@ export function segmentAt(log: LogState, index: number): Segment {
 
 export const firstSegment = (log: LogState): Segment => segmentAt(log, 0)
 export const activeSegment = (log: LogState): Segment => segmentAt(log, log.segments.length - 1)
+
+/** Closes the handles of all segments (S29). */
+export function closeFiles({ leaving, segments, shared }: LogState): undefined {
+  for (const segment of [...leaving.flat(), ...segments]) closeSegment(segment, shared.files)
+}
 
 /** The last segment that begins at or below an offset; -1 if the log begins above it. */
 export function segmentIndexAt(log: LogState, offset: number): number {

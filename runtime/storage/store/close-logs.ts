@@ -9,10 +9,9 @@ import { groupCommit } from '../files/group-commit.ts'
 import { closeLogCleanly } from '../log/close.ts'
 import { flush, syncFolder } from '../log/flush.ts'
 import { roll } from '../log/roll.ts'
-import { isSuspect, type LogState, segmentIndexAt } from '../log/state.ts'
+import { closeFiles, isSuspect, type LogState, segmentIndexAt } from '../log/state.ts'
 import { formatListed, listedAsOpen, summaryOf } from '../log/summary.ts'
 import { endsInGap } from '../log/truncate.ts'
-import { closeSegment } from '../segment/segment.ts'
 import { closedLog, describeFiles, isClosed } from './closed-log.ts'
 import { type DirectoryLogs, releaseFiles, type StoredLog } from './stored-logs.ts'
 
@@ -105,7 +104,7 @@ function shrink(place: DirectoryLogs, log: StoredLog, state: LogState) {
   const summary = hasFolder ? summaryOf(state) : undefined
   if (summary !== undefined) {
     // Windows may set the time of a file when it is closed.
-    for (const segment of state.segments) closeSegment(segment, state.shared.files)
+    closeFiles(state)
     list(place, log, formatListed(state, summary, describeFiles(place.directory, state.path) ?? ''))
   }
   releaseFiles(state)

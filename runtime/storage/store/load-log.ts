@@ -34,6 +34,7 @@ import {
   activeSegment,
   checkEpochs,
   checkOrder,
+  closeFiles,
   type Damage,
   firstSegment,
   type LogState,
@@ -51,7 +52,6 @@ import { lastIndexedOffset } from '../segment/offset-index.ts'
 import { READS_MAX } from '../segment/read-batches.ts'
 import {
   ABORTED_INDEX_SUFFIX,
-  closeSegment,
   createSegment,
   emptySegment,
   LOG_SUFFIX,
@@ -137,7 +137,10 @@ function complete(log: LogState, readFrom?: number): LogState {
 }
 
 /**
- * Loads a log after a clean stop. @returns undefined if a clean stop cannot have left these files
+ * Loads a log after a clean stop.
+ *
+ * @returns undefined if a clean stop cannot have left these files. They are closed then, because
+ * the next attempt opens them anew.
  */
 function trustAll(origin: LogOrigin, left: LogAsLeft): LogState | undefined {
   const log = blankLog(origin)
@@ -162,11 +165,6 @@ function trustAll(origin: LogOrigin, left: LogAsLeft): LogState | undefined {
     if (error instanceof KafkaError) return closeFiles(log)
     throw error
   }
-}
-
-/** The next attempt opens the files anew, so nobody else would close these handles (S29). */
-function closeFiles({ segments, shared }: LogState): undefined {
-  for (const segment of segments) closeSegment(segment, shared.files)
 }
 
 /**

@@ -13,9 +13,8 @@ import {
   type DirectoryCheckpoints,
   partitionName,
 } from '../files/checkpoints.ts'
-import type { Damage, LogState, Shared } from '../log/state.ts'
+import { closeFiles, type Damage, type LogState, type Shared } from '../log/state.ts'
 import { dropTail } from '../log/tail-cache.ts'
-import { closeSegment } from '../segment/segment.ts'
 import { closedLog, type Held, type Home, isClosed } from './closed-log.ts'
 import type { OpenDirectory } from './directories.ts'
 import { logOf } from './log.ts'
@@ -157,9 +156,7 @@ export function leave(log: StoredLog) {
 export function releaseFiles(state: LogState) {
   state.isGone = true
   dropTail(state.tail)
-  for (const segment of [...state.leaving.flat(), ...state.segments]) {
-    closeSegment(segment, state.shared.files)
-  }
+  closeFiles(state)
 }
 
 /** Renames the folder of a partition at once. @returns its new path */
