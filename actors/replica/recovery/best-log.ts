@@ -354,7 +354,10 @@ type OnBroker = Summary & { brokerId: number }
 const notCopyableOf = ({ notCopyable }: Facts): OnBroker[] =>
   notCopyable.map((log) => ({ ...summaryOf(log), brokerId: log.brokerId }))
 
-/** The questions whose answers `choose` needs. Logs that end in one epoch raise none about each other. */
+/**
+ * The questions whose answers `choose` needs: one for each offer and each mark that `choose` or
+ * `divergedOf` holds against it. Logs that end in one epoch raise none about each other.
+ */
 export function questionsOf(facts: Facts): Question[] {
   const offers = summariesOf(facts)
   const logs = [...offers, ...notCopyableOf(facts)]
@@ -417,8 +420,10 @@ function divergedOf(
   if (mostShared !== undefined && has(mostShared)) return []
   const compare = byGoals(goalsOf(facts, logs), passes)
   const open = notOutdated(facts, logs)
-  const mayBeBetter = (log: OnBroker) =>
-    compare(log, best) < 0 || (compare(log, best) === 0 && open.includes(log) && !has(endOf(log)))
+  const mayBeBetter = (log: OnBroker) => {
+    const order = compare(log, best)
+    return order === 0 ? open.includes(log) && !has(endOf(log)) : order < 0
+  }
   const earlier = notCopyable.filter(
     ({ lastEpoch }) => lastEpoch >= 0 && lastEpoch < best.lastEpoch,
   )
