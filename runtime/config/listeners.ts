@@ -100,8 +100,10 @@ function protocolsOf(
     const protocol = isImplied ? 'PLAINTEXT' : protocols.get(name)
     if (protocol === undefined) {
       const or = misnamed ? "; if it is the controllers', set controller.listener.names to it" : ''
-      const meant = isProtocol(name) ? name : 'PLAINTEXT'
-      misconfigured(`${MAP}: add ${name}:${meant} for listener ${name}${or}`)
+      if (isProtocol(name)) misconfigured(`${MAP}: add ${name}:${name} for listener ${name}${or}`)
+      misconfigured(
+        `${MAP}: add ${name}:PLAINTEXT for listener ${name}${or}. To secure it, write SSL, SASL_SSL or SASL_PLAINTEXT in place of PLAINTEXT`,
+      )
     }
     if (!isProtocol(protocol)) {
       misconfigured(`${MAP}: ${protocol} is none of ${securityProtocols.join(', ')}`)
