@@ -1,6 +1,6 @@
 import { UNUSED_REPLICAS } from '../../../actors/metadata/features.ts'
 import { replicaScript, type Scenario } from '../world/harness.ts'
-import { leaveLaterEpoch } from '../world/later-epoch-setup.ts'
+import { electEarlierEpoch, loseFolderBesideLaterEpoch } from '../world/later-epoch-setup.ts'
 import { shortLog } from '../world/short-log-setup.ts'
 
 /** Lowers the feature's maximum, which follows its name and its minimum, to that of Samsa 0.3. */
@@ -20,10 +20,7 @@ export const scenario: Scenario = {
   async play(harness) {
     const steps = shortLog(harness)
     const { last } = steps
-    await leaveLaterEpoch(harness)
-    await steps.stop(1)
-    last.disk.wipe(`${last.directory}/first-0`)
-    steps.remove(last, /cleanshutdown/)
+    await loseFolderBesideLaterEpoch(harness)
     harness.intercept(({ what, from, bytes, alter }) => {
       if (from === 3 && what === 'BrokerRegistration') alter(asOldRelease(bytes))
       return false
@@ -40,10 +37,6 @@ export const scenario: Scenario = {
       await steps.untilIn('waitsForOperator')
       if (life === 'first') await steps.stop(1)
     }
-    await steps.stop(2)
-    await steps.requireElects(3)
-    steps.start(2)
-    await steps.untilWhole()
-    harness.require(harness.entries(last)[4]?.epoch === 0, 'S22: the committed record is back')
+    await electEarlierEpoch(harness)
   },
 }

@@ -1,4 +1,5 @@
 import { replicaScript, type Scenario } from '../world/harness.ts'
+import { copyOutdatedEnd } from '../world/old-copy-setup.ts'
 import { restarts } from '../world/restart-setup.ts'
 
 export const scenario: Scenario = {
@@ -9,20 +10,10 @@ export const scenario: Scenario = {
   script: replicaScript(417, [1, 2, 3], { 'min.insync.replicas': '1' }),
   async play(harness) {
     const { cluster } = harness
-    const { until, untilWhole, write, stop, start } = restarts(harness)
+    const { write, stop } = restarts(harness)
     const last = cluster.node(1)
-    const folder = `${last.directory}/first-0`
-    await write('a')
-    harness.intercept(({ what }) => what === 'Fetch answer')
-    const sent = harness.send(['sent twice'])
-    await until('broker 1 has the record', () => harness.entries(last).length === 2)
-    await stop(1)
-    const segment = `${folder}/00000000000000000000.log`
-    const backups = new Map([folder, segment].map((path) => [path, last.disk.copy(path)]))
-    harness.intercept(() => false)
-    await harness.within(20_000, 'the next leader stores the record', sent)
-    start(1)
-    await untilWhole()
+    const segment = '00000000000000000000.log'
+    const { folder, putBack, startAll } = await copyOutdatedEnd(harness, segment)
 
     async function restore(end: () => unknown, path = folder) {
       const epochs = () => harness.entries(last).map(({ epoch }) => epoch)
@@ -30,19 +21,13 @@ export const scenario: Scenario = {
       await harness.pass(1_000)
       await stop(2, 3)
       await end()
-      last.disk.wipe(path)
-      last.disk.putBack(backups.get(path)!)
-      last.isSuspect = true
-      harness.checker.restored(last)
-      start(2, 3)
-      await until('the others run', () => [2, 3].map(cluster.node).every(harness.isUnfenced))
-      start(1)
-      await untilWhole()
+      putBack(path)
+      await startAll()
       harness.require(`${epochs()}` === `${before}`, 'P27: the log is as before', { now: epochs() })
     }
 
     await restore(() => stop(1))
-    await restore(() => stop(1), segment)
+    await restore(() => stop(1), `${folder}/${segment}`)
     await restore(() => cluster.kill(last))
     await write('b')
     await restore(() => stop(1))

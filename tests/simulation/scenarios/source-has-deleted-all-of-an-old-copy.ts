@@ -1,4 +1,5 @@
 import { replicaScript, type Scenario } from '../world/harness.ts'
+import { copyOutdatedEnd } from '../world/old-copy-setup.ts'
 import { restarts } from '../world/restart-setup.ts'
 
 export const scenario: Scenario = {
@@ -9,19 +10,9 @@ export const scenario: Scenario = {
   script: replicaScript(430, [1, 3, 2], { 'min.insync.replicas': '1' }),
   async play(harness) {
     const { cluster } = harness
-    const { until, untilWhole, write, deleteBefore, stop, start, remove } = restarts(harness)
+    const { write, deleteBefore, stop, remove } = restarts(harness)
     const last = cluster.node(1)
-    const folder = `${last.directory}/first-0`
-    await write('a')
-    harness.intercept(({ what }) => what === 'Fetch answer')
-    const sent = harness.send(['sent twice'])
-    await until('broker 1 has the record', () => harness.entries(last).length === 2)
-    await stop(1)
-    const backup = last.disk.copy(folder)
-    harness.intercept(() => false)
-    await harness.within(20_000, 'the next leader stores the record', sent)
-    start(1)
-    await untilWhole()
+    const copy = await copyOutdatedEnd(harness)
     await write('b')
     await write('c')
     await deleteBefore(cluster.node(harness.partition().leader), 3)
@@ -31,14 +22,9 @@ export const scenario: Scenario = {
     await stop(3, 1)
 
     remove(cluster.node(3), /^(replication-offset|log-start-offset|samsa-logs)-checkpoint$/)
-    last.disk.wipe(folder)
-    last.disk.putBack(backup)
     remove(last, /^log-start-offset-checkpoint$/)
-    harness.checker.restored(last)
-    start(2, 3)
-    await until('the others run', () => [2, 3].map(cluster.node).every(harness.isUnfenced))
-    start(1)
-    await untilWhole()
+    copy.putBack()
+    await copy.startAll()
     const end = harness.replica(last).log?.endOffset()
     harness.require(end === 5, 'the log has the last record', { end })
   },

@@ -1,5 +1,5 @@
 import { replicaScript, type Scenario } from '../world/harness.ts'
-import { leaveLaterEpoch } from '../world/later-epoch-setup.ts'
+import { electEarlierEpoch, loseFolderBesideLaterEpoch } from '../world/later-epoch-setup.ts'
 import { shortLog } from '../world/short-log-setup.ts'
 
 export const scenario: Scenario = {
@@ -10,11 +10,7 @@ export const scenario: Scenario = {
   script: replicaScript(418, [3, 2, 1], { 'min.insync.replicas': '1' }),
   async play(harness) {
     const steps = shortLog(harness)
-    const { last } = steps
-    await leaveLaterEpoch(harness)
-    await steps.stop(1)
-    last.disk.wipe(`${last.directory}/first-0`)
-    steps.remove(last, /cleanshutdown/)
+    await loseFolderBesideLaterEpoch(harness)
     steps.start(2, 3, 1)
     await steps.until('all run', () =>
       [1, 2, 3].map(harness.cluster.node).every(harness.isUnfenced),
@@ -26,10 +22,6 @@ export const scenario: Scenario = {
     const names =
       /broker 2 and broker 3 .* "samsa elect --execute --partition 0 first".* first stop/
     harness.require(names.test(advice ?? ''), 'S28: the advice names these steps', { advice })
-    await steps.stop(2)
-    await steps.requireElects(3)
-    steps.start(2)
-    await steps.untilWhole()
-    harness.require(harness.entries(last)[4]?.epoch === 0, 'S22: the committed record is back')
+    await electEarlierEpoch(harness)
   },
 }

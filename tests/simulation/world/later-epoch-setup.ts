@@ -22,3 +22,22 @@ export async function leaveLaterEpoch(harness: Harness) {
   harness.require(acked, 'the record is committed')
   harness.intercept(() => false)
 }
+
+/** Broker 1 then stops, and loses its folder. */
+export async function loseFolderBesideLaterEpoch(harness: Harness) {
+  const { stop, remove } = restarts(harness)
+  await leaveLaterEpoch(harness)
+  await stop(1)
+  remove(harness.cluster.node(1), /^first-0$|cleanshutdown/)
+}
+
+/** The operator stops broker 2 and runs `samsa elect`, as the advice says. */
+export async function electEarlierEpoch(harness: Harness) {
+  const { stop, start, requireElects, untilWhole } = restarts(harness)
+  await stop(2)
+  await requireElects(3)
+  start(2)
+  await untilWhole()
+  const { epoch } = harness.entries(harness.cluster.node(1))[4] ?? {}
+  harness.require(epoch === 0, 'S22: the committed record is back')
+}
