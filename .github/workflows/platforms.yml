@@ -40,3 +40,6 @@ jobs:
       - run: npm test
         # Also after a failed journey, so that one run shows all that fails on a platform.
         if: ${{ !cancelled() && steps.install.outcome == 'success' }}
+      # The quorum's chart and whole histories are too long for `npm test`, but need only Node.
+      - run: npm test -- charts/quorum.test first-histories
+        if: ${{ !cancelled() && steps.install.outcome == 'success' }}

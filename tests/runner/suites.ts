@@ -52,7 +52,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   // A walk patches XState and its chart, before the product makes copies of that.
   'tests/charts/': { isPooled: false },
   'tests/charts/broken-quorum.test.ts': { seconds: 7 },
-  'tests/charts/quorum.test.ts': { run: 'short', seconds: 12 },
+  'tests/charts/quorum.test.ts': { seconds: 12 },
   'tests/charts/every-chart.test.ts': { isBundled: false },
   'tests/charts/page.test.ts': { isBundled: false },
   'tests/charts/drawings.test.ts': { isBundled: false },
@@ -68,7 +68,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/simulation/mutants/shrink.test.ts': { seconds: 5 },
   'tests/simulation/simulation.test.ts': { seconds: 20 },
   // Whole seeds must also play on the oldest supported Node.
-  'tests/simulation/suites/first-histories.test.ts': { run: 'short', seconds: 10, node24: 'no' },
+  'tests/simulation/suites/first-histories.test.ts': { seconds: 10, node24: 'no' },
   'tests/simulation/suites/more-seeds-': { run: 'all', seconds: 200 },
   'tests/simulation/suites/mutants.test.ts': { seconds: 550 },
   'tests/simulation/suites/scenarios-and-seeds.test.ts': { seconds: 460 },

@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert'
 import type { Thread } from '../runner/thread.ts'
 import { scenarioNames, scriptOfScenario } from '../scenarios.ts'
 
-/** `npm test` plays only these. They are short, and each is about another part of a node. */
+/** These play on the Node that runs the tests. They are short, and each is about another part of a node. */
 export const firstScenarios = [
   'vote-then-crash',
   'pending-isr-member-leads',

@@ -10,9 +10,9 @@ import type { Thread } from '../runner/thread.ts'
 const FAULTY_SECONDS = 20
 export const allSeeds = Array.from({ length: 100 }, (_, index) => index + 1)
 
-/** `npm test` plays only these. */
+/** These play on the Node that runs the tests, which may be the oldest that Samsa supports. */
 export const firstSeeds = [22]
-/** `.ci/run` adds these. Together they have every kind of fault and workload that all seeds have. */
+/** `.ci/run` also plays these. Together they have every kind of fault and workload that all seeds have. */
 export const ciSeeds = [16, 17, 20, 21, 23, 44, 61, 66, 69, 79, 91]
 /** `npm run test:all` adds these. */
 export const moreSeeds = allSeeds.filter((seed) => ![...firstSeeds, ...ciSeeds].includes(seed))
