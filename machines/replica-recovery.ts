@@ -115,7 +115,7 @@ export const replicaRecovery = setup({
           {
             guard: and(['isDamagedLast', 'hasRival']),
             target: 'waitsForOperator',
-            description: 'Two logs have diverged, and either one may be committed.',
+            description: 'Two logs have diverged, or one that cannot be copied may have more.',
           },
           { guard: 'mustTruncate', target: 'truncating' },
           { guard: 'hasOffer', target: 'copying' },

@@ -47,7 +47,7 @@ export const explainWait: Record<Wait, (waiting: Waiting) => string> = {
     if (waiting.haveDiverged)
       return (
         `${DAMAGED}, and the logs of ${others} have diverged. Each may have committed records that an election of another one would delete, so first copy this partition's folders on those brokers. ` +
-        `Then ${elect(waiting)}. It takes the log with the latest leader epoch; to choose another one, first stop the broker that the command shows as the best without --execute`
+        `Then ${elect(waiting)}. Without --execute, it shows which log it would take; to choose another one, first stop the broker with that log`
       )
     return (
       `${DAMAGED}, and cannot copy the log of ${others}, which may have the missing records. ` +

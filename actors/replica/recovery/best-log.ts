@@ -376,7 +376,8 @@ const isSameMark = (a: Mark, b: Mark): boolean =>
 
 /**
  * @returns `sources`, which the broker copies in this order; `offer`, the kind of the first source;
- * and `diverged`, the brokers between whose logs only the operator can choose
+ * and `rivals`, the brokers that make a damaged replica wait for the operator. If their logs
+ * `haveDiverged`, the first source is one of them.
  */
 export function choose(facts: Facts, answers: readonly Answer[]) {
   const passes: Passes<OnBroker> = ({ brokerId }, mark) => {
@@ -396,13 +397,28 @@ export function choose(facts: Facts, answers: readonly Answer[]) {
   // Each source is copied in turn. Once a log with a hole is set aside, its epochs can no longer
   // keep a worse source from replacing the best one.
   const sources = own?.hasHole ? tied : ranked
-  return { sources, offer: offerOf(best, own), diverged: divergedOf(facts, offers, tied, passes) }
+  const diverged = divergedOf(facts, offers, tied, passes)
+  const haveDiverged = diverged.length > 0
+  const rivals = haveDiverged ? diverged : aheadOf(best, facts)
+  return { sources, offer: offerOf(best, own), rivals, haveDiverged }
+}
+
+/**
+ * The logs that cannot be copied, and may have more than the best offer. The wait for them must begin
+ * before the copy. Afterwards the log looks whole, and would lead at once after a crash.
+ */
+function aheadOf(best: Summary | undefined, facts: Facts): number[] {
+  if (best === undefined || facts.mayElectUncleanly) return []
+  return notCopyableOf(facts)
+    .filter((log) => !outdates(best, log, facts.leaderEpoch))
+    .filter((log) => mayHaveMore(log, log.committed.endOffset, best))
+    .map(({ brokerId }) => brokerId)
 }
 
 /**
  * Only their epochs have ranked the `tied` offers. That is safe if the first has all that the others have.
  * A log that cannot be copied counts too if its last record has an earlier epoch, since it would look
- * outdated after the copy. With a later epoch it stays a rival, and `rivalsOf` finds it.
+ * outdated after the copy. With a later epoch, `aheadOf` finds it.
  */
 function divergedOf(
   facts: Facts,

@@ -58,7 +58,8 @@ export function createRecoveries(
         actor,
         sources: [],
         ends: [],
-        waitsFor: [],
+        unheard: [],
+        rivals: [],
         withoutDirectory: [],
       }
       all.set(assigned, recovery)
@@ -124,7 +125,8 @@ function hostRecoveries(ports: RecoveryPorts, recoveryOf: (actor: object) => Rec
   }
 
   function explain(recovery: Recovery, wait: Wait) {
-    const { assigned, waitsFor: brokerIds, haveDiverged = false } = recovery
+    const { assigned, haveDiverged = false } = recovery
+    const brokerIds = wait === 'rival' ? recovery.rivals : recovery.unheard
     const { topic, partition, directoryId } = assigned
     const withoutDirectory = brokerIds.find((id) => recovery.withoutDirectory.includes(id))
     const log = kindOf(store.get(assigned))

@@ -28,11 +28,13 @@ export type Findings = {
   sources: Source[]
   /** The logs that the last `ask` has found, but that cannot be copied. */
   ends: Facts['notCopyable']
-  /** The brokers whose logs the last step could not use or exclude. */
-  waitsFor: number[]
-  /** The last `ask` has found logs that differ, and cannot tell which is right. */
+  /** The brokers that have not answered in the last step. */
+  unheard: number[]
+  /** The brokers whose logs only the operator can choose or exclude. */
+  rivals: number[]
+  /** The last `ask` has found that their logs differ, and cannot tell which is right. */
   haveDiverged?: boolean
-  /** Those of `waitsFor` that may have the log in an offline directory. */
+  /** Those of `unheard` that may have the log in an offline directory. */
   withoutDirectory: number[]
 }
 
@@ -46,13 +48,10 @@ export const steps = {
     found.ends = (await peers.logEnds(assigned)).map(knownLog)
     const { facts, answers } = await gather(ports, peers, assigned, offered ?? [], found.ends)
     found.withoutDirectory = peers.withoutDirectory(assigned)
-    const { sources, offer, diverged } = choose(facts, answers)
-    found.sources = sources
-    found.waitsFor = unheardOf(replicasOf(peers, found))
-    const others = othersOf(ports, found)
-    if (others.haveAllAnswered) found.waitsFor = diverged
-    found.haveDiverged = diverged.length > 0
-    return { type: 'answered', offer, hasRival: found.haveDiverged, ...others }
+    const { sources, offer, rivals, haveDiverged } = choose(facts, answers)
+    Object.assign(found, { sources, rivals, haveDiverged })
+    found.unheard = unheardOf(replicasOf(peers, found))
+    return { type: 'answered', offer, hasRival: rivals.length > 0, ...othersOf(ports, found) }
   },
 
   async truncate(ports, peers, { assigned, sources }) {
@@ -67,16 +66,16 @@ export const steps = {
     const formerEnd = ports.store.get(assigned)?.endOffset() ?? 0
     // The checkpoints may be too low, and a copy that is interrupted must not pass for whole.
     await ports.store.expectEnd(assigned, best.endOffset)
-    found.waitsFor = []
+    found.unheard = []
     for (const source of sources) {
       if (ports.isStopped()) break
       const isCopied = await copy(ports, peers, assigned, source, 'all')
       if (isCopied || !(source === best || peers.isSilent(source.brokerId))) continue
-      found.waitsFor.push(source.brokerId)
+      found.unheard.push(source.brokerId)
       // The next log is worse, and would make this one look whole.
       if (isSuspect) break
     }
-    if (found.waitsFor.length === 0 && dropsAll(sources, formerEnd)) return { type: 'truncated' }
+    if (found.unheard.length === 0 && dropsAll(sources, formerEnd)) return { type: 'truncated' }
     return { type: 'copied', ...othersOf(ports, found) }
   },
 
@@ -90,11 +89,9 @@ export const steps = {
     const own = ownLog(ports, assigned)
     const { minIsr } = ports.settingsOf(assigned.topic)
     const leaderEpoch = epochWithoutLeader(assigned)
-    const rivals = own === undefined ? [] : rivalsOf(own, replicas, { minIsr, leaderEpoch })
-    found.waitsFor = isShort ? unheardOf(replicas) : []
-    const others = othersOf(ports, found)
-    if (others.haveAllAnswered) found.waitsFor = rivals
-    return { type: 'compared', hasRival: rivals.length > 0, ...others }
+    found.rivals = own === undefined ? [] : rivalsOf(own, replicas, { minIsr, leaderEpoch })
+    found.unheard = isShort ? unheardOf(replicas) : []
+    return { type: 'compared', hasRival: found.rivals.length > 0, ...othersOf(ports, found) }
   },
 } satisfies Record<string, Step>
 
@@ -110,8 +107,8 @@ function replicasOf(peers: Peers, found: Findings, shown: readonly Source[] = []
   })
 }
 
-const othersOf = (ports: CopyPorts, { assigned, waitsFor }: Findings): Others => ({
-  haveAllAnswered: waitsFor.length === 0,
+const othersOf = (ports: CopyPorts, { assigned, unheard }: Findings): Others => ({
+  haveAllAnswered: unheard.length === 0,
   mayLeadUncleanly: mayLeadUncleanly(ports, assigned),
 })
 
@@ -124,11 +121,13 @@ const mayLeadUncleanly = ({ store, settingsOf }: CopyPorts, of: Assigned): boole
 
 /** Whether a replica that waits could now get further. */
 export function isWorthAsking(ports: CopyPorts, found: Findings, waitsForOperator: boolean) {
-  const { assigned, waitsFor } = found
+  const { assigned, rivals, unheard } = found
   function isBackOrGone(id: number): boolean {
     const broker = ports.image().brokers().get(id)
     if (broker === undefined || !assigned.state.replicas.includes(id)) return true
     return !waitsForOperator && !broker.fenced
   }
-  return waitsFor.some(isBackOrGone) || mayLeadUncleanly(ports, assigned)
+  return (
+    (waitsForOperator ? rivals : unheard).some(isBackOrGone) || mayLeadUncleanly(ports, assigned)
+  )
 }

@@ -278,6 +278,12 @@ export const changedFileMutants: Mutant[] = [
     run: { scenario: 'offer-differs-from-an-old-brokers-log' },
   },
   {
+    name: 'the wait for a log that cannot be copied begins only after a copy',
+    rules: ['P10', 'P3', 'S22'],
+    patches: instead(choosing, 'aheadOf', '() => []'),
+    run: { scenario: 'old-broker-has-more-than-the-offer' },
+  },
+  {
     name: 'a log that begins anew does not ask the other replicas again',
     rules: ['scenario: all replicas are in the ISR'],
     patches: instead(choosing, 'dropsAll', '() => false'),

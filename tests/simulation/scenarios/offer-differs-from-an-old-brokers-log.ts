@@ -1,15 +1,7 @@
-import { UNUSED_REPLICAS } from '../../../actors/metadata/features.ts'
 import { replicaScript, type Scenario } from '../world/harness.ts'
 import { electEarlierEpoch, loseFolderBesideLaterEpoch } from '../world/later-epoch-setup.ts'
+import { asOldRelease } from '../world/old-release.ts'
 import { shortLog } from '../world/short-log-setup.ts'
-
-/** Lowers the feature's maximum, which follows its name and its minimum, to that of Samsa 0.3. */
-function asOldRelease(registration: Buffer): Buffer {
-  const { name } = UNUSED_REPLICAS
-  const bytes = Buffer.from(registration)
-  bytes.writeInt16BE(1, bytes.indexOf(name) + name.length + 2)
-  return bytes
-}
 
 export const scenario: Scenario = {
   lesson:

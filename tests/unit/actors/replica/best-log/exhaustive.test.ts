@@ -177,6 +177,7 @@ const BUGS: [kind: Kind, bug: string, name: string, by: string][] = [
   ['recovery', 'a log that begins anew does not ask again', 'dropsAll', '() => false'],
   ['recovery beside Kafka', 'a copy ignores its log', 'notCopyableOf', '() => []'],
   ['recovery beside Kafka', 'a log with a hole ignores its log', 'ownOf', '(log, minIsr, offers) => original(log, minIsr, offers)'],
+  ['recovery beside Kafka', 'the wait for its log begins after a copy', 'aheadOf', '() => []'],
   ['recovery beside Kafka', 'its log is no rival', 'isRival', '() => false'],
   ['election', 'the longest log wins', 'latestFirst', '(a, b) => b.endOffset - a.endOffset'],
   ['election', 'high watermarks are ignored', 'marksOf', '() => []'],

@@ -120,7 +120,7 @@ export function recover(
 
   const work: Record<string, () => RecoveryEvent> = {
     inspecting() {
-      const condition = own.hasHole ? 'hasHole' : own.recoveryPoint > 0 ? 'lacksEnd' : 'whole'
+      const condition = own.hasHole ? 'hasHole' : logOf(own).isSuspect ? 'lacksEnd' : 'whole'
       return { type: 'inspected', condition, role: 'last' }
     },
     asking() {
@@ -138,7 +138,7 @@ export function recover(
       })
       const choice = rules.choose(facts, answers)
       sources = choice.sources
-      rivals = choice.diverged
+      rivals = choice.rivals
       return {
         type: 'answered',
         offer: choice.offer,
@@ -178,6 +178,7 @@ export function recover(
   let step = run(FIRST)
   // A wait must follow from the disks alone, since a broker may ask again or restart at any time.
   if (step.state.value === 'waitsForOperator') step = run(after(step, { type: 'askAgain' }))
+  if (step.state.value === 'waitsForOperator') step = run(FIRST)
   if (step.state.value === 'waitsForReplica') return { waitsFor: unheard }
   return step.state.value === 'waitsForOperator' ? { waitsFor: rivals } : { leads: own }
 }
