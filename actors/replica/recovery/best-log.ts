@@ -150,14 +150,26 @@ const rank = <L extends Mark>(logs: readonly L[], compare: (a: L, b: L) => numbe
 const agreesWith = (log: KnownLog, { endOffset, lastEpoch }: End): boolean =>
   lastEpoch < 0 || [-1, lastEpoch].includes(log.epochAt(endOffset - 1))
 
-/** The choice of `samsa elect`, which knows the epochs of each log. */
+/**
+ * Whether a log has another record in the place of one that `other` has deleted. The epoch of a deleted
+ * record is unknown, but it is at most that of the first record left.
+ */
+function differsFromDeleted(log: KnownLog, other: KnownLog): boolean {
+  const first = other.epochAt(other.startOffset)
+  const atMost = first < 0 ? other.latestEpoch : first
+  return atMost >= 0 && log.epochAt(other.startOffset - 1) > atMost
+}
+
+/** The choice of `samsa elect`, which knows the epochs of all records that are not deleted. */
 export function bestLog<L extends KnownLog>(
   logs: readonly L[],
   leaderEpoch: number,
 ): L | undefined {
   const all = logs.map((log) => ({ log, ...summaryOf(log) }))
+  // Only committed records are deleted. The log with the highest start always stays in the list.
+  const current = all.filter((each) => !isOutdated(each, all, leaderEpoch))
   const ranked = rank(
-    all,
+    all.filter(({ log }) => !current.some((other) => differsFromDeleted(log, other.log))),
     byGoals([marksOf(all, leaderEpoch)], ({ log }, mark) => agreesWith(log, mark)),
   )
   // An epoch without records can put a log before one that has all its records and more. A later
@@ -169,9 +181,9 @@ export function bestLog<L extends KnownLog>(
   return best?.log
 }
 
-const extendsLog = (log: KnownLog, { endOffset, lastEpoch }: End): boolean =>
-  log.endOffset > endOffset &&
-  (endOffset === 0 || (lastEpoch >= 0 && log.epochAt(endOffset - 1) === lastEpoch))
+/** Where an epoch is unknown, a log that never had the last epoch of the other one still differs. */
+const extendsLog = (log: KnownLog, end: End): boolean =>
+  log.endOffset > end.endOffset && log.latestEpoch >= end.lastEpoch && agreesWith(log, end)
 
 // The broker that answers
 

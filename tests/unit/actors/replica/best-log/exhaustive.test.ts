@@ -10,9 +10,9 @@ import * as assert from 'uvu/assert'
 import * as product from '../../../../../actors/replica/recovery/best-log.ts'
 import { InvariantError } from '../../../../../machines/invariant.ts'
 import { changed } from '../../../../simulation/mutants/change.ts'
-import { besideKafka } from './beside-kafka.ts'
 import { EMPTY, type Group, groupsOf, show } from './groups.ts'
 import { statesWithin } from './histories.ts'
+import { besideKafka, forElect } from './kafka-requests.ts'
 import { elect, logOf, type Outcome, type Rules, recover } from './recover.ts'
 import { judgeBesideKafka, judgeElection, judgeRecovery, WRONG } from './verdicts.ts'
 
@@ -43,7 +43,8 @@ const WORLDS = [
     },
     election: {
       'a proved log wins': 125_003,
-      'is right unless an election was unclean': 2_494,
+      'is right unless an election was unclean': 2_447,
+      'differs only at deleted offsets': 47,
       'guesses, since an election was unclean': 3_796,
       'guesses, since logs have diverged': 816,
     },
@@ -73,7 +74,9 @@ const WORLDS = [
     },
     election: {
       'a proved log wins': 77_756,
-      'is right unless an election was unclean': 3_319,
+      'is right unless an election was unclean': 3_198,
+      'differs only at deleted offsets': 98,
+      'guesses, since deleted records would decide': 23,
       'guesses between the logs of three former leaders': 24,
       'guesses, since an election was unclean': 6_156,
       'guesses, since logs have diverged': 837,
@@ -99,7 +102,7 @@ async function checksOf({ name, bounds, ...counts }: (typeof WORLDS)[number]) {
   const groups = {
     recovery: recoveries,
     'recovery beside Kafka': await besideKafka(recoveries),
-    election: groupsOf(states, 'election'),
+    election: await forElect(groupsOf(states, 'election')),
   }
   return (Object.keys(KINDS) as Kind[]).map((kind) => {
     const { play, judge } = KINDS[kind]
@@ -183,6 +186,8 @@ const BUGS: [kind: Kind, bug: string, name: string, by: string][] = [
   ['election', 'high watermarks are ignored', 'marksOf', '() => []'],
   ['election', 'an outdated high watermark counts', 'isOutdated', '() => false'],
   ['election', 'an epoch without records beats more records', 'extendsLog', '() => false'],
+  ['election', 'no log extends one that has deleted its records', 'extendsLog', '(log, end) => end.lastEpoch >= 0 && original(log, end)'],
+  ['election', 'any record may stand for a deleted one', 'differsFromDeleted', '() => false'],
 ]
 
 /** Loads a copy of the module in which one function is replaced, as the simulation's mutants do. */

@@ -2,7 +2,7 @@
  * Damages the replicas of each history, and groups the histories that then look the same. This is the
  * oracle: it knows which records were committed, and no rule for comparing logs.
  */
-import type { Facts } from '../../../../../actors/replica/recovery/best-log.ts'
+import type { Facts, KnownLog } from '../../../../../actors/replica/recovery/best-log.ts'
 import { lastEpochOf, type Reached, type Replica } from './histories.ts'
 
 /** A replica as its broker finds it. It knows of a loss if its log ends below `recoveryPoint`. */
@@ -46,6 +46,8 @@ export type Group = {
   needed: Needed
   /** This broker answers only Kafka's requests, so its log cannot be copied. */
   kafka?: Facts['notCopyable'][number] | undefined
+  /** What `samsa elect` learns of the disks. */
+  logs?: KnownLog[]
 }
 
 export const EMPTY: Disk = {

@@ -81,8 +81,7 @@ function copy(rules: Rules, read: Read, to: Disk, source: BestLog.Source, record
   return own
 }
 
-export function elect(rules: Rules, { disks, epoch }: Group): Outcome {
-  const logs = disks.map(logOf)
+export function elect(rules: Rules, { disks, epoch, logs = [] }: Group): Outcome {
   return { leads: disks[logs.indexOf(rules.bestLog(logs, epoch + 1)!)]! }
 }
 

@@ -105,6 +105,7 @@ export function judgeBesideKafka(group: Group, outcome: Outcome): string {
 export function judgeElection(group: Group, outcome: Outcome): string {
   if (!('leads' in outcome)) return WRONG
   const verdict = judgeWinner(group, outcome.leads)
+  if (verdict === WRONG) return judgeDeleted(group, outcome.leads) ?? WRONG
   if (verdict !== undefined) return verdict
   if (!someHolds(group, group.needed.ordinary)) return 'guesses, since logs have diverged'
   // The epoch of a third log can show when a high watermark was set. The command does not infer that.
@@ -113,5 +114,17 @@ export function judgeElection(group: Group, outcome: Outcome): string {
       .map(({ latestEpoch }) => latestEpoch)
       .filter((epoch) => epoch >= 0 && epoch < group.epoch),
   )
-  return epochs.size === 3 ? 'guesses between the logs of three former leaders' : WRONG
+  const otherwise = epochs.size === 3 ? 'guesses between the logs of three former leaders' : WRONG
+  return judgeDeleted(group, outcome.leads) ?? otherwise
+}
+
+/** `samsa elect` cannot learn the epoch of a deleted record. It may be any up to the next one of its log. */
+function judgeDeleted({ disks, needed }: Group, winner: Disk): string | undefined {
+  const start = Math.max(...disks.map((disk) => disk.start))
+  if (start === 0) return undefined
+  if (holds(winner, needed.any & (-1 << (4 * start)))) return 'differs only at deleted offsets'
+  const differsUnseen = ({ log, start, latestEpoch }: Disk) =>
+    !log.startsWith(winner.log.slice(0, start)) &&
+    Number(winner.log[start - 1]) <= Number(log[start] ?? latestEpoch)
+  return disks.some(differsUnseen) ? 'guesses, since deleted records would decide' : undefined
 }

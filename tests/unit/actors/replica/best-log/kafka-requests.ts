@@ -1,4 +1,5 @@
-/** Recoveries in which one broker answers only Kafka's requests. The real `logEndOf` learns its log. */
+/** The facts that Kafka's requests give to `samsa elect`, and to a recovery. The real `logEndOf` gathers them. */
+import type { KnownLog } from '../../../../../actors/replica/recovery/best-log.ts'
 import { type Ask, knownLog, logEndOf } from '../../../../../actors/replica/recovery/log-ends.ts'
 import { LATEST } from '../../../../../transport/protocol/timestamps.ts'
 import { type Disk, EMPTY, type Group, isDamaged, show, toldOf } from './groups.ts'
@@ -24,6 +25,21 @@ function brokerWith(disk: Disk): unknown {
 
 const PARTITION = { topic: '', topicId: '', partition: 0, leaderEpoch: 4 }
 
+const told = new Map<string, KnownLog>()
+
+async function tell(disk: Disk): Promise<KnownLog> {
+  const key = show(disk)
+  if (!told.has(key)) told.set(key, knownLog(await logEndOf(brokerWith(disk) as Ask, PARTITION)))
+  return told.get(key)!
+}
+
+export async function forElect(elections: readonly Group[]): Promise<Group[]> {
+  const groups: Group[] = []
+  for (const group of elections)
+    groups.push({ ...group, logs: await Promise.all(group.disks.map(tell)) })
+  return groups
+}
+
 /** Only a damaged replica looks at logs that it cannot copy, and only when all brokers have answered. */
 export async function besideKafka(recoveries: readonly Group[]): Promise<Group[]> {
   const logs = new Map<string, Group['kafka']>()
@@ -37,11 +53,7 @@ export async function besideKafka(recoveries: readonly Group[]): Promise<Group[]
       const forgetful = toldOf(disk)
       for (const each of forgetful.latestEpoch === disk.latestEpoch ? [disk] : [disk, forgetful]) {
         const key = `${brokerId} ${show(each)}`
-        if (!logs.has(key))
-          logs.set(key, {
-            ...knownLog(await logEndOf(brokerWith(each) as Ask, PARTITION)),
-            brokerId,
-          })
+        if (!logs.has(key)) logs.set(key, { ...(await tell(each)), brokerId })
         groups.push({ ...group, kafka: logs.get(key) })
       }
     }
