@@ -100,10 +100,10 @@ function protocolsOf(
     const protocol = isImplied ? 'PLAINTEXT' : protocols.get(name)
     if (protocol === undefined) {
       const or = misnamed ? "; if it is the controllers', set controller.listener.names to it" : ''
-      if (isProtocol(name)) misconfigured(`${MAP}: add ${name}:${name} for listener ${name}${or}`)
-      misconfigured(
-        `${MAP}: add ${name}:PLAINTEXT for listener ${name}${or}. To secure it, write SSL, SASL_SSL or SASL_PLAINTEXT in place of PLAINTEXT`,
-      )
+      const choices = isProtocol(name)
+        ? `${name}:${name}`
+        : `${name}:SSL for TLS, ${name}:SASL_SSL for TLS with logins, or ${name}:PLAINTEXT for neither`
+      misconfigured(`${MAP}: listener ${name} has no protocol; add ${choices}${or}`)
     }
     if (!isProtocol(protocol)) {
       misconfigured(`${MAP}: ${protocol} is none of ${securityProtocols.join(', ')}`)

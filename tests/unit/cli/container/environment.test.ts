@@ -356,7 +356,7 @@ test('an error names the variable', () => {
   assert.match(refusal('K_NUM_PARTITIONS="3"'), 'the quotes are part of the value')
   assert.match(
     refusal('K_LISTENERS=INSIDE://:9092'),
-    /^KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: add INSIDE/,
+    /^KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: .* add INSIDE/,
   )
 })
 

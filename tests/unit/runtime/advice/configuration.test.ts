@@ -33,7 +33,7 @@ function follow(message: string, properties: Properties): void {
     [/remove (\w+\.[\w.]+)/, (name) => properties.delete(name)],
     [/set the map to (\S+)/, (value) => properties.set(subject, value)],
     [/set ([\w.]+)=(\S+)/, (name, value) => properties.set(name, value.replace('port', '1'))],
-    [/add (\w+:PLAINTEXT)/, (item) => append(subject, item)],
+    [/add .*?\b(\w+:PLAINTEXT)/, (item) => append(subject, item)],
     [/(\w+) is not a controller listener; add it to (\S+)/, (item, name) => append(name, item)],
     [/[:;] (?:use|write|name one, such as) (\S+)$/, (value) => properties.set(subject, value)],
   ]

@@ -178,7 +178,7 @@ const wrong: [string, string, string | RegExp][] = [
   [
     'a listener whose name does not tell whether it should be secured',
     `${combined}listeners=EXTERNAL://:1,CONTROLLER://:2`,
-    'To secure it, write SSL, SASL_SSL or SASL_PLAINTEXT in place of PLAINTEXT',
+    'add EXTERNAL:SSL for TLS',
   ],
   ['no broker listener', `${combined}listeners=CONTROLLER://:1`, 'a broker needs one'],
   ['a controller that is not a voter', `${combined}controller.quorum.voters=2@h:1`, 'add node 1'],
