@@ -26,7 +26,7 @@ function checkVotersNamed([node, ...others]: NodeConfig[], options: FormatComman
   if (node === undefined || others.length > 0 || named) return
   if (!node.roles.controller || node.staticVoters.length > 0) return
   throw new UserError(
-    'who votes? For a new cluster, give all property files at once, --standalone or --initial-controllers. For one that has run, also after a lost disk, give --no-initial-controllers',
+    'who votes? For a new cluster, give all property files at once, or --initial-controllers, or --standalone if this is its only controller. For one that has run, also after a lost disk, give --no-initial-controllers',
   )
 }
 

@@ -246,6 +246,9 @@ program
 All nodes of a cluster at once, so that the voters need not be typed:
   $ samsa format -t "$(samsa random-uuid)" -c 1.properties -c 2.properties -c 3.properties
 
+A new cluster with one controller:
+  $ samsa format -t "$(samsa random-uuid)" -c 1.properties --standalone
+
 One node after the other, as with Kafka's tool:
   $ samsa format -t ID -c 1.properties -I 1@a:9093:DIR1,2@b:9093:DIR2,3@c:9093:DIR3
 

@@ -42,9 +42,12 @@ export function keyIn(store: Store, keyPassword: KeyPassword): OwnKey {
   const passphrase = keyPassword.value ?? store.password ?? ''
   if (store.type === 'PEM') {
     const text = textOf(store)
-    if (!holdsPrivateKey(text)) misconfigured(`${names.location}: ${path} has no private key`)
-    if (!text.includes('CERTIFICATE-----'))
-      misconfigured(`${names.location}: ${path} has no certificate`)
+    const lacks = (part: string) =>
+      misconfigured(
+        `${names.location}: ${path} has no ${part}; put the key and its certificate into one file`,
+      )
+    if (!holdsPrivateKey(text)) lacks('private key')
+    if (!text.includes('CERTIFICATE-----')) lacks('certificate')
     return { key: text, cert: text, passphrase }
   }
   const refuse = (): never =>
