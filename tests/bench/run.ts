@@ -297,7 +297,8 @@ async function preparesAlone(name: string, allowed: (keyof Options)[]): Promise<
     .map(problemOfBuild)
     .find(Boolean)
   if (problem !== undefined) refuse(problem)
-  await prepare({ kafka: options.systems?.includes('kafka') ?? false, nats: true })
+  const { systems = ['nats'] } = options
+  await prepare({ kafka: systems.includes('kafka'), nats: systems.includes('nats') })
   return true
 }
 
