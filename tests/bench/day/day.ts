@@ -43,6 +43,8 @@ than each run of the other build. The noise is 15 % for rates and CPU, 20 % for 
 
 The last three phases also have limits: 400 MB for a node, no election, and no ISR shrink. Overload and flood
 must keep 80 % of the rate of ten producers, and a p99 of 2 s from the acknowledgement to the read.
+By default, ten producers write for only a few seconds, and their rate varies by a third. So if only that
+share is MISSED, repeat the phase with --seconds 300.
 The exit code is 1 if a figure is WORSE, a limit is MISSED, or a run has FAILED.
 
 Delays count from the producer's call, and from the acknowledgement. A record that a group lacks 10 s
