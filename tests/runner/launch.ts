@@ -1,7 +1,7 @@
 /** Starts the process of a pool, and turns its output into a result for each job. */
 import { randomInt } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
-import { bundleInBatches, bundleSamsa, writeEntry } from '../support/bundles.ts'
+import { bundleSamsa, bundleTogether, writeEntry } from '../support/bundles.ts'
 import { node24 } from '../support/peers.ts'
 import { PORT_RANGES } from '../support/ports.ts'
 import type { Run } from '../support/run.ts'
@@ -60,13 +60,18 @@ async function commandOf(job: Job, bundle: string | undefined, run: Run) {
   }
 }
 
+const maySplit = ({ jobs: [job] }: Pool) => job.kind === 'suite' && !job.needsImportOrder
+
 /** @returns a function that runs one of these pools */
 export function launcherOf(pools: Pool[], { run, strict, bundles, timeoutMs }: Settings) {
   const bundled = pools.filter(
     ({ jobs: [job] }) => bundles && job.kind === 'suite' && job.isBundled,
   )
   const entries = new Map(bundled.map((pool, index) => [pool, entryOf(pool, index)]))
-  const bundleOf = bundleInBatches([...new Set(entries.values())])
+  const entriesOf = (splitting: boolean) =>
+    new Set([...entries].flatMap(([pool, entry]) => (maySplit(pool) === splitting ? entry : [])))
+  const split = bundleTogether([...entriesOf(true)], { splitting: true })
+  const whole = bundleTogether([...entriesOf(false)], { splitting: false })
   // Other programs can starve a suite with a low priority, so only a run that measures uses that.
   const hasMeasuring = pools.some(({ needs }) => needs === 'alone')
 
@@ -74,7 +79,7 @@ export function launcherOf(pools: Pool[], { run, strict, bundles, timeoutMs }: S
     const hasLowPriority = pool.needs === 'spare' && hasMeasuring
     const { jobs } = pool
     const entry = entries.get(pool)
-    const bundle = entry && (await bundleOf(entry))
+    const bundle = entry && (await (maySplit(pool) ? split : whole)(entry))
     const { command, env } = await commandOf(jobs[0], bundle, run)
     let done = 0
     function ended(exit: Exit): void {

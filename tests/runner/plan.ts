@@ -11,7 +11,7 @@ export type Job = Pick<Traits, 'run' | 'needs' | 'seconds'> & { name: string } &
     | { kind: 'check'; command: string[] }
     | ({ kind: 'suite'; file: string; isOnNode24: boolean } & Pick<
         Traits,
-        'isBundled' | 'isPooled' | 'usesNpm'
+        'isBundled' | 'needsImportOrder' | 'isPooled' | 'usesNpm'
       >)
   )
 

@@ -27,6 +27,8 @@ export type Traits = {
   node24: 'no' | 'again' | 'instead'
   /** False for suites that import all files of a folder while they run. */
   isBundled: boolean
+  /** Its modules must load in the order of their imports, which bundles with shared files do not keep. */
+  needsImportOrder?: true
   /** It may share a process with others of its folder. `pools.ts` knows the usual reasons against that. */
   isPooled: boolean
   /** It installs packages, and may need the certificates of `NODE_EXTRA_CA_CERTS` for that. */
@@ -50,7 +52,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   // It replaces the times of the process.
   'tests/unit/runtime/storage/prefetch-worker.test.ts': { isPooled: false },
   // A walk patches XState and its chart, before the product makes copies of that.
-  'tests/charts/': { isPooled: false },
+  'tests/charts/': { isPooled: false, needsImportOrder: true },
   'tests/charts/broken-quorum.test.ts': { seconds: 7 },
   'tests/charts/quorum.test.ts': { seconds: 12 },
   'tests/charts/every-chart.test.ts': { isBundled: false },

@@ -101,18 +101,16 @@ export function writeEntry(name: string, code: string): string {
   return withSlashes(relative(root, join(bundles, name)))
 }
 
-/** Each batch parses the product again, but one batch of all suites needs much more memory. */
-const BATCH_SIZE = 40
-
-/** @returns a function that gives a file's bundle. It bundles the file's batch on first use. */
-export function bundleInBatches(files: string[]): (file: string) => Promise<string> {
-  const batches = new Map<number, ReturnType<typeof bundleAll>>()
-  return async (file) => {
-    const index = files.indexOf(file)
-    const first = index - (index % BATCH_SIZE)
-    const batch = batches.get(first) ?? bundleAll(files.slice(first, first + BATCH_SIZE))
-    batches.set(first, batch)
-    return (await batch)(file)
+/**
+ * @param options.splitting the bundles share the files of their common modules, which is ten times as
+ * fast as a copy of the product for each
+ * @returns a function that gives a file's bundle. It bundles all files on first use.
+ */
+export function bundleTogether(files: string[], options: { splitting: boolean }) {
+  let all: ReturnType<typeof bundleAll> | undefined
+  return async (file: string): Promise<string> => {
+    all ??= bundleAll(files, options)
+    return (await all)(file)
   }
 }
 
