@@ -102,8 +102,8 @@ export function writeEntry(name: string, code: string): string {
 }
 
 /**
- * @param options.splitting the bundles share the files of their common modules, which is ten times as
- * fast as a copy of the product for each
+ * @param options.splitting the bundles share the files of their common modules, which is much
+ * faster than a copy of the product for each
  * @returns a function that gives a file's bundle. It bundles all files on first use.
  */
 export function bundleTogether(files: string[], options: { splitting: boolean }) {

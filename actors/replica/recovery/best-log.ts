@@ -166,7 +166,8 @@ export function bestLog<L extends KnownLog>(
   leaderEpoch: number,
 ): L | undefined {
   const all = logs.map((log) => ({ log, ...summaryOf(log) }))
-  // Only committed records are deleted. The log with the highest start always stays in the list.
+  // Only committed records are deleted, so a log that differs from them cannot win. At least one log
+  // remains, because the one with the highest start has no record at a deleted offset.
   const current = all.filter((each) => !isOutdated(each, all, leaderEpoch))
   const ranked = rank(
     all.filter(({ log }) => !current.some((other) => differsFromDeleted(log, other.log))),
