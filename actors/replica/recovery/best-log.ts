@@ -150,13 +150,15 @@ const rank = <L extends Mark>(logs: readonly L[], compare: (a: L, b: L) => numbe
 const agreesWith = (log: KnownLog, { endOffset, lastEpoch }: End): boolean =>
   lastEpoch < 0 || [-1, lastEpoch].includes(log.epochAt(endOffset - 1))
 
-/**
- * Whether a log has another record in the place of one that `other` has deleted. The epoch of a deleted
- * record is unknown, but it is at most that of the first record left.
- */
+/** The epoch of a deleted record is unknown, but it is at most that of the first record left. */
+function maxDeletedEpoch(log: KnownLog): number {
+  const first = log.epochAt(log.startOffset)
+  return first < 0 ? log.latestEpoch : first
+}
+
+/** Whether a log has another record in the place of one that `other` has deleted. */
 function differsFromDeleted(log: KnownLog, other: KnownLog): boolean {
-  const first = other.epochAt(other.startOffset)
-  const atMost = first < 0 ? other.latestEpoch : first
+  const atMost = maxDeletedEpoch(other)
   return atMost >= 0 && log.epochAt(other.startOffset - 1) > atMost
 }
 
@@ -240,8 +242,7 @@ function hasOnlyDeleted(own: LocalLog, { endOffset, lastEpoch }: End): boolean {
     const endsInFirstGap = own.epochAt(endOffset - 1) < 0
     return lastEpoch >= 0 && endsInFirstGap && hasForgotten(own, lastEpoch)
   }
-  const firstEpoch = own.epochAt(own.startOffset)
-  return lastEpoch <= (firstEpoch < 0 ? own.latestEpoch : firstEpoch)
+  return lastEpoch <= maxDeletedEpoch(own)
 }
 
 /**
