@@ -146,7 +146,10 @@ function byGoals<L extends End>(goals: Mark[][], passes: Passes<L>) {
 const rank = <L extends Mark>(logs: readonly L[], compare: (a: L, b: L) => number): L[] =>
   logs.toSorted((a, b) => compare(a, b) || latestFirst(a, b))
 
-/** An unknown epoch agrees: that record is deleted or below the high watermark, so it was committed. */
+/**
+ * An unknown epoch agrees: that record is deleted or below the high watermark, so it was committed.
+ * This is a guess only for a record that is older than the 64 epochs that `logEndOf` finds.
+ */
 const agreesWith = (log: KnownLog, { endOffset, lastEpoch }: End): boolean =>
   lastEpoch < 0 || [-1, lastEpoch].includes(log.epochAt(endOffset - 1))
 
@@ -314,15 +317,18 @@ export type Facts = {
 export type Question = { brokerId: number; mark: Mark }
 export type Answer = Question & { isOffered: boolean }
 
-/** The offers as the ranking sees them. They do not tell of an epoch without records. */
+/** An offer does not tell of an epoch without records. */
+function summaryOfOffer({ endOffset, lastEpoch, committedEnd, committedEpoch }: Offered): Summary {
+  const committed = { endOffset: committedEnd, lastEpoch: committedEpoch, latestEpoch: lastEpoch }
+  return { endOffset, lastEpoch, latestEpoch: lastEpoch, committed }
+}
+
+/** A high watermark without its epoch may date from before an unclean election, so the ranking ignores it. */
 const summariesOf = ({ offers }: Facts) =>
-  offers.map((source) => {
-    const { lastEpoch, committedEpoch } = source
-    // Without its epoch, a high watermark may date from before an unclean election.
-    const end = committedEpoch < 0 ? 0 : source.committedEnd
-    const committed = { endOffset: end, lastEpoch: committedEpoch, latestEpoch: lastEpoch }
-    return { ...source, latestEpoch: lastEpoch, committed }
-  })
+  offers.map((source) => ({
+    ...source,
+    ...summaryOfOffer(source.committedEpoch < 0 ? { ...source, committedEnd: 0 } : source),
+  }))
 
 /**
  * A log with a hole asks as an empty one, so it also gets offers that differ from it. But it was the
@@ -424,8 +430,7 @@ export function choose(facts: Facts, answers: readonly Answer[]) {
 function aheadOf(best: Summary | undefined, facts: Facts): number[] {
   if (best === undefined || facts.mayElectUncleanly) return []
   return notCopyableOf(facts)
-    .filter((log) => !outdates(best, log, facts.leaderEpoch))
-    .filter((log) => mayHaveMore(log, log.committed.endOffset, best))
+    .filter((log) => isRival(log, { is: 'bestOffer', end: best }, facts.leaderEpoch))
     .map(({ brokerId }) => brokerId)
 }
 
@@ -507,25 +512,50 @@ export function rivalsOf(
   { minIsr, leaderEpoch }: { minIsr: number; leaderEpoch: number },
 ): number[] {
   const own = ownOf(local, minIsr)
-  // If this log has a hole, even an outdated log may have the missing records.
-  const counts = (log: Summary) =>
-    (own.hasHole || !outdates(own, log, leaderEpoch)) &&
-    (isRival(log, own) || disputes(log.committed, local, leaderEpoch))
+  const end = { ...summaryOf(local), latestEpoch: own.latestEpoch }
+  const asItEnds: Kept = { is: 'ownLog', end, local }
+  const kept: Kept = own.hasHole ? { is: 'withHole', own, local } : asItEnds
   const rivals = others.filter((other) =>
     match(other)
       .with({ is: 'settled' }, { is: 'unheard' }, () => false)
-      .with({ is: 'notOffered' }, ({ log }) => {
-        const committed = { endOffset: log.committedEnd, lastEpoch: log.committedEpoch }
-        if (outdates(own, endOf(log), leaderEpoch)) return false
-        return (
-          mayHaveMore(log, log.committedEnd, summaryOf(local)) ||
-          disputes(committed, local, leaderEpoch)
-        )
-      })
-      .with({ is: 'notCopyable' }, ({ log }) => counts(summaryOf(log)))
+      // If this log could fill a hole, `choose` would have ranked it. So only the ends are compared.
+      .with({ is: 'notOffered' }, ({ log }) => isRival(summaryOfOffer(log), asItEnds, leaderEpoch))
+      .with({ is: 'notCopyable' }, ({ log }) => isRival(summaryOf(log), kept, leaderEpoch))
       .exhaustive(),
   )
   return rivals.map(({ brokerId }) => brokerId)
+}
+
+/** The log with which a damaged replica would lead if it did not wait. */
+type Kept =
+  | { is: 'bestOffer'; end: Mark }
+  | { is: 'ownLog'; end: Mark; local: LocalLog }
+  | { is: 'withHole'; own: Own; local: LocalLog }
+
+/**
+ * Whether a log that the broker cannot copy may have committed records that the kept log lacks.
+ *
+ *     kept log     an outdated log   any other log is a rival if it
+ *     bestOffer    is no rival       may have more
+ *     ownLog       is no rival       may have more, or has a different committed record
+ *     withHole     counts too        may replace the kept log, or has a different committed record
+ *
+ * Even an outdated log may have the records of a hole. If the best offer differs from a committed
+ * record, the two have diverged, and `divergedOf` decides.
+ */
+function isRival(log: Summary, kept: Kept, leaderEpoch: number): boolean {
+  const counts = (end: Mark) => !outdates(end, log, leaderEpoch)
+  const differs = (local: LocalLog) => disputes(log.committed, local, leaderEpoch)
+  // The broker of this log cannot answer a question, so a doubt counts in its favour.
+  const mayReplace = (own: Own) => log.endOffset > 0 && mayReplaceHole(log, own, () => true)
+  return match(kept)
+    .with({ is: 'bestOffer' }, ({ end }) => counts(end) && mayHaveMore(log, end))
+    .with(
+      { is: 'ownLog' },
+      ({ end, local }) => counts(end) && (mayHaveMore(log, end) || differs(local)),
+    )
+    .with({ is: 'withHole' }, ({ own, local }) => mayReplace(own) || differs(local))
+    .exhaustive()
 }
 
 /**
@@ -535,16 +565,9 @@ export function rivalsOf(
 const disputes = (committed: End, own: LocalLog, leaderEpoch: number): boolean =>
   own.isSuspect && !isOfLastLeader(own.latestEpoch, leaderEpoch) && !agreesWith(own, committed)
 
-/** The broker of this log cannot answer a question, so a doubt counts in its favour. */
-function isRival(log: Summary, own: Own): boolean {
-  if (!own.hasHole) return mayHaveMore(log, log.committed.endOffset, own)
-  return log.endOffset > 0 && mayReplaceHole(log, own, () => true)
-}
-
 /** A later epoch may be committed. The end of an earlier one counts only as far as that is proved. */
-function mayHaveMore(other: End, committedEnd: number, own: End): boolean {
+function mayHaveMore(other: Summary, own: End): boolean {
   const isOlder = other.lastEpoch >= 0 && other.lastEpoch < own.lastEpoch
-  return (
-    other.lastEpoch > own.lastEpoch || (isOlder ? committedEnd : other.endOffset) > own.endOffset
-  )
+  const { endOffset } = isOlder ? other.committed : other
+  return other.lastEpoch > own.lastEpoch || endOffset > own.endOffset
 }
