@@ -46,7 +46,7 @@ export type Group = {
   needed: Needed
   /** This broker answers only Kafka's requests, so its log cannot be copied. */
   kafka?: Facts['notCopyable'][number] | undefined
-  /** What `samsa elect` learns of the disks. */
+  /** `samsa elect` sees the disks as these logs. */
   logs?: KnownLog[]
 }
 

@@ -25,11 +25,14 @@ function brokerWith(disk: Disk): unknown {
 
 const PARTITION = { topic: '', topicId: '', partition: 0, leaderEpoch: 4 }
 
-const told = new Map<string, KnownLog>()
+type Told = KnownLog & { brokerId: number }
 
-async function tell(disk: Disk): Promise<KnownLog> {
-  const key = show(disk)
-  if (!told.has(key)) told.set(key, knownLog(await logEndOf(brokerWith(disk) as Ask, PARTITION)))
+const told = new Map<string, Told>()
+
+async function tell(disk: Disk, brokerId: number): Promise<Told> {
+  const key = `${brokerId} ${show(disk)}`
+  if (!told.has(key))
+    told.set(key, knownLog({ ...(await logEndOf(brokerWith(disk) as Ask, PARTITION)), brokerId }))
   return told.get(key)!
 }
 
@@ -42,7 +45,6 @@ export async function forElect(elections: readonly Group[]): Promise<Group[]> {
 
 /** Only a damaged replica looks at logs that it cannot copy, and only when all brokers have answered. */
 export async function besideKafka(recoveries: readonly Group[]): Promise<Group[]> {
-  const logs = new Map<string, Group['kafka']>()
   const groups: Group[] = []
   for (const group of recoveries) {
     const { disks } = group
@@ -51,11 +53,8 @@ export async function besideKafka(recoveries: readonly Group[]): Promise<Group[]
       const disk = disks[brokerId]!.hasHole ? EMPTY : disks[brokerId]!
       // A restart may have forgotten an epoch without records.
       const forgetful = toldOf(disk)
-      for (const each of forgetful.latestEpoch === disk.latestEpoch ? [disk] : [disk, forgetful]) {
-        const key = `${brokerId} ${show(each)}`
-        if (!logs.has(key)) logs.set(key, { ...(await tell(each)), brokerId })
-        groups.push({ ...group, kafka: logs.get(key) })
-      }
+      for (const each of forgetful.latestEpoch === disk.latestEpoch ? [disk] : [disk, forgetful])
+        groups.push({ ...group, kafka: await tell(each, brokerId) })
     }
   }
   return groups
