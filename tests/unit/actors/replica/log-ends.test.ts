@@ -63,4 +63,13 @@ test('a log is not blamed for old epochs that its broker was not asked for', () 
   requireBest(9, log('never committed', { 0: 1, 1: 2, 3: 3 }, 1), log('best', { 1: 2, 2: 4 }, 4))
 })
 
+test('beyond the last 64 epochs, a longer log is taken to continue a shorter one', () => {
+  // Both have lost their high watermarks. The shorter one has led in epoch 80, and written nothing.
+  const last64 = Object.fromEntries(Array.from({ length: 64 }, (_, at) => [10 + at, 11 + at]))
+  requireBest(90, log('far behind', { 0: 2, 80: 2 }, 0), log('best', last64, 0))
+  // With one epoch fewer the search is complete, and shows that the logs differ.
+  const { 73: _, ...all63 } = last64
+  requireBest(90, log('best', { 0: 2, 80: 2 }, 0), log('different', all63, 0))
+})
+
 test.run()
