@@ -23,8 +23,8 @@ const sound = {
   'controller.listener.names': 'CONTROLLER',
 }
 
-/** Does what the words say, as a reader who knows nothing else. */
-function follow(message: string, properties: Properties): void {
+/** Does what the words say, as a reader who knows nothing else but the protocol that they want. */
+function follow(message: string, properties: Properties, protocol: string): void {
   const subject = message.slice(0, message.indexOf(':'))
   const append = (name: string, item = '') =>
     properties.set(name, [properties.get(name) ?? [], item].flat().join())
@@ -33,7 +33,11 @@ function follow(message: string, properties: Properties): void {
     [/remove (\w+\.[\w.]+)/, (name) => properties.delete(name)],
     [/set the map to (\S+)/, (value) => properties.set(subject, value)],
     [/set ([\w.]+)=(\S+)/, (name, value) => properties.set(name, value.replace('port', '1'))],
-    [/add .*?\b(\w+:PLAINTEXT)/, (item) => append(subject, item)],
+    [new RegExp(`has no protocol; add .*?(\\w+:${protocol}) `), (item) => append(subject, item)],
+    [
+      /begin this list with .* such as (\w+)/,
+      (name) => properties.set(subject, `${name},${properties.get(subject)}`),
+    ],
     [/(\w+) is not a controller listener; add it to (\S+)/, (item, name) => append(name, item)],
     [/[:;] (?:use|write|name one, such as) (\S+)$/, (value) => properties.set(subject, value)],
   ]
@@ -68,16 +72,27 @@ const mistakes: Record<string, string>[] = [
     'super.users': 'admin',
   },
 ]
-for (const mistake of mistakes) {
-  test(`the advice for ${JSON.stringify(mistake)} leads to a valid file`, () => {
-    const properties = new Map(Object.entries({ ...sound, ...mistake }))
-    const told: string[] = []
-    for (let message = refusalOf(properties); message; message = refusalOf(properties)) {
-      assert.ok(!told.includes(message) && told.length < 3, [...told, message].join('\n'))
-      told.push(message)
-      follow(message, properties)
-    }
-    assert.not.equal(told, [])
+
+function mend(mistake: Record<string, string>, protocol = 'PLAINTEXT'): Properties {
+  const properties = new Map(Object.entries({ ...sound, ...mistake }))
+  const told: string[] = []
+  for (let message = refusalOf(properties); message; message = refusalOf(properties)) {
+    assert.ok(!told.includes(message) && told.length < 3, [...told, message].join('\n'))
+    told.push(message)
+    follow(message, properties, protocol)
+  }
+  assert.not.equal(told, [])
+  return properties
+}
+
+for (const mistake of mistakes)
+  test(`the advice for ${JSON.stringify(mistake)} leads to a valid file`, () => void mend(mistake))
+
+for (const protocol of ['SSL', 'SASL_SSL']) {
+  test(`the advice for listeners without a protocol leads to a valid file with ${protocol}`, () => {
+    const mended = mend({ listeners: 'INSIDE://127.0.0.1:0,CONTROLLER://127.0.0.1:0' }, protocol)
+    const map = mended.get('listener.security.protocol.map')
+    assert.is(map, `INSIDE:${protocol},CONTROLLER:${protocol}`)
   })
 }
 
