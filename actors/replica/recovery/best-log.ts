@@ -153,16 +153,34 @@ const rank = <L extends Mark>(logs: readonly L[], compare: (a: L, b: L) => numbe
 const agreesWith = (log: KnownLog, { endOffset, lastEpoch }: End): boolean =>
   lastEpoch < 0 || [-1, lastEpoch].includes(log.epochAt(endOffset - 1))
 
-/** The epoch of a deleted record is unknown, but it is at most that of the first record left. */
+/**
+ * The epoch of a deleted record is unknown, but it is at most that of the first record left.
+ * If the log starts in a gap of compaction, the result may be too low.
+ */
 function maxDeletedEpoch(log: KnownLog): number {
   const first = log.epochAt(log.startOffset)
   return first < 0 ? log.latestEpoch : first
 }
 
-/** Whether a log has another record in the place of one that `other` has deleted. */
+/** @returns the lowest epoch of a log's records that is at least `from`, or -1 */
+function firstEpochFrom({ startOffset, endOffset, epochAt }: KnownLog, from: number): number {
+  const offset = bisect(startOffset, endOffset, (at) => epochAt(at) < from)
+  return offset < endOffset ? epochAt(offset) : -1
+}
+
+function shareEpochFrom(a: KnownLog, b: KnownLog, from: number): boolean {
+  const epoch = firstEpochFrom(a, from)
+  return epoch >= 0 && (firstEpochFrom(b, epoch) === epoch || shareEpochFrom(a, b, epoch + 1))
+}
+
+/**
+ * Whether `log` has a later epoch at the last offset that `other` has deleted than `other` can have had
+ * there. If both have records of that epoch or of a later one, they agree all the same (argument 1).
+ */
 function differsFromDeleted(log: KnownLog, other: KnownLog): boolean {
   const atMost = maxDeletedEpoch(other)
-  return atMost >= 0 && log.epochAt(other.startOffset - 1) > atMost
+  const epoch = log.epochAt(other.startOffset - 1)
+  return atMost >= 0 && epoch > atMost && !shareEpochFrom(log, other, epoch)
 }
 
 /** The choice of `samsa elect`, which knows the epochs of all records that are not deleted. */

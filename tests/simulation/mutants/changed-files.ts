@@ -324,6 +324,12 @@ export const changedFileMutants: Mutant[] = [
     run: { scenario: 'former-leader-wrote-nothing' },
   },
   {
+    name: 'samsa elect excludes a log for the epoch that another one gives to a gap of compaction',
+    rules: ['S28', 'P10'],
+    patches: instead(choosing, 'shareEpochFrom', '() => false'),
+    run: { scenario: 'elect-meets-a-start-in-a-gap' },
+  },
+  {
     name: 'a short log leads although another one has a different committed record',
     rules: ['S22', 'P2', 'P3'],
     patches: instead(choosing, 'disputes', '() => false'),

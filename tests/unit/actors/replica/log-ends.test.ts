@@ -63,6 +63,14 @@ test('a log is not blamed for old epochs that its broker was not asked for', () 
   requireBest(9, log('never committed', { 0: 1, 1: 2, 3: 3 }, 1), log('best', { 1: 2, 2: 4 }, 4))
 })
 
+test('a log that starts in a gap of compaction does not exclude one that continues it', () => {
+  // Its broker counts the gap to epoch 0, although the deleted records before it had a later epoch.
+  requireBest(5, log('behind', { 0: 4, 1: 7 }, 7, 3), log('best', { 0: 1, 1: 9 }, 9))
+  requireBest(5, log('uncommitted', { 0: 4, 1: 6, 2: 8 }, 6, 3), log('best', { 0: 1, 1: 9 }, 9))
+  // Kafka's cleaner may remove a whole epoch.
+  requireBest(5, log('behind', { 0: 12, 3: 14 }, 14, 8), log('best', { 0: 5, 2: 12, 3: 20 }, 12))
+})
+
 test('beyond the last 64 epochs, a longer log is taken to continue a shorter one', () => {
   // Both have lost their high watermarks. The shorter one has led in epoch 80, and written nothing.
   const last64 = Object.fromEntries(Array.from({ length: 64 }, (_, at) => [10 + at, 11 + at]))
