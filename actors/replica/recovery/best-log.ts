@@ -414,8 +414,8 @@ const isSameMark = (a: Mark, b: Mark): boolean =>
 
 /**
  * @returns `sources`, which the broker copies in this order; `offer`, the kind of the first source;
- * and `rivals`, the brokers that make a damaged replica wait for the operator. If their logs
- * `haveDiverged`, the first source is one of them.
+ * and `rivals`, the brokers that make a damaged replica wait for the operator. `haveDiverged` says
+ * that their logs differ, and `rivals` then includes the first source.
  */
 export function choose(facts: Facts, answers: readonly Answer[]) {
   const passes: Passes<OnBroker> = ({ brokerId }, mark) => {
@@ -435,36 +435,49 @@ export function choose(facts: Facts, answers: readonly Answer[]) {
   // Each source is copied in turn. Once a log with a hole is set aside, its epochs can no longer
   // keep a worse source from replacing the best one.
   const sources = own?.hasHole ? tied : ranked
-  const diverged = divergedOf(facts, offers, tied, passes)
-  const haveDiverged = diverged.length > 0
-  const rivals = haveDiverged ? diverged : aheadOf(best, facts)
-  return { sources, offer: offerOf(best, own), rivals, haveDiverged }
+  return { sources, offer: offerOf(best, own), ...waitBeforeCopy(facts, offers, tied, passes) }
 }
 
-/**
- * The logs that cannot be copied, and may have more than the best offer. The wait for them must begin
- * before the copy. Afterwards the log looks whole, and would lead at once after a crash.
- */
-function aheadOf(best: Summary | undefined, facts: Facts): number[] {
-  if (best === undefined || facts.mayElectUncleanly) return []
-  return notCopyableOf(facts)
-    .filter((log) => isRival(log, { is: 'bestOffer', end: best }, facts.leaderEpoch))
-    .map(({ brokerId }) => brokerId)
-}
-
-/**
- * Only their epochs have ranked the `tied` offers. That is safe if the first has all that the others have.
- * A log that cannot be copied counts too if its last record has an earlier epoch, since it would look
- * outdated after the copy. With a later epoch, `aheadOf` finds it.
- */
-function divergedOf(
+/** Any wait must begin before the copy. After it, the log would look whole, and lead at once after a crash. */
+function waitBeforeCopy(
   facts: Facts,
   offers: OnBroker[],
   tied: OnBroker[],
   passes: Passes<OnBroker>,
-): number[] {
+) {
   const [best] = tied
-  if (best === undefined || facts.mayElectUncleanly) return []
+  if (best === undefined || facts.mayElectUncleanly) return { rivals: [], haveDiverged: false }
+  const ahead = aheadOf(best, facts)
+  const diverged = [
+    ...divergedOf(best, facts, offers, tied, passes),
+    ...ahead.filter((log) => lacksEndOf(best, log, facts.leaderEpoch)),
+  ]
+  const haveDiverged = diverged.length > 0
+  const rivals = haveDiverged ? [best, ...diverged] : ahead
+  return { rivals: [...new Set(rivals.map(({ brokerId }) => brokerId))], haveDiverged }
+}
+
+/** The logs that cannot be copied, and may have more than the best offer. */
+const aheadOf = (best: Summary, { notCopyable, leaderEpoch }: Facts) =>
+  notCopyable.filter((log) => isRival(summaryOf(log), { is: 'bestOffer', end: best }, leaderEpoch))
+
+/** Whether an election of `log` would delete records of the best offer that may be committed. */
+const lacksEndOf = (best: Summary, log: KnownLog, leaderEpoch: number): boolean =>
+  !isOutdated(best, [summaryOf(log)], leaderEpoch) &&
+  (log.endOffset < best.endOffset || !agreesWith(log, best))
+
+/**
+ * Only their epochs have ranked the `tied` offers. That is safe if the best has all that the others have.
+ * A log that cannot be copied also counts if it ends in an earlier epoch than the best offer, because
+ * it would look outdated after the copy. `aheadOf` handles later epochs.
+ */
+function divergedOf(
+  best: OnBroker,
+  facts: Facts,
+  offers: OnBroker[],
+  tied: OnBroker[],
+  passes: Passes<OnBroker>,
+): OnBroker[] {
   const notCopyable = notCopyableOf(facts)
   const logs = [...offers, ...notCopyable]
   const has = (mark: Mark) => reaches(best, mark) ?? passes(best, mark)
@@ -480,8 +493,7 @@ function divergedOf(
   const earlier = notCopyable.filter(
     ({ lastEpoch }) => lastEpoch >= 0 && lastEpoch < best.lastEpoch,
   )
-  const rivals = [...tied, ...earlier].filter(mayBeBetter)
-  return rivals.length === 0 ? [] : [best, ...rivals].map(({ brokerId }) => brokerId)
+  return [...tied, ...earlier].filter(mayBeBetter)
 }
 
 /** A log with a hole is set aside as a whole, so the other one must have its committed records. */

@@ -284,6 +284,12 @@ export const changedFileMutants: Mutant[] = [
     run: { scenario: 'old-broker-has-more-than-the-offer' },
   },
   {
+    name: 'the advice does not warn that a log that cannot be copied lacks the end of the best offer',
+    rules: ['S28'],
+    patches: instead(choosing, 'lacksEndOf', '() => false'),
+    run: { scenario: 'old-broker-has-the-later-epoch' },
+  },
+  {
     name: 'a log that begins anew does not ask the other replicas again',
     rules: ['scenario: all replicas are in the ISR'],
     patches: instead(choosing, 'dropsAll', '() => false'),
