@@ -147,8 +147,8 @@ const rank = <L extends Mark>(logs: readonly L[], compare: (a: L, b: L) => numbe
   logs.toSorted((a, b) => compare(a, b) || latestFirst(a, b))
 
 /**
- * An unknown epoch agrees: that record is deleted or below the high watermark, so it was committed.
- * This is a guess only for a record that is older than the 64 epochs that `logEndOf` finds.
+ * An unknown epoch counts as equal, since a record that is deleted or below the high watermark was
+ * committed. That is a guess after an unclean election, and beyond the 64 epochs that `logEndOf` finds.
  */
 const agreesWith = (log: KnownLog, { endOffset, lastEpoch }: End): boolean =>
   lastEpoch < 0 || [-1, lastEpoch].includes(log.epochAt(endOffset - 1))
@@ -205,7 +205,7 @@ export function bestLog<L extends KnownLog>(
   return best?.log
 }
 
-/** Where an epoch is unknown, a log that never had the last epoch of the other one still differs. */
+/** Whether `log` continues a log that ends at `end`. If its epoch there is unknown, it must at least have reached that epoch. */
 const extendsLog = (log: KnownLog, end: End): boolean =>
   log.endOffset > end.endOffset && log.latestEpoch >= end.lastEpoch && agreesWith(log, end)
 
@@ -548,7 +548,7 @@ export function rivalsOf(
   const rivals = others.filter((other) =>
     match(other)
       .with({ is: 'settled' }, { is: 'unheard' }, () => false)
-      // If this log could fill a hole, `choose` would have ranked it. So only the ends are compared.
+      // `choose` has not taken this log as a replacement for a hole, so only the ends are compared.
       .with({ is: 'notOffered' }, ({ log }) => isRival(summaryOfOffer(log), asItEnds, leaderEpoch))
       .with({ is: 'notCopyable' }, ({ log }) => isRival(summaryOf(log), kept, leaderEpoch))
       .exhaustive(),
@@ -565,18 +565,18 @@ type Kept =
 /**
  * Whether a log that the broker cannot copy may have committed records that the kept log lacks.
  *
- *     kept log     an outdated log   any other log is a rival if it
- *     bestOffer    is no rival       may have more
- *     ownLog       is no rival       may have more, or has a different committed record
- *     withHole     counts too        may replace the kept log, or has a different committed record
+ *     kept log    ignores outdated logs   the other log is a rival if it
+ *     bestOffer   yes                     may have more
+ *     ownLog      yes                     may have more, or has a different committed record
+ *     withHole    no                      may have all committed records, or has a different one
  *
- * Even an outdated log may have the records of a hole. If the best offer differs from a committed
- * record, the two have diverged, and `divergedOf` decides.
+ * Even an outdated log may have the records of a hole. Before a copy, `divergedOf` also looks for
+ * different records.
  */
 function isRival(log: Summary, kept: Kept, leaderEpoch: number): boolean {
   const counts = (end: Mark) => !outdates(end, log, leaderEpoch)
   const differs = (local: LocalLog) => disputes(log.committed, local, leaderEpoch)
-  // The broker of this log cannot answer a question, so a doubt counts in its favour.
+  // Its broker cannot be asked, so assume that it has the records.
   const mayReplace = (own: Own) => log.endOffset > 0 && mayReplaceHole(log, own, () => true)
   return match(kept)
     .with({ is: 'bestOffer' }, ({ end }) => counts(end) && mayHaveMore(log, end))
@@ -595,7 +595,7 @@ function isRival(log: Summary, kept: Kept, leaderEpoch: number): boolean {
 const disputes = (committed: End, own: LocalLog, leaderEpoch: number): boolean =>
   own.isSuspect && !isOfLastLeader(own.latestEpoch, leaderEpoch) && !agreesWith(own, committed)
 
-/** A later epoch may be committed. The end of an earlier one counts only as far as that is proved. */
+/** A log with a later last epoch may have more. One with an earlier last epoch counts only up to its high watermark. */
 function mayHaveMore(other: Summary, own: End): boolean {
   const isOlder = other.lastEpoch >= 0 && other.lastEpoch < own.lastEpoch
   const { endOffset } = isOlder ? other.committed : other
