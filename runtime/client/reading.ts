@@ -133,7 +133,7 @@ const nothingArrived = ({ topic }: Reading) =>
   new KafkaError('REQUEST_TIMED_OUT', `${topic}: its leader sends no records`)
 
 /** Moves the positions behind what has arrived. */
-function taken({ asked, answers, why }: Fetched, { positions, ends }: Reading) {
+function taken({ asked, answers, why }: Fetched, { topic, positions, ends }: Reading) {
   const chunks: Chunk[] = []
   let hasMoved = false
   let failure = why
@@ -143,7 +143,7 @@ function taken({ asked, answers, why }: Fetched, { positions, ends }: Reading) {
     // The partition may have moved to another broker meanwhile, and was read there.
     if (answer === undefined || positions.get(partition) !== offset) continue
     if (answer.errorCode !== 0) {
-      failure = failureOf(answer.errorCode, `partition ${partition}`)
+      failure = failureOf(answer.errorCode, `${topic}-${partition} at offset ${offset}`)
       continue
     }
     const bytes = answer.records ?? Buffer.alloc(0)

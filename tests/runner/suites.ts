@@ -108,6 +108,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/console/access.test.ts': { needs: 'waits', seconds: 20 },
   'tests/unit/console/administration.test.ts': { seconds: 5 },
   'tests/unit/runtime/advice/configuration.test.ts': { needs: 'waits', seconds: 5 },
+  'tests/unit/runtime/advice/damaged-batch.test.ts': { needs: 'waits', seconds: 25 },
   'tests/unit/runtime/advice/embedded.test.ts': { needs: 'waits', seconds: 20 },
   'tests/unit/runtime/advice/more-static-voters.test.ts': { needs: 'waits', seconds: 30 },
   'tests/unit/runtime/advice/new-addresses.test.ts': { needs: 'waits', seconds: 35 },

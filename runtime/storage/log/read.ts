@@ -21,6 +21,7 @@ import {
 import { confirmedPosition } from '../segment/offset-index.ts'
 import { isWhole, readBatches } from '../segment/read-batches.ts'
 import { RELATIVE_OFFSET_MAX, type Segment } from '../segment/segment.ts'
+import { reportIfDamaged } from './damaged-batch.ts'
 import { isQuickAt, timedRead } from './quick-reads.ts'
 import { type LogState, segmentAt, segmentIndexAt } from './state.ts'
 import { batchesOf, findInTail } from './tail-cache.ts'
@@ -63,6 +64,7 @@ export function read(log: LogState, request: ReadRequest): Buffer {
   } catch (error) {
     // The remembered positions may come from a wrong read. Let the next read use the index.
     log.cursors = []
+    reportIfDamaged(log, from, error)
     throw error
   }
 }
@@ -145,6 +147,9 @@ function readFiles(log: LogState, request: ReadRequest): Buffer {
       remember(log, { offset: run.nextOffset, segment, position: position + run.to })
       return bytes.subarray(run.from, run.to)
     }
+    // No CRC covers the base offset. Readers would wait for ever until such a batch is committed.
+    if (!isSound && holdsHeader(bytes, start) && nextOffset(bytes, start) > log.endOffset)
+      refuse('CORRUPT_MESSAGE', `a batch ends beyond the log end ${log.endOffset}`)
     if (holdsBatch(bytes, start)) return nothing
     if (start === 0) return minOneBatch ? readOne(log, segment, position, request) : nothing
     // The read ended inside the wanted batch, after earlier ones. Read again from the start of that

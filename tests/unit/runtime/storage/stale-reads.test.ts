@@ -10,6 +10,7 @@ import { staleReads } from '../../../simulation/faults/stale-reads.ts'
 import { calmAlter } from '../../../simulation/world/disk.ts'
 import { seededRandom } from '../../../simulation/world/random.ts'
 import { withFaults } from '../../../support/disk.ts'
+import { type LogLine, loggedTo } from '../../../support/logger.ts'
 import { bytesOf, oldLog } from './old-log.ts'
 import { simulatedStorage } from './simulated-storage.ts'
 import { append, batchOf, logConfig, of, readAll, temporaryStorage, topicId } from './support.ts'
@@ -288,6 +289,23 @@ test('permanently damaged batches are refused, and the batches before them are s
       (error: { code: string }) => error.code === 'CORRUPT_MESSAGE',
     )
   }
+})
+
+test('a batch whose base offset lies beyond the log end is reported, once a minute', async () => {
+  const lines: LogLine[] = []
+  await using bench = temporaryStorage({ tailBytesMax: 0, logger: loggedTo(lines) })
+  const log = (await bench.start()).create(of, topicId, logConfig)
+  for (const value of ['a', 'b']) append(log, batchOf([value]))
+  const file = join(bench.folder, 'orders-0', '00000000000000000000.log')
+  const bytes = readFileSync(file)
+  bytes.writeBigInt64BE(1000n, bytes.length / 2)
+  writeFileSync(file, bytes)
+  const reportsAfter = (ms: number) => {
+    bench.clock.advance(ms)
+    assert.throws(() => log.read(1, 1000, 2, true), /beyond the log end/)
+    return lines.filter(({ message }) => message.startsWith('a stored batch is damaged')).length
+  }
+  assert.equal([0, 59_999, 1].map(reportsAfter), [1, 1, 2])
 })
 
 test.run()
