@@ -115,8 +115,10 @@ export function trustedIn(store: Store, { mayBeEmpty = false } = {}): string {
 }
 
 function textOf({ names, path, bytes }: Store): string {
-  if (javaFormatOf(bytes) === 'JKS')
-    misconfigured(`${names.type}: set it to JKS, the format of ${path}`)
+  const format = formatOf(bytes)
+  // A certificate in DER is a sequence too, but only PKCS12 continues with its version, the integer 3.
+  if (format === 'JKS' || (format === 'PKCS12' && bytes.subarray(0, 9).includes('020103', 'hex')))
+    misconfigured(`${names.type}: set it to ${format}, the format of ${path}`)
   return pemIn(bytes)
 }
 

@@ -71,7 +71,9 @@ export function ownCertificate({ of }: Settings): Partial<TlsSettings> {
   }
   checkOnlyOne(key, location)
   if (!location.value) {
-    misconfigured(`${location.name}: set it to the file with the certificate of this listener`)
+    misconfigured(
+      `${location.name}: a listener uses TLS; set it to a file with the private key and the certificate`,
+    )
   }
   return keyIn(storeAt(location, of('ssl.keystore.type'), of('ssl.keystore.password')), keyPassword)
 }

@@ -17,6 +17,7 @@ const folder = temporaryFolder()
 const file = join(folder, 'store')
 const STORE = 'PRIVATE KEY----- CERTIFICATE-----'
 writeFileSync(file, STORE)
+writeFileSync(`${file}.p12`, Buffer.from('30820a00020103', 'hex'))
 
 function security(protocol: string, lines: string[]) {
   const node = ['process.roles=broker', 'node.id=1', 'log.dirs=/d', `listeners=${protocol}://:9092`]
@@ -53,11 +54,20 @@ for (const [what, lines, why] of [
     ['sasl.enabled.mechanisms=PLAIN'],
     /^listener.name.sasl_ssl.plain.sasl.jaas.config: set it to .*PlainLoginModule/,
   ],
-  ['TLS without a certificate', plain, /^ssl.keystore.location: set it to the file/],
+  [
+    'TLS without a certificate',
+    plain,
+    /^ssl.keystore.location: a listener uses TLS; set it to a file with the private key and the certificate$/,
+  ],
   [
     'a file that is no store',
     [...plain, `ssl.keystore.location=${file}`],
     /^ssl.keystore.location: .* is no JKS, PKCS12 or PEM file/,
+  ],
+  [
+    'a PKCS12 file with the type PEM',
+    [...plain, 'ssl.keystore.type=PEM', `ssl.keystore.location=${file}.p12`],
+    /^ssl.keystore.type: set it to PKCS12/,
   ],
   [
     'a file that is missing',
