@@ -38,7 +38,7 @@ type Parts = {
 
 function checks({ links, staticVoters, bootstrapServers }: Parts['node']): string {
   if (!links.tcp) {
-    return 'that they use the same NATS servers and cluster id, and that the routes between those servers work. If they are Apache Kafka or have inter.node.link=tcp, this node needs that line, too'
+    return 'that they use the same NATS servers and cluster id, and that the routes between those servers work. If they are Apache Kafka or have inter.node.link=tcp, this node needs that line, too. If you have no NATS server, start nats-server, or give all nodes that line'
   }
   const [key, addresses] =
     staticVoters.length > 0

@@ -78,7 +78,7 @@ function checkOverNats(node: NodeConfig): string[] {
   for (const { setting, listener, protocol, otherwise } of demandsOf(node)) {
     const refuse = (asked: string, advice: string) =>
       misconfigured(
-        `${setting}: ${listener} ${asked}, but nodes talk over NATS, which does not; set ${advice}, or ${otherwise}`,
+        `${setting}: ${listener} ${asked}, but nodes talk over NATS, which does not; set ${advice}, or let all nodes talk over TCP with inter.node.link=tcp. To accept unprotected traffic between nodes, ${otherwise}`,
       )
     if (protocol.endsWith('SSL') && !isEncrypted)
       refuse('uses TLS', 'nats.tls.ca.file or a tls:// address')

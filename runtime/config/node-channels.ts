@@ -81,8 +81,10 @@ export function controllerChannelOf(node: NodeConfig): NodeChannel {
   const { advertisedController } = node.listeners
   if (node.roles.controller && !advertisedController.some(({ name }) => name === listener)) {
     const setting = node.listeners.protocols.has(listener) ? 'advertised.listeners' : 'listeners'
+    const [other] = advertisedController
+    const or = other === undefined ? '' : `, or put ${other.name} first in that list`
     misconfigured(
-      `${setting}: over TCP, other nodes reach this controller at ${listener}, the first of ${OF_CONTROLLERS}; add ${listener}://host:port`,
+      `${setting}: over TCP, other nodes reach this controller at ${listener}, the first of ${OF_CONTROLLERS}; add ${listener}://host:port${or}`,
     )
   }
   return channelAt(node, listener, 'sasl.mechanism.controller.protocol')

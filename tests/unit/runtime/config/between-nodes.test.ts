@@ -67,14 +67,28 @@ for (const [setting, lines, otherwise] of [
 test('the advice to do without TLS between nodes opens no port to everybody', () => {
   const listeners = 'listeners=SSL://:9092,CONTROLLER://:9093'
   const lines = [listeners, `${map}SSL:SSL,CONTROLLER:SSL`]
-  assert.throws(() => node(...lines, 'inter.broker.listener.name=SSL'), /or remove this line$/)
-  assert.throws(() => node(...lines), /or begin this list with a name .* such as NATS$/)
+  assert.throws(
+    () => node(...lines, 'inter.broker.listener.name=SSL'),
+    /To accept unprotected traffic between nodes, remove this line$/,
+  )
+  assert.throws(() => node(...lines), /between nodes, begin this list with a name .* such as NATS$/)
   const { protocols, controller } = node(
     ...lines,
     'controller.listener.names=NATS,CONTROLLER',
   ).listeners
   assert.equal([...protocols.values()], ['SSL', 'SSL'])
   assert.is(controller[0]?.port, 9093)
+})
+
+test('after a change to TCP, the advice names the listener that was first before', () => {
+  const lines = [
+    'listeners=PLAINTEXT://:9092,CONTROLLER://:9093',
+    'inter.node.link=tcp',
+    'controller.quorum.bootstrap.servers=localhost:9093',
+  ]
+  const withFirst = (names: string) => () => node(...lines, `controller.listener.names=${names}`)
+  assert.throws(withFirst('NATS,CONTROLLER'), /or put CONTROLLER first in that list$/)
+  assert.not.throws(withFirst('CONTROLLER,NATS'))
 })
 
 test('if nodes need certificates for their listener, they need a login at NATS', () => {
