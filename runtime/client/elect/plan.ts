@@ -58,7 +58,7 @@ function logAt(client: Client, of: Leaderless, node: number) {
     if (why.code === 'KAFKA_STORAGE_ERROR') return { why: 'offline' }
     if (why.code === 'FENCED_LEADER_EPOCH') return { why: 'unknown', error: CHANGED }
     if (why.code === 'REPLICA_NOT_AVAILABLE') {
-      const error = `broker ${node} is recovering a damaged log, which may be the best one. It waits for the brokers that its log names: start them, or run samsa nodes unregister for those that are gone for good`
+      const error = `broker ${node} is recovering a damaged log, which may be the best one. Its warning names the brokers that it waits for: start them, or run samsa nodes unregister for those that are gone for good`
       return { why: 'recovering', error }
     }
     const error = `broker ${node} does not tell where its log ends: ${why.message}`
