@@ -1,8 +1,11 @@
 /** Tells the operator of a damaged batch. Its readers get only an error code, and followers retry silently. */
-
 import { KafkaError } from '../../../transport/protocol/errors.ts'
+import { batchSize, nextOffset } from '../../../transport/records/batch.ts'
 import { partitionName } from '../files/checkpoints.ts'
-import { type LogState, segmentAt, segmentIndexAt } from './state.ts'
+import { holds, isWhole } from '../segment/read-batches.ts'
+import { begin } from './read.ts'
+import { type LogState, segmentIndexAt } from './state.ts'
+import { walkLog } from './walk.ts'
 
 const REPEAT_MS = 60_000
 
@@ -15,9 +18,34 @@ export function reportIfDamaged(log: LogState, offset: number, error: unknown): 
   const nowMs = clock.monotonic()
   if (nowMs - (reportedAtMs.get(log) ?? -REPEAT_MS) < REPEAT_MS) return
   reportedAtMs.set(log, nowMs)
-  const { path } = segmentAt(log, segmentIndexAt(log, offset)).log
+  const place = damageBefore(log, offset)
+  if (place === undefined) return
   logger.error(
-    { log: partitionName(log), offset, path, why: error.message },
+    { log: partitionName(log), offset, ...place, why: error.message },
     'a stored batch is damaged, so consumers and followers cannot read beyond it',
   )
+}
+
+/**
+ * The operator cuts the file at this position, so it must be exact. After a gap of compaction, it may
+ * lie in a later segment.
+ *
+ * @returns undefined if the batches up to that of `offset` are intact now: the disk was wrong only once
+ */
+function damageBefore(log: LogState, offset: number) {
+  for (const segment of log.segments.slice(segmentIndexAt(log, offset))) {
+    let position = begin(log, segment, offset)
+    let isReached = false
+    const visit = (bytes: Buffer, at: number) => {
+      if (!isWhole(bytes, at) || nextOffset(bytes, at) > log.endOffset) return false
+      position += batchSize(bytes, at)
+      isReached = nextOffset(bytes, at) > offset
+      return !isReached
+    }
+    // An impossible length ends the walk with an error.
+    holds(() => walkLog(log, segment, position, 'whole', visit) >= 0)
+    if (isReached) return undefined
+    if (position < segment.sizeBytes) return { path: segment.log.path, position }
+  }
+  return undefined
 }

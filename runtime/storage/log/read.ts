@@ -21,7 +21,6 @@ import {
 import { confirmedPosition } from '../segment/offset-index.ts'
 import { isWhole, readBatches } from '../segment/read-batches.ts'
 import { RELATIVE_OFFSET_MAX, type Segment } from '../segment/segment.ts'
-import { reportIfDamaged } from './damaged-batch.ts'
 import { isQuickAt, timedRead } from './quick-reads.ts'
 import { type LogState, segmentAt, segmentIndexAt } from './state.ts'
 import { batchesOf, findInTail } from './tail-cache.ts'
@@ -64,7 +63,6 @@ export function read(log: LogState, request: ReadRequest): Buffer {
   } catch (error) {
     // The remembered positions may come from a wrong read. Let the next read use the index.
     log.cursors = []
-    reportIfDamaged(log, from, error)
     throw error
   }
 }

@@ -13,6 +13,7 @@ import { cleanable } from '../cleaner/cleanable.ts'
 import { clean } from '../cleaner/cleaner.ts'
 import { appendAsFollower, appendAsLeader, flushIfDue } from '../log/append.ts'
 import { abortCleaning } from '../log/cleaning.ts'
+import { reportIfDamaged } from '../log/damaged-batch.ts'
 import { flush } from '../log/flush.ts'
 import { makeFolder } from '../log/folder.ts'
 import { followStartOffset } from '../log/follow-start.ts'
@@ -123,7 +124,13 @@ const methods: Methods & ThisType<Held & Log> = {
   },
   read(from, maxBytes, upTo, minOneBatch, room = Buffer.allocUnsafeSlow) {
     if (from === usableForm(this).endOffset) return NO_RECORDS
-    return read(use(this), { from, maxBytes, upTo, minOneBatch, room })
+    const log = use(this)
+    try {
+      return read(log, { from, maxBytes, upTo, minOneBatch, room })
+    } catch (error) {
+      reportIfDamaged(log, from, error)
+      throw error
+    }
   },
   isCold(from) {
     const { form } = this

@@ -1,5 +1,5 @@
 /** Bytes inside a segment have changed, and the operator follows docs/operate/data-folders.md (S1). */
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../../../cli/package/index.ts'
@@ -10,54 +10,60 @@ import { samsaOn } from '../../cli/support/daily.ts'
 
 const test = realSuite('a damaged batch')
 
-const VALUES = ['a', 'b', 'damaged', 'd', 'e']
-const TOPICS = { replicated: [1, 2], single: [1] }
+const VALUES = ['a', 'b', 'damaged', 'd', 'e', 'f', 'g', 'h']
+const FOUR_BATCHES = { 'internal.segment.bytes': '300' }
 
-test('its broker reports it, and both repairs of the manual work', async () => {
+/** Broker 1 leads all topics. Broker 2 is in the ISR, and broker 3 has stopped before the last record. */
+const TOPICS = [
+  { name: 'in-sync', replicas: [1, 2], config: {}, kept: VALUES },
+  { name: 'in-sync-rolled', replicas: [1, 2], config: FOUR_BATCHES, kept: VALUES },
+  { name: 'behind', replicas: [1, 3], config: {}, kept: VALUES.slice(0, -1) },
+  { name: 'single', replicas: [1], config: {}, kept: ['a', 'b'] },
+  { name: 'single-rolled', replicas: [1], config: FOUR_BATCHES, kept: VALUES.toSpliced(2, 2) },
+]
+
+function damage(folder: string): void {
+  for (const name of readdirSync(folder).filter((each) => each.endsWith('.log'))) {
+    const file = join(folder, name)
+    writeFileSync(file, readFileSync(file, 'latin1').replace('damaged', 'changed'), 'latin1')
+  }
+}
+
+test('its broker reports it, and a cut there loses only records that no other replica has', async () => {
   const dataDir = temporaryFolder()
   const lines: LogLine[] = []
   const log = loggedTo(lines)
-  await using cluster = await startCluster({ dataDir, brokers: 2, controllers: 1, log })
-  const inFolder = (name: string) => join(dataDir, 'node-1', name)
-  const topics = Object.keys(TOPICS)
-  for (const [topic, replicas] of Object.entries(TOPICS)) {
-    await cluster.createTopic(topic, { replicas: [replicas] })
-    for (const value of VALUES) await cluster.produce(topic, [{ value }])
+  await using cluster = await startCluster({ dataDir, brokers: 3, controllers: 1, log })
+  for (const { name, replicas, config } of TOPICS)
+    await cluster.createTopic(name, { replicas: [replicas], config })
+  for (const value of VALUES) {
+    if (value === VALUES.at(-1)) await cluster.node(3).stop()
+    for (const { name } of TOPICS) await cluster.produce(name, [{ value }])
   }
   for (const id of [2, 1]) await cluster.node(id).stop()
-  for (const topic of topics) {
-    const file = inFolder(`${topic}-0/${'0'.repeat(20)}.log`)
-    writeFileSync(file, readFileSync(file, 'latin1').replace('damaged', 'changed'), 'latin1')
-  }
+  for (const { name } of TOPICS) damage(join(dataDir, 'node-1', `${name}-0`))
   for (const id of [1, 2]) await cluster.node(id).start()
-  await cluster.until.inSync()
 
-  // The command retries for 20 s, so both topics are read at once.
-  const consuming = topics.map(async (topic) => {
-    const { code, errors } = await samsaOn(cluster.bootstrapServers)(['consume', topic])
+  // The command retries for 20 s, so all topics are read at once.
+  const consuming = TOPICS.map(async ({ name }) => {
+    const { code, errors } = await samsaOn(cluster.bootstrapServers)(['consume', name])
     assert.is(code, 1)
-    assert.match(errors.join(), `${topic}-0 at offset 2: CORRUPT_MESSAGE`)
+    assert.match(errors.join(), `${name}-0 at offset 2: CORRUPT_MESSAGE`)
   })
   await Promise.all(consuming)
-  const reports = lines
-    .filter(({ message }) => message.startsWith('a stored batch is damaged'))
-    .map(({ level, fields }) => `${level} ${fields['log']} ${fields['offset']}`)
-  assert.equal([...new Set(reports)].sort(), ['error replicated-0 2', 'error single-0 2'])
 
-  async function valuesAfter(topic: string, repair: () => void) {
-    await cluster.node(1).stop()
-    repair()
-    await cluster.node(1).start()
-    await cluster.until.inSync()
-    return (await cluster.records(topic)).map((record) => String(record.value))
+  await cluster.node(1).stop()
+  for (const { message, fields } of lines)
+    if (message.startsWith('a stored batch is damaged'))
+      truncateSync(String(fields['path']), Number(fields['position']))
+  for (const id of [3, 1]) await cluster.node(id).start()
+  await cluster.until.inSync()
+  // The records must come from the repaired logs.
+  for (const id of [2, 3]) await cluster.node(id).stop()
+  for (const { name, kept } of TOPICS) {
+    const values = (await cluster.records(name)).map((record) => String(record.value))
+    assert.equal(values, kept, name)
   }
-  const moveAway = () => renameSync(inFolder('replicated-0'), join(temporaryFolder(), 'kept'))
-  assert.equal(await valuesAfter('replicated', moveAway), VALUES)
-  const checkAll = () => {
-    for (const name of ['.kafka_cleanshutdown', 'recovery-point-offset-checkpoint'])
-      rmSync(inFolder(name))
-  }
-  assert.equal(await valuesAfter('single', checkAll), ['a', 'b'])
 })
 
 test.run()

@@ -308,4 +308,22 @@ test('a batch whose base offset lies beyond the log end is reported, once a minu
   assert.equal([0, 59_999, 1].map(reportsAfter), [1, 1, 2])
 })
 
+test('whichever byte of a batch has changed, a report names the start of that batch', async () => {
+  const lines: LogLine[] = []
+  await using bench = temporaryStorage({ tailBytesMax: 0, logger: loggedTo(lines) })
+  const log = (await bench.start()).create(of, topicId, logConfig)
+  for (const value of ['a', 'b', 'c']) append(log, batchOf([value]))
+  const path = `${bench.folder}/orders-0/00000000000000000000.log`
+  const intact = readFileSync(path)
+  const position = intact.length / 3
+  // No CRC covers the leader epoch in bytes 12 to 15.
+  for (let at = 0; at < position; at += at === 11 ? 5 : 1) {
+    writeFileSync(path, intact.with(position + at, intact[position + at]! ^ 0x40))
+    bench.clock.advance(60_000)
+    assert.throws(() => log.read(1, 1000, 3, true), `byte ${at}`)
+    const { fields } = lines.pop()!
+    assert.equal([fields['path'], fields['position']], [path, position], `byte ${at}`)
+  }
+})
+
 test.run()
