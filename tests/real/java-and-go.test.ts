@@ -7,7 +7,7 @@ import { delimiter, join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { temporaryFolder } from '../support/folders.ts'
 import { clientFolder, kafkaLibs, skipOneUnless } from '../support/peers.ts'
-import { builtClone } from './package/project.ts'
+import { installedClone } from './package/project.ts'
 import { exampleIn } from './support/examples.ts'
 import { root } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
@@ -96,7 +96,8 @@ if (skipOneUnless('Go', ['go', 'git'])) {
     const prefix = temporaryFolder()
     const tests = `SAMSA='${prefix}/bin/samsa' go test -count 1 orders_test.go samsa_test.go`
     assert.equal(adviceIn(await run(tests, 'fails')), installing)
-    const commands = installing.join(' && ').replace('../samsa', `'${await builtClone()}'`)
+    // npm pack builds again, which would empty the checkout's dist/ under the other suites.
+    const commands = installing.join(' && ').replace('../samsa', `'${await installedClone()}'`)
     await run(`export npm_config_prefix='${prefix}'; ${commands}`)
     assert.match(await run(tests), /^ok/m)
   })

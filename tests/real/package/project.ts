@@ -24,12 +24,18 @@ export async function cloneInto(folder: string): Promise<void> {
   await git(...author, 'commit', '--quiet', '--message', 'sources')
 }
 
-/** @returns a folder with a build of today's sources. Other suites may be using the checkout's `dist/` */
-export async function builtClone(): Promise<string> {
-  if (isBuildCurrent(root)) return root
+/** @returns a folder with today's sources and the checkout's dependencies */
+export async function installedClone(): Promise<string> {
   const clone = temporaryFolder()
   await cloneInto(clone)
   symlinkSync(join(root, 'node_modules'), join(clone, 'node_modules'))
+  return clone
+}
+
+/** @returns a folder with a build of today's sources. Other suites may be using the checkout's `dist/` */
+export async function builtClone(): Promise<string> {
+  if (isBuildCurrent(root)) return root
+  const clone = await installedClone()
   await run('npm', ['run', 'build'], { cwd: clone, isUnlimited: true })
   return clone
 }
