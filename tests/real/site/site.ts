@@ -85,7 +85,9 @@ export function openSite(names: string[]) {
     },
     /** `install.sh` must refuse, and leave no trace. */
     async refuses(id: number, options: string, why: RegExp) {
-      const traces = () => on(id, 'ls -lAR --full-time /etc; ls -A "$DATA" || true')
+      // A running node writes its checkpoints on a timer.
+      const listing = `ls -lAR --full-time /etc; ls -A -I '*-checkpoint*' "$DATA" || true`
+      const traces = () => on(id, listing)
       const before = await traces()
       const said = await on(id, `sh install.sh ${options}`).then(() => 'it succeeded', String)
       assert.match(said, why, said)
