@@ -1,6 +1,9 @@
 import { replicaScript, type Scenario } from '../world/harness.ts'
-import { electEarlierEpoch, loseFolderBesideLaterEpoch } from '../world/later-epoch-setup.ts'
-import { asOldRelease } from '../world/old-release.ts'
+import {
+  electEarlierEpoch,
+  loseFolderBesideLaterEpoch,
+  startOthersWithOldRelease,
+} from '../world/later-epoch-setup.ts'
 import { shortLog } from '../world/short-log-setup.ts'
 
 export const scenario: Scenario = {
@@ -13,14 +16,7 @@ export const scenario: Scenario = {
     const steps = shortLog(harness)
     const { last } = steps
     await loseFolderBesideLaterEpoch(harness)
-    harness.intercept(({ what, from, bytes, alter }) => {
-      if (from === 3 && what === 'BrokerRegistration') alter(asOldRelease(bytes))
-      return false
-    })
-    steps.start(2, 3)
-    await steps.until('the others run', () =>
-      [2, 3].map(harness.cluster.node).every(harness.isUnfenced),
-    )
+    await startOthersWithOldRelease(harness, 3)
     for (const life of ['first', 'second']) {
       steps.start(1)
       await steps.until('broker 1 runs', () => harness.isUnfenced(last))

@@ -1,6 +1,9 @@
 import { replicaScript, type Scenario } from '../world/harness.ts'
-import { electEarlierEpoch, loseFolderBesideLaterEpoch } from '../world/later-epoch-setup.ts'
-import { asOldRelease } from '../world/old-release.ts'
+import {
+  electEarlierEpoch,
+  loseFolderBesideLaterEpoch,
+  startOthersWithOldRelease,
+} from '../world/later-epoch-setup.ts'
 import { shortLog } from '../world/short-log-setup.ts'
 
 export const scenario: Scenario = {
@@ -12,14 +15,7 @@ export const scenario: Scenario = {
   async play(harness) {
     const steps = shortLog(harness)
     await loseFolderBesideLaterEpoch(harness)
-    harness.intercept(({ what, from, bytes, alter }) => {
-      if (from === 2 && what === 'BrokerRegistration') alter(asOldRelease(bytes))
-      return false
-    })
-    steps.start(2, 3)
-    await steps.until('the others run', () =>
-      [2, 3].map(harness.cluster.node).every(harness.isUnfenced),
-    )
+    await startOthersWithOldRelease(harness, 2)
     steps.start(1)
     await steps.untilIn('waitsForOperator')
     const warning = 'the logs of broker 3 and broker 2 have diverged'

@@ -1,4 +1,5 @@
 import type { Harness } from './harness.ts'
+import { asOldRelease } from './old-release.ts'
 import { restarts } from './restart-setup.ts'
 
 /**
@@ -29,6 +30,17 @@ export async function loseFolderBesideLaterEpoch(harness: Harness) {
   await leaveLaterEpoch(harness)
   await stop(1)
   remove(harness.cluster.node(1), /^first-0$|cleanshutdown/)
+}
+
+/** Starts brokers 2 and 3. Broker `old` runs a release from which no log can be copied. */
+export async function startOthersWithOldRelease(harness: Harness, old: number) {
+  const { start, until } = restarts(harness)
+  harness.intercept(({ what, from, bytes, alter }) => {
+    if (from === old && what === 'BrokerRegistration') alter(asOldRelease(bytes))
+    return false
+  })
+  start(2, 3)
+  await until('the others run', () => [2, 3].map(harness.cluster.node).every(harness.isUnfenced))
 }
 
 /** The operator stops broker 2 and runs `samsa elect`, as the advice says. */
