@@ -24,7 +24,7 @@ import { RELATIVE_OFFSET_MAX, type Segment } from '../segment/segment.ts'
 import { isQuickAt, timedRead } from './quick-reads.ts'
 import { type LogState, segmentAt, segmentIndexAt } from './state.ts'
 import { batchesOf, findInTail } from './tail-cache.ts'
-import { findPosition, isOwnOf } from './walk.ts'
+import { findPosition, isBeforeReader, isOwnOf } from './walk.ts'
 
 const CURSORS_MAX = 4
 /**
@@ -166,7 +166,7 @@ function readFarther(
   request: ReadRequest,
 ): Buffer {
   const { from, minOneBatch } = request
-  const at = findPosition(log, segment, from)
+  const at = findPosition(log, segment, from, isBeforeReader)
   if (at <= position) return minOneBatch ? readOne(log, segment, at, request) : nothing
   remember(log, { offset: from, segment, position: at })
   return readFiles(log, request)
@@ -240,7 +240,7 @@ function skipBelow(bytes: Buffer, start: number, offset: number): number {
   let at = start
   while (at < bytes.length) {
     if (!holdsHeader(bytes, at)) return -1
-    if (nextOffset(bytes, at) > offset) return at
+    if (!isBeforeReader(bytes, at, offset)) return at
     const size = wholeBatch(bytes, at)
     if (size === 0) return -1
     at += size

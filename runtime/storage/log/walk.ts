@@ -8,6 +8,7 @@ import {
   isLegacy,
   nextOffset,
   partitionLeaderEpoch,
+  recordCount,
   storedOffset,
 } from '../../../transport/records/batch.ts'
 import { confirmedPosition } from '../segment/offset-index.ts'
@@ -52,13 +53,29 @@ export const walkLog = (
   visit: Visit,
 ): number => walkBatches(segment, log.shared.files, from, want, visit, isOwnOf(log, segment))
 
+const endsBefore = (bytes: Buffer, at: number, offset: number): boolean =>
+  nextOffset(bytes, at) <= offset
+
+/**
+ * Whether a reader of `offset` may pass this batch. Nobody checks the CRC of a batch that is passed, so a
+ * damaged last offset could hide records. Each record has its own offset, so their count must agree.
+ */
+export const isBeforeReader = (bytes: Buffer, at: number, offset: number): boolean =>
+  endsBefore(bytes, at, offset) &&
+  (isLegacy(bytes, at) || storedOffset(bytes, at) + recordCount(bytes, at) <= offset)
+
 /**
  * The position of the first batch whose last offset is at or above `offset`; the segment's size if
  * there is none.
  */
-export function findPosition(log: LogState, segment: Segment, offset: number): number {
+export function findPosition(
+  log: LogState,
+  segment: Segment,
+  offset: number,
+  isBefore = endsBefore,
+): number {
   const relative = Math.min(offset - segment.baseOffset, RELATIVE_OFFSET_MAX)
   if (relative <= 0) return 0
   const from = confirmedPosition(segment, log.shared.files, relative)
-  return walkLog(log, segment, from, 'headers', (b, at) => nextOffset(b, at) <= offset)
+  return walkLog(log, segment, from, 'headers', (b, at) => isBefore(b, at, offset))
 }
