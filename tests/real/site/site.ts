@@ -86,7 +86,8 @@ export function openSite(names: string[]) {
     /** `install.sh` must refuse, and leave no trace. */
     async refuses(id: number, options: string, why: RegExp) {
       // A running node writes its checkpoints on a timer.
-      const listing = `ls -lAR --full-time /etc; ls -A -I '*-checkpoint*' "$DATA" || true`
+      const listing = `ls -lAR --full-time /etc
+        if systemctl is-active samsa; then ls -A -I '*-checkpoint*' "$DATA"; else ls -A "$DATA" || true; fi`
       const traces = () => on(id, listing)
       const before = await traces()
       const said = await on(id, `sh install.sh ${options}`).then(() => 'it succeeded', String)
