@@ -41,6 +41,7 @@ test('a node warns once a minute until a leader has answered', async () => {
 
 test('the warning names the settings that can be wrong with this link', async () => {
   assert.match(await firstWarning('nats'), 'Apache Kafka or have inter.node.link=tcp')
+  assert.match(await firstWarning('nats'), 'start nats-server, or give all nodes that line')
   assert.match(await firstWarning('tcp'), /bootstrap.servers \(a:9092,b:9092\).* use nats,tcp here/)
   const voters = [{ id: 1, host: 'a', port: 9093 }]
   assert.match(await firstWarning('nats,tcp', voters), /voters \(a:9093\) .* listeners"/)

@@ -2,6 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { nodeConfig } from '../../../../runtime/config/config.ts'
+import { brokerChannelOf, controllerChannelOf } from '../../../../runtime/config/node-channels.ts'
 import { parseProperties } from '../../../../runtime/config/properties.ts'
 
 const test = suite('security between nodes')
@@ -78,6 +79,20 @@ test('the advice to do without TLS between nodes opens no port to everybody', ()
   ).listeners
   assert.equal([...protocols.values()], ['SSL', 'SSL'])
   assert.is(controller[0]?.port, 9093)
+})
+
+test('the advice to talk over TCP leads to TLS on both listeners between nodes', () => {
+  const lines = [
+    'listeners=SSL://:9092,CONTROLLER://:9093',
+    `${map}SSL:SSL,CONTROLLER:SSL`,
+    'inter.broker.listener.name=SSL',
+  ]
+  assert.throws(() => node(...lines), /let all nodes talk over TCP with inter.node.link=tcp/)
+  lines.push('inter.node.link=tcp')
+  assert.throws(() => node(...lines), /^controller.quorum.bootstrap.servers: .*set it to host:port/)
+  const overTcp = node(...lines, 'controller.quorum.bootstrap.servers=localhost:9093')
+  assert.equal(brokerChannelOf(overTcp), { listener: 'SSL', protocol: 'SSL' })
+  assert.equal(controllerChannelOf(overTcp), { listener: 'CONTROLLER', protocol: 'SSL' })
 })
 
 test('after a change to TCP, the advice names the listener that was first before', () => {
