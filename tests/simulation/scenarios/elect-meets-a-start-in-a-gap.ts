@@ -1,4 +1,10 @@
-import { keyedWriter, startInGapScript, topic, valuesOn } from '../world/compacted-setup.ts'
+import {
+  keyedWriter,
+  leaveGap,
+  startInGapScript,
+  topic,
+  valuesOn,
+} from '../world/compacted-setup.ts'
 import type { Scenario } from '../world/harness.ts'
 import { runElect } from '../world/product-client.ts'
 import { restarts } from '../world/restart-setup.ts'
@@ -18,10 +24,7 @@ export const scenario: Scenario = {
     await until('broker 2 leads', () => state().leader === 2)
     start(1)
     await until('broker 1 is in sync', () => state().isr.includes(1))
-    for (const value of 'defg') await put('replaced', value, 2)
-    await harness.pass(200)
-    await put('last', 'h', 2)
-    await until('its log is compacted', () => valuesOn(harness.node(2), 'replaced').length === 1)
+    await leaveGap(harness, put)
     for (const value of 'xyz') {
       await harness.pass(200)
       await put(`acked-${value}`, value, 2)

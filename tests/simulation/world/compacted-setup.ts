@@ -66,6 +66,15 @@ export const startInGapScript = (seed: number) =>
     'min.insync.replicas': '1',
   })
 
+/** Broker 2 gets five records, and compacts the first three away. */
+export async function leaveGap(harness: Harness, put: ReturnType<typeof keyedWriter>['put']) {
+  const { until } = restarts(harness)
+  for (const value of 'defg') await put('replaced', value, 2)
+  await harness.pass(200)
+  await put('last', 'h', 2)
+  await until('its log is compacted', () => valuesOn(harness.node(2), 'replaced').length === 1)
+}
+
 /**
  * Broker 1 is killed with uncommitted records at offsets 1 and 2. Broker 2 compacts its own ones there,
  * and deletes up to offset 2. Broker 3 copies that log, whose first batch is at offset 4, and leads alone.
@@ -81,10 +90,7 @@ export async function leaveStartInGap(harness: Harness) {
   harness.cluster.kill(harness.node(1))
   await until('broker 2 leads', () => state().leader === 2)
   harness.intercept(() => false)
-  for (const value of 'defg') await put('replaced', value, 2)
-  await harness.pass(200)
-  await put('last', 'h', 2)
-  await until('its log is compacted', () => valuesOn(harness.node(2), 'replaced').length === 1)
+  await leaveGap(harness, put)
   const { errorCode } = await deleteBefore(harness.node(2), 2, topic)
   harness.require(errorCode === errorCodes.NONE, 'the records are deleted', { errorCode })
   start(3)
