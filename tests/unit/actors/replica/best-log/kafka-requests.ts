@@ -38,8 +38,10 @@ async function tell(disk: Disk, brokerId: number): Promise<Told> {
 
 export async function forElect(elections: readonly Group[]): Promise<Group[]> {
   const groups: Group[] = []
-  for (const group of elections)
-    groups.push({ ...group, logs: await Promise.all(group.disks.map(tell)) })
+  for (const group of elections) {
+    const logs = await Promise.all(group.disks.map((disk, brokerId) => tell(disk, brokerId)))
+    groups.push({ ...group, logs })
+  }
   return groups
 }
 
