@@ -180,10 +180,14 @@ function readOne(
   { upTo, room }: ReadRequest,
 ): Buffer {
   const { bytes: header } = readSegment(log, segment, position, BATCH_HEADER_BYTES, room)
-  if (!holdsHeader(header, 0) || nextOffset(header, 0) > upTo) return nothing
+  if (!holdsHeader(header, 0)) return nothing
+  const end = nextOffset(header, 0)
+  // Readers would wait for ever for a batch that ends beyond the log, so check its CRC now.
+  if (end > upTo && end <= log.endOffset) return nothing
   const { bytes, isSound } = readSegment(log, segment, position, batchSize(header, 0), room)
   if (!isSound) checkBatch(bytes, 0)
-  remember(log, { offset: nextOffset(header, 0), segment, position: position + bytes.length })
+  if (end > upTo) return nothing
+  remember(log, { offset: end, segment, position: position + bytes.length })
   return bytes
 }
 

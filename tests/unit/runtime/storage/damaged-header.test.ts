@@ -10,8 +10,8 @@ const isCorrupt = (error: { code: string }) => error.code === 'CORRUPT_MESSAGE'
 
 // The larger batches do not fit into one read, so the log walks to the wanted one.
 for (const valueBytes of [10, 10_000]) {
-  for (const delta of [-5, -1, 0, 1]) {
-    test(`no reader skips records of ${valueBytes} B whose last offset delta has become ${delta}`, async () => {
+  for (const delta of [-5, -1, 0, 1, 3, 256]) {
+    test(`readers get an error for records of ${valueBytes} B whose last offset delta has become ${delta}`, async () => {
       await using bench = temporaryStorage()
       const config = { ...logConfig, indexIntervalBytes: 1_000_000 }
       const written = (await bench.start()).create(of, topicId, config)
@@ -28,7 +28,8 @@ for (const valueBytes of [10, 10_000]) {
       writeFileSync(file, bytes)
 
       for (const from of [3, 4, 5]) assert.throws(() => read(from), isCorrupt, `from ${from}`)
-      assert.is(baseOffset(read(6), 0), 6, 'a consumer can seek past the damage')
+      const past = Math.max(6, 3 + delta + 1)
+      if (past < log.endOffset()) assert.is(baseOffset(read(past), 0), 6, 'a seek past the damage')
     })
   }
 }
