@@ -261,7 +261,7 @@ export async function gatherFacts(all: Brokers, groupId: string, user: Requester
     ...obstaclesOf([...obstacles.values()], { groupId, group, former }, user),
     ...(await transactionsOf(brokers, [...producerIds], user)),
     similarTopics: await similarTopicsOf(examined, doubtful, user),
-    notes: notesOf([...readings.values()], whole?.members ?? [], events),
+    notes: notesOf([...readings.values()], whole?.members ?? [], coordination),
     conditions: new Map(brokers.all.map(({ id, condition }) => [id, condition])),
     bootstrapServer: address,
     maySee: (right, name) => maySee(user, right, name),

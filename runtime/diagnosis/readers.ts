@@ -4,7 +4,6 @@ import {
   type ClientName,
   type FetchFacts,
   keyOf,
-  type MemberEvent,
   type MemberFacts,
   type ReadingAnswer,
 } from '../observe/model/groups.ts'
@@ -81,18 +80,27 @@ export function fetchOf(
   }
 }
 
+/**
+ * For how long a leader had noted fetches when the coordinator answered. The ages of the members count
+ * from then, but the leader is asked later. The delay is capped, because its clock may be far ahead.
+ */
+function notedUntil(coordinatorMs: number, { nowMs = coordinatorMs, notedMs }: ReadingAnswer) {
+  const delayMs = Math.min(Math.max(0, nowMs - coordinatorMs), STILL_MS)
+  return Math.max(0, notedMs - delayMs)
+}
+
 export function notesOf(
   readings: ReadingAnswer[],
   members: MemberFacts[],
-  events: MemberEvent[],
+  { events, nowMs }: Pick<Facts, 'events' | 'nowMs'>,
 ): Facts['notes'] {
   const joins = events.filter(({ what }) => what === 'joined')
   const ages = new Map(joins.map(({ memberId, agoMs }) => [memberId, agoMs]))
   const oldestMs = Math.max(0, ...members.map(({ memberId }) => ages.get(memberId) ?? NEVER))
   return {
-    forMs: Math.min(NEVER, ...readings.map(({ notedMs }) => notedMs)),
+    forMs: Math.min(NEVER, ...readings.map((one) => notedUntil(nowMs, one))),
     isComplete: readings.every(
-      ({ notedMs, isComplete }) => notedMs >= oldestMs || (isComplete && notedMs > WORK_MS_MAX),
+      (one) => notedUntil(nowMs, one) >= oldestMs || (one.isComplete && one.notedMs > WORK_MS_MAX),
     ),
     sharesClientId: readings.some(({ sharesClientId }) => sharesClientId),
   }

@@ -206,6 +206,8 @@ export type ReadingAnswer = {
   fetches: FetchFacts[]
   /** The console of an older release fails without it. */
   refusals: []
+  /** The broker's time. Older releases do not tell it. */
+  nowMs?: number
   /** For how long the broker has noted fetches. */
   notedMs: number
   /** It has noted them since its start. */

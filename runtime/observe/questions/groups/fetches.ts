@@ -262,5 +262,5 @@ export function fetchesOf(
     group !== null && group !== input.group && since(atMs) < SHARING_KEPT_MS ? group : [],
   )
   const sharesClientId = mayRead(parts, [...new Set(others)], input.topics)
-  return { fetches, refusals: [], notedMs: since(sinceMs), isComplete, sharesClientId }
+  return { fetches, refusals: [], nowMs, notedMs: since(sinceMs), isComplete, sharesClientId }
 }

@@ -1,4 +1,4 @@
-/** A diagnosis asks all brokers, and some of them are silent or run an older release. */
+/** A diagnosis asks all brokers, and some of them are late, silent or run an older release. */
 
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -55,6 +55,37 @@ for (const second of ['silent', 'older'] as const) {
     assert.equal(askedOfSecond, second === 'silent' ? ['group'] : ['group', 'obstacles'])
   })
 }
+
+/** A member joined at 1,000 ms, and its coordinator answers at 2,000 ms. */
+async function notesOfLeader(reading: { notedMs: number; nowMs?: number }) {
+  const member = { clientId: 'billing', host: '/10.0.0.7', memberId: 'first' }
+  const answers: Record<string, object> = {
+    group: {
+      ...{ nowMs: 2_000, coordinator: { partition: 0, leader: 2, replicas: [2] } },
+      group: { ...group, members: [{ ...member, topics: ['orders'], owes: null }] },
+      events: [{ ...member, what: 'joined', agoMs: 1_000 }],
+    },
+    groupReading: { partitions: [], fetches: [], ...reading },
+    obstacles: { denials: [], throttles: [], faults: [] },
+  }
+  const brokers = asking(
+    [{ id: 2, condition: 'running' }],
+    async (_, name) => answers[name] as never,
+  )
+  const { notes } = await gatherFacts(brokers, 'billing', user)
+  return [notes?.forMs, notes?.isComplete]
+}
+
+test('a leader that answers late is not taken to have seen all fetches of a member', async () => {
+  assert.equal(await notesOfLeader({ nowMs: 2_500, notedMs: 1_499 }), [999, false])
+  assert.equal(await notesOfLeader({ nowMs: 2_500, notedMs: 1_500 }), [1_000, true])
+})
+
+test('the notes of a leader count although its clock is wrong, or it tells no time', async () => {
+  assert.equal(await notesOfLeader({ nowMs: 3_600_000, notedMs: 30_000 }), [20_000, true])
+  assert.equal(await notesOfLeader({ nowMs: 0, notedMs: 999 }), [999, false])
+  assert.equal(await notesOfLeader({ notedMs: 1_000 }), [1_000, true])
+})
 
 test('a few diagnoses run at once, further ones wait, and the rest is refused', async () => {
   const queue = createQueue()

@@ -87,6 +87,8 @@ test('a member that may have started at the end is not said to have read the rec
   const seat = seatAt(unwatched, 'latest')
   const look = examining(seat.client, 'latest')
   await classicMember(seat).join()
+  // The broker must begin to note fetches in a later millisecond than that of the join.
+  await unwatched.clock.advance(1)
   await look()
   await fetchAt(seat, 3)
   assert.match((await look()).summary, 'either started there, or read the records')
