@@ -31,6 +31,28 @@ export async function beginLoad(bootstrap: string, command: string, flags: Flags
   }
 }
 
+/**
+ * Starts a load that goes in steps, and resolves after its first one. It ends with this process at the
+ * latest, because its standard input then ends.
+ */
+export async function steppedLoad(bootstrap: string, command: string, flags: Flags) {
+  const program = start(loadGenerator, argsOf(bootstrap, command, flags))
+  let step = 0
+  async function result(): Promise<Record<string, number>> {
+    const line = await program.line(new RegExp(`^step ${step++} `))
+    return JSON.parse(line.slice(line.indexOf('{')))
+  }
+  await result()
+  return {
+    /** Runs the next step. @returns its figures */
+    next() {
+      program.child.stdin?.write('\n')
+      return result()
+    },
+    end: () => void program.child.stdin?.end(),
+  }
+}
+
 const argsOf = (bootstrap: string, command: string, flags: Flags): string[] => [
   ...[command, '-b', bootstrap],
   ...Object.entries(flags).flatMap(([name, value]) => [`-${name}`, String(value)]),

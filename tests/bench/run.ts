@@ -14,6 +14,8 @@ import { COLD_READERS, measureColdReaders } from './cold-readers.ts'
 import { compare } from './compare.ts'
 import { DAY, DAY_HELP, playDay, SYSTEMS, type SystemName } from './day/day.ts'
 import { buildOf, problemOfBuild } from './day/earlier-builds.ts'
+import { NEIGHBOURS, PROCESSORS, type Processors, visitsOf } from './day/neighbours.ts'
+import { noisyClients } from './day/noisy-clients.ts'
 import { phases } from './day/phases.ts'
 import { buildKfake, buildLoad, buildNatsServer, natsServer } from './go-programs.ts'
 import { measureHeadline, trials } from './headline/headline.ts'
@@ -51,6 +53,8 @@ type Options = {
   against?: string[]
   build?: string
   phases?: string[]
+  neighbours?: string[]
+  processors?: Processors[]
   systems?: SystemName[]
   rounds?: number
   seconds?: number
@@ -125,7 +129,22 @@ const program = new Command('npm run bench --')
   .option('--against <build...>', 'day: earlier commits, which are built once, or built checkouts')
   .option('--build <build>', 'day: judge this commit or checkout; default: this checkout')
   .addOption(
-    new Option('--phases <name...>', 'day: only these').choices(phases.map(({ name }) => name)),
+    new Option('--phases <name...>', `day: only these; default: all but ${NEIGHBOURS}`).choices([
+      ...phases.map(({ name }) => name),
+      NEIGHBOURS,
+    ]),
+  )
+  .addOption(
+    new Option(
+      '--neighbours <name...>',
+      `day: the phase ${NEIGHBOURS}, with only these noisy clients`,
+    ).choices(noisyClients.map(({ name }) => name)),
+  )
+  .addOption(
+    new Option(
+      '--processors <state...>',
+      `day: the phase ${NEIGHBOURS}, only without or only with busy loops`,
+    ).choices(PROCESSORS),
   )
   .addOption(
     new Option(
@@ -302,17 +321,36 @@ async function preparesAlone(name: string, allowed: (keyof Options)[]): Promise<
   return true
 }
 
-const OF_DAY = ['against', 'build', 'phases', 'systems', 'rounds', 'seconds'] as const
+const OF_DAY = [
+  'against',
+  'build',
+  'phases',
+  'neighbours',
+  'processors',
+  'systems',
+  'rounds',
+  'seconds',
+] as const
 if (await preparesAlone(DAY, [...OF_DAY])) {
   const { against = [], build, systems = ['embedded', 'nats'], rounds, seconds } = options
-  const played = phases.filter(({ name }) => options.phases?.includes(name) ?? true)
-  if (played.every(({ needsProcesses }) => needsProcesses) && systems.join() === 'embedded')
+  const hasVisits = Boolean(
+    options.neighbours ?? options.processors ?? options.phases?.includes(NEIGHBOURS),
+  )
+  const visits = hasVisits ? visitsOf(options.neighbours, options.processors) : []
+  const played = phases.filter(({ name }) => options.phases?.includes(name) ?? !hasVisits)
+  if (
+    !hasVisits &&
+    played.every(({ needsProcesses }) => needsProcesses) &&
+    systems.join() === 'embedded'
+  )
     refuse('this phase needs a process for each node: use --systems nats')
   const built = (name: string) => buildOf(name, say).catch((why: Error) => refuse(why.message))
   const ours = build === undefined ? { name: 'this build', folder: root } : await built(build)
   const others = []
   for (const name of against) others.push(await built(name))
-  await exitAfter(playDay({ ours, others, phases: played, systems, rounds, seconds, ...output }))
+  await exitAfter(
+    playDay({ ours, others, phases: played, visits, systems, rounds, seconds, ...output }),
+  )
 }
 for (const name of OF_DAY)
   if (name in options) refuse(`--${name} belongs to --workload ${DAY}: omit it`)

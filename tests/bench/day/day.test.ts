@@ -3,8 +3,10 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Measures } from '../workloads/workload.ts'
 import { judge } from './judge.ts'
+import { figuresOf, nameOf, visitsOf } from './neighbours.ts'
 import { reportOf } from './report.ts'
-import { DAY_SECONDS, hasPassed, type Match, playRounds, type Side } from './rounds.ts'
+import { DAY_SECONDS, hasPassed, type Match, playRounds, type Rounds, type Side } from './rounds.ts'
+import { type Run, sharedClusters } from './shared-clusters.ts'
 import { isLevel, warmUntilLevel } from './warm-up.ts'
 
 const runsOf = (figure: string, values: number[]) => values.map((value) => ({ [figure]: value }))
@@ -30,7 +32,11 @@ test('runs that overlap prove nothing, unless they count incidents', () => {
 })
 
 /** Each side answers with its next run, which takes that many seconds. */
-async function played(scripts: [Measures[], Measures[]][], seconds = 1, rounds?: number) {
+async function played(
+  scripts: [Measures[], Measures[]][],
+  seconds = 1,
+  plan: Partial<Rounds> = {},
+) {
   const order: string[] = []
   const side = (name: string, script: Measures[]): Side => ({
     name,
@@ -50,7 +56,7 @@ async function played(scripts: [Measures[], Measures[]][], seconds = 1, rounds?:
       others: [side(`old${at}`, theirs)],
     }),
   )
-  await playRounds(matches, { rounds, passedSeconds: () => order.length * seconds, told() {} })
+  await playRounds(matches, { ...plan, passedSeconds: () => order.length * seconds, told() {} })
   return { order: order.join(' '), passed: matches.map(hasPassed), report: reportOf(matches) }
 }
 
@@ -76,7 +82,7 @@ test('a repetition must fit into the day, unless the rounds are given', async ()
   const short = await played([[cpu(99, 99), cpu(70, 70)]], DAY_SECONDS / 4)
   assert.equal([short.order, short.passed], ['new0 old0', [false]])
   assert.match(short.report, '(one run only)')
-  const long = await played([[cpu(70, 70), cpu(70, 70)]], DAY_SECONDS, 2)
+  const long = await played([[cpu(70, 70), cpu(70, 70)]], DAY_SECONDS, { rounds: 2 })
   assert.is(long.order, 'new0 old0 old0 new0')
 })
 
@@ -98,6 +104,92 @@ test('a failed run fails the day, and the other phases still run', async () => {
   ])
   assert.equal(passed, [false, true])
   assert.match(report, 'FAILED  phase0 nats on new0: a node has ended')
+})
+
+test('a quiet median is worse only above both 1.25 times and 10 ms more', () => {
+  assert.is(verdict('smallLeader', [11], [2]), 'level')
+  assert.is(verdict('smallLeader', [124], [100]), 'level')
+  assert.is(verdict('smallLeader', [51], [40]), 'worse')
+  assert.is(verdict('writeAfter', [51], [40]), 'worse')
+})
+
+const writes = (...values: number[]) => runsOf('smallLeader', values)
+
+test('a noisy client in doubt is repeated until it is decided, however late it is', async () => {
+  const { order, passed, report } = await played(
+    [
+      [writes(5), writes(5)],
+      [writes(90, 90, 90), writes(40, 40, 40)],
+      [writes(90, 30, 90, 90, 90), writes(40, 40, 40, 40, 40)],
+      [writes(90, 30, 90, 30, 30), writes(40, 40, 40, 40, 40)],
+    ],
+    DAY_SECONDS,
+    { isUnhurried: true },
+  )
+  const runs = [0, 1, 2, 3].map((at) => order.split(`new${at}`).length - 1)
+  assert.equal(runs, [1, 3, 5, 5])
+  assert.equal(passed, [true, false, false, true])
+  assert.not.match(report, /perhaps|FAILED/)
+})
+
+test('options select noisy clients and a condition', () => {
+  assert.equal(visitsOf(['uploads', 'gzip'], ['busy']).map(nameOf), [
+    'neighbours gzip busy',
+    'neighbours uploads busy',
+  ])
+  assert.equal(visitsOf(['idle']).map(nameOf), ['neighbours idle free', 'neighbours idle busy'])
+})
+
+test('a starved noisy client has a rate of 0, and an idle one has no rate', () => {
+  const figures = (name: string, own: number) =>
+    figuresOf(visitsOf([name])[0]!.client, {
+      during: { cores: 1 },
+      rates: { own, beside: 0 },
+      after: { smallLeader: 2, smallFollower: 3, cores: 0.5 },
+    })
+  const common = { cores: 1, writeAfter: 3, coresAfter: 0.5 }
+  assert.equal(figures('bulk', 500), { ...common, ownRate: 500, ownCpu: 2 })
+  assert.equal(figures('bulk', 0), { ...common, ownRate: 0 })
+  assert.equal(figures('idle', 0), common)
+})
+
+/** Its clusters are numbers, in the order of their starts. */
+function numberedClusters() {
+  const clusters = sharedClusters<number>()
+  const running = new Set<number>()
+  let started = 0
+  const play = (run: Partial<Run>, work = async (cluster: number) => cluster) =>
+    clusters.play(
+      { system: 'nats', build: 'new', name: 'gzip', isLast: false, ...run },
+      async ({ defer }) => {
+        const cluster = ++started
+        running.add(cluster)
+        defer(async () => running.delete(cluster))
+        return cluster
+      },
+      work,
+    )
+  return { play, closeAll: clusters.closeAll, running: () => [...running] }
+}
+
+test('the noisy clients of a build share a cluster, but a repetition gets a new one', async () => {
+  const { play, closeAll, running } = numberedClusters()
+  assert.is(await play({ name: 'gzip' }), 1)
+  assert.is(await play({ name: 'gzip', build: 'old' }), 2)
+  assert.is(await play({ name: 'idle' }), 1)
+  assert.is(await play({ name: 'gzip' }), 3)
+  assert.equal(running(), [2, 3])
+  await play({ system: 'embedded' })
+  assert.equal(running(), [4])
+  await closeAll()
+  assert.equal(running(), [])
+})
+
+test('a cluster ends after a failed run, and after a client that leaves state', async () => {
+  const { play, running } = numberedClusters()
+  const failure = await play({}, () => Promise.reject(new Error('a node has ended'))).catch(String)
+  assert.equal([failure, running()], ['Error: a node has ended', []])
+  assert.equal([await play({ isLast: true }), running()], [2, []])
 })
 
 function warmed(rateAt: (step: number) => number) {

@@ -14,6 +14,16 @@ import { type Setup, startSite } from '../thin-link/site.ts'
 import type { Measures } from '../workloads/workload.ts'
 import type { Build } from './earlier-builds.ts'
 import { FIGURES } from './judge.ts'
+import {
+  NEIGHBOURS,
+  NEIGHBOURS_HELP,
+  NEIGHBOURS_PROPERTIES,
+  nameOf,
+  playVisit,
+  titlesOf,
+  type Visit,
+  warmQuietClients,
+} from './neighbours.ts'
 import { BUSY_PARTITIONS, KEYED, LIVE, type Phase, phases, steady, WIDE } from './phases.ts'
 import { reportOf } from './report.ts'
 import {
@@ -23,8 +33,10 @@ import {
   missesOf,
   playRounds,
   ROUNDS_MAX,
+  type Rounds,
   type Side,
 } from './rounds.ts'
+import { sharedClusters } from './shared-clusters.ts'
 import { PROMPT_RETENTION, type Stage, usedTopic, withPeaks } from './stage.ts'
 import { WARM_STEP_SECONDS, warmUntilLevel } from './warm-up.ts'
 
@@ -54,12 +66,14 @@ those of the metadata quorum. Kafka plays last, after a warm-up, and is not judg
   npm run bench -- --workload day --against main
   npm run bench -- --workload day --against main --phases backlog --systems nats --rounds 1
   npm run bench -- --workload day --phases overload --systems nats --seconds 300
-  npm run bench -- --workload day --build 2c16bc59 --against bf294933 ../other-checkout`
+  npm run bench -- --workload day --build 2c16bc59 --against bf294933 ../other-checkout
+${NEIGHBOURS_HELP}`
 
 type Plan = {
   ours: Build
   others: Build[]
   phases: readonly Phase[]
+  visits: readonly Visit[]
   systems: readonly SystemName[]
   rounds: number | undefined
   seconds: number | undefined
@@ -82,7 +96,7 @@ async function startDistant(scope: Scope, setup: Setup, build: Build, roundTripM
 }
 
 async function startFor(
-  phase: Phase,
+  phase: Pick<Phase, 'roundTripMs' | 'properties'>,
   name: SystemName,
   build: Build,
   scope: Scope,
@@ -147,30 +161,75 @@ const matchesOfSamsa = (plan: Plan): Match[] =>
       }),
   )
 
+const headOf = (visit: Visit, system: SystemName) => ({
+  phase: nameOf(visit),
+  system,
+  limits: {},
+  titles: titlesOf(visit.client),
+})
+
+/** It follows the other phases, and has no time limit, so neither takes the other's repetitions. */
+async function playNeighbours(plan: Plan, rounds: Rounds): Promise<Match[]> {
+  const clusters = sharedClusters<Running>()
+  const matchOf = (system: SystemName, visit: Visit): Match => {
+    const side = (build: Build) => {
+      const isLast = visit.client.leavesState === true
+      const run = { system, build: build.name, name: nameOf(visit), isLast }
+      const start = async (scope: Scope) =>
+        warmQuietClients(
+          await startFor({ properties: NEIGHBOURS_PROPERTIES }, system, build, scope),
+        )
+      return sideOf(build.name, () =>
+        clusters.play(run, start, (stage) => playVisit(stage, visit, plan.seconds)),
+      )
+    }
+    return { ...headOf(visit, system), ours: side(plan.ours), others: plan.others.map(side) }
+  }
+  const matches = plan.systems
+    .filter((system) => system !== 'kafka')
+    .flatMap((system) => plan.visits.map((visit) => matchOf(system, visit)))
+  await playRounds(matches, { ...rounds, isUnhurried: true }).finally(clusters.closeAll)
+  return matches
+}
+
 /** A JVM needs minutes to get warm, so the phases share a cluster unless they need a special one. */
 function matchesOfKafka(plan: Plan, session: Scope): Match[] {
   let shared: Promise<Running> | undefined
-  async function startWarm(phase: Phase) {
-    const stage = await startFor(phase, 'kafka', plan.ours, session)
+  async function startWarm() {
+    const properties = plan.visits.length > 0 ? NEIGHBOURS_PROPERTIES : {}
+    const stage = await startFor({ properties }, 'kafka', plan.ours, session)
     await usedTopic(stage, LIVE, BUSY_PARTITIONS)
     const step = () => steady(stage, KEYED, WARM_STEP_SECONDS)
     await warmUntilLevel(step, { isJvm: true, tell: (what) => plan.told(`Kafka ${what}`) })
     return stage
   }
-  return plan.phases.map((phase) => ({
+  async function emptied() {
+    shared ??= startWarm()
+    const stage = await shared
+    for (const t of [LIVE, WIDE]) await load(stage.bootstrap, 'delete', { t })
+    writeBack()
+    return stage
+  }
+  let visited: Promise<Running> | undefined
+  const ofVisits = plan.visits.map((visit) => ({
+    ...headOf(visit, 'kafka'),
+    others: [],
+    ours: sideOf('Kafka', async () => {
+      visited ??= emptied().then((stage) => warmQuietClients(stage, { isJvm: true }))
+      return playVisit(await visited, visit, plan.seconds)
+    }),
+  }))
+  const ofPhases = plan.phases.map((phase) => ({
     phase: phase.name,
     system: 'kafka',
     others: [],
     limits: {},
     ours: sideOf('Kafka', async () => {
       if (phase.properties || phase.roundTripMs) return playAnew(phase, 'kafka', plan.ours, plan)
-      shared ??= startWarm(phase)
-      const stage = await shared
-      for (const t of [LIVE, WIDE]) await load(stage.bootstrap, 'delete', { t })
-      writeBack()
-      return play(phase, stage, plan.seconds)
+      return play(phase, await emptied(), plan.seconds)
     }),
   }))
+  return [...ofPhases, ...ofVisits]
 }
 
 /** @returns whether every run succeeded, and no figure is worse or beyond its limit */
@@ -178,8 +237,13 @@ export async function playDay(plan: Plan): Promise<boolean> {
   const beganAt = performance.now()
   const rounds = { ...plan, passedSeconds: () => (performance.now() - beganAt) / 1_000 }
   const matches = matchesOfSamsa(plan)
-  plan.told(`playing ${plan.phases.map(({ name }) => name).join(', ')}; each run prints a line`)
+  const names = [
+    ...plan.phases.map(({ name }) => name),
+    ...(plan.visits.length > 0 ? [NEIGHBOURS] : []),
+  ]
+  plan.told(`playing ${names.join(', ')}; each run prints a line`)
   await playRounds(matches, rounds)
+  matches.push(...(await playNeighbours(plan, rounds)))
   if (plan.systems.includes('kafka')) {
     await inScope(async (session) => {
       const ofKafka = matchesOfKafka(plan, session)

@@ -9,11 +9,16 @@ type Figure = {
   isMoreBetter?: true
   /** It should be 0, so one run without it excuses nothing. */
   isIncident?: true
+  /** Once both builds have `DECIDING_RUNS` runs, the medians decide, even if the runs overlap. */
+  isAlwaysDecided?: true
 }
+
+export const DECIDING_RUNS = 5
 
 const within = (factor: number, amount: number) => ({ noise: { factor, amount } })
 const rate = { ...within(1.15, 0), isMoreBetter: true } as const
 const incident = { ...within(1.5, 0), isIncident: true } as const
+const quiet = { ...within(1.25, 10), isAlwaysDecided: true } as const
 
 export const FIGURES: Record<string, Figure> = {
   backlog: { title: 'until all is read, s', ...within(1.5, 0.2) },
@@ -37,6 +42,21 @@ export const FIGURES: Record<string, Figure> = {
   natsPeak: { title: 'peak memory of NATS, MB', ...within(1.5, 50) },
   elections: { title: 'elections', ...incident },
   shrinks: { title: 'ISR shrinks', ...incident },
+  smallLeader: { title: 'write of 100 B, broker 1 leads, ms', ...quiet },
+  smallFollower: { title: 'write of 100 B, broker 1 follows, ms', ...quiet },
+  largeLeader: { title: 'write of 70 kB, broker 1 leads, ms', ...quiet },
+  largeFollower: { title: 'write of 70 kB, broker 1 follows, ms', ...quiet },
+  readLeader: { title: 'call to read, broker 1 leads, ms', ...quiet },
+  readFollower: { title: 'call to read, broker 1 follows, ms', ...quiet },
+  transaction: { title: 'transaction, ms', ...quiet },
+  worstP99: { title: 'worst p99 of these, ms' },
+  ownRate: { title: 'noisy client: operations/s' },
+  ownCpu: { title: 'CPU for one of them, ms' },
+  besideRate: { title: 'beside it: writes/s' },
+  coresBefore: { title: 'before it: CPU, cores' },
+  cores: { title: 'CPU, cores' },
+  coresAfter: { title: 'after it: CPU, cores' },
+  writeAfter: { title: 'after it: the slower write of 100 B, ms', ...quiet },
 }
 
 /** `unclear`: the median is worse, but the runs of the two builds overlap. */
@@ -47,12 +67,13 @@ export const valuesOf = (runs: readonly Measures[], figure: string): number[] =>
   runs.flatMap((measures) => measures[figure] ?? [])
 
 function verdictOn(figure: Figure, ours: number[], theirs: number[]): Verdict {
-  const { noise, isMoreBetter, isIncident } = figure
+  const { noise, isMoreBetter, isIncident, isAlwaysDecided } = figure
   if (noise === undefined) return 'level'
   const exceeds = (high: number[], low: number[]) =>
     median(high) > Math.max(median(low) * noise.factor, median(low) + noise.amount)
+  const hasEnoughRuns = isAlwaysDecided && Math.min(ours.length, theirs.length) >= DECIDING_RUNS
   const isApart = (high: number[], low: number[]) =>
-    isIncident || Math.min(...high) > Math.max(...low)
+    isIncident || hasEnoughRuns || Math.min(...high) > Math.max(...low)
   const [badIfHigh, goodIfHigh] = isMoreBetter ? [theirs, ours] : [ours, theirs]
   if (exceeds(badIfHigh, goodIfHigh)) return isApart(badIfHigh, goodIfHigh) ? 'worse' : 'unclear'
   return exceeds(goodIfHigh, badIfHigh) && isApart(goodIfHigh, badIfHigh) ? 'better' : 'level'

@@ -25,7 +25,12 @@ function rowsOf(match: Match): string[][] {
         figure === name && verdict !== 'level' ? `${MARKS[verdict]} ${against}` : [],
       )
       if (missesOf(match).some(({ figure }) => figure === name)) marks.unshift('MISSED its limit')
-      return ['', title, ...sides.map((side) => cellOf(side, name)), marks.join(', ')]
+      return [
+        '',
+        match.titles?.[name] ?? title,
+        ...sides.map((side) => cellOf(side, name)),
+        marks.join(', '),
+      ]
     })
   return [[match.phase, 'runs', ...sides.map(({ runs }) => String(runs.length)), ''], ...rows]
 }

@@ -4,7 +4,7 @@
  */
 import { words } from '../table.ts'
 import type { Measures } from '../workloads/workload.ts'
-import { judge, missedLimits } from './judge.ts'
+import { DECIDING_RUNS, judge, missedLimits } from './judge.ts'
 
 export const DAY_SECONDS = 15 * 60
 export const ROUNDS_MAX = 3
@@ -19,11 +19,21 @@ export type Side = {
 }
 
 /** One phase on one system. `ours` is judged against each of `others`, and against the limits. */
-export type Match = { phase: string; system: string; ours: Side; others: Side[]; limits: Measures }
+export type Match = {
+  phase: string
+  system: string
+  ours: Side
+  others: Side[]
+  limits: Measures
+  /** Replace the usual titles of these figures. */
+  titles?: Record<string, string>
+}
 
 export type Rounds = {
   /** With this, all sides have exactly that many runs, however long they take. */
   rounds?: number | undefined
+  /** Repeats a match in doubt until it is decided, however long that takes. */
+  isUnhurried?: boolean
   /** Since the start of the day. */
   passedSeconds(): number
   told(line: string): void
@@ -44,17 +54,22 @@ export const hasPassed = (match: Match): boolean =>
 function sidesInDoubt(match: Match): Side[] {
   const { ours, others } = match
   const ahead = others.filter(({ runs }) =>
-    judge(ours.runs, runs).some(({ verdict }) => verdict === 'worse' || verdict === 'unclear'),
+    judge(ours.runs, runs).some(
+      ({ verdict }) => verdict === 'unclear' || (verdict === 'worse' && runs.length < ROUNDS_MAX),
+    ),
   )
   return ahead.length === 0 && missesOf(match).length === 0 ? [] : [ours, ...ahead]
 }
 
-export async function playRounds(matches: Match[], { rounds, passedSeconds, told }: Rounds) {
+export async function playRounds(matches: Match[], plan: Rounds) {
+  const { rounds, isUnhurried, passedSeconds, told } = plan
+  // A build may come into doubt only in a late round, and then needs its own runs.
+  const roundsMax = isUnhurried ? 2 * DECIDING_RUNS : ROUNDS_MAX
   const lastSeconds = new Map<Side, number>()
   const fits = (sides: Side[]) =>
     sides.reduce((at, side) => at + SLOWER * (lastSeconds.get(side) ?? 0), passedSeconds()) <=
     DAY_SECONDS
-  for (let round = 1; round <= (rounds ?? ROUNDS_MAX); round++) {
+  for (let round = 1; round <= (rounds ?? roundsMax); round++) {
     const isComplete = round === 1 || rounds !== undefined
     const due = matches.filter((match) => isComplete || sidesInDoubt(match).length > 0)
     for (const [index, match] of due.entries()) {
@@ -62,7 +77,7 @@ export async function playRounds(matches: Match[], { rounds, passedSeconds, told
       const tell = (what: string) =>
         told(`[${(passedSeconds() / 60).toFixed(1)} min, ${where}, ${what}`)
       const sides = isComplete ? [match.ours, ...match.others] : sidesInDoubt(match)
-      if (!isComplete && !fits(sides)) {
+      if (!isComplete && !isUnhurried && !fits(sides)) {
         tell('no time is left to repeat it')
         continue
       }

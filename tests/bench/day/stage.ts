@@ -4,7 +4,7 @@ import { beginLoad, type Flags, load } from '../load.ts'
 import { type Cluster, nodeIds } from '../systems/system.ts'
 import type { Measures } from '../workloads/workload.ts'
 
-export type Stage = Pick<Cluster, 'bootstrap' | 'pids' | 'stop' | 'restart'>
+export type Stage = Pick<Cluster, 'bootstrap' | 'scramAddress' | 'pids' | 'stop' | 'restart'>
 
 /** With these, the retention of `usedTopic` takes effect within seconds. */
 export const PROMPT_RETENTION = {

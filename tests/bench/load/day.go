@@ -14,7 +14,6 @@ import (
 	"encoding/binary"
 	"flag"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"math/rand/v2"
 	"net"
@@ -127,8 +126,7 @@ const requestsInFlight = 5
 
 // franz-go sends one request at a time until it has an answer, so this load writes to sockets itself.
 func pile(context.Context) answer {
-	request := produceRequest()
-	frame := kmsg.NewRequestFormatter(kmsg.FormatterClientID("pile")).AppendRequest(nil, request, 0)
+	frame := produceFrame(*topic, 1, acksAll, batchOf(plainCodec, make([]byte, *size)))
 	var failed failures
 	var all sync.WaitGroup
 	for p := range *producers {
@@ -140,7 +138,7 @@ func pile(context.Context) answer {
 				must(socket.Write(frame))
 			}
 			for range requestsInFlight {
-				if err := readProduceAnswer(socket, request.Version); err != nil {
+				if err := readProduceAnswer(socket); err != nil {
 					failed.add(err)
 				}
 			}
@@ -152,29 +150,12 @@ func pile(context.Context) answer {
 	return failed.into(answer{"records": *producers * requestsInFlight, "thaw": time.Since(began).Seconds()})
 }
 
-// produceRequest has one record for partition 0, with acks=all.
-func produceRequest() *kmsg.ProduceRequest {
-	record := kmsg.Record{Value: make([]byte, *size)}
-	record.Length = int32(len(record.AppendTo(nil)) - 1)
-	now := time.Now().UnixMilli()
-	bytes := (&kmsg.RecordBatch{
-		Magic: 2, FirstTimestamp: now, MaxTimestamp: now, ProducerID: -1, ProducerEpoch: -1, FirstSequence: -1,
-		NumRecords: 1, Records: record.AppendTo(nil),
-	}).AppendTo(nil)
-	const lengthAt, crcAt = 8, 17
-	binary.BigEndian.PutUint32(bytes[lengthAt:], uint32(len(bytes[lengthAt+4:])))
-	binary.BigEndian.PutUint32(bytes[crcAt:], crc32.Checksum(bytes[crcAt+4:], crc32.MakeTable(crc32.Castagnoli)))
-	return &kmsg.ProduceRequest{Version: 7, Acks: -1, TimeoutMillis: 120_000, Topics: []kmsg.ProduceRequestTopic{
-		{Topic: *topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: bytes}}},
-	}}
-}
-
-func readProduceAnswer(socket net.Conn, version int16) error {
+func readProduceAnswer(socket net.Conn) error {
 	var sizeAndID [8]byte
 	must(io.ReadFull(socket, sizeAndID[:]))
 	body := make([]byte, binary.BigEndian.Uint32(sizeAndID[:])-4)
 	must(io.ReadFull(socket, body))
-	response := kmsg.ProduceResponse{Version: version}
+	response := kmsg.ProduceResponse{Version: produceVersion}
 	if err := response.ReadFrom(body); err != nil {
 		return err
 	}

@@ -18,7 +18,8 @@
 //	load another  -t PREFIX -n TOPICS                  the time to create one small topic
 //	load overview -t PREFIX -n TOPICS                  the time for Metadata of all topics, after each new one
 //
-// day.go has further commands. Times are milliseconds, CPU is seconds of this process, by getrusage.
+// day.go, quiet.go and noisy.go have further commands.
+// Times are milliseconds, CPU is seconds of this process, by getrusage.
 package main
 
 import (
@@ -79,7 +80,7 @@ func main() {
 		"gap": gap, "topics": topics, "create": create, "delete": remove, "first": first, "healthy": healthy, "leader": leader,
 		"spread": spread, "scatter": scatter, "another": another, "overview": overview,
 		"busy": busy, "burst": burst, "pile": pile, "fill": fill, "backlog": backlog, "insync": insync,
-		"groups": readInGroups,
+		"groups": readInGroups, "quiet": quiet, "noisy": noisy, "spin": spin,
 	}
 	run, known := commands[command]
 	if !known {

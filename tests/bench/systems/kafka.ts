@@ -19,7 +19,8 @@ const options = [
 /** The command lines for formatting and running. */
 export async function kafkaCommands(folder: string, extra: Record<string, string> = {}) {
   const nodeFiles = await writeNodeFiles(folder, { ...plainBetweenNodes, ...extra })
-  return { ...kafkaCommandsOf(nodeFiles), bootstrap: nodeFiles.bootstrap }
+  const { bootstrap, scramAddress } = nodeFiles
+  return { ...kafkaCommandsOf(nodeFiles), bootstrap, scramAddress }
 }
 
 export function kafkaCommandsOf({ files, controllers }: Omit<NodeFiles, 'bootstrap'>) {
@@ -36,12 +37,13 @@ export const kafka: System = {
   name: 'Kafka',
   form: 'processes',
   async create(folder, extra): Promise<Cluster> {
-    const { format, server, bootstrap } = await kafkaCommands(folder, extra)
+    const { format, server, bootstrap, scramAddress } = await kafkaCommands(folder, extra)
     await Promise.all(format.map(([java, ...args]) => run(java!, args)))
     const members = createMembers('java', (id) => server[id - 1]!.slice(1), folder)
     members.startAll()
     return {
       bootstrap,
+      scramAddress,
       pids: members.pids,
       start: async () => members.startAll(),
       kill: members.kill,

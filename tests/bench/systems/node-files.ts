@@ -3,13 +3,20 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePorts } from '../../support/ports.ts'
+import { usesScram } from './scram.ts'
 import { nodeIds, properties } from './system.ts'
 import { bootstrapOf, usesTls } from './tls.ts'
 
-export type NodeFiles = { files: string[]; bootstrap: string; controllers: string[] }
+export type NodeFiles = {
+  files: string[]
+  bootstrap: string
+  controllers: string[]
+  scramAddress?: string | undefined
+}
 
 export const plainBetweenNodes = {
-  'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL',
+  'listener.security.protocol.map':
+    'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT',
   'inter.broker.listener.name': 'PLAINTEXT',
 }
 
@@ -22,18 +29,22 @@ export async function writeNodeFiles(
   const brokers = addresses.slice(0, count)
   const controllers = addresses.slice(count, 2 * count)
   const secured = usesTls(extra) ? addresses.slice(2 * count) : undefined
+  const ofScram = usesScram(extra)
+    ? (await freePorts(count)).map((port) => `127.0.0.1:${port}`)
+    : undefined
   mkdirSync(folder, { recursive: true })
   const files = nodeIds.map((id, index) => {
     const file = join(folder, `${id}.properties`)
     const ofTls = secured ? `,SSL://${secured[index]}` : ''
+    const ofLogins = ofScram ? `,SASL_PLAINTEXT://${ofScram[index]}` : ''
     const all = {
       'process.roles': 'broker,controller',
       'node.id': String(id),
-      listeners: `PLAINTEXT://${brokers[index]},CONTROLLER://${controllers[index]}${ofTls}`,
+      listeners: `PLAINTEXT://${brokers[index]},CONTROLLER://${controllers[index]}${ofTls}${ofLogins}`,
       'controller.listener.names': 'CONTROLLER',
       'controller.quorum.bootstrap.servers': controllers.join(','),
       'log.dirs': join(folder, `data-${id}`),
-      ...(secured && plainBetweenNodes),
+      ...((secured ?? ofScram) && plainBetweenNodes),
       ...properties,
       ...extra,
     }
@@ -43,5 +54,10 @@ export async function writeNodeFiles(
     writeFileSync(file, lines.join(''))
     return file
   })
-  return { files, bootstrap: bootstrapOf(secured ?? brokers, extra), controllers }
+  return {
+    files,
+    bootstrap: bootstrapOf(secured ?? brokers, extra),
+    controllers,
+    scramAddress: ofScram?.[0],
+  }
 }

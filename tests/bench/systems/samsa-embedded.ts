@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { root } from '../../real/support/processes.ts'
 import { freePortRun } from './free-port-run.ts'
 import { endMember, startMember } from './members.ts'
+import { usesScram } from './scram.ts'
 import { type Cluster, properties, type System } from './system.ts'
 import { bootstrapOf, usesTls } from './tls.ts'
 
@@ -31,13 +32,16 @@ export const embeddedOf = (build: string, options: object = {}): System => ({
   async create(folder, extra = {}): Promise<Cluster> {
     mkdirSync(folder, { recursive: true })
     const first = await freePortRun(3)
+    const scramAddress = usesScram(extra) ? `127.0.0.1:${await freePortRun(3)}` : undefined
+    const listeners =
+      scramAddress && `PLAINTEXT://127.0.0.1:${first},SASL_PLAINTEXT://${scramAddress}`
     const given = JSON.stringify({
       ...options,
       brokers: 3,
-      ports: first,
+      ...(!listeners && { ports: first }),
       ...(usesTls(extra) && { security: 'SSL' }),
       dataDir: join(folder, 'data'),
-      config: { ...properties, ...extra },
+      config: { ...properties, ...extra, ...(listeners && { listeners }) },
     })
     const begin = () =>
       startMember(
@@ -67,6 +71,7 @@ export const embeddedOf = (build: string, options: object = {}): System => ({
         [0, 1, 2].map((index) => `127.0.0.1:${first + index}`),
         extra,
       ),
+      scramAddress,
       pids: () => [member.child.pid!],
       async start() {
         member = begin()

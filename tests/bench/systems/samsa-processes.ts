@@ -20,7 +20,7 @@ export const processesOf = (cli: string, form: 'processes' | 'tcp' = 'processes'
   form,
   async create(folder, extra = {}): Promise<Cluster> {
     const [port] = await freePorts(1)
-    const { files, bootstrap } = await writeNodeFiles(folder, {
+    const { files, bootstrap, scramAddress } = await writeNodeFiles(folder, {
       ...(form === 'tcp' ? { 'inter.node.link': 'tcp' } : { 'nats.servers': `127.0.0.1:${port}` }),
       ...extra,
     })
@@ -36,6 +36,7 @@ export const processesOf = (cli: string, form: 'processes' | 'tcp' = 'processes'
     members.startAll()
     return {
       bootstrap,
+      scramAddress,
       pids: () => [...members.pids(), ...(nats ? [nats.child.pid!] : [])],
       async start() {
         nats = beginNats()

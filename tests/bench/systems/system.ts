@@ -21,6 +21,8 @@ export type System = {
 
 export type Cluster = {
   bootstrap: string
+  /** The listener of node 1 for logins, in a cluster with the properties `withScram`. */
+  scramAddress?: string | undefined
   /** All processes that serve: the nodes in the order of their ids, and then a NATS server. */
   pids(): number[]
   /** Starts all nodes with their existing folders. Resolves at once. */
