@@ -19,7 +19,7 @@ export type Visit = { client: NoisyClient; processors: Processors }
 const SECONDS = 2.5
 const BUSY_LOOPS = 6
 /** The broker first handles the requests that the noisy client has left behind. */
-const LEAVING_MS = 200
+const LEAVING_MS = 500
 const WARM_UP_SECONDS = { node: 3, jvm: 60 }
 const QUIET = { t: 'quiet' }
 
@@ -72,6 +72,11 @@ export async function warmQuietClients<T extends Stage>(
   }
 }
 
+async function besideBusyLoops<T>(work: () => Promise<T>): Promise<T> {
+  const loops = await steppedLoad('', 'spin', { n: BUSY_LOOPS })
+  return work().finally(loops.end)
+}
+
 export async function playVisit(stage: Stage, visit: Visit, seconds = SECONDS): Promise<Measures> {
   const { bootstrap, scramAddress = '', pids } = stage
   const { client, processors } = visit
@@ -85,19 +90,22 @@ export async function playVisit(stage: Stage, visit: Visit, seconds = SECONDS): 
       const cores = await coresBusy(pids(), seconds)
       return { ...(await quiet.next()), cores }
     }
-    const loops =
-      processors === 'busy' ? await steppedLoad(bootstrap, 'spin', { n: BUSY_LOOPS }) : undefined
-    const before = client.leavesState && (await observe(seconds / 3))
-    await noisy.next()
-    const during = await observe(seconds)
-    const rates = await noisy.next()
-    await sleep(LEAVING_MS)
-    const after = await observe(seconds / 3)
-    loops?.end()
+    const inCondition = <T>(work: () => Promise<T>) =>
+      processors === 'busy' ? besideBusyLoops(work) : work()
+    const before = client.leavesState && (await inCondition(() => observe(seconds / 3)))
+    // Beside busy loops, it would take half a minute to build up its state.
+    if (client.leavesState) await noisy.next()
+    const seen = await inCondition(async () => {
+      if (!client.leavesState) await noisy.next()
+      const during = await observe(seconds)
+      const rates = await noisy.next()
+      await sleep(LEAVING_MS)
+      return { before, during, rates, after: await observe(seconds / 3) }
+    })
     quiet.end()
     await noisy.next()
     if (pids().some((pid) => residentMb([pid]) === 0)) throw new Error('a node has ended')
-    return figuresOf(client, { before, during, rates, after })
+    return figuresOf(client, seen)
   } finally {
     await endScenario()
   }

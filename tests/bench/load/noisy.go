@@ -14,6 +14,7 @@ import (
 	"encoding/base64"
 	"flag"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -266,13 +267,24 @@ func (n *neighbour) sessions() joining {
 		offsets := must(n.admin.ListEndOffsets(stay, name, *topic))
 		// Another broker leads the second quiet partition.
 		delete(offsets[*topic], 1)
+		// Brokers keep 1,000 sessions by default. Several connections open so many sooner than one.
+		var all sync.WaitGroup
+		for range 10 {
+			all.Go(func() {
+				own := kadm.ListedOffsets{name: maps.Clone(offsets[name]), *topic: maps.Clone(offsets[*topic])}
+				w := dial(stay, n.address)
+				defer w.close()
+				for range 100 {
+					w.fetchOn(own)
+				}
+			})
+		}
+		all.Wait()
 		go func() {
 			for w := dial(stay, n.address); ; n.own.Add(1) {
 				w.fetchOn(offsets)
 			}
 		}()
-		// Brokers keep 1,000 sessions by default. One that is too slow to open so many is measured with fewer.
-		within(3*time.Second, func() bool { return n.own.Load() >= 1_000 })
 	}
 }
 
