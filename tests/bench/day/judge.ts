@@ -56,6 +56,7 @@ export const FIGURES: Record<string, Figure> = {
   coresBefore: { title: 'before it: CPU, cores' },
   cores: { title: 'CPU, cores' },
   coresAfter: { title: 'after it: CPU, cores' },
+  writeBefore: { title: 'before it: the slower write of 100 B, ms' },
   writeAfter: { title: 'after it: the slower write of 100 B, ms', ...quiet },
 }
 

@@ -115,15 +115,16 @@ type Seen = { before?: Measures | undefined; during: Measures; rates: Measures; 
 
 export function figuresOf(client: NoisyClient, { before, during, rates, after }: Seen): Measures {
   const { own = 0, beside = 0 } = rates
-  const { smallLeader = 0, smallFollower = 0, cores: coresAfter = 0 } = after
+  const slowerWrite = ({ smallLeader = 0, smallFollower = 0 }: Measures) =>
+    Math.max(smallLeader, smallFollower)
   return {
     ...during,
     ...(client.own && { ownRate: own }),
     ...(client.beside && { besideRate: beside }),
     ...(client.isAtFullSpeed && own > 0 && { ownCpu: (1e3 * (during['cores'] ?? 0)) / own }),
-    ...(before && { coresBefore: before['cores'] ?? 0 }),
-    writeAfter: Math.max(smallLeader, smallFollower),
-    coresAfter,
+    ...(before && { coresBefore: before['cores'] ?? 0, writeBefore: slowerWrite(before) }),
+    writeAfter: slowerWrite(after),
+    coresAfter: after['cores'] ?? 0,
   }
 }
 

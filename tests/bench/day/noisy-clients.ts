@@ -9,7 +9,7 @@ export type NoisyClient = {
   beside?: string
   /** It uses as much CPU as it gets, so only the CPU for one operation compares. */
   isAtFullSpeed?: true
-  /** Its state outlasts it by minutes. So the CPU is also measured before it, and no run follows on its cluster. */
+  /** Its state outlasts it by minutes. So the time before it is measured too, and no run follows on its cluster. */
   leavesState?: true
 }
 
@@ -66,9 +66,10 @@ export const noisyClients: readonly NoisyClient[] = [
   },
   {
     name: 'sessions',
-    title: 'each fetch opens a new session on 200 partitions; a quiet one and 50 others get writes',
+    title:
+      'each fetch opens a new session on 200 partitions; a quiet one and 150 others get writes',
     own: 'fetches',
-    beside: 'writes to 50 partitions',
+    beside: 'writes to 150 partitions',
     leavesState: true,
   },
 ]

@@ -200,13 +200,15 @@ func (n *neighbour) quota() joining {
 		Entity: kadm.ClientQuotaEntity{{Type: "client-id", Name: &clientID}},
 		Ops:    []kadm.AlterClientQuotaOp{{Key: "producer_byte_rate", Value: 1e6}},
 	}}))[0].Err)
-	frame := produceFrame(n.newTopic(1, asLeader), 1, acksAll, bulkBatch())
+	name := n.newTopic(1, asLeader)
+	frame := produceFrame(name, 1, acksAll, bulkBatch())
+	large := produceFrame(name, 1, 1, batchOf(plainCodec, make([]byte, 1_000_000)))
 	return func(stay context.Context) {
 		// A new client may first use up the quota of ten seconds. The broker then begins to throttle it.
 		w := dial(stay, n.address)
 		for began := time.Now(); ; {
 			response := kmsg.ProduceResponse{Version: produceVersion}
-			w.send(frame)
+			w.send(large)
 			if w.receive(&response); response.ThrottleMillis > 0 {
 				break
 			}
@@ -262,7 +264,7 @@ func (w wire) fetchOn(offsets kadm.ListedOffsets) {
 
 func (n *neighbour) sessions() joining {
 	name := n.newTopic(199, alone)
-	go dial(companions, n.address).repeat(produceFrame(name, 50, 1, batchOf(plainCodec, value())), quietPause, &n.beside)
+	go dial(companions, n.address).repeat(produceFrame(name, 150, 1, batchOf(plainCodec, value())), quietPause, &n.beside)
 	return func(stay context.Context) {
 		offsets := must(n.admin.ListEndOffsets(stay, name, *topic))
 		// Another broker leads the second quiet partition.
