@@ -38,7 +38,7 @@ if (called === 'script') {
   const name = nameOf(called)
   const isClient = name === 'help' || name === '__complete' || isDailyCommand(name)
   if (!isClient) tuneForNodes(() => keepFirstCache())
-  // A disk that hangs can hold all of Node's four threads, with two syncs, a read and a deletion.
+  // Disks that hang can hold three threads of Node's pool, and DNS lookups that hang half of it.
   if (name === 'node') process.env['UV_THREADPOOL_SIZE'] ??= '8'
   load(isClient ? 'daily.cjs' : '../command.cjs', name)
 }

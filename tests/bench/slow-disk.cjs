@@ -51,7 +51,8 @@ fs.read = (...args) => {
 }
 // A worker reads lists of ranges, and begins none after 20 ms. It does not load this file.
 const { postMessage } = Worker.prototype
-Worker.prototype.postMessage = function (ranges) {
+Worker.prototype.postMessage = function (ranges, ...more) {
+  if (!Array.isArray(ranges)) return postMessage.call(this, ranges, ...more)
   let [made, ms] = [0, 0]
   while (made < ranges.length && ms < 20) {
     const { fd, position, length } = ranges[made++]

@@ -51,6 +51,8 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/unit/docs/reference.test.ts': { isPooled: false, isBundled: false, seconds: 5 },
   // It replaces the times of the process.
   'tests/unit/runtime/storage/prefetch-worker.test.ts': { isPooled: false },
+  // It replaces functions of node:fs before the product loads.
+  'tests/unit/runtime/storage/hanging-calls.test.ts': { isPooled: false, needsImportOrder: true },
   // A walk patches XState and its chart, before the product makes copies of that.
   'tests/charts/': { isPooled: false, needsImportOrder: true },
   'tests/charts/broken-quorum.test.ts': { seconds: 7 },

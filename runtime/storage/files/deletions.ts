@@ -1,7 +1,7 @@
 /**
  * Deletes files in the background. They are renamed at once and unlinked later, off the event loop,
  * since unlinking a GiB takes 0.2 s. Folders are deleted one after the other: a topic with a
- * thousand partitions would otherwise occupy all four threads of the pool, and the syncs of commits
+ * thousand partitions would otherwise occupy all of the disk's threads, and the syncs of commits
  * would wait. If the node stops before, the next start finds the files by their names.
  */
 import type { Clock } from '../../../actors/ports/clock.ts'

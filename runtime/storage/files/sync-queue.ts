@@ -1,6 +1,6 @@
 /**
- * Limits how many syncs run at a time, so that they leave room in the pool of four threads for
- * other work. They run in the order of the calls.
+ * Limits how many syncs run at a time, since each takes a thread and keeps a file open.
+ * They run in the order of the calls.
  */
 export type SyncQueue = { run(sync: () => Promise<void>): Promise<void> }
 

@@ -57,7 +57,7 @@ const OPEN_FILES_SHARE = 1 / 4
  * the garbage collector, which costs more than a read.
  */
 const TAIL_BYTES_MAX = 4 * 1024 * 1024
-/** Together with the one sync of the metadata log, fewer than the four threads of the pool. */
+/** Together with the one sync of the metadata log, as many as the disk runs without a worker thread. */
 const SYNCS_MAX = 2
 
 export type LogStoreOptions = {

@@ -23,10 +23,7 @@ type SharedOptions = {
    * free after the append.
    */
   keepsFollowed: boolean
-  /**
-   * How many syncs run at a time. All stores together must stay below the size of the thread pool
-   * (4).
-   */
+  /** How many syncs of logs run at a time. */
   syncsMax: number
 }
 

@@ -26,18 +26,21 @@ import { promisify } from 'node:util'
 import { sleep } from '../../../transport/timers.ts'
 import { backgroundClock, block } from '../clock.ts'
 import { openFilesMax } from '../open-files-max.ts'
-import type { Disk, FileStat, OpenMode } from './disk.ts'
+import { type Disk, type FileStat, joinPath, type OpenMode } from './disk.ts'
 import { withPathInErrors } from './error-path.ts'
 import { mayBeHeld } from './held-files.ts'
 import { blockCounter } from './node-blocks.ts'
 import { lockFile } from './node-lock.ts'
 import { prefetch } from './node-prefetch.ts'
 import { patientDisk } from './patient-disk.ts'
+import { inBackground } from './threads.ts'
 import { syncVolume } from './volume-sync.ts'
 
 const flags: Record<OpenMode, string> = { read: 'r', write: 'r+', create: 'w+' }
 const datasync = promisify(fdatasync)
 const syncAll = promisify(fsync)
+
+const whole = { recursive: true, force: true }
 
 const isWindows = process.platform === 'win32'
 
@@ -75,19 +78,23 @@ const files: Disk = {
   writeFile: (path, bytes) => withPathInErrors(path, () => writeFileSync(path, bytes)),
   sync: (fd) => fsyncSync(fd),
   syncDirectory: (path) => (isWindows ? syncDirectoryOfWindows(path) : syncDirectory(path, 'r')),
-  datasync: (fd) => datasync(fd),
+  async datasync(fd) {
+    await inBackground({ name: 'fdatasyncSync', args: [fd] }, () => datasync(fd))
+  },
   async datasyncDirectory(path) {
     // An open folder could block its own renaming there. NTFS at least keeps changes of names in order.
     if (isWindows) return
     const fd = openSync(path, 'r')
     try {
-      await syncAll(fd)
+      await inBackground({ name: 'fsyncSync', args: [fd] }, () => syncAll(fd))
     } finally {
       closeSync(fd)
     }
   },
   syncVolume,
-  removeTree: (path) => promises.rm(path, { recursive: true, force: true }),
+  async removeTree(path) {
+    await inBackground({ name: 'rmSync', args: [path, whole] }, () => removeInTurn(path))
+  },
   lock: (path) => withPathInErrors(path, () => lockFile(path)),
 }
 
@@ -106,6 +113,25 @@ function stat(path: string): FileStat | undefined {
     modifiedMs: Math.trunc(found.mtimeMs),
     isDirectory: found.isDirectory(),
   }
+}
+
+/** `rm` alone would unlink all files of a folder at once, and so take every thread of the pool. */
+async function removeInTurn(path: string): Promise<void> {
+  try {
+    if ((await promises.lstat(path)).isDirectory()) await removeFolder(path)
+    else await promises.unlink(path)
+  } catch {
+    // It ignores a missing file, copes with read-only files on Windows, and reports all else.
+    await promises.rm(path, whole)
+  }
+}
+
+async function removeFolder(path: string): Promise<void> {
+  for (const entry of await promises.readdir(path, { withFileTypes: true })) {
+    const inner = joinPath(path, entry.name)
+    await (entry.isDirectory() ? removeFolder(inner) : promises.unlink(inner))
+  }
+  await promises.rmdir(path)
 }
 
 /** A signal, or the limit of 2 GiB per call, may end a read or a write early. */
