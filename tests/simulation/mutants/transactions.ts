@@ -12,6 +12,12 @@ const inBoth = (mutant: Omit<Mutant, 'run'>, scenario: string, run = tellers): M
   { ...mutant, name: `${mutant.name} (scenario)`, run: { scenario } },
 ]
 
+const confirmsWhenStalled = instead(
+  'actors/coordinators/base/log.ts',
+  'isStillCoordinator',
+  'async (log, tombstone) => log.isStalled() || original(log, tombstone)',
+)
+
 export const transactionMutants: Mutant[] = [
   ...inBoth(
     {
@@ -149,6 +155,18 @@ export const transactionMutants: Mutant[] = [
       'confirmRepeat',
       'async () => {}',
     ),
+    run: { scenario: 'commit-at-a-former-coordinator' },
+  },
+  {
+    name: 'a coordinator with stalled writes tells stable offsets',
+    rules: ['T8'],
+    patches: confirmsWhenStalled,
+    run: { scenario: 'offsets-at-a-former-coordinator' },
+  },
+  {
+    name: 'a coordinator with stalled writes confirms a commit',
+    rules: ['T1'],
+    patches: confirmsWhenStalled,
     run: { scenario: 'commit-at-a-former-coordinator' },
   },
   {

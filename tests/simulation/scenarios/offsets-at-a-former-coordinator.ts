@@ -9,7 +9,8 @@ const patienceMs = 120_000
 export const scenario: Scenario = {
   lesson:
     'T8 (seed 1225191374): a group coordinator is cut off from the other nodes, and a transaction commits an offset at ' +
-    'its successor. The former coordinator must not tell its last offset, or a consumer would process records twice.',
+    'its successor. The former coordinator must not tell its last offset, or a consumer would process records twice. ' +
+    'That also holds for the retry, which finds the writes of the former coordinator stalled.',
   script: quietScript(64, { controllers: 1 }),
   async play(harness) {
     const { transactions } = harness.checker
@@ -51,5 +52,8 @@ export const scenario: Scenario = {
 
     const offsets = [await offsetAt(former.address), await offsetAt(coordinator().address)]
     harness.require(offsets.join() === ',2', 'only the successor answers', { offsets })
+    // The write by which it tried to confirm its role has timed out, and is still not committed.
+    const retried = await offsetAt(former.address)
+    harness.require(retried === undefined, 'T8: a stalled coordinator tells no offset', { retried })
   },
 }
