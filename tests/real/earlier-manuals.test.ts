@@ -19,6 +19,7 @@ const releases = {
   '0.3': 'dcd8b4bc',
   '0.4': 'bf294933',
   '0.5': '2c16bc59',
+  '0.6': '3f83f154',
 }
 
 const test = realSuite('the manuals of earlier releases')

@@ -8,6 +8,7 @@ import * as assert from 'uvu/assert'
 import { temporaryFolder } from '../support/folders.ts'
 import { clientFolder, kafkaLibs, skipOneUnless } from '../support/peers.ts'
 import { installedClone } from './package/project.ts'
+import { RELEASES } from './support/builds.ts'
 import { exampleIn } from './support/examples.ts'
 import { root } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
@@ -30,8 +31,8 @@ async function projectIn(language: string) {
   const env = { JAVA, SPRING, GO, TMPDIR, CLASSPATH: jars.join(delimiter) }
   const run = exampleIn(language, env)
   await run(`cp '${root}'/tests/real/java-and-go/* .`)
-  const restore = (file: string) =>
-    run(`git -C '${root}' show 2c16bc59:examples/${language}/${file} > ${file}`)
+  const restore = (commit: string, file: string) =>
+    run(`git -C '${root}' show ${commit}:examples/${language}/${file} > ${file}`)
   const foldersLeft = () => readdirSync(TMPDIR).filter((name) => name.startsWith('samsa'))
   return { run, restore, foldersLeft }
 }
@@ -56,13 +57,14 @@ if (skipOneUnless('Java', ['javac', 'kafka-jars', 'junit', 'git'])) {
     assert.equal(foldersLeft(), [])
   })
 
-  test('Java tests of 0.5 pass with the new file, and with that of 0.5', async () => {
-    const { run, restore } = await projectIn('java')
-    for (const name of ['OrdersTest', 'Samsa']) {
-      await restore(`src/test/java/${name}.java`)
-      assert.match(await run(`${compile} && ${junit} -c OrdersTest`), /\b2 tests successful/)
-    }
-  })
+  for (const [version, commit] of Object.entries(RELEASES))
+    test(`Java tests of ${version} pass with the new file, and with that of ${version}`, async () => {
+      const { run, restore } = await projectIn('java')
+      for (const name of ['OrdersTest', 'Samsa']) {
+        await restore(commit, `src/test/java/${name}.java`)
+        assert.match(await run(`${compile} && ${junit} -c OrdersTest`), /\b2 tests successful/)
+      }
+    })
 }
 
 if (skipOneUnless('Spring', ['javac', 'spring']))
@@ -102,13 +104,14 @@ if (skipOneUnless('Go', ['go', 'git'])) {
     assert.match(await run(tests), /^ok/m)
   })
 
-  test('Go tests of 0.5 pass with the new file, and with that of 0.5', async () => {
-    const { run, restore } = await projectIn('go')
-    for (const file of ['orders_test.go', 'samsa_test.go']) {
-      await restore(file)
-      assert.match(await run('go test -count 1 orders_test.go samsa_test.go'), /^ok/m)
-    }
-  })
+  for (const [version, commit] of Object.entries(RELEASES))
+    test(`Go tests of ${version} pass with the new file, and with that of ${version}`, async () => {
+      const { run, restore } = await projectIn('go')
+      for (const file of ['orders_test.go', 'samsa_test.go']) {
+        await restore(commit, file)
+        assert.match(await run('go test -count 1 orders_test.go samsa_test.go'), /^ok/m)
+      }
+    })
 }
 
 test.run()

@@ -1,6 +1,6 @@
 /**
- * Processes of three builds in one cluster over NATS (N15): the release 0.5, today's code, and today's code
- * with one more version of Fetch.
+ * Processes of four builds in one cluster over NATS (N15): the releases 0.5 and 0.6, today's code, and
+ * today's code with one more version of Fetch.
  */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -32,7 +32,7 @@ import {
   startWriting,
 } from '../unit/testkit/cluster/support/clients.ts'
 import { cloneInto } from './package/project.ts'
-import { build, buildReleased, RELEASED } from './support/builds.ts'
+import { build, buildReleased, RELEASES } from './support/builds.ts'
 import { combined, type ProcessCluster, startProcesses } from './support/clusters.ts'
 import { type Program, runSync } from './support/processes.ts'
 import { dialRaw } from './support/raw.ts'
@@ -120,10 +120,14 @@ async function recoverLostLog(asks: string[], answers: string[]) {
   }
 }
 
-if (runSync('git', ['rev-parse', `${RELEASED}^{commit}`]).status !== 0) {
-  console.log(`SKIP needs the commit ${RELEASED}: git fetch --unshallow brings it`)
+const missing = Object.values(RELEASES).filter(
+  (commit) => runSync('git', ['rev-parse', `${commit}^{commit}`]).status !== 0,
+)
+if (missing.length > 0) {
+  console.log(`SKIP needs the commits ${missing.join(', ')}: git fetch --unshallow brings them`)
 } else if (skipUnless('nats-server')) {
-  const released = { samsa: await buildReleased(), fetch: 18 }
+  const released = { samsa: await buildReleased('0.5'), fetch: 18 }
+  const latest = { samsa: await buildReleased('0.6'), fetch: 18 }
   const today = { samsa: [samsaFile], fetch: TODAY }
   const next = { samsa: await buildNext(), fetch: TODAY + 1 }
   const startReleased = async (count: number) => {
@@ -179,10 +183,12 @@ if (runSync('git', ['rev-parse', `${RELEASED}^{commit}`]).status !== 0) {
   for (const [name, asks, answers] of [
     ['a broker copies its lost log from brokers of 0.5', today, released],
     ['a broker of 0.5 copies its lost log from newer ones', released, today],
+    ['a broker copies its lost log from brokers of 0.6', today, latest],
+    ['a broker of 0.6 copies its lost log from newer ones', latest, today],
   ] as const)
     test(name, () => recoverLostLog(asks.samsa, answers.samsa))
 
-  test('under load, 0.5 is upgraded to a build with a new version of Fetch, and rolled back', async () => {
+  test('under load, 0.5 and 0.6 are upgraded to a build with a new version of Fetch, and rolled back', async () => {
     const cluster = await startReleased(3)
     const { bootstrap, nodes } = cluster
     const programs = nodes.map(({ program }) => program!)
@@ -191,10 +197,12 @@ if (runSync('git', ['rev-parse', `${RELEASED}^{commit}`]).status !== 0) {
       await createTopic(bootstrap, { topic: 'orders', numPartitions: 3, replicationFactor: 3 })
       const writing = await startWriting(bootstrap, 'orders')
       const steps = [
+        [3, latest],
         [1, next],
         [2, today],
         [3, next],
         [2, next],
+        [1, latest],
         [1, released],
         [2, released],
         [3, released],

@@ -6,10 +6,9 @@ import { temporaryFolder } from '../support/folders.ts'
 import { HANG_MS } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
 import { builtClone } from './package/project.ts'
+import { RELEASES } from './support/builds.ts'
 import { endOf, root, run, runSync, start } from './support/processes.ts'
 import { realSuite } from './support/real-suite.ts'
-
-const RELEASE_0_5 = '2c16bc59'
 
 const test = realSuite('the wheel')
 const home = temporaryFolder()
@@ -93,18 +92,26 @@ test('mypy accepts the package, and finds a wrong option in a test', async () =>
   await shell(`mypy --strict '${join(root, 'python/samsa')}'`, { cwd })
 })
 
-const released = (name: string) =>
-  runSync('git', ['show', `${RELEASE_0_5}:examples/python/${name}`]).stdout
-if (released('conftest.py') === '') {
-  console.log(`SKIP needs the commit ${RELEASE_0_5}: git fetch --unshallow brings it`)
+const released = (version: keyof typeof RELEASES, name: string) =>
+  runSync('git', ['show', `${RELEASES[version]}:examples/python/${name}`]).stdout
+if (released('0.5', 'conftest.py') === '') {
+  console.log(`SKIP needs the commit ${RELEASES['0.5']}: git fetch --unshallow brings it`)
 } else {
   test('the files of 0.5 keep working, with the plug-in and without it', async () => {
     const cwd = folderWith({
-      'conftest.py': released('conftest.py'),
-      'test_orders.py': released('test_orders.py'),
+      'conftest.py': released('0.5', 'conftest.py'),
+      'test_orders.py': released('0.5', 'test_orders.py'),
     })
     for (const command of ['pytest', 'pytest -p no:samsa -n 2', 'samsa run --control -- pytest'])
       assert.match(await shell(command, { cwd }), '2 passed')
+  })
+
+  test('the files of 0.6 keep working', async () => {
+    const cwd = folderWith({
+      'pyproject.toml': released('0.6', 'pyproject.toml'),
+      'test_orders.py': released('0.6', 'test_orders.py'),
+    })
+    assert.match(await shell('pytest', { cwd }), '2 passed')
   })
 }
 

@@ -241,7 +241,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/earlier-manuals.test.ts': { run: 'all', seconds: 120 },
   'tests/unit/cli/stop-at-eof.test.ts': { seconds: 6 },
   // It builds two more packages. The simulation covers the same rule in every run.
-  'tests/real/rolling-upgrade.test.ts': { run: 'all', seconds: 90 },
+  'tests/real/rolling-upgrade.test.ts': { run: 'all', seconds: 130 },
   'tests/real/check-examples.test.ts': { needs: 'waits', seconds: 70 },
   'tests/real/bench.test.ts': { seconds: 50 },
   'tests/real/zookeeper-conformance.test.ts': { seconds: 5 },

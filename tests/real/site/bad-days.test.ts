@@ -35,7 +35,7 @@ test.after(() => site.remove())
 
 test('a folder of 0.5 is installed, renewed, and extended after a lost machine', async () => {
   await site.atDesk(
-    `${process.execPath} ${await buildReleased()} init ${[1, 2, 3].map(nameOf).join(' ')}`,
+    `${process.execPath} ${await buildReleased('0.5')} init ${[1, 2, 3].map(nameOf).join(' ')}`,
   )
   await site.onAll([1, 2, 3], 'sh install.sh --new-cluster')
   await site.on(1, FIRST_RECORDS)

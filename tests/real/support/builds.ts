@@ -1,10 +1,10 @@
-/** Builds other sources than today's, such as those of the last release. */
+/** Builds other sources than today's, such as those of a release. */
 import { symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { temporaryFolder } from '../../support/folders.ts'
 import { root, run } from './processes.ts'
 
-export const RELEASED = '2c16bc59'
+export const RELEASES = { '0.5': '2c16bc59', '0.6': '3f83f154' }
 
 /** @returns the arguments with which Node runs the command of this build */
 export async function build(cwd: string): Promise<string[]> {
@@ -13,9 +13,9 @@ export async function build(cwd: string): Promise<string[]> {
   return [join(cwd, 'dist/runtime/cli/samsa.cjs')]
 }
 
-export async function buildReleased(): Promise<string[]> {
+export async function buildReleased(version: keyof typeof RELEASES): Promise<string[]> {
   const cwd = temporaryFolder()
-  await run('git', ['archive', '--output', join(cwd, 'sources.tar'), RELEASED])
+  await run('git', ['archive', '--output', join(cwd, 'sources.tar'), RELEASES[version]])
   await run('tar', ['-xf', 'sources.tar'], { cwd })
   return build(cwd)
 }
