@@ -7,6 +7,7 @@
  * they are idle. So calls that hang delay the others only briefly.
  */
 import { createRequire } from 'node:module'
+import { availableParallelism } from 'node:os'
 import type { Worker } from 'node:worker_threads'
 import type { Timer } from '../../../transport/timers.ts'
 import { backgroundClock, systemClock } from '../clock.ts'
@@ -94,10 +95,16 @@ export function inBackground(job: Job, inPool: Call['inPool']): Promise<number |
   })
 }
 
-function hasPoolRoom(): boolean {
-  const size = () => Number.parseInt(process.env['UV_THREADPOOL_SIZE'] ?? `${POOL_THREADS}`, 10)
+function poolSize(): number {
   // Node takes a size that is no number as 1.
-  inPoolMax ??= Math.min(size() || 1, POOL_THREADS) - 1
+  const given = Number.parseInt(process.env['UV_THREADPOOL_SIZE'] ?? `${POOL_THREADS}`, 10) || 1
+  // Bun has a thread for each core.
+  const usual = process.versions['bun'] === undefined ? POOL_THREADS : availableParallelism()
+  return Math.min(given, usual, POOL_THREADS)
+}
+
+function hasPoolRoom(): boolean {
+  inPoolMax ??= poolSize() - 1
   // Without workers, a limit would only let fewer hanging calls stop all others.
   return inPool < inPoolMax || !hasWorkers
 }
