@@ -54,18 +54,21 @@ function examplesOf(commit: string): Example[] {
       const [, name] = /^(?:\/\/|#) (\S+\.\w+)\n/.exec(code) ?? []
       // A block that tells the reader to start the application cannot run alone.
       const isProgram = code.includes('startCluster(') && !code.includes('// Start the application')
+      // A workflow runs only on GitHub, and the check of the outbox needs a database.
+      if (name?.startsWith('.github/') || name === 'outbox.yaml') return []
       return name || isProgram ? { page, name, code } : []
     })
   })
 }
 
 /** The manual leaves out the imports and the end of a short example. */
-async function runFragment(code: string): Promise<void> {
+async function runFragment(fragment: string): Promise<void> {
+  const code = fragment.replace(/^startCluster\(/, 'const cluster = await $&')
   project.write(
     'fragment.mjs',
     `import assert from 'node:assert/strict'
      import { Kafka } from 'kafkajs'
-     import { startCluster } from 'samsa'
+     import { startCluster, streamLogger } from 'samsa'
      ${code.replace(/^import .* from '(samsa|node:assert\/strict)'$/gm, '')}
      await cluster.close()`,
   )
@@ -80,13 +83,14 @@ async function runGlobalSetup(file: string): Promise<void> {
   await project.npx('jest', '--globalSetup', `./${file}`, '--runTestsByPath', 'shared.test.js')
 }
 
-async function runSetupFile(file: string): Promise<void> {
+async function runSetupFile(file: string, code: string): Promise<void> {
   project.write('customers.jsonl', '{"key": "ada", "value": {"city": "London"}}\n')
   project.write('invoices.jsonl', '{"total": 5}\n')
   const fields = [{ name: 'total', type: 'int' }]
   project.write('invoice.avsc', JSON.stringify({ type: 'record', name: 'Invoice', fields }))
   const samsa = 'node_modules/samsa/dist/runtime/cli/samsa.js'
-  const consume = `"$0" ${samsa} consume orders --command-config "$SAMSA_ADMIN_CONFIG" -b "$KAFKA_BROKERS"`
+  const login = code.includes('security') ? '--command-config "$SAMSA_ADMIN_CONFIG"' : ''
+  const consume = `"$0" ${samsa} consume orders ${login} -b "$KAFKA_BROKERS"`
   const lines = await project.node(
     samsa,
     'run',
@@ -98,17 +102,21 @@ async function runSetupFile(file: string): Promise<void> {
     consume,
     process.execPath,
   )
-  assert.match(lines.join('\n'), '{"item":"a book"}')
+  assert.match(
+    lines.join('\n'),
+    code.includes('cents') ? '{"id":"o1","cents":1200}' : '{"item":"a book"}',
+  )
 }
 
 /** By the end of a file's name. */
-const runners: Record<string, (file: string) => Promise<unknown>> = {
+const runners: Record<string, (file: string, code: string) => Promise<unknown>> = {
   '.test.mjs': (file) => project.node('--test', file),
   '.mocha.mjs': (file) => project.npx('mocha', '--timeout', '30000', file),
   '.test.js': (file) => project.npx('jest', '--runTestsByPath', file),
   '.spec.ts': (file) => onNode24(vitest, 'run', file),
   '.e2e-spec.ts': (file) => project.npx('vitest', 'run', '--config', 'vitest.config.e2e.mts', file),
   '.setup.mjs': runGlobalSetup,
+  '.mjs': (file) => project.node(file),
   '.yaml': runSetupFile,
 }
 
@@ -117,7 +125,7 @@ async function runExample({ name, code }: Example): Promise<void> {
   const [, runner] = Object.entries(runners).find(([end]) => name.endsWith(end)) ?? []
   assert.ok(runner, `nothing runs ${name}`)
   project.write(name, code)
-  await runner(name)
+  await runner(name, code)
 }
 
 const missing = Object.values(releases).filter((commit) => !git('rev-parse', `${commit}^{commit}`))
