@@ -87,7 +87,7 @@ export function createFollowed(ports: FollowedPorts, session: SessionPartitions)
   }
 }
 
-/** Removes failed partitions from the session for a while, because the leader answers errors at once. */
+/** Removes failed partitions from the session for a while, because the leader answers most errors at once. */
 function createRetries({ clock, settings }: FollowedPorts, session: SessionPartitions) {
   /**
    * Partitions that failed, by the length of their pause. They share its timer, since each timer

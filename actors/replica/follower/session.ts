@@ -82,11 +82,14 @@ export function createSessionHandler(
 
   /**
    * Only a fetch that can be overtaken may wait at the leader. That needs a session. And if records are
-   * likely to come, an overtaking fetch would ask for the same ones again.
+   * likely to come, an overtaking fetch would ask for the same ones again. A fetch that names a new
+   * partition never waits: if the leader does not know it yet, its error would come after the wait.
    */
   function mayWait(): boolean {
-    if (!session.isOpen) return hasNoSlot
-    for (const state of partitions.named(false)) if (mayLag(state)) return false
+    if (!session.isOpen && !hasNoSlot) return false
+    for (const state of partitions.named(false)) {
+      if (session.isOpen ? mayLag(state) : state.sentOffset < 0) return false
+    }
     return true
   }
 

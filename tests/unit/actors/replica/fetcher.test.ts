@@ -360,6 +360,28 @@ test('without a session, a partition that got records is named after those that 
   assert.equal(named, ['busy,starved', 'starved,busy'])
 })
 
+for (const [how, sessionId] of Object.entries({ with: 7, without: 0 })) {
+  test(`${how} a session, a fetch does not wait for a topic that the leader may not know yet`, async () => {
+    const [known, created] = [replicaOf('known'), replicaOf('created')]
+    const { clock, fetcher, sent, settled, verdict } = fetcherOf(known, created)
+    const respond = async (highWatermarks: Record<string, number>) => {
+      sent.at(-1)!.answer(answerOf(highWatermarks, { sessionId }))
+      await settled()
+    }
+    verdict.of = (replica) => (replica === created ? 'retry' : 'nothingNew')
+    fetcher.add(known)
+    await settled()
+    await respond({ known: 0 })
+    fetcher.add(created)
+    await respond({})
+    await respond({ created: 0 })
+    await clock.advance(20)
+    if (sessionId === 0) await respond({})
+    const waits = sent.map(({ request }) => request.maxWaitMs)
+    assert.equal(waits, [0, 500, 0, 500, 0])
+  })
+}
+
 test('S12: the memory of an answer is reused only after its last partition was taken', async () => {
   const replicas = Array.from({ length: 100 }, (_, at) => replicaOf(`closed-${at}`, false))
   const { clock, fetcher, sent, settled, verdict } = fetcherOf(...replicas)
