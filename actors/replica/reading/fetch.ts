@@ -8,7 +8,8 @@
  *         answered in the same turn of the event loop in which the data becomes available,
  *         unless it has many partitions (`gathering.ts`).
  *         Records that the replication throttle holds back do not count as available, so their
- *         follower waits for its whole wait time.
+ *         follower waits for its whole wait time. An error ends the wait, unless the partition was
+ *         unknown or forbidden when the fetch arrived.
  */
 
 import { type FetchWaitEvent, fetchWait } from '../../../machines/fetch-wait.ts'
@@ -90,12 +91,14 @@ export function serveFetch(ports: Ports, options: FetchOptions): Fetched | Promi
   const { session, isFull } = ports.sessions.of(options)
   // A client that fetches again no longer waits for its previous fetch.
   session.parked?.giveUp()
-  if (options.checkTopic !== undefined) noteForbidden(session, options.checkTopic)
   const errors = noteProgress(ports, session, [...session.dirty])
-  const fetch = { session, options, isFull, errors, isEnough: countAvailable(ports, options) }
+  if (options.checkTopic !== undefined) noteForbidden(session, options.checkTopic, errors)
+  const rejected = options.maxWaitMs > 0 ? noteRejected(ports, session, errors) : 0
+  const isEnough = countAvailable(ports, options, errors)
+  const fetch = { session, options, isFull, errors, rejected, isEnough }
   const isReading = awaitsDisk(ports, fetch, session.dirty)
   const waitMs = waitMsOf(session, options.maxWaitMs)
-  const mayWait = waitMs > 0 && session.size > 0 && errors.size === 0
+  const mayWait = waitMs > 0 && session.size > rejected && errors.size === rejected
   const isReady = !isReading && (!mayWait || fetch.isEnough(session.dirty))
   const gathers =
     isReady &&
@@ -112,6 +115,8 @@ type OpenFetch = {
   options: FetchOptions
   isFull: boolean
   errors: Map<FetchEntry, ErrorName>
+  /** So many of the errors do not end the wait. */
+  rejected: number
   isEnough(changed: Iterable<FetchEntry>): boolean
 }
 
@@ -133,11 +138,11 @@ type WaitEvent = FetchWaitEvent['type']
 const waitTable = plainTableOf(fetchWait)
 
 const amountOf = (
-  { errors, isEnough }: OpenFetch,
+  { errors, rejected, isEnough }: OpenFetch,
   { state }: ParkedFetch,
   changed: Iterable<FetchEntry>,
 ): WaitEvent =>
-  state === 'overdue' || errors.size > 0 || isEnough(changed) ? 'enough' : 'tooLittle'
+  state === 'overdue' || errors.size > rejected || isEnough(changed) ? 'enough' : 'tooLittle'
 
 /** Hosts the chart of a waiting fetch. Findings cost time, so a state gets only those that it needs. */
 function park(ports: Ports, fetch: OpenFetch, waitMs: number, first: WaitEvent): Promise<Fetched> {
@@ -272,6 +277,31 @@ function noteProgress(ports: Ports, session: FetchSession, named: FetchEntry[]) 
   return errors
 }
 
+const isRejection = (error: ErrorName | undefined): boolean =>
+  error === 'UNKNOWN_TOPIC_ID' ||
+  error === 'UNKNOWN_TOPIC_OR_PARTITION' ||
+  error === 'TOPIC_AUTHORIZATION_FAILED'
+
+/**
+ * Notes the errors of unknown partitions. As in Kafka, these and the forbidden ones do not end the
+ * wait for the others, because clients keep asking for them and pause only if all partitions fail.
+ *
+ * @returns the number of unknown and forbidden partitions
+ */
+function noteRejected(ports: Ports, { dirty }: FetchSession, errors: OpenFetch['errors']): number {
+  let count = 0
+  for (const entry of dirty) {
+    if (!isRejection(errors.get(entry))) {
+      if (replicaOf(ports, entry) !== undefined) continue
+      const error = errorOfMissing(entry, ports.image())
+      if (!isRejection(error)) continue
+      errors.set(entry, error)
+    }
+    count++
+  }
+  return count
+}
+
 /** @returns how many bytes of the entry can be sent; Infinity if the answer must not wait */
 function available(
   ports: Ports,
@@ -293,11 +323,12 @@ function available(
  * Keeps a sum of the available bytes. Otherwise each append would have to look at all partitions
  * of a waiting fetch, instead of the one that has grown.
  */
-function countAvailable(ports: Ports, options: FetchOptions) {
+function countAvailable(ports: Ports, options: FetchOptions, errors: OpenFetch['errors']) {
   const counted = new Map<FetchEntry, number>()
   let bytes = 0
   return (changed: Iterable<FetchEntry>): boolean => {
     for (const entry of changed) {
+      if (errors.size > 0 && isRejection(errors.get(entry))) continue
       const ofOthers = bytes - (counted.get(entry) ?? 0)
       // Keep the sum finite, since Infinity minus Infinity is NaN.
       const now = Math.min(
@@ -375,11 +406,19 @@ const sendableBytes = (
   isHeldBack(throttle, entry, replica) ? 0 : readableBytes(log, entry, upTo, minBytes, isFirst)
 
 /** A client that has lost a right gets the error for idle partitions of its session, too. */
-function noteForbidden({ entries, dirty }: FetchSession, checkTopic: TopicCheck): void {
+function noteForbidden(
+  { entries, dirty }: FetchSession,
+  checkTopic: TopicCheck,
+  errors: OpenFetch['errors'],
+): void {
   for (const partitions of entries.values()) {
     const [first] = partitions.values()
-    if (first === undefined || checkTopic(first, 'first') === 'NONE') continue
-    for (const entry of partitions.values()) dirty.add(entry)
+    const error = first === undefined ? 'NONE' : checkTopic(first, 'first')
+    if (error === 'NONE') continue
+    for (const entry of partitions.values()) {
+      dirty.add(entry)
+      errors.set(entry, error)
+    }
   }
 }
 
