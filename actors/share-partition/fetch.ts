@@ -23,7 +23,8 @@ export type ShareFetchOptions = Omit<AcquireRequest, 'memberId'> & {
 }
 
 export type Fetched = PartitionId & { failure: Failure | undefined; delivery: Delivery | undefined }
-type Delivered = ReadonlyMap<SessionEntry, Delivery>
+/** A partition without a delivery could not be read. As in Kafka, that ends the wait, too. */
+type Delivered = ReadonlyMap<SessionEntry, Delivery | undefined>
 
 /** A fetch whose time is up waits this much longer for records that are being read from the disk. */
 const DISK_WAIT_MS = 500
@@ -63,9 +64,9 @@ export function createShareFetch(ports: SharePorts, partitions: SharePartitions)
       const retry = (entry: SessionEntry): Fetched[] | undefined => {
         const { share } = entry
         if (share === undefined || !hasEnded(share)) return attempt(session, options)
-        // After a failed load, keep waiting. Otherwise the client would ask again without a pause.
+        // As in Kafka, the loss of a partition does not end the wait.
         if (share.actor.getSnapshot().hasTag('failed')) entry.failure = share.failure
-        else if (!connect(entry, options.client)) return atOnce()
+        else connect(entry, options.client)
         return undefined
       }
       const awaitDisk = (): undefined => {
@@ -98,7 +99,7 @@ function acquire(session: ShareSession, options: ShareFetchOptions): Delivered {
   const bytesLeft = Math.min(maxBytes, client.bytesLeft?.() ?? maxBytes)
   const budget: Budget = { bytesLeft, isEmpty: true, room: client.room }
   const request: AcquireRequest = { memberId: session.memberId, maxRecords, batchSize, isExact }
-  const delivered = new Map<SessionEntry, Delivery>()
+  const delivered = new Map<SessionEntry, Delivery | undefined>()
   for (const entry of session.entries.values()) {
     if (request.maxRecords <= 0) break
     if (entry.share === undefined || entry.failure !== undefined) continue
@@ -110,6 +111,7 @@ function acquire(session: ShareSession, options: ShareFetchOptions): Delivered {
       for (const range of delivery.acquiredRecords) request.maxRecords -= sizeOf(range)
     } catch (error) {
       entry.failure = failureOf(error)
+      delivered.set(entry, undefined)
     }
   }
   for (const entry of delivered.keys()) moveToEnd(entry)

@@ -15,7 +15,7 @@ import { UpdateFeatures } from '../../../../transport/schemas/57-update-features
 import { DeleteShareGroupState } from '../../../../transport/schemas/86-delete-share-group-state.ts'
 import { AlterShareGroupOffsets } from '../../../../transport/schemas/91-alter-share-group-offsets.ts'
 import { untilDone } from '../../../real/differential/scenario.ts'
-import { HANG_MS, NEVER_MS } from '../../../support/hang.ts'
+import { eventually, HANG_MS, NEVER_MS } from '../../../support/hang.ts'
 import { kafkaOf } from '../../testkit/support.ts'
 import { exactly, range } from './member.ts'
 import { type Queue, withQueue } from './queue.ts'
@@ -223,16 +223,19 @@ test('the next leader knows the acknowledgements, and frees the locks', () =>
     assert.is(await member('a', leader).take(), '0-0#1 2-2#2 4-6#1')
   }))
 
-test('a waiting fetch learns the new leader, which keeps the start offset of `latest`', () =>
+test('a fetch learns the new leader, which keeps the start offset of `latest`', () =>
   withQueue({ ...three, group: latest }, async ({ add, member, cluster }) => {
     const a = member('a')
     await add(5)
     let first = ''
     while (first === '') first = (await a.peek()) || (await add(1).then(() => a.peek()))
     assert.ok(Number.parseInt(first, 10) >= 5, first)
-    const waiting = a.fetch({ maxWaitMs: NEVER_MS })
     await cluster.moveLeader('jobs', 0, 2)
-    const { responses, nodeEndpoints } = await waiting
+    const { responses, nodeEndpoints } = await eventually(
+      'the former leader rejects the fetch',
+      () => a.fetch({ maxWaitMs: 50 }),
+      ({ responses }) => responses.length > 0,
+    )
     assert.is(responses[0]?.partitions[0]?.currentLeader.leaderId, 2)
     assert.is(nodeEndpoints[0]?.nodeId, 2)
     assert.is(await a.acknowledge([range(5, 5, ACCEPT)]), 'NOT_LEADER_OR_FOLLOWER')
@@ -284,15 +287,14 @@ test('a lock of a deleted group does not change the offsets of a new group of it
     assert.is(await member('new').take(), '1-4#1')
   }))
 
-test('a waiting fetch ends when its topic is deleted', () =>
+test('a fetch of only a deleted topic does not wait', () =>
   withQueue({}, async ({ add, member, cluster }) => {
     const a = member('a')
     await add(1)
     await a.take()
-    const waiting = a.take({ maxWaitMs: NEVER_MS })
-    await fetchesArrived({ cluster }, 2)
     await cluster.deleteTopic('jobs')
-    assert.is(await waiting, 'UNKNOWN_TOPIC_ID')
+    await untilDone(async () => assert.is(await a.peek(), 'UNKNOWN_TOPIC_ID'))
+    assert.is(await a.take({ maxWaitMs: NEVER_MS }), 'UNKNOWN_TOPIC_ID')
     assert.is(await a.acknowledge([range(0, 0, ACCEPT)]), 'UNKNOWN_TOPIC_ID')
   }))
 

@@ -1,0 +1,38 @@
+/** When a share fetch waits, and which sessions a write looks at. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { wakeAllFetches } from '../../../../actors/replica/state/wake-fetches.ts'
+import { refuse } from '../../../../transport/protocol/errors.ts'
+import { soFar } from '../replica/orders.ts'
+import { leader } from './leader.ts'
+
+async function loadedLeader() {
+  const at = leader({}, ({ answer }) => answer({ stateEpoch: 1, startOffset: 0, stateBatches: [] }))
+  const session = at.open('a')
+  await at.fetch(session)
+  await at.clock.advance(1)
+  return { ...at, session }
+}
+
+test('a fetch that loses its partition waits to its end, and the next one does not wait', async () => {
+  const { clock, fetch, replica, session } = await loadedLeader()
+  const waiting = fetch(session, { maxWaitMs: 500 })
+  replica.role = 'follower'
+  wakeAllFetches(replica)
+  await clock.advance(499)
+  assert.is(await soFar(waiting), undefined)
+  await clock.advance(1)
+  assert.is((await waiting)?.failure?.code, 'NOT_LEADER_OR_FOLLOWER')
+  assert.is((await fetch(session, { maxWaitMs: 500 }))?.failure?.code, 'NOT_LEADER_OR_FOLLOWER')
+})
+
+test('a fetch does not wait after a failed read', async () => {
+  const { append, clock, fetch, replica, session } = await loadedLeader()
+  append(1)
+  replica.log!.read = () => refuse('CORRUPT_MESSAGE', 'the batch is damaged')
+  const fetching = fetch(session, { maxWaitMs: 500 })
+  await clock.advance(1)
+  assert.is((await soFar(fetching))?.failure?.code, 'CORRUPT_MESSAGE')
+})
+
+test.run()
