@@ -55,6 +55,11 @@ export const deliberate: Deliberate[] = [
     'Samsa repeats the assignment to a member that missed it; in Kafka its tasks wait for the next rebalance',
   ),
   of(
+    /^Fetch: waits and deletions$/,
+    /in a session : "UNKNOWN_TOPIC_OR_PARTITION" \| "UNKNOWN_TOPIC_ID"$/,
+    'a session of Kafka remembers the name of a deleted topic; both errors make clients refresh their metadata',
+  ),
+  of(
     /^Fetch$/,
     /#16 .*bytes: 120 \| 118/,
     'Kafka may return an incomplete last batch, which no client can use; Samsa returns whole batches',

@@ -15,6 +15,7 @@ import { telemetryScenarios } from './telemetry.ts'
 import { topicScenarios } from './topics.ts'
 import { transactionScenarios } from './transactions.ts'
 import { unusedScenarios } from './unused.ts'
+import { waitScenarios } from './waits.ts'
 
 export const scenarios: Scenario[] = [
   ...nodeScenarios,
@@ -31,4 +32,5 @@ export const scenarios: Scenario[] = [
   ...streamsScenarios,
   ...unusedScenarios,
   ...telemetryScenarios,
+  ...waitScenarios,
 ]

@@ -22,7 +22,12 @@ const notFetching = { maxWaitMs: 0, minBytes: 0, maxBytes: 0, maxRecords: 0 }
 type Queue = { sizes: number[]; configs?: Record<string, string> }
 
 /** A group and a topic of one name. The topic has batches of these sizes. */
-async function queue(peer: Peer, version: number, name: string, { sizes, configs = {} }: Queue) {
+export async function queue(
+  peer: Peer,
+  version: number,
+  name: string,
+  { sizes, configs = {} }: Queue,
+) {
   const all = Object.entries({ 'share.auto.offset.reset': 'earliest', ...configs })
   const resource = { resourceType: 32, resourceName: name }
   await peer.quietly(IncrementalAlterConfigs, 1, {
