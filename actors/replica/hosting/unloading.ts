@@ -99,7 +99,7 @@ function isIdle(replica: Replica, image: MetadataImage): boolean {
     context.partitionEpoch === state?.partitionEpoch &&
     context.proposedIsr === context.isr &&
     replica.replicaFetches.size +
-      replica.consumerFetches.size +
+      replica.consumerFetches.length +
       (replica.sharePartitions?.size ?? 0) ===
       0
   )

@@ -48,14 +48,17 @@ export function createFetchSessions(ports: Ports) {
 
   function begin(request: SessionRequest, wantsSession: boolean, nowMs: number): FetchSession {
     const session = cache.open(request, wantsSession, nowMs)
-    if (session.replicaId >= 0) reporters.set(session.replicaId, session)
+    if (session.replicaId >= 0) noteReporter(session)
     for (const requested of request.partitions) updatePartition(session, requested)
     return session
   }
 
-  /** Another session of the same follower has reported its progress since. */
-  const hasReportedElsewhere = (session: FetchSession): boolean =>
-    session.replicaId >= 0 && reporters.get(session.replicaId) !== session
+  function noteReporter(session: FetchSession): void {
+    const former = reporters.get(session.replicaId)
+    if (former !== undefined) former.isOvertaken = true
+    session.isOvertaken = false
+    reporters.set(session.replicaId, session)
+  }
 
   function resume(request: SessionRequest, nowMs: number): FetchSession {
     const session = cache.get(request.sessionId)
@@ -67,7 +70,7 @@ export function createFetchSessions(ports: Ports) {
       // The broker has registered again, or a late copy of a full fetch has reported outdated progress.
       // So count all positions in this session again, including those of idle partitions (N1).
       session.replicaEpoch = request.replicaEpoch
-      if (isOvertaken) reporters.set(session.replicaId, session)
+      if (isOvertaken) noteReporter(session)
       for (const partitions of session.entries.values()) {
         for (const entry of partitions.values()) session.dirty.add(entry)
       }
@@ -98,13 +101,14 @@ export function createFetchSessions(ports: Ports) {
     },
     /**
      * Closes a session for a single request, and a cached session without partitions after an
-     * incremental fetch.
+     * incremental fetch. A consumer's new session stops watching, since many are never used again.
      *
      * @returns the session id for the answer
      */
     release(session: FetchSession, isFull: boolean): number {
       const isUnused = session.size === 0 && !isFull
       if (session.id === 0 || isUnused) cache.close(session)
+      else if (isFull && session.replicaId < 0) stopWatching(session)
       return isUnused ? 0 : session.id
     },
     /**
@@ -119,8 +123,8 @@ export function createFetchSessions(ports: Ports) {
         cache.close(session)
         return 0
       }
-      session.dirty.clear()
-      for (const entry of read) session.dirty.add(Object.assign(entry, nothingSent))
+      for (const entry of read) Object.assign(entry, nothingSent)
+      session.dirty = new Set([...read, ...session.dirty])
       return session.id
     },
     closeAll(): void {
@@ -153,9 +157,8 @@ function createSessionCache({ random, config }: Ports) {
   }
 
   /**
-   * Closes sessions that have been idle for long, even if there is room, because each append to a
-   * partition looks at all sessions that watch it. If the cache is still full, a follower replaces
-   * a consumer.
+   * Closes sessions that have been idle for long, even if there is room, to free their memory. If the
+   * cache is still full, a follower replaces a consumer.
    */
   function makeRoom(isFollower: boolean, nowMs: number): boolean {
     for (const session of cache.values()) {
@@ -199,6 +202,7 @@ const newSession = (id: number, request: SessionRequest, nowMs: number): FetchSe
   replicaEpoch: request.replicaEpoch,
   reads: request.reads,
   usesTopicIds: request.usesTopicIds,
+  isOvertaken: false,
   entries: new Map(),
   dirty: new Set(),
   parked: undefined,
@@ -226,6 +230,18 @@ function checkIncremental(request: SessionRequest, session?: FetchSession): asse
   }
 }
 
+const hasReportedElsewhere = (session: FetchSession): boolean => session.isOvertaken
+
+/** The next fetch of the session looks at all its partitions, so none has to report a change. */
+function stopWatching({ entries, dirty }: FetchSession): void {
+  for (const partitions of entries.values()) {
+    for (const entry of partitions.values()) {
+      dirty.add(entry)
+      unwatch(entry)
+    }
+  }
+}
+
 const secondOf = (ms: number): number => Math.floor(ms / 1000)
 
 const nothingSent = { sentHighWatermark: -2, sentLogStartOffset: -2 }
@@ -241,7 +257,15 @@ function updatePartition(session: FetchSession, requested: FetchPartition): void
   if (entry === undefined) {
     // `...requested` must be last. Otherwise Node 20 gives each entry a hidden class of its own,
     // which is slow to read.
-    entry = { session, at: undefined, sentHighWatermark: -2, sentLogStartOffset: -2, ...requested }
+    entry = {
+      session,
+      at: undefined,
+      isWatching: false,
+      watchIndex: 0,
+      sentHighWatermark: -2,
+      sentLogStartOffset: -2,
+      ...requested,
+    }
     partitions.set(requested.partition, entry)
     session.size++
   } else {
@@ -271,6 +295,6 @@ function forget(session: FetchSession, topicId: string, topic: string, partition
 }
 
 function detach(entry: FetchEntry): void {
-  if (entry.at !== undefined) unwatch(entry.at, entry)
+  unwatch(entry)
   entry.at = undefined
 }

@@ -239,10 +239,11 @@ function logToRead(ports: Ports, entry: FetchEntry, options: FetchOptions) {
 
 /** Finds the partition of an entry, and subscribes the entry to its changes. */
 function replicaOf({ find }: Ports, entry: FetchEntry): Replica | undefined {
-  if (entry.at !== undefined && !entry.at.removed) return entry.at
-  if (entry.at !== undefined) unwatch(entry.at, entry)
-  entry.at = find(entry)
-  if (entry.at !== undefined) watch(entry.at, entry)
+  if (entry.at?.removed !== false) {
+    unwatch(entry)
+    entry.at = find(entry)
+  }
+  if (entry.at !== undefined && !entry.isWatching) watch(entry.at, entry)
   return entry.at
 }
 

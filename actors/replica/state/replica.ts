@@ -45,8 +45,12 @@ export type FetchPartition = {
 
 export type FetchEntry = FetchPartition & {
   readonly session: FetchSession
-  /** The partition whose changes the entry is subscribed to. */
+  /** Its partition, if this broker hosts it. */
   at: Replica | undefined
+  /** Whether changes of the partition reach the entry. If not, it is in the `dirty` set of its session. */
+  isWatching: boolean
+  /** The position of a consumer's entry in `consumerFetches`, while it watches. */
+  watchIndex: number
   /** The values in the last answer, which need not be repeated. */
   sentHighWatermark: number
   sentLogStartOffset: number
@@ -88,6 +92,8 @@ export type FetchSession = {
   replicaEpoch: number
   reads: ReaderKind
   readonly usesTopicIds: boolean
+  /** Another session of the same follower has reported its progress since this one did. */
+  isOvertaken: boolean
   isPrefetching?: boolean
   readonly entries: Map<string, Map<number, FetchEntry>>
   /** Entries whose partitions may have changed, the longest waiting first. */
@@ -136,9 +142,13 @@ export type Replica = TopicPartition & {
   commitWaiters: CommitWaiter[]
   /** Called whenever a replica reports its log start. */
   startWaiters: ReadonlySet<() => void>
-  /** Fetches that wait for an append, and fetches that wait for the high watermark. */
+  /** The entries of followers, which watch for an append. */
   replicaFetches: Set<FetchEntry>
-  consumerFetches: Set<FetchEntry>
+  /**
+   * The entries of consumers, which watch the high watermark. They may leave and return with each
+   * fetch, which would make a Set allocate.
+   */
+  consumerFetches: FetchEntry[]
   /** The share groups that read here. They are woken by the same changes as consumers. */
   sharePartitions: Set<{ wake(): void }> | undefined
   /** A request has needed the replica lately, so it stays loaded even if it is unused. */
@@ -148,6 +158,7 @@ export type Replica = TopicPartition & {
 }
 
 const noFetches: Set<FetchEntry> = Object.freeze(new Set<FetchEntry>()) as Set<FetchEntry>
+const noConsumers: FetchEntry[] = Object.freeze([]) as unknown as FetchEntry[]
 const noStartWaiters: ReadonlySet<() => void> = new Set()
 const noWaiters: CommitWaiter[] = Object.freeze([]) as unknown as CommitWaiter[]
 
@@ -192,7 +203,7 @@ export function newReplica(
     commitWaiters: noWaiters,
     startWaiters: noStartWaiters,
     replicaFetches: noFetches,
-    consumerFetches: noFetches,
+    consumerFetches: noConsumers,
     sharePartitions: undefined,
     wasNeeded: false,
     removed: false,
@@ -221,14 +232,29 @@ export const countedEnd = (log: Log): number =>
   countsSynced(log) ? Math.min(log.recoveryPoint(), log.endOffset()) : log.endOffset()
 
 export function watch(replica: Replica, entry: FetchEntry): void {
-  const kind = entry.session.replicaId >= 0 ? 'replicaFetches' : 'consumerFetches'
-  if (replica[kind] === noFetches) replica[kind] = new Set()
-  replica[kind].add(entry)
+  entry.isWatching = true
+  if (entry.session.replicaId >= 0) {
+    if (replica.replicaFetches === noFetches) replica.replicaFetches = new Set()
+    replica.replicaFetches.add(entry)
+  } else {
+    if (replica.consumerFetches === noConsumers) replica.consumerFetches = []
+    entry.watchIndex = replica.consumerFetches.push(entry) - 1
+  }
 }
 
-export function unwatch(replica: Replica, entry: FetchEntry): void {
-  const kind = entry.session.replicaId >= 0 ? 'replicaFetches' : 'consumerFetches'
-  if (replica[kind].delete(entry) && replica[kind].size === 0) replica[kind] = noFetches
+export function unwatch(entry: FetchEntry): void {
+  const { at: replica, isWatching, session, watchIndex } = entry
+  if (replica === undefined || !isWatching) return
+  entry.isWatching = false
+  if (session.replicaId >= 0) {
+    replica.replicaFetches.delete(entry)
+    if (replica.replicaFetches.size === 0) replica.replicaFetches = noFetches
+    return
+  }
+  const last = replica.consumerFetches.pop()
+  if (last === undefined || last === entry) return
+  replica.consumerFetches[watchIndex] = last
+  last.watchIndex = watchIndex
 }
 
 export function waitForCommit(replica: Replica, waiter: CommitWaiter): void {

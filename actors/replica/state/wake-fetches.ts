@@ -1,5 +1,10 @@
-/** Wakes the fetches that wait for a change of a partition. They are answered in the same turn. */
-import type { FetchEntry, FetchSession, Replica } from './replica.ts'
+/**
+ * Wakes the fetches that wait for a change of a partition. They are answered in the same turn.
+ *
+ * A session without a waiting fetch needs to hear of one change only. Its entry then stops watching
+ * until the next fetch, so sessions that nobody uses cost later writes nothing (W12).
+ */
+import { type FetchEntry, type FetchSession, type Replica, unwatch } from './replica.ts'
 
 /** Wakes followers after these logs have grown. One answer carries as many logs as possible. */
 export function wakeFollowerFetches(grown: readonly Replica[]): void {
@@ -7,7 +12,7 @@ export function wakeFollowerFetches(grown: readonly Replica[]): void {
   for (const { replicaFetches } of grown) {
     for (const entry of replicaFetches) {
       if (entry.session.parked?.passDirectly(entry, grown.length)) continue
-      entry.session.dirty.add(entry)
+      markChanged(entry)
       if (entry.session.parked === undefined) continue
       sessions ??= new Set()
       sessions.add(entry.session)
@@ -21,16 +26,16 @@ export function wakeFollowerFetches(grown: readonly Replica[]): void {
  * at once if consumers read from them.
  */
 export function wakeConsumerFetches(replica: Replica): void {
-  if (replica.isReadAtFollowers) wakeFetches(replica.replicaFetches)
-  for (const entry of replica.replicaFetches) entry.session.dirty.add(entry)
-  wakeFetches(replica.consumerFetches)
+  if (replica.isReadAtFollowers) wakeFetches([...replica.replicaFetches])
+  for (const entry of replica.replicaFetches) markChanged(entry)
+  if (replica.consumerFetches.length > 0) wakeFetches([...replica.consumerFetches])
   wakeShareGroups(replica)
 }
 
 /** Called after a change of role, epoch or log start. */
 export function wakeAllFetches(replica: Replica): void {
-  wakeFetches(replica.replicaFetches, true)
-  wakeFetches(replica.consumerFetches, true)
+  wakeFetches([...replica.replicaFetches], true)
+  wakeFetches([...replica.consumerFetches], true)
   wakeShareGroups(replica)
 }
 
@@ -41,13 +46,22 @@ export function wakeAllFetches(replica: Replica): void {
 export function beginReadingAtFollowers(replica: Replica): void {
   if (replica.isReadAtFollowers) return
   replica.isReadAtFollowers = true
-  wakeFetches(replica.replicaFetches)
+  wakeFetches([...replica.replicaFetches])
 }
 
-function wakeFetches(entries: Set<FetchEntry>, isUrgent = false): void {
-  if (entries.size === 0) return
-  for (const entry of entries) entry.session.dirty.add(entry)
-  for (const entry of [...entries]) entry.session.parked?.look([entry], isUrgent)
+/** A follower's current session always watches, because that tells the leader what the follower fetches. */
+const mayStopWatching = ({ parked, replicaId, isOvertaken }: FetchSession): boolean =>
+  parked === undefined && (replicaId < 0 || isOvertaken)
+
+function markChanged(entry: FetchEntry): void {
+  entry.session.dirty.add(entry)
+  if (mayStopWatching(entry.session)) unwatch(entry)
+}
+
+/** @param entries a copy, since entries leave the partition's list meanwhile */
+function wakeFetches(entries: readonly FetchEntry[], isUrgent = false): void {
+  for (const entry of entries) markChanged(entry)
+  for (const entry of entries) entry.session.parked?.look([entry], isUrgent)
 }
 
 function wakeShareGroups({ sharePartitions }: Replica): void {

@@ -14,6 +14,7 @@ import { diskMutants } from './disks.ts'
 import { edgeMutants } from './edges.ts'
 import { groupMutants } from './groups.ts'
 import { hangingSyncMutants } from './hanging-syncs.ts'
+import { idleSessionMutants } from './idle-sessions.ts'
 import { logMoveMutants } from './log-moves.ts'
 import { loginMutants } from './logins.ts'
 import { migrationMutants } from './migration.ts'
@@ -45,6 +46,7 @@ const bugs: readonly Mutant[] = [
   ...tcpMutants,
   ...versionMutants,
   ...directFetchMutants,
+  ...idleSessionMutants,
   ...namedMutants,
   ...controllerMutants,
   ...groupMutants,

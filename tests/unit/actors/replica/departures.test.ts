@@ -52,11 +52,10 @@ test('a waiting Fetch, with or without a session, leaves no watcher', async () =
     fetchFrom(rig, 1, 'orders', 0, options).catch(() => {})
   }
   assert.is(rig.clock.pendingTimers(), timers + 2)
-  assert.is(rowOf(rig).consumerFetches.size, 2)
+  assert.is(rowOf(rig).consumerFetches.length, 2)
   departure.over()
   assert.is(rig.clock.pendingTimers(), timers)
-  assert.is(rowOf(rig).consumerFetches.size, 1, 'a session may be gone on with')
-  assert.is([...rowOf(rig).consumerFetches][0]!.session.parked, undefined)
+  assert.is(rowOf(rig).consumerFetches.length, 0)
 })
 
 test('a request from a closed connection does not wait', async () => {

@@ -22,7 +22,7 @@ test('a Fetch waits at most for a limited time, since its reader may be gone', a
   assert.is(await soFar(reading), undefined)
   await rig.clock.advance(20_000)
   assert.is((await fetchedPartition(reading)).errorCode, 0)
-  assert.is(replicaAt(rig, 1).consumerFetches.size, 0)
+  assert.is(replicaAt(rig, 1).consumerFetches.length, 0)
 })
 
 test('a replica that was moved away leaves no data, and returns empty', async () => {
