@@ -66,7 +66,7 @@ export function createShareFetch(ports: SharePorts, partitions: SharePartitions)
         if (share === undefined || !hasEnded(share)) return attempt(session, options)
         // As in Kafka, the loss of a partition does not end the wait.
         if (share.actor.getSnapshot().hasTag('failed')) entry.failure = share.failure
-        else connect(entry, options.client)
+        else if (connect(entry, options.client)) entry.share?.waiting.add(entry)
         return undefined
       }
       const awaitDisk = (): undefined => {
@@ -75,6 +75,7 @@ export function createShareFetch(ports: SharePorts, partitions: SharePartitions)
       }
       const expire = () => settle(() => lastAttempt(session, options) ?? awaitDisk())
       let timer = clock.setTimeout(expire, Math.max(0, options.maxWaitMs))
+      for (const entry of session.entries.values()) entry.share?.waiting.add(entry)
       session.waiting = {
         retry: (entry) => settle(() => retry(entry)),
         giveUp: () => settle(() => []),
@@ -153,8 +154,7 @@ function moveToEnd(entry: SessionEntry): void {
   const key = keyOf(entry)
   session.entries.delete(key)
   session.entries.set(key, entry)
-  share?.entries.delete(entry)
-  share?.entries.add(entry)
+  share?.waiting.delete(entry)
 }
 
 function answerOf({ entries }: ShareSession, delivered: Delivered): Fetched[] {

@@ -99,6 +99,7 @@ function load(
     }),
     settings: settingsReader(ports, groupId),
     entries: new Set(),
+    waiting: new Set(),
     typical: { bytes: 16 * 1024, offsets: 100 },
     wake: deferred(() => review(share), halt),
     leaderEpoch: replica.context.leaderEpoch,
@@ -149,7 +150,10 @@ async function reset(share: SharePartition, stateEpoch: number): Promise<SharePa
 
 /** Does the work that a change of the log, the leadership or the records has made possible. */
 function review(share: SharePartition): void {
-  for (const entry of [...share.entries]) {
+  for (const entry of share.waiting) {
+    if (entry.session.waiting === undefined) share.waiting.delete(entry)
+  }
+  for (const entry of [...share.waiting]) {
     if (entry.session.waiting === undefined) continue
     if (readable(share) === undefined && !hasEnded(share)) break
     entry.session.waiting.retry(entry)
@@ -162,6 +166,7 @@ function review(share: SharePartition): void {
 
 export function detach(entry: SessionEntry): void {
   entry.share?.entries.delete(entry)
+  entry.share?.waiting.delete(entry)
   entry.share?.wake()
   entry.share = undefined
 }

@@ -34,8 +34,13 @@ export type SharePartition = {
   readonly replica: Replica
   readonly actor: ActorRefFrom<typeof sharePartition>
   readonly settings: () => ShareSettings
-  /** The sessions that fetch from here. The one that has waited longest for records comes first. */
+  /** The sessions that fetch from here. */
   readonly entries: Set<SessionEntry>
+  /**
+   * Those whose fetch waits, or has waited since the last change. The one that has waited longest for
+   * records comes first.
+   */
+  readonly waiting: Set<SessionEntry>
   readonly typical: TypicalBatch
   /** The offset of the records that were last brought into the page cache. */
   prefetched?: number | 'running'

@@ -150,7 +150,7 @@ export type Replica = TopicPartition & {
    */
   consumerFetches: FetchEntry[]
   /** The share groups that read here. They are woken by the same changes as consumers. */
-  sharePartitions: Set<{ wake(): void }> | undefined
+  sharePartitions: Set<{ readonly waiting: ReadonlySet<unknown>; wake(): void }> | undefined
   /** A request has needed the replica lately, so it stays loaded even if it is unused. */
   wasNeeded: boolean
   /** The replica has ended: its topic was deleted, or it was moved away or unloaded. */

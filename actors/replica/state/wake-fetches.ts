@@ -29,14 +29,14 @@ export function wakeConsumerFetches(replica: Replica): void {
   if (replica.isReadAtFollowers) wakeFetches([...replica.replicaFetches])
   for (const entry of replica.replicaFetches) markChanged(entry)
   if (replica.consumerFetches.length > 0) wakeFetches([...replica.consumerFetches])
-  wakeShareGroups(replica)
+  wakeShareGroups(replica, 'waiting')
 }
 
 /** Called after a change of role, epoch or log start. */
 export function wakeAllFetches(replica: Replica): void {
   wakeFetches([...replica.replicaFetches], true)
   wakeFetches([...replica.consumerFetches], true)
-  wakeShareGroups(replica)
+  wakeShareGroups(replica, 'all')
 }
 
 /**
@@ -64,6 +64,7 @@ function wakeFetches(entries: readonly FetchEntry[], isUrgent = false): void {
   for (const entry of entries) entry.session.parked?.look([entry], isUrgent)
 }
 
-function wakeShareGroups({ sharePartitions }: Replica): void {
-  if (sharePartitions !== undefined) for (const share of sharePartitions) share.wake()
+function wakeShareGroups({ sharePartitions }: Replica, which: 'all' | 'waiting'): void {
+  if (sharePartitions === undefined) return
+  for (const share of sharePartitions) if (which === 'all' || share.waiting.size > 0) share.wake()
 }

@@ -10,7 +10,10 @@ import { createImage } from '../../../../actors/metadata/create-image.ts'
 import type { MetadataImage } from '../../../../actors/metadata/image.ts'
 import type { Log } from '../../../../actors/ports/partition-log.ts'
 import { newReplica } from '../../../../actors/replica/state/replica.ts'
-import { wakeAllFetches } from '../../../../actors/replica/state/wake-fetches.ts'
+import {
+  wakeAllFetches,
+  wakeConsumerFetches,
+} from '../../../../actors/replica/state/wake-fetches.ts'
 import { ownCaller } from '../../../../actors/requests/node-caller.ts'
 import type { AcknowledgementBatch } from '../../../../actors/share-partition/acknowledge.ts'
 import type { ShareFetchOptions } from '../../../../actors/share-partition/fetch.ts'
@@ -109,7 +112,7 @@ export function leader(configs: Record<string, string>, onAsked = (_: StateReque
       const bytes = batchOf(Array(count).fill('job'), { baseOffset: first })
       content.batches.push({ first, end: first + count, bytes })
       replica.highWatermark = first + count
-      wakeAllFetches(replica)
+      wakeConsumerFetches(replica)
     },
     /** After more than one epoch, another broker may have led meanwhile. */
     raiseEpoch(by: number): void {

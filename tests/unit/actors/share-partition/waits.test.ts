@@ -35,4 +35,34 @@ test('a fetch does not wait after a failed read', async () => {
   assert.is((await soFar(fetching))?.failure?.code, 'CORRUPT_MESSAGE')
 })
 
+test('W12: idle sessions add work to one write, and are woken when they fetch again', async () => {
+  const { append, clock, fetch, open, session } = await loadedLeader()
+  let looks = 0
+  for (let i = 0; i < 50; i++) {
+    const idle = open(`idle-${i}`)
+    void fetch(idle, { maxWaitMs: 10 })
+    await clock.advance(10)
+    Object.defineProperty(idle, 'waiting', { get: () => void looks++ })
+  }
+  async function looksOfWrite(): Promise<number> {
+    const waiting = fetch(session, { maxWaitMs: 500 })
+    looks = 0
+    append(1)
+    await clock.advance(1)
+    assert.ok((await soFar(waiting))?.delivery)
+    return looks
+  }
+  await looksOfWrite()
+  assert.is(await looksOfWrite(), 0)
+})
+
+test('W12: a write does not wake a group without a waiting fetch', async () => {
+  const { append, clock, replica } = await loadedLeader()
+  let wakes = 0
+  for (const share of replica.sharePartitions!) share.wake = () => void wakes++
+  append(1)
+  await clock.advance(1)
+  assert.is(wakes, 0)
+})
+
 test.run()
