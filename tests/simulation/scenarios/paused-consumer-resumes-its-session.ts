@@ -21,7 +21,7 @@ async function read(harness: Harness): Promise<void> {
   async function fetch(maxWaitMs: number, fetchOffset?: number) {
     const partitions = [{ partition: 0, fetchOffset, partitionMaxBytes: 1e6 }]
     const topics = fetchOffset === undefined ? [] : [{ topic, partitions }]
-    const sparse = { ...session, topics, maxWaitMs, minBytes: 1 }
+    const sparse = { ...session, topics, maxWaitMs, minBytes: 1, maxBytes: 1e6 }
     const request = completed(Fetch.request.struct, sparse) as Request<typeof Fetch>
     const { sessionId, responses } = await reader.request(address, Fetch, 12, request, 2 * WAIT_MS)
     session = { sessionId, sessionEpoch: session.sessionEpoch + 1 }
