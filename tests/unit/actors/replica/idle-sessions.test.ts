@@ -10,7 +10,7 @@ import { batchOf, type Rig, startBrokers } from './rig.ts'
 
 const test = suite('idle sessions')
 
-async function started(ids = [1]): Promise<Rig> {
+async function started(ids = [1]) {
   const rig = await startBrokers(ids)
   rig.createTopic('orders')
   await rig.clock.advance(600)
