@@ -22,6 +22,8 @@ type Outcome = { rangesRead?: number; error?: { message: string } }
 
 type Call = {
   job: Job
+  /** How many checks have found it waiting. */
+  checks: number
   inPool(): Promise<void>
   resolve(rangesRead?: number): void
   reject(why: unknown): void
@@ -30,8 +32,13 @@ type Thread = { worker: Worker; call?: Call | undefined; timer?: Timer }
 
 /** A larger `UV_THREADPOOL_SIZE` proves nothing, because it has no effect if a program sets it late. */
 const POOL_THREADS = 4
-/** A call waits between one and two of these intervals before a worker starts. */
 const CHECK_MS = 25
+/**
+ * A worker starts after a call has waited for this many checks. One check would not do, since after a long
+ * turn it comes before the results of finished calls. Large syncs take long on a healthy disk, too, so they
+ * get further workers only slowly.
+ */
+const CHECKS = { urgent: 2, patient: 40 }
 /** A worker also starts after this many short waits. Otherwise the pool would limit frequent syncs. */
 const WAITS_PER_WORKER = 100
 /** A worker takes about 10 MB. Reads may exceed this limit, because each node has only a few. */
@@ -89,7 +96,7 @@ const mayBegin = ({ job }: Call) => isRead(job) || inPool + inWorkers < CALLS_MA
  */
 export function inBackground(job: Job, inPool: Call['inPool']): Promise<number | undefined> {
   return new Promise((resolve, reject) => {
-    waiting.push({ job, inPool, resolve, reject })
+    waiting.push({ job, checks: 0, inPool, resolve, reject })
     beginCalls()
     if (check !== undefined && ++waits % WAITS_PER_WORKER === 0) startWorker()
   })
@@ -125,12 +132,14 @@ function beginCalls(): void {
   check = undefined
 }
 
-/** It takes two checks, since after a long turn the first comes before the results of finished calls. */
-function watch(earlier?: Call): void {
+function watch(): void {
   check ??= systemClock.setTimeout(() => {
     check = undefined
-    if (earlier !== undefined && waiting.includes(earlier)) startWorker()
-    watch(waiting.findLast(mayBegin))
+    for (const call of waiting.filter(mayBegin)) {
+      const isUrgent = isRead(call.job) || inWorkers === 0
+      if (++call.checks >= (isUrgent ? CHECKS.urgent : CHECKS.patient)) startWorker()
+    }
+    watch()
     beginCalls()
   }, CHECK_MS)
 }
