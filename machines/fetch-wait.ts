@@ -1,8 +1,8 @@
 /**
  * A Fetch request that a broker does not answer at once. The chart decides whether it waits for
- * records, gathers more of them on a busy node, or is answered.
+ * records, gathers more of them for a follower of a busy leader, or is answered.
  *
- * Source: Kafka's DelayedFetch. Kafka does not gather; `actors/connection/service-order.ts` has the reason.
+ * Source: Kafka's DelayedFetch. Kafka does not gather; `actors/overload/gathering.ts` has the reason.
  * In:     what the broker finds in the partitions, the fetch's turn, and the end of its wait time.
  *         While the answer needs a read from the disk, the broker reports no findings.
  * Out:    the next state.

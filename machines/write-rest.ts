@@ -12,9 +12,9 @@ import { type StateValueFrom, setup } from 'xstate'
 import { invariant } from './invariant.ts'
 
 export type WriteRestEvent =
-  /** A turn has ended, and few producers wait. */
+  /** A turn has ended, and at most one producer waits. */
   | { type: 'calmTurn' }
-  /** A turn has ended, and many producers wait. */
+  /** A turn has ended, and several producers wait. */
   | { type: 'floodedTurn' }
   /** The same, but a rest after this turn would be too short for a timer. */
   | { type: 'shortTurn' }
@@ -35,7 +35,7 @@ export const writeRest = setup({
       on: {
         floodedTurn: 'flooded',
         calmTurn: { description: 'Nothing has changed.' },
-        readerBehind: { description: 'A few producers leave gaps by themselves.' },
+        readerBehind: { description: 'A single producer leaves gaps by itself.' },
       },
     },
     flooded: {

@@ -8,12 +8,12 @@ import type { Accept, SocketEvents } from '../../transport/tcp/socket.ts'
 import { invariant } from '../common/invariant.ts'
 import { hostChart } from '../hosting/host-chart.ts'
 import type { Transitions } from '../hosting/transitions.ts'
+import { createServiceOrder, newAccount } from '../overload/service-order.ts'
 import { createDeparture } from '../requests/departure.ts'
 import { ANONYMOUS } from '../requests/node-caller.ts'
 import { isAwaited, newRequestTiming } from './drain.ts'
-import { close, countWrite, type Row, releaseRoom } from './queue.ts'
+import { close, countWrite, type Row } from './queue.ts'
 import { type Service, serveRequests } from './requests.ts'
-import { createServiceOrder, newShare } from './service-order.ts'
 import { awaitsLogin, isDraining, isLive } from './state.ts'
 
 export type ConnectionsOf<Host> = Service<Host> & { transitions?: Transitions | undefined }
@@ -64,11 +64,11 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
       throttles: 0,
       writeBytes: 0,
       order,
-      share: newShare(),
+      account: newAccount(),
       isOfNode: false,
       hasNextFrame: false,
       arriving: undefined,
-      room: 'none',
+      admission: 'none',
       timing: newRequestTiming(clock.monotonic()),
       departure: createDeparture(),
       disconnect: (why) => close(row, 'failed', why),
@@ -112,7 +112,6 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
     row.waiting = []
     row.open = []
     countWrite(row, -row.writeBytes)
-    releaseRoom(row)
     row.departure.over()
   }
 

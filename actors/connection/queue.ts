@@ -2,18 +2,18 @@
  * The queue of one connection: which request may start, when answers leave, and when reading pauses.
  *
  * As in Kafka, the requests of a connection are handled one after the other, and answered in their
- * order (W3). Produce is the exception: its batches are appended before the handler returns, so the
- * next Produce may start while the first waits for replication. `service-order.ts` decides between
+ * order (W3). Produce is the exception: once its batches are appended, the next Produce may start
+ * while the first waits for replication. `overload/service-order.ts` decides between
  * connections.
  */
 import { giveBack } from '../../transport/message-memory.ts'
 import { framed, type PeekedHeader } from '../../transport/protocol/api.ts'
 import { LARGE_BYTES, type LargeFrame, type Socket } from '../../transport/tcp/socket.ts'
+import type { Account, ServiceOrder } from '../overload/service-order.ts'
 import type { Turn } from '../requests/budget.ts'
 import type { createDeparture } from '../requests/departure.ts'
 import type { Login } from '../security/login.ts'
 import type { RequestTiming } from './drain.ts'
-import type { ServiceOrder, Share } from './service-order.ts'
 import { awaitsLogin, type Hosted, isDraining, isLive } from './state.ts'
 import type { Throttled } from './throttle.ts'
 import type { Unread } from './unread.ts'
@@ -58,15 +58,15 @@ export type Row = Hosted &
     /** The part of them in Produce requests that have begun. */
     writeBytes: number
     readonly order: ServiceOrder
-    readonly share: Share
+    readonly account: Account
     /** A node has sent a request over this connection, so its fetches are replication. */
     isOfNode: boolean
     /** The socket has read a further request. */
     hasNextFrame: boolean
     /** The large request that has begun to arrive. */
     arriving: LargeFrame | undefined
-    /** Whether the node has room for a large Produce. It is 'none' again when that request begins. */
-    room: 'none' | 'asked' | 'given'
+    /** Whether the node may read a large Produce. It is 'none' again when that request begins. */
+    admission: 'none' | 'asked' | 'given'
     readonly timing: RequestTiming
     readonly departure: ReturnType<typeof createDeparture>
     readonly disconnect: (why: string) => void
@@ -93,19 +93,13 @@ export function finish(unread: Unread, row: Row, done: Open): void {
 
 export function countWrite(row: Row, bytes: number): void {
   row.writeBytes += bytes
-  row.order.countUnanswered(bytes)
+  row.order.writeBudget.countUnanswered(bytes)
 }
 
 /** The next requests use the same memory. The decoded one then tells only the lengths of its batches. */
 export function releaseFrame(open: Open): void {
   if (open.borrowedFrame !== undefined) giveBack(open.borrowedFrame)
   open.borrowedFrame = undefined
-}
-
-export function releaseRoom(row: Row): void {
-  if (row.room === 'none') return
-  row.room = 'none'
-  row.order.releaseRoom(row.share)
 }
 
 /** @param isLent return the memory once the operating system has taken all bytes (S12) */
@@ -120,7 +114,10 @@ export function close(row: Row, type: 'malformed' | 'failed', why: string): void
 }
 
 /** A request holds back those behind it. */
-const isBlocked = ({ open }: Row): boolean => open.at(-1)?.isBlocking === true
+function isBlocked({ open }: Row): boolean {
+  const last = open.at(-1)
+  return last !== undefined && (last.isBlocking || last.isSliced === true)
+}
 
 /** Whether the connection's own state lets a request of this api start. */
 export const mayStart = (row: Row, apiKey: number): boolean =>
@@ -135,10 +132,10 @@ function mayBegin(row: Row, apiKey: number): boolean {
 
 /**
  * A producer that sends little is not the reason why followers are behind, so it is not slowed. A request
- * that has got its room begins in any case, or its records would stay in memory.
+ * that was admitted begins in any case, or its records would stay in memory.
  */
-const mayOverlap = ({ writeBytes, room, order }: Row): boolean =>
-  writeBytes < LARGE_BYTES / 4 || room === 'given' || order.mayOverlapWrites()
+const mayOverlap = ({ writeBytes, admission, order }: Row): boolean =>
+  writeBytes < LARGE_BYTES || admission === 'given' || order.writeBudget.mayOverlapWrites()
 
 /** Removes the oldest request if its answer can be sent now. */
 const takeDone = ({ open }: Row): Open | undefined => (open[0]?.isDone ? open.shift() : undefined)
@@ -158,20 +155,20 @@ const isYielding = (row: Row): boolean =>
   !row.hasNextFrame &&
   row.waiting.some(({ header }) => header.apiKey !== FETCH_KEY) &&
   !awaitsLogin(row) &&
-  (row.share.waits > 0 || row.open.at(-1)?.isSliced === true || !mayOverlap(row))
+  (row.account.waits > 0 || row.open.at(-1)?.isSliced === true || !mayOverlap(row))
 
 /** As in Kafka, a large request stays with its client until it can start. */
 function isLargeTooEarly(row: Row): boolean {
-  const { arriving, waiting, room } = row
+  const { arriving, waiting, admission } = row
   if (arriving === undefined || awaitsLogin(row)) return false
   if (waiting.length > 0) return true
-  return arriving.apiKey === PRODUCE_KEY ? room !== 'given' : !mayBegin(row, arriving.apiKey)
+  return arriving.apiKey === PRODUCE_KEY ? admission !== 'given' : !mayBegin(row, arriving.apiKey)
 }
 
 /** A large Produce could start if it had arrived. */
-export const needsRoom = (row: Row): boolean =>
+export const needsAdmission = (row: Row): boolean =>
   row.arriving?.apiKey === PRODUCE_KEY &&
-  row.room === 'none' &&
+  row.admission === 'none' &&
   row.waiting.length === 0 &&
   !awaitsLogin(row) &&
   mayStart(row, PRODUCE_KEY)

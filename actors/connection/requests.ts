@@ -27,9 +27,18 @@ import { unsupportedApiVersions } from '../apis/18-api-versions.ts'
 import { InvariantError } from '../common/invariant.ts'
 import type { Tap } from '../common/tap.ts'
 import type { NodePorts } from '../node-ports.ts'
+import { charge } from '../overload/fair-queue.ts'
+import { TURN_MS } from '../overload/limits.ts'
+import { type ServiceOrder, usageFor, type WorkKind } from '../overload/service-order.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { Meter, Meters } from '../quota/meter.ts'
-import { type Budget, type Budgets, createBudgets, openBudget } from '../requests/budget.ts'
+import {
+  type Budget,
+  type Budgets,
+  createBudgets,
+  entriesOf,
+  openBudget,
+} from '../requests/budget.ts'
 import { type HandlerTable, offers } from '../requests/dispatch.ts'
 import type { Answer, Caller, Handler } from '../requests/handler.ts'
 import type { Authorizer } from '../security/authorizer/rights.ts'
@@ -44,16 +53,14 @@ import {
   hasRecords,
   isCongested,
   mayStart,
-  needsRoom,
+  needsAdmission,
   type Open,
   PRODUCE_KEY,
   type Received,
   type Row,
   releaseFrame,
-  releaseRoom,
 } from './queue.ts'
 import { isSentByNode, type Served } from './served.ts'
-import { type ServiceOrder, TURN_MS, type WorkKind } from './service-order.ts'
 import { awaitsLogin, isLive, reportLoad } from './state.ts'
 import { limitByQuotas, meteredAnswers } from './throttle.ts'
 import type { Unread } from './unread.ts'
@@ -148,40 +155,58 @@ export function serveRequests<Host>(service: Service<Host>) {
    * @param isItsTurn the first request has waited for its turn
    */
   function proceed(row: Row, since?: number, isItsTurn = false): void {
-    const { order, share } = row
+    const { order, account } = row
     let [now, hasWaited] = [since, isItsTurn]
     for (let next = row.waiting[0]; next !== undefined; next = row.waiting[0]) {
-      if (share.waits > 0 || !mayStart(row, next.header.apiKey)) break
+      if (account.waits > 0 || !mayStart(row, next.header.apiKey)) break
       const kind = kindOf(service, row, next.header.apiKey)
       if (hasWaited || order.isFree(kind)) now = start(row, next, kind, now ?? clock.monotonic())
-      else order.wait(share, kind, () => proceed(row, undefined, true))
+      else waitForTurn(row, next, kind)
       hasWaited = false
     }
-    if (needsRoom(row)) askForRoom(row)
+    if (needsAdmission(row)) askForAdmission(row)
     reportLoad(row, isCongested(row))
+  }
+
+  function waitForTurn(row: Row, { header, frame }: Received, kind: WorkKind): void {
+    const bytes = budgetedBytes(header.apiKey, frame.length)
+    row.order.writeBudget.countHeld(bytes)
+    row.order.wait(row.account, kind, () => {
+      row.order.writeBudget.countHeld(-bytes)
+      proceed(row, undefined, true)
+    })
   }
 
   /** @returns the time at which the handler has returned */
   function start(row: Row, next: Received, kind: WorkKind, begunAt: number): number {
     row.waiting.shift()
-    if (next.frame.length > LARGE_BYTES) releaseRoom(row)
-    dispatch(dispatcher, row, next, begunAt)
+    if (next.frame.length > LARGE_BYTES) row.admission = 'none'
+    const budget = dispatch(dispatcher, row, next, begunAt)
     const now = clock.monotonic()
     const waiting = row.open.at(-1)
     if (waiting !== undefined) waiting.waitedFrom ??= now
-    row.order.worked(row.share, kind, now - begunAt, next.frame.length)
+    row.order.worked(row.account, kind, {
+      ms: now - begunAt,
+      entries: 1 + (budget === undefined ? 0 : entriesOf(budget)),
+      bytes: next.frame.length + (budget?.inflatedBytes ?? 0),
+    })
     return now
   }
 
   return { receive, proceed }
 }
 
-function askForRoom(row: Row): void {
-  const isGiven = row.order.askForRoom(row.share, row.arriving?.bytes ?? 0, () => {
-    row.room = 'given'
+/** Small requests are always read, so they do not count against the budget. */
+const budgetedBytes = (apiKey: number, bytes: number): number =>
+  apiKey === PRODUCE_KEY && bytes > LARGE_BYTES ? bytes : 0
+
+function askForAdmission(row: Row): void {
+  const { order, account, arriving } = row
+  const isGiven = order.writeBudget.admit(usageFor(account, 'write'), arriving?.bytes ?? 0, () => {
+    row.admission = 'given'
     reportLoad(row, isCongested(row))
   })
-  row.room = isGiven ? 'given' : 'asked'
+  row.admission = isGiven ? 'given' : 'asked'
 }
 
 /** The request is not decoded yet, so earlier ones must tell whether a Fetch comes from a follower. */
@@ -193,10 +218,10 @@ function kindOf<Host>(service: Service<Host>, row: Row, apiKey: number): WorkKin
 }
 
 /** The slice runs after the order has called back, and nobody times it. So it counts as a whole turn. */
-const turnOfSlice = ({ order, share }: Row, kind: WorkKind): Promise<void> =>
+const turnOfSlice = ({ order, account }: Row, kind: WorkKind): Promise<void> =>
   new Promise((resolve) =>
-    order.wait(share, kind, () => {
-      order.worked(share, kind, TURN_MS)
+    order.wait(account, kind, () => {
+      order.worked(account, kind, { ms: TURN_MS, entries: 1, bytes: 0 })
       resolve()
     }),
   )
@@ -211,8 +236,12 @@ function dropRecords({ open, request }: Call): void {
     for (const partition of partitionData) partition.records = null
 }
 
-/** Calls the handler of a request, if the listener offers its api and version to this client. */
-function dispatch<Host>(to: Dispatcher<Host>, row: Row, received: Received, now: number): void {
+/**
+ * Calls the handler of a request, if the listener offers its api and version to this client.
+ *
+ * @returns the budget of the request, if it was decoded
+ */
+function dispatch<Host>(to: Dispatcher<Host>, row: Row, received: Received, now: number) {
   const { header, frame } = received
   const { apiKey, apiVersion } = header
   const open: Open = {
@@ -232,10 +261,11 @@ function dispatch<Host>(to: Dispatcher<Host>, row: Row, received: Received, now:
   if (apiKey === PRODUCE_KEY) countWrite(row, open.bytes)
   const handler = to.service.table.get(apiKey)
   if (handler === undefined) close(row, 'malformed', `api ${apiKey} is not offered`)
-  else if (row.login !== undefined && !admits(row, row.login, handler.api)) return
+  else if (row.login !== undefined && !admits(row, row.login, handler.api)) return undefined
   else if (offers(handler, apiVersion)) {
     const call = decodeCall(to, handler, row, open, received, now)
     if (call !== undefined) callHandler(to, handler, call, frame)
+    return call?.budget
   } else if (handler.api !== ApiVersions) {
     close(row, 'malformed', `${handler.api.name} v${apiVersion} is not offered`)
   } else {
@@ -243,6 +273,7 @@ function dispatch<Host>(to: Dispatcher<Host>, row: Row, received: Received, now:
     open.answer = encodeResponse(ApiVersions, 0, header.correlationId, refusal)
     finish(to.service.unread, row, open)
   }
+  return undefined
 }
 
 function callHandler<Host>(
@@ -315,7 +346,7 @@ function respondLater<Host>(to: Dispatcher<Host>, call: Call, answer: Promise<An
     // `answerEach` may have worked after an await, which lets no other client in.
     if (budget.answerBytes > 0) {
       const ms = Math.min(TURN_MS, to.service.clock.monotonic() - budget.sliceAt)
-      row.order.worked(row.share, kindOf(to.service, row, open.key), ms)
+      row.order.worked(row.account, kindOf(to.service, row, open.key), { ms, entries: 0, bytes: 0 })
     }
     if (isLive(row)) to.proceed(row)
   })
@@ -334,17 +365,20 @@ function respond<Host>(dispatcher: Dispatcher<Host>, call: Call, answer: Answer<
     open.answer = dispatcher.encodeMetered(row, meter, { api, header, answer, bytesMax })
   else if (answer !== undefined)
     open.answer = encodeResponse(api, header.apiVersion, header.correlationId, answer, bytesMax)
+  charge(row.account, 0, answerBytesOf(open) ?? 0, dispatcher.service.clock.monotonic())
   reportServed(call, answer)
   if (api === ApiVersions && answer !== undefined) noteSoftware(row, request, answer)
   if (row.login !== undefined) noteLogin(row, row.login, () => finish(unread, row, open))
   else finish(unread, row, open)
 }
 
+const answerBytesOf = ({ answer }: Open) => answer?.reduce((sum, { length }) => sum + length, 0)
+
 function reportServed(call: Call, answer: Answer<Api>): void {
   const { open, api, request, caller, receivedAt, begunAt, served } = call
   if (!served?.hasListeners) return
   const { bytes: requestBytes, waitedFrom } = open
-  const answerBytes = open.answer?.reduce((sum, { length }) => sum + length, 0)
+  const answerBytes = answerBytesOf(open)
   // biome-ignore format: one line for each field would hide the rest
   served.report({ api, request, answer, caller, requestBytes, answerBytes, receivedAt, begunAt, waitedFrom })
 }

@@ -82,6 +82,23 @@ export class RecordValidationError extends KafkaError {
   }
 }
 
+/** A batch needs more decompression than its append allows. Nothing was stored. */
+export class InflateLimitError extends Error {}
+
+export type ValidBatch = {
+  /** The largest timestamp of a client's records. For other batches, the header has it. */
+  largestTime: number | undefined
+  /** The batch as it is stored, if the topic has another compression type. */
+  recompressed: Buffer | undefined
+}
+
+/** The result of a `BatchValidator`. It holds only as long as the log has this configuration. */
+export type ValidatedBatch = {
+  config: LogConfig
+  inflatedBytes: number
+  outcome: ValidBatch | KafkaError
+}
+
 export type LeaderAppend = {
   leaderEpoch: number
   /** The wall clock in ms, for LogAppendTime and the limits of timestamps. */
@@ -92,6 +109,9 @@ export type LeaderAppend = {
   transactionVersion?: number | undefined
   /** For a batch of a transaction: what `startVerification` gave. Absent if transactions are not verified. */
   guard?: VerificationGuard | undefined
+  validated?: ValidatedBatch | undefined
+  /** How many bytes the append may decompress or compress. If absent, it does all that is needed. */
+  inflatedBytesMax?: number | undefined
 }
 
 /** A batch that is about to be written in a transaction. */
@@ -211,7 +231,8 @@ export type Log = TopicPartition & {
    * epochs and sequences). Then writes offsets, times and the leader epoch into `records`, and
    * appends them in one write.
    *
-   * @throws KafkaError with Produce's codes, RecordValidationError; then nothing was stored
+   * @throws KafkaError with Produce's codes, RecordValidationError, InflateLimitError; then nothing
+   * was stored
    */
   appendAsLeader(records: Buffer, how: LeaderAppend): Appended
   /**
@@ -501,4 +522,10 @@ export type PartOfAnswer = {
   readonly answer: { bytesLeft: number }
   /** Asked until the disk has read a first range. After false, the prefetch ends without effect. */
   isWanted(): boolean
+}
+
+/** Estimates the size of the records from an offset on, because the exact one would need a read. */
+export function bytesToEnd(log: Log, offset: number): number {
+  const end = log.endOffset()
+  return offset >= end ? 0 : (log.sizeBytes() * (end - offset)) / (end - log.startOffset())
 }

@@ -107,7 +107,7 @@ export function openBudget(node: Budgets, turn: Turn, now: number): Budget {
   }
 }
 
-const entriesOf = ({ entriesMax, entriesLeft }: Budget): number => 2 * entriesMax - entriesLeft
+export const entriesOf = ({ entriesMax, entriesLeft }: Budget): number => 2 * entriesMax - entriesLeft
 
 /**
  * @param isOfNodes the api is meant for nodes, which do not use this listener. Each entry may write

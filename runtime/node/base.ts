@@ -1,6 +1,7 @@
 /** Shared by all parts of a node: identity, time, disk, log directories, link and loggers. */
-import { createServiceOrder } from '../../actors/connection/service-order.ts'
+
 import { createTransitions, type Transitions } from '../../actors/hosting/transitions.ts'
+import { createServiceOrder } from '../../actors/overload/service-order.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
 import { tapMessages } from '../../actors/requests/messages.ts'
 import type { Endpoint } from '../../transport/links/link.ts'

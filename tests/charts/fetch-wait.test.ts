@@ -23,14 +23,18 @@ const coverage = coverageOf('fetch wait', fetchWait, {
 type Rig = Awaited<ReturnType<typeof busyLeader>>
 type Event = FetchWaitEvent['type']
 
-/** The 20 partitions begin with about 1,400 bytes. */
-const requests = { thin: {}, tooLittle: { minBytes: 2_000 }, timeUp: { maxWaitMs: 0 } }
+/** The 20 partitions begin with about 1,400 bytes. Only a follower without a session waits for the disk. */
+const requests = {
+  thin: { hasSession: false },
+  tooLittle: { minBytes: 2_000 },
+  timeUp: { maxWaitMs: 0, hasSession: false },
+}
 
 function begin(rig: Rig, first: keyof typeof requests) {
   const log = logAt(rig, 1)
   let release = first === 'timeUp' ? holdReads(log) : undefined
   const answer = rig.fetchAll(requests[first])
-  const { session } = [...replicaAt(rig, 1).consumerFetches][0]!
+  const { session } = [...replicaAt(rig, 1).replicaFetches].at(-1)!
   const parked = session.parked!
   const write = (bytes: number) => () => produceTo(rig, 1, 'orders', batchOf(['x'.repeat(bytes)]))
   const causes = {
@@ -47,7 +51,7 @@ function begin(rig: Rig, first: keyof typeof requests) {
     },
     'the end of its read': () => release?.(),
     'the end of an earlier read': parked.prefetched,
-    'the next fetch': () => rig.fetchAgain(session.id),
+    'a disconnect': rig.disconnect,
   }
   return { answer, parked, causes }
 }
@@ -61,12 +65,12 @@ const paths: [first: keyof typeof requests, ...Step[]][] = [
   ['tooLittle', ['a small write', 'thin'], ['a lost record'], ['the end of an earlier read', 'tooLittle'], ['its turn', 'turn', 'tooLittle']],
   ['tooLittle', ['a deletion', 'partitionChanged', 'enough']],
   ['tooLittle', ['its timeout', 'timeUp', 'enough']],
-  ['tooLittle', ['the next fetch', 'givenUp']],
+  ['tooLittle', ['a disconnect', 'givenUp']],
   ['thin', ['a deletion', 'partitionChanged', 'enough'], ['its turn']],
   ['thin', ['the end of an earlier read', 'enough']],
-  ['thin', ['the next fetch', 'givenUp'], ['its turn']],
-  ['thin', ['a slow disk'], ['a new epoch', 'partitionChanged'], ['its turn', 'turn'], ['the next fetch', 'givenUp']],
-  ['thin', ['a slow disk'], ['its turn', 'turn'], ['a new epoch', 'partitionChanged'], ['its timeout', 'timeUp'], ['the next fetch', 'givenUp']],
+  ['thin', ['a disconnect', 'givenUp'], ['its turn']],
+  ['thin', ['a slow disk'], ['a new epoch', 'partitionChanged'], ['its turn', 'turn'], ['a disconnect', 'givenUp']],
+  ['thin', ['a slow disk'], ['its turn', 'turn'], ['a new epoch', 'partitionChanged'], ['its timeout', 'timeUp'], ['a disconnect', 'givenUp']],
   ['thin', ['a slow disk'], ['its timeout', 'timeUp'], ['its turn', 'turn'], ['the end of its read', 'enough']],
   ['timeUp', ['its timeout', 'timeUp'], ['a new epoch', 'partitionChanged'], ['the end of its read', 'enough']],
 ]

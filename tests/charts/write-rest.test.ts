@@ -1,7 +1,7 @@
 /** Walks the chart of resting writes at its host. Each step causes one event, and the states must agree. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createRests } from '../../actors/connection/rests.ts'
+import { createRests } from '../../actors/overload/rests.ts'
 import { type WriteRestEvent, writeRest } from '../../machines/write-rest.ts'
 import { fakeClock } from '../support/clock.ts'
 import { pureChart } from './chart.ts'
@@ -26,14 +26,14 @@ for (const path of paths) {
     let [workMs, ends] = [0, 0]
     const monotonic = () => clock.monotonic() + workMs
     const rests = createRests({ ...clock, monotonic }, () => ends++)
-    const turn = (ms: number, writers: number) => () => {
+    const turn = (ms: number, isFlooded: boolean) => () => {
       workMs += ms
-      rests.afterTurn(writers)
+      rests.afterTurn(isFlooded)
     }
     const causes = {
-      calmTurn: turn(20, 2),
-      floodedTurn: turn(20, 3),
-      shortTurn: turn(1, 3),
+      calmTurn: turn(20, false),
+      floodedTurn: turn(20, true),
+      shortTurn: turn(1, true),
       readerBehind: rests.expectReader,
       restOver: () => clock.advance(10),
     }

@@ -9,7 +9,6 @@
 
 import { errorName } from '../../../transport/protocol/errors.ts'
 import { InvariantError } from '../../common/invariant.ts'
-import { isGatheredAnswer } from '../reading/gathering.ts'
 import type { PortsOf } from '../state/ports.ts'
 import type { FetchSession, Replica } from '../state/replica.ts'
 import { createAnswerSize } from './answer-size.ts'
@@ -32,7 +31,7 @@ export type FetcherSettings = {
   timeoutMs: number
 }
 
-export type FetcherPorts = PortsOf<'log' | 'brokerEpoch' | 'halt' | 'order'> &
+export type FetcherPorts = PortsOf<'log' | 'brokerEpoch' | 'halt'> &
   TakeAnswerPorts &
   FollowedPorts & {
     leaderId: number
@@ -141,9 +140,6 @@ export function createFetcher(ports: FetcherPorts) {
     if (error === 'NONE') {
       failures = 0
       session.take(round, request, answer)
-      if (state !== 'idle' || !isGatheredAnswer(ports.order, request, answer)) return
-      state = 'backingOff'
-      ports.order?.answerLater('replication', resume)
       return
     }
     const fields = { leaderId, error, sessionId: request.sessionId }

@@ -6,6 +6,7 @@
  */
 import { invariant } from '../../common/invariant.ts'
 import type { Config } from '../../config/config.ts'
+import { isOutrun } from '../../overload/fast-followers.ts'
 import type { Log } from '../../ports/partition-log.ts'
 import { type Follower, isCaughtUp, isEligible, isStored } from '../state/isr.ts'
 import type { PortsOf } from '../state/ports.ts'
@@ -18,7 +19,6 @@ import {
   type Replica,
 } from '../state/replica.ts'
 import { wakeConsumerFetches } from '../state/wake-fetches.ts'
-import { isOutrun } from './catching-up.ts'
 import { highWatermark } from './high-watermark.ts'
 
 type Ports = PortsOf<'clock' | 'config' | 'image' | 'halt' | 'progress'>
@@ -40,7 +40,7 @@ export function createAdvance({ clock, config, image, halt, progress }: Ports) {
     )
   }
 
-  /** Unlike in Kafka, a replica with a backlog counts only while producers outrun it (`catching-up.ts`). */
+  /** Unlike in Kafka, a replica with a backlog counts only while producers outrun it (`overload/fast-followers.ts`). */
   function isAboutToJoin(replica: Replica, follower: Follower, end: number, now: number) {
     return (
       (follower.keepsUp || isOutrun(follower, now)) &&

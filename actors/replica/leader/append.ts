@@ -9,6 +9,7 @@ import { baseSequence, producerEpoch, producerId } from '../../../transport/reco
 import { inflatedBytes } from '../../../transport/records/compression.ts'
 import { rethrowIfBroken } from '../../common/invariant.ts'
 import { createTap } from '../../common/tap.ts'
+import { noteWrite } from '../../overload/fast-followers.ts'
 import type { Clock } from '../../ports/clock.ts'
 import {
   type Log,
@@ -35,8 +36,6 @@ import {
 } from '../state/replica.ts'
 import type { AppendOptions, AppendResult } from '../state/types.ts'
 import { wakeFollowerFetches } from '../state/wake-fetches.ts'
-import { notePacedWrite } from './catching-up.ts'
-import { noteWriteBeyondGoals } from './flooded-follower.ts'
 import { type Leading, LOG_IS_AHEAD } from './leader.ts'
 
 export type Appending = {
@@ -221,8 +220,7 @@ function tryToWrite(ports: Ports, appending: Appending, options: AppendOptions):
       transactionVersion: options.transactionVersion,
       guard: guard ?? options.guard,
     })
-    notePacedWrite(replica.followers, options.requiredAcks, records.length)
-    noteWriteBeyondGoals(replica.followers, options.requiredAcks, records.length)
+    noteWrite(replica.followers, options.requiredAcks, records.length)
     if (from === 0) leading.afterFirstAppend(replica)
     if (progress.hasListeners)
       progress.report({ step: 'appended', replica, from, to: log.endOffset(), records, options })

@@ -8,6 +8,7 @@ import type { ErrorName } from '../../../transport/protocol/errors.ts'
 import { fewErrors } from '../../common/few-errors.ts'
 import { unloadsReplicas } from '../../metadata/features.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
+import { notePace } from '../../overload/fast-followers.ts'
 import type { Log } from '../../ports/partition-log.ts'
 import {
   type Follower,
@@ -23,8 +24,6 @@ import type { ReplicaPorts } from '../state/ports.ts'
 import { type FetchEntry, leaderLog, type Replica, takeWaiters } from '../state/replica.ts'
 import { wakeAllFetches } from '../state/wake-fetches.ts'
 import { createAdvance, lagMsMax } from './advance.ts'
-import { FAST_MS, isOutrun, notePace } from './catching-up.ts'
-import { noteGoal } from './flooded-follower.ts'
 import { effectiveMinIsr } from './high-watermark.ts'
 import { type FetchStarts, isFetchedBy } from './start-fetching.ts'
 
@@ -114,11 +113,11 @@ function leadership({ nodeId, clock, log, fetchStarts }: Ports, advance: Step) {
 function followersProgress(ports: Ports, advance: Step, reviewJoiners: Step) {
   const { clock, image, progress, fetchStarts } = ports
 
-  function pace(replica: Replica, follower: Follower, { sentBytes = 0 }: FetchEntry) {
-    const nowMs = clock.monotonic()
-    notePace(follower, sentBytes, nowMs)
-    // If the follower stops fetching, nothing else may move the high watermark for a long time.
-    if (isOutrun(follower, nowMs)) clock.setTimeout(() => advance(replica), FAST_MS + 10)
+  /** If a follower with a backlog stops fetching, nothing else may move the high watermark for a long time. */
+  function advanceOnceSlow(replica: Replica, { fastUntilMs, lastFetchMs }: Follower) {
+    const ms = fastUntilMs - lastFetchMs
+    // A real timer may fire a millisecond early.
+    if (ms > 0) clock.setTimeout(() => advance(replica), ms + 2)
   }
 
   return {
@@ -152,16 +151,17 @@ function followersProgress(ports: Ports, advance: Step, reviewJoiners: Step) {
       const isStale =
         replicaEpoch >= 0 && (replicaEpoch < registered || replicaEpoch < follower.brokerEpoch)
       if (isStale) return 'NOT_LEADER_OR_FOLLOWER'
-      const before = follower.logEndOffset
+      const { logEndOffset: before, lastFetchMs: previousMs } = follower
       const { fetchOffset: offset, logStartOffset } = entry
-      if (offset > before && offset < replica.highWatermark) pace(replica, follower, entry)
       noteFetch(
         follower,
         { offset, logStartOffset, brokerEpoch: replicaEpoch },
         own.endOffset(),
         clock.monotonic(),
       )
-      noteGoal(follower, entry.session.sentBytes)
+      const copiedBytes = offset > before ? (entry.sentBytes ?? 0) : 0
+      notePace(follower, { sessionBytes: entry.session.sentBytes, copiedBytes, previousMs })
+      if (copiedBytes > 0 && offset < replica.highWatermark) advanceOnceSlow(replica, follower)
       follower.session = entry.session
       if (progress.hasListeners)
         progress.report({ step: 'confirmed', replica, from: before, to: offset, replicaId })

@@ -3,7 +3,7 @@
  * its position again, since the log and its leader may have changed.
  */
 import { pauseOf, timeSlices } from '../../common/slices.ts'
-import type { Log } from '../../ports/partition-log.ts'
+import { bytesToEnd, type Log } from '../../ports/partition-log.ts'
 import { SLICE_MS } from '../../requests/budget.ts'
 import type { PortsOf } from '../state/ports.ts'
 import type { FetchEntry, FetchSession } from '../state/replica.ts'
@@ -15,12 +15,6 @@ const PREFETCHED_MAX = 2_000
 
 /** Above the high watermark, so many bytes count as just written, and producers may wait for them. */
 const NEW_BYTES_MAX = 32 * 1024 * 1024
-
-/** Estimates the size of the records from an offset on, because the exact one would need a read. */
-export function bytesToEnd(log: Log, offset: number): number {
-  const end = log.endOffset()
-  return offset >= end ? 0 : (log.sizeBytes() * (end - offset)) / (end - log.startOffset())
-}
 
 /**
  * Below min.insync.replicas, the high watermark stays while writes with acks=1 go on. So old records

@@ -6,7 +6,7 @@
  *         records for it. A new high watermark alone comes with the next answer, after
  *         replica.fetch.wait.max.ms at the latest, as in Kafka (KAFKA-9731). A waiting fetch is
  *         answered in the same turn of the event loop in which the data becomes available,
- *         unless it has many partitions (`gathering.ts`).
+ *         unless a busy leader gathers records (`overload/gathering.ts`).
  *         Records that the replication throttle holds back do not count as available, so their
  *         follower waits for its whole wait time. An error ends the wait, unless the partition was
  *         unknown or forbidden when the fetch arrived.
@@ -16,6 +16,8 @@ import { type FetchWaitEvent, fetchWait } from '../../../machines/fetch-wait.ts'
 import type { ErrorName } from '../../../transport/protocol/errors.ts'
 import { plainTableOf } from '../../hosting/table.ts'
 import type { MetadataImage } from '../../metadata/image.ts'
+import { isGathered, shouldGather } from '../../overload/gathering.ts'
+import { isFarBehind } from '../../overload/rests.ts'
 import type { Room } from '../../ports/partition-log.ts'
 import type { Departure } from '../../requests/departure.ts'
 import type { PortsOf } from '../state/ports.ts'
@@ -25,11 +27,9 @@ import type { ReplicationThrottle } from '../state/throttles.ts'
 import { isCold, prefetchAnswer, waitMsOf } from './cold.ts'
 import { passDirectly } from './direct-fetch.ts'
 import type { FetchSessions, SessionRequest } from './fetch-session.ts'
-import { isGathered, shouldGather } from './gathering.ts'
 import { type Position, positionOf, readableBytes, refused } from './read.ts'
 import {
   type FetchedPartition,
-  isConsumerLeftBehind,
   isHeldBack,
   nothingOf,
   type Reading,
@@ -100,11 +100,7 @@ export function serveFetch(ports: Ports, options: FetchOptions): Fetched | Promi
   const waitMs = waitMsOf(session, options.maxWaitMs)
   const mayWait = waitMs > 0 && session.size > rejected && errors.size === rejected
   const isReady = !isReading && (!mayWait || fetch.isEnough(session.dirty))
-  const gathers =
-    isReady &&
-    mayWait &&
-    shouldGather(ports.order, session, { maxBytes: options.maxBytes, isWoken: false }) &&
-    areReadable(ports, fetch)
+  const gathers = isReady && mayWait && shouldGather(ports.order, session, options.maxBytes)
   if (isReady && !gathers) return collect(ports, session, options, isFull, errors)
   return park(ports, fetch, waitMs, gathers ? 'thin' : mayWait ? 'tooLittle' : 'timeUp')
 }
@@ -119,11 +115,6 @@ type OpenFetch = {
   rejected: number
   isEnough(changed: Iterable<FetchEntry>): boolean
 }
-
-/** An error must not wait. Those of a follower are known already. */
-const areReadable = (ports: Ports, { session, options }: OpenFetch): boolean =>
-  session.replicaId >= 0 ||
-  [...session.dirty].every((entry) => currentPosition(ports, entry, options).kind === 'readable')
 
 function awaitsDisk(ports: Ports, fetch: OpenFetch, changed: Iterable<FetchEntry>): boolean {
   const { session, options, isFull, isEnough } = fetch
@@ -170,8 +161,7 @@ function park(ports: Ports, fetch: OpenFetch, waitMs: number, first: WaitEvent):
       parked.state = to
       if (to === 'answered' || to === 'abandoned') finish()
       else if (to === 'gathered') parked.look(session.dirty)
-      else if (to === 'gathering')
-        order?.answerLater(session.replicaId < 0 ? 'read' : 'replication', () => send('turn'))
+      else if (to === 'gathering') order?.respondLater(() => send('turn'))
       return true
     }
     const parked: ParkedFetch = {
@@ -184,7 +174,7 @@ function park(ports: Ports, fetch: OpenFetch, waitMs: number, first: WaitEvent):
           amount === 'enough' &&
           parked.state === 'waiting' &&
           !isUrgent &&
-          shouldGather(order, session, { maxBytes: options.maxBytes, isWoken: true })
+          shouldGather(order, session, options.maxBytes)
         send(isThin ? 'thin' : amount)
       },
       prefetched: () => {
@@ -375,7 +365,10 @@ function collect(
     // A follower that must truncate ignores the high watermark, so it gets it again afterwards.
     entry.sentHighWatermark = fetched.diverging === undefined ? fetched.highWatermark : -1
     entry.sentLogStartOffset = fetched.logStartOffset
-    isBehind ||= isConsumerLeftBehind(entry, position, fetched)
+    isBehind ||=
+      session.replicaId < 0 &&
+      position.kind === 'readable' &&
+      isFarBehind(entry, position, fetched.records.length)
     if (mustRespond(fetched)) answered.push(entry)
     else if (fetched.hasMore) session.dirty.add(entry)
   }

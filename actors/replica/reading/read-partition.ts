@@ -10,7 +10,7 @@ import { lastStableOffset } from '../state/readable.ts'
 import type { FetchEntry, Replica } from '../state/replica.ts'
 import type { ReplicationThrottle } from '../state/throttles.ts'
 import { beginReadingAtFollowers } from '../state/wake-fetches.ts'
-import { bytesToEnd, isCold } from './cold.ts'
+import { isCold } from './cold.ts'
 import { type Divergence, empty, type Position, readRecords } from './read.ts'
 import { type Search, withoutHeaders } from './skip-headers.ts'
 
@@ -98,23 +98,6 @@ export const isHeldBack = (
   { session: { replicaId } }: FetchEntry,
   replica: Replica,
 ): boolean => replicaId >= 0 && throttle.covers(replica, replicaId) && throttle.waitMs() > 0
-
-/** A consumer with smaller answers is slow by its own choice. */
-const FULL_BYTES_MIN = 128 * 1024
-/** One that lacks fewer answers may catch up by itself. */
-const BEHIND_FROM_ANSWERS = 4
-
-/** The consumer needs several more answers of this size for the committed records that it lacks. */
-export function isConsumerLeftBehind(
-  { session, fetchOffset }: FetchEntry,
-  position: Position,
-  { records }: FetchedPartition,
-): boolean {
-  if (records.length < FULL_BYTES_MIN || session.replicaId >= 0 || position.kind !== 'readable')
-    return false
-  const lacking = bytesToEnd(position.log, fetchOffset) - bytesToEnd(position.log, position.upTo)
-  return lacking > BEHIND_FROM_ANSWERS * records.length
-}
 
 const none: FetchedPartition['aborted'] = []
 

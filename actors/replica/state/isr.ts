@@ -6,23 +6,12 @@
  */
 import { directoryOn, isOnlineDirectory } from '../../metadata/directory-ids.ts'
 import type { BrokerState, MetadataImage } from '../../metadata/image.ts'
+import { hasReachedGoalSince, type Pace } from '../../overload/fast-followers.ts'
 import { stateOf } from './assignments.ts'
 import type { TopicIdPartition } from './partition-map.ts'
 
-/** An earlier end of the leader's log, which a follower is still copying (`leader/flooded-follower.ts`). */
-export type Goal = {
-  offset: number
-  atMs: number
-  /** The leader had sent this many bytes in the follower's fetch session at `atMs`. */
-  sentBytes: number
-  /** Producers have written this many bytes with acks=all since `atMs`. */
-  awaitedBytes: number
-  /** They have written this many with acks=1 or acks=0. */
-  otherBytes: number
-}
-
 /** A follower as its leader knows it in this leader epoch. Times are monotonic ms. */
-export type Follower = {
+export type Follower = Pace & {
   readonly id: number
   /** Exclusive; -1 until it has fetched in this leader epoch. */
   logEndOffset: number
@@ -35,11 +24,6 @@ export type Follower = {
   lastCaughtUpMs: number
   /** Its last fetch has reached what the leader had at the fetch before. */
   keepsUp: boolean
-  goal: Goal | undefined
-  /** The `atMs` of the last goal that it has reached quickly while most writes waited for it. */
-  reachedGoalMs: number | undefined
-  /** While it copies a backlog quickly: its last fetch, what producers have written since, and how far they were ahead then. */
-  pace?: { atMs: number; writtenBytes: number; excessBytes: number } | undefined
   /** Its fetch session. A fetch that does not name this partition still means "nothing new". */
   session: { lastFetchMs: number } | undefined
 }
@@ -59,6 +43,8 @@ export const newFollower = (id: number, inIsr: boolean, nowMs: number): Follower
   keepsUp: false,
   goal: undefined,
   reachedGoalMs: undefined,
+  sessionBytes: 0,
+  fastUntilMs: 0,
   session: undefined,
 })
 
@@ -144,6 +130,6 @@ export const laggards = (view: IsrView, nowMs: number, lagMsMax: number): number
       (follower) =>
         view.isr.includes(follower.id) &&
         !isCaughtUp(follower, view.leaderEnd, nowMs, lagMsMax) &&
-        nowMs - (follower.reachedGoalMs ?? Number.NEGATIVE_INFINITY) > lagMsMax,
+        !hasReachedGoalSince(follower, nowMs - lagMsMax),
     )
     .map(({ id }) => id)

@@ -186,8 +186,8 @@ export const clusterWords = {
     removed: 'removed',
   },
   writeRest: {
-    calmTurn: 'few producers wait',
-    floodedTurn: 'many producers wait',
+    calmTurn: 'at most one producer waits',
+    floodedTurn: 'several producers wait',
     shortTurn: 'too short for a rest',
     readerBehind: 'a consumer is behind',
     restOver: 'rest is over',

@@ -1,5 +1,5 @@
 /** The metrics of requests. Sources: Kafka's BrokerTopicMetrics, RequestChannel and ClientQuotaManager. */
-import { workKinds } from '../../../actors/connection/service-order.ts'
+import { workKinds } from '../../../actors/overload/service-order.ts'
 import type { Charged } from '../../../actors/quota/meter.ts'
 import { errorName } from '../../../transport/protocol/errors.ts'
 import { type Part, quantilesOf } from '../../observe/counters/durations.ts'
@@ -122,8 +122,8 @@ export const requestFamilies = [
     'samsa_write_budget_bytes',
     'Bytes of Produce requests that count against the budget.',
     ({ order }) => [
-      [labels({ state: 'reading' }), order.readingBytes()],
-      [labels({ state: 'unanswered' }), order.unansweredBytes()],
+      [labels({ state: 'reading' }), order.writeBudget.readingBytes()],
+      [labels({ state: 'unanswered' }), order.writeBudget.unansweredBytes()],
     ],
   ),
   ofNode('kafka_server_socket_server_metrics_connection_count', 'Open connections.', (node) =>

@@ -1,7 +1,10 @@
 /** Mutants that only a busy node shows. */
 import { instead, type Mutant } from './mutant.ts'
 
-const ORDER = 'actors/connection/service-order.ts'
+const ORDER = 'actors/overload/service-order.ts'
+const FAIR_QUEUE = 'actors/overload/fair-queue.ts'
+const FAST_FOLLOWERS = 'actors/overload/fast-followers.ts'
+const GATHERING = 'actors/overload/gathering.ts'
 const QUICK_READS = 'runtime/storage/log/quick-reads.ts'
 const flood = { scenario: 'producers-flood-a-broker' }
 const largeWrites = { scenario: 'large-writes-wait-for-a-follower' }
@@ -11,19 +14,19 @@ export const busyNodeMutants: Mutant[] = [
   {
     name: 'fetches gather records although only one partition is busy',
     rules: ['W10'],
-    patches: instead('actors/replica/reading/gathering.ts', 'isWideAndThin', '() => true'),
+    patches: instead(GATHERING, 'isWideAndThin', '() => true'),
     run: { scenario: 'one-partition-is-flooded' },
   },
   {
     name: 'a producer may outrun a follower that has just left the ISR',
     rules: ['W10'],
-    patches: instead('actors/replica/leader/catching-up.ts', 'isOutrun', '() => false'),
+    patches: instead(FAST_FOLLOWERS, 'isOutrun', '() => false'),
     run: { scenario: 'follower-gains-on-the-isr' },
   },
   {
     name: 'a turn serves all requests that have arrived',
     rules: ['W10'],
-    patches: instead(ORDER, 'hasTimeLeft', '() => true'),
+    patches: instead(ORDER, 'hasTurnLeft', '() => true'),
     run: flood,
   },
   {
@@ -35,41 +38,37 @@ export const busyNodeMutants: Mutant[] = [
   {
     name: 'a quiet producer waits behind the flood',
     rules: ['W10'],
-    patches: instead(ORDER, 'enqueue', '({ waiting }, one) => waiting.push(one)'),
+    patches: instead(FAIR_QUEUE, 'rankOf', '(_, nowMs) => nowMs'),
     run: flood,
   },
   {
     name: 'the newest request is served first',
     rules: ['W10'],
-    patches: instead(ORDER, 'enqueue', '({ waiting }, one) => waiting.unshift(one)'),
+    patches: instead(FAIR_QUEUE, 'rankOf', '(_, nowMs) => -nowMs'),
     run: flood,
   },
   {
     name: 'fetches are answered after each turn of a flood',
     rules: ['scenario: answers to fetches take little of the time'],
-    patches: instead('actors/replica/reading/gathering.ts', 'shouldGather', '() => false'),
+    patches: instead(GATHERING, 'shouldGather', '() => false'),
     run: flood,
   },
   {
     name: 'flooding writes do not rest for a reader that is behind',
     rules: ['W10'],
-    patches: instead(
-      'actors/connection/rests.ts',
-      'createRests',
-      '(...all) => ({ ...original(...all), expectReader() {} })',
-    ),
+    patches: instead('actors/overload/rests.ts', 'isFarBehind', '() => false'),
     run: { scenario: 'reader-gains-on-a-flood' },
   },
   {
     name: 'followers leave the ISR because more than one fetch waits for them',
     rules: ['W10'],
-    patches: instead('actors/replica/leader/flooded-follower.ts', 'noteGoal', '() => {}'),
+    patches: instead(FAST_FOLLOWERS, 'hasReachedGoalSince', '() => false'),
     run: { scenario: 'followers-stay-some-fetches-behind' },
   },
   {
     name: 'large requests are read without a budget',
     rules: ['W11'],
-    patches: instead('actors/connection/write-budget.ts', 'fitsBudget', '() => true'),
+    patches: instead('actors/overload/write-budget.ts', 'fitsBudget', '() => true'),
     run: largeWrites,
   },
   {

@@ -24,7 +24,7 @@ export const scenario: Scenario = {
     for (let batch = 0; batch < BACKLOG; batch++)
       await harness.within(5_000, 'a batch is written', write())
     harness.intercept(({ what, deliver }) => {
-      if (what === 'Fetch answer') harness.scheduler.after(200, deliver)
+      if (what === 'Fetch answer') harness.scheduler.after(50, deliver)
       return what === 'Fetch answer'
     })
     harness.start(follower)

@@ -1,4 +1,4 @@
-import { writeBudget } from '../../../actors/connection/write-budget.ts'
+import { READING_BYTES_MAX, UNANSWERED_BYTES_MAX } from '../../../actors/overload/limits.ts'
 import { writeToAll } from '../clients/flood.ts'
 import { replicaScript, type Scenario } from '../world/harness.ts'
 
@@ -27,7 +27,7 @@ export const scenario: Scenario = {
       .flatMap((client) => [client, client])
       .map((client) => writeToAll(client, 'large', [0], BYTES))
     await harness.pass(2_000)
-    const fitting = Math.ceil(writeBudget.readingBytes / BYTES)
+    const fitting = Math.ceil(READING_BYTES_MAX / BYTES)
     harness.require(queuedMax <= fitting, 'W11: large requests stay with their clients', {
       queuedMax,
     })
@@ -36,7 +36,7 @@ export const scenario: Scenario = {
       appended,
     })
     harness.require(
-      appended <= PRODUCERS + Math.ceil(writeBudget.unansweredBytes / BYTES),
+      appended <= PRODUCERS + Math.ceil(UNANSWERED_BYTES_MAX / BYTES),
       'W11: writes wait for the follower',
       {
         appended,
@@ -48,9 +48,9 @@ export const scenario: Scenario = {
     harness.cluster.sockets.resetAll()
     await harness.within(9_000, 'the writes end', Promise.allSettled(writes))
     await harness.pass(100)
-    const { order } = leader.parts!
+    const { writeBudget } = leader.parts!.order
     harness.require(
-      order.readingBytes() + order.unansweredBytes() === 0,
+      writeBudget.readingBytes() + writeBudget.unansweredBytes() === 0,
       'W11: closed connections hold no budget',
     )
   },

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert'
 import { compileRegex } from '../../../../actors/common/regex.ts'
 import { estimatedSize } from '../../../../actors/common/regex-size.ts'
 import type { Intercept } from '../../../../actors/connection/intercept.ts'
-import { createServiceOrder } from '../../../../actors/connection/service-order.ts'
+import { createServiceOrder } from '../../../../actors/overload/service-order.ts'
 import {
   answerEach,
   type Budgets,
@@ -111,8 +111,8 @@ test('a small request is answered at once, and a large one in slices that block 
     answerEach(large, Array(10).fill(0), counted),
   )
   assert.equal(
-    [parts, small.budget.turn.isBlocking, large.budget.turn.isBlocking],
-    [8, false, true],
+    [parts, small.budget.turn.isSliced, large.budget.turn.isSliced],
+    [8, undefined, true],
   )
   assert.equal(await outcomes(clock, nested), [6], '60 MiB count once')
 })

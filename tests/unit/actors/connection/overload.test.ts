@@ -3,12 +3,8 @@ import { connect } from 'node:tls'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Intercept } from '../../../../actors/connection/intercept.ts'
-import {
-  createServiceOrder,
-  newShare,
-  TURN_MS,
-} from '../../../../actors/connection/service-order.ts'
-import { createRoom, writeBudget } from '../../../../actors/connection/write-budget.ts'
+import { READING_BYTES_MAX, TURN_MS } from '../../../../actors/overload/limits.ts'
+import { createServiceOrder } from '../../../../actors/overload/service-order.ts'
 import { createAuthority } from '../../../../testkit/security/certificate.ts'
 import type { Request } from '../../../../transport/protocol/api.ts'
 import { Produce } from '../../../../transport/schemas/00-produce.ts'
@@ -20,8 +16,8 @@ import { type Client, clock as realClock, serve } from './support.ts'
 const MIB = 1024 * 1024
 const limits = { requestBytesMax: 100 * MIB }
 
-function write(producer: Client, bytes: number, acks = -1): void {
-  const partitionData = [{ index: 0, records: Buffer.alloc(bytes) }]
+function write(producer: Client, bytes: number, acks = -1, partitions = 1): void {
+  const partitionData = Array(partitions).fill({ index: 0, records: Buffer.alloc(bytes) })
   const topicData = [{ name: 'orders', topicId: 'A'.repeat(22), partitionData }]
   producer.ask(Produce, 9, 1, { transactionalId: null, acks, timeoutMs: 0, topicData })
 }
@@ -93,171 +89,18 @@ for (const bytes of [MIB, 9 * MIB]) {
   })
 }
 
-test('senders that stop within their requests keep a producer waiting only briefly, and stay connected', async () => {
+test('senders that stop within their requests keep no producer waiting, and stay connected', async () => {
   const clock = fakeClock()
   const order = createServiceOrder(clock)
   const server = await serve(limits, { order, clock })
   const beginning = Buffer.alloc(20_000)
   beginning.writeInt32BE(50 * MIB)
   for (let count = 0; count < 8; count++) (await server.client()).raw(beginning)
-  await until(() => order.readingBytes() === writeBudget.readingBytes)
+  await until(() => order.writeBudget.readingBytes() >= READING_BYTES_MAX)
   write(await server.client(), MIB)
-  await until(() => clock.advance(20).then(() => server.host.begun.length === 1))
-  assert.equal([server.connections.count(), order.readingBytes()], [9, 0])
+  await until(() => clock.advance(0).then(() => server.host.begun.length === 1))
+  assert.is(server.connections.count(), 9)
   await server.close()
-})
-
-test('a connection gets its turn although new connections keep the node busy', async () => {
-  const clock = fakeClock()
-  const order = createServiceOrder(clock)
-  let [others, isServed] = [0, false]
-  function arrive(): void {
-    const share = newShare()
-    order.wait(share, 'write', () => {
-      if (!isServed && ++others < 1_000) arrive()
-      order.worked(share, 'write', TURN_MS)
-    })
-  }
-  const old = newShare()
-  order.worked(old, 'write', TURN_MS)
-  order.wait(old, 'write', () => {
-    isServed = true
-  })
-  arrive()
-  await clock.advance(1)
-  assert.ok(isServed && others < 20, `${others} others went first`)
-})
-
-test('a turn takes only one large write, however quick it is, and readers still get theirs', async () => {
-  const clock = fakeClock()
-  const order = createServiceOrder(clock)
-  order.worked(newShare(), 'write', 0, MIB)
-  assert.equal([order.isFree('write'), order.isFree('read')], [false, true])
-  await clock.advance(1)
-  assert.ok(order.isFree('write'))
-})
-
-test('writers get as much time as readers that fill their turn', async () => {
-  const clock = fakeClock()
-  const order = createServiceOrder(clock)
-  order.worked(newShare(), 'read', TURN_MS)
-  await clock.advance(1)
-  let writes = 0
-  for (; order.isFree('write'); writes++) order.worked(newShare(), 'write', TURN_MS / 5, MIB)
-  assert.is(writes, 5)
-})
-
-for (const [writers, isReaderBehind, restMs] of [
-  [10, true, 10],
-  [10, false, 0],
-  [2, true, 0],
-] as const) {
-  test(`${writers} writers rest ${restMs} ms after a turn of 20 ms if ${isReaderBehind ? 'a' : 'no'} reader is behind`, async () => {
-    const clock = fakeClock()
-    let workMs = 0
-    const order = createServiceOrder({ ...clock, monotonic: () => clock.monotonic() + workMs })
-    const restedMs: number[] = []
-    const startMs = clock.monotonic()
-    for (const share of Array.from({ length: writers }, newShare))
-      order.wait(share, 'write', () => {
-        restedMs.push(clock.monotonic() - startMs)
-        workMs += 20
-        order.worked(share, 'write', 20, MIB)
-        if (isReaderBehind) order.expectReader()
-      })
-    await clock.advance(200)
-    assert.equal([restedMs[1], restedMs.length], [restMs, writers])
-  })
-}
-
-/** Producers that send tiny batches all the time. Each request takes 5 ms. */
-function flooded(producers: number, requests: number, afterEach: (count: number) => void) {
-  const clock = fakeClock()
-  let count = 0
-  const order = createServiceOrder({ ...clock, monotonic: () => clock.monotonic() + 5 * count })
-  const send = (share = newShare()) =>
-    order.wait(share, 'write', () => {
-      order.worked(share, 'write', 5, 1_000)
-      if (++count < requests) send(share)
-      afterEach(count)
-    })
-  for (let each = 0; each < producers; each++) send()
-  return { order, clock, count: () => count }
-}
-
-test('a pause of the node during a request does not starve its connection', async () => {
-  const { order, clock, count } = flooded(100, 2_000, () => {})
-  const unlucky = newShare()
-  let othersBefore = Infinity
-  order.worked(unlucky, 'write', 350)
-  order.wait(unlucky, 'write', () => {
-    othersBefore = count()
-  })
-  await clock.advance(1)
-  assert.ok(othersBefore <= 300, `${othersBefore} others went first`)
-})
-
-test('fetches go on gathering while writes rest', async () => {
-  const seen = new Set<boolean>()
-  const { order, clock } = flooded(10, 100, (count) => {
-    order.expectReader()
-    if (count > 20) seen.add(order.isGathering())
-  })
-  await clock.advance(1_000)
-  assert.equal([...seen], [true])
-})
-
-test('producers that wait for room count as a flood, and a write that arrives in a rest waits', async () => {
-  const clock = fakeClock()
-  let workMs = 0
-  const order = createServiceOrder({ ...clock, monotonic: () => clock.monotonic() + workMs })
-  for (let count = 0; count < 10; count++) order.askForRoom(newShare(), 2 * MIB, () => {})
-  const share = newShare()
-  order.wait(share, 'write', () => {
-    workMs += 20
-    order.worked(share, 'write', 20, 2 * MIB)
-    order.expectReader()
-  })
-  await clock.advance(9)
-  assert.not(order.isFree('write'))
-  await clock.advance(2)
-  assert.ok(order.isFree('write'))
-})
-
-test('senders that have been slow for a while keep nobody waiting', async () => {
-  const clock = fakeClock()
-  const order = createServiceOrder(clock)
-  for (let count = 0; count < 4; count++) order.askForRoom(newShare(), 2 * MIB, () => {})
-  await clock.advance(200)
-  assert.ok(order.askForRoom(newShare(), MIB, () => {}))
-})
-
-for (const [node, waitMs] of [
-  ['idle', 120],
-  ['busy', 1_200],
-] as const) {
-  test(`100 slow senders delay a producer by ${waitMs} ms if the node is ${node}`, async () => {
-    const clock = fakeClock()
-    const room = createRoom(clock, () => node === 'busy')
-    for (let count = 0; count < 100; count++) room.askForRoom(newShare(), MIB, () => {})
-    const askedAt = clock.monotonic()
-    let waitedMs = 0
-    room.askForRoom(newShare(), 100_000, () => {
-      waitedMs = clock.monotonic() - askedAt
-    })
-    await clock.advance(2_000)
-    assert.is(waitedMs, waitMs)
-  })
-}
-
-test('the wait for room counts as a wait of writes', async () => {
-  const clock = fakeClock()
-  const order = createServiceOrder(clock)
-  const shares = Array.from({ length: 5 }, newShare)
-  for (const share of shares) order.askForRoom(share, 2 * MIB, () => {})
-  await clock.advance(7)
-  order.releaseRoom(shares[0]!)
-  assert.equal([order.waitedMs('write'), order.waitedMs('read')], [7, 0])
 })
 
 test('many cheap writes of one producer do not each wait for a turn of costly ones', async () => {
@@ -275,7 +118,7 @@ test('many cheap writes of one producer do not each wait for a turn of costly on
   await until(() => server.connections.count() === 4)
   for (const [index, producer] of producers.entries()) {
     producer.socket.cork()
-    for (let count = 0; count < 100; count++) write(producer, index === 3 ? 10 : 1_000, 0)
+    for (let count = 0; count < 100; count++) write(producer, 10, 0, index === 3 ? 1 : 100)
     producer.socket.uncork()
   }
   await until(() => server.host.begun.length === 400)

@@ -1,45 +1,67 @@
-/** A broker that is busy with tiny batches, and a consumer of its 20 partitions of `orders`. */
+/** A broker that is busy with tiny batches, and a follower of its 20 partitions of `orders` outside their ISRs. */
 import { fetch } from '../../../../actors/apis/01-fetch.ts'
+import { createDeparture } from '../../../../actors/requests/departure.ts'
 import { Fetch } from '../../../../transport/schemas/01-fetch.ts'
+import { partitionChange } from '../../../support/metadata-records.ts'
 import { produceTo } from './clients.ts'
 import { batchOf, startBrokers } from './rig.ts'
 
 const PARTITIONS = Array.from({ length: 20 }, (_, index) => index)
 export const WAIT_MS = 100
 
-export async function busyLeader() {
+export async function busyLeader({ replicaId = 2 } = {}) {
   const held: (() => void)[] = []
-  const rig = await startBrokers(
-    [1],
-    {},
-    { isGathering: () => true, expectReader() {}, answerLater: (_, go) => held.push(go) },
-  )
+  const order = {
+    isGathering: () => true,
+    expectReader() {},
+    respondLater: (go: () => void) => held.push(go),
+  }
+  const rig = await startBrokers([1], {}, { order })
   const topicId = rig.createTopic('orders', { replicas: PARTITIONS.map(() => [1]) })
+  rig.apply(...PARTITIONS.map((index) => partitionChange(topicId, index, { replicas: [1, 2] })))
   await rig.clock.advance(50)
   for (const index of PARTITIONS) await produceTo(rig, 1, 'orders', batchOf(['a']), { index })
+
+  const topicsAt = (offset: number, partitionMaxBytes: number) => [
+    {
+      topic: 'orders',
+      partitions: PARTITIONS.map((partition) => ({
+        partition,
+        currentLeaderEpoch: 0,
+        fetchOffset: partition === 0 ? offset : 0,
+        partitionMaxBytes,
+      })),
+    },
+  ]
+  const departure = createDeparture()
+  const ask = (request: object) =>
+    rig.ask(1, fetch, Fetch, 12, { replicaId, ...request }, { departure })
+  // A follower's first fetch never waits, because it must learn the log starts.
+  const { sessionId } = (await ask({
+    sessionEpoch: 0,
+    maxBytes: 1e6,
+    topics: topicsAt(0, 10_000),
+  }))!
+  let sessionEpoch = 1
   return Object.assign(rig, {
     topicId,
     giveTurn(): void {
       for (const go of held.splice(0)) go()
     },
-    fetchAgain: (sessionId: number) =>
-      rig.ask(1, fetch, Fetch, 12, { sessionId, sessionEpoch: -1, topics: [] }),
+    disconnect: departure.over,
     /** `offset` is for partition 0. The others are read from their start. */
-    fetchAll({ offset = 0, minBytes = 1, maxWaitMs = WAIT_MS, partitionMaxBytes = 10_000 } = {}) {
-      const partitions = PARTITIONS.map((partition) => ({
-        partition,
-        currentLeaderEpoch: 0,
-        fetchOffset: partition === 0 ? offset : 0,
-        partitionMaxBytes,
-      }))
-      const topics = [{ topic: 'orders', partitions }]
-      return rig.ask(1, fetch, Fetch, 12, {
-        maxWaitMs,
-        minBytes,
-        maxBytes: 1e6,
-        sessionEpoch: 0,
-        topics,
-      })
+    fetchAll({
+      offset = 0,
+      minBytes = 1,
+      maxWaitMs = WAIT_MS,
+      partitionMaxBytes = 10_000,
+      hasSession = true,
+    } = {}) {
+      const topics = topicsAt(offset, partitionMaxBytes)
+      const session = hasSession
+        ? { sessionId, sessionEpoch: sessionEpoch++ }
+        : { sessionEpoch: -1 }
+      return ask({ ...session, maxWaitMs, minBytes, maxBytes: 1e6, topics })
     },
   })
 }

@@ -69,13 +69,7 @@ function fetcherOf(...replicas: Replica[]) {
   const halted: unknown[] = []
   const verdict = { of: (_: Replica, _data: FetchedData): Taken => 'nothingNew' }
   const retries: boolean[] = []
-  const gathering = { isOn: false, held: [] as (() => void)[] }
   const fetcher = createFetcher({
-    order: {
-      expectReader() {},
-      isGathering: () => gathering.isOn,
-      answerLater: (_, go) => gathering.held.push(go),
-    },
     leaderId: 1,
     nodeId: 2,
     clock,
@@ -105,7 +99,7 @@ function fetcherOf(...replicas: Replica[]) {
     halt: (why) => halted.push(why),
   })
   const settled = () => clock.advance(0)
-  return { clock, fetcher, gathering, halted, retries, sent, settled, told, verdict }
+  return { clock, fetcher, halted, retries, sent, settled, told, verdict }
 }
 
 /** The session exists, and an incremental fetch waits at the leader. */
@@ -418,24 +412,5 @@ test('partitions that have failed together come back in one fetch', async () => 
   const named = sent.slice(before).map(({ request }) => request.topics.length)
   assert.equal(named, [49])
 })
-
-for (const [count, bytes, waits] of [
-  [20, 100, true],
-  [2, 100, false],
-  [20, 100_000, false],
-] as const) {
-  test(`a busy follower ${waits ? 'waits' : 'fetches at once'} after ${bytes} bytes of each of ${count} partitions`, async () => {
-    const { gathering, sent, settled } = await parked(replicaOf('orders'))
-    gathering.isOn = true
-    const data = { ...dataOf(5), records: Buffer.alloc(bytes) }
-    const responses = Array.from({ length: count }, (_, at) => partOf(`topic ${at}`, data)).flat()
-    sent[1]!.answer(answerOf({}, { responses }))
-    await settled()
-    assert.is(sent.length, waits ? 2 : 3)
-    for (const go of gathering.held) go()
-    await settled()
-    assert.is(sent.length, 3)
-  })
-}
 
 test.run()

@@ -1,4 +1,4 @@
-/** On a busy broker, a fetch of many partitions waits for more records, unless that would harm its reader. */
+/** On a busy broker, a follower's fetch of many partitions waits for more records, unless that would harm the follower. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { errorName } from '../../../../transport/protocol/errors.ts'
@@ -9,7 +9,9 @@ import { deleteBefore, logAt, soFar } from './orders.ts'
 import { batchOf } from './rig.ts'
 
 async function outcomeOf(fetching: ReturnType<typeof fetchFrom>) {
-  const first = (await soFar(fetching))?.responses[0]?.partitions[0]
+  const first = (await soFar(fetching))?.responses[0]?.partitions.find(
+    ({ partitionIndex }) => partitionIndex === 0,
+  )
   if (first === undefined) return 'waits'
   return first.records?.length ? 'records' : errorName(first.errorCode)
 }
@@ -20,6 +22,11 @@ test('a fetch with a few records of many partitions waits for its turn', async (
   assert.is(await outcomeOf(fetching), 'waits')
   rig.giveTurn()
   assert.is(await outcomeOf(fetching), 'records')
+})
+
+test('the fetch of a consumer does not wait', async () => {
+  await using rig = await busyLeader({ replicaId: -1 })
+  assert.is(await outcomeOf(rig.fetchAll()), 'records')
 })
 
 test('a fetch beyond the end of one log gets its error at once', async () => {
@@ -54,11 +61,11 @@ test('a reader that lacks many bytes of one partition does not wait', async () =
   assert.is(await outcomeOf(rig.fetchAll()), 'records')
 })
 
-test('a consumer whose answer is large already does not wait', async () => {
+test('a follower whose response is half full does not wait', async () => {
   await using rig = await busyLeader()
   for (const expected of ['waits', 'records']) {
     for (let index = 0; index < 20; index++)
-      await produceTo(rig, 1, 'orders', batchOf(['x'.repeat(7_000)]), { index })
+      await produceTo(rig, 1, 'orders', batchOf(['x'.repeat(15_000)]), { index })
     assert.is(await outcomeOf(rig.fetchAll({ partitionMaxBytes: 1e6 })), expected)
   }
 })

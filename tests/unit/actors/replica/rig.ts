@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { BrokerHost } from '../../../../actors/apis/hosts/broker.ts'
-import { type Broker, hostBroker } from '../../../../actors/broker/broker.ts'
+import { type Broker, type BrokerPorts, hostBroker } from '../../../../actors/broker/broker.ts'
 import { layeredConfig } from '../../../../actors/config/layered-config.ts'
 import { effectiveTopicConfig } from '../../../../actors/config/topic-config.ts'
 import { createImage } from '../../../../actors/metadata/create-image.ts'
@@ -15,7 +15,6 @@ import { collectChanges } from '../../../../actors/metadata/delta.ts'
 import type { MetadataImage, PartitionState } from '../../../../actors/metadata/image.ts'
 import type { Logger } from '../../../../actors/ports/logger.ts'
 import type { LogStore } from '../../../../actors/ports/partition-log.ts'
-import type { FetchOrder } from '../../../../actors/requests/fetch-order.ts'
 import type { Caller, Handler } from '../../../../actors/requests/handler.ts'
 import type { Sparse } from '../../../../runtime/client/message.ts'
 import { writeMetaProperties } from '../../../../runtime/storage/files/meta-properties.ts'
@@ -118,7 +117,7 @@ type Properties = Record<string, string>
 export async function startBrokers(
   ids: number[],
   properties: Properties | ((id: number) => Properties) = {},
-  order?: FetchOrder,
+  ports: Pick<BrokerPorts, 'order'> = {},
 ): Promise<Rig & AsyncDisposable> {
   const propertiesOf = (id: number) =>
     typeof properties === 'function' ? properties(id) : properties
@@ -278,7 +277,7 @@ export async function startBrokers(
       log: process.env['LOUD'] ? loud(id) : silentLogger,
       link: linkOver(link),
       store,
-      ...(order && { order }),
+      ...ports,
       kraftVersion: () => 1,
       leader: {
         current: () => ({ leaderId: controller, epoch: 1 }),

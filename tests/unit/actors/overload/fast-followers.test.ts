@@ -1,9 +1,7 @@
+/** When a follower that is behind stays in the ISR, and when the high watermark waits for it (P8, W10). */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import {
-  noteGoal,
-  noteWriteBeyondGoals,
-} from '../../../../actors/replica/leader/flooded-follower.ts'
+import { isOutrun, notePace, noteWrite } from '../../../../actors/overload/fast-followers.ts'
 import { laggards, newFollower, noteFetch } from '../../../../actors/replica/state/isr.ts'
 
 const MB = 1_000_000
@@ -15,8 +13,8 @@ function staysInIsr({ fetchMs = 100, batchesBehind = 50, acks = [-1], wasInIsr =
   for (let offset = 0, nowMs = 0; nowMs < 120_000; offset++, nowMs += fetchMs) {
     const leaderEnd = offset + batchesBehind
     noteFetch(follower, { offset, logStartOffset: 0, brokerEpoch: 1 }, leaderEnd, nowMs)
-    noteGoal(follower, offset * MB)
-    noteWriteBeyondGoals(followers, acks[offset % acks.length]!, MB)
+    notePace(follower, { sessionBytes: offset * MB, copiedBytes: MB, previousMs: nowMs - fetchMs })
+    noteWrite(followers, acks[offset % acks.length]!, MB)
     const view = { followers, isr: [1, 2], leaderEnd, epochStart: 0, highWatermark: offset }
     if (nowMs >= 60_000 && laggards(view, nowMs, 30_000).length > 0) return false
   }
@@ -39,6 +37,32 @@ test('a follower with a slow disk or link leaves, as in Kafka', () => {
 test('a follower leaves if most writes do not wait for it, as in Kafka', () => {
   assert.not.ok(staysInIsr({ acks: [1, 1, -1] }))
   assert.ok(staysInIsr({ acks: [1, -1, -1] }))
+})
+
+/** A follower with a backlog gets 1 MB with each of five fetches, and a producer writes between them. */
+function copying({ acks = -1, writtenBytes = MB, fetchMs = 100, copiedBytes = MB }) {
+  const follower = { ...newFollower(2, false, 0), lastFetchLeaderEnd: 100 }
+  for (let offset = 1; offset <= 5; offset++) {
+    noteWrite([follower], acks, writtenBytes)
+    const previousMs = follower.lastFetchMs
+    noteFetch(follower, { offset, logStartOffset: 0, brokerEpoch: 1 }, 100, offset * fetchMs)
+    notePace(follower, { sessionBytes: offset * MB, copiedBytes, previousMs })
+  }
+  return (laterMs = 0) => isOutrun(follower, follower.lastFetchMs + laterMs)
+}
+
+test('the high watermark waits while a producer writes as fast as the follower copies, until the fetches stop', () => {
+  assert.equal([0, 250].map(copying({})), [true, false])
+})
+
+test('it does not wait beside a slow producer or acks=1, or for a thin link or a throttled partition', () => {
+  for (const load of [
+    { writtenBytes: 400_000 },
+    { acks: 1 },
+    { fetchMs: 1_000 },
+    { copiedBytes: 0 },
+  ])
+    assert.not(copying(load)(), JSON.stringify(load))
 })
 
 test.run()

@@ -1,0 +1,51 @@
+/**
+ * A queue in which the connection with the lowest recent cost goes first (W10). So busy connections share
+ * the node equally, whatever their requests cost, and a quiet one does not wait behind them.
+ *
+ * Costs fade with time, as the CPU usage of a process does in the classic Unix scheduler. So a past cost
+ * is soon forgotten, and even the costliest connection waits only a few half-lives longer than others.
+ */
+import type { Clock } from '../ports/clock.ts'
+import { COST_HALF_LIFE_MS, ENTRY_COST_BYTES } from './limits.ts'
+
+/** The cost of a connection at `atMs`, in entries. An entry is one topic or partition of a request. */
+export type Usage = { cost: number; atMs: number }
+
+const costAt = ({ cost, atMs }: Usage, nowMs: number): number =>
+  cost * 2 ** ((atMs - nowMs) / COST_HALF_LIFE_MS)
+
+export function charge(usage: Usage, entries: number, bytes: number, nowMs: number): void {
+  usage.cost = costAt(usage, nowMs) + entries + bytes / ENTRY_COST_BYTES
+  usage.atMs = nowMs
+}
+
+/** All costs fade at the same rate, so the order of waiting connections never changes. */
+const rankOf = (usage: Usage, nowMs: number): number =>
+  nowMs + COST_HALF_LIFE_MS * Math.log2(1 + costAt(usage, nowMs))
+
+export type FairQueue = ReturnType<typeof createFairQueue>
+
+export function createFairQueue(clock: Clock) {
+  const waiting: { rank: number; sinceMs: number; run(): void }[] = []
+  let waitedMs = 0
+  return {
+    add(usage: Usage, run: () => void): void {
+      const sinceMs = clock.monotonic()
+      const rank = rankOf(usage, sinceMs)
+      const before = waiting.findLastIndex((other) => other.rank <= rank)
+      waiting.splice(before + 1, 0, { rank, sinceMs, run })
+    },
+    /** Runs the waiting work in its order, as long as `mayRun` holds. */
+    serveWhile(mayRun: () => boolean): void {
+      while (mayRun()) {
+        const next = waiting.shift()
+        if (next === undefined) return
+        waitedMs += clock.monotonic() - next.sinceMs
+        next.run()
+      }
+    },
+    size: (): number => waiting.length,
+    /** The sum over all work that has left the queue. */
+    waitedMs: (): number => waitedMs,
+  }
+}

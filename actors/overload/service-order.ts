@@ -1,0 +1,149 @@
+/**
+ * Decides whose request a busy node handles next (W10). Kafka leaves that to its threads and the
+ * operating system, but a node here has one thread.
+ *
+ * Each kind of request gets `TURN_MS` and `TURN_BYTES` in a turn of the event loop, and its other
+ * requests wait for a later turn. So a turn stays short however many clients there are. Messages over
+ * NATS or through memory never wait here: the node handles all of them in each turn.
+ */
+import { invariant } from '../common/invariant.ts'
+import type { Clock } from '../ports/clock.ts'
+import { charge, createFairQueue, type FairQueue, type Usage } from './fair-queue.ts'
+import { createGathering, type Gathering } from './gathering.ts'
+import { GATHER_FROM_ENTRIES, TURN_BYTES, TURN_MS } from './limits.ts'
+import { createRests } from './rests.ts'
+import { createWriteBudget } from './write-budget.ts'
+
+/**
+ * The kinds of requests, in the order in which a turn serves them. `control` is what nodes send apart
+ * from the fetches of partitions, such as votes. `other` has the heartbeats and commits of groups.
+ */
+export const workKinds = ['control', 'replication', 'other', 'read', 'write'] as const
+export type WorkKind = (typeof workKinds)[number]
+
+/** Only `entries` and `bytes` are charged to a connection. The time also depends on other programs. */
+export type Work = { ms: number; entries: number; bytes: number }
+
+/** One connection in the order of service. */
+export type Account = Usage & {
+  /** The kind of its last work. A cost counts only among requests of its own kind. */
+  kind: WorkKind | undefined
+  /** How often it is in the queues: for its next request, or for the next slice of one. */
+  waits: number
+}
+
+export const newAccount = (): Account => ({ cost: 0, atMs: 0, kind: undefined, waits: 0 })
+
+export function usageFor(account: Account, kind: WorkKind): Usage {
+  if (account.kind !== kind) Object.assign(account, { kind, cost: 0 })
+  return account
+}
+
+/** The waiting requests of one kind, and the work for that kind in the current turn. */
+type Lane = Work & {
+  queue: FairQueue
+  /** Other requests took this long in the last turn, so `TURN_BYTES` does not end this lane's turn sooner. */
+  owedMs: number
+}
+
+const hasTurnLeft = ({ ms, bytes, owedMs }: Lane): boolean =>
+  ms < TURN_MS && (bytes < TURN_BYTES || ms < owedMs)
+
+/** It takes a timer to notice the end of a turn, so a node with little work lets its turn run on. */
+const isHalfUsed = ({ ms, entries, bytes }: Work): boolean =>
+  2 * ms >= TURN_MS || 2 * bytes >= TURN_BYTES || 2 * entries >= GATHER_FROM_ENTRIES
+
+/** The part of the order that fetches use. */
+export type FetchOrder = Gathering & Pick<ServiceOrder, 'expectReader'>
+
+export type ServiceOrder = ReturnType<typeof createServiceOrder>
+
+/** All listeners of a node share one order. */
+export function createServiceOrder(clock: Clock) {
+  const newLane = (): Lane => ({
+    queue: createFairQueue(clock),
+    ms: 0,
+    entries: 0,
+    bytes: 0,
+    owedMs: 0,
+  })
+  const lanes: Record<WorkKind, Lane> = {
+    control: newLane(),
+    replication: newLane(),
+    other: newLane(),
+    read: newLane(),
+    write: newLane(),
+  }
+  const { afterTurn, ...gathering } = createGathering(clock, queueResponse)
+  const writeBudget = createWriteBudget(clock, needTurn)
+  const rests = createRests(clock, needTurn)
+  const isResting = (kind: WorkKind): boolean => kind === 'write' && rests.holdsWrites()
+  let isTurnDue = false
+
+  function needTurn(): void {
+    if (isTurnDue) return
+    isTurnDue = true
+    clock.setTimeout(beginTurn, 0)
+  }
+
+  function beginTurn(): void {
+    const writers = lanes.write.queue.size() + writeBudget.waiting()
+    // A turn of rest does not mean that the writes have ended.
+    if (!rests.holdsWrites()) afterTurn(lanes.write, writers > 0)
+    // A single producer leaves gaps by itself.
+    rests.afterTurn(writers > 1)
+    lanes.write.owedMs = Math.max(lanes.read.ms, lanes.other.ms)
+    isTurnDue = false
+    if (gathering.isGathering() && !rests.holdsWrites()) needTurn()
+    for (const kind of workKinds) {
+      const lane = Object.assign(lanes[kind], { ms: 0, entries: 0, bytes: 0 })
+      if (isResting(kind)) continue
+      lane.queue.serveWhile(() => hasTurnLeft(lane))
+      invariant(isTurnDue || lane.queue.size() === 0, 'W10: a turn follows while work waits')
+    }
+    writeBudget.beginTurn()
+  }
+
+  /** Calls `run` when the connection may begin one request or slice. */
+  function wait(account: Account, kind: WorkKind, run: () => void): void {
+    account.waits++
+    lanes[kind].queue.add(usageFor(account, kind), () => {
+      account.waits--
+      run()
+    })
+    needTurn()
+  }
+
+  function worked(account: Account, kind: WorkKind, { ms, entries, bytes }: Work): void {
+    charge(usageFor(account, kind), entries, bytes, clock.monotonic())
+    const lane = lanes[kind]
+    lane.ms += ms
+    lane.entries += entries
+    lane.bytes += bytes
+    if (isHalfUsed(lane)) needTurn()
+  }
+
+  function queueResponse(respond: () => void): void {
+    const account = newAccount()
+    wait(account, 'replication', () => {
+      const begunAt = clock.monotonic()
+      respond()
+      worked(account, 'replication', { ms: clock.monotonic() - begunAt, entries: 0, bytes: 0 })
+    })
+  }
+
+  return {
+    ...gathering,
+    /** A consumer is far behind, and will fetch again at once. */
+    expectReader: rests.expectReader,
+    writeBudget,
+    wait,
+    worked,
+    /** Whether a request of this kind may begin without waiting. */
+    isFree: (kind: WorkKind): boolean =>
+      hasTurnLeft(lanes[kind]) && lanes[kind].queue.size() === 0 && !isResting(kind),
+    /** How long all requests of this kind have waited for their turn, or for memory, so far. */
+    waitedMs: (kind: WorkKind): number =>
+      lanes[kind].queue.waitedMs() + (kind === 'write' ? writeBudget.waitedMs() : 0),
+  }
+}

@@ -1,0 +1,70 @@
+/**
+ * Limits the memory that the writes of all producers take (W11).
+ *
+ * A large Produce request stays with its client while too many others wait for their turn or for a
+ * thread. A request that was admitted counts until the end of the next turn, which is enough for a
+ * fast sender. After that it counts again only when it has arrived, so a slow one keeps nobody waiting.
+ *
+ * Appended records take no memory, but the followers still have to copy them. If they fall behind, each
+ * connection is limited to one write at a time, as it always is in Kafka. Writes never stop for that
+ * reason, because a follower that hangs must not hold up other partitions.
+ */
+import { invariant } from '../common/invariant.ts'
+import type { Clock } from '../ports/clock.ts'
+import { createFairQueue, type Usage } from './fair-queue.ts'
+import { READING_BYTES_MAX, UNANSWERED_BYTES_MAX } from './limits.ts'
+
+const fitsBudget = (readingBytes: number): boolean => readingBytes < READING_BYTES_MAX
+
+/** @param needTurn makes sure that `beginTurn` is called soon */
+export function createWriteBudget(clock: Clock, needTurn: () => void) {
+  const unread = createFairQueue(clock)
+  const admitted = { inThisTurn: 0, inLastTurn: 0 }
+  let heldBytes = 0
+  let unansweredBytes = 0
+  const readingBytes = (): number => admitted.inThisTurn + admitted.inLastTurn + heldBytes
+  const hasRoom = (): boolean => fitsBudget(readingBytes())
+
+  function reserve(declaredBytes: number): void {
+    admitted.inThisTurn += declaredBytes
+    needTurn()
+  }
+
+  return {
+    beginTurn(): void {
+      admitted.inLastTurn = admitted.inThisTurn
+      admitted.inThisTurn = 0
+      if (admitted.inLastTurn > 0) needTurn()
+      unread.serveWhile(hasRoom)
+    },
+    /** @returns whether a large request may be read now. If not, `onAdmitted` is called when it may. */
+    admit(usage: Usage, declaredBytes: number, onAdmitted: () => void): boolean {
+      if (unread.size() === 0 && hasRoom()) {
+        reserve(declaredBytes)
+        return true
+      }
+      unread.add(usage, () => {
+        reserve(declaredBytes)
+        onAdmitted()
+      })
+      return false
+    },
+    /** @param bytes of a large request that waits for its turn or for a thread; negative afterwards */
+    countHeld(bytes: number): void {
+      heldBytes += bytes
+      invariant(heldBytes >= 0, 'W11: a request gives its memory back only once')
+      if (unread.size() > 0) needTurn()
+    },
+    /** @param bytes of a Produce request that has begun; negative when it ends */
+    countUnanswered(bytes: number): void {
+      unansweredBytes += bytes
+      invariant(unansweredBytes >= 0, 'W11: a write ends only once')
+    },
+    /** Whether a connection may begin a write while it has others open. */
+    mayOverlapWrites: (): boolean => unansweredBytes < UNANSWERED_BYTES_MAX,
+    readingBytes,
+    unansweredBytes: (): number => unansweredBytes,
+    waiting: unread.size,
+    waitedMs: unread.waitedMs,
+  }
+}
