@@ -145,6 +145,13 @@ const [playground, page, nodes, clients] = await Promise.all([
     entryPoints: { 'runtime/load': 'cli/package/load.ts' },
     external: ['./library.cjs'],
   }),
+  // The code that starts this thread lies in `parts/`, and looks for it beside itself.
+  build({
+    ...commonJs,
+    entryPoints: {
+      'runtime/parts/validation-thread': 'runtime/storage/validation/validation-thread.ts',
+    },
+  }),
   build({ ...commonJs, entryPoints: charts, packages: 'external' }),
   build({
     ...shared,

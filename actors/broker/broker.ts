@@ -27,6 +27,7 @@ import type { BrokerEndpoint, MetadataImage, MetadataListener } from '../metadat
 import { STORES_DIRECTORIES } from '../metadata/metadata-version.ts'
 import type { NodePorts } from '../node-ports.ts'
 import type { FetchOrder } from '../overload/service-order.ts'
+import type { BatchValidator } from '../ports/batch-validator.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { Logger, LogLevels } from '../ports/logger.ts'
 import {
@@ -60,6 +61,7 @@ export type BrokerPorts = NodePorts<
   link: Link
   store: LogStore
   order?: FetchOrder
+  validator?: BatchValidator | undefined
   leader: ControllerLeader
   /** The node's newest published image. */
   image(): MetadataImage

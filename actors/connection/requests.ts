@@ -226,6 +226,15 @@ const turnOfSlice = ({ order, account }: Row, kind: WorkKind): Promise<void> =>
     }),
   )
 
+/** The connection's next write may begin now. */
+function afterAppend<Host>({ proceed }: Dispatcher<Host>, call: Call): void {
+  dropRecords(call)
+  if (!call.open.isSliced) return
+  call.open.isSliced = false
+  call.meter?.worked(call.budget.threadMs)
+  if (isLive(call.row)) proceed(call.row)
+}
+
 /** A write that waits for replicas holds no records (W11). */
 function dropRecords({ open, request }: Call): void {
   const frame = open.borrowedFrame
@@ -255,6 +264,8 @@ function dispatch<Host>(to: Dispatcher<Host>, row: Row, received: Received, now:
     isSliced: false,
     waitedFrom: undefined,
     awaitNext: () => turnOfSlice(row, kindOf(to.service, row, apiKey)),
+    onThread: (isWaiting) =>
+      row.order.writeBudget.countHeld((isWaiting ? 1 : -1) * budgetedBytes(apiKey, open.bytes)),
     onAppended: undefined,
   }
   row.open.push(open)
@@ -286,7 +297,7 @@ function callHandler<Host>(
   const { host, clock, log, meters, intercept } = service
   const { row, api, request, caller, begunAt } = call
   const isOfNode = service.servesNodes && handler.isOfNodes
-  if (api.key === PRODUCE_KEY) call.open.onAppended = () => dropRecords(call)
+  if (api.key === PRODUCE_KEY) call.open.onAppended = () => afterAppend(dispatcher, call)
   try {
     if (meters?.isActive() && !awaitsLogin(row) && !isOfNode) {
       call.meter = meters.begin(caller, { api, request, bytes: frame.length })

@@ -29,7 +29,7 @@ export const budgets = {
   loggedDenials: 100,
 } as const
 
-/** Other work gets its turn after this time, or after this many bytes were answered or inflated. */
+/** Other work gets its turn after this time, or after this many bytes of the answer. */
 export const SLICE_MS = 20
 const SLICE_BYTES = 8 * MIB
 /** About the memory of one entry, without its text. */
@@ -57,10 +57,12 @@ export const createBudgets = (clock: Clock, size = () => empty): Budgets => ({
 export type Turn = {
   /** No later request of the connection starts before this one is answered. */
   isBlocking: boolean
-  /** It has needed more than one slice. */
+  /** It has needed more than one slice. Later requests wait until its answer, or until `onAppended`. */
   isSliced?: boolean
   /** Resolves when its next slice may run. If absent, that is in the next turn of the event loop. */
   awaitNext?(): Promise<void>
+  /** Told when the request begins to wait for another thread, and when that wait ends. */
+  onThread?(isWaiting: boolean): void
   /** A Produce calls this once it needs its records no more. */
   onAppended?: (() => void) | undefined
 }
@@ -78,8 +80,10 @@ export type Budget = {
   readonly answerBytesMax: number
   answerBytes: number
   inflatedBytes: number
+  /** How long other threads have worked for it. */
+  threadMs: number
   denialsLeft: number
-  /** The time and the spent bytes when the current slice began. */
+  /** The time and the bytes of the answer when the current slice began. */
   sliceAt: number
   sliceFromBytes: number
 }
@@ -101,13 +105,15 @@ export function openBudget(node: Budgets, turn: Turn, now: number): Budget {
     answerBytesMax: answerBytesMax(size),
     answerBytes: 0,
     inflatedBytes: 0,
+    threadMs: 0,
     denialsLeft: budgets.loggedDenials,
     sliceAt: now,
     sliceFromBytes: 0,
   }
 }
 
-export const entriesOf = ({ entriesMax, entriesLeft }: Budget): number => 2 * entriesMax - entriesLeft
+export const entriesOf = ({ entriesMax, entriesLeft }: Budget): number =>
+  2 * entriesMax - entriesLeft
 
 /**
  * @param isOfNodes the api is meant for nodes, which do not use this listener. Each entry may write
@@ -134,17 +140,18 @@ export function bytesOf(value: unknown): number {
   return ENTRY_BYTES + bytes
 }
 
-const spentBytes = (budget: Budget): number => budget.answerBytes + budget.inflatedBytes
+const heldBytesOf = (budget: Budget): number => budget.answerBytes + ENTRY_BYTES * entriesOf(budget)
 
 export function beginSlice(budget: Budget): void {
   budget.sliceAt = budget.node.clock.monotonic()
-  budget.sliceFromBytes = spentBytes(budget)
+  budget.sliceFromBytes = budget.answerBytes
 }
 
 /** Bytes count, too, because the clock of a simulation stands still while a node works. */
 export function isSliceOver(budget: Budget): boolean {
   return (
-    spentBytes(budget) - budget.sliceFromBytes >= SLICE_BYTES ||
+    budget.answerBytes - budget.sliceFromBytes >= SLICE_BYTES ||
+    budget.inflatedBytes >= budgets.inflatedBytes ||
     budget.node.clock.monotonic() - budget.sliceAt >= SLICE_MS
   )
 }
@@ -178,14 +185,29 @@ function checkSpent(budget: Budget, heldBytes: number): void {
  */
 export async function nextSlice(budget: Budget): Promise<void> {
   const { node } = budget
-  const heldBytes = budget.answerBytes + ENTRY_BYTES * entriesOf(budget)
-  budget.turn.isBlocking = true
+  const heldBytes = heldBytesOf(budget)
   budget.turn.isSliced = true
   checkSpent(budget, heldBytes)
   node.pausedBytes += heldBytes
   await (budget.turn.awaitNext?.() ?? sleep(node.clock, 0))
   node.pausedBytes -= heldBytes
   beginSlice(budget)
+}
+
+/**
+ * The same, while another thread works for the request. The slice after it only stores the result,
+ * so it does not wait in the node's queues again.
+ */
+export async function afterThread<T>(budget: Budget, work: () => Promise<T>): Promise<T> {
+  const { node, turn } = budget
+  turn.isSliced = true
+  checkSpent(budget, heldBytesOf(budget))
+  turn.onThread?.(true)
+  const result = await work().finally(() => turn.onThread?.(false))
+  // The clock of a node that was killed or frozen meanwhile stands still.
+  await sleep(node.clock, 0)
+  beginSlice(budget)
+  return result
 }
 
 export type Later<T> = T | Promise<T>

@@ -86,6 +86,7 @@ export async function openBase(options: BaseOptions) {
     openListener,
     dial,
     resolveHost: world.resolveHost,
+    threads: world.threads,
     isEmbedded: world.isEmbedded === true,
     directories,
     self,

@@ -5,6 +5,7 @@ import type { Eviction } from '../../actors/coordinators/group/common/environmen
 import { createGroupCoordinator } from '../../actors/coordinators/group/coordinator.ts'
 import { isCordonedIn } from '../config/log-dirs.ts'
 import { openLogStore } from '../storage/store/log-store.ts'
+import { createBatchValidator } from '../storage/validation/validation-job.ts'
 import { UserError } from '../system/user-error.ts'
 import type { NodeBase } from './base.ts'
 import { features } from './features.ts'
@@ -43,6 +44,7 @@ export async function openBroker(
     logLevels: loggers.levels,
     link: base.link,
     order: base.order,
+    validator: base.threads && createBatchValidator(base.threads),
     store,
     leader,
     image: loader.image,

@@ -1,5 +1,5 @@
 /**
- * Everything that a node needs from outside: time, files, randomness and sockets. A process uses
+ * Everything that a node needs from outside: time, files, randomness, sockets and threads. A process uses
  * the real ones. A simulation provides its own, and all other code runs unchanged.
  */
 import type { Clock } from '../../actors/ports/clock.ts'
@@ -7,6 +7,8 @@ import type { Random } from '../../actors/ports/random.ts'
 import { type Dial, dialTcp } from '../../transport/tcp/dial.ts'
 import { type ListenerOptions, tcpListener } from '../../transport/tcp/listener.ts'
 import type { Accept, Listener } from '../../transport/tcp/socket.ts'
+import { systemValidationThreads } from '../storage/validation/system-threads.ts'
+import type { ValidationThreads } from '../storage/validation/validation-job.ts'
 import { backgroundClock, systemClock } from '../system/clock.ts'
 import type { Disk } from '../system/disk/disk.ts'
 import { nodeDisk } from '../system/disk/node-disk.ts'
@@ -30,6 +32,8 @@ export type World = {
   dial: Dial
   /** The address of a host; undefined if it has none. If absent: only `localhost` is known. */
   resolveHost?: ((name: string) => Promise<string | undefined>) | undefined
+  /** They validate large compressed batches. If absent, the node's own thread does. */
+  threads?: ValidationThreads | undefined
   /** How many nodes run in this process; absent: one. */
   nodesInProcess?: number
   /** The process belongs to a program that must outlive a failure of the node. */
@@ -54,6 +58,7 @@ export const systemWorld: World = {
   openListener: (options, accept) => tcpListener(onThisMachine(options), accept),
   dial: dialTcp,
   resolveHost,
+  threads: systemValidationThreads,
 }
 
 /** For nodes that must not keep the process alive. */

@@ -62,9 +62,19 @@ export function decompress(
   }
 }
 
+/** Text shrinks about so much. */
+const USUAL_RATIO = 4
+
+/** Estimates the unpacked size without unpacking. A client can make it wrong. */
+export function expectedBytes(codec: Compression, packed: Buffer): number {
+  if (codec === 'none') return packed.length
+  const announced = codec === 'gzip' && packed.length >= 4 && packed.readUInt32LE(packed.length - 4)
+  return announced || USUAL_RATIO * packed.length
+}
+
 /** In zstd, four bytes can stand for a block of 128 KiB. The other codecs expand less. */
 const EXPANSION_MAX = 32 * 1024
 
 let inflated = 0
-/** All bytes that this process has decompressed. The difference around a call tells its cost. */
+/** All bytes that this thread has decompressed. The difference around a call tells its cost. */
 export const inflatedBytes = (): number => inflated

@@ -10,14 +10,18 @@ import { inflatedBytes } from '../../../transport/records/compression.ts'
 import { rethrowIfBroken } from '../../common/invariant.ts'
 import { createTap } from '../../common/tap.ts'
 import { noteWrite } from '../../overload/fast-followers.ts'
+import type { BatchValidator } from '../../ports/batch-validator.ts'
 import type { Clock } from '../../ports/clock.ts'
 import {
+  InflateLimitError,
   type Log,
   RecordValidationError,
   StorageError,
+  type ValidatedBatch,
   type VerificationGuard,
 } from '../../ports/partition-log.ts'
 import {
+  afterThread,
   type Budget,
   beginSlice,
   bytesOf,
@@ -43,6 +47,7 @@ export type Appending = {
   records: Buffer
   /** For a batch of a transaction. */
   guard?: VerificationGuard | undefined
+  validated?: ValidatedBatch | undefined
 }
 
 /** An attempt to append a batch at a replica of this broker. */
@@ -53,7 +58,7 @@ export type Appended = {
   error: ErrorName
 }
 
-type Ports = PortsOf<'clock' | 'log' | 'progress'> & { leading: Leading }
+type Ports = PortsOf<'clock' | 'log' | 'progress' | 'validator'> & { leading: Leading }
 
 export const refusedAppend = (error: ErrorName, message: string | null = null): AppendResult => ({
   error,
@@ -109,70 +114,118 @@ function postpone({ replica, records, guard }: Appending, why: KafkaError): Appe
 export function createAppends(ports: Ports) {
   const appended = createTap<Appended>(ports.log)
 
-  function write(appending: Appending, options: AppendOptions): Written {
-    const written = tryToWrite(ports, appending, options)
+  const write: Write = (appending, options, inflatedBytesMax) => {
+    const written = tryToWrite(ports, appending, options, inflatedBytesMax)
     const { replica, records } = appending
     if (appended.hasListeners && replica !== undefined)
       appended.report({ replica, records, origin: options.origin, error: written.result.error })
     return written
   }
 
-  /**
-   * Appends the batches of a client's request within its budget (W9). An ordinary request takes one
-   * slice. One batch is never split, and the first one is always tried, so a producer that repeats
-   * the refused batches makes progress. Leadership and transaction may change between slices.
-   */
-  function appendInSlices(all: readonly Appending[], options: AppendOptions, budget: Budget) {
-    let next = 0
-
-    function slice(): Later<AppendResult[]> {
-      const written: Written[] = []
-      do {
-        const before = inflatedBytes()
-        const one = write(all[next++] as Appending, options)
-        written.push(one)
-        budget.inflatedBytes += inflatedBytes() - before
-        if (one.result.recordErrors) budget.answerBytes += bytesOf(one.result.recordErrors)
-      } while (next < all.length && !isSliceOver(budget))
-      return settle(ports, written, options)
-    }
-
-    async function rest(first: Later<AppendResult[]>): Promise<AppendResult[]> {
-      const slices = [first]
-      try {
-        while (next < all.length) {
-          await nextSlice(budget)
-          slices.push(slice())
-        }
-      } catch (error) {
-        if (!(error instanceof KafkaError)) throw error
-        slices.push(all.slice(next).map((batch) => postpone(batch, error)))
-      }
-      options.onAppended?.()
-      return (await Promise.all(slices)).flat()
-    }
-
-    beginSlice(budget)
-    const first = slice()
-    if (next < all.length) return rest(first)
-    options.onAppended?.()
-    return first
-  }
-
   return {
     appended,
     /**
-     * Returns one result for each append, in their order. It waits only for acks=all, for a sync, or
-     * for its next slice.
+     * Returns one result for each append, in their order. It waits only for acks=all, for a sync, for
+     * another thread, or for its next slice.
      */
     appendAll(all: readonly Appending[], options: AppendOptions): Later<AppendResult[]> {
       const { budget } = options
-      if (budget !== undefined && all.length > 1) return appendInSlices(all, options, budget)
+      if (budget !== undefined && all.length > 0)
+        return appendInSlices(ports, write, all, options, budget)
       const written = all.map((each) => write(each, options))
       options.onAppended?.()
       return settle(ports, written, options)
     },
   }
+}
+
+/** @throws InflateLimitError */
+type Write = (appending: Appending, options: AppendOptions, inflatedBytesMax?: number) => Written
+
+/**
+ * Appends the batches of a client's request within its budget (W9). An ordinary request takes one
+ * slice. A slice also ends before a batch that is too costly to decompress here. Another thread then
+ * validates that batch and those after it (W13). Leadership and transaction may change between slices.
+ */
+function appendInSlices(
+  ports: Ports,
+  write: Write,
+  all: readonly Appending[],
+  options: AppendOptions,
+  budget: Budget,
+): Later<AppendResult[]> {
+  let { validator } = ports
+  let next = 0
+  let isNextCostly = false
+
+  function writeNext(): Written {
+    const appending = all[next] as Appending
+    const before = inflatedBytes()
+    const inlineBytesLeft = validator && validator.inlineBytesMax - budget.inflatedBytes
+    const written = write(appending, options, inlineBytesLeft)
+    budget.inflatedBytes += appending.validated?.inflatedBytes ?? inflatedBytes() - before
+    if (written.result.recordErrors) budget.answerBytes += bytesOf(written.result.recordErrors)
+    return written
+  }
+
+  function slice(): Later<AppendResult[]> {
+    const written: Written[] = []
+    isNextCostly = false
+    try {
+      do written.push(writeNext())
+      while (++next < all.length && !isSliceOver(budget))
+    } catch (error) {
+      if (!(error instanceof InflateLimitError)) throw error
+      isNextCostly = true
+    }
+    return settle(ports, written, options)
+  }
+
+  async function awaitSlice(): Promise<void> {
+    if (isNextCostly && validator !== undefined) {
+      if (await validateOnThread(validator, all.slice(next), budget)) return
+      validator = undefined
+    }
+    await nextSlice(budget)
+  }
+
+  async function rest(first: Later<AppendResult[]>): Promise<AppendResult[]> {
+    const slices = [first]
+    try {
+      while (next < all.length) {
+        await awaitSlice()
+        slices.push(slice())
+      }
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error
+      slices.push(all.slice(next).map((batch) => postpone(batch, error)))
+    }
+    options.onAppended?.()
+    return (await Promise.all(slices)).flat()
+  }
+
+  beginSlice(budget)
+  const first = slice()
+  if (next < all.length) return rest(first)
+  options.onAppended?.()
+  return first
+}
+
+/** Validates the first of these batches, and perhaps more. @returns false if no thread could do that */
+async function validateOnThread(
+  validator: BatchValidator,
+  all: readonly Appending[],
+  budget: Budget,
+): Promise<boolean> {
+  const batches = all.flatMap((appending) => {
+    const config = appending.replica?.log?.config()
+    return config === undefined ? [] : { appending, records: appending.records, config }
+  })
+  const done = await afterThread(budget, () => validator.validate(batches, budget.node.clock.now()))
+  if (done === undefined) return false
+  budget.threadMs += done.threadMs
+  for (const [index, { appending }] of batches.entries()) appending.validated = done.results[index]
+  return true
 }
 
 /** Tells the followers, and waits for what `acks` asks for. */
@@ -200,9 +253,15 @@ function refusalBy(replica: Replica, log: Log, { requiredAcks }: AppendOptions) 
   return refusedBy(log, new KafkaError('NOT_ENOUGH_REPLICAS', tooFew))
 }
 
-function tryToWrite(ports: Ports, appending: Appending, options: AppendOptions): Written {
+/** @throws InflateLimitError */
+function tryToWrite(
+  ports: Ports,
+  appending: Appending,
+  options: AppendOptions,
+  inflatedBytesMax: number | undefined,
+): Written {
   const { clock, leading, progress } = ports
-  const { replica, records, guard } = appending
+  const { replica, records, guard, validated } = appending
   if (replica === undefined) return notWritten(refusedAppend('UNKNOWN_TOPIC_OR_PARTITION'))
   // The topic may have been deleted while the request waited.
   if (replica.removed) return notWritten(refusedAppend('NOT_LEADER_OR_FOLLOWER'))
@@ -219,6 +278,8 @@ function tryToWrite(ports: Ports, appending: Appending, options: AppendOptions):
       origin: options.origin,
       transactionVersion: options.transactionVersion,
       guard: guard ?? options.guard,
+      validated,
+      inflatedBytesMax,
     })
     noteWrite(replica.followers, options.requiredAcks, records.length)
     if (from === 0) leading.afterFirstAppend(replica)

@@ -3,6 +3,7 @@ import type { Link } from '../../../transport/links/link.ts'
 import type { Tap } from '../../common/tap.ts'
 import type { NodePorts } from '../../node-ports.ts'
 import type { FetchOrder } from '../../overload/service-order.ts'
+import type { BatchValidator } from '../../ports/batch-validator.ts'
 import type { Clock } from '../../ports/clock.ts'
 import type { LogDirectory, LogStore, StorageError } from '../../ports/partition-log.ts'
 import type { ControllerChannel } from '../../requests/controller-channel.ts'
@@ -20,6 +21,8 @@ export type BrokerPorts = NodePorts<
   store: LogStore
   /** If absent, a fetch is answered as soon as it has enough records. */
   order?: FetchOrder | undefined
+  /** If absent, all batches are validated during their append. */
+  validator?: BatchValidator | undefined
   brokerEpoch(): number
   controller: ControllerChannel
   /** A log directory has failed. The next heartbeat reports it. */

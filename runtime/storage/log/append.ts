@@ -4,9 +4,10 @@
  */
 
 import { invariant } from '../../../actors/common/invariant.ts'
-import type { Appended, LeaderAppend } from '../../../actors/ports/partition-log.ts'
+import type { Appended, LeaderAppend, LogConfig } from '../../../actors/ports/partition-log.ts'
 import { raisesEpoch } from '../../../machines/transaction-rules.ts'
 import { isReused } from '../../../transport/message-memory.ts'
+import { KafkaError } from '../../../transport/protocol/errors.ts'
 import {
   baseOffset,
   batchSize,
@@ -24,12 +25,10 @@ import {
 import { checkMarker, checkProducer, findDuplicate } from '../producers/state.ts'
 import { checkGuard, checkLowestSequence, endVerifications } from '../producers/verification.ts'
 import { appendToSegment } from '../segment/segment.ts'
-import { recompress } from '../validation/recompress.ts'
 import {
   checkFitsSegment,
   checkFollowerAppend,
-  checkLeaderAppend,
-  checkSizes,
+  validateLeaderAppend,
 } from '../validation/validation.ts'
 import { flushInBackground } from './flush.ts'
 import { makeFolder } from './folder.ts'
@@ -50,17 +49,21 @@ export function appendAsLeader(log: LogState, records: Buffer, how: LeaderAppend
     leaderEpoch: how.leaderEpoch,
     latest,
   })
-  const largestTime = checkLeaderAppend(records, log.config, how)
+  const valid = earlierOutcome(how, log.config) ?? validateLeaderAppend(records, log.config, how)
+  if (valid instanceof KafkaError) throw valid
   const repeated = checkProducers(log, records, how)
   if (repeated !== undefined) return repeated
-  const own = recompress(records, log.config, how.origin)
-  if (own !== records) checkSizes(own, log.config)
+  const own = valid.recompressed ?? records
   if (how.origin !== 'raft') checkFitsSegment(own, log.config)
-  const logAppendTimeMs = assign(log, own, how, largestTime)
+  const logAppendTimeMs = assign(log, own, how, valid.largestTime)
   const first = log.endOffset
   store(log, own, how.nowMs, true)
   return { baseOffset: first, lastOffset: log.endOffset - 1, logAppendTimeMs, duplicate: false }
 }
+
+/** The topic's configuration may have changed while another thread validated the batch. */
+const earlierOutcome = ({ validated }: LeaderAppend, config: LogConfig) =>
+  validated?.config === config ? validated.outcome : undefined
 
 function checkProducers(log: LogState, records: Buffer, how: LeaderAppend): Appended | undefined {
   for (let at = 0; at < records.length; at += batchSize(records, at)) {

@@ -8,6 +8,8 @@
  * consumer can read it. A batch that decompresses to more than Samsa ever holds is refused, too.
  */
 import {
+  InflateLimitError,
+  type LeaderAppend,
   type LogConfig,
   type RecordError,
   RecordValidationError,
@@ -33,6 +35,7 @@ import {
 import {
   type Compression,
   decompress,
+  expectedBytes,
   UNPACKED_BYTES_MAX,
 } from '../../../transport/records/compression.ts'
 import { type Scanned, scanRecords } from '../../../transport/records/scan.ts'
@@ -46,13 +49,20 @@ const RECORD_ERRORS_MAX = 20_000
 /**
  * @returns the largest timestamp of the records, since the one in the header may be wrong
  * @throws KafkaError if the batch must not be stored; RecordValidationError if some records are the
- * reason
+ * reason; InflateLimitError
  */
-export function checkClientBatch(b: Buffer, at: number, config: LogConfig, nowMs: number): number {
+export function checkClientBatch(
+  b: Buffer,
+  at: number,
+  config: LogConfig,
+  { nowMs, inflatedBytesMax }: Pick<LeaderAppend, 'nowMs' | 'inflatedBytesMax'>,
+): number {
   checkHeader(b, at)
   const codec = codecOf(b, at)
   const body = b.subarray(at + BATCH_HEADER_BYTES, at + batchSize(b, at))
-  const plain = codec === 'none' ? body : unpack(codec, body)
+  const isLimited =
+    inflatedBytesMax !== undefined && (codec !== 'none' || storedCodec(config, codec) !== 'none')
+  const plain = isLimited ? unpackWithin(codec, body, inflatedBytesMax) : unpack(codec, body)
   const scanned = scanRecords(plain, 0, plain.length, recordCount(b, at))
   // Kafka assigns new offset deltas only when it compresses the records again.
   if (codec !== 'none' && !scanned.isDense && storedCodec(config, codec) === codec) {
@@ -89,7 +99,19 @@ function codecOf(b: Buffer, at: number): Compression {
   }
 }
 
+/** A codec reports its limit and damaged bytes alike. The attempt without this limit tells them apart. */
+function unpackWithin(codec: Compression, packed: Buffer, bytesMax: number): Buffer {
+  if (packed.length === 0) return unpack(codec, packed)
+  if (expectedBytes(codec, packed) > bytesMax) throw new InflateLimitError()
+  try {
+    return decompress(codec, packed, bytesMax)
+  } catch (error) {
+    throw error instanceof KafkaError ? new InflateLimitError() : error
+  }
+}
+
 function unpack(codec: Compression, packed: Buffer): Buffer {
+  if (codec === 'none') return packed
   if (packed.length === 0 && codec === 'zstd') return packed // to zstd, this means no records
   if (packed.length === 0)
     refuse('UNKNOWN_SERVER_ERROR', `a batch with compression type ${codec} has no data`)

@@ -4,7 +4,7 @@
  *
  * Source: Kafka's UnifiedLog of 4.3.0.
  */
-import type { LeaderAppend, LogConfig } from '../../../actors/ports/partition-log.ts'
+import type { LeaderAppend, LogConfig, ValidBatch } from '../../../actors/ports/partition-log.ts'
 import { refuse } from '../../../transport/protocol/errors.ts'
 import {
   baseOffset,
@@ -20,17 +20,29 @@ import {
 } from '../../../transport/records/batch.ts'
 import { GAP_MAX } from '../segment/segment.ts'
 import { checkBaseOffset, checkClientBatch } from './client-batch.ts'
+import { recompress } from './recompress.ts'
+
+type Validation = Pick<LeaderAppend, 'origin' | 'nowMs' | 'inflatedBytesMax'>
 
 /**
- * @returns the largest timestamp of a client's records; undefined for other batches, whose header
- * has it
- * @throws KafkaError if `records` must not be stored
+ * The part of a leader's append that does not depend on the log, so that any thread can do it.
+ *
+ * @throws KafkaError if `records` must not be stored; InflateLimitError
  */
-export function checkLeaderAppend(
+export function validateLeaderAppend(
   records: Buffer,
   config: LogConfig,
-  how: LeaderAppend,
-): number | undefined {
+  how: Validation,
+): ValidBatch {
+  const largestTime = checkBatches(records, config, how)
+  const stored = recompress(records, config, how.origin)
+  if (stored === records) return { largestTime, recompressed: undefined }
+  for (let at = 0; at < stored.length; at += batchSize(stored, at))
+    checkSize(stored, at, config, 'client')
+  return { largestTime, recompressed: stored }
+}
+
+function checkBatches(records: Buffer, config: LogConfig, how: Validation): number | undefined {
   const isClient = how.origin === 'client'
   let largestTime: number | undefined
   let count = 0
@@ -44,7 +56,7 @@ export function checkLeaderAppend(
           'INVALID_RECORD',
           'Produce requests must contain exactly one record batch per partition',
         )
-      largestTime = checkClientBatch(records, at, config, how.nowMs)
+      largestTime = checkClientBatch(records, at, config, how)
       at += size
     } else {
       at += checkBatch(records, at)
@@ -52,13 +64,6 @@ export function checkLeaderAppend(
   }
   if (count === 0) refuse('INVALID_RECORD', 'the request contains no record batch')
   return largestTime
-}
-
-/** Checks the sizes of batches that were compressed again. @throws KafkaError MESSAGE_TOO_LARGE */
-export function checkSizes(records: Buffer, config: LogConfig) {
-  for (let at = 0; at < records.length; at += batchSize(records, at)) {
-    checkSize(records, at, config, 'client')
-  }
 }
 
 /**

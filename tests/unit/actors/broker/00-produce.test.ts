@@ -168,29 +168,6 @@ test('a repeated batch of an idempotent producer gets its first offset', async (
   assert.is(rig.node(1).store.get({ topic: 'orders', partition: 0 })!.endOffset(), 2)
 })
 
-test('a topic that is deleted between two slices of a request gets no more of its batches', async () => {
-  await using rig = await startBrokers([1])
-  const topicId = rig.createTopic('orders')
-  const record = { key: null, value: Buffer.alloc(8 * 1024 * 1024), timestamp: -1 }
-  const records = encodeBatch({
-    baseOffset: 0,
-    leaderEpoch: -1,
-    compression: 'gzip',
-    records: [record],
-  })
-  const partitionData = Array(6).fill({ index: 0, records })
-  const topicData = [{ name: 'orders', topicId: ZERO_UUID, partitionData }]
-  const request = { transactionalId: null, acks: 1, timeoutMs: 1_000, topicData }
-  const budget = openBudget(createBudgets(rig.clock), { isBlocking: false }, rig.clock.monotonic())
-  const answer = rig.ask(1, produce, Produce, 11, request, { budget })
-  rig.apply({ type: 'RemoveTopicRecord', topicId })
-  rig.createTopic('orders')
-  await rig.clock.advance(10)
-  const errors = (await answer)!.responses[0]!.partitionResponses.map(({ errorCode }) => errorCode)
-  assert.equal([...new Set(errors)], [errorCodes.NONE, errorCodes.NOT_LEADER_OR_FOLLOWER])
-  assert.is(rig.node(1).store.get({ topic: 'orders', partition: 0 })!.endOffset(), 0)
-})
-
 test('a batch does not overtake the first one of its producer that the budget has put off', async () => {
   await using rig = await startBrokers([1])
   rig.createTopic('orders', { replicas: [[1], [1]] })

@@ -117,7 +117,7 @@ type Properties = Record<string, string>
 export async function startBrokers(
   ids: number[],
   properties: Properties | ((id: number) => Properties) = {},
-  ports: Pick<BrokerPorts, 'order'> = {},
+  ports: Pick<BrokerPorts, 'order' | 'validator'> = {},
 ): Promise<Rig & AsyncDisposable> {
   const propertiesOf = (id: number) =>
     typeof properties === 'function' ? properties(id) : properties

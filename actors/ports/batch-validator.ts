@@ -1,0 +1,22 @@
+/**
+ * Validates large compressed batches outside the node's thread. Decompressing them can take seconds,
+ * in which the node would serve nobody else.
+ */
+import type { LogConfig, ValidatedBatch } from './partition-log.ts'
+
+export type BatchToValidate = { records: Buffer; config: LogConfig }
+
+export type BatchValidator = {
+  /** The node's own thread decompresses at most this many bytes for one request. */
+  readonly inlineBytesMax: number
+  /**
+   * Does what `Log.appendAsLeader` does before it looks at the log. It does not change the records.
+   *
+   * @returns the results of the first batches, at least one, and how long the thread has worked;
+   * undefined if no thread could do the work
+   */
+  validate(
+    batches: readonly BatchToValidate[],
+    nowMs: number,
+  ): Promise<{ results: ValidatedBatch[]; threadMs: number } | undefined>
+}

@@ -1,0 +1,109 @@
+/**
+ * The validation of some batches as a job that any thread can run. Job and result are plain data,
+ * because they are copied between threads.
+ */
+import type { BatchToValidate, BatchValidator } from '../../../actors/ports/batch-validator.ts'
+import {
+  type LogConfig,
+  type RecordError,
+  RecordValidationError,
+  type ValidatedBatch,
+} from '../../../actors/ports/partition-log.ts'
+import { bytesOf } from '../../../actors/requests/budget.ts'
+import { type ErrorName, KafkaError } from '../../../transport/protocol/errors.ts'
+import { inflatedBytes } from '../../../transport/records/compression.ts'
+import { validateLeaderAppend } from './validation.ts'
+
+/** `bytes` has the batches one after the other, in memory of its own. */
+export type ValidationJob = {
+  bytes: Uint8Array
+  batches: { length: number; config: LogConfig }[]
+  nowMs: number
+}
+
+type Rejection = { code: ErrorName; message: string; recordErrors?: readonly RecordError[] }
+
+type BatchResult = { inflatedBytes: number } & (
+  | { rejection: Rejection }
+  | { largestTime: number | undefined; recompressed: Uint8Array | undefined }
+)
+
+export type ValidationResult = { batches: BatchResult[]; threadMs: number }
+
+/** The threads of a process, or those of a simulation. */
+export type ValidationThreads = {
+  inlineBytesMax: BatchValidator['inlineBytesMax']
+  /** @returns undefined if no thread could run the job. It never rejects. */
+  run(job: ValidationJob): Promise<ValidationResult | undefined>
+}
+
+/** A job ends after this many bytes of records and errors, so that other connections get the thread. */
+const JOB_BYTES = 8 * 1024 * 1024
+
+export function runValidationJob({ bytes, batches, nowMs }: ValidationJob): BatchResult[] {
+  const results: BatchResult[] = []
+  let [at, spentBytes] = [bytes.byteOffset, 0]
+  for (const { length, config } of batches) {
+    const result = validateBatch(Buffer.from(bytes.buffer, at, length), config, nowMs)
+    results.push(result)
+    at += length
+    spentBytes += result.inflatedBytes + bytesOf(result)
+    if (spentBytes >= JOB_BYTES) break
+  }
+  return results
+}
+
+function validateBatch(records: Buffer, config: LogConfig, nowMs: number): BatchResult {
+  const before = inflatedBytes()
+  try {
+    const valid = validateLeaderAppend(records, config, { origin: 'client', nowMs })
+    return { ...valid, inflatedBytes: inflatedBytes() - before }
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error
+    const rejection: Rejection = { code: error.code, message: error.message }
+    if (error instanceof RecordValidationError) rejection.recordErrors = error.recordErrors
+    return { rejection, inflatedBytes: inflatedBytes() - before }
+  }
+}
+
+function newJob(all: readonly BatchToValidate[], nowMs: number): ValidationJob {
+  const batches: ValidationJob['batches'] = []
+  let length = 0
+  for (const { records, config } of all) {
+    batches.push({ length: records.length, config })
+    length += records.length
+    if (length >= JOB_BYTES) break
+  }
+  const bytes = Buffer.allocUnsafeSlow(length)
+  let at = 0
+  for (const { records } of all.slice(0, batches.length)) at += records.copy(bytes, at)
+  return { bytes, batches, nowMs }
+}
+
+function toValidated(result: BatchResult, config: LogConfig): ValidatedBatch {
+  const { inflatedBytes } = result
+  if ('rejection' in result) {
+    const { code, message, recordErrors } = result.rejection
+    const outcome = recordErrors
+      ? new RecordValidationError(code, message, recordErrors)
+      : new KafkaError(code, message)
+    return { config, inflatedBytes, outcome }
+  }
+  const { largestTime, recompressed: bytes } = result
+  const recompressed = bytes && Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  return { config, inflatedBytes, outcome: { largestTime, recompressed } }
+}
+
+/** A thread gets a copy of the batches, so nothing is lost if it dies. */
+export const createBatchValidator = (threads: ValidationThreads): BatchValidator => ({
+  inlineBytesMax: threads.inlineBytesMax,
+  async validate(all, nowMs) {
+    const result = await threads.run(newJob(all, nowMs))
+    if (result === undefined) return undefined
+    const results = all.flatMap(({ config }, index) => {
+      const batch = result.batches[index]
+      return batch === undefined ? [] : toValidated(batch, config)
+    })
+    return { results, threadMs: result.threadMs }
+  },
+})

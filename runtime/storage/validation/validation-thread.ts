@@ -1,0 +1,13 @@
+/** The program of a thread that validates batches. The build makes it a file of its own. */
+import { parentPort } from 'node:worker_threads'
+import { systemClock } from '../../system/clock.ts'
+import { runValidationJob, type ValidationJob, type ValidationResult } from './validation-job.ts'
+
+parentPort?.on('message', (job: ValidationJob) => {
+  const begunAt = systemClock.monotonic()
+  const batches = runValidationJob(job)
+  const threadMs = systemClock.monotonic() - begunAt
+  parentPort?.postMessage({ batches, threadMs } satisfies ValidationResult)
+})
+// The first message tells that the thread could start.
+parentPort?.postMessage(undefined)

@@ -1,0 +1,106 @@
+/**
+ * Runs jobs on worker threads, in the order of their arrival. A thread starts when a job finds none idle,
+ * and ends when it has been idle for a while. Its program sends one message when it is ready, and then
+ * one for each job.
+ */
+import type { TransferListItem, Worker } from 'node:worker_threads'
+import type { Timer } from '../../transport/timers.ts'
+import { backgroundClock } from './clock.ts'
+
+const IDLE_MS = 30_000
+/** The default of Kafka's `queued.max.requests`. */
+const WAITING_MAX = 500
+
+type Pool = {
+  /** @throws if this process may not have threads */
+  startWorker(): Worker
+  threadsMax(): number
+}
+
+type Task<Job, Result> = {
+  job: Job
+  transfer: TransferListItem[]
+  done(result: Result | undefined): void
+}
+
+type Thread<Job, Result> = {
+  worker: Worker
+  isReady: boolean
+  task: Task<Job, Result> | undefined
+  idleTimer: Timer | undefined
+}
+
+export function createThreadPool<Job, Result>({ startWorker, threadsMax }: Pool) {
+  const threads = new Set<Thread<Job, Result>>()
+  const waiting: Task<Job, Result>[] = []
+  let canStart = true
+
+  function dispatch(): void {
+    for (let task = waiting[0]; task !== undefined; task = waiting[0]) {
+      const thread = [...threads].find((each) => each.task === undefined) ?? start()
+      if (thread === undefined && threads.size > 0) return
+      waiting.shift()
+      if (thread === undefined) task.done(undefined)
+      else assign(thread, task)
+    }
+  }
+
+  function assign(thread: Thread<Job, Result>, task: Task<Job, Result>): void {
+    if (thread.idleTimer !== undefined) backgroundClock.clearTimeout(thread.idleTimer)
+    thread.task = task
+    thread.worker.ref()
+    thread.worker.postMessage(task.job, task.transfer)
+  }
+
+  function finish(thread: Thread<Job, Result>, result: Result): void {
+    thread.task?.done(result)
+    thread.task = undefined
+    thread.worker.unref()
+    thread.idleTimer = backgroundClock.setTimeout(() => end(thread), IDLE_MS)
+    dispatch()
+  }
+
+  function end(thread: Thread<Job, Result>): void {
+    if (!threads.delete(thread)) return
+    // Each further attempt would delay a job, and fail in the same way.
+    if (!thread.isReady) canStart = false
+    void thread.worker.terminate()
+    thread.task?.done(undefined)
+    dispatch()
+  }
+
+  function start(): Thread<Job, Result> | undefined {
+    if (!canStart || threads.size >= threadsMax()) return undefined
+    let worker: Worker
+    try {
+      worker = startWorker()
+    } catch {
+      canStart = false
+      return undefined
+    }
+    const thread: Thread<Job, Result> = {
+      worker,
+      isReady: false,
+      task: undefined,
+      idleTimer: undefined,
+    }
+    worker.on('message', (result: Result) => {
+      if (thread.isReady) finish(thread, result)
+      thread.isReady = true
+    })
+    for (const event of ['error', 'messageerror', 'exit']) worker.on(event, () => end(thread))
+    threads.add(thread)
+    return thread
+  }
+
+  /**
+   * @param transfer memory of the job that moves to the thread
+   * @returns undefined if no thread can start, too many jobs wait, or the thread has died
+   */
+  return (job: Job, transfer: TransferListItem[] = []): Promise<Result | undefined> =>
+    new Promise((done) => {
+      if (waiting.length >= WAITING_MAX) return done(undefined)
+      waiting.push({ job, transfer, done })
+      dispatch()
+    })
+}

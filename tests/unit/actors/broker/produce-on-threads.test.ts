@@ -1,0 +1,106 @@
+/** Produce: real threads validate large compressed batches, with the same results as the node's own (W13). */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { produce } from '../../../../actors/apis/00-produce.ts'
+import { createBudgets, openBudget } from '../../../../actors/requests/budget.ts'
+import { systemValidationThreads } from '../../../../runtime/storage/validation/system-threads.ts'
+import { createBatchValidator } from '../../../../runtime/storage/validation/validation-job.ts'
+import { errorName } from '../../../../transport/protocol/errors.ts'
+import { BATCH_HEADER_BYTES, layout } from '../../../../transport/records/batch.ts'
+import type { Compression } from '../../../../transport/records/compression.ts'
+import { crc32c } from '../../../../transport/records/crc32c.ts'
+import { Produce } from '../../../../transport/schemas/00-produce.ts'
+import { until } from '../../../support/hang.ts'
+import { batchOf, type Rig, startBrokers } from '../replica/rig.ts'
+
+const test = suite('Produce on threads')
+
+const codecs = ['gzip', 'snappy', 'lz4', 'zstd'] as const
+const lines = Array.from({ length: 4_000 }, (_, index) => `line ${index} `.padEnd(100, 'x'))
+const large = (compression: Compression) => batchOf(lines, { compression })
+
+function countedThreads() {
+  const counted = { jobs: 0 }
+  const validator = createBatchValidator({
+    ...systemValidationThreads,
+    async run(job) {
+      const result = await systemValidationThreads.run(job)
+      if (result !== undefined) counted.jobs++
+      return result
+    },
+  })
+  return { counted, validator }
+}
+
+/** @param meanwhile runs after the handler has returned, and before a thread can have a result */
+async function write(rig: Rig, batches: Buffer[], meanwhile = () => {}) {
+  const partitionData = batches.map((records) => ({ index: 0, records: Buffer.from(records) }))
+  const topicData = [{ name: 'orders', partitionData }]
+  const request = { transactionalId: null, acks: 1, timeoutMs: 1_000, topicData }
+  const budget = openBudget(createBudgets(rig.clock), { isBlocking: false }, rig.clock.monotonic())
+  let isDone = false
+  const writing = rig.ask(1, produce, Produce, 11, request, { budget }).finally(() => {
+    isDone = true
+  })
+  meanwhile()
+  await until(() => rig.clock.advance(0).then(() => isDone))
+  return (await writing)!.responses[0]!.partitionResponses
+}
+
+function damaged(batch: Buffer): Buffer {
+  batch.fill(0xff, BATCH_HEADER_BYTES, BATCH_HEADER_BYTES + 40)
+  batch.writeUInt32BE(crc32c(batch, layout.attributes), layout.crc)
+  return batch
+}
+
+const topics: Record<string, Record<string, string>> = {
+  'a plain topic': {},
+  'a compacted topic': { 'cleanup.policy': 'compact' },
+  'a topic with its own codec': { 'compression.type': 'lz4' },
+  'a topic that limits records': { 'max.decompressed.message.bytes': '50' },
+  'a topic that stamps batches': { 'message.timestamp.type': 'LogAppendTime' },
+}
+
+for (const [name, configs] of Object.entries(topics)) {
+  test(`${name} stores and rejects the same with and without threads`, async () => {
+    const { counted, validator } = countedThreads()
+    const batches = codecs.flatMap((codec) => [large(codec), damaged(large(codec))])
+    const outcomes = []
+    for (const ports of [{}, { validator }]) {
+      await using rig = await startBrokers([1], {}, ports)
+      rig.createTopic('orders', { configs })
+      const responses = await write(rig, [batchOf(['first']), ...batches, large('none')])
+      const log = rig.node(1).store.get({ topic: 'orders', partition: 0 })!
+      const stored = log.read(0, 1e8, log.endOffset(), true)
+      outcomes.push(JSON.stringify({ responses, stored: crc32c(stored) }))
+    }
+    assert.is(outcomes[1], outcomes[0])
+    assert.ok(counted.jobs > 0)
+  })
+}
+
+for (const codec of codecs) {
+  test(`only a large batch with ${codec} needs a thread`, async () => {
+    const { counted, validator } = countedThreads()
+    await using rig = await startBrokers([1], {}, { validator })
+    rig.createTopic('orders')
+    await write(rig, [batchOf(lines.slice(0, 500), { compression: codec })])
+    assert.is(counted.jobs, 0)
+    const [response] = await write(rig, [large(codec)])
+    assert.equal([counted.jobs, response!.baseOffset], [1, 500])
+  })
+}
+
+test('a topic that is deleted during the validation gets no more batches of the request', async () => {
+  await using rig = await startBrokers([1], {}, countedThreads())
+  const topicId = rig.createTopic('orders')
+  const responses = await write(rig, [batchOf(['first']), large('gzip')], () => {
+    rig.apply({ type: 'RemoveTopicRecord', topicId })
+    rig.createTopic('orders')
+  })
+  const errors = responses.map(({ errorCode }) => errorName(errorCode))
+  assert.equal(errors, ['NONE', 'NOT_LEADER_OR_FOLLOWER'])
+  assert.is(rig.node(1).store.get({ topic: 'orders', partition: 0 })!.endOffset(), 0)
+})
+
+test.run()

@@ -1,0 +1,63 @@
+/** The pool of worker threads: when threads start, and what happens if they cannot, or die. */
+import { Worker } from 'node:worker_threads'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { createThreadPool } from '../../../../runtime/system/thread-pool.ts'
+
+const DOUBLING = `
+const { parentPort } = require('node:worker_threads')
+parentPort.on('message', (job) => {
+  if (job === 'exit') process.exit(1)
+  if (job === 'throw') throw new Error('a bug')
+  parentPort.postMessage(2 * job)
+})
+parentPort.postMessage(undefined)`
+
+function poolOf(program: string, threads = 2) {
+  const workers: Worker[] = []
+  const run = createThreadPool<number | string, number>({
+    startWorker() {
+      workers.push(new Worker(program, { eval: true, execArgv: [] }))
+      return workers.at(-1)!
+    },
+    threadsMax: () => threads,
+  })
+  const close = () => Promise.all(workers.map((worker) => worker.terminate()))
+  return { run, workers, [Symbol.asyncDispose]: async () => void (await close()) }
+}
+
+test('threads start only when jobs need them, and never more than allowed', async () => {
+  await using pool = poolOf(DOUBLING)
+  assert.is(pool.workers.length, 0)
+  assert.equal([await pool.run(1), await pool.run(2), pool.workers.length], [2, 4, 1])
+  assert.equal(await Promise.all([3, 4, 5, 6].map((job) => pool.run(job))), [6, 8, 10, 12])
+  assert.is(pool.workers.length, 2)
+})
+
+test('a thread that dies gives its job back, and a new one takes the waiting jobs', async () => {
+  await using pool = poolOf(DOUBLING, 1)
+  const results = await Promise.all(['exit', 1, 'throw', 2].map((job) => pool.run(job)))
+  assert.equal(results, [undefined, 2, undefined, 4])
+})
+
+test('if the program cannot start, all jobs come back, and no further thread is tried', async () => {
+  await using pool = poolOf('require("./missing.cjs")', 1)
+  assert.equal(await Promise.all([pool.run(1), pool.run(2)]), [undefined, undefined])
+  assert.equal([await pool.run(3), pool.workers.length], [undefined, 1])
+})
+
+test('a process that may not have threads gets its job back', async () => {
+  const run = createThreadPool({
+    startWorker: () => assert.unreachable('access denied') as never,
+    threadsMax: () => 1,
+  })
+  assert.is(await run(1), undefined)
+})
+
+test('only a limited number of jobs wait', async () => {
+  await using pool = poolOf(DOUBLING, 1)
+  const results = await Promise.all(Array.from({ length: 600 }, () => pool.run(1)))
+  assert.is(results.filter((result) => result === 2).length, 501)
+})
+
+test.run()
