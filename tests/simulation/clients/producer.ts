@@ -5,6 +5,7 @@
  */
 
 import { errorCodes, errorName } from '../../../transport/protocol/errors.ts'
+import type { Compression } from '../../../transport/records/compression.ts'
 import { encodeBatch } from '../../../transport/records/records.ts'
 import { Produce } from '../../../transport/schemas/00-produce.ts'
 import type { Attempt } from '../checkers/producer.ts'
@@ -45,6 +46,7 @@ export type ProducerOptions = {
    * epoch again.
    */
   epochEvery?: number | undefined
+  compression?: Compression | undefined
   /** The producer got an id. */
   ids(producerId: number, to: SendTo): void
   /** A batch is being sent. @returns a function to call with the error in the answer */
@@ -146,6 +148,7 @@ export function createProducer(client: Client, options: ProducerOptions): Produc
         producerId: lane.producerId,
         producerEpoch: lane.producerEpoch,
         baseSequence: lane.nextSequence,
+        compression: options.compression ?? 'none',
         records: values.map((value) => ({
           key: lane.keyOf === undefined ? null : Buffer.from(lane.keyOf(value)),
           value: Buffer.from(value),

@@ -145,7 +145,8 @@ export function createClients(world: World, workload: Workload): Clients {
     return outcome
   }
 
-  function startProducer({ name, acks, inFlightMax: most, epochEvery }: ProducerSpec): void {
+  function startProducer(spec: ProducerSpec): void {
+    const { name, acks, inFlightMax: most, epochEvery, compression } = spec
     acksOf.set(name, acks)
     if (acks === 0) {
       running.set(name, createAcksZeroProducer(client(name)))
@@ -155,6 +156,7 @@ export function createClients(world: World, workload: Workload): Clients {
       acks,
       inFlightMax: most,
       epochEvery,
+      compression,
       deliveryTimeoutMs,
       requestTimeoutMs: 5_000,
       ids: (producerId, { topic, topicId, partition }) =>

@@ -32,7 +32,7 @@ import {
 import { drawLogMoves } from './log-moves.ts'
 import { drawMigration } from './migration.ts'
 import { drawAwkwardTopics, drawPlatform, withTwins } from './platforms.ts'
-import { withBusyNodes } from './processors.ts'
+import { withBusyNodes, withThreads } from './processors.ts'
 import { drawNats, drawShape, type ShapeOptions } from './shape.ts'
 import { drawThrottledMoves } from './throttles.ts'
 import { drawTransactions } from './transactions.ts'
@@ -96,7 +96,7 @@ export function drawScript(options: DrawOptions): Script {
   const script = drawHistory(options)
   const isAimed =
     options.migration || script.bulk || options.mix || options.rates || options.workload
-  return isAimed ? script : withMixedReleases(withBusyNodes(withSlowDisks(script)))
+  return isAimed ? script : withMixedReleases(withBusyNodes(withThreads(withSlowDisks(script))))
 }
 
 /** The suites choose among the seeds up to 100, and rely on their histories. */

@@ -18,6 +18,24 @@ export function withBusyNodes(script: Script): Script {
   })
 }
 
+/**
+ * In every third seed, other threads validate most batches. Either the producers compress them, or the
+ * brokers do.
+ */
+export function withThreads(script: Script): Script {
+  if (script.seed % 3 !== 1) return script
+  const random = seededRandom(script.seed).fork('threads')
+  script.shape.threads = {
+    inlineBytesMax: random.pick([0, 40]),
+    jobMs: [0.1, random.pick([1, 20, 200])],
+    deathRate: random.pick([0, 0.1]),
+  }
+  const compression = random.pick(['lz4', 'snappy'] as const)
+  if (random.chance(0.5)) script.shape.config['compression.type'] = compression
+  else for (const producer of script.workload.producers) producer.compression = compression
+  return script
+}
+
 export function floodScript(
   seed: number,
   flood: FloodPlan,

@@ -32,6 +32,7 @@ import { singleRuleMutants } from './single-rules.ts'
 import { slowDiskMutants } from './slow-disks.ts'
 import { streamsMutants } from './streams.ts'
 import { tcpMutants } from './tcp.ts'
+import { threadMutants } from './threads.ts'
 import { transactionMutants } from './transactions.ts'
 import { unusedMutants } from './unused.ts'
 import { versionMutants } from './versions.ts'
@@ -39,6 +40,7 @@ import { voterMutants } from './voters.ts'
 
 const bugs: readonly Mutant[] = [
   ...busyNodeMutants,
+  ...threadMutants,
   ...quorumMutants,
   ...voterMutants,
   ...replicaMutants,

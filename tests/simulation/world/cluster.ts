@@ -29,6 +29,7 @@ import { linksOf, releases, wrongVersion } from './releases.ts'
 import { createMachine, type Scheduler, withTurns } from './scheduler.ts'
 import { createSockets, type SimSockets } from './sockets.ts'
 import { createTcpNetwork, isForNodes } from './tcp-network.ts'
+import { simulatedThreads } from './threads.ts'
 import type { Trace } from './trace.ts'
 import { tracedDisk } from './traced-disk.ts'
 import { loggerOf } from './traced-log.ts'
@@ -272,6 +273,9 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
         clock: own.clock,
         disk: killableDisk(detail ? tracedDisk(disk, detail, node.id) : disk, life),
         random: own.random,
+        threads:
+          shape.threads &&
+          simulatedThreads(shape.threads, { ...own, random: own.random.fork('threads') }),
         dial,
         openListener(listenerOptions, accept) {
           const open =

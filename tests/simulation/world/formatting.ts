@@ -17,6 +17,7 @@ import type { Formatted, SimLogDirectory, SimNode } from './node.ts'
 import type { Platform } from './platforms.ts'
 import type { WorkCosts } from './processor.ts'
 import { NODE_PORTS, tcpProperties } from './tcp-network.ts'
+import type { ThreadsShape } from './threads.ts'
 
 export type ClusterShape = {
   brokers: number
@@ -51,6 +52,8 @@ export type ClusterShape = {
   disk?: DiskSpeed
   /** If absent, work takes no time. */
   costs?: WorkCosts
+  /** If absent, a node validates all batches itself. */
+  threads?: ThreadsShape
 }
 
 /** Each broker has a rack of its own if consumers may read from followers. */

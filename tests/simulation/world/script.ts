@@ -261,6 +261,7 @@ export type ProducerSpec = {
   inFlightMax: number
   /** The producer raises its epoch after this many records. If absent, never. */
   epochEvery?: number
+  compression?: 'lz4' | 'snappy'
 }
 export type TransactorSpec = {
   /** The transactional id, and the group whose offsets it commits. */

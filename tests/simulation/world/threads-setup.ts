@@ -1,0 +1,30 @@
+/** Scenarios in which other threads validate the compressed batches of the topic `bulk`. */
+import { errorName } from '../../../transport/protocol/errors.ts'
+import type { Compression } from '../../../transport/records/compression.ts'
+import { encodeBatch } from '../../../transport/records/records.ts'
+import { Produce } from '../../../transport/schemas/00-produce.ts'
+import type { Client } from '../clients/client.ts'
+import { replicaScript } from './harness.ts'
+
+export const JOB_MS = 2_000
+export const INLINE_BYTES = 1_000
+
+export function threadsScript(seed: number, deathRate = 0) {
+  const script = replicaScript(seed, [1, 2, 3])
+  script.shape.threads = { inlineBytesMax: INLINE_BYTES, jobMs: [JOB_MS, JOB_MS], deathRate }
+  return script
+}
+
+type Write = { topic?: string; compression?: Compression; acks?: number }
+
+/** Writes one record without a key to partition 0 at broker 1. */
+export async function writeValue(client: Client, value: Buffer, write: Write = {}) {
+  const { topic = 'bulk', compression = 'lz4', acks = -1 } = write
+  const record = { key: null, value, timestamp: client.machine.now() }
+  const records = encodeBatch({ baseOffset: 0, leaderEpoch: -1, compression, records: [record] })
+  const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }]
+  const request = { transactionalId: null, acks, timeoutMs: 30_000, topicData }
+  const { responses } = await client.request(client.addressOf(1), Produce, 11, request, 40_000)
+  const { errorCode, baseOffset } = responses[0]!.partitionResponses[0]!
+  return errorCode === 0 ? baseOffset : errorName(errorCode)
+}

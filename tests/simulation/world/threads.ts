@@ -1,0 +1,29 @@
+/** The threads that validate a node's compressed batches. Their jobs take time, and may end in any order. */
+import type { Clock } from '../../../actors/ports/clock.ts'
+import {
+  runValidationJob,
+  type ValidationThreads,
+} from '../../../runtime/storage/validation/validation-job.ts'
+import { sleep } from '../../../transport/timers.ts'
+import type { SeededRandom } from './random.ts'
+
+export type ThreadsShape = {
+  /** A real node's limit is far above the batches of a simulation. */
+  inlineBytesMax: number
+  /** The shortest and the longest time of a job. */
+  jobMs: [number, number]
+  /** The share of jobs whose thread dies. */
+  deathRate: number
+}
+
+export const simulatedThreads = (
+  { inlineBytesMax, jobMs, deathRate }: ThreadsShape,
+  { clock, random }: { clock: Clock; random: SeededRandom },
+): ValidationThreads => ({
+  inlineBytesMax,
+  async run(job) {
+    const threadMs = random.between(...jobMs)
+    await sleep(clock, threadMs)
+    return random.chance(deathRate) ? undefined : { batches: runValidationJob(job), threadMs }
+  },
+})
