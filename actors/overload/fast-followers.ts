@@ -12,7 +12,7 @@
  * A slow follower gets neither help, because it would hold up all writes. Only writes with acks=all count,
  * because waiting does not slow the others down.
  */
-import { FAST_FOLLOWER_BYTES_PER_MS } from './limits.ts'
+import { FAST_FOLLOWER_BYTES_PER_MS, UNANSWERED_BYTES_MAX } from './limits.ts'
 
 type Goal = {
   offset: number
@@ -60,7 +60,9 @@ export function notePace(follower: Fetching, { sessionBytes, copiedBytes, previo
     follower.fastUntilMs = nowMs + allowedMs
   }
   if (goal !== undefined) {
-    goal.copiedBytes += copiedBytes
+    // Producers may have run far ahead while the follower was slow or fenced. That must not stop them for long.
+    const forgivenBytes = 2 * goal.awaitedBytes - UNANSWERED_BYTES_MAX
+    goal.copiedBytes = Math.max(goal.copiedBytes + copiedBytes, forgivenBytes)
     if (follower.logEndOffset < goal.offset) return
     const wasFast = isFast(sessionBytes - goal.sessionBytes, nowMs - goal.atMs)
     if (wasFast && goal.awaitedBytes >= goal.otherBytes) follower.reachedGoalMs = goal.atMs

@@ -55,6 +55,19 @@ test('the high watermark waits while a producer writes as fast as the follower c
   assert.equal([0, 250].map(copying({})), [true, false])
 })
 
+test('however far producers have run ahead, it waits only until the follower has copied 32 MiB', () => {
+  const follower = { ...newFollower(2, false, 0), lastFetchLeaderEnd: 1_000 }
+  let waits = 0
+  for (let offset = 1; offset < 200; offset++) {
+    const previousMs = follower.lastFetchMs
+    noteFetch(follower, { offset, logStartOffset: 0, brokerEpoch: 1 }, 1_000, offset * 10)
+    notePace(follower, { sessionBytes: offset * MB, copiedBytes: MB, previousMs })
+    if (isOutrun(follower, follower.lastFetchMs)) waits++
+    if (offset === 1) noteWrite([follower], -1, 500 * MB)
+  }
+  assert.is(waits, 34)
+})
+
 test('it does not wait beside a slow producer or acks=1, or for a thin link or a throttled partition', () => {
   for (const load of [
     { writtenBytes: 400_000 },
