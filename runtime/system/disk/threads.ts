@@ -178,12 +178,23 @@ function end(thread: Thread): void {
   void thread.worker.terminate()
 }
 
+/** The cause of a failure may pass, such as a lack of file descriptors. */
+function pauseStarts(): void {
+  hasWorkers = false
+  backgroundClock.setTimeout(() => {
+    isStarting = false
+    hasWorkers = true
+  }, IDLE_MS)
+}
+
 /** Does nothing if a worker is idle or is starting. */
 export function startWorker(): void {
   if (!hasWorkers || isStarting || idle.length > 0) return
   const worker = newWorker()
-  hasWorkers = worker !== undefined
-  if (worker === undefined) return
+  if (worker === undefined) {
+    pauseStarts()
+    return
+  }
   const thread: Thread = { worker }
   isStarting = true
   worker.on('message', (outcome: Outcome) => {
@@ -195,7 +206,7 @@ export function startWorker(): void {
     beginCalls()
   })
   worker.on('error', (error) => {
-    hasWorkers = false
+    pauseStarts()
     end(thread)
     // Its sync fails, because a second one could hide an error that the first has got (S6).
     finish(thread, { error })
