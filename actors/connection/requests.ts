@@ -227,12 +227,13 @@ const turnOfSlice = ({ order, account }: Row, kind: WorkKind): Promise<void> =>
   )
 
 /** The connection's next write may begin now. */
-function afterAppend<Host>({ proceed }: Dispatcher<Host>, call: Call): void {
+function afterAppend<Host>({ service, proceed }: Dispatcher<Host>, call: Call): void {
   dropRecords(call)
   if (!call.open.isSliced) return
   call.open.isSliced = false
   call.meter?.worked(call.budget.threadMs)
-  if (isLive(call.row)) proceed(call.row)
+  // The handler may still close the connection, as it does after a rejected batch with acks=0.
+  service.clock.setTimeout(() => isLive(call.row) && proceed(call.row), 0)
 }
 
 /** A write that waits for replicas holds no records (W11). */
@@ -264,6 +265,7 @@ function dispatch<Host>(to: Dispatcher<Host>, row: Row, received: Received, now:
     isSliced: false,
     waitedFrom: undefined,
     awaitNext: () => turnOfSlice(row, kindOf(to.service, row, apiKey)),
+    usage: row.account,
     onThread: (isWaiting) =>
       row.order.writeBudget.countHeld((isWaiting ? 1 : -1) * budgetedBytes(apiKey, open.bytes)),
     onAppended: undefined,

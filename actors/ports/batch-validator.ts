@@ -12,11 +12,12 @@ export type BatchValidator = {
   /**
    * Does what `Log.appendAsLeader` does before it looks at the log. It does not change the records.
    *
+   * @param usage the recent cost of the connection, which orders the jobs and grows by this one
    * @returns the results of the first batches, at least one, and how long the thread has worked;
    * undefined if no thread could do the work
    */
   validate(
     batches: readonly BatchToValidate[],
-    nowMs: number,
+    usage: { cost: number; atMs: number } | undefined,
   ): Promise<{ results: ValidatedBatch[]; threadMs: number } | undefined>
 }

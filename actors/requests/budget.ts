@@ -9,6 +9,7 @@
 
 import { refuse } from '../../transport/protocol/errors.ts'
 import { sleep } from '../../transport/timers.ts'
+import type { Usage } from '../overload/fair-queue.ts'
 import type { Clock } from '../ports/clock.ts'
 
 /** Real clients name things that exist, so the budgets grow with the cluster. */
@@ -61,6 +62,8 @@ export type Turn = {
   isSliced?: boolean
   /** Resolves when its next slice may run. If absent, that is in the next turn of the event loop. */
   awaitNext?(): Promise<void>
+  /** The recent cost of its connection. */
+  usage?: Usage
   /** Told when the request begins to wait for another thread, and when that wait ends. */
   onThread?(isWaiting: boolean): void
   /** A Produce calls this once it needs its records no more. */

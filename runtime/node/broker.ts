@@ -44,7 +44,7 @@ export async function openBroker(
     logLevels: loggers.levels,
     link: base.link,
     order: base.order,
-    validator: base.threads && createBatchValidator(base.threads),
+    validator: base.threads && createBatchValidator(base.threads, clock),
     store,
     leader,
     image: loader.image,

@@ -8,8 +8,6 @@ import type { Timer } from '../../transport/timers.ts'
 import { backgroundClock } from './clock.ts'
 
 const IDLE_MS = 30_000
-/** The default of Kafka's `queued.max.requests`. */
-const WAITING_MAX = 500
 
 type Pool = {
   /** @throws if this process may not have threads */
@@ -32,8 +30,17 @@ type Thread<Job, Result> = {
 
 export function createThreadPool<Job, Result>({ startWorker, threadsMax }: Pool) {
   const threads = new Set<Thread<Job, Result>>()
+  /** Each caller has at most as many jobs as there are threads, which bounds this list. */
   const waiting: Task<Job, Result>[] = []
   let canStart = true
+
+  /** Each further attempt would delay a job. But the cause may pass, such as a lack of file descriptors. */
+  function pauseStarts(): void {
+    canStart = false
+    backgroundClock.setTimeout(() => {
+      canStart = true
+    }, IDLE_MS)
+  }
 
   function dispatch(): void {
     for (let task = waiting[0]; task !== undefined; task = waiting[0]) {
@@ -62,8 +69,7 @@ export function createThreadPool<Job, Result>({ startWorker, threadsMax }: Pool)
 
   function end(thread: Thread<Job, Result>): void {
     if (!threads.delete(thread)) return
-    // Each further attempt would delay a job, and fail in the same way.
-    if (!thread.isReady) canStart = false
+    if (!thread.isReady) pauseStarts()
     void thread.worker.terminate()
     thread.task?.done(undefined)
     dispatch()
@@ -75,7 +81,7 @@ export function createThreadPool<Job, Result>({ startWorker, threadsMax }: Pool)
     try {
       worker = startWorker()
     } catch {
-      canStart = false
+      pauseStarts()
       return undefined
     }
     const thread: Thread<Job, Result> = {
@@ -95,11 +101,10 @@ export function createThreadPool<Job, Result>({ startWorker, threadsMax }: Pool)
 
   /**
    * @param transfer memory of the job that moves to the thread
-   * @returns undefined if no thread can start, too many jobs wait, or the thread has died
+   * @returns undefined if no thread can start, or if the thread has died
    */
   return (job: Job, transfer: TransferListItem[] = []): Promise<Result | undefined> =>
     new Promise((done) => {
-      if (waiting.length >= WAITING_MAX) return done(undefined)
       waiting.push({ job, transfer, done })
       dispatch()
     })

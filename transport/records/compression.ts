@@ -78,3 +78,8 @@ const EXPANSION_MAX = 32 * 1024
 let inflated = 0
 /** All bytes that this thread has decompressed. The difference around a call tells its cost. */
 export const inflatedBytes = (): number => inflated
+
+/** Compressing records that came uncompressed is as costly, so it counts the same. */
+export function countAsInflated(bytes: number): void {
+  inflated += bytes
+}

@@ -221,7 +221,7 @@ async function validateOnThread(
     const config = appending.replica?.log?.config()
     return config === undefined ? [] : { appending, records: appending.records, config }
   })
-  const done = await afterThread(budget, () => validator.validate(batches, budget.node.clock.now()))
+  const done = await afterThread(budget, () => validator.validate(batches, budget.turn.usage))
   if (done === undefined) return false
   budget.threadMs += done.threadMs
   for (const [index, { appending }] of batches.entries()) appending.validated = done.results[index]

@@ -25,6 +25,7 @@ import {
 import {
   type Compression,
   compress,
+  countAsInflated,
   decompress,
   UNPACKED_BYTES_MAX,
 } from '../../../transport/records/compression.ts'
@@ -76,6 +77,7 @@ export function recompress(
 function pack(records: Buffer, at: number, codec: Compression, level?: number): Buffer {
   const packed = records.subarray(at + BATCH_HEADER_BYTES, at + batchSize(records, at))
   const plain = decompress(compression(records, at), packed, UNPACKED_BYTES_MAX)
+  if (plain === packed) countAsInflated(plain.length)
   const body = compress(codec, numbered(records, at, plain), level)
   const batch = Buffer.allocUnsafeSlow(BATCH_HEADER_BYTES + body.length)
   body.copy(batch, BATCH_HEADER_BYTES)

@@ -1,5 +1,6 @@
 /** The threads that validate batches for all nodes of this process. */
 import { createRequire } from 'node:module'
+import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import type * as WorkerThreads from 'node:worker_threads'
 import { createThreadPool } from '../../system/thread-pool.ts'
@@ -24,14 +25,16 @@ function startWorker(): WorkerThreads.Worker {
   return new Worker(`for (const file of ${files}) require(file)`, { ...options, eval: true })
 }
 
+let count: number | undefined
 function threadsMax(): number {
-  const os: typeof import('node:os') = createRequire(import.meta.url)('node:os')
-  return Math.min(THREADS_MAX, os.availableParallelism())
+  count ??= Math.min(THREADS_MAX, availableParallelism())
+  return count
 }
 
 const run = createThreadPool<ValidationJob, ValidationResult>({ startWorker, threadsMax })
 
 export const systemValidationThreads: ValidationThreads = {
   inlineBytesMax: INLINE_BYTES_MAX,
+  count: threadsMax,
   run: (job) => run(job, [job.bytes.buffer as ArrayBuffer]),
 }

@@ -2,7 +2,9 @@
  * The validation of some batches as a job that any thread can run. Job and result are plain data,
  * because they are copied between threads.
  */
+import { charge, createFairQueue, type Usage } from '../../../actors/overload/fair-queue.ts'
 import type { BatchToValidate, BatchValidator } from '../../../actors/ports/batch-validator.ts'
+import type { Clock } from '../../../actors/ports/clock.ts'
 import {
   type LogConfig,
   type RecordError,
@@ -33,12 +35,16 @@ export type ValidationResult = { batches: BatchResult[]; threadMs: number }
 /** The threads of a process, or those of a simulation. */
 export type ValidationThreads = {
   inlineBytesMax: BatchValidator['inlineBytesMax']
+  /** How many jobs can run at a time. */
+  count(): number
   /** @returns undefined if no thread could run the job. It never rejects. */
   run(job: ValidationJob): Promise<ValidationResult | undefined>
 }
 
 /** A job ends after this many bytes of records and errors, so that other connections get the thread. */
 const JOB_BYTES = 8 * 1024 * 1024
+/** The default of Kafka's `queued.max.requests`. */
+const WAITING_MAX = 500
 
 export function runValidationJob({ bytes, batches, nowMs }: ValidationJob): BatchResult[] {
   const results: BatchResult[] = []
@@ -94,16 +100,39 @@ function toValidated(result: BatchResult, config: LogConfig): ValidatedBatch {
   return { config, inflatedBytes, outcome: { largestTime, recompressed } }
 }
 
-/** A thread gets a copy of the batches, so nothing is lost if it dies. */
-export const createBatchValidator = (threads: ValidationThreads): BatchValidator => ({
-  inlineBytesMax: threads.inlineBytesMax,
-  async validate(all, nowMs) {
-    const result = await threads.run(newJob(all, nowMs))
+/**
+ * Jobs wait here, and not in the threads. So the connection with the lowest recent cost goes first (W10),
+ * and the jobs of a node that has ended never begin. A thread gets a copy of the batches, so nothing is lost
+ * if it dies.
+ */
+export function createBatchValidator(threads: ValidationThreads, clock: Clock): BatchValidator {
+  const waiting = createFairQueue(clock)
+  let running = 0
+  const hasFreeThread = (): boolean => running < threads.count()
+
+  async function run(all: readonly BatchToValidate[], usage: Usage) {
+    running++
+    const result = await threads.run(newJob(all, clock.now()))
+    clock.setTimeout(() => {
+      running--
+      waiting.serveWhile(hasFreeThread)
+    }, 0)
     if (result === undefined) return undefined
     const results = all.flatMap(({ config }, index) => {
       const batch = result.batches[index]
       return batch === undefined ? [] : toValidated(batch, config)
     })
+    for (const { inflatedBytes } of results) charge(usage, 0, inflatedBytes, clock.monotonic())
     return { results, threadMs: result.threadMs }
-  },
-})
+  }
+
+  return {
+    inlineBytesMax: threads.inlineBytesMax,
+    validate: (all, usage = { cost: 0, atMs: 0 }) =>
+      new Promise((resolve) => {
+        if (waiting.size() >= WAITING_MAX) return resolve(undefined)
+        waiting.add(usage, () => resolve(run(all, usage)))
+        waiting.serveWhile(hasFreeThread)
+      }),
+  }
+}

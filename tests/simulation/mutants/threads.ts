@@ -45,6 +45,12 @@ export const threadMutants: Mutant[] = [
     run: { scenario: 'validation-thread-dies' },
   },
   {
+    name: 'jobs get the threads in the order of their arrival',
+    rules: ['W10'],
+    patches: instead('actors/overload/fair-queue.ts', 'rankOf', '(_, nowMs) => nowMs'),
+    run: { scenario: 'quiet-batch-gets-the-next-thread' },
+  },
+  {
     name: 'batches that wait for a thread hold no budget',
     rules: ['W11'],
     patches: instead(

@@ -7,9 +7,9 @@ const [PRODUCERS, BYTES] = [12, 1_000_000]
 
 export const scenario: Scenario = {
   lesson:
-    'W11: producers send more large compressed batches than the threads can take. These count ' +
+    'W11: producers send large compressed batches, and the threads are slow. These batches count ' +
     'against the budget until they are appended, so the others stay with their clients.',
-  script: threadsScript(141),
+  script: threadsScript(141, { count: PRODUCERS }),
   async play(harness) {
     await harness.within(9_000, 'the topic is created', harness.createTopic('bulk', 1, [[1]]))
     await harness.pass(500)

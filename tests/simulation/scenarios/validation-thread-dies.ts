@@ -5,7 +5,7 @@ export const scenario: Scenario = {
   lesson:
     'W13: each thread dies while it validates a batch. The node validates these batches itself, ' +
     'and stores them in their order.',
-  script: threadsScript(140, 1),
+  script: threadsScript(140, { deathRate: 1 }),
   async play(harness) {
     await harness.within(9_000, 'the topic is created', harness.createTopic('bulk', 1, [[1, 2, 3]]))
     await harness.pass(500)

@@ -8,6 +8,7 @@ import { sleep } from '../../../transport/timers.ts'
 import type { SeededRandom } from './random.ts'
 
 export type ThreadsShape = {
+  count: number
   /** A real node's limit is far above the batches of a simulation. */
   inlineBytesMax: number
   /** The shortest and the longest time of a job. */
@@ -17,10 +18,11 @@ export type ThreadsShape = {
 }
 
 export const simulatedThreads = (
-  { inlineBytesMax, jobMs, deathRate }: ThreadsShape,
+  { count, inlineBytesMax, jobMs, deathRate }: ThreadsShape,
   { clock, random }: { clock: Clock; random: SeededRandom },
 ): ValidationThreads => ({
   inlineBytesMax,
+  count: () => count,
   async run(job) {
     const threadMs = random.between(...jobMs)
     await sleep(clock, threadMs)

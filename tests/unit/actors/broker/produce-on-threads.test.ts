@@ -3,13 +3,16 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { produce } from '../../../../actors/apis/00-produce.ts'
 import { createBudgets, openBudget } from '../../../../actors/requests/budget.ts'
+import { createKillSwitch, killableClock } from '../../../../runtime/node/killable.ts'
 import { systemValidationThreads } from '../../../../runtime/storage/validation/system-threads.ts'
 import { createBatchValidator } from '../../../../runtime/storage/validation/validation-job.ts'
+import { systemClock } from '../../../../runtime/system/clock.ts'
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import { BATCH_HEADER_BYTES, layout } from '../../../../transport/records/batch.ts'
 import type { Compression } from '../../../../transport/records/compression.ts'
 import { crc32c } from '../../../../transport/records/crc32c.ts'
 import { Produce } from '../../../../transport/schemas/00-produce.ts'
+import { fakeClock } from '../../../support/clock.ts'
 import { until } from '../../../support/hang.ts'
 import { batchOf, type Rig, startBrokers } from '../replica/rig.ts'
 
@@ -21,14 +24,17 @@ const large = (compression: Compression) => batchOf(lines, { compression })
 
 function countedThreads() {
   const counted = { jobs: 0 }
-  const validator = createBatchValidator({
-    ...systemValidationThreads,
-    async run(job) {
-      const result = await systemValidationThreads.run(job)
-      if (result !== undefined) counted.jobs++
-      return result
+  const validator = createBatchValidator(
+    {
+      ...systemValidationThreads,
+      async run(job) {
+        const result = await systemValidationThreads.run(job)
+        if (result !== undefined) counted.jobs++
+        return result
+      },
     },
-  })
+    { ...systemClock, now: () => 1_700_000_000_000 },
+  )
   return { counted, validator }
 }
 
@@ -90,6 +96,27 @@ for (const codec of codecs) {
     assert.equal([counted.jobs, response!.baseOffset], [1, 500])
   })
 }
+
+test('uncompressed batches that the topic compresses count together', async () => {
+  const { counted, validator } = countedThreads()
+  await using rig = await startBrokers([1], {}, { validator })
+  rig.createTopic('orders', { configs: { 'compression.type': 'gzip' } })
+  await write(rig, Array(3).fill(batchOf(lines.slice(0, 1_000))))
+  assert.is(counted.jobs, 1)
+})
+
+test('a node that has ended begins none of its waiting jobs, and only 500 wait', async () => {
+  const [life, clock] = [createKillSwitch(), fakeClock()]
+  let jobs = 0
+  const threads = { inlineBytesMax: 0, count: () => 1, run: async () => void jobs++ }
+  const validator = createBatchValidator(threads, killableClock(clock, life))
+  let returned = 0
+  for (let count = 0; count < 600; count++)
+    void validator.validate([], undefined).then(() => returned++)
+  life.end()
+  await clock.advance(1_000)
+  assert.equal([jobs, returned], [1, 100])
+})
 
 test('a topic that is deleted during the validation gets no more batches of the request', async () => {
   await using rig = await startBrokers([1], {}, countedThreads())

@@ -40,7 +40,7 @@ test('a thread that dies gives its job back, and a new one takes the waiting job
   assert.equal(results, [undefined, 2, undefined, 4])
 })
 
-test('if the program cannot start, all jobs come back, and no further thread is tried', async () => {
+test('if the program cannot start, all jobs come back, and the next job tries no further thread', async () => {
   await using pool = poolOf('require("./missing.cjs")', 1)
   assert.equal(await Promise.all([pool.run(1), pool.run(2)]), [undefined, undefined])
   assert.equal([await pool.run(3), pool.workers.length], [undefined, 1])
@@ -52,12 +52,6 @@ test('a process that may not have threads gets its job back', async () => {
     threadsMax: () => 1,
   })
   assert.is(await run(1), undefined)
-})
-
-test('only a limited number of jobs wait', async () => {
-  await using pool = poolOf(DOUBLING, 1)
-  const results = await Promise.all(Array.from({ length: 600 }, () => pool.run(1)))
-  assert.is(results.filter((result) => result === 2).length, 501)
 })
 
 test.run()
