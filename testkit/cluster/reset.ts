@@ -90,8 +90,8 @@ export async function resetCluster(
   await Promise.all(stopped.map(({ node }) => node.start()))
   for (const { node } of added) await removeBroker({ members, kit }, node.id)
   await kit.until.ready()
-  // The writes that faults have kept waiting belong in the old topics.
-  if (hadWaiting) await kit.writes.whenQuiet()
+  // The writes that faults or costly batches have kept waiting belong in the old topics.
+  if (hadWaiting || kit.writes.areHeldUp()) await kit.writes.whenQuiet()
   // A client that is still connected may create a topic by asking for it.
   const resume = kit.pauseClients()
   kit.consumers.beginReset()

@@ -22,15 +22,19 @@ const WAIT_MS = 1_000
 export type OpenWrites = ReturnType<typeof openWrites>
 
 export function openWrites(lifetime: Lifetime) {
-  let [begun, open] = [0, 0]
+  let [begun, open, sliced] = [0, 0, 0]
 
   function count({ caller }: Intercepted, answer: Promise<unknown>): void {
     let isOpen = true
+    const slices = caller.budget?.turn.isSliced ? 1 : 0
     function end(): void {
-      if (isOpen) open--
+      if (!isOpen) return
       isOpen = false
+      open--
+      sliced -= slices
     }
     open++
+    sliced += slices
     // A request whose connection has ended may never get an answer.
     const stopWatching = caller.departure?.whenOver(end)
     void answer.then(end, end).then(stopWatching)
@@ -54,6 +58,8 @@ export function openWrites(lifetime: Lifetime) {
         },
       }
     },
+    /** A write works in slices or on another thread, so further ones may be queued behind it. */
+    areHeldUp: (): boolean => sliced > 0,
     /** Call it while clients are paused. */
     async whenAnswered(): Promise<void> {
       if (open > 0) await wait(() => open === 0)
