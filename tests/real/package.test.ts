@@ -81,6 +81,26 @@ test('an uncaught error of the kit prints no line of the package', () => {
   assert.not.match(stderr, 'dist')
 })
 
+test('the installed library starts a thread for a large compressed batch, and only then', async () => {
+  const lines = await project.node(
+    '-e',
+    `process.on('worker', (worker) => worker.on('message', (done) => done?.batches && console.log('validated')))
+    const { Kafka, CompressionTypes } = require('kafkajs')
+    require('samsa').startCluster({ brokers: 1, topics: { logs: {} } }).then(async (cluster) => {
+      const producer = new Kafka({ brokers: cluster.brokers, logLevel: 0 }).producer()
+      await producer.connect()
+      for (const bytes of [1000, 1000000]) {
+        const messages = [{ value: Buffer.alloc(bytes) }]
+        await producer.send({ topic: 'logs', compression: CompressionTypes.GZIP, messages })
+        console.log(\`wrote \${bytes}\`)
+      }
+      await producer.disconnect()
+      await cluster.close()
+    })`,
+  )
+  assert.equal(lines, ['wrote 1000', 'validated', 'wrote 1000000'])
+})
+
 test('the installed command writes the playground', async () => {
   await project.npx('samsa', 'playground', 'site/index.html')
   const html = readFileSync(join(project.folder, 'site/index.html'), 'utf8')
