@@ -49,7 +49,7 @@ export const busyNodeMutants: Mutant[] = [
   },
   {
     name: 'fetches are answered after each turn of a flood',
-    rules: ['scenario: answers to fetches take little of the time'],
+    rules: ['W10'],
     patches: instead(GATHERING, 'shouldGather', '() => false'),
     run: flood,
   },
