@@ -22,8 +22,8 @@ export const TURN_BYTES = 768 * KIB
  */
 export const ENTRY_COST_BYTES = 8 * KIB
 /**
- * A quiet connection gets a lead of 3 s on producers of 200 partitions, whose round takes up to that long
- * in `overload`.
+ * It is not measured. By calculation, a quiet connection gets a lead of about 3 s on producers of 200
+ * partitions.
  */
 export const COST_HALF_LIFE_MS = 500
 

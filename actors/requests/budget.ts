@@ -198,8 +198,8 @@ export async function nextSlice(budget: Budget): Promise<void> {
 }
 
 /**
- * The same, while another thread works for the request. The slice after it only stores the result,
- * so it does not wait in the node's queues again.
+ * Like `nextSlice`, but another thread works for the request meanwhile. The next slice only stores the
+ * result, so it does not wait in the node's queues again.
  */
 export async function afterThread<T>(budget: Budget, work: () => Promise<T>): Promise<T> {
   const { node, turn } = budget

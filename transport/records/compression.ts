@@ -62,7 +62,7 @@ export function decompress(
   }
 }
 
-/** Text shrinks about so much. */
+/** Text usually compresses to about a quarter of its size. */
 const USUAL_RATIO = 4
 
 /** Estimates the unpacked size without unpacking. A client can make it wrong. */

@@ -3,9 +3,9 @@
 export type NoisyClient = {
   name: string
   title: string
-  /** What its own rate counts, if it has one. */
+  /** The unit of its own rate, if it has one. */
   own?: string
-  /** What the rate of the writes that accompany it counts. */
+  /** The unit of the rate of the writes that accompany it. */
   beside?: string
   /** It uses as much CPU as it gets, so only the CPU for one operation compares. */
   isAtFullSpeed?: true
