@@ -28,8 +28,9 @@ import { InvariantError } from '../common/invariant.ts'
 import type { Tap } from '../common/tap.ts'
 import type { NodePorts } from '../node-ports.ts'
 import { charge } from '../overload/fair-queue.ts'
-import { TURN_MS } from '../overload/limits.ts'
+import { TURN_BYTES, TURN_MS } from '../overload/limits.ts'
 import { type ServiceOrder, usageFor, type WorkKind } from '../overload/service-order.ts'
+import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { Meter, Meters } from '../quota/meter.ts'
 import {
@@ -170,11 +171,12 @@ export function serveRequests<Host>(service: Service<Host>) {
 
   function waitForTurn(row: Row, { header, frame }: Received, kind: WorkKind): void {
     const bytes = budgetedBytes(header.apiKey, frame.length)
-    row.order.writeBudget.countHeld(bytes)
-    row.order.wait(row.account, kind, () => {
+    function resume(): void {
       row.order.writeBudget.countHeld(-bytes)
       proceed(row, undefined, true)
-    })
+    }
+    row.order.writeBudget.countHeld(bytes)
+    row.order.wait(row.account, kind, resume, frame.length)
   }
 
   /** @returns the time at which the handler has returned */
@@ -218,10 +220,11 @@ function kindOf<Host>(service: Service<Host>, row: Row, apiKey: number): WorkKin
 }
 
 /** The slice runs after the order has called back, and nobody times it. So it counts as a whole turn. */
-const turnOfSlice = ({ order, account }: Row, kind: WorkKind): Promise<void> =>
+const turnOfSlice = ({ order, account }: Row, kind: WorkKind, clock: Clock): Promise<void> =>
   new Promise((resolve) =>
     order.wait(account, kind, () => {
       order.worked(account, kind, { ms: TURN_MS, entries: 1, bytes: 0 })
+      charge(account, 0, TURN_BYTES, clock.monotonic())
       resolve()
     }),
   )
@@ -264,7 +267,7 @@ function dispatch<Host>(to: Dispatcher<Host>, row: Row, received: Received, now:
     isBlocking: false,
     isSliced: false,
     waitedFrom: undefined,
-    awaitNext: () => turnOfSlice(row, kindOf(to.service, row, apiKey)),
+    awaitNext: () => turnOfSlice(row, kindOf(to.service, row, apiKey), to.service.clock),
     usage: row.account,
     onThread: (isWaiting) =>
       row.order.writeBudget.countHeld((isWaiting ? 1 : -1) * budgetedBytes(apiKey, open.bytes)),

@@ -3,7 +3,8 @@
  * the node equally, whatever their requests cost, and a quiet one does not wait behind them.
  *
  * Costs fade with time, as the CPU usage of a process does in the classic Unix scheduler. So a past cost
- * is soon forgotten, and even the costliest connection waits only a few half-lives longer than others.
+ * is soon forgotten, and nobody starves. In the queue, a cost halves at most once in a round of all that
+ * wait. Otherwise the connections at the front of a long queue would count as quiet.
  */
 import type { Clock } from '../ports/clock.ts'
 import { COST_HALF_LIFE_MS, ENTRY_COST_BYTES } from './limits.ts'
@@ -19,19 +20,21 @@ export function charge(usage: Usage, entries: number, bytes: number, nowMs: numb
   usage.atMs = nowMs
 }
 
-/** All costs fade at the same rate, so the order of waiting connections never changes. */
-const rankOf = (usage: Usage, nowMs: number): number =>
-  nowMs + COST_HALF_LIFE_MS * Math.log2(1 + costAt(usage, nowMs))
+/** All waiting costs halve together, so their order never changes. */
+const rankOf = (cost: number, halvings: number): number => halvings + Math.log2(1 + cost)
+
+const halvingsIn = (ms: number, rounds: number): number => Math.min(ms / COST_HALF_LIFE_MS, rounds)
 
 export type FairQueue = ReturnType<typeof createFairQueue>
 
 export function createFairQueue(clock: Clock) {
   const waiting: { rank: number; sinceMs: number; run(): void }[] = []
-  let waitedMs = 0
+  let [halvings, servedAtMs, waitedMs] = [0, 0, 0]
   return {
-    add(usage: Usage, run: () => void): void {
+    /** @param bytes of the request that waits, which are not charged yet */
+    add(usage: Usage, run: () => void, bytes = 0): void {
       const sinceMs = clock.monotonic()
-      const rank = rankOf(usage, sinceMs)
+      const rank = rankOf(costAt(usage, sinceMs) + bytes / ENTRY_COST_BYTES, halvings)
       const before = waiting.findLastIndex((other) => other.rank <= rank)
       waiting.splice(before + 1, 0, { rank, sinceMs, run })
     },
@@ -40,7 +43,10 @@ export function createFairQueue(clock: Clock) {
       while (mayRun()) {
         const next = waiting.shift()
         if (next === undefined) return
-        waitedMs += clock.monotonic() - next.sinceMs
+        const nowMs = clock.monotonic()
+        halvings += halvingsIn(nowMs - servedAtMs, 1 / (waiting.length + 1))
+        servedAtMs = nowMs
+        waitedMs += nowMs - next.sinceMs
         next.run()
       }
     },

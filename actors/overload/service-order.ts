@@ -105,12 +105,13 @@ export function createServiceOrder(clock: Clock) {
   }
 
   /** Calls `run` when the connection may begin one request or slice. */
-  function wait(account: Account, kind: WorkKind, run: () => void): void {
-    account.waits++
-    lanes[kind].queue.add(usageFor(account, kind), () => {
+  function wait(account: Account, kind: WorkKind, run: () => void, bytes = 0): void {
+    function begin(): void {
       account.waits--
       run()
-    })
+    }
+    account.waits++
+    lanes[kind].queue.add(usageFor(account, kind), begin, bytes)
     needTurn()
   }
 

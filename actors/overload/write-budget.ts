@@ -43,10 +43,11 @@ export function createWriteBudget(clock: Clock, needTurn: () => void) {
         reserve(declaredBytes)
         return true
       }
-      unread.add(usage, () => {
+      function admitLater(): void {
         reserve(declaredBytes)
         onAdmitted()
-      })
+      }
+      unread.add(usage, admitLater, declaredBytes)
       return false
     },
     /** @param bytes of a large request that waits for its turn or for a thread; negative afterwards */

@@ -38,18 +38,24 @@ export const busyNodeMutants: Mutant[] = [
   {
     name: 'a quiet producer waits behind the flood',
     rules: ['W10'],
-    patches: instead(FAIR_QUEUE, 'rankOf', '(_, nowMs) => nowMs'),
+    patches: instead(FAIR_QUEUE, 'rankOf', '(_, halvings) => halvings'),
     run: flood,
+  },
+  {
+    name: 'the producers at the front of a long queue count as quiet',
+    rules: ['W10'],
+    patches: instead(FAIR_QUEUE, 'halvingsIn', '(ms) => original(ms, Infinity)'),
+    run: { scenario: 'quiet-write-passes-a-long-queue' },
   },
   {
     name: 'the newest request is served first',
     rules: ['W10'],
-    patches: instead(FAIR_QUEUE, 'rankOf', '(_, nowMs) => -nowMs'),
+    patches: instead(FAIR_QUEUE, 'rankOf', '(_, halvings) => -halvings'),
     run: flood,
   },
   {
     name: 'fetches are answered after each turn of a flood',
-    rules: ['W10'],
+    rules: ['scenario: answers to fetches take little of the time'],
     patches: instead(GATHERING, 'shouldGather', '() => false'),
     run: flood,
   },

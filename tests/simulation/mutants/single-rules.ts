@@ -19,22 +19,11 @@ const bugsByRule: [Rule, string][] = [
   ['S14', 'a sync counts for records that replaced truncated ones'],
   ['S20', 'a truncation is not synced'],
   ['A4', 'snapshots lack the ACLs'],
-  [
-    'scenario: answers to fetches take little of the time',
-    'fetches are answered after each turn of a flood',
-  ],
   ['L6', 'nodes with an odd id skip no-op records'],
 ]
 
-/** All expectations of a scenario are checked as the rule `scenario`. */
-function onlyChecking(rule: Rule) {
-  const [id] = rule.split(':')
-  return instead(
-    'tests/simulation/checkers/violation.ts',
-    'isChecked',
-    `(rule) => rule === '${id}'`,
-  )
-}
+const onlyChecking = (rule: Rule) =>
+  instead('tests/simulation/checkers/violation.ts', 'isChecked', `(rule) => rule === '${rule}'`)
 
 export const singleRuleMutants = (mutants: readonly Mutant[]): Mutant[] =>
   bugsByRule.map(([rule, name]) => {

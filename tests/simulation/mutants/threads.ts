@@ -47,7 +47,7 @@ export const threadMutants: Mutant[] = [
   {
     name: 'jobs get the threads in the order of their arrival',
     rules: ['W10'],
-    patches: instead('actors/overload/fair-queue.ts', 'rankOf', '(_, nowMs) => nowMs'),
+    patches: instead('actors/overload/fair-queue.ts', 'rankOf', '(_, halvings) => halvings'),
     run: { scenario: 'quiet-batch-gets-the-next-thread' },
   },
   {

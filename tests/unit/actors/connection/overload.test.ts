@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert'
 import type { Intercept } from '../../../../actors/connection/intercept.ts'
 import { READING_BYTES_MAX, TURN_MS } from '../../../../actors/overload/limits.ts'
 import { createServiceOrder } from '../../../../actors/overload/service-order.ts'
+import { type Budget, nextSlice } from '../../../../actors/requests/budget.ts'
 import { createAuthority } from '../../../../testkit/security/certificate.ts'
 import type { Request } from '../../../../transport/protocol/api.ts'
 import { Produce } from '../../../../transport/schemas/00-produce.ts'
@@ -124,6 +125,34 @@ test('many cheap writes of one producer do not each wait for a turn of costly on
   await until(() => server.host.begun.length === 400)
   await server.close()
   assert.ok(costlyBetween < 20, `${costlyBetween} costly writes came between`)
+})
+
+test('requests that work in many slices do not slow a client with small ones to their pace', async () => {
+  let [slices, small, slicesBetween] = [0, 0, 0]
+  const intercept: Intercept = ({ request, caller, handle }) => {
+    if (caller.correlationId === 0) return workInSlices(caller.budget!).then(() => handle(request))
+    small++
+    return handle(request)
+  }
+  async function workInSlices(budget: Budget) {
+    for (; small < 200; slices++) {
+      await nextSlice(budget)
+      if (small > 0) slicesBetween++
+    }
+  }
+  const monotonic = () => slices * TURN_MS
+  const server = await serve({}, { intercept, clock: { ...realClock, monotonic } })
+  const [quiet, ...costly] = await Promise.all([1, 2, 3, 4, 5].map(() => server.client()))
+  await until(() => server.connections.count() === 5)
+  const request = { key: 'billing', keyType: 0, coordinatorKeys: [] }
+  for (const client of costly) client.ask(FindCoordinator, 3, 0, request)
+  quiet!.socket.cork()
+  for (let id = 1; id <= 200; id++) quiet!.ask(FindCoordinator, 3, id, request)
+  while (slices < 8) await new Promise(setImmediate)
+  quiet!.socket.uncork()
+  await until(() => small === 200)
+  await server.close()
+  assert.ok(slicesBetween < 20, `${slicesBetween} slices came between`)
 })
 
 test.run()

@@ -69,6 +69,12 @@ test('a quiet connection goes before a hundred busy ones', async () => {
   assert.ok((await waitOf(newAccount(), 2_000)) <= 2 * TURN_MS)
 })
 
+test('a quiet connection goes first even if the others wait for ten seconds', async () => {
+  const { flood, waitOf } = busyNode()
+  flood(2_000, wide)
+  assert.ok((await waitOf(newAccount(), 25_000)) <= 2 * TURN_MS)
+})
+
 test('connections get equal shares, whatever each of their requests costs', async () => {
   const { flood, waitOf } = busyNode()
   const [light, heavy] = [
@@ -208,6 +214,19 @@ test('while the budget is used up, large writes wait, and that of a quiet connec
   await timers.advance(0)
   assert.equal(admitted, ['quiet', 'busy'])
   assert.equal([order.waitedMs('write'), order.waitedMs('read')], [14, 0])
+})
+
+test('a large request counts before it is read, so new senders of 1 MiB wait for one of 70 kB', async () => {
+  const { order, timers } = busyNode()
+  const admitted: string[] = []
+  const regular = newAccount()
+  order.worked(regular, 'write', { ms: 1, entries: 3, bytes: 70_000 })
+  order.writeBudget.countHeld(8 * MIB)
+  order.writeBudget.admit(newAccount(), MIB, () => admitted.push('new'))
+  order.writeBudget.admit(regular, 70_000, () => admitted.push('regular'))
+  order.writeBudget.countHeld(-MIB)
+  await timers.advance(0)
+  assert.equal(admitted, ['regular', 'new'])
 })
 
 test.run()
