@@ -29,13 +29,9 @@ import type { NodePorts } from '../node-ports.ts'
 import type { FetchOrder } from '../overload/service-order.ts'
 import type { BatchValidator } from '../ports/batch-validator.ts'
 import type { Clock } from '../ports/clock.ts'
+import type { LogDirectory, LogStore } from '../ports/log-store.ts'
 import type { Logger, LogLevels } from '../ports/logger.ts'
-import {
-  allDirectoriesFailed,
-  type LogDirectory,
-  type LogStore,
-  type StorageError,
-} from '../ports/partition-log.ts'
+import { allDirectoriesFailed, type StorageError } from '../ports/partition-log.ts'
 import { createReplicas } from '../replica/manager.ts'
 import type { ReplicaManager } from '../replica/state/types.ts'
 import { writeDeadLetters } from '../share-partition/dead-letters.ts'

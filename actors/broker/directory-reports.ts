@@ -5,7 +5,7 @@
 import { areSameDirectories } from '../metadata/directory-ids.ts'
 import { knowsCordons } from '../metadata/metadata-version.ts'
 import type { NodePorts } from '../node-ports.ts'
-import type { LogDirectory } from '../ports/partition-log.ts'
+import type { LogDirectory } from '../ports/log-store.ts'
 
 type Ports = NodePorts<'nodeId' | 'clock' | 'config' | 'image' | 'giveUp'> & {
   directories(): LogDirectory[]

@@ -13,7 +13,7 @@ import { outerState } from '../hosting/outer-state.ts'
 import { supportedRange } from '../metadata/features.ts'
 import type { BrokerEndpoint } from '../metadata/image.ts'
 import type { NodePorts } from '../node-ports.ts'
-import type { LogDirectory } from '../ports/partition-log.ts'
+import type { LogDirectory } from '../ports/log-store.ts'
 import type { ControllerChannel } from '../requests/controller-channel.ts'
 import { createDirectoryReports } from './directory-reports.ts'
 

@@ -8,12 +8,8 @@ import { layeredConfig } from '../../actors/config/layered-config.ts'
 import { createImage } from '../../actors/metadata/create-image.ts'
 import { collectChanges } from '../../actors/metadata/delta.ts'
 import { brokerRecord } from '../../actors/metadata/snapshot.ts'
-import {
-  type Log,
-  type LogDirectory,
-  type LogStore,
-  StorageError,
-} from '../../actors/ports/partition-log.ts'
+import type { LogDirectory, LogStore } from '../../actors/ports/log-store.ts'
+import { type Log, StorageError } from '../../actors/ports/partition-log.ts'
 import { createReplicas, type Replicas } from '../../actors/replica/manager.ts'
 import type { ReplicaContext } from '../../machines/replica.ts'
 import { linkOver } from '../../transport/links/rpc.ts'

@@ -1,6 +1,6 @@
 /** Tells in which log directory a replica lies, and chooses one for a new replica (KIP-858). */
 import { inTurnOf, isOnlineDirectory, LOST_DIRECTORY } from '../../metadata/directory-ids.ts'
-import type { LogDirectory } from '../../ports/partition-log.ts'
+import type { LogDirectory } from '../../ports/log-store.ts'
 import { type Assigned, isAwaited } from '../state/assignments.ts'
 import type { PortsOf } from '../state/ports.ts'
 import { createPreferredLogDirs } from './preferred-log-dirs.ts'

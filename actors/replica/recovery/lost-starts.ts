@@ -3,7 +3,7 @@
  * leader, it would make the other replicas delete those records, too. It cannot just copy them back,
  * because operators also remove old segments on purpose, to free a disk.
  */
-import type { LostStart } from '../../ports/partition-log.ts'
+import type { LostStart } from '../../ports/log-store.ts'
 import { stateOf } from '../state/assignments.ts'
 import type { PortsOf } from '../state/ports.ts'
 import { LOGS_NAMED } from './advice.ts'

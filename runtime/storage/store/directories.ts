@@ -3,7 +3,8 @@
  * the broker's logs and the metadata log can share a directory.
  */
 import { present } from '../../../actors/common/invariant.ts'
-import type { LogDirectory, StorageError } from '../../../actors/ports/partition-log.ts'
+import type { LogDirectory } from '../../../actors/ports/log-store.ts'
+import type { StorageError } from '../../../actors/ports/partition-log.ts'
 import { closingDisk } from '../../system/disk/closing-disk.ts'
 import { type Disk, type DiskLock, joinPath } from '../../system/disk/disk.ts'
 import { failureOf, guardDisk } from '../../system/disk/guarded-disk.ts'

@@ -2,7 +2,7 @@
  * Tells whether a start has found the logs that the last clean stop left (S21). A replica without a
  * folder counts as one without records, so the absence of files alone proves nothing.
  */
-import type { SinceLastRun } from '../../../actors/ports/partition-log.ts'
+import type { SinceLastRun } from '../../../actors/ports/log-store.ts'
 import { crc32c } from '../../../transport/records/crc32c.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'

@@ -3,7 +3,7 @@
  * prove it only once, since a start outdates them. So the former log starts go into a file of their
  * own, which stays until the broker or its operator accepts the loss.
  */
-import type { LostStart } from '../../../actors/ports/partition-log.ts'
+import type { LostStart } from '../../../actors/ports/log-store.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import { formatLines, readTexts } from '../files/checkpoints.ts'

@@ -8,7 +8,7 @@ import { createDirectoryReports } from '../../../../actors/broker/directory-repo
 import { layeredConfig } from '../../../../actors/config/layered-config.ts'
 import { createImage } from '../../../../actors/metadata/create-image.ts'
 import { brokerRecord } from '../../../../actors/metadata/snapshot.ts'
-import type { LogDirectory } from '../../../../actors/ports/partition-log.ts'
+import type { LogDirectory } from '../../../../actors/ports/log-store.ts'
 import { fakeClock } from '../../../support/clock.ts'
 
 const epoch = 5

@@ -1,7 +1,8 @@
 /** Idle logs are closed, many logs share their syncs, and a lost folder is noticed (S18). */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { LogConfig, LogStore } from '../../../../actors/ports/partition-log.ts'
+import type { LogStore } from '../../../../actors/ports/log-store.ts'
+import type { LogConfig } from '../../../../actors/ports/partition-log.ts'
 import { seededRandom } from '../../../simulation/world/random.ts'
 import { simulatedStorage } from './simulated-storage.ts'
 import { append, batchOf, logConfig, of, readAll, topicId } from './support.ts'

@@ -1,7 +1,8 @@
 /** Logs that move to another log directory: their copies, the swap, and a start after each step (S19). */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Log, LogConfig, LogStore } from '../../../../actors/ports/partition-log.ts'
+import type { LogStore } from '../../../../actors/ports/log-store.ts'
+import type { Log, LogConfig } from '../../../../actors/ports/partition-log.ts'
 import { encodeBatch } from '../../../../transport/records/records.ts'
 import { calmCheck, DiskError } from '../../../simulation/world/disk.ts'
 import { seededRandom } from '../../../simulation/world/random.ts'

@@ -3,7 +3,7 @@ import { cpSync, existsSync, readdirSync, renameSync, rmSync, writeFileSync } fr
 import { join } from 'node:path/posix'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { LogStore } from '../../../../actors/ports/partition-log.ts'
+import type { LogStore } from '../../../../actors/ports/log-store.ts'
 import { type LogLine, loggedTo } from '../../../support/logger.ts'
 import { append, type Bench, batchOf, logConfig, logIn, of, temporaryStorage } from './support.ts'
 

@@ -3,7 +3,8 @@
  * last flush. A power cut may leave any of these states, a kill or a stop only the last one.
  */
 import * as assert from 'uvu/assert'
-import type { Log, LogConfig, LogStore } from '../../../../actors/ports/partition-log.ts'
+import type { LogStore } from '../../../../actors/ports/log-store.ts'
+import type { Log, LogConfig } from '../../../../actors/ports/partition-log.ts'
 import type { SeededRandom } from '../../../simulation/world/random.ts'
 import { limits, type Pairs, put, rowsOf } from './compacted.ts'
 import { type Found, type Moment, momentOf, whyNot } from './log-past.ts'

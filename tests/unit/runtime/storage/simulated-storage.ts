@@ -1,7 +1,8 @@
 /**
  * One node's storage, as in `temporaryStorage`, but on a simulated disk and clock and with power cuts.
  */
-import type { LogConfig, LogStore } from '../../../../actors/ports/partition-log.ts'
+import type { LogStore } from '../../../../actors/ports/log-store.ts'
+import type { LogConfig } from '../../../../actors/ports/partition-log.ts'
 import {
   createKillSwitch,
   type KillSwitch,
