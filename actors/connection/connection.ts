@@ -12,7 +12,7 @@ import { createServiceOrder, newAccount } from '../overload/service-order.ts'
 import { createDeparture } from '../requests/departure.ts'
 import { ANONYMOUS } from '../requests/node-caller.ts'
 import { isAwaited, newRequestTiming } from './drain.ts'
-import { close, countWrite, type Row } from './queue.ts'
+import { close, countWrite, hasPendingWriteWithoutAcks, type Row } from './queue.ts'
 import { type Service, serveRequests } from './requests.ts'
 import { awaitsLogin, isDraining, isLive } from './state.ts'
 
@@ -66,6 +66,7 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
       order,
       account: newAccount(),
       isOfNode: false,
+      writesWithoutAcks: false,
       hasNextFrame: false,
       arriving: undefined,
       admission: 'none',
@@ -139,6 +140,7 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
         if (row.open.length === 0 && isDraining(row)) row.actor.send({ type: 'settled' })
       }
     },
+    hasPendingWritesWithoutAcks: (): boolean => [...rows.values()].some(hasPendingWriteWithoutAcks),
     count: (): number => rows.size,
     queued(): Queued {
       const queued = { requests: 0, answers: 0 }

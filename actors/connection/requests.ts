@@ -302,7 +302,10 @@ function callHandler<Host>(
   const { host, clock, log, meters, intercept } = service
   const { row, api, request, caller, begunAt } = call
   const isOfNode = service.servesNodes && handler.isOfNodes
-  if (api.key === PRODUCE_KEY) call.open.onAppended = () => afterAppend(dispatcher, call)
+  if (api.key === PRODUCE_KEY) {
+    call.open.onAppended = () => afterAppend(dispatcher, call)
+    row.writesWithoutAcks = (request as Request<typeof Produce>).acks === 0
+  }
   try {
     if (meters?.isActive() && !awaitsLogin(row) && !isOfNode) {
       call.meter = meters.begin(caller, { api, request, bytes: frame.length })

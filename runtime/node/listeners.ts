@@ -45,6 +45,7 @@ export type BoundListener = {
   connections: { count(): number; queued(): Queued }
   /** Serves waiting and future clients. */
   open(): void
+  hasPendingWritesWithoutAcks(): boolean
   /** Lets clients learn that this broker no longer leads anything, for at most `ms`. */
   drainClients(ms: number): Promise<void>
   /** Answers all requests that have arrived, then closes, after `ms` in any case. */
@@ -217,6 +218,7 @@ async function bind<Host>(
       handshakes?.open()
       acceptor.open()
     },
+    hasPendingWritesWithoutAcks: connections.hasPendingWritesWithoutAcks,
     drainClients: connections.drainClients,
     async drain(ms) {
       listener.stopAccepting()

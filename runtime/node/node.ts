@@ -11,6 +11,7 @@ import { createTap } from '../../actors/common/tap.ts'
 import type { Intercept } from '../../actors/connection/intercept.ts'
 import type { MetadataLoader } from '../../actors/metadata/loader.ts'
 import type { HandlerTable } from '../../actors/requests/dispatch.ts'
+import { sleep } from '../../transport/timers.ts'
 import { migrates, migrationLacks } from '../config/zookeeper.ts'
 import { createJournal } from '../observe/common/journal.ts'
 import type { NodeParts } from '../observe/common/parts.ts'
@@ -259,6 +260,10 @@ function serve(base: NodeBase, parts: Parts): RunningNode {
   }
 }
 
+/** A producer that goes on writing with acks=0 delays a stop by at most this time. */
+const PENDING_WRITES_MS = 2_000
+const POLL_MS = 10
+
 /** The steps of a controlled shutdown. */
 function shutdownOf(base: NodeBase, { metadata, controller, broker, listeners }: Parts) {
   /** A Kafka broker serves for this long after its hand-over. */
@@ -267,8 +272,17 @@ function shutdownOf(base: NodeBase, { metadata, controller, broker, listeners }:
   let seeksSuccessor = true
 
   function leave(handOverMs: number, drainClients?: () => Promise<void>): Promise<void> {
-    left ??= broker?.shutdown(handOverMs, drainClients) ?? Promise.resolve()
+    left ??= stopBroker(handOverMs, drainClients)
     return left
+  }
+
+  /** No producer repeats a write with acks=0, so such writes are appended before the hand-over. */
+  async function stopBroker(handOverMs: number, drainClients?: () => Promise<void>): Promise<void> {
+    const { clock } = base
+    const endMs = clock.monotonic() + PENDING_WRITES_MS
+    const arePending = () => ofBroker.some((listener) => listener.hasPendingWritesWithoutAcks())
+    while (arePending() && clock.monotonic() < endMs) await sleep(clock, POLL_MS)
+    await broker?.shutdown(handOverMs, drainClients)
   }
 
   const ofBroker = listeners.filter(({ isController }) => !isController)

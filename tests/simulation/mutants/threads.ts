@@ -45,6 +45,12 @@ export const threadMutants: Mutant[] = [
     run: { scenario: 'validation-thread-dies' },
   },
   {
+    name: 'a graceful stop drops the writes with acks=0 that wait for a thread',
+    rules: ['W13'],
+    patches: instead('actors/connection/queue.ts', 'hasPendingWriteWithoutAcks', '() => false'),
+    run: { scenario: 'broker-stops-during-a-validation' },
+  },
+  {
     name: 'jobs get the threads in the order of their arrival',
     rules: ['W10'],
     patches: instead('actors/overload/fair-queue.ts', 'rankOf', '(_, halvings) => halvings'),

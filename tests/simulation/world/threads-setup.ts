@@ -17,13 +17,18 @@ export function threadsScript(seed: number, { count = 1, deathRate = 0 } = {}) {
 
 type Write = { topic?: string; compression?: Compression; acks?: number }
 
-/** Writes one record without a key to partition 0 at broker 1. */
-export async function writeValue(client: Client, value: Buffer, write: Write = {}) {
+/** A request with one record without a key for partition 0. */
+export function produceRequest(client: Client, value: Buffer, write: Write) {
   const { topic = 'bulk', compression = 'lz4', acks = -1 } = write
   const record = { key: null, value, timestamp: client.machine.now() }
   const records = encodeBatch({ baseOffset: 0, leaderEpoch: -1, compression, records: [record] })
   const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }]
-  const request = { transactionalId: null, acks, timeoutMs: 30_000, topicData }
+  return { transactionalId: null, acks, timeoutMs: 30_000, topicData }
+}
+
+/** Sends such a request to broker 1. */
+export async function writeValue(client: Client, value: Buffer, write: Write = {}) {
+  const request = produceRequest(client, value, write)
   const { responses } = await client.request(client.addressOf(1), Produce, 11, request, 40_000)
   const { errorCode, baseOffset } = responses[0]!.partitionResponses[0]!
   return errorCode === 0 ? baseOffset : errorName(errorCode)
