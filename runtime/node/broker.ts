@@ -44,7 +44,7 @@ export async function openBroker(
     logLevels: loggers.levels,
     link: base.link,
     order: base.order,
-    validator: base.threads && createBatchValidator(base.threads, clock),
+    validator: base.threads && createBatchValidator(base.threads, clock, loggers.of('storage')),
     store,
     leader,
     image: loader.image,

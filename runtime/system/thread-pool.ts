@@ -4,7 +4,7 @@
  * one for each job.
  */
 import type { TransferListItem, Worker } from 'node:worker_threads'
-import type { Timer } from '../../transport/timers.ts'
+import type { Timer, Timers } from '../../transport/timers.ts'
 import { backgroundClock } from './clock.ts'
 
 const IDLE_MS = 30_000
@@ -13,6 +13,7 @@ type Pool = {
   /** @throws if this process may not have threads */
   startWorker(): Worker
   threadsMax(): number
+  timers?: Timers
 }
 
 type Task<Job, Result> = {
@@ -28,16 +29,18 @@ type Thread<Job, Result> = {
   idleTimer: Timer | undefined
 }
 
-export function createThreadPool<Job, Result>({ startWorker, threadsMax }: Pool) {
+export function createThreadPool<Job, Result>(pool: Pool) {
+  const { startWorker, threadsMax, timers = backgroundClock } = pool
   const threads = new Set<Thread<Job, Result>>()
   /** Each caller has at most as many jobs as there are threads, which bounds this list. */
   const waiting: Task<Job, Result>[] = []
   let canStart = true
+  let lastError: unknown
 
   /** Each further attempt would delay a job. But the cause may pass, such as a lack of file descriptors. */
   function pauseStarts(): void {
     canStart = false
-    backgroundClock.setTimeout(() => {
+    timers.setTimeout(() => {
       canStart = true
     }, IDLE_MS)
   }
@@ -53,7 +56,7 @@ export function createThreadPool<Job, Result>({ startWorker, threadsMax }: Pool)
   }
 
   function assign(thread: Thread<Job, Result>, task: Task<Job, Result>): void {
-    if (thread.idleTimer !== undefined) backgroundClock.clearTimeout(thread.idleTimer)
+    if (thread.idleTimer !== undefined) timers.clearTimeout(thread.idleTimer)
     thread.task = task
     thread.worker.ref()
     thread.worker.postMessage(task.job, task.transfer)
@@ -63,7 +66,7 @@ export function createThreadPool<Job, Result>({ startWorker, threadsMax }: Pool)
     thread.task?.done(result)
     thread.task = undefined
     thread.worker.unref()
-    thread.idleTimer = backgroundClock.setTimeout(() => end(thread), IDLE_MS)
+    thread.idleTimer = timers.setTimeout(() => end(thread), IDLE_MS)
     dispatch()
   }
 
@@ -80,7 +83,8 @@ export function createThreadPool<Job, Result>({ startWorker, threadsMax }: Pool)
     let worker: Worker
     try {
       worker = startWorker()
-    } catch {
+    } catch (error) {
+      lastError = error
       pauseStarts()
       return undefined
     }
@@ -94,6 +98,9 @@ export function createThreadPool<Job, Result>({ startWorker, threadsMax }: Pool)
       if (thread.isReady) finish(thread, result)
       thread.isReady = true
     })
+    worker.on('error', (error) => {
+      lastError = error
+    })
     for (const event of ['error', 'messageerror', 'exit']) worker.on(event, () => end(thread))
     threads.add(thread)
     return thread
@@ -103,9 +110,11 @@ export function createThreadPool<Job, Result>({ startWorker, threadsMax }: Pool)
    * @param transfer memory of the job that moves to the thread
    * @returns undefined if no thread can start, or if the thread has died
    */
-  return (job: Job, transfer: TransferListItem[] = []): Promise<Result | undefined> =>
+  const run = (job: Job, transfer: TransferListItem[] = []): Promise<Result | undefined> =>
     new Promise((done) => {
       waiting.push({ job, transfer, done })
       dispatch()
     })
+
+  return { run, lastError: (): unknown => lastError }
 }

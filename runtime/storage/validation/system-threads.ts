@@ -31,10 +31,11 @@ function threadsMax(): number {
   return count
 }
 
-const run = createThreadPool<ValidationJob, ValidationResult>({ startWorker, threadsMax })
+const pool = createThreadPool<ValidationJob, ValidationResult>({ startWorker, threadsMax })
 
 export const systemValidationThreads: ValidationThreads = {
   inlineBytesMax: INLINE_BYTES_MAX,
   count: threadsMax,
-  run: (job) => run(job, [job.bytes.buffer as ArrayBuffer]),
+  run: (job) => pool.run(job, [job.bytes.buffer as ArrayBuffer]),
+  lastError: pool.lastError,
 }

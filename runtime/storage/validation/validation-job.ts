@@ -2,9 +2,11 @@
  * The validation of some batches as a job that any thread can run. Job and result are plain data,
  * because they are copied between threads.
  */
+
 import { charge, createFairQueue, type Usage } from '../../../actors/overload/fair-queue.ts'
 import type { BatchToValidate, BatchValidator } from '../../../actors/ports/batch-validator.ts'
 import type { Clock } from '../../../actors/ports/clock.ts'
+import type { Logger } from '../../../actors/ports/logger.ts'
 import {
   type LogConfig,
   type RecordError,
@@ -39,6 +41,8 @@ export type ValidationThreads = {
   count(): number
   /** @returns undefined if no thread could run the job. It never rejects. */
   run(job: ValidationJob): Promise<ValidationResult | undefined>
+  /** Why a thread has died or could not start, if that is known. */
+  lastError?(): unknown
 }
 
 /** A job ends after this many bytes of records and errors, so that other connections get the thread. */
@@ -105,10 +109,24 @@ function toValidated(result: BatchResult, config: LogConfig): ValidatedBatch {
  * and the jobs of a node that has ended never begin. A thread gets a copy of the batches, so nothing is lost
  * if it dies.
  */
-export function createBatchValidator(threads: ValidationThreads, clock: Clock): BatchValidator {
+export function createBatchValidator(
+  threads: ValidationThreads,
+  clock: Clock,
+  log: Logger,
+): BatchValidator {
   const waiting = createFairQueue(clock)
   let running = 0
   const hasFreeThread = (): boolean => running < threads.count()
+  let hasWarned = false
+
+  function warnOnce(): undefined {
+    if (hasWarned) return
+    hasWarned = true
+    log.warn(
+      { err: threads.lastError?.() },
+      'a worker thread has died or cannot start: the broker decompresses large batches itself until one runs, and other clients wait meanwhile',
+    )
+  }
 
   async function run(all: readonly BatchToValidate[], usage: Usage) {
     running++
@@ -117,7 +135,7 @@ export function createBatchValidator(threads: ValidationThreads, clock: Clock): 
       running--
       waiting.serveWhile(hasFreeThread)
     }, 0)
-    if (result === undefined) return undefined
+    if (result === undefined) return warnOnce()
     const results = all.flatMap(({ config }, index) => {
       const batch = result.batches[index]
       return batch === undefined ? [] : toValidated(batch, config)

@@ -14,6 +14,7 @@ import { crc32c } from '../../../../transport/records/crc32c.ts'
 import { Produce } from '../../../../transport/schemas/00-produce.ts'
 import { fakeClock } from '../../../support/clock.ts'
 import { until } from '../../../support/hang.ts'
+import { type LogLine, loggedTo } from '../../../support/logger.ts'
 import { batchOf, type Rig, startBrokers } from '../replica/rig.ts'
 
 const test = suite('Produce on threads')
@@ -34,6 +35,7 @@ function countedThreads() {
       },
     },
     { ...systemClock, now: () => 1_700_000_000_000 },
+    loggedTo([]),
   )
   return { counted, validator }
 }
@@ -109,13 +111,29 @@ test('a node that has ended begins none of its waiting jobs, and only 500 wait',
   const [life, clock] = [createKillSwitch(), fakeClock()]
   let jobs = 0
   const threads = { inlineBytesMax: 0, count: () => 1, run: async () => void jobs++ }
-  const validator = createBatchValidator(threads, killableClock(clock, life))
+  const validator = createBatchValidator(threads, killableClock(clock, life), loggedTo([]))
   let returned = 0
   for (let count = 0; count < 600; count++)
     void validator.validate([], undefined).then(() => returned++)
   life.end()
   await clock.advance(1_000)
   assert.equal([jobs, returned], [1, 100])
+})
+
+test('if no thread can start, the batches are stored, and the broker warns once with the cause', async () => {
+  const logged: LogLine[] = []
+  const err = new Error('too many open files')
+  const threads = { ...systemValidationThreads, run: async () => undefined, lastError: () => err }
+  const validator = createBatchValidator(threads, systemClock, loggedTo(logged))
+  await using rig = await startBrokers([1], {}, { validator })
+  rig.createTopic('orders')
+  await write(rig, [large('gzip')])
+  const [second] = await write(rig, [large('gzip')])
+  assert.is(second!.baseOffset, lines.length)
+  assert.equal(
+    logged.map(({ level, fields }) => [level, fields]),
+    [['warn', { err }]],
+  )
 })
 
 test('a topic that is deleted during the validation gets no more batches of the request', async () => {

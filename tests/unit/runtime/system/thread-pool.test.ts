@@ -3,6 +3,7 @@ import { Worker } from 'node:worker_threads'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createThreadPool } from '../../../../runtime/system/thread-pool.ts'
+import { fakeClock } from '../../../support/clock.ts'
 
 const DOUBLING = `
 const { parentPort } = require('node:worker_threads')
@@ -15,15 +16,17 @@ parentPort.postMessage(undefined)`
 
 function poolOf(program: string, threads = 2) {
   const workers: Worker[] = []
-  const run = createThreadPool<number | string, number>({
+  const timers = fakeClock()
+  const pool = createThreadPool<number | string, number>({
     startWorker() {
       workers.push(new Worker(program, { eval: true, execArgv: [] }))
       return workers.at(-1)!
     },
     threadsMax: () => threads,
+    timers,
   })
   const close = () => Promise.all(workers.map((worker) => worker.terminate()))
-  return { run, workers, [Symbol.asyncDispose]: async () => void (await close()) }
+  return { ...pool, timers, workers, [Symbol.asyncDispose]: async () => void (await close()) }
 }
 
 test('threads start only when jobs need them, and never more than allowed', async () => {
@@ -40,14 +43,17 @@ test('a thread that dies gives its job back, and a new one takes the waiting job
   assert.equal(results, [undefined, 2, undefined, 4])
 })
 
-test('if the program cannot start, all jobs come back, and the next job tries no further thread', async () => {
+test('if the program cannot start, all jobs come back, and the next thread is tried after 30 s', async () => {
   await using pool = poolOf('require("./missing.cjs")', 1)
   assert.equal(await Promise.all([pool.run(1), pool.run(2)]), [undefined, undefined])
   assert.equal([await pool.run(3), pool.workers.length], [undefined, 1])
+  assert.match(String(pool.lastError()), 'missing.cjs')
+  await pool.timers.advance(30_000)
+  assert.equal([await pool.run(4), pool.workers.length], [undefined, 2])
 })
 
 test('a process that may not have threads gets its job back', async () => {
-  const run = createThreadPool({
+  const { run } = createThreadPool({
     startWorker: () => assert.unreachable('access denied') as never,
     threadsMax: () => 1,
   })
