@@ -10,7 +10,7 @@ import type { AcquireRequest } from './acquire.ts'
 import { type Delivery, deliver } from './deliveries.ts'
 import { detach, type SharePartitions } from './host.ts'
 import { sizeOf } from './in-flight.ts'
-import { checkLeadership, failureOf, hasEnded, readable } from './partition.ts'
+import { canAcquire, checkLeadership, failureOf, hasEnded, readable } from './partition.ts'
 import type { Budget } from './read.ts'
 import { keyOf } from './sessions.ts'
 import type { Failure, PartitionId, SessionEntry, SharePorts, ShareSession } from './types.ts'
@@ -70,7 +70,7 @@ export function createShareFetch(ports: SharePorts, partitions: SharePartitions)
         return undefined
       }
       const awaitDisk = (): undefined => {
-        options = { ...asked, minBytes: 0 }
+        options = { ...asked, minBytes: 1 }
         timer = clock.setTimeout(() => settle(atOnce), DISK_WAIT_MS)
       }
       const expire = () => settle(() => lastAttempt(session, options) ?? awaitDisk())
@@ -123,14 +123,22 @@ function acquire(session: ShareSession, options: ShareFetchOptions): Delivered {
 function attempt(session: ShareSession, options: ShareFetchOptions): Fetched[] | undefined {
   if (!hasMinBytes(session, options.minBytes)) return undefined
   const delivered = acquire(session, options)
-  return delivered.size > 0 ? answerOf(session, delivered) : undefined
+  const isEnough = delivered.size > 0 || (options.minBytes <= 0 && isAtLogEnd(session))
+  return isEnough ? answerOf(session, delivered) : undefined
 }
+
+/** As in Kafka, even a fetch without `minBytes` waits while its partitions load or have no free locks. */
+const isAtLogEnd = (session: ShareSession): boolean =>
+  !isReadingDisk(session) &&
+  [...session.entries.values()].some(({ share }) => share !== undefined && canAcquire(share))
+
+const isReadingDisk = ({ entries }: ShareSession): boolean =>
+  [...entries.values()].some(({ share }) => share?.prefetched === 'running')
 
 /** @returns undefined if the only records are still being read from the disk */
 function lastAttempt(session: ShareSession, options: ShareFetchOptions): Fetched[] | undefined {
   const delivered = acquire(session, options)
-  const isReading = ({ share }: SessionEntry) => share?.prefetched === 'running'
-  if (delivered.size === 0 && [...session.entries.values()].some(isReading)) return undefined
+  if (delivered.size === 0 && isReadingDisk(session)) return undefined
   return answerOf(session, delivered)
 }
 

@@ -38,6 +38,11 @@ export function readable(share: SharePartition) {
   return from < upTo ? { log, from, upTo } : undefined
 }
 
+/** It is loaded, and has a free lock for a further record. */
+export const canAcquire = ({ actor, flight, settings }: SharePartition): boolean =>
+  actor.getSnapshot().hasTag('delivers') &&
+  Number.isFinite(nextFetchOffset(flight, settings().recordLocksMax))
+
 /** @throws the error, unless it concerns just one partition */
 export function failureOf(error: unknown): Failure {
   if (error instanceof KafkaError) return error

@@ -161,6 +161,7 @@ async function shareFetchesWithErrors(peer: Peer, version: number, own: string):
     ['only an unknown partition', 'at once', send(of(topicId, 9))],
     ['no partition', 'at once', send()],
     ['no records wanted', 'at once', (maxWaitMs) => member().take({ maxRecords: 0, maxWaitMs })],
+    ['no bytes wanted', 'at once', (maxWaitMs) => reader.take({ minBytes: 0, maxWaitMs })],
     ['no session', 'at once', (maxWaitMs) => member().take({ shareSessionEpoch: 1, maxWaitMs })],
   ])
   // The second partition keeps the fetch waiting if the deletion overtakes it. The error depends on that.
