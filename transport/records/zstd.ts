@@ -12,6 +12,7 @@ import { joined } from '../joined.ts'
 import { roomFor } from '../message-memory.ts'
 import { KafkaError, refuse } from '../protocol/errors.ts'
 import { chunkFor } from './unpacking.ts'
+import { type DecompressFrame, reusedZstdDecoder } from './zstd-decoder.ts'
 
 type Zstd = {
   compress(plain: Buffer, level: number): Buffer
@@ -22,10 +23,7 @@ type Zstd = {
 /** Functions of newer versions of node:zlib that the installed types lack. */
 type WithZstd = {
   zstdCompressSync?: (plain: Buffer, options: { params: Record<number, number> }) => Buffer
-  zstdDecompressSync?: (
-    packed: Buffer,
-    options: { chunkSize: number; maxOutputLength: number },
-  ) => Buffer
+  zstdDecompressSync?: DecompressFrame
 }
 
 /** The exports of the WebAssembly module. Addresses and sizes are numbers. */
@@ -58,8 +56,10 @@ const ROOM_TOO_SMALL = -70
 /** Few batches shrink more. */
 const USUAL_RATIO = 8
 const FIRST_ROOM_BYTES = 64 * 1024
-/** Node makes a new context for each frame. Clients send one frame, but a batch has room for 100,000. */
+/** Each frame costs a call of Node, and memory. Clients send one frame, but a batch has room for 100,000. */
 const FRAMES_MAX = 16
+
+let decompressFrame: DecompressFrame | undefined
 
 /** Node's own implementation, or undefined. */
 export function nodeZstd(): Zstd | undefined {
@@ -71,11 +71,12 @@ export function nodeZstd(): Zstd | undefined {
     decompress(packed, maxBytes) {
       const frames = framesOf(packed)
       if (frames.length > FRAMES_MAX) return wasmZstd().decompress(packed, maxBytes)
+      decompressFrame ??= reusedZstdDecoder() ?? zstdDecompressSync
       const parts: Buffer[] = []
       let left = maxBytes
       for (const frame of frames) {
         const chunkSize = chunkFor(frame, (announcedSize(frame) ?? USUAL_RATIO * frame.length) + 1)
-        const plain = zstdDecompressSync(frame, { chunkSize, maxOutputLength: Math.max(1, left) })
+        const plain = decompressFrame(frame, { chunkSize, maxOutputLength: Math.max(1, left) })
         left -= plain.length
         if (left < 0) throw new RangeError(`the records have more than ${maxBytes} bytes`)
         parts.push(plain)

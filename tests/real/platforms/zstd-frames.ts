@@ -1,0 +1,36 @@
+/** A program that gives the reused zstd decoder good and damaged frames, and compares it with a new decoder for each. */
+import assert from 'node:assert/strict'
+import * as zlib from 'node:zlib'
+import { nodeZstd } from '../../../transport/records/zstd.ts'
+import { reusedZstdDecoder } from '../../../transport/records/zstd-decoder.ts'
+import { seededRandom } from '../../simulation/world/random.ts'
+
+const [CONTENT_SIZE_FLAG, CHECKSUM_FLAG] = [200, 201]
+const { zstdCompressSync, zstdDecompressSync } = zlib as unknown as Record<
+  'zstdCompressSync' | 'zstdDecompressSync',
+  (bytes: Buffer, options?: object) => Buffer
+>
+const { decompress } = nodeZstd()!
+const random = seededRandom(1)
+const text = Buffer.from(Array.from({ length: 5_000 }, () => random.below(1e4)).join())
+
+function unlessRejected(frame: Buffer): Buffer | undefined {
+  try {
+    return decompress(frame, 1e7)
+  } catch {
+    return undefined
+  }
+}
+
+for (let count = 0; count < 1_000; count++) {
+  const bytes = count % 250 === 0 ? 5e6 : random.pick([0, 1, 1_024, 2_048, 20_000, 300_000])
+  const plain = Buffer.alloc(bytes, text.subarray(random.below(text.length)))
+  const params = { [CONTENT_SIZE_FLAG]: random.below(2), [CHECKSUM_FLAG]: random.below(2) }
+  const frame = zstdCompressSync(plain, { params })
+  assert.ok(decompress(frame, bytes).equals(plain), `frame ${count}`)
+  if (bytes > 0 && random.chance(0.3)) assert.throws(() => decompress(frame, bytes - 1))
+  frame[random.below(Math.min(frame.length, random.pick([16, 1e6])))]! ^= 1 << random.below(8)
+  const accepted = unlessRejected(frame)
+  if (accepted) assert.ok(accepted.equals(zstdDecompressSync(frame)), `damaged frame ${count}`)
+}
+console.log(reusedZstdDecoder() ? 'reused' : 'not reused')

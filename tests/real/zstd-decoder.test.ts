@@ -1,0 +1,30 @@
+/** Node 20 has no zstd, so the reused decoder is tested on the runtimes that have it. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { buildSync } from 'esbuild'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { node24, runtimes, skipOneUnless } from '../support/peers.ts'
+import { root, run } from './support/processes.ts'
+
+const programs = { ...runtimes, node24 }
+
+for (const name of ['node24', 'node-newest', 'bun', 'deno'] as const) {
+  const title = `on ${name}, no zstd frame changes how the next one is decompressed`
+  if (!skipOneUnless(title, [name])) continue
+  test(title, async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'samsa-zstd-'))
+    try {
+      const outfile = join(folder, 'frames.mjs')
+      const entryPoints = [join(root, 'tests/real/platforms/zstd-frames.ts')]
+      buildSync({ entryPoints, outfile, bundle: true, platform: 'node', format: 'esm' })
+      const [line] = await run(programs[name], [outfile])
+      assert.match(line!, name === 'node24' ? /^reused/ : /reused/)
+    } finally {
+      rmSync(folder, { recursive: true })
+    }
+  })
+}
+
+test.run()

@@ -1,0 +1,85 @@
+/**
+ * One zstd decoder of Node for all frames. `zstdDecompressSync` allocates a decoder and an output for each
+ * call, and V8 answers that much external memory with full garbage collections.
+ *
+ * Only private fields of Node's stream let it work synchronously, so callers need a fallback.
+ */
+import type { Transform } from 'node:stream'
+import * as zlib from 'node:zlib'
+import { joined } from '../joined.ts'
+import { roomFor } from '../message-memory.ts'
+
+type Range = [bytes: Buffer, from: number, length: number]
+
+type Decoder = Transform & {
+  _handle: { writeSync(flush: number, ...inputAndOutput: [...Range, ...Range]): void }
+  /** The bytes that the last call has left of its output, and of its input. */
+  _writeState: [number, number]
+}
+
+/**
+ * The signature of `zstdDecompressSync`.
+ *
+ * @param frame exactly one whole frame. A part of one would be continued by the next call.
+ */
+export type DecompressFrame = (
+  frame: Buffer,
+  options: { chunkSize: number; maxOutputLength: number },
+) => Buffer
+
+/** ZSTD_e_continue. */
+const NO_FLUSH = 0
+/** A decoder keeps the window of its last frame, so it is replaced after a larger output. */
+const KEPT_BYTES_MAX = 4 * 1024 * 1024
+/** A frame with the content "a". */
+const SAMPLE_FRAME = '28b52ffd200109000061'
+
+function decode(decoder: Decoder, ...[frame, options]: Parameters<DecompressFrame>): Buffer {
+  const { chunkSize, maxOutputLength } = options
+  const parts: Buffer[] = []
+  let [outputLeft, inputLeft, bytes] = [0, frame.length, 0]
+  while (outputLeft === 0) {
+    const output = roomFor(chunkSize)
+    const from = frame.length - inputLeft
+    decoder._handle.writeSync(NO_FLUSH, frame, from, inputLeft, output, 0, chunkSize)
+    if (decoder.destroyed) throw decoder.errored
+    outputLeft = decoder._writeState[0]
+    inputLeft = decoder._writeState[1]
+    parts.push(output.subarray(0, chunkSize - outputLeft))
+    bytes += chunkSize - outputLeft
+    if (bytes > maxOutputLength) {
+      const error = new RangeError(`the records have more than ${maxOutputLength} bytes`)
+      throw Object.assign(error, { code: 'ERR_BUFFER_TOO_LARGE' })
+    }
+  }
+  if (inputLeft > 0) throw new RangeError('bytes follow the end of a frame')
+  return joined(parts)
+}
+
+/** @returns undefined if this runtime's stream works differently */
+export function reusedZstdDecoder(): DecompressFrame | undefined {
+  const { createZstdDecompress: create } = zlib as { createZstdDecompress?: () => Decoder }
+  if (create === undefined) return undefined
+  let kept: Decoder | undefined
+
+  const decompress: DecompressFrame = (frame, options) => {
+    // `decode` throws the error that the stream emits later.
+    const decoder = kept ?? create().on('error', () => {})
+    kept = undefined
+    try {
+      const plain = decode(decoder, frame, options)
+      if (plain.length <= KEPT_BYTES_MAX) kept = decoder
+      return plain
+    } finally {
+      if (kept === undefined) decoder.destroy()
+    }
+  }
+
+  const sample = () =>
+    decompress(Buffer.from(SAMPLE_FRAME, 'hex'), { chunkSize: 2, maxOutputLength: 1 })
+  try {
+    return `${sample()}${sample()}` === 'aa' ? decompress : undefined
+  } catch {
+    return undefined
+  }
+}
