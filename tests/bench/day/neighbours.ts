@@ -1,7 +1,7 @@
 /** The phase `neighbours`: how much does one noisy client slow three quiet ones down? */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { endScenario } from '../../real/support/processes.ts'
-import { coresBusy, residentMb } from '../gauge.ts'
+import { coresBusy, residentMb, touchMemory } from '../gauge.ts'
 import { steppedLoad } from '../load.ts'
 import { withScram } from '../systems/scram.ts'
 import type { Measures } from '../workloads/workload.ts'
@@ -80,6 +80,7 @@ async function besideBusyLoops<T>(work: () => Promise<T>): Promise<T> {
 export async function playVisit(stage: Stage, visit: Visit, seconds = SECONDS): Promise<Measures> {
   const { bootstrap, scramAddress = '', pids } = stage
   const { client, processors } = visit
+  if (client.writesGigabytes) touchMemory(0.7)
   try {
     const [quiet, noisy] = await Promise.all([
       steppedLoad(bootstrap, 'quiet', QUIET),

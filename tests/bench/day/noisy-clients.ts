@@ -9,6 +9,7 @@ export type NoisyClient = {
   beside?: string
   /** It uses as much CPU as it gets, so only the CPU for one operation compares. */
   isAtFullSpeed?: true
+  writesGigabytes?: true
   /** Its state outlasts it by minutes. So the time before it is measured too, and no run follows on its cluster. */
   leavesState?: true
 }
@@ -32,6 +33,7 @@ export const noisyClients: readonly NoisyClient[] = [
   {
     name: 'bulk',
     title: 'uncompressed requests of 100 kB at full speed, with three replicas',
+    writesGigabytes: true,
     own: 'requests',
     isAtFullSpeed: true,
   },
@@ -39,6 +41,7 @@ export const noisyClients: readonly NoisyClient[] = [
   {
     name: 'stalled',
     title: 'a reader of the load of bulk asks for 50 MB, and stops reading its socket',
+    writesGigabytes: true,
     beside: 'requests of 100 kB',
   },
   {
