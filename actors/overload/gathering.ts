@@ -7,13 +7,7 @@
  */
 import type { Clock } from '../ports/clock.ts'
 import { bytesToEnd, type Log } from '../ports/partition-log.ts'
-import {
-  ENTRY_COST_BYTES,
-  GATHER_FROM_ENTRIES,
-  GATHER_FROM_PARTITIONS,
-  GATHER_MS,
-  GATHERED_RECORDS_MAX,
-} from './limits.ts'
+import { ENTRY_COST_BYTES, GATHER_FROM_PARTITIONS, GATHER_MS, TURN_BYTES } from './limits.ts'
 
 export type Gathering = {
   isGathering(): boolean
@@ -23,9 +17,11 @@ export type Gathering = {
 
 type Writes = { entries: number; bytes: number }
 
-/** A slow processor handles few entries in a turn, but then more writes wait. */
-const isBusyWithTinyBatches = ({ entries, bytes }: Writes, areWritesWaiting: boolean): boolean =>
-  (entries >= GATHER_FROM_ENTRIES || areWritesWaiting) && bytes < entries * ENTRY_COST_BYTES
+/** The entries alone cost a whole turn. A slow processor handles fewer, but then more writes wait. */
+function isBusyWithTinyBatches({ entries, bytes }: Writes, areWritesWaiting: boolean): boolean {
+  const entryBytes = entries * ENTRY_COST_BYTES
+  return (entryBytes >= TURN_BYTES || areWritesWaiting) && bytes < entryBytes
+}
 
 /** @param release queues a response that waits no longer */
 export function createGathering(clock: Clock, release: (respond: () => void) => void) {
@@ -47,22 +43,21 @@ export function createGathering(clock: Clock, release: (respond: () => void) => 
 }
 
 type Fetched = {
-  at: { log: Log | undefined } | undefined
+  at: { log: Log | undefined; highWatermark: number } | undefined
   fetchOffset: number
   partitionMaxBytes: number
 }
 
 /**
- * Whether a response would have a few records of many partitions. If a later one might not hold all
- * that the follower lacks by then, waiting would leave the follower behind for good.
+ * Whether a response would have a few new records of many partitions. Waiting could leave a follower behind
+ * for good if it is catching up, or if a later response might not hold all that it lacks by then.
  */
 function isWideAndThin(changed: Iterable<Fetched>, maxBytes: number): boolean {
   let [partitions, totalBytes] = [0, 0]
   for (const { at, fetchOffset, partitionMaxBytes } of changed) {
     if (at?.log === undefined) continue
     const bytes = bytesToEnd(at.log, fetchOffset)
-    if (bytes > partitionMaxBytes / 2) return false
-    if (at.log.endOffset() - fetchOffset > GATHERED_RECORDS_MAX) return false
+    if (fetchOffset < at.highWatermark || bytes > partitionMaxBytes / 2) return false
     if (bytes > 0) partitions++
     totalBytes += bytes
   }

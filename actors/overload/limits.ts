@@ -1,61 +1,37 @@
 /**
  * The constants of all rules for overload, each with the measurement behind it. The names in backticks are
- * phases of `npm run bench -- --workload day`, on two cores of a 2 GHz Xeon. Most figures come from one to
- * six runs, which vary by a third.
+ * phases and noisy clients of `npm run bench -- --workload day`, on two cores. The figures come from one to
+ * six runs, which vary by up to a third.
  */
 const KIB = 1024
 const MIB = 1024 * KIB
 
-/**
- * Shorter turns make smaller messages, which cost more. `uploads`: a quiet write takes 87 ms, and 455 ms
- * on 0.5, which has no such limit.
- */
+/** `uploads`: a quiet write takes 32 ms, and 195 ms on 0.5, which has no turns. With 10 ms, it takes 27 ms. */
 export const TURN_MS = 30
-/**
- * It is below the 1 MiB that a consumer gets of a partition. `few` in one process: 1 % of the records are
- * read after 0.18 s or more, and after 1.7 s without it.
- */
+/** It is below the 1 MiB that a consumer gets of a partition. `few`: without it, a read's p99 is 9 times as long. */
 export const TURN_BYTES = 768 * KIB
-/**
- * A partition in a request counts as this many bytes. A cluster spends about 140 µs on them in `bulk`, and
- * 45 µs on each record in `many`.
- */
+/** A partition in a request counts as this many bytes. `many`: with 512, the rate is 26 % lower. */
 export const ENTRY_COST_BYTES = 8 * KIB
-/**
- * It is not measured. By calculation, a quiet connection gets a lead of about 3 s on producers of 200
- * partitions.
- */
+/** `uploads`: a quiet write takes 1.4 times as long with 20 ms, and 1.3 times as long with 10 s. */
 export const COST_HALF_LIFE_MS = 500
 
-/** `flood`: a node peaks at 233 MB, and at 314 MB without it. */
+/** `flood`: without it, a node needs 35 % more memory. */
 export const READING_BYTES_MAX = 8 * MIB
-/** `flood`: 6.0 thousand writes a second, and 4.7 without it. */
+/** `flood`: the rate is 28 % higher than without it. */
 export const UNANSWERED_BYTES_MAX = 32 * MIB
 
-/** `flood`: 1 % of the records are read after 0.26 s or more, and after 1.5 s without rests. */
+/** `flood`: without rests, a read's p99 is two to six times as long. */
 export const REST_SHARE = 1 / 2
-/**
- * A consumer that lacks fewer responses may catch up by itself. It is measured only together with
- * `REST_SHARE`.
- */
+/** A consumer that lacks fewer responses may catch up by itself. `few`: with 1, the rate is 11 % lower. */
 export const BEHIND_FROM_RESPONSES = 4
 
-/** `many` in one process: 31 thousand writes a second, and 24 with 0 ms. */
+/** `many`: the rate is 29 % higher than with 0 ms. */
 export const GATHER_MS = 300
-/** `many`: 31 thousand writes a second, and 25 if only waiting writes begin the gathering. */
-export const GATHER_FROM_ENTRIES = 128
-/**
- * Narrower responses cost little, so the 6 partitions of `few` never wait. It is measured only together
- * with `GATHER_MS`.
- */
+/** Narrower responses cost little. `transactions`: with 1, the p99 from call to read is 2.6 times as long. */
 export const GATHER_FROM_PARTITIONS = 16
-/**
- * The estimate of bytes is far too low in a compacted log, so offsets count, too. No phase has such a log.
- */
-export const GATHERED_RECORDS_MAX = 500
 
 /**
- * `flood` for 48 s: no ISR shrinks, but three do by Kafka's rule. `restart`: 5.1 thousand writes a second,
- * and 2.6 by Kafka's rule. If the high watermark never waits, the follower is still out after 20 s.
+ * `flood` for 48 s: Kafka's rule shrinks two or three ISRs. `restart` beside two busy loops: with Kafka's
+ * rule, the rate is 25 % lower and the p99 2.6 times as long, but the follower joins in 4 s instead of 7 s.
  */
 export const FAST_FOLLOWER_BYTES_PER_MS = 4_000

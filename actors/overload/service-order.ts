@@ -10,7 +10,7 @@ import { invariant } from '../common/invariant.ts'
 import type { Clock } from '../ports/clock.ts'
 import { charge, createFairQueue, type FairQueue, type Usage } from './fair-queue.ts'
 import { createGathering, type Gathering } from './gathering.ts'
-import { GATHER_FROM_ENTRIES, TURN_BYTES, TURN_MS } from './limits.ts'
+import { ENTRY_COST_BYTES, TURN_BYTES, TURN_MS } from './limits.ts'
 import { createRests } from './rests.ts'
 import { createWriteBudget } from './write-budget.ts'
 
@@ -51,7 +51,7 @@ const hasTurnLeft = ({ ms, bytes, owedMs }: Lane): boolean =>
 
 /** It takes a timer to notice the end of a turn, so a node with little work lets its turn run on. */
 const isHalfUsed = ({ ms, entries, bytes }: Work): boolean =>
-  2 * ms >= TURN_MS || 2 * bytes >= TURN_BYTES || 2 * entries >= GATHER_FROM_ENTRIES
+  2 * ms >= TURN_MS || 2 * Math.max(bytes, entries * ENTRY_COST_BYTES) >= TURN_BYTES
 
 /** The part of the order that fetches use. */
 export type FetchOrder = Gathering & Pick<ServiceOrder, 'expectReader'>

@@ -9,9 +9,7 @@ import { type FetchWaitEvent, fetchWait } from '../../machines/fetch-wait.ts'
 import { holdReads } from '../support/cold-log.ts'
 import { partitionChange } from '../support/metadata-records.ts'
 import { busyLeader, WAIT_MS } from '../unit/actors/replica/busy-leader.ts'
-import { produceTo } from '../unit/actors/replica/clients.ts'
-import { deleteBefore, logAt, replicaAt, soFar } from '../unit/actors/replica/orders.ts'
-import { batchOf } from '../unit/actors/replica/rig.ts'
+import { logAt, replicaAt, soFar } from '../unit/actors/replica/orders.ts'
 import { pureChart } from './chart.ts'
 import { coverageOf } from './coverage.ts'
 
@@ -32,22 +30,27 @@ const requests = {
 
 function begin(rig: Rig, first: keyof typeof requests) {
   const log = logAt(rig, 1)
-  let release = first === 'timeUp' ? holdReads(log) : undefined
+  /** Only committed records can be cold. */
+  function slowDownDisk() {
+    rig.commitWithoutFollower()
+    return holdReads(log)
+  }
+  let release = first === 'timeUp' ? slowDownDisk() : undefined
   const answer = rig.fetchAll(requests[first])
   const { session } = [...replicaAt(rig, 1).replicaFetches].at(-1)!
   const parked = session.parked!
-  const write = (bytes: number) => () => produceTo(rig, 1, 'orders', batchOf(['x'.repeat(bytes)]))
+  const write = (bytes: number) => () => rig.write(bytes)
   const causes = {
     'a tiny write': write(1),
     'a small write': write(1_000),
     'a large write': write(6_000),
     'its turn': rig.giveTurn,
     'its timeout': () => rig.clock.advance(WAIT_MS),
-    'a deletion': () => deleteBefore(rig, 1, 1),
+    'a deletion': rig.deleteFirstRecord,
     'a new epoch': () => rig.apply(partitionChange(rig.topicId, 1, { leader: 1 })),
     'a lost record': () => log.truncateTo(1),
     'a slow disk': () => {
-      release = holdReads(log)
+      release = slowDownDisk()
     },
     'the end of its read': () => release?.(),
     'the end of an earlier read': parked.prefetched,

@@ -4,6 +4,7 @@ import { createDeparture } from '../../../../actors/requests/departure.ts'
 import { Fetch } from '../../../../transport/schemas/01-fetch.ts'
 import { partitionChange } from '../../../support/metadata-records.ts'
 import { produceTo } from './clients.ts'
+import { deleteBefore, logAt, replicaAt } from './orders.ts'
 import { batchOf, startBrokers } from './rig.ts'
 
 const PARTITIONS = Array.from({ length: 20 }, (_, index) => index)
@@ -17,10 +18,17 @@ export async function busyLeader({ replicaId = 2 } = {}) {
     respondLater: (go: () => void) => held.push(go),
   }
   const rig = await startBrokers([1], {}, { order })
-  const topicId = rig.createTopic('orders', { replicas: PARTITIONS.map(() => [1]) })
+  // Below min.insync.replicas, the high watermark stands still, so the follower lacks only new records.
+  const configs = { 'min.insync.replicas': replicaId < 0 ? '1' : '2' }
+  const topicId = rig.createTopic('orders', { replicas: PARTITIONS.map(() => [1]), configs })
   rig.apply(...PARTITIONS.map((index) => partitionChange(topicId, index, { replicas: [1, 2] })))
   await rig.clock.advance(50)
-  for (const index of PARTITIONS) await produceTo(rig, 1, 'orders', batchOf(['a']), { index })
+  const write = (bytes: number, index = 0) =>
+    produceTo(rig, 1, 'orders', batchOf(['x'.repeat(bytes)]), { index, acks: 1 })
+  for (const index of PARTITIONS) await write(1, index)
+  function commitWithoutFollower(): void {
+    replicaAt(rig, 1).highWatermark = logAt(rig, 1).endOffset()
+  }
 
   const topicsAt = (offset: number, partitionMaxBytes: number) => [
     {
@@ -45,6 +53,12 @@ export async function busyLeader({ replicaId = 2 } = {}) {
   let sessionEpoch = 1
   return Object.assign(rig, {
     topicId,
+    write,
+    commitWithoutFollower,
+    deleteFirstRecord() {
+      commitWithoutFollower()
+      return deleteBefore(rig, 1, 1)
+    },
     giveTurn(): void {
       for (const go of held.splice(0)) go()
     },

@@ -4,8 +4,8 @@ import * as assert from 'uvu/assert'
 import { errorName } from '../../../../transport/protocol/errors.ts'
 import { partitionChange } from '../../../support/metadata-records.ts'
 import { busyLeader } from './busy-leader.ts'
-import { type fetchFrom, produceTo } from './clients.ts'
-import { deleteBefore, logAt, soFar } from './orders.ts'
+import type { fetchFrom } from './clients.ts'
+import { logAt, soFar } from './orders.ts'
 import { batchOf } from './rig.ts'
 
 async function outcomeOf(fetching: ReturnType<typeof fetchFrom>) {
@@ -50,33 +50,34 @@ for (const [state, minBytes] of [
     await using rig = await busyLeader()
     const fetching = rig.fetchAll({ minBytes })
     assert.is(await outcomeOf(fetching), 'waits')
-    await deleteBefore(rig, 1, 1)
+    await rig.deleteFirstRecord()
     assert.is(await outcomeOf(fetching), 'OFFSET_OUT_OF_RANGE')
   })
 }
 
 test('a reader that lacks many bytes of one partition does not wait', async () => {
   await using rig = await busyLeader()
-  await produceTo(rig, 1, 'orders', batchOf(['x'.repeat(6_000)]))
+  await rig.write(6_000)
   assert.is(await outcomeOf(rig.fetchAll()), 'records')
 })
 
 test('a follower whose response is half full does not wait', async () => {
   await using rig = await busyLeader()
   for (const expected of ['waits', 'records']) {
-    for (let index = 0; index < 20; index++)
-      await produceTo(rig, 1, 'orders', batchOf(['x'.repeat(15_000)]), { index })
+    for (let index = 0; index < 20; index++) await rig.write(15_000, index)
     assert.is(await outcomeOf(rig.fetchAll({ partitionMaxBytes: 1e6 })), expected)
   }
 })
 
-test('a reader far behind in a compacted log does not wait', async () => {
+test('a follower that is catching up does not wait, even if a compacted log hides how much it lacks', async () => {
   await using rig = await busyLeader()
   // Compaction has left a gap, so the mean size of an offset is less than a byte.
   const offset = 1_000_000
   const log = logAt(rig, 1)
   log.appendAsFollower(batchOf(['kept'], { baseOffset: offset, leaderEpoch: 0 }), 0, true)
-  await produceTo(rig, 1, 'orders', batchOf(Array(600).fill('x'.repeat(100))))
+  await rig.write(60_000)
+  rig.commitWithoutFollower()
+  await rig.write(1)
   assert.is(await outcomeOf(rig.fetchAll({ offset })), 'records')
   assert.is(await outcomeOf(rig.fetchAll({ offset: log.endOffset() - 1 })), 'waits')
 })
