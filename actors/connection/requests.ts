@@ -171,12 +171,11 @@ export function serveRequests<Host>(service: Service<Host>) {
 
   function waitForTurn(row: Row, { header, frame }: Received, kind: WorkKind): void {
     const bytes = budgetedBytes(header.apiKey, frame.length)
-    function resume(): void {
+    row.order.writeBudget.countHeld(bytes)
+    row.order.wait(row.account, kind, () => {
       row.order.writeBudget.countHeld(-bytes)
       proceed(row, undefined, true)
-    }
-    row.order.writeBudget.countHeld(bytes)
-    row.order.wait(row.account, kind, resume, frame.length)
+    })
   }
 
   /** @returns the time at which the handler has returned */

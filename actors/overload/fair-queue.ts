@@ -31,10 +31,9 @@ export function createFairQueue(clock: Clock) {
   const waiting: { rank: number; sinceMs: number; run(): void }[] = []
   let [halvings, servedAtMs, waitedMs] = [0, 0, 0]
   return {
-    /** @param bytes of the request that waits, which are not charged yet */
-    add(usage: Usage, run: () => void, bytes = 0): void {
+    add(usage: Usage, run: () => void): void {
       const sinceMs = clock.monotonic()
-      const rank = rankOf(costAt(usage, sinceMs) + bytes / ENTRY_COST_BYTES, halvings)
+      const rank = rankOf(costAt(usage, sinceMs), halvings)
       const before = waiting.findLastIndex((other) => other.rank <= rank)
       waiting.splice(before + 1, 0, { rank, sinceMs, run })
     },

@@ -105,13 +105,12 @@ export function createServiceOrder(clock: Clock) {
   }
 
   /** Calls `run` when the connection may begin one request or slice. */
-  function wait(account: Account, kind: WorkKind, run: () => void, bytes = 0): void {
-    function begin(): void {
+  function wait(account: Account, kind: WorkKind, run: () => void): void {
+    account.waits++
+    lanes[kind].queue.add(usageFor(account, kind), () => {
       account.waits--
       run()
-    }
-    account.waits++
-    lanes[kind].queue.add(usageFor(account, kind), begin, bytes)
+    })
     needTurn()
   }
 

@@ -43,11 +43,10 @@ export function createWriteBudget(clock: Clock, needTurn: () => void) {
         reserve(declaredBytes)
         return true
       }
-      function admitLater(): void {
+      unread.add(usage, () => {
         reserve(declaredBytes)
         onAdmitted()
-      }
-      unread.add(usage, admitLater, declaredBytes)
+      })
       return false
     },
     /** @param bytes of a large request that waits for its turn or for a thread; negative afterwards */

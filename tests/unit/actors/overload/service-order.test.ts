@@ -216,17 +216,17 @@ test('while the budget is used up, large writes wait, and that of a quiet connec
   assert.equal([order.waitedMs('write'), order.waitedMs('read')], [14, 0])
 })
 
-test('a large request counts before it is read, so new senders of 1 MiB wait for one of 70 kB', async () => {
+test('a quiet connection goes first, however large its request is', async () => {
   const { order, timers } = busyNode()
   const admitted: string[] = []
   const regular = newAccount()
   order.worked(regular, 'write', { ms: 1, entries: 3, bytes: 70_000 })
   order.writeBudget.countHeld(8 * MIB)
-  order.writeBudget.admit(newAccount(), MIB, () => admitted.push('new'))
   order.writeBudget.admit(regular, 70_000, () => admitted.push('regular'))
+  order.writeBudget.admit(newAccount(), MIB, () => admitted.push('quiet'))
   order.writeBudget.countHeld(-MIB)
   await timers.advance(0)
-  assert.equal(admitted, ['regular', 'new'])
+  assert.equal(admitted, ['quiet', 'regular'])
 })
 
 test.run()
