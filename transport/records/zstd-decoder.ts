@@ -1,6 +1,6 @@
 /**
- * One zstd decoder of Node for all frames. `zstdDecompressSync` allocates a decoder and an output for each
- * call, and V8 answers that much external memory with full garbage collections.
+ * Reuses Node's zstd decoders. `zstdDecompressSync` allocates a decoder and an output for each
+ * call, and that much external memory causes full garbage collections.
  *
  * Only private fields of Node's stream let it work synchronously, so callers need a fallback.
  */
@@ -31,8 +31,18 @@ export type DecompressFrame = (
 const NO_FLUSH = 0
 /** A decoder keeps the window of its last frame, so it is replaced after a larger output. */
 const KEPT_BYTES_MAX = 4 * 1024 * 1024
+const DECODERS_MAX = 8
 /** A frame with the content "a". */
 const SAMPLE_FRAME = '28b52ffd200109000061'
+
+export const SINGLE_SEGMENT = 0x20
+
+/**
+ * Each size of window has its own decoder. With the larger buffer of an earlier frame, a decoder would accept
+ * matches beyond the window, which consumers reject.
+ */
+const windowDescriptor = (frame: Buffer): number =>
+  frame.readUInt8(4) & SINGLE_SEGMENT ? -1 : frame.readUInt8(5)
 
 function decode(decoder: Decoder, ...[frame, options]: Parameters<DecompressFrame>): Buffer {
   const { chunkSize, maxOutputLength } = options
@@ -60,18 +70,19 @@ function decode(decoder: Decoder, ...[frame, options]: Parameters<DecompressFram
 export function reusedZstdDecoder(): DecompressFrame | undefined {
   const { createZstdDecompress: create } = zlib as { createZstdDecompress?: () => Decoder }
   if (create === undefined) return undefined
-  let kept: Decoder | undefined
+  const kept = new Map<number, Decoder>()
 
   const decompress: DecompressFrame = (frame, options) => {
+    const window = windowDescriptor(frame)
     // `decode` throws the error that the stream emits later.
-    const decoder = kept ?? create().on('error', () => {})
-    kept = undefined
+    const decoder = kept.get(window) ?? create().on('error', () => {})
+    kept.delete(window)
     try {
       const plain = decode(decoder, frame, options)
-      if (plain.length <= KEPT_BYTES_MAX) kept = decoder
+      if (plain.length <= KEPT_BYTES_MAX && kept.size < DECODERS_MAX) kept.set(window, decoder)
       return plain
     } finally {
-      if (kept === undefined) decoder.destroy()
+      if (!kept.has(window)) decoder.destroy()
     }
   }
 

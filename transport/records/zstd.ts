@@ -12,7 +12,7 @@ import { joined } from '../joined.ts'
 import { roomFor } from '../message-memory.ts'
 import { KafkaError, refuse } from '../protocol/errors.ts'
 import { chunkFor } from './unpacking.ts'
-import { type DecompressFrame, reusedZstdDecoder } from './zstd-decoder.ts'
+import { type DecompressFrame, reusedZstdDecoder, SINGLE_SEGMENT } from './zstd-decoder.ts'
 
 type Zstd = {
   compress(plain: Buffer, level: number): Buffer
@@ -201,7 +201,6 @@ const MAGIC = 0xfd2fb528
 /** The last four bits may have any value. */
 const SKIPPABLE_MAGIC = 0x184d2a50
 const CHECKSUM = 0x04
-const SINGLE_SEGMENT = 0x20
 /** Java's consumers unpack as a stream, which refuses a larger window. */
 const WINDOW_BYTES_MAX = 2 ** 27
 const BLOCK_BYTES_MAX = 128 * 1024

@@ -1,11 +1,13 @@
 /** A program that gives the reused zstd decoder good and damaged frames, and compares it with a new decoder for each. */
 import assert from 'node:assert/strict'
+import { buffer } from 'node:stream/consumers'
 import * as zlib from 'node:zlib'
 import { nodeZstd } from '../../../transport/records/zstd.ts'
 import { reusedZstdDecoder } from '../../../transport/records/zstd-decoder.ts'
 import { seededRandom } from '../../simulation/world/random.ts'
 
 const [CONTENT_SIZE_FLAG, CHECKSUM_FLAG] = [200, 201]
+const WINDOW_AT = 5
 const { zstdCompressSync, zstdDecompressSync } = zlib as unknown as Record<
   'zstdCompressSync' | 'zstdDecompressSync',
   (bytes: Buffer, options?: object) => Buffer
@@ -33,4 +35,22 @@ for (let count = 0; count < 1_000; count++) {
   const accepted = unlessRejected(frame)
   if (accepted) assert.ok(accepted.equals(zstdDecompressSync(frame)), `damaged frame ${count}`)
 }
-console.log(reusedZstdDecoder() ? 'reused' : 'not reused')
+
+// The last of these small blocks repeats the first, which lies beyond a window of 1 KiB.
+const blocks = Array.from({ length: 10 }, () => Buffer.alloc(900).map(() => random.below(256)))
+const stream = (zlib as unknown as { createZstdCompress(): zlib.Gzip }).createZstdCompress()
+const streamed = buffer(stream)
+for (const block of [...blocks, blocks[0]]) {
+  stream.write(block)
+  await new Promise<void>((resolve) => stream.flush(resolve))
+}
+stream.end()
+const wide = await streamed
+const narrow = Buffer.from(wide).fill(0, WINDOW_AT, WINDOW_AT + 1)
+const reused = reusedZstdDecoder()
+if (reused !== undefined) {
+  const options = { chunkSize: 65_536, maxOutputLength: 1e6 }
+  assert.equal(reused(wide, options).length, 9_900)
+  assert.throws(() => reused(narrow, options))
+}
+console.log(reused ? 'reused' : 'not reused')
