@@ -77,6 +77,7 @@ export function createShareFetch(ports: SharePorts, partitions: SharePartitions)
       let timer = clock.setTimeout(expire, Math.max(0, options.maxWaitMs))
       for (const entry of session.entries.values()) entry.share?.waiting.add(entry)
       session.waiting = {
+        minBytes: asked.minBytes,
         retry: (entry) => settle(() => retry(entry)),
         giveUp: () => settle(() => []),
       }

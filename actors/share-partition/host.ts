@@ -153,10 +153,12 @@ function review(share: SharePartition): void {
   for (const entry of share.waiting) {
     if (entry.session.waiting === undefined) share.waiting.delete(entry)
   }
+  let isDrained = false
   for (const entry of [...share.waiting]) {
-    if (entry.session.waiting === undefined) continue
-    if (readable(share) === undefined && !hasEnded(share)) break
-    entry.session.waiting.retry(entry)
+    const { waiting } = entry.session
+    if (waiting === undefined) continue
+    isDrained ||= readable(share) === undefined && !hasEnded(share)
+    if (!isDrained || waiting.minBytes <= 0) waiting.retry(entry)
   }
   if (checkLeadership(share) === undefined) return
   archive(share)

@@ -81,6 +81,7 @@ export type ShareSession = Member & {
 }
 
 export type WaitingFetch = {
+  readonly minBytes: number
   /** Answers the fetch if this partition makes that possible. */
   retry(changed: SessionEntry): void
   /** Answers the fetch without records. */

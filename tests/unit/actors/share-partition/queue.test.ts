@@ -101,6 +101,11 @@ test('sessions are bounded, and so are their unknown partitions', () => {
   })
 })
 
+test('a fetch that needs no bytes waits only until its partition is loaded', () =>
+  withQueue({}, async ({ member }) => {
+    assert.is(await member('a').take({ minBytes: 0, maxWaitMs: NEVER_MS }), '')
+  }))
+
 test('waiting members take turns, and MinBytes lets a fetch wait for more', () =>
   withQueue({}, async ({ add, member, cluster }) => {
     const [a, b] = [member('a'), member('b')]
