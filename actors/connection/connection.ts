@@ -12,9 +12,10 @@ import { createServiceOrder, newAccount } from '../overload/service-order.ts'
 import { createDeparture } from '../requests/departure.ts'
 import { ANONYMOUS } from '../requests/node-caller.ts'
 import { isAwaited, newRequestTiming } from './drain.ts'
-import { close, countWrite, hasPendingWriteWithoutAcks, type Row } from './queue.ts'
+import { close, countWrite, type Row } from './queue.ts'
 import { type Service, serveRequests } from './requests.ts'
 import { awaitsLogin, isDraining, isLive } from './state.ts'
+import { hasPendingWrites } from './writes-without-acks.ts'
 
 export type ConnectionsOf<Host> = Service<Host> & { transitions?: Transitions | undefined }
 
@@ -25,7 +26,7 @@ const POLL_MS = 10
 
 export function hostConnections<Host>(of: ConnectionsOf<Host>) {
   const { listenerName, clock, log, unread, sasl, order = createServiceOrder(clock) } = of
-  const { receive, proceed } = serveRequests(of)
+  const { receive, proceed, writesWithoutAcks } = serveRequests(of)
   const rows = new Map<string, Row>()
 
   const rowOf = (connectionId: string): Row | undefined => rows.get(connectionId)
@@ -66,7 +67,7 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
       order,
       account: newAccount(),
       isOfNode: false,
-      writesWithoutAcks: false,
+      lastAcks: undefined,
       hasNextFrame: false,
       arriving: undefined,
       admission: 'none',
@@ -140,7 +141,7 @@ export function hostConnections<Host>(of: ConnectionsOf<Host>) {
         if (row.open.length === 0 && isDraining(row)) row.actor.send({ type: 'settled' })
       }
     },
-    hasPendingWritesWithoutAcks: (): boolean => [...rows.values()].some(hasPendingWriteWithoutAcks),
+    hasPendingWritesWithoutAcks: (): boolean => hasPendingWrites(writesWithoutAcks, rows.values()),
     count: (): number => rows.size,
     queued(): Queued {
       const queued = { requests: 0, answers: 0 }

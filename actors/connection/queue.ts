@@ -61,8 +61,8 @@ export type Row = Hosted &
     readonly account: Account
     /** A node has sent a request over this connection, so its fetches are replication. */
     isOfNode: boolean
-    /** Its last write had acks=0, so its client would not learn that a write has failed. */
-    writesWithoutAcks: boolean
+    /** Those of the last Produce that has begun. */
+    lastAcks: number | undefined
     /** The socket has read a further request. */
     hasNextFrame: boolean
     /** The large request that has begun to arrive. */
@@ -120,10 +120,6 @@ function isBlocked({ open }: Row): boolean {
   const last = open.at(-1)
   return last !== undefined && (last.isBlocking || last.isSliced === true)
 }
-
-/** Such a write has arrived, but waits for its turn, for a thread, or for the write before it. */
-export const hasPendingWriteWithoutAcks = ({ writesWithoutAcks, open, waiting }: Row): boolean =>
-  writesWithoutAcks && (open.at(-1)?.key ?? waiting[0]?.header.apiKey) === PRODUCE_KEY
 
 /** Whether the connection's own state lets a request of this api start. */
 export const mayStart = (row: Row, apiKey: number): boolean =>

@@ -101,6 +101,8 @@ type Dispatcher<Host> = {
   service: Service<Host>
   budgets: Budgets
   encodeMetered: ReturnType<typeof meteredAnswers<Row>>
+  /** The writes with acks=0 that wait for a thread or for their next slice. */
+  writesWithoutAcks: Set<Open>
   proceed(row: Row): void
 }
 
@@ -126,7 +128,14 @@ type Call = {
 export function serveRequests<Host>(service: Service<Host>) {
   const { clock, halt, budgets = createBudgets(clock) } = service
   const encodeMetered = meteredAnswers<Row>(clock, proceed)
-  const dispatcher: Dispatcher<Host> = { service, budgets, encodeMetered, proceed }
+  const writesWithoutAcks = new Set<Open>()
+  const dispatcher: Dispatcher<Host> = {
+    service,
+    budgets,
+    encodeMetered,
+    writesWithoutAcks,
+    proceed,
+  }
 
   function receive(row: Row, frame: Buffer): void {
     row.arriving = undefined
@@ -194,7 +203,7 @@ export function serveRequests<Host>(service: Service<Host>) {
     return now
   }
 
-  return { receive, proceed }
+  return { receive, proceed, writesWithoutAcks }
 }
 
 /** Small requests are always read, so they do not count against the budget. */
@@ -303,7 +312,7 @@ function callHandler<Host>(
   const isOfNode = service.servesNodes && handler.isOfNodes
   if (api.key === PRODUCE_KEY) {
     call.open.onAppended = () => afterAppend(dispatcher, call)
-    row.writesWithoutAcks = (request as Request<typeof Produce>).acks === 0
+    row.lastAcks = (request as Request<typeof Produce>).acks
   }
   try {
     if (meters?.isActive() && !awaitsLogin(row) && !isOfNode) {
@@ -358,6 +367,11 @@ function decodeCall<Host>(
 }
 
 function respondLater<Host>(to: Dispatcher<Host>, call: Call, answer: Promise<Answer<Api>>): void {
+  if (call.open.key === PRODUCE_KEY && call.open.isSliced && call.row.lastAcks === 0) {
+    const forget = () => to.writesWithoutAcks.delete(call.open)
+    to.writesWithoutAcks.add(call.open)
+    answer.then(forget, forget)
+  }
   const later = answer.then((given) => {
     const { row, open, budget } = call
     respond(to, call, given)

@@ -47,7 +47,7 @@ export const threadMutants: Mutant[] = [
   {
     name: 'a graceful stop drops the writes with acks=0 that wait for a thread',
     rules: ['W13'],
-    patches: instead('actors/connection/queue.ts', 'hasPendingWriteWithoutAcks', '() => false'),
+    patches: instead('actors/connection/writes-without-acks.ts', 'hasPendingWrites', '() => false'),
     run: { scenario: 'broker-stops-during-a-validation' },
   },
   {

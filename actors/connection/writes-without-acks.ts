@@ -1,0 +1,23 @@
+/** Tells a graceful stop whether writes with acks=0 are still to be appended. No producer would repeat them. */
+import { decodeRequest } from '../../transport/protocol/api.ts'
+import { Produce } from '../../transport/schemas/00-produce.ts'
+import { budgets } from '../requests/budget.ts'
+import { type Open, PRODUCE_KEY, type Received, type Row } from './queue.ts'
+
+function isWriteWithoutAcks({ header, frame }: Received): boolean {
+  if (header.apiKey !== PRODUCE_KEY) return false
+  try {
+    return decodeRequest(Produce, header, frame, { entriesLeft: budgets.entries }).acks === 0
+  } catch {
+    return false
+  }
+}
+
+/** A request that is still arriving probably has the acks of the one before it. */
+const hasQueuedWrite = ({ throttles, waiting, arriving, lastAcks }: Row): boolean =>
+  throttles === 0 &&
+  ((arriving?.apiKey === PRODUCE_KEY && lastAcks === 0) || waiting.some(isWriteWithoutAcks))
+
+/** @param begun such writes whose handlers still work, also those of closed connections */
+export const hasPendingWrites = (begun: ReadonlySet<Open>, rows: Iterable<Row>): boolean =>
+  begun.size > 0 || [...rows].some(hasQueuedWrite)
