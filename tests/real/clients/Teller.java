@@ -71,6 +71,9 @@ public final class Teller {
             send(transfer, source, -amount);
             if (amounts.nextBoolean()) producer.flush();
             send(transfer, target, amount);
+            // The client's sender looks for open batches, and then for an EndTxn request. If it is preempted
+            // between the two, the last batch lands in the next transaction, on Kafka's brokers too.
+            producer.flush();
             if (transfer % 5 != 4) {
                 patiently(producer::commitTransaction);
                 return "commit";
