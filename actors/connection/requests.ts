@@ -232,7 +232,7 @@ const turnOfSlice = ({ order, account }: Row, kind: WorkKind, clock: Clock): Pro
   new Promise((resolve) =>
     order.wait(account, kind, () => {
       order.worked(account, kind, { ms: TURN_MS, entries: 1, bytes: 0 })
-      charge(account, 0, TURN_BYTES, clock.monotonic())
+      charge(usageFor(account, kind), 0, TURN_BYTES, clock.monotonic())
       resolve()
     }),
   )
@@ -276,7 +276,7 @@ function dispatch<Host>(to: Dispatcher<Host>, row: Row, received: Received, now:
     isSliced: false,
     waitedFrom: undefined,
     awaitNext: () => turnOfSlice(row, kindOf(to.service, row, apiKey), to.service.clock),
-    usage: row.account,
+    usage: usageFor(row.account, 'write'),
     onThread: (isWaiting) =>
       row.order.writeBudget.countHeld((isWaiting ? 1 : -1) * budgetedBytes(apiKey, open.bytes)),
     onAppended: undefined,
@@ -397,7 +397,8 @@ function respond<Host>(dispatcher: Dispatcher<Host>, call: Call, answer: Answer<
     open.answer = dispatcher.encodeMetered(row, meter, { api, header, answer, bytesMax })
   else if (answer !== undefined)
     open.answer = encodeResponse(api, header.apiVersion, header.correlationId, answer, bytesMax)
-  charge(row.account, 0, answerBytesOf(open) ?? 0, dispatcher.service.clock.monotonic())
+  const usage = usageFor(row.account, kindOf(dispatcher.service, row, open.key))
+  charge(usage, 0, answerBytesOf(open) ?? 0, dispatcher.service.clock.monotonic())
   reportServed(call, answer)
   if (api === ApiVersions && answer !== undefined) noteSoftware(row, request, answer)
   if (row.login !== undefined) noteLogin(row, row.login, () => finish(unread, row, open))

@@ -24,20 +24,16 @@ export type WorkKind = (typeof workKinds)[number]
 /** Only `entries` and `bytes` are charged to a connection. The time also depends on other programs. */
 export type Work = { ms: number; entries: number; bytes: number }
 
-/** One connection in the order of service. */
-export type Account = Usage & {
-  /** The kind of its last work. A cost counts only among requests of its own kind. */
-  kind: WorkKind | undefined
+/** One connection in the order of service. A cost counts only among requests of its own kind. */
+export type Account = Partial<Record<WorkKind, Usage>> & {
   /** How often it is in the queues: for its next request, or for the next slice of one. */
   waits: number
 }
 
-export const newAccount = (): Account => ({ cost: 0, atMs: 0, kind: undefined, waits: 0 })
+export const newAccount = (): Account => ({ waits: 0 })
 
-export function usageFor(account: Account, kind: WorkKind): Usage {
-  if (account.kind !== kind) Object.assign(account, { kind, cost: 0 })
-  return account
-}
+export const usageFor = (account: Account, kind: WorkKind): Usage =>
+  (account[kind] ??= { cost: 0, atMs: 0 })
 
 /** The waiting requests of one kind, and the work for that kind in the current turn. */
 type Lane = Work & {

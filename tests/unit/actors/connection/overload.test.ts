@@ -101,6 +101,7 @@ test('senders that stop within their requests keep no producer waiting, and stay
   write(await server.client(), MIB)
   await until(() => clock.advance(0).then(() => server.host.begun.length === 1))
   assert.is(server.connections.count(), 9)
+  await until(() => clock.advance(0).then(() => order.writeBudget.readingBytes() === 0))
   await server.close()
 })
 

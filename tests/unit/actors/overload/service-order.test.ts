@@ -5,6 +5,7 @@ import { TURN_MS } from '../../../../actors/overload/limits.ts'
 import {
   createServiceOrder,
   newAccount,
+  usageFor,
   type Work,
 } from '../../../../actors/overload/service-order.ts'
 import { fakeClock } from '../../../support/clock.ts'
@@ -12,6 +13,10 @@ import { fakeClock } from '../../../support/clock.ts'
 const MIB = 1024 * 1024
 const small = { ms: 0.1, entries: 3, bytes: 100 }
 const wide = { ms: 5, entries: 200, bytes: 20_000 }
+
+const writesOf = (account = newAccount()) => usageFor(account, 'write')
+
+type Habits = { isConnectionNew?: boolean; sendsOtherRequests?: boolean }
 
 /** A node whose clock moves on while it works. */
 function busyNode() {
@@ -30,12 +35,14 @@ function busyNode() {
   }
 
   /** Each producer sends its next request at once, for at most a minute. */
-  function flood(producers: number, work: Work, { isConnectionNew = false } = {}): number[] {
+  function flood(producers: number, work: Work, habits: Habits = {}): number[] {
+    const { isConnectionNew, sendsOtherRequests } = habits
     const counts = Array<number>(producers).fill(0)
     const endMs = now() + 60_000
     function send(index: number, account = newAccount()): void {
       write(account, work, () => {
         counts[index]!++
+        if (sendsOtherRequests) order.worked(account, 'other', small)
         if (isFlooded && now() < endMs) send(index, isConnectionNew ? newAccount() : account)
       })
     }
@@ -73,6 +80,14 @@ test('a quiet connection goes first even if the others wait for ten seconds', as
   const { flood, waitOf } = busyNode()
   flood(2_000, wide)
   assert.ok((await waitOf(newAccount(), 25_000)) <= 2 * TURN_MS)
+})
+
+test('a quiet producer goes before busy ones that send other requests between their writes', async () => {
+  const { order, flood, waitOf } = busyNode()
+  const quiet = newAccount()
+  order.worked(quiet, 'write', small)
+  flood(30, wide, { sendsOtherRequests: true })
+  assert.ok((await waitOf(quiet, 500)) <= 2 * TURN_MS)
 })
 
 test('connections get equal shares, whatever each of their requests costs', async () => {
@@ -181,7 +196,7 @@ test('fetches go on gathering while writes rest', async () => {
 test('producers that wait for memory count as a flood, and a write that arrives in a rest waits', async () => {
   const { order, timers, write } = busyNode()
   order.writeBudget.countHeld(8 * MIB)
-  for (let count = 0; count < 10; count++) order.writeBudget.admit(newAccount(), MIB, () => {})
+  for (let count = 0; count < 10; count++) order.writeBudget.admit(writesOf(), MIB, () => {})
   write(newAccount(), { ms: 20, entries: 3, bytes: MIB }, order.expectReader)
   await timers.advance(9)
   assert.not(order.isFree('write'))
@@ -191,9 +206,9 @@ test('producers that wait for memory count as a flood, and a write that arrives 
 
 test('100 slow senders delay a large write by some turns, but by no timer', async () => {
   const { order, timers } = busyNode()
-  for (let count = 0; count < 100; count++) order.writeBudget.admit(newAccount(), MIB, () => {})
+  for (let count = 0; count < 100; count++) order.writeBudget.admit(writesOf(), MIB, () => {})
   let isAdmitted = false
-  order.writeBudget.admit(newAccount(), 100_000, () => {
+  order.writeBudget.admit(writesOf(), 100_000, () => {
     isAdmitted = true
   })
   await timers.advance(0)
@@ -206,8 +221,8 @@ test('while the budget is used up, large writes wait, and that of a quiet connec
   const busy = newAccount()
   order.worked(busy, 'write', { ms: 1, entries: 3, bytes: MIB })
   order.writeBudget.countHeld(8 * MIB)
-  order.writeBudget.admit(busy, MIB, () => admitted.push('busy'))
-  order.writeBudget.admit(newAccount(), MIB, () => admitted.push('quiet'))
+  order.writeBudget.admit(writesOf(busy), MIB, () => admitted.push('busy'))
+  order.writeBudget.admit(writesOf(), MIB, () => admitted.push('quiet'))
   await timers.advance(7)
   assert.equal(admitted, [])
   order.writeBudget.countHeld(-MIB)
@@ -222,8 +237,8 @@ test('a quiet connection goes first, however large its request is', async () => 
   const regular = newAccount()
   order.worked(regular, 'write', { ms: 1, entries: 3, bytes: 70_000 })
   order.writeBudget.countHeld(8 * MIB)
-  order.writeBudget.admit(regular, 70_000, () => admitted.push('regular'))
-  order.writeBudget.admit(newAccount(), MIB, () => admitted.push('quiet'))
+  order.writeBudget.admit(writesOf(regular), 70_000, () => admitted.push('regular'))
+  order.writeBudget.admit(writesOf(), MIB, () => admitted.push('quiet'))
   order.writeBudget.countHeld(-MIB)
   await timers.advance(0)
   assert.equal(admitted, ['quiet', 'regular'])
