@@ -129,8 +129,9 @@ export function createBatchValidator(
   }
 
   async function run(all: readonly BatchToValidate[], usage: Usage) {
+    const job = newJob(all, clock.now())
     running++
-    const result = await threads.run(newJob(all, clock.now()))
+    const result = await threads.run(job)
     clock.setTimeout(() => {
       running--
       waiting.serveWhile(hasFreeThread)
