@@ -79,11 +79,19 @@ export function reusedZstdDecoder(): DecompressFrame | undefined {
     kept.delete(window)
     try {
       const plain = decode(decoder, frame, options)
-      if (plain.length <= KEPT_BYTES_MAX && kept.size < DECODERS_MAX) kept.set(window, decoder)
+      if (plain.length <= KEPT_BYTES_MAX) keep(window, decoder)
       return plain
     } finally {
       if (!kept.has(window)) decoder.destroy()
     }
+  }
+
+  /** The map is in the order of last use, so the decoder that was idle for longest makes room. */
+  function keep(window: number, decoder: Decoder): void {
+    const [oldest] = kept.set(window, decoder)
+    if (oldest === undefined || kept.size <= DECODERS_MAX) return
+    kept.delete(oldest[0])
+    oldest[1].destroy()
   }
 
   const sample = () =>
