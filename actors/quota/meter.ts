@@ -14,11 +14,12 @@ import { createAccounts } from './accounts.ts'
 import { type Client, type Match, matchesOf, type Quota, quotaAmong } from './precedence.ts'
 import { burstOf, createRate, type Rate, type Window, windowOf } from './rate.ts'
 
-/** A request that counts against a quota for bytes. */
+/** A request that counts against a quota. */
 export type Charged = {
-  kind: 'produce' | 'fetch'
+  kind: 'produce' | 'fetch' | 'request'
   account: string
-  bytes: number
+  /** Bytes, or for the kind `request` its time in percent of a second. */
+  amount: number
   throttleMs: number
 }
 
@@ -121,9 +122,9 @@ function meterOf(
   { produced, fetched, time }: Record<'produced' | 'fetched' | 'time', Usage>,
   { window, clock, onThrottle, charged }: MeterPorts,
 ): Meter {
-  function report(kind: Charged['kind'], usage: Usage, bytes: number, throttleMs: number): void {
+  function report(kind: Charged['kind'], usage: Usage, amount: number, throttleMs: number): void {
     if (usage && charged?.hasListeners)
-      charged.report({ kind, account: usage.account, bytes, throttleMs })
+      charged.report({ kind, account: usage.account, amount, throttleMs })
   }
 
   // Charge a Produce now, because the next one may start before this one is answered.
@@ -152,6 +153,7 @@ function meterOf(
       report('fetch', fetched, withheldMs > 0 ? 0 : answerBytes, fetchMs)
       // The limit keeps a pause of the garbage collector from stopping a client for long.
       const timeMs = Math.min(charge(time, workedMs / PERCENT_MS, now), window.sampleMs)
+      report('request', time, workedMs / PERCENT_MS, timeMs)
       const mutationMs = mutations.has(api.name) ? throttleTimeOf(answer) : 0
       if (fetchMs > 0) onThrottle('consumer_byte_rate', fetchMs)
       if (timeMs > 0) onThrottle('request_percentage', timeMs)

@@ -44,7 +44,13 @@ const timeOfRequest = (ending: string, help: string, part: Part) =>
     return samplesOf(QUANTILES, labelsOf, (quantile) => valueAt(Number(quantile)) ?? 0)
   })
 
-function quotaFamilies(kind: Charged['kind']) {
+const BYTE_RATE = { ending: 'byte_rate', help: 'Bytes per second that count against a quota.' }
+const REQUEST_TIME = {
+  ending: 'request_time',
+  help: 'The time of requests that counts against a quota, in percent of one thread.',
+}
+
+function quotaFamilies(kind: Charged['kind'], usage: { ending: string; help: string }) {
   const ofAccount = (name: string, help: string, read: (of: Account, now: number) => number) =>
     ofBroker(name, help, ({ counters, clock }) =>
       samplesOf(
@@ -54,10 +60,8 @@ function quotaFamilies(kind: Charged['kind']) {
       ),
     )
   return [
-    ofAccount(
-      `kafka_server_${kind}_byte_rate`,
-      'Bytes per second that count against a quota.',
-      ({ bytes }, now) => bytes.perSecond(now),
+    ofAccount(`kafka_server_${kind}_${usage.ending}`, usage.help, ({ rate }, now) =>
+      rate.perSecond(now),
     ),
     ofAccount(
       `kafka_server_${kind}_throttle_time`,
@@ -143,6 +147,7 @@ export const requestFamilies = [
     IDLE_HELP,
     (node) => node.process.idleShare,
   ),
-  ...quotaFamilies('produce'),
-  ...quotaFamilies('fetch'),
+  ...quotaFamilies('produce', BYTE_RATE),
+  ...quotaFamilies('fetch', BYTE_RATE),
+  ...quotaFamilies('request', REQUEST_TIME),
 ]

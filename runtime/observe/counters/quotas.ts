@@ -1,4 +1,4 @@
-/** Measures the clients that have a quota for bytes. They choose their own ids, so their number is bounded. */
+/** Measures the clients that have a quota. They choose their own ids, so their number is bounded. */
 import type { Charged } from '../../../actors/quota/meter.ts'
 import { namesOfAccount } from '../../../actors/quota/precedence.ts'
 import { createRate, type Rate, windowOf } from '../../../actors/quota/rate.ts'
@@ -13,7 +13,7 @@ const SWEEP_MS = 1_000
 export type Account = {
   user: string
   clientId: string
-  bytes: Rate
+  rate: Rate
   /** Counts only the requests that were throttled. */
   throttleMs: Average
   usedAt: number
@@ -25,7 +25,11 @@ export type QuotaCounters = (kind: Charged['kind']) => Account[]
 
 export function countQuotas({ charged, config, clock }: Ports): QuotaCounters {
   const window = windowOf(config)
-  const byKind = { produce: new Map<string, Account>(), fetch: new Map<string, Account>() }
+  const byKind: Record<Charged['kind'], Map<string, Account>> = {
+    produce: new Map(),
+    fetch: new Map(),
+    request: new Map(),
+  }
   let sweptAt = 0
 
   function sweep(now: number): void {
@@ -37,18 +41,18 @@ export function countQuotas({ charged, config, clock }: Ports): QuotaCounters {
   function open(accounts: Map<string, Account>, key: string, now: number): Account | undefined {
     if (now - sweptAt > SWEEP_MS) sweep(now)
     if (accounts.size >= ACCOUNTS_MAX) return undefined
-    const [bytes, throttleMs] = [createRate(window), createAverage(window)]
-    const account = { ...namesOfAccount(key), bytes, throttleMs, usedAt: now }
+    const [rate, throttleMs] = [createRate(window), createAverage(window)]
+    const account = { ...namesOfAccount(key), rate, throttleMs, usedAt: now }
     accounts.set(key, account)
     return account
   }
 
-  charged.listen(({ kind, account: key, bytes, throttleMs }) => {
+  charged.listen(({ kind, account: key, amount, throttleMs }) => {
     const now = clock.monotonic()
     const account = byKind[kind].get(key) ?? open(byKind[kind], key, now)
     if (account === undefined) return
     account.usedAt = now
-    account.bytes.add(bytes, now)
+    account.rate.add(amount, now)
     if (throttleMs > 0) account.throttleMs.add(throttleMs, now)
   })
 

@@ -73,7 +73,7 @@ test('clients with ever new ids get a bounded number of series, and idle ones ma
   const accounts = countQuotas({ charged, clock, config: layeredConfig(new Map()) })
   const produce = (clientId: string, throttleMs = 0) => {
     const account = keyPart('client-id', clientId) + keyPart('user', 'ann')
-    charged.report({ kind: 'produce', account, bytes: 1_000, throttleMs })
+    charged.report({ kind: 'produce', account, amount: 1_000, throttleMs })
   }
   for (let id = 0; id < 2 * ACCOUNTS_MAX; id++) produce(String(id))
   assert.is(accounts('produce').length, ACCOUNTS_MAX)
@@ -81,9 +81,9 @@ test('clients with ever new ids get a bounded number of series, and idle ones ma
   for (const throttleMs of [0, 10, 30]) produce('user3:bob', throttleMs)
   const now = clock.monotonic()
   assert.equal(
-    accounts('produce').map(({ user, clientId, bytes, throttleMs }) => [
+    accounts('produce').map(({ user, clientId, rate, throttleMs }) => [
       ...[user, clientId],
-      ...[bytes.perSecond(now), Math.round(throttleMs.value(now))],
+      ...[rate.perSecond(now), Math.round(throttleMs.value(now))],
     ]),
     [['ann', 'user3:bob', 300, 20]],
   )

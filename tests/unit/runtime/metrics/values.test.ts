@@ -109,6 +109,15 @@ test('a client with a quota has a rate, under the names of that quota', async ()
   await setQuotas(client, { 'client-id': null }, { consumer_byte_rate: null })
 })
 
+test('a quota for request time shows the time and the throttling of each client', async () => {
+  await setQuotas(client, { 'client-id': null }, { request_percentage: 1e-6 })
+  await fetchOf('metered')
+  const { sum } = await scrape(cluster, '/nodes/1/metrics')
+  assert.ok(sum('kafka_server_request_request_time', { client_id: 'reader' }) > 0)
+  assert.ok(sum('kafka_server_request_throttle_time', { client_id: 'reader' }) > 0)
+  await setQuotas(client, { 'client-id': null }, { request_percentage: null })
+})
+
 test('the traffic on the page leaves out what the console reads itself', async () => {
   await cluster.createTopic('watched', { partitions: 1 })
   async function traffic() {
