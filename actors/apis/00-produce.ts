@@ -161,7 +161,8 @@ export const produce = handler<typeof Produce, BrokerHost>(
           const result = refusals.get(at) ?? appended[at]
           invariant(result !== undefined, 'each partition of a Produce has a result')
           at++
-          if (result.error === 'CORRUPT_MESSAGE') {
+          // Clients report these two errors without their cause.
+          if (result.error === 'CORRUPT_MESSAGE' || result.error === 'UNKNOWN_SERVER_ERROR') {
             corrupt ??= { topic: topic.name, partition: index, why: result.message }
           }
           const answer = partitionAnswer(index, result)

@@ -113,7 +113,7 @@ test('a request with acks=7 gets INVALID_REQUIRED_ACKS', async () => {
   assert.is(await produce(intact(), 7), 'INVALID_REQUIRED_ACKS')
 })
 
-test('a small batch that would decompress to 256 MiB is stored or refused without decompression', async () => {
+test('a small batch that would decompress to 256 MiB is refused, and the log names the limit', async () => {
   const before = residentBytes()
   for (const compression of ['gzip', 'zstd'] as const) {
     const packed = compress(compression, Buffer.alloc(256 * mebibyte))
@@ -130,7 +130,13 @@ test('a small batch that would decompress to 256 MiB is stored or refused withou
       layout.attributes,
     )
     batch.writeInt32BE(batch.length - 12, layout.batchLength)
-    await produce(resealed(batch))
+    assert.is(await produce(resealed(batch)), 'UNKNOWN_SERVER_ERROR')
+    const why = `with ${compression}: they are damaged, or exceed the limit of 128 MiB`
+    await eventually(
+      'a log line',
+      async () => cluster.program.errors,
+      (lines) => lines.some((line) => line.includes(why)),
+    )
   }
   assert.ok(residentBytes() - before < 150 * mebibyte, `${(residentBytes() - before) / mebibyte}`)
 })

@@ -118,7 +118,8 @@ function unpack(codec: Compression, packed: Buffer): Buffer {
   try {
     return decompress(codec, packed, UNPACKED_BYTES_MAX)
   } catch (error) {
-    throw unforeseen(error, `the records cannot be decompressed with ${codec}`)
+    const why = `they are damaged, or exceed the limit of ${UNPACKED_BYTES_MAX / 2 ** 20} MiB`
+    throw unforeseen(error, `the records cannot be decompressed with ${codec}: ${why}`)
   }
 }
 
