@@ -31,16 +31,16 @@ export const NEIGHBOURS_PROPERTIES = {
 }
 
 export const NEIGHBOURS_HELP = `
-The phase ${NEIGHBOURS} plays only if you name it, or give --neighbours or --processors. Three quiet clients pause
+One more phase, ${NEIGHBOURS}, plays only if you name it, or give --neighbours or --processors. Three quiet clients pause
 20 ms after each operation: a producer that writes 100 B and 70 kB in turn with acks=all, a transaction of two
 records, and a group that reads the producer's small records. They use two partitions. Broker 1 is the leader of
 one and a follower of the other, and it is their coordinator. One noisy client after the other joins them on broker 1:
 ${noisyClients.map(({ name, title }) => `  ${name.padEnd(10)}${title}`).join('\n')}
 
-Each plays with free processors, and beside ${BUSY_LOOPS} busy loops. It is measured for ${SECONDS} s, and the time after it for a third
-of that. An operation that is still open counts with its time so far. The CPU includes that of the NATS server.
+Each plays with free processors, and beside ${BUSY_LOOPS} busy loops. The quiet clients are measured for ${SECONDS} s beside it, and for a
+third of that time after it has left. An operation that is still open counts with its time so far. The CPU includes that of the NATS server.
 A quiet median is WORSE if it is above 1.25 times that of another build, and more than 10 ms above it. The other
-figures are not judged. A noisy client in doubt is repeated without a time limit: until it is level, until three runs
+figures are not judged. A noisy client in doubt is repeated without a time limit: until no median is worse, until three runs
 are each worse than each of the other build, or until the medians of ${DECIDING_RUNS} runs decide. The noisy clients of a round
 share a cluster. On three builds over NATS, the first round takes up to 10 minutes.
 
