@@ -5,6 +5,7 @@
  */
 import { realpathSync } from 'node:fs'
 import { join } from 'node:path'
+import { enlargePool } from '../../runtime/system/disk/pool-size.ts'
 import { isDailyCommand } from '../daily/command-names.ts'
 import { loadCached } from './code-cache.ts'
 import type * as Scripts from './scripts.ts'
@@ -38,7 +39,6 @@ if (called === 'script') {
   const name = nameOf(called)
   const isClient = name === 'help' || name === '__complete' || isDailyCommand(name)
   if (!isClient) tuneForNodes(() => keepFirstCache())
-  // Disks that hang can hold three threads of Node's pool, and DNS lookups that hang half of it.
-  if (name === 'node') process.env['UV_THREADPOOL_SIZE'] ??= '8'
+  if (name === 'node') enlargePool(require.main === module)
   load(isClient ? 'daily.cjs' : '../command.cjs', name)
 }

@@ -1,17 +1,17 @@
 /**
  * Finds a thread for each background call of a real disk (L9).
  *
- * A call that hangs keeps its thread. Node's pool has four threads for the whole process, and DNS lookups
- * and the user's own code need them, too. So all disks together take at most three. A further call waits
- * for one of those, or for a worker thread. Workers start when calls wait long or often, and end when
+ * A call that hangs keeps its thread. Node's pool serves the whole process, and DNS lookups and the user's
+ * own code need it, too. So all disks together take only a part of it. A further call waits for one of
+ * those threads, or for a worker thread. Workers start when calls wait long or often, and end when
  * they are idle. So calls that hang delay the others only briefly.
  */
 import { createRequire } from 'node:module'
-import { availableParallelism } from 'node:os'
 import type { Worker } from 'node:worker_threads'
 import type { Timer } from '../../../transport/timers.ts'
 import { backgroundClock, systemClock } from '../clock.ts'
 import { type FileRange, PREFETCH_CALL_MS } from './disk.ts'
+import { poolThreadsForDisks } from './pool-size.ts'
 
 /** The work of a worker: ranges to read, or a function of node:fs with its arguments. */
 type Job =
@@ -30,8 +30,6 @@ type Call = {
 }
 type Thread = { worker: Worker; call?: Call | undefined; timer?: Timer }
 
-/** A larger `UV_THREADPOOL_SIZE` proves nothing, because it has no effect if a program sets it late. */
-const POOL_THREADS = 4
 const CHECK_MS = 25
 /**
  * A worker starts after a call has waited for this many checks. One check would not do, since after a long
@@ -102,16 +100,8 @@ export function inBackground(job: Job, inPool: Call['inPool']): Promise<number |
   })
 }
 
-function poolSize(): number {
-  // Node takes a size that is no number as 1.
-  const given = Number.parseInt(process.env['UV_THREADPOOL_SIZE'] ?? `${POOL_THREADS}`, 10) || 1
-  // Bun has a thread for each core.
-  const usual = process.versions['bun'] === undefined ? POOL_THREADS : availableParallelism()
-  return Math.min(given, usual, POOL_THREADS)
-}
-
 function hasPoolRoom(): boolean {
-  inPoolMax ??= poolSize() - 1
+  inPoolMax ??= poolThreadsForDisks()
   // Without workers, a limit would only let fewer hanging calls stop all others.
   return inPool < inPoolMax || !hasWorkers
 }
