@@ -39,6 +39,8 @@ if (called === 'script') {
   const name = nameOf(called)
   const isClient = name === 'help' || name === '__complete' || isDailyCommand(name)
   if (!isClient) tuneForNodes(() => keepFirstCache())
-  if (name === 'node') enlargePool(require.main === module)
+  // With --from-env, a process may be one node of several.
+  if (name === 'node' || (name === 'start' && args.includes('--from-env')))
+    enlargePool(require.main === module && Object.keys(require.cache).length === 1)
   load(isClient ? 'daily.cjs' : '../command.cjs', name)
 }

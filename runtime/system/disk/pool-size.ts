@@ -12,16 +12,17 @@ const THREADS_OF_A_NODE = 16
 
 /** It is global, because the launcher and the node are separate bundles. */
 const IS_SIZE_CERTAIN = Symbol.for('samsa.isThreadPoolSizeCertain')
-const PRELOADS = /(^|\s)(-r|--require|--import|--(experimental-)?loader)\b/
+/** These options may start the loader of ES modules, which uses the pool. */
+const ES_LOADER = /--(import|(experimental-)?(loader|default-type|(default-)?config-file))\b/
 
-/** @param isMainModule no other module has loaded the caller */
-export function enlargePool(isMainModule: boolean): void {
+/** @param isFirstModule the caller is the main module, and no other one was required before it */
+export function enlargePool(isFirstModule: boolean): void {
   const { env, execArgv, platform, versions } = process
   env['UV_THREADPOOL_SIZE'] ??= `${THREADS_OF_A_NODE}`
   // On Windows and in Bun, the pool does not see a change of the environment.
   if (platform === 'win32' || versions['bun'] !== undefined) return
-  const hasPreloads = PRELOADS.test([...execArgv, env['NODE_OPTIONS']].join(' '))
-  Object.assign(globalThis, { [IS_SIZE_CERTAIN]: isMainModule && !hasPreloads })
+  const hasEsLoader = ES_LOADER.test([...execArgv, env['NODE_OPTIONS']].join(' '))
+  Object.assign(globalThis, { [IS_SIZE_CERTAIN]: isFirstModule && !hasEsLoader })
 }
 
 /** One thread is always left for DNS lookups and the user's own code. */

@@ -35,7 +35,7 @@ if (unlessWindows('a pool that the process enlarges itself')) {
   test('if other code may have started the pool, the disks use three threads', () => {
     assert.is(threadsOf('loaded'), 3)
     assert.is(threadsOf('library', { UV_THREADPOOL_SIZE: '16' }), 3)
-    assert.is(threadsOf('main', { NODE_OPTIONS: '--require=node:fs' }), 3)
+    assert.is(threadsOf('main', { NODE_OPTIONS: '"--import" node:fs' }), 3)
     assert.is(threadsOf('main', {}, ['--import', 'node:fs']), 3)
   })
 }
