@@ -22,7 +22,7 @@ const endings: (() => unknown)[] = []
 
 async function keepBusy(): Promise<void> {
   const admin = openClient({ bootstrapServers: cluster.brokers })
-  const rates = { producer_byte_rate: 1e9, consumer_byte_rate: 1e9 }
+  const rates = { producer_byte_rate: 1e9, consumer_byte_rate: 1e9, request_percentage: 1e9 }
   await setQuotas(admin, { 'client-id': 'shop' }, rates).finally(admin.close)
   const kafka = new Kafka({
     brokers: cluster.brokers,
