@@ -30,7 +30,7 @@ type Removed = {
   lowest?: number
   request?: Change
   response?: Change
-  /** Completes a response as Kafka 3 gives it, with the fields of the removed versions. */
+  /** Adds the fields of the removed versions to a response, and the defaults of Kafka 3. */
   complete?(response: Response<Api>): Response<Api>
 }
 
@@ -86,8 +86,10 @@ function markDefaults(given: Response<Api>): Response<Api> {
     configs: result.configs.map((of) => {
       const isOld =
         of.configSource === configSources.staticBroker && OLD_DEFAULT.test(`${of.name}=${of.value}`)
-      const configSource = isOld ? configSources.default : of.configSource
-      return { ...of, configSource, isDefault: configSource === configSources.default }
+      if (!isOld) return { ...of, isDefault: of.configSource === configSources.default }
+      const source = configSources.default
+      const synonyms = of.synonyms.slice(0, 1).map((first) => ({ ...first, source }))
+      return { ...of, configSource: source, synonyms, isDefault: true }
     }),
   }))
   return { ...response, results }

@@ -97,6 +97,9 @@ test('a cluster of 3.9 serves the commits, configurations and ACLs of an old Sar
     const described = await send(32, 0, `${ONE}02${text('a')}${ONE}${text(name)}`)
     assert.match(described, RegExp(`${ONE}${text(name)}${text(value)}00${isDefault}00$`))
   }
+  const [minIsr, asDefault] = [text('min.insync.replicas') + text('1'), '05']
+  const synonyms = await send(32, 1, `${ONE}02${text('a')}${ONE}${text('min.insync.replicas')}01`)
+  assert.match(synonyms, RegExp(`${minIsr}00${asDefault}00${ONE}${minIsr}${asDefault}$`))
 
   const [resource, entry] = [`02${text('b')}`, `${text('User:x')}${text('*')}0303`]
   assert.match(await send(30, 0, ONE + resource + entry), RegExp(`^${ZERO}${ONE}${NONE}`))
