@@ -47,42 +47,50 @@ function hasKeyUsage(certificate: X509Certificate, bit: number): boolean | undef
 export const maySign = (certificate: X509Certificate): boolean =>
   hasKeyUsage(certificate, DIGITAL_SIGNATURE) !== false || certificate.verify(certificate.publicKey)
 
-/** Java ignores the extended key usage of a trusted root. OpenSSL does so only with explicit trust settings. */
+/** Java ignores the extended key usage of a trusted certificate. OpenSSL does so only with explicit trust settings. */
 const forAnyPurpose = (pems: string): string =>
   pems.replace(PEM_CERTIFICATES, (pem) => {
-    const root = certificateOf(pem)
-    if (!(root?.ca && root.keyUsage && root.checkIssued(root))) return pem
-    const lines = Buffer.concat([root.raw, FOR_BOTH_PURPOSES])
+    const trusted = certificateOf(pem)
+    if (!trusted?.keyUsage) return pem
+    const lines = Buffer.concat([trusted.raw, FOR_BOTH_PURPOSES])
       .toString('base64')
       .match(/.{1,64}/g)
     return `-----BEGIN TRUSTED CERTIFICATE-----\n${lines?.join('\n')}\n-----END TRUSTED CERTIFICATE-----`
   })
 
-/** OpenSSL lets these trusted certificates issue others. Java requires basic constraints for that. */
-const falseAuthorities = (ca: TrustStore): X509Certificate[] =>
-  (String(ca ?? '').match(PEM_CERTIFICATES) ?? [])
-    .flatMap((pem) => certificateOf(pem) ?? [])
-    .filter((each) => extensionOf(each, BASIC_CONSTRAINTS) === undefined)
-    .filter((each) => hasKeyUsage(each, KEY_CERT_SIGN) ?? extensionOf(each, NETSCAPE_TYPE))
+const certificatesOf = (ca: TrustStore): X509Certificate[] =>
+  (String(ca ?? '').match(PEM_CERTIFICATES) ?? []).flatMap((pem) => certificateOf(pem) ?? [])
+
+/** OpenSSL lets such a trusted certificate issue others. Java requires basic constraints for that. */
+const isFalseAuthority = (trusted: X509Certificate): boolean =>
+  extensionOf(trusted, BASIC_CONSTRAINTS) === undefined &&
+  (hasKeyUsage(trusted, KEY_CERT_SIGN) ?? extensionOf(trusted, NETSCAPE_TYPE) !== undefined)
 
 export const trustOptionsOf = (ca: TrustStore): SecureContextOptions => ({
   ...(typeof ca === 'string' && { ca: forAnyPurpose(ca) }),
-  // A resumed session has no chain of certificates that could be checked.
-  ...(falseAuthorities(ca).length > 0 && { secureOptions: constants.SSL_OP_NO_TICKET }),
+  secureOptions:
+    // As in Kafka. A socket would stay `authorized` after a second handshake with an untrusted certificate.
+    constants.SSL_OP_NO_RENEGOTIATION |
+    // A resumed session has no chain of certificates that could be checked.
+    (certificatesOf(ca).some(isFalseAuthority) ? constants.SSL_OP_NO_TICKET : 0),
 })
 
-function rejectIssuedBy(issuers: X509Certificate[], socket: TLSSocket): void {
-  let each = socket.getPeerX509Certificate()
-  if (issuers.some(({ raw }) => each?.raw.equals(raw))) return
-  for (; each !== undefined; each = each.issuerCertificate) {
+type Trust = { store: X509Certificate[]; falseAuthorities: X509Certificate[] }
+
+function needsFalseAuthority({ store, falseAuthorities }: Trust, socket: TLSSocket): boolean {
+  const own = socket.getPeerX509Certificate()
+  const vouches = (trusted: X509Certificate) =>
+    own?.raw.equals(trusted.raw) || (trusted.ca && own?.verify(trusted.publicKey))
+  // The client chooses the order of its chain, so a trusted certificate further on proves nothing.
+  for (let each = own; each !== undefined; each = each.issuerCertificate) {
     const shown = each
-    if (!issuers.some(({ publicKey }) => shown.verify(publicKey))) continue
-    Object.assign(socket, { authorized: false, authorizationError: 'INVALID_CA' })
-    return
+    if (falseAuthorities.some(({ publicKey }) => shown.verify(publicKey)))
+      return !store.some(vouches)
   }
+  return false
 }
 
-const issuerChecks = new WeakMap<Server, (socket: TLSSocket) => void>()
+const trusts = new WeakMap<Server, Trust>()
 
 /** Call it whenever the server gets a trust store. */
 export function trustAsJava(
@@ -92,11 +100,17 @@ export function trustAsJava(
   // Java trusts each certificate of a trust store, but OpenSSL by default only those that signed themselves.
   // Node has `allowPartialTrustChain` since 20.18, and its servers do not pass that option on.
   if (ca) server._sharedCreds?.context.setAllowPartialTrustChain?.()
-  const earlier = issuerChecks.get(server)
-  if (earlier) server.off('secureConnection', earlier)
-  const issuers = falseAuthorities(ca)
-  if (issuers.length === 0) return
-  const check = (socket: TLSSocket) => rejectIssuedBy(issuers, socket)
-  issuerChecks.set(server, check)
-  server.prependListener('secureConnection', check)
+  const trust = trusts.get(server) ?? { store: [], falseAuthorities: [] }
+  trust.store = certificatesOf(ca)
+  // The earlier ones stay, because a connection finishes its handshake with the store that it began with.
+  const added = trust.store
+    .filter(isFalseAuthority)
+    .filter(({ raw }) => !trust.falseAuthorities.some((known) => known.raw.equals(raw)))
+  trust.falseAuthorities.push(...added)
+  if (trusts.has(server) || added.length === 0) return
+  trusts.set(server, trust)
+  server.prependListener('secureConnection', (socket) => {
+    if (needsFalseAuthority(trust, socket))
+      Object.assign(socket, { authorized: false, authorizationError: 'INVALID_CA' })
+  })
 }

@@ -1,7 +1,9 @@
 /** The logins and the rights at the Schema Registry of a secured cluster. */
 
+import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { connect } from 'node:tls'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Cluster, type ClusterOptions, startCluster } from '../../../packages/npm/index.ts'
@@ -65,6 +67,18 @@ test('certificates name their users, if the brokers trust them', async () => {
   await as('client').gives('GET /subjects', [])
   const anonymous = apiAt(url, { ca: accessOf().ssl?.ca })
   assert.match(await anonymous.refused(401, 'GET /subjects'), /client certificate/)
+})
+
+test('a client cannot show another certificate in a second handshake', async () => {
+  await start({ security: 'SSL', acls: [] })
+  const { hostname: host, port } = new URL(url()!)
+  const socket = connect({ host, port: Number(port), ...accessOf().ssl, maxVersion: 'TLSv1.2' })
+  await once(socket, 'secureConnect')
+  const outcome = await new Promise((done) =>
+    socket.resume().on('error', done).renegotiate({}, done),
+  )
+  socket.destroy()
+  assert.match(String(outcome), 'no renegotiation')
 })
 
 test('the rights on a topic cover its subjects, and those on _schemas cover all', async () => {

@@ -174,6 +174,7 @@ export async function serve(
     lines,
     halts,
     connections,
+    handshakes,
     listener,
     limits,
     port,
@@ -197,7 +198,7 @@ export async function client(
   dial = (): Socket => connect({ port, host: '127.0.0.1', noDelay: true }),
 ) {
   const socket = dial()
-  await once(socket, 'connect')
+  if (socket.connecting) await once(socket, 'connect')
   const reader = frameReader(100 * 1024 * 1024)
   const frames: Buffer[] = []
   const waiting: ((frame: Buffer | 'closed') => void)[] = []

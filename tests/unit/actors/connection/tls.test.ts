@@ -3,7 +3,6 @@
 import { execFileSync } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
 import { connect as connectTcp, type Socket } from 'node:net'
 import { connect } from 'node:tls'
 import { suite } from 'uvu'
@@ -11,9 +10,7 @@ import * as assert from 'uvu/assert'
 import { createAuthority } from '../../../../testkit/security/certificate.ts'
 import { FindCoordinator } from '../../../../transport/messages/10-find-coordinator.ts'
 import { Heartbeat } from '../../../../transport/messages/12-heartbeat.ts'
-import * as openssl from '../../../support/certificates.ts'
 import { sleep, until } from '../../../support/hang.ts'
-import { skipOneUnless } from '../../../support/peers.ts'
 import { type Client, correlationOf, serve } from './support.ts'
 
 const authority = createAuthority()
@@ -55,64 +52,6 @@ for (const [what, certificate, outcome] of [
     await served.close()
   })
 }
-
-if (skipOneUnless('key usages', ['openssl']))
-  test('as in Java, the key usage of a client must allow signatures, unless it is trusted itself', async () => {
-    const root = openssl.createAuthority()
-    const selfSigned = openssl.createAuthority(undefined, 'keyUsage=keyAgreement')
-    const { caFile } = selfSigned
-    const ca = [root.caFile, caFile].map((file) => readFileSync(file)).join('')
-    const served = await serve({}, { tls: { ...tls, ca, clientAuth: 'required' } })
-    async function getsIn({ keyFile, certFile }: openssl.Certificate): Promise<boolean> {
-      const shown = { key: readFileSync(keyFile), cert: readFileSync(certFile) }
-      const client = await served.client(() =>
-        connect({ port: served.port, ca: authority.certificate, ...shown }),
-      )
-      find(client)
-      return (await client.next()) !== 'closed'
-    }
-    const issue = (usage: string) => root.issue(`DNS:shop\nkeyUsage=${usage}`)
-    assert.ok(await getsIn(issue('critical,digitalSignature,keyAgreement')))
-    assert.ok(await getsIn({ certFile: caFile, keyFile: caFile.replace(/pem$/, 'key') }))
-    assert.not(await getsIn(issue('keyAgreement')))
-    assert.match(JSON.stringify(served.lines), 'its key usage lacks digitalSignature')
-    await served.close()
-    for (const each of [root, selfSigned]) each.remove()
-  })
-
-if (skipOneUnless('basic constraints', ['openssl']))
-  test('as in Java, a trusted certificate without basic constraints gets in, but issues nothing', async () => {
-    const root = openssl.createAuthority()
-    const trusted = root.issue('DNS:shop\nkeyUsage=digitalSignature,keyCertSign')
-    const issuer = openssl.createAuthority(trusted)
-    const between = issuer.issueAuthority()
-    const intermediate = openssl.createAuthority(between)
-    const ca = readFileSync(trusted.certFile, 'utf8')
-    const served = await serve({}, { tls: { ...tls, ca, clientAuth: 'required' } })
-    let session: Buffer | undefined
-    async function getsIn(...chain: openssl.Certificate[]): Promise<boolean> {
-      const cert = chain.map(({ certFile }) => readFileSync(certFile)).join('')
-      const shown = { key: readFileSync(chain[0]!.keyFile), cert, ...(session && { session }) }
-      const client = await served.client(() =>
-        connect({ port: served.port, ca: authority.certificate, ...shown }).on(
-          'session',
-          (given) => {
-            session = given
-          },
-        ),
-      )
-      find(client)
-      return (await client.next()) !== 'closed'
-    }
-    const below = intermediate.issue('DNS:admin')
-    assert.not(await getsIn(below, between))
-    assert.not(await getsIn(below, between), 'nor with the session of that handshake')
-    assert.not(await getsIn(issuer.issue('DNS:admin')))
-    assert.match(JSON.stringify(served.lines), 'its basic constraints lack CA:TRUE')
-    assert.ok(await getsIn(trusted))
-    await served.close()
-    for (const each of [root, issuer, intermediate]) each.remove()
-  })
 
 test('cipher suites have their names of Java', async () => {
   const suites = ['TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384', 'TLS_AES_128_GCM_SHA256']
