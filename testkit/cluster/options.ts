@@ -54,7 +54,7 @@ const isSingleAndKept = ({ brokers = 3, controllers = 0, dataDir }: ClusterOptio
 /** The node's own check rejects an id that is no number. */
 function givenIdOf({ config = {} }: ClusterOptions): number {
   const given = String(config['node.id'] ?? config['broker.id']).trim()
-  return /^[0-9]+$/.test(given) ? Number(given) : 1
+  return /^\+?[0-9]+$/.test(given) ? Number(given) : 1
 }
 
 /** `node.id` in `config` is the id of the first node. */

@@ -71,7 +71,9 @@ export function createNodeDirs(ports: Ports) {
     removeNewStrays: strays.removeNew,
     /** @throws UserError if the node has lost its directory or its metadata, and the others cannot replace that */
     beforeRestart(node: NodeConfig): void {
-      const { nodeId: id } = node
+      // A single node lies in `node-1` whatever its id.
+      const isFirst = node.metadataLogDir === resolve(nodeDir(dataDir, nodeList.firstId))
+      const id = isFirst ? nodeList.firstId : node.nodeId
       strays.beforeRestart(node)
       // The configuration of a single node may name other directories.
       if (node.metadataLogDir !== resolve(nodeDir(dataDir, id)) || !isLost(disk, dataDir, id)) {

@@ -28,9 +28,13 @@ export function embeddedRecovery(dataDir: string): QuorumRecovery & { prepare():
   const kept = ids.filter((id) => !lost.includes(id))
   for (const id of kept) lockDirectory(nodeDisk, nodeDir(dataDir, id))
   const { directory: from, voters = [] } = newestMetadataLog(nodeDisk, dataDir, kept) ?? {}
-  const left = votersLeft(nodeDisk, dataDir, voters).filter(
-    ({ id }) => newestMetadataLog(nodeDisk, dataDir, [id])?.voters.length,
-  )
+  // A single node lies in `node-1` whatever its id.
+  const isSingle = ids.length === 1 && voters.length === 1
+  const left = isSingle
+    ? voters
+    : votersLeft(nodeDisk, dataDir, voters).filter(
+        ({ id }) => newestMetadataLog(nodeDisk, dataDir, [id])?.voters.length,
+      )
   const first = left[0] ?? voters[0]
   if (from === undefined || first === undefined) {
     throw new UserError(`no node in ${dataDir} knows the voters; begin a new cluster`)

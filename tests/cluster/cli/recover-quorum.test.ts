@@ -58,6 +58,12 @@ const untilStored = (dir: string, topic: string) =>
 const contentOf = (dir: string) =>
   readdirSync(dir).map((name) => [name, readFileSync(join(dir, name), 'base64')])
 
+test('a single node with its own id needs no recovery', async () => {
+  const { options, dataDir } = dirs(1, 0)
+  await (await startCluster({ ...options, config: { 'node.id': 0 } })).close()
+  assert.match(await recover(1, '--data', dataDir, '--execute'), 'a majority of the voters is left')
+})
+
 test('the advice of an embedded cluster that has lost its majority works', async () => {
   const { options, dataDir, node, lose } = dirs(3, 0)
   const topics = { orders: { records }, alone: { replicas: [[3]], records } }

@@ -211,6 +211,17 @@ test('a single broker with its own id keeps its data in node-1, as earlier relea
   await using again = await startCluster(options)
   assert.is((await again.records('orders')).length, 1)
   assert.match(await again.addBroker().then(String, String), 'start two nodes')
+  await again.node(0).kill()
+  rmSync(join(options.dataDir, 'node-1'), { recursive: true })
+  assert.match(await again.node(0).start().then(String, String), /node-1 is missing.*put it back/)
+})
+
+test('the first id may have a plus sign, as any number in Kafka', async () => {
+  await using cluster = await startCluster({ brokers: 2, config: { 'node.id': '+2' } })
+  assert.equal(
+    cluster.nodes.map(({ id }) => id),
+    [2, 3],
+  )
 })
 
 test('a timestamp of the future causes a warning without a log, and Kafka 3 accepts it', async () => {
