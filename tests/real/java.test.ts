@@ -181,7 +181,8 @@ function declareSpring(): void {
   test('Spring Boot 2.7 gets an EmbeddedKafkaBroker, which is a class there', async () => {
     const { run, dirsLeft } = await springProject('2.7.18', 'spring-boot-starter')
     await run('sed -i /spring-boot-testcontainers/d pom.xml && mv Boot2.java src/test/java')
-    assert.match(await run(`${mvn} test`), 'Tests run: 3, Failures: 0')
+    const named = '-Dspring.embedded.kafka.brokers.property=shop.brokers'
+    assert.match(await run(`${mvn} ${named} test`), 'Tests run: 5, Failures: 0')
     assert.equal(dirsLeft(), [])
   })
 

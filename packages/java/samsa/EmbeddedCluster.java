@@ -17,6 +17,8 @@ final class EmbeddedCluster extends SamsaCluster {
 
     final EmbeddedSamsa annotation;
     final List<String> topics = new ArrayList<>();
+    /** Spring's broker also writes its address to the system property that this one names. */
+    private final String namedProperty = System.getProperty("spring.embedded.kafka.brokers.property", SPRING_ADDRESS);
     /** Null unless the class path has a working spring-kafka-test. */
     final Object broker;
 
@@ -49,7 +51,7 @@ final class EmbeddedCluster extends SamsaCluster {
 
     String addressProperty() {
         String own = annotation.bootstrapServersProperty();
-        return own.isEmpty() ? SPRING_ADDRESS : own;
+        return own.isEmpty() ? namedProperty : own;
     }
 
     @Override
@@ -96,11 +98,14 @@ final class EmbeddedCluster extends SamsaCluster {
 
         List<String> all = new ArrayList<>();
         all.add("--default-config=num.partitions=" + embedded.partitions());
-        all.add("--default-config=default.replication.factor=1");
+        int brokers = embedded.value() == 1 ? embedded.count() : embedded.value();
+        boolean isKraft = isKraft(embedded, loader);
+        // Only Spring's broker with ZooKeeper replicates the topics that it creates on first use.
+        all.add("--default-config=default.replication.factor=" + (isKraft || given.has(Options.BROKERS) ? 1 : brokers));
         if (!config.containsKey("broker.id") && !given.hasConfig("broker.id")) all.add("--default-config=node.id=0");
-        if (!given.has(Options.BROKERS)) all.add("--brokers=" + (embedded.value() == 1 ? embedded.count() : embedded.value()));
+        if (!given.has(Options.BROKERS)) all.add("--brokers=" + brokers);
         if (!hasListeners && !given.has(Options.PORT)) all.add("--port=" + port);
-        if (!isKraft(embedded, loader) && !given.has("--wait-for-new-topics")) all.add("--wait-for-new-topics");
+        if (!isKraft && !given.has("--wait-for-new-topics")) all.add("--wait-for-new-topics");
         config.forEach((name, value) -> all.add("--config=" + name + "=" + value));
         Arrays.stream(embedded.topics()).map(resolve).distinct().filter(topic -> !given.hasTopic(topic))
             .forEach(topic -> all.add("--topic=" + topic + ":" + embedded.partitions()));

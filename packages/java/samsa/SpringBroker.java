@@ -6,6 +6,7 @@ import java.util.*;
 import java.util.concurrent.*;
 import org.apache.kafka.clients.admin.*;
 import org.apache.kafka.clients.consumer.*;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 
 /** Implements Spring's {@code EmbeddedKafkaBroker}. The interface gets a proxy, because its methods differ between releases. */
@@ -23,6 +24,7 @@ final class SpringBroker implements InvocationHandler {
 
     private final EmbeddedCluster cluster;
     private final Set<String> topics;
+    private volatile boolean isDestroyed;
 
     private SpringBroker(EmbeddedCluster cluster) {
         this.cluster = cluster;
@@ -55,8 +57,9 @@ final class SpringBroker implements InvocationHandler {
             case "consumeFromEmbeddedTopics":
                 subscribe((Consumer<?, ?>) given[0], seek, (String[]) given[given.length - 1]);
                 return null;
-            // The annotation has started the cluster.
-            case "afterPropertiesSet": return null;
+            case "afterPropertiesSet":
+                checkStarted();
+                return null;
             case "destroy":
                 destroy();
                 return null;
@@ -80,31 +83,57 @@ final class SpringBroker implements InvocationHandler {
         return new HashSet<>(topics);
     }
 
+    /** The annotation has started the cluster. A second start would have other ports, which no client knows. */
+    void checkStarted() {
+        if (!isDestroyed) return;
+        throw new UnsupportedOperationException(NAME + " cannot start again after destroy(); for an outage, "
+            + "inject SamsaCluster, and call post() with /nodes/0/kill and /nodes/0/start");
+    }
+
     void destroy() {
+        isDestroyed = true;
         cluster.stop();
     }
 
+    /** Throws the types that Spring's broker throws. */
     void add(Object[] wanted) {
-        create(wanted).forEach((topic, cause) -> {
-            if (cause != null) throw new IllegalStateException("cannot add the topic " + topic + ": " + cause.getMessage(), cause);
+        for (Object each : wanted) if (each instanceof NewTopic) check((NewTopic) each);
+        Map<String, Exception> failures = failuresOf(wanted);
+        failures.forEach((topic, cause) -> {
+            if (cause != null) throw new KafkaException("cannot add the topic " + topic + ": " + cause.getMessage(), cause);
         });
+        topics.addAll(failures.keySet());
     }
 
-    /** Takes names or NewTopics, and returns the failure of each, or null. */
+    private void check(NewTopic topic) {
+        if (topics.contains(topic.name())) throw new IllegalArgumentException("the topic " + topic.name() + " already exists");
+        if (topic.replicationFactor() <= brokers()) return;
+        throw new IllegalArgumentException("the topic " + topic.name() + " has more replicas than the cluster has brokers");
+    }
+
+    private short brokers() {
+        return (short) addresses().split(",").length;
+    }
+
     Map<String, Exception> create(Object[] wanted) {
-        short replicas = (short) cluster.getBootstrapServers().split(",").length;
+        Map<String, Exception> failures = failuresOf(wanted);
+        // As in Spring, a test may also consume from a topic that has existed before.
+        topics.addAll(failures.keySet());
+        return failures;
+    }
+
+    /** Creates topics from names or NewTopics, and returns the failure of each, or null. */
+    private Map<String, Exception> failuresOf(Object[] wanted) {
         List<NewTopic> requests = new ArrayList<>();
         for (Object each : new LinkedHashSet<>(Arrays.asList(wanted))) {
             boolean isName = each instanceof String;
-            requests.add(isName ? new NewTopic((String) each, cluster.annotation.partitions(), replicas) : (NewTopic) each);
+            requests.add(isName ? new NewTopic((String) each, cluster.annotation.partitions(), brokers()) : (NewTopic) each);
         }
         Map<String, Exception> failures = new HashMap<>();
         // The interface Admin is missing before kafka-clients 2.4.
         try (AdminClient admin = AdminClient.create(cluster.config("admin"))) {
             admin.createTopics(requests).values().forEach((topic, result) -> failures.put(topic, failureOf(result)));
         }
-        // As in Spring, a test may also consume from a topic that has existed before.
-        topics.addAll(failures.keySet());
         return failures;
     }
 

@@ -26,7 +26,7 @@ final class SpringBrokerSubclass extends EmbeddedKafkaBroker {
         return new SpringBrokerSubclass(broker, partitions);
     }
 
-    @Override public void afterPropertiesSet() {}
+    @Override public void afterPropertiesSet() { broker.checkStarted(); }
     @Override public void destroy() { broker.destroy(); }
     @Override public String toString() { return SpringBroker.NAME; }
 
@@ -89,6 +89,11 @@ final class SpringBrokerSubclass extends EmbeddedKafkaBroker {
     @Override public EmbeddedZookeeper getZookeeper() { throw SpringBroker.unsupported("getZookeeper"); }
     @Override public ZooKeeperClient getZooKeeperClient() { throw SpringBroker.unsupported("getZooKeeperClient"); }
     @Override public String getZookeeperConnectionString() { throw SpringBroker.unsupported("getZookeeperConnectionString"); }
+    @Override public int getZkPort() { throw SpringBroker.unsupported("getZkPort"); }
+    @Override public EmbeddedKafkaBroker kafkaPorts(int... ports) { throw SpringBroker.unsupported("kafkaPorts"); }
+    @Override public EmbeddedKafkaBroker brokerProperty(String name, Object value) { throw SpringBroker.unsupported("brokerProperty"); }
+    @Override public EmbeddedKafkaBroker brokerProperties(Map<String, String> all) { throw SpringBroker.unsupported("brokerProperties"); }
+    @Override public EmbeddedKafkaBroker brokerListProperty(String name) { throw SpringBroker.unsupported("brokerListProperty"); }
     @Override public void bounce(BrokerAddress address) { throw SpringBroker.unsupported("bounce"); }
     @Override public void restart(int index) { throw SpringBroker.unsupported("restart"); }
 }

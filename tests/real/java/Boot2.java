@@ -50,6 +50,14 @@ class NoContextTest {
         broker.doWithAdmin(admin -> assertEquals(2, assertDoesNotThrow(() -> admin.describeCluster().nodes().get()).size()));
         Exception failure = assertThrows(UnsupportedOperationException.class, () -> broker.getKafkaServer(0));
         assertTrue(failure.getMessage().contains("getKafkaServer"), failure.getMessage());
+        assertThrows(UnsupportedOperationException.class, () -> broker.brokerProperty("num.partitions", 5));
+    }
+
+    @Test
+    void aTopicThatIsCreatedOnFirstUseIsOnAllBrokers(EmbeddedKafkaBroker broker) {
+        try (Producer<Integer, String> producer = new KafkaProducer<>(KafkaTestUtils.producerProps(broker))) {
+            assertEquals(2, producer.partitionsFor("unknown").get(0).replicas().length);
+        }
     }
 
     @Test
@@ -70,5 +78,15 @@ class NoContextTest {
             producer.send(new ProducerRecord<>("refunds", "late")).get();
             assertEquals("late", KafkaTestUtils.getSingleRecord(late, "refunds").value());
         }
+    }
+}
+
+@EmbeddedSamsa
+class DestroyedTest {
+    @Test
+    void theBrokerDoesNotStartAgain(EmbeddedKafkaBroker broker) {
+        assertEquals(broker.getBrokersAsString(), System.getProperty("shop.brokers"));
+        broker.destroy();
+        assertThrows(UnsupportedOperationException.class, broker::afterPropertiesSet);
     }
 }

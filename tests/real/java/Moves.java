@@ -51,7 +51,10 @@ class BrokerBeanTest {
         broker.addTopics(new NewTopic("refunds", 1, (short) 1));
         assertEquals(Set.of("orders", "audit", "returns", "refunds"), broker.getTopics());
         assertNotNull(broker.addTopicsWithResults("returns").get("returns"));
-        assertThrows(IllegalStateException.class, () -> broker.addTopics("returns"));
+        assertThrows(org.apache.kafka.common.KafkaException.class, () -> broker.addTopics("no good"));
+        assertFalse(broker.getTopics().contains("no good"));
+        assertThrows(IllegalArgumentException.class, () -> broker.addTopics(new NewTopic("refunds", 1, (short) 1)));
+        assertThrows(IllegalArgumentException.class, () -> broker.addTopics(new NewTopic("wide", 1, (short) 9)));
 
         try (var producer = new KafkaProducer<Integer, String>(KafkaTestUtils.producerProps(broker));
              var all = consumerIn("all");
