@@ -155,6 +155,7 @@ public final class Cluster implements ClusterInstance {
     if (node.isBrokerUp()) return;
     node.start();
     Wait.until("broker " + id + " is unfenced", () -> metadata(node, List.of()).brokersById().containsKey(id));
+    if (nodes(each -> each.isBroker).size() == 1) Wait.forReconnects();
   }
 
   public void restartBroker(int id, Map<String, Object> changes) {

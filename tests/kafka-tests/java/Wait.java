@@ -21,6 +21,17 @@ final class Wait {
     });
   }
 
+  /**
+   * Samsa can restart within a client's reconnect backoff, which lasts up to 1.2 s. A share consumer then fails its
+   * acknowledgements without sending them, with another error than the tests expect.
+   */
+  static void forReconnects() {
+    unchecked(() -> {
+      Thread.sleep(1_300);
+      return null;
+    });
+  }
+
   static <T> T unchecked(Callable<T> work) {
     try {
       return work.call();
