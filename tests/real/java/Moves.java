@@ -53,6 +53,7 @@ class BrokerBeanTest {
         assertNotNull(broker.addTopicsWithResults("returns").get("returns"));
         assertThrows(org.apache.kafka.common.KafkaException.class, () -> broker.addTopics("no good"));
         assertFalse(broker.getTopics().contains("no good"));
+        assertThrows(org.apache.kafka.common.KafkaException.class, () -> broker.addTopics("returns"));
         assertThrows(IllegalArgumentException.class, () -> broker.addTopics(new NewTopic("refunds", 1, (short) 1)));
         assertThrows(IllegalArgumentException.class, () -> broker.addTopics(new NewTopic("wide", 1, (short) 9)));
 

@@ -86,9 +86,9 @@ if (skipOneUnless('trust in client certificates', ['openssl'])) {
     const below = newAuthority(between).issue('DNS:admin')
     assert.not(await getsIn([below, between]))
     assert.not(await getsIn([below, between], lastSession()), 'nor with that session')
-    assert.not(await getsIn([issuer.issue('DNS:admin')]))
+    assert.not(await getsIn([issuer.issue('DNS:admin')], lastSession()))
     assert.match(JSON.stringify(lines), 'its basic constraints lack CA:TRUE')
-    assert.ok(await getsIn([trusted]))
+    assert.ok(await getsIn([trusted], lastSession()))
     await close()
   })
 
