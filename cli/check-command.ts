@@ -1,4 +1,4 @@
-import { type Command, Option } from 'commander'
+import { type Command, CommanderError, Option } from 'commander'
 import { expectations, withoutVerdict } from '../check/model/types.ts'
 import { printable } from '../util/printable.ts'
 import { collect } from './arguments/options.ts'
@@ -72,10 +72,10 @@ export function addCheck(program: Command, running: (work: () => Promise<void>) 
   clusterCommand(command, 0)
     .addOption(logLevel().default('silent'))
     .passThroughOptions()
-    .exitOverride(({ exitCode, message }) => {
+    .exitOverride(({ exitCode, code, message }) => {
       const isJson = exitCode !== 0 && process.argv.includes('--json')
       if (isJson) console.log(printable(JSON.stringify(withoutVerdict(message))))
-      process.exit(exitCode === 0 ? 0 : NO_VERDICT)
+      throw new CommanderError(exitCode === 0 ? 0 : NO_VERDICT, code, message)
     })
     .addHelpText(
       'after',

@@ -53,7 +53,7 @@ function adviceFor(called: string): string | undefined {
   return name.startsWith('kafka-') ? "samsa script --help lists Kafka's tools" : undefined
 }
 
-export function runCommand(program: Command, args: readonly string[]): Promise<Command> {
+export async function runCommand(program: Command, args: readonly string[]): Promise<Command> {
   const [called = '', ...rest] = args
   const advice = adviceFor(called)
   if (advice !== undefined) program.error(`error: unknown command '${called}'\n(${advice})`)

@@ -11,17 +11,15 @@ import { controlledClusterCommand, inspectPort, logLevel } from './cluster-comma
 import { hintAfterErrors, reportFailure } from './failure.ts'
 import { addInit, addInstall } from './init/command.ts'
 import { addMigrate } from './migrate/commands.ts'
+import { exit } from './output/exit.ts'
 
 /** Runs a command. A failure becomes one line and exit code 1. */
-async function running(json: boolean, work: () => Promise<void>): Promise<void> {
-  try {
-    await work()
-    process.exit(process.exitCode ?? 0)
-  } catch (error) {
-    reportFailure(error, json)
-    process.exit(1)
-  }
+async function running(json: boolean, work: () => Promise<void>, isServer = false): Promise<void> {
+  await work().catch((error) => reportFailure(error, json))
+  await exit(undefined, { isImpatient: isServer })
 }
+
+const serving = (json: boolean, work: () => Promise<void>) => running(json, work, true)
 
 const fromEnv = () =>
   new Option(
@@ -33,6 +31,7 @@ export const program = new Command('samsa')
   .version(manifest.version)
   .description('Apache Kafka without ZooKeeper, JVM or Docker.')
   .helpCommand(false)
+  .exitOverride()
   .configureOutput({
     outputError: (text, write) => write(text.split('\n').map(printable).join('\n')),
   })
@@ -113,10 +112,11 @@ controlledClusterCommand(program.command('start'), KAFKA_PORT)
     'stop when standard input ends; if a program starts samsa with a pipe, the cluster stops when that program ends or crashes',
   )
   // The packages for other languages put this event into their error.
-  .exitOverride(({ exitCode, message }) => {
+  .exitOverride((error) => {
+    const { exitCode, message } = error
     if (exitCode !== 0 && process.argv.includes('--json'))
       reportFailure(new UserError(message.replace(/^error: /, '').replaceAll('\n', ' ')), true)
-    process.exit(exitCode)
+    throw error
   })
   .addHelpText(
     'after',
@@ -133,7 +133,7 @@ For applications on this machine (port 9092) and in containers (port 19092):
   $ samsa start --host 0.0.0.0 --advertised-host localhost --advertised-host host.docker.internal`,
   )
   .action((options) =>
-    running(options.json ?? false, async () => {
+    serving(options.json ?? false, async () => {
       if (options.stopAtEof) (await import('./until-stopped.ts')).stopAtEof()
       if (options.fromEnv) return (await import('./from-env.ts')).startFromEnv(options, KAFKA_PORT)
       return (await import('./start.ts')).start(options, KAFKA_PORT)
@@ -222,7 +222,7 @@ program
   )
   .addOption(logLevel().default('info'))
   .action((file, options) =>
-    running(false, async () =>
+    serving(false, async () =>
       options.fromEnv
         ? (await import('./from-env.ts')).nodeFromEnv(file, options)
         : (await import('./node.ts')).runNodeCommand(file, options),

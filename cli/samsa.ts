@@ -1,7 +1,12 @@
+import { CommanderError } from 'commander'
 import { runCommand } from './kafka-habits.ts'
+import { exit, watchOutput } from './output/exit.ts'
 import { program } from './program.ts'
 
-// After a terminal or pipe closes, writes fail. Nodes must still continue, or stop cleanly.
-for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {})
+watchOutput()
 
-void runCommand(program, process.argv.slice(2))
+runCommand(program, process.argv.slice(2)).catch((why) => {
+  // Commander has printed the help, or a mistake in the arguments.
+  if (why instanceof CommanderError) return exit(why.exitCode)
+  throw why
+})

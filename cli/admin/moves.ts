@@ -6,6 +6,7 @@ import {
 } from '../../runtime/client/drain/drain.ts'
 import { partitionName } from '../../runtime/client/drain/plan.ts'
 import { UserError } from '../../util/user-error.ts'
+import { exit } from '../output/exit.ts'
 import { statusLine } from '../output/progress.ts'
 import { plainCounted, tableOf } from '../output/table.ts'
 import { asUserError, type CommonOptions, printResult, warn } from './with-client.ts'
@@ -72,7 +73,7 @@ export async function runShown<T extends Done>(
     process.once(signal, () => {
       shown.end()
       console.error(`samsa: interrupted; the moves under way go on; ${CONTINUE}`)
-      process.exit(code)
+      void exit(code, { isImpatient: true })
     })
   }
   try {

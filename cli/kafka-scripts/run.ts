@@ -7,6 +7,7 @@ import { printable } from '../../util/printable.ts'
 import { prefixed, UserError } from '../../util/user-error.ts'
 import { asUserError } from '../admin/with-client.ts'
 import { isScriptName, type ScriptName, scriptNames } from '../arguments/script-names.ts'
+import { exit, watchOutput } from '../output/exit.ts'
 import { helpOf, parseArguments } from './arguments.ts'
 import type { Script, Terminal } from './script.ts'
 
@@ -76,8 +77,8 @@ export async function main(
   args: readonly string[],
   reportFailure: (why: unknown) => void,
 ): Promise<never> {
-  const { stdout, stderr } = process
-  for (const stream of [stdout, stderr]) stream.on('error', () => {})
+  const { stdout } = process
+  watchOutput()
   let stop: (() => void) | undefined
   // The first process of a container gets no signal for which it has no handler.
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
@@ -88,31 +89,16 @@ export async function main(
       stop = undefined
     })
   }
-  let unwritten: NodeJS.ErrnoException | null | undefined
-  let written = Promise.resolve(true)
   await runScript(args, {
     // Node does not read ahead from a terminal, and Ctrl-C discards the lines that wait there.
     input: () => pipeline(process.stdin, new PassThrough(), () => {}),
     isScreen: stdout.isTTY,
     isInteractive: stdout.isTTY && process.stdin.isTTY,
-    write(bytes) {
-      written = new Promise((resolve) =>
-        stdout.write(bytes, (error) => {
-          unwritten ??= error
-          resolve(!error)
-        }),
-      )
-      return written
-    },
+    write: (bytes) => new Promise((resolve) => stdout.write(bytes, (error) => resolve(!error))),
     warn: (line) => console.error(printable(line)),
     onSignal(stopping) {
       stop = stopping
     },
   }).catch(reportFailure)
-  await written
-  // A reader may close the pipe early, as `head` does. A full disk is a failure.
-  if (unwritten && !['EPIPE', 'EOF', 'ECONNRESET'].includes(unwritten.code ?? '')) {
-    reportFailure(new UserError(`cannot write the output: ${unwritten.message}`))
-  }
-  process.exit()
+  return exit()
 }
