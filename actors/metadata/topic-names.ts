@@ -28,3 +28,13 @@ export const SHARE_STATE_TOPIC = '__share_group_state'
 const internalTopics = new Set([OFFSETS_TOPIC, TRANSACTION_TOPIC, SHARE_STATE_TOPIC])
 
 export const isInternalTopic = (topic: string): boolean => internalTopics.has(topic)
+
+const internalContents = new Map([
+  [OFFSETS_TOPIC, 'the offsets of all groups'],
+  [TRANSACTION_TOPIC, 'the state of all transactions'],
+  [SHARE_STATE_TOPIC, 'the progress of all share groups'],
+  [SCHEMAS_TOPIC, 'all schemas of the registry'],
+])
+
+/** Says what the cluster keeps in an internal topic or in `_schemas`; undefined for a user's topic. */
+export const internalContentOf = (topic: string): string | undefined => internalContents.get(topic)

@@ -5,7 +5,7 @@ import {
 } from '../../actors/security/authorizer/authorization.ts'
 import { collect, repeatable } from '../arguments/options.ts'
 import type { AclOptions } from './acl-selection.ts'
-import { alsoByVerb, type CommandHooks, connecting, runnerOf } from './shared.ts'
+import { alsoByVerb, type CommandHooks, confirming, connecting, runnerOf } from './shared.ts'
 
 const operations = Object.keys(operationCodes) as AclOperation[]
 
@@ -74,7 +74,7 @@ Examples:
   naming(command.command('deny'))
     .description('deny operations, even if another ACL allows them')
     .action((_, self) => run((of) => of.grantAcls('deny', self.optsWithGlobals())))
-  withRoles(command.command('delete'))
+  confirming(withRoles(command.command('delete')))
     .description('delete the ACLs that match all options, and show them')
     .addOption(permission())
     .option('--all', 'do not ask for a user or a resource; without other options, delete every ACL')

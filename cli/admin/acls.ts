@@ -18,6 +18,7 @@ import {
   type Permission,
   resourcesIn,
 } from './acl-selection.ts'
+import { type Confirming, confirm } from './confirm.ts'
 import { printResult, withClient } from './with-client.ts'
 
 /** The operations of ACLs that are otherwise equal share a row. */
@@ -31,12 +32,16 @@ function rowOf(same: Acl[]): string[][] {
   })
 }
 
+const aclTable = (acls: Acl[]): string =>
+  table(
+    ['PRINCIPAL', 'HOST', 'PERMISSION', 'OPERATIONS', 'RESOURCE', 'NAME'],
+    groupedAcls(acls).flatMap(rowOf),
+  )
+
 function showAcls(options: AclOptions, acls: Acl[], done?: string): void {
-  const groups = groupedAcls(acls)
-  printResult(options, groups.flat().map(described), () => {
+  printResult(options, groupedAcls(acls).flat().map(described), () => {
     if (acls.length === 0) return 'no ACLs'
-    const head = ['PRINCIPAL', 'HOST', 'PERMISSION', 'OPERATIONS', 'RESOURCE', 'NAME']
-    const rows = table(head, groups.flatMap(rowOf))
+    const rows = aclTable(acls)
     return done === undefined ? rows : `${rows}\n${done} ${plainCounted(acls.length, 'ACL')}`
   })
 }
@@ -54,7 +59,7 @@ export const grantAcls = (permission: Permission, options: AclOptions): Promise<
   })
 
 export const removeAcls = (
-  options: AclOptions & { all?: boolean; dryRun?: boolean },
+  options: AclOptions & Confirming & { all?: boolean; dryRun?: boolean },
 ): Promise<void> =>
   withClient(options, async (client) => {
     if (!options.all && options.user === undefined && resourcesIn(options).length === 0) {
@@ -65,6 +70,9 @@ export const removeAcls = (
     const acls = aclsNamed(await listAcls(client), options)
     if (acls.length === 0 && !options.all) {
       throw new UserError('no ACL has exactly these names; samsa acls lists them')
+    }
+    if (!options.dryRun && (acls.length > 1 || (options.all && acls.length > 0))) {
+      await confirm(options, `${aclTable(acls)}\nDelete ${plainCounted(acls.length, 'ACL')}?`)
     }
     if (!options.dryRun) await deleteAcls(client, acls)
     showAcls(options, acls, options.dryRun ? 'would delete' : 'deleted')

@@ -13,6 +13,7 @@ import { addSchemas, schemaVersion } from './schema-commands.ts'
 import {
   alsoByVerb,
   type CommandHooks,
+  confirming,
   connecting,
   connectingToRegistry,
   runnerOf,
@@ -87,14 +88,14 @@ Examples:
     .option('--config <name=value>', 'a configuration of the topic; repeatable', collect)
     .option('--if-not-exists', 'leave topics alone that exist')
     .action((names, _, self) => run((of) => of.create(names, self.optsWithGlobals())))
-  connecting(command.command('alter'))
+  confirming(connecting(command.command('alter')))
     .description('add partitions')
     .argument('<names...>')
     .requiredOption('-p, --partitions <n>', 'the new number', countOption(1, PARTITIONS_MAX))
     .action((names, _, self) => run((of) => of.alter(names, self.optsWithGlobals())))
-  connecting(command.command('delete'))
+  confirming(connecting(command.command('delete')))
     .description('delete topics with all their records')
-    .argument('<names...>')
+    .argument('<names...>', 'also as patterns, which match no internal topic')
     .action((names, _, self) => run((of) => of.deleteNamedTopics(names, self.optsWithGlobals())))
 }
 
@@ -262,7 +263,7 @@ Examples:
   const show = (names: string[], options: CommonOptions) => run((of) => of.groups(names, options))
   command.action(show)
   alsoByVerb(command, show)
-  connecting(command.command('reset'))
+  confirming(connecting(command.command('reset')))
     .description('continue from another place; the group must have no members')
     .argument('<group>')
     .requiredOption('--to <place>', POSITIONS)
@@ -274,7 +275,7 @@ Examples:
     )
     .option('--dry-run', 'only show the new offsets')
     .action((group, _, self) => run((of) => of.reset(group, self.optsWithGlobals())))
-  connecting(command.command('delete'))
+  confirming(connecting(command.command('delete')))
     .description('delete groups with their offsets')
     .argument('<names...>')
     .action((names, _, self) => run((of) => of.removeGroups(names, self.optsWithGlobals())))

@@ -14,6 +14,7 @@ import { type OffsetMove, offsetsAfter, planMoves } from '../../runtime/client/o
 import { printable } from '../../util/printable.ts'
 import { UserError } from '../../util/user-error.ts'
 import { lines, plainCounted, table } from '../output/table.ts'
+import { type Confirming, confirm, questionAbout } from './confirm.ts'
 import { lagSummary, lagTable } from './lag-table.ts'
 import { chosenItems, hasWildcard } from './names.ts'
 import { checkReached, fromOf } from './position.ts'
@@ -122,12 +123,13 @@ export async function groups(names: string[], options: GroupsOptions): Promise<v
   )
 }
 
-type ResetOptions = CommonOptions & {
-  to: string
-  topic?: string[]
-  partition?: number[]
-  dryRun?: boolean
-}
+type ResetOptions = CommonOptions &
+  Confirming & {
+    to: string
+    topic?: string[]
+    partition?: number[]
+    dryRun?: boolean
+  }
 
 /** @throws UserError if the group has members, which would commit their own offsets again */
 async function movesOf(
@@ -169,16 +171,20 @@ export const reset = (group: string, options: ResetOptions): Promise<void> =>
         ? newGroup(group)
         : await groupLag(client, await describeGroup(client, group, found.type))
     const moves = await movesOf(client, lag, options)
-    if (!options.dryRun) await moveGroup(client, lag, offsetsAfter(moves))
     const rows = moves.map(({ topic, partition, from, to }) => [topic, partition, from, to])
-    printResult(options, { group, dryRun: options.dryRun ?? false, moves }, () =>
-      table(['TOPIC', 'PARTITION', 'OLD OFFSET', 'NEW OFFSET'], rows),
-    )
+    const plan = table(['TOPIC', 'PARTITION', 'OLD OFFSET', 'NEW OFFSET'], rows)
+    if (!options.dryRun) {
+      const what = found === undefined ? 'Create the group' : 'Reset the group'
+      await confirm(options, `${plan}\n${what} ${printable(group)}?`)
+      await moveGroup(client, lag, offsetsAfter(moves))
+    }
+    printResult(options, { group, dryRun: options.dryRun ?? false, moves }, () => plan)
   })
 
-export const removeGroups = (names: string[], options: CommonOptions): Promise<void> =>
+export const removeGroups = (names: string[], options: CommonOptions & Confirming): Promise<void> =>
   withClient(options, async (client) => {
     const found = (await namedGroups(client, names)).map(({ group }) => group)
+    if (names.some(hasWildcard)) await confirm(options, questionAbout('Delete', 'group', found))
     for (const group of found) await deleteGroup(client, group)
     printResult(options, found, () => lines(found.map((group) => `deleted ${group}`)))
   })

@@ -31,6 +31,8 @@ type Kind = {
   verbs: readonly string[]
   /** Patterns do not match these names, unless they begin with the same character. */
   hidden?: readonly string[]
+  /** No pattern matches a name for which this is truthy. */
+  spared?: ((name: string) => unknown) | undefined
 }
 
 /**
@@ -59,8 +61,8 @@ export function chosenItems<T>(
   return requested.length === 0 ? all : all.filter((item) => found.has(nameOf(item)))
 }
 
-const isHidden = (name: string, pattern: string, { hidden = [] }: Kind): boolean =>
-  hidden.includes(name) && name[0] !== pattern[0]
+const isHidden = (name: string, pattern: string, { hidden = [], spared }: Kind): boolean =>
+  Boolean(spared?.(name)) || (hidden.includes(name) && name[0] !== pattern[0])
 
 function missing(name: string, all: readonly string[], kind: Kind): never {
   const { what, verbs, command = `samsa ${what}s` } = kind

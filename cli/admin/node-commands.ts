@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError } from 'commander'
 import { parseRate } from '../../runtime/client/rates.ts'
 import { collect, countOption, repeatable } from '../arguments/options.ts'
-import { type CommandHooks, connecting, runnerOf } from './shared.ts'
+import { type CommandHooks, confirming, connecting, runnerOf } from './shared.ts'
 
 const nodeId = countOption(0, 2 ** 31 - 1)
 
@@ -117,7 +117,7 @@ Examples:
 
 function addUnregister(nodes: Command, shared: CommandHooks): void {
   const run = runnerOf(shared, () => import('./unregister.ts'))
-  connecting(nodes.command('unregister'))
+  confirming(connecting(nodes.command('unregister')))
     .description('remove a broker that is gone for good from the cluster')
     .argument('<id>', 'its node id; it must be fenced', nodeId)
     .addHelpText(

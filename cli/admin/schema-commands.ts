@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import type { VersionOrLatest } from '../../runtime/client/registry/registry.ts'
 import { collect } from '../arguments/options.ts'
-import { type CommandHooks, connectingToRegistry, runnerOf } from './shared.ts'
+import { type CommandHooks, confirming, connectingToRegistry, runnerOf } from './shared.ts'
 
 export function schemaVersion(text: string): VersionOrLatest {
   if (text === 'latest' || text === '-1') return 'latest'
@@ -67,6 +67,7 @@ export function addSchemas(program: Command, shared: CommandHooks): void {
     )
   withSource(verb('check', 'tell whether a schema could be registered'))
     .option('--against <version>', "default: as the subject's level demands", schemaVersion)
+    .option('--new', 'the subject may not exist yet; without this, an unknown subject fails')
     .action((subject, file, _, self) =>
       run((of) => of.checkFile(subject, file, self.optsWithGlobals())),
     )
@@ -85,7 +86,9 @@ export function addSchemas(program: Command, shared: CommandHooks): void {
     .action((subject, level, _, self) =>
       run((of) => of.compatibility(subject, level, self.optsWithGlobals())),
     )
-  verb('delete', 'delete a subject, or one of its versions; their records stay readable')
+  confirming(
+    verb('delete', 'delete a subject, or one of its versions; their records stay readable'),
+  )
     .argument('<subject>')
     .argument('[version]', 'default: all', schemaVersion)
     .option('--permanent', 'also forget the schemas, so that their records cannot be decoded')

@@ -23,8 +23,9 @@ import { printable } from '../../util/printable.ts'
 import { prefixed, UserError } from '../../util/user-error.ts'
 import { progress } from '../output/progress.ts'
 import { lines, table } from '../output/table.ts'
+import { type Confirming, confirm } from './confirm.ts'
 import { namedRegistry, registryOfBrokers } from './find-registry.ts'
-import { chosen } from './names.ts'
+import { chosen, closest } from './names.ts'
 import { rejectIgnoredBrokers } from './registry-access.ts'
 import { announcedTarget, type CommonOptions, printResult, withClientOf } from './with-client.ts'
 
@@ -227,13 +228,18 @@ export const registerFile = (
 export const checkFile = (
   subject: string,
   file: string,
-  options: SourceOptions & { against?: VersionOrLatest },
+  options: SourceOptions & { against?: VersionOrLatest; new?: boolean },
 ): Promise<void> =>
   withRegistry(options, subject, async (registry) => {
     const schema = await schemaIn(registry, { subject, file }, options)
-    const result = await registry.check(subject, schema, options.against)
-    // A misspelt subject is compatible with everything.
     const isNew = (await unlessMissing(registry.versions(subject))) === undefined
+    // To the registry, a misspelt subject is compatible with everything.
+    if (isNew && !options.new) {
+      const similar = closest(subject, await allSubjects(registry))
+      const hint = similar === undefined ? '' : `; did you mean ${similar}?`
+      throw new UserError(`subject ${subject} does not exist (add --new if it is new)${hint}`)
+    }
+    const result = await registry.check(subject, schema, options.against)
     if (!result.isCompatible) process.exitCode = 1
     const advice = await referenceAdvice(registry, subject, result.messages.join())
     const head = `the schema is ${result.isCompatible ? '' : 'not '}compatible with ${subject}`
@@ -311,9 +317,16 @@ export async function compatibility(
 }
 
 /** The registry deletes permanently only what is soft-deleted already. */
-async function removeForever(registry: RegistryClient, subject: string, version?: VersionOrLatest) {
+async function removeForever(
+  registry: RegistryClient,
+  subject: string,
+  version: VersionOrLatest | undefined,
+  options: Confirming,
+) {
   // After the first step, `latest` would be another version.
   const number = version && (await registry.version(subject, version, version !== 'latest')).version
+  const which = `${number ? `version ${number}` : 'all versions'} of ${printable(subject)}`
+  await confirm(options, `Records may no longer be decodable.\nDelete ${which} permanently?`)
   await unlessMissing(registry.delete(subject, number))
   return registry.delete(subject, number, true)
 }
@@ -321,12 +334,12 @@ async function removeForever(registry: RegistryClient, subject: string, version?
 export const removeSubject = (
   subject: string,
   version: VersionOrLatest | undefined,
-  options: CommonOptions & { permanent?: boolean },
+  options: CommonOptions & Confirming & { permanent?: boolean },
 ): Promise<void> =>
   withRegistry(options, subject, async (registry) => {
     const { permanent = false } = options
     const versions = await (permanent
-      ? removeForever(registry, subject, version)
+      ? removeForever(registry, subject, version, options)
       : registry.delete(subject, version))
     const which = `version${versions.length === 1 ? '' : 's'} ${versions.join(', ')}`
     printResult(options, { subject, versions, permanent }, () =>

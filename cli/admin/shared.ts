@@ -22,6 +22,10 @@ export const connecting = (command: Command): Command =>
     .option('--profile <name>', 'a cluster that samsa profiles has saved; default: $SAMSA_PROFILE')
     .option('--json', 'print JSON, for scripts')
 
+/** For the commands that use `confirm.ts`. */
+export const confirming = (command: Command): Command =>
+  command.option('-y, --yes', 'do not ask for a confirmation')
+
 /** The options of the commands that also talk to a Schema Registry. */
 export const connectingToRegistry = (command: Command): Command =>
   connecting(command).option(

@@ -1,6 +1,6 @@
 /** `samsa topics`: lists, describes, creates, enlarges and deletes topics. */
 
-import { SCHEMAS_TOPIC } from '../../actors/metadata/topic-names.ts'
+import { internalContentOf } from '../../actors/metadata/topic-names.ts'
 import type { Client } from '../../runtime/client/client.ts'
 import { describeConfigs } from '../../runtime/client/configs.ts'
 import type { PartitionDescription } from '../../runtime/client/descriptions.ts'
@@ -17,19 +17,18 @@ import { totalOf } from '../../util/lists.ts'
 import { printable } from '../../util/printable.ts'
 import { pairsOf } from '../arguments/pairs.ts'
 import { lines, plainCounted, table, tableOf } from '../output/table.ts'
+import { type Confirming, confirmTopics } from './confirm.ts'
 import { chosen, hasWildcard } from './names.ts'
 import { type CommonOptions, printResult, withClient } from './with-client.ts'
 
 const topicKind = { what: 'topic', verbs: ['create', 'alter', 'delete'] }
-/** The Schema Registry needs this topic, but Kafka does not count it as internal. */
-const OF_REGISTRY = [SCHEMAS_TOPIC]
 
-/** `delete "*"` must not delete `__consumer_offsets`. */
+/** @param spared - no pattern matches these */
 export async function namedTopics(
   client: Client,
   names: string[],
   internal = false,
-  spared: readonly string[] = [],
+  spared?: (topic: string) => unknown,
 ): Promise<string[]> {
   // The list of all topics may be long. Only patterns and the hint for a wrong name need it.
   if (!names.some(hasWildcard)) {
@@ -39,7 +38,15 @@ export async function namedTopics(
   const { topics } = await client.metadata()
   const namesOf = (some: typeof topics) => some.flatMap(({ name }) => name ?? [])
   const hidden = internal ? [] : namesOf(topics.filter(({ isInternal }) => isInternal))
-  return chosen(names, namesOf(topics), { ...topicKind, hidden: [...hidden, ...spared] })
+  return chosen(names, namesOf(topics), { ...topicKind, hidden, spared })
+}
+
+/** The topics that a command changes for good, once the user has agreed. */
+async function confirmedTopics(client: Client, names: string[], verb: string, options: Confirming) {
+  const topics = await namedTopics(client, names, false, internalContentOf)
+  const isByPattern = names.some(hasWildcard)
+  await confirmTopics(options, { verb, topics, isByPattern, advice: 'to do it anyway, add --yes' })
+  return topics
 }
 
 const recordCount = ({ partitions }: TopicDescription): number | null =>
@@ -157,12 +164,12 @@ export const create = (names: string[], options: CreateOptions): Promise<void> =
     )
   })
 
-type AlterOptions = CommonOptions & { partitions: number }
+type AlterOptions = CommonOptions & Confirming & { partitions: number }
 
 export const alter = (names: string[], options: AlterOptions): Promise<void> =>
   withClient(options, async (client) => {
     const { partitions } = options
-    const found = await namedTopics(client, names, false, OF_REGISTRY)
+    const found = await confirmedTopics(client, names, 'Add partitions to', options)
     for (const topic of found) await setPartitionCount(client, topic, partitions)
     const changed = found.map((topic) => ({ topic, partitions }))
     const messages = found.map(
@@ -171,8 +178,11 @@ export const alter = (names: string[], options: AlterOptions): Promise<void> =>
     printResult(options, changed, () => lines(messages))
   })
 
-export const deleteNamedTopics = (names: string[], options: CommonOptions): Promise<void> =>
+export const deleteNamedTopics = (
+  names: string[],
+  options: CommonOptions & Confirming,
+): Promise<void> =>
   withClient(options, async (client) => {
-    const found = await namedTopics(client, names, false, OF_REGISTRY)
+    const found = await confirmedTopics(client, names, 'Delete', options)
     showOutcomes(options, await deleteTopics(client, found), ({ topic }) => `deleted ${topic}`)
   })

@@ -4,6 +4,7 @@ import { registeredBrokers, unregisterBroker } from '../../runtime/client/nodes.
 import { describeQuorum } from '../../runtime/client/quorum.ts'
 import { UserError } from '../../util/user-error.ts'
 import { lines, plainCounted } from '../output/table.ts'
+import { type Confirming, confirm } from './confirm.ts'
 import { type CommonOptions, printResult, withClient } from './with-client.ts'
 
 /** The controller would unregister any broker, so the command checks that it is fenced. */
@@ -36,13 +37,19 @@ async function checkedBroker(client: Client, id: number) {
   }
 }
 
-export const runUnregister = (id: number, options: CommonOptions): Promise<void> =>
+export const runUnregister = (id: number, options: CommonOptions & Confirming): Promise<void> =>
   withClient(options, async (client) => {
     const broker = await checkedBroker(client, id)
+    const partitions = plainCounted(broker.withoutLeader, 'partition')
+    if (broker.withoutLeader > 0) {
+      const danger = `Broker ${id} may have the last copy of records in ${partitions} without a leader.`
+      await confirm(options, `${danger}\nUnregister it?`)
+      // The broker may have returned while the user thought about it.
+      await checkedBroker(client, id)
+    }
     await unregisterBroker(client, id)
     const said = [`unregistered broker ${id}`]
     if (broker.withoutLeader > 0) {
-      const partitions = plainCounted(broker.withoutLeader, 'partition')
       said.push(`It was a replica of ${partitions} without a leader. If that lasts: samsa elect`)
     }
     if (broker.replicas > 0) {

@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander'
 import { countOption } from '../arguments/options.ts'
-import { alsoByVerb, type CommandHooks, connecting, runnerOf } from './shared.ts'
+import { alsoByVerb, type CommandHooks, confirming, connecting, runnerOf } from './shared.ts'
 import type { CommonOptions } from './with-client.ts'
 
 const mechanism = (description: string) =>
@@ -47,13 +47,9 @@ Examples:
       )
       .action((user, _, self) => run((of) => of.setPassword(verb, user, self.optsWithGlobals())))
   }
-  connecting(command.command('delete'))
+  confirming(connecting(command.command('delete')))
     .description('delete users; their ACLs, quotas and open connections stay')
     .argument('<names...>')
     .addOption(mechanism('delete only the password for this mechanism'))
-    .option(
-      '--yes',
-      'do not ask at a terminal before deleting the credentials that this command uses',
-    )
     .action((names, _, self) => run((of) => of.removeUsers(names, self.optsWithGlobals())))
 }

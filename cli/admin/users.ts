@@ -1,5 +1,4 @@
 /** `samsa users`: lists SCRAM users, sets their passwords, and deletes them. */
-import { createInterface } from 'node:readline'
 import { ITERATIONS_MIN, scramMechanisms } from '../../actors/security/scram-keys.ts'
 import {
   type Credential,
@@ -10,6 +9,7 @@ import {
 import { systemRandom } from '../../runtime/system/random.ts'
 import { UserError } from '../../util/user-error.ts'
 import { lines, table } from '../output/table.ts'
+import { type Confirming, confirm, questionAbout } from './confirm.ts'
 import { ownLoginWarning, superUserWarning } from './lockout.ts'
 import { chosenItems, hasWildcard } from './names.ts'
 import { passwordOf } from './password.ts'
@@ -66,18 +66,7 @@ export const setPassword = (verb: 'add' | 'set', user: string, options: Options)
     showDone(options, 'set', credentials)
   })
 
-/** Prompts only on a terminal, so that scripts do not block. */
-async function confirm(): Promise<void> {
-  const { stdin, stdout, stderr } = process
-  if (!stdin.isTTY || !stdout.isTTY || !stderr.isTTY) return
-  stderr.write('Delete anyway? [y/N] ')
-  const reader = createInterface({ input: stdin })
-  const { value = '' } = await reader[Symbol.asyncIterator]().next()
-  reader.close()
-  if (!/^y(es)?$/i.test(value.trim())) throw new UserError('nothing was deleted')
-}
-
-export const removeUsers = (names: string[], options: Options & { yes?: boolean }): Promise<void> =>
+export const removeUsers = (names: string[], options: Options & Confirming): Promise<void> =>
   withClient(options, async (client, _, { file }) => {
     const { mechanism } = options
     const found = named(await listCredentials(client), names).filter(
@@ -89,8 +78,10 @@ export const removeUsers = (names: string[], options: Options & { yes?: boolean 
     const ofOwnLogin = ownLoginWarning(deletion)
     const warning = ofOwnLogin ?? (await superUserWarning(client, deletion))
     if (warning) warn(warning)
-    // The caller can undo any other deletion.
-    if (ofOwnLogin && !options.yes && !options.json) await confirm()
+    if (ofOwnLogin || names.some(hasWildcard)) {
+      const passwords = found.map(({ user, scram }) => `${user} (${scram.name})`)
+      await confirm(options, questionAbout('Delete', 'password', passwords))
+    }
     for (const credential of found) await deleteCredential(client, credential)
     showDone(options, 'deleted', found)
   })

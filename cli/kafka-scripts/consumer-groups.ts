@@ -14,6 +14,7 @@ import { offsetsAfter } from '../../runtime/client/offset-reset.ts'
 import { isRetriableError } from '../../runtime/client/pool.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { UserError } from '../../util/user-error.ts'
+import { confirm, questionAbout } from '../admin/confirm.ts'
 import { connected, connectionFlags } from './connect.ts'
 import { columns } from './java.ts'
 import { csvLine } from './offsets-csv.ts'
@@ -220,7 +221,11 @@ function remove(call: Groups): Work {
   return async (client) => {
     const deleted: string[] = []
     const failed: string[] = []
-    for (const group of await names(client)) {
+    const groups = await names(client)
+    if (call.isInteractive && call.has('all-groups') && groups.length > 0) {
+      await confirm({}, questionAbout('Delete', 'group', groups))
+    }
+    for (const group of groups) {
       const why = await rejectionOf(deleteGroup(client, group))
       if (why === undefined) deleted.push(`'${group}'`)
       else failed.push(`* Group '${group}' could not be deleted due to: ${why.code}`)

@@ -23,13 +23,18 @@ export function matcherOf(pattern: string): (name: string) => boolean {
 }
 
 /** In `--topic`, a comma also separates choices, and blanks and outer quotes do not count. */
-export const topicMatcherOf = (list: string | undefined): ((name: string) => boolean) =>
-  matcherOf(
-    (list ?? '.*')
-      .replaceAll(',', '|')
-      .replace(/\s/g, '')
-      .replace(/^["']+|["']+$/g, ''),
-  )
+const topicRegexOf = (list: string): string =>
+  list
+    .replaceAll(',', '|')
+    .replace(/\s/g, '')
+    .replace(/^["']+|["']+$/g, '')
+
+export const topicMatcherOf = (list = '.*'): ((name: string) => boolean) =>
+  matcherOf(topicRegexOf(list))
+
+/** The choices of `--topic`, read as plain names. */
+export const topicsSpeltIn = (list: string): string[] =>
+  topicRegexOf(list).replaceAll('\\.', '.').split('|')
 
 export type JavaCell = string | number | null | undefined
 

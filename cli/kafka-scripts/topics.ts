@@ -1,4 +1,5 @@
 /** `kafka-topics`. The formats are those of Kafka's TopicCommand. */
+import { internalContentOf } from '../../actors/metadata/topic-names.ts'
 import type { Client, ClusterMetadata } from '../../runtime/client/client.ts'
 import { describeConfigs } from '../../runtime/client/configs.ts'
 import { withEligible } from '../../runtime/client/eligible.ts'
@@ -8,10 +9,11 @@ import { ListPartitionReassignments } from '../../transport/messages/46-list-par
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { errorMessage } from '../../util/error-message.ts'
 import { UserError } from '../../util/user-error.ts'
+import { confirmTopics } from '../admin/confirm.ts'
 import { pairOf } from '../arguments/pairs.ts'
 import { integerArgument } from './arguments.ts'
 import { connected, connectionFlags, zooKeeperFlag } from './connect.ts'
-import { topicMatcherOf } from './java.ts'
+import { topicMatcherOf, topicsSpeltIn } from './java.ts'
 import type { Flag, Script, ScriptCall } from './script.ts'
 
 const describing = ['--describe']
@@ -41,14 +43,18 @@ type Topics = ScriptCall<Name>
 type Topic = ClusterMetadata['topics'][number] & { name: string }
 type Work = (client: Client) => Promise<void>
 
-/** @param mustExist - unless `--if-exists` is given */
-async function chosen(client: Client, call: Topics, mustExist = true): Promise<Topic[]> {
+/** @param how.mustExist - unless `--if-exists` is given */
+async function chosen(
+  client: Client,
+  call: Topics,
+  { mustExist = true, isSpared = (_name: string): boolean => false } = {},
+): Promise<Topic[]> {
   const pattern = call.text('topic')
   const id = call.text('topic-id')?.replace(ZERO_UUID, '')
   const matches = topicMatcherOf(pattern)
   const found = (await client.retrying(() => client.metadata())).topics
     .map((topic) => ({ ...topic, name: topic.name ?? '' }))
-    .filter(({ name, topicId }) => (id ? topicId === id : matches(name)))
+    .filter(({ name, topicId }) => (id ? topicId === id : matches(name) && !isSpared(name)))
     .filter(({ isInternal }) => !(isInternal && call.has('exclude-internal')))
   if (found.length === 0 && (id || pattern !== undefined) && mustExist && !call.has('if-exists')) {
     throw new UserError(
@@ -56,6 +62,18 @@ async function chosen(client: Client, call: Topics, mustExist = true): Promise<T
     )
   }
   return found.sort((a, b) => (a.name < b.name ? -1 : 1))
+}
+
+/** Unlike in Kafka, a regular expression matches no internal topic here, and a terminal is asked. */
+async function confirmed(client: Client, call: Topics, verb: string): Promise<Topic[]> {
+  const spelt = topicsSpeltIn(call.needed('topic'))
+  const isSpared = (name: string) => internalContentOf(name) !== undefined && !spelt.includes(name)
+  const found = await chosen(client, call, { isSpared })
+  const topics = found.map(({ name }) => name)
+  const isByPattern = topics.some((name) => !spelt.includes(name))
+  const advice = 'to do it anyway, use samsa topics with --yes'
+  await confirmTopics({ isUnattended: !call.isInteractive }, { verb, topics, isByPattern, advice })
+  return found
 }
 
 function assignmentOf(call: Topics): number[][] | undefined {
@@ -89,7 +107,7 @@ function alter(call: Topics): Work {
   const count = integerArgument(call.needed('partitions'), '--partitions', 1)
   const assignment = assignmentOf(call)
   return async (client) => {
-    for (const { name, partitions } of await chosen(client, call)) {
+    for (const { name, partitions } of await confirmed(client, call, 'Add partitions to')) {
       await setPartitionCount(client, name, count, assignment?.slice(partitions.length))
     }
   }
@@ -98,7 +116,7 @@ function alter(call: Topics): Work {
 function remove(call: Topics): Work {
   call.needed('topic')
   return async (client) => {
-    const names = (await chosen(client, call)).map(({ name }) => name)
+    const names = (await confirmed(client, call, 'Delete')).map(({ name }) => name)
     if (names.length === 0) return
     for (const { failure } of await deleteTopics(client, names)) if (failure) throw failure
   }
@@ -107,7 +125,7 @@ function remove(call: Topics): Work {
 const list =
   (call: Topics): Work =>
   async (client) => {
-    const names = (await chosen(client, call, false)).map(({ name }) => name)
+    const names = (await chosen(client, call, { mustExist: false })).map(({ name }) => name)
     // Without topics, Kafka prints an empty line.
     for (const name of names.length === 0 ? [''] : names) call.print(name)
   }

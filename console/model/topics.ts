@@ -63,7 +63,7 @@ export type TopicCalls = RecordCalls & {
   createTopic: { input: NewTopicInput; answer: Nothing }
   addPartitions: { input: OfTopic & { total: number }; answer: Nothing }
   emptyTopic: { input: OfTopic; answer: Nothing }
-  deleteTopic: { input: OfTopic; answer: Nothing }
+  deleteTopic: { input: OfTopic & { evenIfInternal?: boolean | undefined }; answer: Nothing }
 }
 
 export const whyCompactedStays = (topic: string): string =>

@@ -108,6 +108,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/cluster/cli/admin-commands.test.ts': { seconds: 15 },
   'tests/cluster/cli/admin.test.ts': { run: 'ci', node24: 'no' },
   'tests/cluster/cli/completion.test.ts': { seconds: 5, node24: 'no' },
+  'tests/cluster/cli/confirmations.test.ts': { seconds: 10, node24: 'no' },
   'tests/cluster/cli/container/hashed-id.test.ts': { needs: 'waits', seconds: 15, node24: 'no' },
   'tests/cluster/cli/container/zookeeper-brokers.test.ts': {
     needs: 'waits',
@@ -126,6 +127,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/cluster/cli/mistakes.test.ts': { seconds: 15 },
   'tests/cluster/cli/nodes.test.ts': { needs: 'waits', seconds: 10, node24: 'no' },
   'tests/cluster/cli/open-files.test.ts': { needs: 'waits', seconds: 10 },
+  'tests/cluster/cli/pipes.test.ts': { seconds: 25 },
   'tests/cluster/cli/raft-perf.test.ts': { seconds: 5 },
   'tests/cluster/cli/recover-quorum.test.ts': { needs: 'waits', seconds: 25, node24: 'no' },
   'tests/cluster/cli/run.test.ts': { seconds: 10 },

@@ -43,10 +43,7 @@ async function emptyAt(
 
 /** @throws KafkaError, whose message says whether some partitions were emptied */
 export async function emptyTopic(client: Client, topic: string): Promise<void> {
-  const { isInternal, partitions } = await topicNamed(client, topic)
-  if (isInternal) {
-    reject('INVALID_TOPIC_EXCEPTION', `${topic} is an internal topic, so Kafka does not empty it`)
-  }
+  const { partitions } = await topicNamed(client, topic)
   const left = new Set(partitions.map(({ partitionIndex }) => partitionIndex))
   // The response waits for the followers, which would hold up the other calls of the user.
   const own = client.fork()

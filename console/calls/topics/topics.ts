@@ -1,7 +1,9 @@
 /** The calls of the page Topics. They use the user's client, so the brokers authorize them. */
 import * as v from 'valibot'
+import { internalContentOf } from '../../../actors/metadata/topic-names.ts'
 import { alterConfigs, describeConfigs } from '../../../runtime/client/configs.ts'
 import { createTopic, deleteTopics, setPartitionCount } from '../../../runtime/client/topics.ts'
+import { reject } from '../../../transport/protocol/errors.ts'
 import { list, name, options, text, whole } from '../../../util/shape.ts'
 import type { CallTable } from '../../context/call.ts'
 import { emptyTopic } from './emptying.ts'
@@ -14,6 +16,12 @@ const INT16_MAX = 2 ** 15 - 1
 const nothing = () => options({})
 const ofTopic = () => options({ topic: name('topic') })
 const done = () => ({})
+
+function spareInternal(topic: string, advice: string): void {
+  const content = internalContentOf(topic)
+  if (content)
+    reject('INVALID_TOPIC_EXCEPTION', `${topic} is an internal topic with ${content}, so ${advice}`)
+}
 
 export const topicCalls: CallTable = {
   ...recordCalls,
@@ -58,17 +66,24 @@ export const topicCalls: CallTable = {
   addPartitions: {
     needs: [],
     input: () => options({ topic: name('topic'), total: whole(1) }),
-    run: ({ client }, { topic, total }) => setPartitionCount(client, topic, total).then(done),
+    async run({ client }, { topic, total }) {
+      spareInternal(topic, 'its partitions must stay as they are')
+      return setPartitionCount(client, topic, total).then(done)
+    },
   },
   emptyTopic: {
     needs: [],
     input: ofTopic,
-    run: ({ client }, { topic }) => emptyTopic(client, topic).then(done),
+    async run({ client }, { topic }) {
+      spareInternal(topic, 'the console does not empty it')
+      return emptyTopic(client, topic).then(done)
+    },
   },
   deleteTopic: {
     needs: [],
-    input: ofTopic,
-    async run({ client }, { topic }) {
+    input: () => options({ topic: name('topic'), evenIfInternal: v.optional(v.boolean()) }),
+    async run({ client }, { topic, evenIfInternal }) {
+      if (!evenIfInternal) spareInternal(topic, 'deleting it needs a confirmation')
       const [deleted] = await deleteTopics(client, [topic])
       if (deleted?.failure !== undefined) throw deleted.failure
       return done()

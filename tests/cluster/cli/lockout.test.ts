@@ -3,11 +3,10 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../../packages/npm/index.ts'
 import { eventually } from '../../support/hang.ts'
-import { samsaArgs } from '../../support/launch/samsa.ts'
-import { start } from '../../support/processes.ts'
 import { succeeded } from './support/admin-commands.ts'
 import { inProcess } from './support/in-process.ts'
 import { saved } from './support/saved-files.ts'
+import { typing } from './support/terminal.ts'
 
 /** `admin` is the super user, and `client` has these rights on the cluster. */
 async function site(...rights: ('All' | 'Alter')[]) {
@@ -61,22 +60,15 @@ test('a script deletes its own passwords, and is warned only of the one in use',
 
 test('a terminal asks, unless --yes is given', async () => {
   await using at = await site('All')
-  const terminal = saved(
-    'terminal.cjs',
-    'for (const name of ["stdin", "stdout", "stderr"]) process[name].isTTY = true',
-  )
-  async function typing(input: string, user: string, ...more: string[]): Promise<string> {
-    const words = ['users', 'delete', user, ...more, ...at.as(user).split(' ')]
-    const command = start(process.execPath, ['-r', terminal, ...samsaArgs, ...words], { input })
-    return [await command.exited, ...command.errors, ...command.lines].join(' ')
-  }
+  const deleting = (input: string, user: string, more = '') =>
+    typing(input, `users delete ${user}${more} ${at.as(user)}`)
   for (const input of ['\n', ''])
     assert.match(
-      await typing(input, 'admin'),
-      /^1 .*only super user.*anyway\?.*nothing was deleted/,
+      await deleting(input, 'admin'),
+      /^1 .*only super user.*Delete \d passwords?\?.*nothing was changed/,
     )
-  assert.match(await typing('y\n', 'admin'), /^0 .*deleted the SCRAM-SHA-512 password of admin/)
-  assert.match(await typing('', 'client', '--yes'), /^0 warning.*deleted the/)
+  assert.match(await deleting('y\n', 'admin'), /^0 .*deleted the SCRAM-SHA-512 password of admin/)
+  assert.match(await deleting('', 'client', ' --yes'), /^0 warning.*deleted the/)
 })
 
 test.run()

@@ -175,7 +175,9 @@ test('a pattern does not delete the offsets of groups', async () => {
 test('a pattern does not delete the schemas', async () => {
   for (const topic of ['_schemas', 'last']) await succeeded(samsa(['topics', 'create', topic]))
   assert.not.match((await succeeded(samsa(['topics', 'delete', '*']))).join(), '_schemas')
-  assert.equal(await succeeded(samsa(['topics', 'delete', '_s*'])), ['deleted _schemas'])
+  assert.equal(await succeeded(samsa(['topics', 'delete', '_schemas', '--yes'])), [
+    'deleted _schemas',
+  ])
 })
 
 test.run()

@@ -51,11 +51,18 @@ test.after(async () => {
 
 test('a schema is checked, registered, listed and compared, in the registry of the brokers', async () => {
   const first = saved('order.avsc', order(total))
-  assert.match(String(await printed(`schemas check orders-value ${first}`)), /no versions yet/)
+  await rejected(`schemas check orders-value ${first}`, /does not exist.*--new/)
+  assert.match(
+    String(await printed(`schemas check orders-value ${first} --new`)),
+    /no versions yet/,
+  )
   const register = `schemas register orders-value ${first}`
   assert.equal(await printed(register), ['registered version 1 of orders-value: AVRO, id 2'])
   assert.match(String(await printed(register)), /already, as version 1/)
   const breaking = saved('breaking.json', order(total, note))
+  await rejected(`schemas check order-value ${breaking}`, /did you mean orders-value/)
+  await rejected(`schemas check orders ${breaking} --json`, /does not exist/)
+  assert.is((await samsa(`schemas check orders-value ${breaking} --new`)).code, 1)
   const checked = await samsa(`schemas check orders-value ${breaking}`)
   assert.is(checked.code, 1)
   assert.match(String(checked.lines), /is not compatible with orders-value, {2}[^{]*note/)

@@ -282,6 +282,12 @@ test('the list has the lag of the slowest group, and commits are found decoded',
     'OffsetCommit fast read 0',
   ])
   await rejects(call('emptyTopic', { topic: '__consumer_offsets' }), /is an internal topic/)
+  const topic = '_schemas'
+  await call('createTopic', { topic, configs: [] })
+  await rejects(call('emptyTopic', { topic }), /is an internal topic/)
+  await rejects(call('addPartitions', { topic, total: 9 }), /is an internal topic/)
+  await rejects(call('deleteTopic', { topic }), /needs a confirmation/)
+  await call('deleteTopic', { topic, evenIfInternal: true })
 })
 
 test('the records of share groups are decoded, and damaged ones stay as they are', () => {

@@ -1,3 +1,4 @@
+import { internalContentOf } from '../../../../actors/metadata/topic-names.ts'
 import { whyCompactedStays } from '../../../model/topics.ts'
 import { href } from '../../browser/route.ts'
 import { Form, type FormFields } from '../../components/forms.tsx'
@@ -104,9 +105,10 @@ const NameField = () => (
 )
 
 export function DeleteTopic({ topic, partitions, onClose }: Props) {
+  const content = internalContentOf(topic)
   const remove = useAction(async (field: FormFields) => {
     if (field('topic').trim() !== topic) throw new Error(`Type ${topic} to delete this topic.`)
-    await call('deleteTopic', { topic })
+    await call('deleteTopic', { topic, evenIfInternal: field('internal') !== '' })
     location.hash = href(['topics'])
   })
   return (
@@ -117,6 +119,12 @@ export function DeleteTopic({ topic, partitions, onClose }: Props) {
           It cannot be undone.
         </p>
         <NameField />
+        {content && (
+          <label class="topics-check">
+            <input name="internal" type="checkbox" required />
+            This is an internal topic. I accept the loss of {content}.
+          </label>
+        )}
       </Form>
     </Dialog>
   )
