@@ -5,7 +5,6 @@ import {
   isCollection,
   isMap,
   isNode,
-  isPair,
   isScalar,
   isSeq,
   LineCounter,
@@ -15,6 +14,7 @@ import {
 } from 'yaml'
 import { decodeText } from '../../runtime/config/file-text.ts'
 import { UserError } from '../../util/user-error.ts'
+import { firstMisreading, namesAbove } from './misreadings.ts'
 import { type IsContent, numberOf, withNumbersPlaced } from './numbers.ts'
 
 export type DocumentPath = readonly (string | number)[]
@@ -29,15 +29,19 @@ type Places = {
    */
   isText: IsText
   isContent: IsContent
+  /** Whether the entries under these names are records or passwords. */
+  isData(names: readonly string[]): boolean
+  /** Whether null at this path is a tombstone. The path is like that of `isText`. */
+  isValue(path: DocumentPath): boolean
 }
-
-export type Warn = (text: string) => void
 
 export type Document = {
   value: unknown
   /** @returns an error that names the file, and the line of this value or of the nearest one above it */
   mistake(path: DocumentPath, why: string): UserError
 }
+
+export const VALUE_MISSING = 'value is missing; for a tombstone, write null as the value'
 
 /** The parser needs about a second and 100 MB for each MiB. */
 const BYTES_MAX = 8 * 1024 * 1024
@@ -69,9 +73,9 @@ function slipIn(line: string): string | undefined {
     : undefined
 }
 
-/** YAML takes 007 for a number, too. */
+/** YAML takes 007 and a telephone number with its + for numbers, too. */
 const losesDigits = (source: string, value: number): boolean =>
-  /^[+-]?0\d/.test(source) || (/^0[xo]/.test(source) && !Number.isSafeInteger(value))
+  /^[+-]?0\d|^\+\d{7,}$/.test(source) || (/^0[xo]/.test(source) && !Number.isSafeInteger(value))
 
 const causes: Partial<Record<YAMLError['code'], string>> = {
   TAB_AS_INDENT: 'YAML allows no tabs for indentation; use spaces',
@@ -86,7 +90,8 @@ function causeOf({ code, message }: YAMLError, isJson: boolean): string {
 }
 
 /** @throws UserError with the line and the cause */
-export function readDocument(file: string, { isText, isContent }: Places, warn: Warn): Document {
+export function readDocument(file: string, places: Places): Document {
+  const { isText, isContent, isData, isValue } = places
   if (sizeOfFile(file) > BYTES_MAX) {
     throw new UserError(`${file} is larger than 8 MiB; put its records into a .jsonl file`)
   }
@@ -107,21 +112,27 @@ export function readDocument(file: string, { isText, isContent }: Places, warn: 
     const line = text.split('\n')[lineCounter.linePos(error.pos[0]).line - 1] ?? ''
     throw at(error.pos[0], slipIn(line) ?? causeOf(error, isJson))
   }
+  const misread = isJson ? undefined : firstMisreading(parsed, text, isData)
+  if (misread !== undefined) throw at(misread.offset, misread.why)
   visit(parsed, {
     Scalar(index, scalar, above) {
       const { value, source = '', range } = scalar
-      if (typeof value !== 'number') return
-      const names = above.flatMap((node) => (isPair(node) ? String(node.key) : []))
+      if (typeof value === 'string') return
       const lists = above.slice(above.findLastIndex((node) => !isSeq(node)) + 1)
-      const path = [...names, ...lists.map(() => Number(index))]
-      const here = (why: string) => at(range?.[0] ?? 0, `${source} ${why}`)
+      const path = [...namesAbove(above), ...lists.map(() => Number(index))]
+      const here = (why: string) => at(range?.[0] ?? 0, why)
+      if (source === '' && isValue(path)) throw here(VALUE_MISSING)
+      // `key: TRUE` means these four letters.
+      if (/^[TF]/.test(source) && isData(namesAbove(above)) && isText(path, false))
+        scalar.value = source
+      if (typeof value !== 'number') return
       if (isText(path, source === String(value))) {
         scalar.value = source
         return
       }
-      if (losesDigits(source, value)) throw here(`would be read as ${value}; put it in quotes`)
-      if (/^\+\d{7,}$/.test(source))
-        warn(here('loses its +; put a telephone number in quotes').message)
+      if (losesDigits(source, value))
+        throw here(`${source} would be read as ${value}; put it in quotes`)
+      if (/\.(inf|nan)$/i.test(source)) throw here(`JSON has no number ${source}; put it in quotes`)
       scalar.value = numberOf(source, value)
     },
   })

@@ -3,7 +3,7 @@
 import { withJsonOnOneLine } from '../../runtime/client/input/indented-json.ts'
 import { recordFromLine } from '../../runtime/client/input/record-lines.ts'
 import { type RecordToSend, recordList } from '../../runtime/client/input/record-options.ts'
-import { firstMistake } from '../../util/shape.ts'
+import { firstMistake, isObject } from '../../util/shape.ts'
 import { UserError } from '../../util/user-error.ts'
 import {
   type DocumentPath,
@@ -11,7 +11,7 @@ import {
   readDocument,
   setupFileText,
   sizeOfFile,
-  type Warn,
+  VALUE_MISSING,
 } from './document.ts'
 import type { IsContent } from './numbers.ts'
 
@@ -21,7 +21,7 @@ const BYTES_MAX = 256 * 1024 * 1024
 type Field = 'records' | 'values'
 
 /** For which field of which topic a file is read. */
-type Use = { field: Field; topic: string; warn: Warn }
+type Use = { field: Field; topic: string }
 
 /** Kafka stores a key, a value or a header as bytes, so `key: 007` means these three digits. */
 export const isRecordText = (path: DocumentPath): boolean =>
@@ -42,18 +42,35 @@ export const isContentOf =
     return part === 'headers' && header !== undefined && (rest.length > 0 || !Array.isArray(given))
   }
 
+/** For paths as `isText` gets them, in a list of records or values. */
+export const isValueOf =
+  (field: Field) =>
+  ([first, ...rest]: DocumentPath): boolean =>
+    rest.length === 0 && (field === 'values' ? typeof first === 'number' : first === 'value')
+
+/** Such a record would be a tombstone, which deletes its key. */
+export const lacksValue = (record: unknown): boolean =>
+  isObject(record) && record['value'] === undefined
+
 const HINT = 'if the file has only the values of records, name it as values, not as records'
 
-function recordsInList(file: string, { field, warn }: Use): readonly RecordToSend[] {
+function recordsInList(file: string, { field }: Use): readonly RecordToSend[] {
   const isText = field === 'values' ? isValueText : isRecordText
-  const { value, mistake } = readDocument(file, { isText, isContent: isContentOf(field) }, warn)
+  const { value, mistake } = readDocument(file, {
+    isText,
+    isContent: isContentOf(field),
+    isData: () => true,
+    isValue: isValueOf(field),
+  })
   if (!Array.isArray(value)) {
     throw mistake([], `write a list of ${field}, or one on each line of a .jsonl file`)
   }
   const records = field === 'values' ? value.map((each) => ({ value: each })) : value
   const found = firstMistake(recordList(), records)
-  if (found === undefined) return records
-  throw mistake(found.path, withHint(found.message))
+  if (found !== undefined) throw mistake(found.path, withHint(found.message))
+  const bare = records.findIndex(lacksValue)
+  if (bare >= 0) throw mistake([bare], withHint(VALUE_MISSING))
+  return records
 }
 
 const withHint = (why: string): string =>
@@ -61,9 +78,11 @@ const withHint = (why: string): string =>
 
 const isIndented = (text: string): boolean => /^\s*[{[][ \t]*[\r\n]/.test(text)
 
+const hasJsonName = (file: string): boolean => /\.(jsonl?|ndjson)$/i.test(file)
+
 /** Files of plain lines are also named `.jsonl`, so the name alone is not enough. */
 const hasJson = (file: string, text: string): boolean =>
-  isIndented(text) || (/\.(jsonl?|ndjson)$/i.test(file) && /^[ \t]*(\{|\[[ \t]*(\{|$))/m.test(text))
+  isIndented(text) || (hasJsonName(file) && /^[ \t]*(\{|\[[ \t]*(\{|$))/m.test(text))
 
 /** A value may contain CR, as HL7 messages do, so CR alone ends only lines of JSON. */
 async function linesIn(text: string, isJson: boolean): Promise<string[]> {
@@ -84,8 +103,8 @@ function whyNoJson(line: string): string | undefined {
   }
 }
 
-/** A line that is no JSON may be a poison record, with which somebody tests a consumer. */
-async function valueLinesIn(file: string, text: string, warn: Warn): Promise<string[]> {
+/** In a text file, a line that is no JSON may be a poison record, with which somebody tests a consumer. */
+async function valueLinesIn(file: string, text: string): Promise<string[]> {
   if (!hasJson(file, text)) return linesIn(text, false)
   const lines = await linesIn(text, true)
   const at = lines.findIndex(whyNoJson)
@@ -93,12 +112,12 @@ async function valueLinesIn(file: string, text: string, warn: Warn): Promise<str
   const problem = `${file}:${at + 1}: it is no JSON (${whyNoJson(lines[at] ?? '')})`
   // An indented object is broken JSON, and not one record for each line.
   if (/^\s*[{[][ \t]*[\r\n]+[ \t]/.test(text)) throw new UserError(`${problem}; correct it`)
-  warn(`${problem}, so each line is stored as it is; if you mean that, name the file .txt`)
-  return linesIn(text, false)
+  if (!hasJsonName(file)) return linesIn(text, false)
+  throw new UserError(`${problem}; correct it, or name the file .txt to store each line as it is`)
 }
 
-async function recordsInLines(file: string, text: string, { field, topic, warn }: Use) {
-  const lines = await (field === 'records' ? linesIn(text, true) : valueLinesIn(file, text, warn))
+async function recordsInLines(file: string, text: string, { field, topic }: Use) {
+  const lines = await (field === 'records' ? linesIn(text, true) : valueLinesIn(file, text))
   const [first = '', second] = lines.filter((line) => line !== '')
   // A list of values on one line is one value.
   if (second === undefined && /^\s*\[/.test(first) && (field === 'records' || isIndented(text))) {

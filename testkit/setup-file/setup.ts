@@ -2,15 +2,21 @@
 import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
 import * as v from 'valibot'
-import { printable } from '../../util/printable.ts'
 import { firstMistake, isObject, options, type Shape } from '../../util/shape.ts'
 import { UserError } from '../../util/user-error.ts'
 import { type ClusterOptions, clusterFields } from '../cluster/start-options.ts'
 import { withPaths } from '../registry/options.ts'
 import { aclsOf } from '../security/acl-rules.ts'
 import { belongsInConfig } from '../topics/topics.ts'
-import { type Document, type DocumentPath, readDocument, type Warn } from './document.ts'
-import { isContentOf, isRecordText, isValueText, recordsInFile } from './record-files.ts'
+import { type Document, type DocumentPath, readDocument, VALUE_MISSING } from './document.ts'
+import {
+  isContentOf,
+  isRecordText,
+  isValueOf,
+  isValueText,
+  lacksValue,
+  recordsInFile,
+} from './record-files.ts'
 import { type SetupVariables, withVariables } from './variables.ts'
 
 const contents = [
@@ -71,9 +77,19 @@ function isText([first, second, field, ...rest]: DocumentPath, isPlain: boolean)
 function isContent([first, , field, ...rest]: DocumentPath, given: unknown): boolean {
   // An anchor may hold a record's value. Each alias is treated according to its own path.
   if (String(first).startsWith('x-')) return true
-  const hasRecords = first === 'topics' && (field === 'records' || field === 'values')
-  return hasRecords && isContentOf(field)(rest, given)
+  return first === 'topics' && isList(field) && isContentOf(field)(rest, given)
 }
+
+const isList = (field: unknown) => field === 'records' || field === 'values'
+
+const isData = ([first, , field]: readonly string[]): boolean =>
+  first === 'users' || String(first).startsWith('x-') || (first === 'topics' && isList(field))
+
+const isValue = ([first, , field, ...rest]: DocumentPath): boolean =>
+  first === 'topics' && isList(field) && isValueOf(field)(rest)
+
+const readSetupDocument = (file: string): Document =>
+  readDocument(file, { isText, isContent, isData, isValue })
 
 const isBareValue = (record: unknown): boolean =>
   !isObject(record) || !Object.keys(record).some((name) => /^(key|value|headers)/.test(name))
@@ -87,11 +103,7 @@ const asNumber = (given: unknown): unknown =>
   typeof given === 'string' && /^-?\d+$/.test(given) ? Number(given) : given
 
 /** Turns the forms that only a file has into those of `startCluster`. */
-async function topicOf(
-  name: string,
-  given: unknown,
-  { file, mistake, warn }: Source,
-): Promise<unknown> {
+async function topicOf(name: string, given: unknown, { file, mistake }: Source): Promise<unknown> {
   // This is `orders:` without a value.
   if (given === null) return {}
   if (typeof asNumber(given) === 'number') return { partitions: asNumber(given) }
@@ -109,7 +121,7 @@ async function topicOf(
   if (typeof source === 'string') {
     const path = beside(file, source)
     if (!existsSync(path)) throw rejection(`there is no file ${path}; name one, or write a list`)
-    return { ...topic, records: await recordsInFile(path, { field, topic: name, warn }) }
+    return { ...topic, records: await recordsInFile(path, { field, topic: name }) }
   }
   if (isObject(source) || (values !== undefined && !Array.isArray(values))) {
     throw rejection('write a list, or the name of a file')
@@ -133,34 +145,26 @@ function withFiles(given: unknown): unknown {
     : given
 }
 
-type Source = Pick<Document, 'mistake'> & { file: string; warn: Warn }
-
-const printWarning: Warn = (text) => console.error(`warning: ${printable(text)}`)
+type Source = Pick<Document, 'mistake'> & { file: string }
 
 /** Leaves out the section `check`. */
 export const readSetup = async (
   file: string,
   environment: SetupVariables = process.env,
-  warn = printWarning,
-): Promise<Setup> =>
-  setupIn(readDocument(file, { isText, isContent }, warn), file, environment, warn)
+): Promise<Setup> => setupIn(readSetupDocument(file), file, environment)
 
 /** Also reads the section `check`. Variables are filled only into its `env`, because the shell fills those of commands. */
 export async function readSetupOfCheck<Section>(
   file: string,
   shape: Shape<Section>,
 ): Promise<{ setup?: Setup; check?: Section }> {
-  const document = readDocument(file, { isText, isContent }, printWarning)
+  const document = readSetupDocument(file)
   const { value, mistake } = document
-  const setup = await setupIn(document, file, process.env, printWarning)
+  const setup = await setupIn(document, file, process.env)
   const check = (isObject(value) ? value['check'] : undefined) ?? {}
   if (isObject(check)) {
     const inEnv: Document['mistake'] = (path, why) => mistake(['check', 'env', ...path], why)
-    check['env'] = withVariables(
-      { value: check['env'] ?? {}, mistake: inEnv },
-      process.env,
-      printWarning,
-    )
+    check['env'] = withVariables({ value: check['env'] ?? {}, mistake: inEnv }, process.env)
   }
   const found = firstMistake(options({ check: shape }), { check })
   if (found !== undefined) throw mistake(found.path, found.message)
@@ -171,10 +175,9 @@ async function setupIn(
   { value, mistake }: Document,
   file: string,
   environment: SetupVariables,
-  warn: Warn,
 ): Promise<Setup> {
   const rest = isObject(value) ? { ...value, check: null } : value
-  const setup = withVariables({ value: rest, mistake }, environment, warn) ?? {}
+  const setup = withVariables({ value: rest, mistake }, environment) ?? {}
   if (isObject(setup)) {
     for (const [key, each] of Object.entries(setup)) {
       // Removing the last rule must not turn authorization off.
@@ -190,7 +193,7 @@ async function setupIn(
     if (isObject(topics)) {
       const read: [string, unknown][] = []
       for (const [name, topic] of Object.entries(topics)) {
-        read.push([name, await topicOf(name, topic, { file, mistake, warn })])
+        read.push([name, await topicOf(name, topic, { file, mistake })])
       }
       setup['topics'] = Object.fromEntries(read)
     }
@@ -198,6 +201,10 @@ async function setupIn(
   const found = firstMistake(setupShape(), setup)
   if (found !== undefined) throw mistake(found.path, found.message)
   const checked: Setup = setup
+  for (const [name, { records = [] }] of Object.entries(checked.topics ?? {})) {
+    const bare = records.findIndex(lacksValue)
+    if (bare >= 0) throw mistake(['topics', name, 'records', bare], VALUE_MISSING)
+  }
   for (const [index, rule] of (checked.acls ?? []).entries()) {
     try {
       aclsOf([rule])

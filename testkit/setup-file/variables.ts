@@ -4,10 +4,9 @@
  */
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the messages show the notation
 import { isObject } from '../../util/shape.ts'
-import type { Document, DocumentPath, Warn } from './document.ts'
+import type { Document, DocumentPath } from './document.ts'
 
 export type SetupVariables = Readonly<Record<string, string | undefined>>
-type Report = { reject(why: string): never; warn: Warn }
 
 /** `$$` alone stays as it is, unlike in Compose files, because passwords contain it. */
 const notation = /\$\$\{|\$\{(?:([a-z_]\w*)(?:(:?)([-?])((?:(?!\$\{)[^}])*))?\})?/gi
@@ -27,7 +26,7 @@ function filled(
   text: string,
   path: DocumentPath,
   environment: SetupVariables,
-  { reject, warn }: Report,
+  reject: (why: string) => never,
 ): string {
   const [first] = path
   const variable = (name: string) =>
@@ -35,13 +34,12 @@ function filled(
   const [, bare] = /^\$([A-Z][A-Z\d_]*)$/.exec(text) ?? []
   if (bare !== undefined && isCount(path)) reject(BRACES)
   if (bare && first === 'users' && (bare.includes('_') || variable(bare) !== undefined)) {
-    warn(`the password is taken as it is written, with its $; ${BRACES}`)
+    reject(`${BRACES}; if this is the password itself, give it through a variable`)
   }
   // Kafka's `${provider:path:key}` is left to `config.providers`.
   const isMalformed = ([found, name]: RegExpMatchArray) => found !== '$${' && name === undefined
   if (first !== 'config' && [...text.matchAll(notation)].some(isMalformed)) {
-    warn('this text is taken as it is written; a variable is ${NAME} or ${NAME:-default}')
-    return text
+    reject(`a variable is \${NAME} or \${NAME:-default}; ${LITERALLY}`)
   }
   return text.replace(notation, (found, name?: string, colon = '', sign = '', rest = '') => {
     if (name === undefined) return found === '$${' ? '${' : found
@@ -56,21 +54,14 @@ function filled(
 }
 
 /** @throws UserError with the line, and never with the value of a variable */
-export function withVariables(
-  { value, mistake }: Document,
-  environment: SetupVariables,
-  warn: Warn,
-): unknown {
-  const reportOf = (path: DocumentPath): Report => ({
-    reject(why) {
-      throw mistake(path, why)
-    },
-    warn: (why) => warn(mistake(path, why).message),
-  })
+export function withVariables({ value, mistake }: Document, environment: SetupVariables): unknown {
+  const rejectAt = (path: DocumentPath) => (why: string) => {
+    throw mistake(path, why)
+  }
   function copy(given: unknown, path: DocumentPath, above: readonly unknown[]): unknown {
     // An alias can make a value contain itself.
     if (isData(path) || above.includes(given)) return given
-    if (typeof given === 'string') return filled(given, path, environment, reportOf(path))
+    if (typeof given === 'string') return filled(given, path, environment, rejectAt(path))
     const inner = [...above, given]
     if (Array.isArray(given)) return given.map((each, at) => copy(each, [...path, at], inner))
     if (!isObject(given)) return given
@@ -79,7 +70,7 @@ export function withVariables(
       // As in Compose files, names with `x-` hold the anchors that other entries repeat.
       if (path.length === 0 && key.startsWith('x-')) continue
       const place = [...path, key]
-      const name = filled(key, place, environment, reportOf(place))
+      const name = filled(key, place, environment, rejectAt(place))
       if (entries.has(name)) throw mistake(place, 'this name is given twice; remove one of them')
       entries.set(name, copy(each, place, inner))
     }

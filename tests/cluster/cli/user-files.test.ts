@@ -8,15 +8,7 @@ import { refusal, saved } from './support/saved-files.ts'
 
 const test = suite('setup files as people write them')
 
-/** Those of the last file that was read. */
-let warnings = ''
-
-function setupOf(yaml: string, environment = {}) {
-  warnings = ''
-  return readSetup(saved('a.yaml', yaml), environment, (text) => {
-    warnings += `${text}\n`
-  })
-}
+const setupOf = (yaml: string, environment = {}) => readSetup(saved('a.yaml', yaml), environment)
 
 async function recordsOf(field: string, name: string, content: string | Buffer) {
   saved(name, content)
@@ -60,7 +52,7 @@ test('a value on one line stays as it is written', async () => {
   assert.equal(await valuesOf('v.txt', '{"a":1\n \nx\ry\n}\n'), ['{"a":1', ' ', 'x\ry', '}'])
 })
 
-test('a poison record among JSON values is stored as it is, with one warning', async () => {
+test('a poison record among JSON values is rejected with its line, and stored from a .txt file', async () => {
   const cases: [string[], number][] = [
     [['{"a":1}', 'not json', ' ', 'nor this'], 2],
     [['{"a":1}', '{"a":2', '{"a":3}'], 2],
@@ -69,8 +61,10 @@ test('a poison record among JSON values is stored as it is, with one warning', a
     [['// exported', '{"a":1}'], 1],
   ]
   for (const [lines, line] of cases) {
-    assert.equal(await valuesOf('v.jsonl', `${lines.join('\n')}\n`), lines)
-    assert.match(warnings, new RegExp(`^.*v.jsonl:${line}: it is no JSON .*name the file .txt\n$`))
+    const text = `${lines.join('\n')}\n`
+    const why = new RegExp(`^v.jsonl:${line}: it is no JSON .*name the file .txt`)
+    assert.match(await refusal(valuesOf('v.jsonl', text)), why)
+    assert.equal(await valuesOf('v.txt', text), lines)
   }
 })
 
@@ -126,9 +120,14 @@ test('numbers among the values keep their digits, and partitions may be in quote
   const records = ['007', '1.50', 2, new WrittenJson('[1.50]')].map((value) => ({ value }))
   assert.equal(topics, { a: { partitions: 6, records } })
   assert.equal(await valuesOf('v.yaml', '- +4915112345678\n'), ['+4915112345678'])
-  assert.equal(await valuesOf('v.yaml', '- a: +4915112345678'), [{ a: 4915112345678 }])
-  assert.match(warnings, /v.yaml:1: .*loses its \+/)
-  for (const number of ['007', '0x20000000000001', '0o400000000000000001']) {
+  for (const number of [
+    '007',
+    '+4915112345678',
+    '.nan',
+    '-.inf',
+    '0x20000000000001',
+    '0o400000000000000001',
+  ]) {
     assert.match(
       await refusal(valuesOf('v.yaml', `- a: ${number}`)),
       /^v.yaml:1: .*put it in quotes/,
@@ -184,6 +183,53 @@ test('a subject encodes a typed number as a number, also after a reset', async (
   assert.is(b?.value?.toString('utf8', 5), '{"price":19.90}')
 })
 
+const withRecord = (record: string) =>
+  `topics:\n  orders:\n    records:\n      - { value: first }\n      - ${record}\n`
+
+test('YAML that would store other data than it shows is rejected with its line', async () => {
+  const cases: [string, RegExp][] = [
+    ['{ key: a, value: { price: 19,90 } }', /a comma ends a field/],
+    ['{ key: a, value: { name: Lovelace, Ada } }', /a comma ends a field/],
+    ['{ key: a, value: {price:19} }', /a colon needs a blank/],
+    ['{ value: [19,90, 5,50] }', /two values/],
+    ['{ key: a }', /value is missing/],
+    ['{ key: a, value: }', /value is missing/],
+    ['value:', /value is missing/],
+    ['value: order #5', /begins a comment/],
+    ['value: #ff0000', /begins a comment/],
+    ['value: a\n          - b', /indented further/],
+  ]
+  for (const [record, why] of cases) {
+    const inSetup = await refusal(setupOf(withRecord(record)))
+    assert.match(inSetup, /^a.yaml:5: /, record)
+    assert.match(inSetup, why)
+    const inList = await refusal(recordsOf('records', 'r.yaml', `- value: first\n- ${record}\n`))
+    assert.match(inList, /^r.yaml:2: /, record)
+    assert.match(inList, why)
+  }
+  assert.match(await refusal(valuesOf('v.yaml', '- a\n-\n- b')), /^v.yaml:2: value is missing/)
+  const json = '[\n{"key":"a"}]'
+  assert.match(await refusal(recordsOf('records', 'r.json', json)), /^r.json:2: value is missing/)
+  for (const users of ['{ ada: one,hidden }', '\n  ada: one #hidden']) {
+    assert.not.match(await refusal(setupOf(`users: ${users}`)), 'hidden')
+  }
+})
+
+test('similar YAML that is meant as it is read stays valid', async () => {
+  const cases: [string, unknown][] = [
+    ['{ key: a, value: null }', { key: 'a', value: null }],
+    ["{ value: { price: '19,90', note: } }", { value: { price: '19,90', note: null } }],
+    ['{ value: [1,2,3] }', { value: [1, 2, 3] }],
+    ['value: C#, 19,90 # a comment', { value: 'C#, 19,90' }],
+    ['value: a\n      #a comment', { value: 'a' }],
+    ['{ key: TRUE, value: { a: True } }', { key: 'TRUE', value: { a: true } }],
+  ]
+  for (const [record, read] of cases) {
+    assert.equal((await setupOf(withRecord(record))).topics?.['orders']?.records?.[1], read)
+  }
+  assert.equal(await setupOf('topics: { a, b }'), { topics: { a: {}, b: {} } })
+})
+
 test('what comes along when a text is pasted is named', async () => {
   assert.match(await refusal(setupOf('```yaml\ntopics:\n```\n')), /^a.yaml:1: .*Markdown/)
   const pasted = 'topics:\n  a:\n    partitions:\u00a06\n    values: []\n'
@@ -216,12 +262,12 @@ test('variables of the environment are filled in, as in Compose files', async ()
   })
 })
 
-test('a password that only resembles a variable stays as it is, with a warning that hides it', async () => {
+test('a password that only resembles a variable is rejected, and not shown', async () => {
   const texts = ['%ECRET_1', '%ECRET', 'a%{ECRET', '%{env:ECRET}', '%{{ ECRET }}', '%{A:-%{ECRET}}']
   for (const a of texts.map(dollars)) {
-    assert.equal(await setupOf(`users:\n  a: ${a}`, { ECRET: 'other' }), { users: { a } })
-    assert.match(warnings, /a.yaml:2: .*as it is written/)
-    assert.not.match(warnings, 'ECRET')
+    const why = await refusal(setupOf(`users:\n  a: ${a}`, { ECRET: 'other' }))
+    assert.match(why, /^a.yaml:2: a variable/)
+    assert.not.match(why, 'ECRET')
   }
 })
 
