@@ -96,7 +96,7 @@ export async function resetCluster(
   for (const { node } of added) await removeBroker({ members, kit }, node.id)
   await kit.until.ready()
   // Writes that faults or expensive batches have delayed must go to the old topics.
-  if (hadWaiting || kit.writes.areHeldUp()) await kit.writes.whenQuiet()
+  await kit.writes.whenQuiet(hadWaiting)
   // A connected client could auto-create a topic with a Metadata request.
   const resume = kit.pauseClients()
   kit.consumers.beginReset()

@@ -1,10 +1,14 @@
 /** The write behind a batch that another thread validates, during a reset and after a rejection. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Worker } from 'node:worker_threads'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../../../packages/npm/index.ts'
 import { Produce } from '../../../../transport/messages/00-produce.ts'
 import { ZERO_UUID } from '../../../../transport/protocol/schema.ts'
 import { encodeBatch } from '../../../../transport/records/records.ts'
+import { until } from '../../../support/hang.ts'
+import { rejects } from '../../../support/rejects.ts'
 import { client } from '../../../unit/actors/connection/support.ts'
 
 /** Sends a small write, a costly one and another small one together. The costly one has no key. */
@@ -29,6 +33,49 @@ test('a reset lets it reach the old topic', async () => {
   await producer.next()
   await cluster.reset()
   await Promise.all([producer.next(), producer.next()])
+  assert.equal(await cluster.records('orders'), [])
+  producer.socket.destroy()
+})
+
+/** Keeps the jobs of threads back, as a busy machine does. */
+function holdThreads() {
+  const { postMessage } = Worker.prototype
+  const held: (() => void)[] = []
+  Worker.prototype.postMessage = function (...args) {
+    held.push(() => postMessage.apply(this, args))
+  }
+  function release(): void {
+    Worker.prototype.postMessage = postMessage
+    for (const post of held.splice(0)) post()
+  }
+  return { release, isHolding: () => held.length > 0, [Symbol.dispose]: release }
+}
+
+test('a reset waits for a thread that takes seconds', async () => {
+  await using cluster = await startCluster({ brokers: 1, topics: { orders: {} } })
+  using threads = holdThreads()
+  const producer = await writeThree(cluster, 1)
+  await until(threads.isHolding, 'a thread gets the batch')
+  const reset = cluster.reset()
+  assert.is(await Promise.race([reset, sleep(2_500, 'waiting')]), 'waiting')
+  threads.release()
+  await Promise.all([reset, producer.next(), producer.next(), producer.next()])
+  assert.equal(await cluster.records('orders'), [])
+  producer.socket.destroy()
+})
+
+test('a reset fails if the write does not end, and the next one empties the topic', async () => {
+  await using cluster = await startCluster({ brokers: 1, topics: { orders: {} } })
+  using threads = holdThreads()
+  const producer = await writeThree(cluster, 1)
+  await until(threads.isHolding, 'a thread gets the batch')
+  const usual = process.env['SAMSA_WAIT_TIMEOUT_MS'] ?? ''
+  process.env['SAMSA_WAIT_TIMEOUT_MS'] = '500'
+  await rejects(cluster.reset(), /still has writes in progress/).finally(() => {
+    process.env['SAMSA_WAIT_TIMEOUT_MS'] = usual
+  })
+  threads.release()
+  await cluster.reset()
   assert.equal(await cluster.records('orders'), [])
   producer.socket.destroy()
 })
