@@ -10,6 +10,7 @@ import type { ClusterOptions } from '../testkit/cluster/options.ts'
 import { lifeOf } from '../testkit/cluster/running.ts'
 import type { Cluster } from '../testkit/cluster/type.ts'
 import type { ControlServer } from '../testkit/control-port/server.ts'
+import { holdingProcess } from '../testkit/controls/process.ts'
 import { described } from '../testkit/data-directory/data-directory.ts'
 import type { ClientFiles } from '../testkit/environment/client-files.ts'
 import { ADMIN_PASSWORD } from '../testkit/security/access.ts'
@@ -147,7 +148,8 @@ export async function start(
     outdated: options.outdated,
     onStopping: () => print('stopping', {}, pc.dim('stopping; once more to stop at once')),
   })
-  await stopped.catch(async (why: unknown) => {
+  // All nodes may be down, until the console starts one again.
+  await holdingProcess(stopped).catch(async (why: unknown) => {
     // The node may have failed because the disk is full.
     if (options.ephemeral) await starting.then((cluster) => cluster.close())
     throw why

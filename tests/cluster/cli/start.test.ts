@@ -8,8 +8,8 @@ import { logLevel } from 'kafkajs'
 import * as assert from 'uvu/assert'
 import { ApiVersions } from '../../../transport/messages/18-api-versions.ts'
 import { temporaryFolder } from '../../support/folders.ts'
-import { eventually, untilIncludes } from '../../support/hang.ts'
-import { samsaArgs, startSamsa } from '../../support/launch/samsa.ts'
+import { eventually, sleep, untilIncludes } from '../../support/hang.ts'
+import { runSamsa, samsaArgs, startSamsa } from '../../support/launch/samsa.ts'
 import { Kafka } from '../../support/patient/kafkajs.ts'
 import { start } from '../../support/processes.ts'
 import { dialRaw } from '../../support/raw.ts'
@@ -256,6 +256,23 @@ if (process.platform !== 'win32') {
     assert.is(await program.exited, 0)
   })
 }
+
+test('the last node stays down until the console starts it, and keeps its records', async () => {
+  const program = samsa('--brokers', '1', '--port', '0', '--ephemeral', '--console', '0', '--json')
+  const { console: url, 'bootstrap.servers': at } = JSON.parse(await program.line(/"ready"/))
+  const control = async (call: string) => {
+    // An open connection would keep the process alive.
+    const headers = { 'content-type': 'application/json', connection: 'close' }
+    const body = JSON.stringify({ call, node: 1 })
+    assert.is((await fetch(`${url}/api/control`, { method: 'POST', headers, body })).status, 200)
+  }
+  assert.is((await runSamsa(['produce', 'orders', 'a book', '-b', at])).code, 0)
+  await control('stop')
+  assert.is(await Promise.race([program.exited, sleep(2_000)]), undefined)
+  await control('start')
+  assert.match((await runSamsa(['consume', 'orders', '-b', at])).stdout, 'a book')
+  await ctrlC(program)
+})
 
 test('--json also prints a failure as an object', async () => {
   const taken = createServer()
