@@ -41,6 +41,7 @@ import { type LiveConsumers, liveConsumers } from './reset/live-consumers.ts'
 import { type LiveTransactions, liveTransactions } from './reset/live-transactions.ts'
 import { type OpenWrites, openWrites } from './reset/open-writes.ts'
 import { type TopicUsers, topicUsers } from './reset/topic-users.ts'
+import { informedClient } from './until/informed-client.ts'
 import { createUntil, type Until } from './until/until.ts'
 
 export type NodeKit = FaultyPorts & {
@@ -114,7 +115,8 @@ type Ports = {
   /** Whether `requests` remembers the requests of clients. */
   keepsRequests: boolean
   waitsForNewTopics: boolean
-  bootstrapServers(): string
+  /** @param except - ids of brokers to leave out */
+  bootstrapServers(except?: readonly number[]): string
   running(): readonly number[]
   /** How the kit's own client connects and authenticates. */
   login: Pick<ClientOptions, 'credentials' | 'dial'>
@@ -131,7 +133,15 @@ export function createKit(given: Ports): Kit {
   const registry = () => kit.registry
   const isFrozen = (id: number) => ports.ofNode(id).isFrozen()
   const diagnose = diagnosing({ nodes: view.nodes, isFrozen })
-  const seen = { client, image: view.image, registry, running, whyUnavailable, diagnose }
+  const informed = informedClient({ ...given, ...view, client })
+  const seen = {
+    client: informed.client,
+    image: view.image,
+    registry,
+    running,
+    whyUnavailable,
+    diagnose,
+  }
 
   function nodeKit(id: number): NodeKit {
     const intercept = kit.faults.intercept(id)
@@ -183,6 +193,7 @@ export function createKit(given: Ports): Kit {
     close() {
       base.end.close()
       kit.registry?.close()
+      informed.close()
       own.close()
     },
   }

@@ -2,6 +2,7 @@
 
 import { UnregisterBroker } from '../../transport/messages/64-unregister-broker.ts'
 import { UserError } from '../../util/user-error.ts'
+import type { NodeDirs } from '../data-directory/node-directories.ts'
 import type { Kit } from '../kit.ts'
 import type { ClusterNode, EmbeddedNode } from './member.ts'
 import { NODES_MAX } from './start-options.ts'
@@ -16,7 +17,7 @@ export const addressesOf = (all: readonly EmbeddedNode[]): string[] =>
 /** @param all - is changed in place, because the kit and the console read it, too */
 export function memberList(
   all: EmbeddedNode[],
-  kit: Kit,
+  { kit, nodeDirs }: { kit: Kit; nodeDirs: NodeDirs },
   create: (id: number, role: Role) => EmbeddedNode,
 ) {
   const nodes = all.map(({ node }) => node)
@@ -34,6 +35,7 @@ export function memberList(
   }
 
   function enter(member: EmbeddedNode): EmbeddedNode {
+    if (member.isBroker) nodeDirs.noteBroker(member.node.id, true)
     all.push(member)
     nodes.push(member.node)
     return member
@@ -59,7 +61,7 @@ export function memberList(
         throw new UserError(`${NODES_MAX} nodes were added already; remove one first`)
       }
       let id = lastId + 1
-      // A broker that an earlier run has added may still be registered, and have replicas.
+      // A broker that an earlier run began to remove may still be registered, and have replicas.
       while (role === 'controller' && kit.image()?.brokers().has(id)) id++
       const member = create(id, role)
       lastId = id
@@ -69,6 +71,7 @@ export function memberList(
       if (member.node.isRunning()) await member.node.stop()
       const at = all.indexOf(member)
       if (at === -1) return
+      if (member.isBroker) nodeDirs.noteBroker(member.node.id, false)
       all.splice(at, 1)
       nodes.splice(at, 1)
       if (first.has(member)) removed.add(member)

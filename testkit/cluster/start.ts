@@ -26,7 +26,7 @@ import { createFirstTopics, hasUnfinishedTopics } from '../data-directory/first-
 import { checkAnyMetadata, checkAnyVoterWhole } from '../data-directory/lost-directories.ts'
 import { applyChangedMinIsr } from '../data-directory/min-isr.ts'
 import { createNodeDirs, type NodeDirs } from '../data-directory/node-directories.ts'
-import { firstNodeList, type NodeList } from '../data-directory/node-list.ts'
+import { firstNodeList, type NodeList, nodeIdsOf } from '../data-directory/node-list.ts'
 import { createKit, type Kit } from '../kit.ts'
 import { chanceOf, withSeededPlacement } from '../ports/seeded-random.ts'
 import { aclsOf } from '../security/acl-rules.ts'
@@ -102,7 +102,7 @@ export async function startClusterIn(
     )
     const image = kit.image()
     const topics = image === undefined ? {} : withReplicas(options.topics ?? {}, image)
-    const members = memberList(all, kit, (id, role) => {
+    const members = memberList(all, { kit, nodeDirs }, (id, role) => {
       const config = embeddedConfigOf(partOf(id, role, options), dataDir, options)
       nodeDirs.format(config)
       return host(config)
@@ -177,8 +177,11 @@ async function settingOf(world: ClusterWorld, given: ClusterOptions) {
   return { world, options, seeds, secured, offer, features, acls, log, warn, all, ...place }
 }
 
-const configsOf = ({ options, dataDir }: Setting, { controllerIds }: NodeList): NodeConfig[] =>
-  clusterLayout(options, controllerIds).map((part) => embeddedConfigOf(part, dataDir, options))
+const configsOf = ({ options, dataDir }: Setting, nodeList: NodeList): NodeConfig[] =>
+  [
+    ...clusterLayout(options, nodeList.controllerIds),
+    ...nodeList.addedBrokerIds.map((id) => partOf(id, 'broker', options)),
+  ].map((part) => embeddedConfigOf(part, dataDir, options))
 
 /** The nodes that the options ask for. @throws UserError if a configuration is wrong */
 function plan(setting: Setting) {
@@ -229,7 +232,8 @@ function kitFor(setting: Setting, login: OwnCredentials, keepsRequests: boolean)
     keepsRequests,
     waitsForNewTopics: options.waitForNewTopics ?? false,
     login: { ...login, dial: ownDial(all, login.dial ?? world.dial) },
-    bootstrapServers: () => addressesOf(all).join(','),
+    bootstrapServers: (except = []) =>
+      addressesOf(all.filter(({ node }) => !except.includes(node.id))).join(','),
     running: () =>
       all
         .filter((member) => member.address() !== undefined && member.node.isRunning())
@@ -253,7 +257,7 @@ const ownDial =
   }
 
 /**
- * Formats the directories of new nodes. A directory of an earlier run may list other controllers than the plan.
+ * Formats the directories of new nodes. A directory of an earlier run may list other nodes than the plan.
  */
 function openDir(setting: Setting, planned: ReturnType<typeof plan>, kit: Kit) {
   const { world, options, features, dataDir, disk, warn } = setting
@@ -264,7 +268,9 @@ function openDir(setting: Setting, planned: ReturnType<typeof plan>, kit: Kit) {
     planned.nodeList,
     warn,
   )
-  const isAsPlanned = nodeList.controllerIds.join() === planned.nodeList.controllerIds.join()
+  const isAsPlanned =
+    nodeIdsOf(nodeList).join() === nodeIdsOf(planned.nodeList).join() &&
+    nodeList.addedBrokerIds.length === 0
   const configs = isAsPlanned ? planned.configs : configsOf(setting, nodeList)
   checkAnyMetadata(disk, dataDir, configs)
   const formatting = { ignoreFormatted: true, disk, clusterId: options.clusterId, features }
@@ -290,7 +296,8 @@ type Launch = { kit: Kit; nodeDirs: NodeDirs; failed: Promise<Error>; isElection
 /** Starts the nodes, and gives the cluster the ACLs, users, schemas and topics of the options. */
 async function launch(setting: Setting, { kit, nodeDirs, failed, isElectionDue }: Launch) {
   const { options, all, acls, secured, seeds, dataDir, disk, log, warn } = setting
-  const { brokers = 3, schemaRegistry = false } = options
+  const { schemaRegistry = false } = options
+  const brokers = all.filter(({ isBroker }) => isBroker).length
   const registry = schemaRegistry === false ? undefined : await import('./registry.ts')
   const openRegistry = registry?.prepareRegistry(options, { kit, log, warn })
   // A client that comes too early would create a topic with the defaults, or take the id of a schema.

@@ -10,6 +10,7 @@ import { checkErrorCode } from '../../runtime/client/failures.ts'
 import { META_PROPERTIES } from '../../runtime/storage/files/meta-properties.ts'
 import { removeFile } from '../../runtime/storage/files/small-files.ts'
 import { rewriteLostVotes } from '../../runtime/storage/quorum/lost-votes.ts'
+import { readSurvivingMetadata } from '../../runtime/storage/quorum/recover.ts'
 import { type Disk, exists } from '../../runtime/system/disk/disk.ts'
 import { ElectLeaders } from '../../transport/messages/43-elect-leaders.ts'
 import { errorName } from '../../transport/protocol/errors.ts'
@@ -60,7 +61,9 @@ export function claimDataDir(
     writeNodeList(disk, dataDir, nodeList)
     return { nodeList, knownVoters: undefined, isElectionDue: false }
   }
-  const nodeList = readNodeList(disk, dataDir)
+  const nodeList = readNodeList(disk, dataDir, (listed) =>
+    unlistedBrokers(disk, dataDir, listed, formatted),
+  )
   checkLayout(dataDir, nodeList, layout)
   const lost = nodeIdsOf(nodeList).filter(
     (id) => !formatted.includes(id) && isLost(disk, dataDir, id),
@@ -79,6 +82,15 @@ export function claimDataDir(
     }
   }
   return { nodeList, knownVoters, isElectionDue: exists(disk, join(dataDir, ELECTION_DUE)) }
+}
+
+/** The directory of a removed node stays, so only the metadata tells which brokers belong to the cluster. */
+function unlistedBrokers(disk: Disk, dataDir: string, listed: NodeList, formatted: number[]) {
+  const others = formatted.filter((id) => !nodeIdsOf(listed).includes(id))
+  const newest = others.length > 0 && newestMetadataLog(disk, dataDir, formatted)
+  if (!newest) return []
+  const { image } = readSurvivingMetadata(disk, newest.directory)
+  return others.filter((id) => image.brokers().has(id))
 }
 
 /**

@@ -41,8 +41,12 @@ export function createNodeDirs(ports: Ports) {
     formatNodes([node], { ...options, random }, clock.now())
   }
 
-  /** Stores whether the next start runs this node as a controller only, or gives it a vote. */
-  function note(list: 'controllerIds' | 'joining', id: number, isListed: boolean): void {
+  /** Stores whether the next start runs this node as a controller only or as an added broker, or gives it a vote. */
+  function note(
+    list: 'controllerIds' | 'addedBrokerIds' | 'joining',
+    id: number,
+    isListed: boolean,
+  ): void {
     kit.checkOpen()
     if (nodeList[list].includes(id) === isListed) return
     nodeList[list] = isListed
@@ -66,6 +70,10 @@ export function createNodeDirs(ports: Ports) {
   return {
     format,
     note,
+    /** The brokers of the first start are not listed, because the options name them. */
+    noteBroker(id: number, isMember: boolean): void {
+      if (id >= nodeList.firstId + nodeList.brokers) note('addedBrokerIds', id, isMember)
+    },
     giveVote,
     giveDueVote,
     removeNewStrays: strays.removeNew,

@@ -165,6 +165,8 @@ test('during a partition, only the majority accepts records; after it heals, all
 
   // Check that the replicas are equal: each of them serves the same records as leader.
   for (const id of [2, 3]) {
+    // The reader needs a coordinator, so the node must not be the last in-sync replica of its group.
+    await fullIsr(bootstrapServers, '__consumer_offsets')
     await cluster.node(id).stop()
     const again = await readAll(bootstrapServers, 'parted', acknowledged)
     assert.equal(again, read)

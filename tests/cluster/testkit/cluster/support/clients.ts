@@ -2,6 +2,7 @@
  * KafkaJS clients for tests: they retry for long, log nothing, and count only acknowledged records.
  */
 import { type Admin, type ITopicConfig, logLevel } from 'kafkajs'
+import { openClient } from '../../../../../runtime/client/client.ts'
 import { eventually } from '../../../../support/hang.ts'
 import { Kafka } from '../../../../support/patient/kafkajs.ts'
 
@@ -34,12 +35,29 @@ export const describe = (bootstrap: string, topic: string): Promise<Row[]> =>
       .sort((a, b) => a.partition - b.partition)
   })
 
-export const fullIsr = (bootstrap: string, topic: string, replicas = 3): Promise<Row[]> =>
-  eventually(
-    `every ISR of ${topic} holds ${replicas}`,
-    () => describe(bootstrap, topic),
-    (rows) => rows.every(({ isr, leader }) => isr.length === replicas && leader > 0),
+/** Asks one broker only. */
+async function describeAt(address: string, topic: string): Promise<Row[]> {
+  const client = openClient({ bootstrapServers: address, skipsUnlistedBrokers: true })
+  const { topics } = await client.metadata([topic]).finally(() => client.close())
+  return (topics[0]?.partitions ?? [])
+    .map(({ partitionIndex, leaderId, isrNodes }) => ({
+      partition: partitionIndex,
+      leader: leaderId,
+      isr: isrNodes.sort((a, b) => a - b),
+    }))
+    .sort((a, b) => a.partition - b.partition)
+}
+
+/** All brokers must agree, because one that was cut off still reports the ISR from before. */
+export async function fullIsr(bootstrap: string, topic: string, replicas = 3): Promise<Row[]> {
+  const isFull = ({ isr, leader }: Row) => isr.length === replicas && leader > 0
+  const [rows = []] = await eventually(
+    `at each broker, every ISR of ${topic} holds ${replicas}`,
+    () => Promise.all(bootstrap.split(',').map((address) => describeAt(address, topic))),
+    (views) => views.every((rows) => rows.length > 0 && rows.every(isFull)),
   )
+  return rows
+}
 
 /**
  * Writes numbered records continuously until `end`, and records which were acknowledged. All
