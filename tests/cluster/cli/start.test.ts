@@ -266,11 +266,11 @@ test('the last node stays down until the console starts it, and keeps its record
     const body = JSON.stringify({ call, node: 1 })
     assert.is((await fetch(`${url}/api/control`, { method: 'POST', headers, body })).status, 200)
   }
-  assert.is((await runSamsa(['produce', 'orders', 'a book', '-b', at])).code, 0)
+  await runSamsa(['produce', 'orders', 'a book', '-b', at])
   await control('stop')
   assert.is(await Promise.race([program.exited, sleep(2_000)]), undefined)
   await control('start')
-  assert.match((await runSamsa(['consume', 'orders', '-b', at])).stdout, 'a book')
+  assert.equal(await runSamsa(['consume', 'orders', '-b', at]), ['a book'])
   await ctrlC(program)
 })
 
