@@ -5,7 +5,6 @@ import type { CheckProgress, CheckResult, Expectation, Finding } from '../check/
 import { withoutVerdict } from '../check/model/types.ts'
 import { signals } from '../runtime/system/signals.ts'
 import { failureLine } from '../runtime/system/system-errors.ts'
-import type { Cluster } from '../testkit/cluster/type.ts'
 import { deferred } from '../util/deferred.ts'
 import { parseDuration } from '../util/duration.ts'
 import { errorMessage } from '../util/error-message.ts'
@@ -15,6 +14,7 @@ import { shellWord } from './admin/names.ts'
 import { pairsOf } from './arguments/pairs.ts'
 import { findingText, planText, summaryText } from './check-report.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
+import { printConsole } from './console-line.ts'
 import { reportFailure } from './failure.ts'
 import { launcherEnded } from './launchers.ts'
 import { statusLine } from './output/progress.ts'
@@ -166,10 +166,7 @@ async function search(command: string[], given: CheckArguments): Promise<number>
     { ...prepared, settings: { ...prepared.settings, onProgress } },
     await clusterOptions({ ...given, setup: prepared.setup, json: false }),
     {
-      onStarted({ consoleUrl, consolePassword: password }: Cluster) {
-        if (consoleUrl)
-          console.error(`console=${consoleUrl}${password ? `  password=${password}` : ''}`)
-      },
+      onStarted: printConsole,
       async onResult(found, { consoleUrl }) {
         print(found)
         const signal: NodeJS.Signals | undefined = aborter.signal.reason

@@ -11,6 +11,7 @@ import type { Cluster } from '../testkit/cluster/type.ts'
 import { environmentOf } from '../testkit/environment/environment.ts'
 import { UserError } from '../util/user-error.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
+import { printConsole } from './console-line.ts'
 import { startControlServer } from './control-server.ts'
 import { inspected } from './inspect/option.ts'
 import { launcherEnded } from './launchers.ts'
@@ -24,6 +25,23 @@ async function watchingRisks(cluster: Cluster): Promise<() => string> {
   const { watch, report } = watchRisks(kit.image)
   kit.watch = watch
   return report
+}
+
+/** The command needs no token for its control port, so beside an exposed port it gets one on the loopback address. */
+async function controlOf(cluster: Cluster, options: RunArguments) {
+  const asked = await startControlServer(cluster, options)
+  if (asked === undefined) return undefined
+  const { generatedToken } = asked
+  const own = generatedToken
+    ? await startControlServer(cluster, { ...options, control: true })
+    : undefined
+  return {
+    env: {
+      SAMSA_CONTROL: (own ?? asked).url,
+      ...(generatedToken && { SAMSA_CONTROL_TOKEN: generatedToken }),
+    },
+    close: () => Promise.all([asked.close(), own?.close()]),
+  }
 }
 
 /** @throws UserError, or the error that stopped the cluster */
@@ -49,20 +67,20 @@ export async function runWithCluster(
     isControlled: options.control !== undefined,
   })
   void lifeOf(cluster).broken.then(() => pass('SIGTERM'))
-  const { consoleUrl, consolePassword } = cluster
-  if (consoleUrl !== undefined) {
-    console.error(`console=${consoleUrl}${consolePassword ? `  password=${consolePassword}` : ''}`)
-  }
-  const risks = options.check ? await watchingRisks(cluster) : undefined
-  const control = await startControlServer(cluster, options)
   const { env, remove } = await environmentOf(cluster, given)
+  printConsole(cluster)
+  const risks = options.check ? await watchingRisks(cluster) : undefined
+  const control = await controlOf(cluster, options).catch(async (why: unknown) => {
+    await cluster.close()
+    throw why
+  })
   const start =
     process.platform === 'win32'
       ? (await import('../runtime/system/child/windows.ts')).startGuarded
       : startChild
   let outcome: Ended = { code: 0, signal: requested ?? null }
   if (requested === undefined) {
-    child = start(name, args, { ...env, ...(control && { SAMSA_CONTROL: control.url }) })
+    child = start(name, args, { ...env, ...control?.env })
     outcome = await child.ended
   }
   const hasTopics = (kitOfCluster(cluster).image()?.partitionCount() ?? 0) > 0

@@ -7,13 +7,14 @@ import pc from 'picocolors'
 import { backgroundClock } from '../runtime/system/clock.ts'
 import { startObservedCluster } from '../testkit/cluster/cluster.ts'
 import type { ClusterOptions } from '../testkit/cluster/options.ts'
-import { lifeOf } from '../testkit/cluster/running.ts'
+import { lifeOf, usersOf } from '../testkit/cluster/running.ts'
 import type { Cluster } from '../testkit/cluster/type.ts'
 import type { ControlServer } from '../testkit/control-port/server.ts'
 import { holdingProcess } from '../testkit/controls/process.ts'
 import { described } from '../testkit/data-directory/data-directory.ts'
 import type { ClientFiles } from '../testkit/environment/client-files.ts'
 import { ADMIN_PASSWORD } from '../testkit/security/access.ts'
+import { privateFiles } from '../testkit/security/private-files.ts'
 import { printable } from '../util/printable.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
 import { startControlServer } from './control-server.ts'
@@ -76,15 +77,17 @@ function printAddresses(
 }
 
 /** Tells how clients and people get into a secured cluster. */
-function printLogins(cluster: Cluster, given: ClusterOptions, written: ClientFiles, print: Print) {
-  const { remove: _, env: __, ...files } = written
+function printLogins(cluster: Cluster, written: ClientFiles, print: Print) {
+  const { env: _, ...files } = written
   const clients = `clients  kcat -F ${files.kcat}  --command-config ${files.java}`
   print('clients', files, `${clients}\nadmin  --command-config ${files.admin}`)
-  // A password that the user chose does not belong in a log.
-  const isKnown = given.users?.['admin'] === undefined
-  if (cluster.consoleUrl !== undefined && given.security?.startsWith('SASL') && isKnown) {
-    const line = `login  at the console as admin, with the password ${ADMIN_PASSWORD}`
-    print('login', { user: 'admin', password: ADMIN_PASSWORD }, line)
+  const users = cluster.consoleUrl === undefined ? undefined : usersOf(cluster)
+  const password = users?.passwords.get('admin')
+  // Only the password of the manual may appear in a log.
+  if (password !== undefined && users?.accepts('admin', password)) {
+    const isPublished = password === ADMIN_PASSWORD
+    const line = `login  at the console as admin, with the password ${isPublished ? password : `in ${files.admin}`}`
+    print('login', { user: 'admin', ...(isPublished && { password }) }, line)
   }
   const { tokenEndpoint } = cluster.access().oauth ?? {}
   if (tokenEndpoint !== undefined) {
@@ -121,19 +124,22 @@ export async function start(
   })
   reportWhileSlow(starting, { doing: 'starting', stage }, terminal)
   let control: ControlServer | undefined
-  let files: ClientFiles | undefined
+  const secrets = privateFiles(options.ephemeral ? undefined : options.data)
   const ready = starting.then(async (cluster) => {
     control = await startControlServer(cluster, options)
     const secured = given.security && (await import('../testkit/environment/client-files.ts'))
     // Scripts wait for the next line, and would use a cluster that is closing.
     if (isStopRequested()) return
-    const kept = options.ephemeral ? undefined : options.data
-    files = secured?.writeClientFiles(cluster, kept, given.users)
+    const files = secured ? secured.writeClientFiles(cluster, secrets) : undefined
+    // Scripts read these files as soon as they see the next line.
+    const fileOf = (name: string, secret?: string) => secret && secrets.write(name, `${secret}\n`)
+    const passwordFile = fileOf('console.password', cluster.consolePassword)
+    const tokenFile = fileOf('control.token', control?.generatedToken)
     printAddresses(cluster, control, files, print)
     beside?.announce(print)
-    const { consolePassword: password } = cluster
-    if (password !== undefined) print('console', { password }, `console  password=${password}`)
-    if (files) printLogins(cluster, given, files, print)
+    if (passwordFile) print('console', { passwordFile }, `console  password in ${passwordFile}`)
+    if (tokenFile) print('control', { tokenFile }, `control  token in ${tokenFile}`)
+    if (files) printLogins(cluster, files, print)
   })
   const stopped = untilStopped({
     // Works during the start, too, because a temporary directory must be removed.
@@ -142,7 +148,7 @@ export async function start(
       await control?.close()
       const closing = cluster.close()
       reportWhileSlow(closing, stopping, terminal)
-      await closing.finally(() => files?.remove())
+      await closing.finally(secrets.remove)
     },
     failed: Promise.all([starting, ready]).then(([cluster]) => lifeOf(cluster).broken),
     outdated: options.outdated,

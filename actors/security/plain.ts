@@ -13,11 +13,19 @@ import {
 const digest = (text: string): Buffer => digestOf('sha256', [text])
 
 /** Takes the same time for all passwords. */
-const isSame = (one: string, other: string): boolean => isSameSecret(digest(one), digest(other))
+export const isSamePassword = (one: string, other: string): boolean =>
+  isSameSecret(digest(one), digest(other))
+
+/** Decides about a user that the listener knows. An embedded cluster follows changes of its passwords. */
+export type CheckPassword = (user: string, offered: string, configured: string) => boolean
+
+const isConfigured: CheckPassword = (_, offered, configured) => isSamePassword(offered, configured)
 
 /** @param passwordOf - undefined if there is no such user */
 export const plainMechanism =
-  (passwordOf: (user: string) => string | undefined) => (): SaslExchange => (token) => {
+  (passwordOf: (user: string) => string | undefined, check = isConfigured) =>
+  (): SaslExchange =>
+  (token) => {
     const parts = token.toString().split('\0')
     const [authorizationId = '', user = '', password = ''] = parts
     if (parts.length !== 3)
@@ -25,7 +33,7 @@ export const plainMechanism =
     if (user === '') failAuthentication('username not specified')
     if (password === '') failAuthentication('password not specified')
     const expected = passwordOf(user)
-    if (!isSame(password, expected ?? '') || expected === undefined) {
+    if (!check(user, password, expected ?? '') || expected === undefined) {
       failAuthentication('Invalid username or password')
     }
     checkAuthorizationId(authorizationId, user)

@@ -62,15 +62,6 @@ function listenersOf(host: string, names: readonly string[], options: ClusterOpt
   })
 }
 
-function warnOfKnownPasswords({ security, users = {}, log }: ClusterOptions): void {
-  const known = ['admin', 'client'].filter((name) => users[name] === undefined)
-  if (!security?.startsWith('SASL') || known.length === 0) return
-  log?.warn(
-    {},
-    `other machines can authenticate as ${known.join(' and ')} with the passwords of Samsa's manual; give your own under users in a --setup file`,
-  )
-}
-
 /** @param isConsoleRequested - false for the default console, which stays on the loopback address */
 export function withHosts(
   options: ClusterOptions,
@@ -88,7 +79,6 @@ export function withHosts(
     )
   }
   const { host } = addressOf('--host', given.host ?? LOOPBACK)
-  if (!isLocal(host)) warnOfKnownPasswords(options)
   const listeners = listenersOf(
     host,
     given.advertisedHost ?? [isAny(host) ? 'localhost' : host],

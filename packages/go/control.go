@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"strings"
 	"sync/atomic"
 )
@@ -53,6 +54,9 @@ func (c *Cluster) requestInto(result any, method, path, body string) error {
 	request, err := http.NewRequest(method, c.control+path, strings.NewReader(body))
 	if err != nil {
 		return err
+	}
+	if token := os.Getenv("SAMSA_CONTROL_TOKEN"); token != "" {
+		request.Header.Set("Authorization", "Bearer "+token)
 	}
 	response, err := client.Do(request)
 	if err != nil {

@@ -15,6 +15,7 @@ import type { ServiceOrder } from '../../actors/overload/service-order.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
 import type { QuotaPorts } from '../../actors/quota/client-quota-manager.ts'
 import { type Budgets, type ClusterSize, createBudgets } from '../../actors/requests/budget.ts'
+import type { CheckPassword } from '../../actors/security/plain.ts'
 import type { ScramPorts } from '../../actors/security/scram.ts'
 import { isPortOfIpv6 } from '../../transport/tcp/ip.ts'
 import { createReceiveBudget, type ReceiveBudget } from '../../transport/tcp/receiving.ts'
@@ -73,6 +74,7 @@ export type ListenerPorts<BrokerHost, ControllerHost> = ScramPorts & {
   halt: (why: unknown) => void
   transitions?: Transitions | undefined
   intercept?: Intercept
+  checkPassword?: CheckPassword | undefined
   served?: Tap<CompletedRequest> | undefined
   onRequest?: ((apiKey: number, now: number) => void) | undefined
   broker: Served<BrokerHost> | undefined

@@ -8,6 +8,7 @@ import { createControllerChannel } from '../../actors/broker/controller-channel.
 import type { Intercept } from '../../actors/connection/intercept.ts'
 import type { MetadataLoader } from '../../actors/metadata/loader.ts'
 import type { HandlerTable } from '../../actors/requests/dispatch.ts'
+import type { CheckPassword } from '../../actors/security/plain.ts'
 import { createTap } from '../../util/tap.ts'
 import { sleep } from '../../util/timers.ts'
 import { migrates, migrationLacks } from '../config/zookeeper.ts'
@@ -36,6 +37,8 @@ export type NodeOptions = BaseOptions & {
   migrationCode?: MigrationCode | undefined
   /** Sees the requests of clients before their handlers. */
   intercept?: Intercept
+  /** Checks the passwords of PLAIN. */
+  checkPassword?: CheckPassword | undefined
   /** Changes which APIs and versions a broker offers to clients. */
   offer?: (table: HandlerTable<BrokerHost>) => HandlerTable<BrokerHost>
 }
@@ -177,6 +180,7 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
     quotas: () => loader.image().quotas(),
     clusterSize: () => loader.image(),
     random: base.random,
+    checkPassword: options.checkPassword,
     credentials: () => loader.image().credentials(),
     log: loggers.of('network'),
     requests: loggers.of('request'),

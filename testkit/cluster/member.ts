@@ -64,7 +64,7 @@ export const nodeControls: Controls<ClusterNode> = {
 
 export type EmbeddedNode = ReturnType<typeof hostMember>
 
-type MemberPorts = Pick<NodeOptions, 'link' | 'inspect' | 'offer'> & {
+type MemberPorts = Pick<NodeOptions, 'link' | 'inspect' | 'offer' | 'checkPassword'> & {
   log: Logger
   fail(why: Error): void
   kit: NodeKit
@@ -197,10 +197,22 @@ function incarnations(config: NodeConfig, ports: MemberPorts) {
   }
 }
 
-function startWithKit(node: NodeConfig, { link, log, inspect, offer, kit }: MemberPorts) {
+function startWithKit(
+  node: NodeConfig,
+  { link, log, inspect, offer, checkPassword, kit }: MemberPorts,
+) {
   const { world, intercept, observe, report } = kit
   report({ call: 'start', node: node.nodeId })
-  const options = { node, link, world, intercept, observe, inspect, ...(offer && { offer }) }
+  const options = {
+    node,
+    link,
+    world,
+    intercept,
+    observe,
+    inspect,
+    checkPassword,
+    ...(offer && { offer }),
+  }
   return startNode({ ...options, log: log.child({ node: node.nodeId }) }).catch((why: Error) => {
     report({ call: 'failed', node: node.nodeId, why })
     throw why

@@ -18,6 +18,7 @@ import type { Ends } from '../reset/starting-points.ts'
 import { type OldTopic, raisedEpochs, remembered } from '../reset/topic-users.ts'
 import { untouchedTopics } from '../reset/untouched-topics.ts'
 import { restoreSecurity, type SecurityState } from '../security/restore.ts'
+import type { SecuredCluster } from '../security/secured.ts'
 import { deleteInBatches, seedTopics, type TopicsToCreate } from '../topics/topics.ts'
 import type { ClusterControllers } from './controllers.ts'
 import type { EmbeddedNode } from './member.ts'
@@ -58,6 +59,7 @@ type Ports = {
   members: EmbeddedNodes
   controllers: ClusterControllers
   nodeDirs: NodeDirs
+  secured: SecuredCluster | undefined
 }
 
 export function endFaults(kit: Kit, members: readonly EmbeddedNode[]): void {
@@ -80,7 +82,7 @@ async function endsOf({ consumers, client }: Kit, topics: TopicsToCreate): Promi
 }
 
 export async function resetCluster(
-  { kit, members, controllers, nodeDirs }: Ports,
+  { kit, members, controllers, nodeDirs, secured }: Ports,
   beginning: Beginning,
 ): Promise<void> {
   kit.checkOpen()
@@ -104,6 +106,7 @@ export async function resetCluster(
     await kit.writes.whenResponded()
     await kit.transactions.save()
     await restoreSecurity(kit, beginning.security)
+    secured?.users?.reset()
     await renew(kit, beginning)
     kit.consumers.noteReset(await endsOf(kit, beginning.topics))
   } finally {

@@ -32,6 +32,7 @@ const internalsOf = (cluster: Cluster) =>
   present(internals.get(cluster), 'a cluster comes from startCluster')
 
 export const kitOfCluster = (cluster: Cluster): Kit => internalsOf(cluster).kit
+export const usersOf = (cluster: Cluster) => internalsOf(cluster).secured?.users
 export const lifeOf = (cluster: Cluster): ClusterLife => internalsOf(cluster).life
 
 let onClose: (() => void) | undefined
@@ -77,7 +78,8 @@ export async function runningCluster(
   const { all } = members
   const { failed } = life
   const parts = { kit, members, controllers: controllersOf({ members, nodeDirs, kit }) }
-  const reset = () => endTest(started, () => resetCluster({ ...parts, nodeDirs }, beginning))
+  const reset = () =>
+    endTest(started, () => resetCluster({ ...parts, nodeDirs, secured }, beginning))
   const controls = controlsOf({ ...parts, secured, reset })
   let served: RunningConsole | undefined
   let closing: Promise<void> | undefined

@@ -6,7 +6,9 @@ import type { Logger } from '../../actors/ports/logger.ts'
 import type { NodeConfig } from '../../runtime/config/types.ts'
 import type { NodeOptions } from '../../runtime/node/node.ts'
 import type { World } from '../../runtime/node/world.ts'
+import { removeFile } from '../../runtime/storage/files/small-files.ts'
 import { formatNodes } from '../../runtime/storage/format/format.ts'
+import { hasMetadata } from '../../runtime/storage/format/lost-log.ts'
 import type { Disk } from '../../runtime/system/disk/disk.ts'
 import { silentLogger } from '../../runtime/system/logging.ts'
 import type { TemporaryDir } from '../../runtime/system/temporary-directory.ts'
@@ -31,7 +33,7 @@ import { createKit, type Kit } from '../kit.ts'
 import { chanceOf, withSeededPlacement } from '../ports/seeded-random.ts'
 import { aclsOf } from '../security/acl-rules.ts'
 import type { OwnCredentials } from '../security/own-credentials.ts'
-import { addAcls, securityStateOf } from '../security/restore.ts'
+import { SECURITY_FILE, securityStateOf } from '../security/restore.ts'
 import { withReplicas } from '../topics/topics.ts'
 import { type ClusterUse, watchLife } from './life.ts'
 import { type EmbeddedNode, hostMember } from './member.ts'
@@ -88,6 +90,7 @@ export async function startClusterIn(
         link: (self, onHandlerError) => network.link({ clusterId, self, onHandlerError }),
         log,
         inspect: options.inspect,
+        checkPassword: secured?.users?.check,
         fail: (why) => life.noteFailure(config.nodeId, why),
         ...(offer && { offer }),
         nodeDirs,
@@ -273,6 +276,9 @@ function openDir(setting: Setting, planned: ReturnType<typeof plan>, kit: Kit) {
     nodeList.addedBrokerIds.length === 0
   const configs = isAsPlanned ? planned.configs : configsOf(setting, nodeList)
   checkAnyMetadata(disk, dataDir, configs)
+  // The users of a cluster whose nodes were removed would count as deleted.
+  if (isKept && !configs.some((node) => hasMetadata(disk, node)))
+    removeFile(disk, dataDir, SECURITY_FILE)
   const formatting = { ignoreFormatted: true, disk, clusterId: options.clusterId, features }
   const { clusterId } = formatNodes(
     configs,
@@ -295,14 +301,15 @@ type Launch = { kit: Kit; nodeDirs: NodeDirs; failed: Promise<Error>; isElection
 
 /** Starts the nodes, and gives the cluster the ACLs, users, schemas and topics of the options. */
 async function launch(setting: Setting, { kit, nodeDirs, failed, isElectionDue }: Launch) {
-  const { options, all, acls, secured, seeds, dataDir, disk, log, warn } = setting
+  const { options, all, secured, seeds, dataDir, disk, log, warn } = setting
   const { schemaRegistry = false } = options
   const brokers = all.filter(({ isBroker }) => isBroker).length
   const registry = schemaRegistry === false ? undefined : await import('./registry.ts')
   const openRegistry = registry?.prepareRegistry(options, { kit, log, warn })
   // A client that comes too early would create a topic with the defaults, or take the id of a schema.
   const hasContents = (options.topics ?? options.schemas) || hasUnfinishedTopics(disk, dataDir)
-  const resume = hasContents ? kit.pauseClients() : undefined
+  // Until the options are applied, the users and ACLs of the last start are in force.
+  const resume = hasContents || options.dataDir !== undefined ? kit.pauseClients() : undefined
   // Wait until all nodes have started or failed, so that a failure leaves no other node behind.
   const launched = await Promise.allSettled(all.map((member) => member.launch()))
   for (const each of launched) if (each.status === 'rejected') throw each.reason
@@ -312,12 +319,19 @@ async function launch(setting: Setting, { kit, nodeDirs, failed, isElectionDue }
   for (const { node } of all) await nodeDirs.giveDueVote(node.id)
   if (isElectionDue) await electSurvivors(kit, disk, dataDir)
   await applyChangedMinIsr(kit, disk, dataDir, log)
-  if (acls.length > 0) await addAcls(kit, acls)
+  await setFirstAcls(setting, kit)
   await secured?.addUsers(kit)
   await openRegistry?.()
   if (kit.registry) await seeds?.(kit.registry.send)
   await createFirstTopics(kit, options.topics ?? {}, { dataDir, disk, warn })
   resume?.()
+}
+
+async function setFirstAcls({ options, acls }: Setting, kit: Kit): Promise<void> {
+  const [any] = kit.image()?.acls().all() ?? []
+  if (any === undefined && options.acls === undefined) return
+  const { applyFirstAcls } = await import('../security/first-acls.ts')
+  await applyFirstAcls(kit, acls, options.dataDir)
 }
 
 /** Without the option `console`, no code of the console is loaded. */

@@ -1,15 +1,18 @@
 /**
  * The test kit over HTTP, for tests that are not written in JavaScript. It can stop nodes and delete
  * data, so it listens on the loopback address unless another one is given, and rejects web pages.
+ * On any other address, requests need a token.
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { isSamePassword } from '../../actors/security/plain.ts'
 import { parseBody, readBody } from '../../http/body.ts'
 import { errorBodyOf, HttpError, httpStatusOf } from '../../http/errors.ts'
 import { checkHost } from '../../http/hosts.ts'
 import { createRouter } from '../../http/router.ts'
 import { type HttpExchange, openServer } from '../../http/server.ts'
 import { hostAndPortOf } from '../../runtime/config/console.ts'
+import { systemRandom } from '../../runtime/system/random.ts'
 import { present } from '../../util/invariant.ts'
 import { urlDecoded } from '../../util/url-decoded.ts'
 import { UserError } from '../../util/user-error.ts'
@@ -26,6 +29,8 @@ import { routes } from './routes.ts'
 export type ControlServer = {
   /** @example 'http://127.0.0.1:9080' */
   url: string
+  /** The token that requests need, unless the caller has chosen it or they need none. */
+  generatedToken: string | undefined
   close(): Promise<void>
 }
 
@@ -35,6 +40,14 @@ const router = createRouter(routes)
 function rejectWebPages(request: IncomingMessage, allowedHosts: readonly string[]): void {
   if (request.headers.origin !== undefined) throw new HttpError(403, 'only programs may use this')
   checkHost(request, allowedHosts, (name) => `start the cluster with --allow-host ${name}`)
+}
+
+function checkToken({ headers: { authorization = '' } }: IncomingMessage, token: string): void {
+  if (isSamePassword(authorization.replace(/^Bearer +/i, ''), token)) return
+  throw new HttpError(
+    401,
+    'send the header Authorization: Bearer TOKEN. The token is the SAMSA_CONTROL_TOKEN of the cluster, or in the file that its start names',
+  )
 }
 
 function routeFor(method: string | undefined, path: string) {
@@ -97,29 +110,38 @@ function reject({ response }: HttpExchange, why: unknown): void {
   send(response, jsonOf(rejection), httpStatusOf(why), reason)
 }
 
-/** @param at - a port of the loopback address, or `host:port`; port 0: any free one */
+/**
+ * @param at - a port of the loopback address, or `host:port`; port 0: any free one
+ * @param chosenToken - all requests need it, also on the loopback address
+ */
 export async function serveControl(
   cluster: Cluster,
   at: string,
   allowedHosts: readonly string[] = [],
+  chosenToken?: string,
 ): Promise<ControlServer> {
   const address = hostAndPortOf(at)
   // An empty host would open the port on all interfaces.
   if (!address?.host) throw new UserError(`--control ${at}: give a port, or host:port`)
   const context: RouteContext = { cluster, allowedHosts, faults: new Map(), faultsMade: 0 }
-  const { bound, close } = await openServer({
+  const token = chosenToken ?? systemRandom.uuid()
+  const { bound, close, isExposed } = await openServer({
     name: 'the control port',
     addresses: [{ isTls: false, ...address }],
-    // The port has no authentication, so it opens only on the requested address.
+    // It opens only on the requested address.
     isIpv4Only: true,
     connectionsMax: limits.connections,
     // A client that sends again just when the server closes an idle connection would get an error.
     idleMs: 0,
     keepsProcessAlive: true,
     bindError: (cause) => cause,
-    serve: async (exchange) => send(exchange.response, await respond(exchange, context)),
+    async serve(exchange) {
+      if (exchange.isExposed || chosenToken !== undefined) checkToken(exchange.request, token)
+      send(exchange.response, await respond(exchange, context))
+    },
     reject,
   })
   const { family, address: host, port } = present(bound[0], 'the server has one listener')
-  return { url: `http://${family === 'IPv6' ? `[${host}]` : host}:${port}`, close }
+  const generatedToken = isExposed && chosenToken === undefined ? token : undefined
+  return { url: `http://${family === 'IPv6' ? `[${host}]` : host}:${port}`, generatedToken, close }
 }

@@ -18,9 +18,14 @@ import { counted } from '../../util/format.ts'
 import { grouped } from '../../util/lists.ts'
 import { dirname, join, resolve } from '../../util/platform/paths.ts'
 import { UserError } from '../../util/user-error.ts'
+import { SECURITY_FILE } from '../security/restore.ts'
+import { UNFINISHED } from './first-topics.ts'
 import { checkReplaceable, isLost, metaOfNode, newestMetadataLog } from './lost-directories.ts'
+import { MIN_ISR_FILE } from './min-isr.ts'
 import {
   firstNodeList,
+  hasNodeList,
+  NODE_LIST,
   type NodeCounts,
   type NodeList,
   nodeDir,
@@ -57,6 +62,7 @@ export function claimDataDir(
     .flatMap((name) => /^node-(\d+)$/.exec(name)?.slice(1).map(Number) ?? [])
     .filter((id) => metaOfNode(disk, dataDir, id) !== undefined)
   if (formatted.length === 0) {
+    if (!hasNodeList(disk, dataDir)) rejectForeignFiles(dataDir, names)
     const nodeList = firstNodeList(layout)
     writeNodeList(disk, dataDir, nodeList)
     return { nodeList, knownVoters: undefined, isElectionDue: false }
@@ -82,6 +88,15 @@ export function claimDataDir(
     }
   }
   return { nodeList, knownVoters, isElectionDue: exists(disk, join(dataDir, ELECTION_DUE)) }
+}
+
+function rejectForeignFiles(dataDir: string, names: readonly string[]): void {
+  const own = [NODE_LIST, SECURITY_FILE, MIN_ISR_FILE, UNFINISHED, ELECTION_DUE]
+  const taken = names.find((name) => own.includes(name))
+  if (taken === undefined) return
+  throw new UserError(
+    `a cluster would replace ${join(dataDir, taken)}; move that file, or choose another directory (--data DIR)`,
+  )
 }
 
 /** The directory of a removed node stays, so only the metadata tells which brokers belong to the cluster. */

@@ -20,7 +20,7 @@ import {
  * Lists the topics that a start is filling. If it is killed, they may lack records. No client has used
  * them, so the next start creates them again.
  */
-const UNFINISHED = 'unfinished-topics'
+export const UNFINISHED = 'unfinished-topics'
 
 export const hasUnfinishedTopics = (disk: Disk, dataDir: string): boolean =>
   exists(disk, join(dataDir, UNFINISHED))

@@ -17,7 +17,7 @@ import { sleep } from '../../util/timers.ts'
 import type { Kit } from '../kit.ts'
 
 /** Holds the option of the last start, once that has differed from 1. */
-const FILE_NAME = 'min-isr.properties'
+export const MIN_ISR_FILE = 'min-isr.properties'
 const RETRY_MS = 2_000
 
 const configOf = (kit: Kit) => present(kit.brokers()[0], 'a ready cluster has a broker').config
@@ -52,7 +52,7 @@ export async function applyChangedMinIsr(
   dataDir: string,
   log: Logger,
 ): Promise<void> {
-  const file = join(dataDir, FILE_NAME)
+  const file = join(dataDir, MIN_ISR_FILE)
   const option = optionOf(kit)
   // A crash may have left the file empty, and then the value in force is unknown.
   if (option === (exists(disk, file) ? storedProperties(disk, file).get(MIN_ISR) : '1')) {

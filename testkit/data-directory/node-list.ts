@@ -64,6 +64,10 @@ export function readNodeList(
   )
 }
 
+/** Whether the directory has the list of an earlier start, and not another file of that name. */
+export const hasNodeList = (disk: Disk, dataDir: string): boolean =>
+  /^brokers=\d+\ncontrollers=\d+$/m.test(String(disk.readFile(join(dataDir, NODE_LIST))))
+
 export function writeNodeList(disk: Disk, dataDir: string, nodeList: NodeList): void {
   const { brokers, controllers, firstId, controllerIds, addedBrokerIds, joining } = nodeList
   const first = firstId === 1 ? {} : { 'first.id': firstId }

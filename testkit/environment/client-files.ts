@@ -1,11 +1,10 @@
 /**
  * Writes the files that clients need to use a cluster that `--security` has secured.
  */
-import { writeFileSync } from 'node:fs'
-import { resolve } from 'node:path'
-import { temporaryDir } from '../../runtime/system/temporary-directory.ts'
+import { usersOf } from '../cluster/running.ts'
 import type { Cluster } from '../cluster/type.ts'
-import { type ClusterAccess, passwordsOf } from '../security/access.ts'
+import { type ClusterAccess, publishedPasswords } from '../security/access.ts'
+import type { PrivateFiles } from '../security/private-files.ts'
 
 export type ClientFiles = {
   kcat: string
@@ -16,8 +15,6 @@ export type ClientFiles = {
   access: string
   /** For the command of `samsa run`: the names of the files, and the settings of the user `client`. */
   env: Record<string, string>
-  /** Called when the cluster is closed. Files beside the cluster's data stay. */
-  remove(): void
 }
 
 /** kcat's values are single lines, so PEM goes into files. Each entry has the property and file name. */
@@ -45,31 +42,16 @@ function withRegistry({ java, schemaRegistry }: ClusterAccess): Record<string, s
   }
 }
 
-function accessByUser(cluster: Cluster, users: Record<string, string> | undefined): string {
-  const entries = [...passwordsOf(users).keys()].map((user) => {
+function accessByUser(cluster: Cluster): string {
+  const entries = [...(usersOf(cluster)?.passwords ?? publishedPasswords).keys()].map((user) => {
     const { librdkafka, java, schemaRegistry } = cluster.access(user)
     return [user, { librdkafka, java, schemaRegistry }]
   })
   return `${JSON.stringify(Object.fromEntries(entries), null, 2)}\n`
 }
 
-/**
- * @param dataDir - of the cluster; absent if that is temporary
- * @param users - the cluster's option of that name
- */
-export function writeClientFiles(
-  cluster: Cluster,
-  dataDir: string | undefined,
-  users?: Record<string, string>,
-): ClientFiles {
+export function writeClientFiles(cluster: Cluster, { write }: PrivateFiles): ClientFiles {
   const access = cluster.access()
-  const { path: into, remove } =
-    dataDir === undefined ? temporaryDir(() => {}) : { path: dataDir, remove() {} }
-  const write = (name: string, text: string): string => {
-    const path = resolve(into, name)
-    writeFileSync(path, text, { mode: 0o600 })
-    return path
-  }
   const withPemFiles = (values: Record<string, string>) =>
     Object.entries(values).map(([key, value]): [string, string] => {
       const [property = key, file] = pemFiles[key] ?? []
@@ -95,7 +77,7 @@ export function writeClientFiles(
     kcat: properties('kcat.conf', access.librdkafka),
     java: properties('client.properties', withRegistry(access)),
     admin: properties('admin.properties', withRegistry(cluster.access('admin'))),
-    access: write('access.json', accessByUser(cluster, users)),
+    access: write('access.json', accessByUser(cluster)),
   }
   const variables = withPemFiles(access.librdkafka).map(([key, value]) => [variableOf(key), value])
   const env = {
@@ -105,7 +87,7 @@ export function writeClientFiles(
     SAMSA_ADMIN_CONFIG: files.admin,
     SAMSA_ACCESS: files.access,
   }
-  return { ...files, env, remove }
+  return { ...files, env }
 }
 
 const unicodeEscape = (char: string): string =>

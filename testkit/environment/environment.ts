@@ -1,11 +1,12 @@
 /** The variables by which the command of `samsa run` or `samsa check` finds its cluster. */
 import type { ClusterOptions } from '../cluster/options.ts'
 import type { Cluster } from '../cluster/type.ts'
+import { privateFiles } from '../security/private-files.ts'
 
 /** @returns the whole environment, and a function that removes the files that it names */
-export async function environmentOf(cluster: Cluster, { security, users }: ClusterOptions) {
-  const files =
-    security && (await import('./client-files.ts')).writeClientFiles(cluster, undefined, users)
+export async function environmentOf(cluster: Cluster, { security }: ClusterOptions) {
+  const secrets = privateFiles(undefined)
+  const files = security && (await import('./client-files.ts')).writeClientFiles(cluster, secrets)
   const { bootstrapServers: servers, schemaRegistryUrl, consoleUrl } = cluster
   const env: NodeJS.ProcessEnv = {
     ...process.env,
@@ -19,5 +20,5 @@ export async function environmentOf(cluster: Cluster, { security, users }: Clust
     ...(schemaRegistryUrl && { SCHEMA_REGISTRY_URL: schemaRegistryUrl }),
     ...(consoleUrl && { SAMSA_CONSOLE: consoleUrl }),
   }
-  return { env, remove: () => files?.remove() }
+  return { env, remove: secrets.remove }
 }

@@ -9,9 +9,11 @@ export type Login = { username: string; password: string }
 
 export const ADMIN_PASSWORD = 'admin-secret'
 
-/** `admin` comes first, because the kit's own client authenticates as the first user. */
-export const passwordsOf = (users: Record<string, string> = {}): ReadonlyMap<string, string> =>
-  new Map([['admin', ADMIN_PASSWORD], ['client', 'client-secret'], ...Object.entries(users)])
+/** The manual has these, so only a cluster that no other machine can reach uses them. */
+export const publishedPasswords: ReadonlyMap<string, string> = new Map([
+  ['admin', ADMIN_PASSWORD],
+  ['client', 'client-secret'],
+])
 
 type WithPassword<Name> = Name extends string
   ? { mechanism: Name; username: string; password: string }

@@ -7,8 +7,9 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { IdentityProvider } from './access.ts'
+import type { ClusterUsers } from './users.ts'
 
-type Passwords = ReadonlyMap<string, string>
+type Users = Pick<ClusterUsers, 'passwords' | 'accepts'>
 
 const LIFETIME_SECONDS = 3_600
 const FORM_LENGTH_MAX = 16 * 1024
@@ -19,7 +20,7 @@ const encoded = (part: object): string => Buffer.from(JSON.stringify(part)).toSt
 
 /** @param now - the date of the brokers, which a test may advance */
 export async function startIdentityProvider(
-  passwords: Passwords,
+  users: Users,
   now: () => number,
 ): Promise<IdentityProvider> {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' })
@@ -37,7 +38,7 @@ export async function startIdentityProvider(
   }
 
   const server = createServer(async (request, response) => {
-    const sub = await userOf(request, passwords).catch(() => undefined)
+    const sub = await userOf(request, users).catch(() => undefined)
     const body = sub
       ? { access_token: token({ sub }), token_type: 'Bearer', expires_in: LIFETIME_SECONDS }
       : { error: 'invalid_client' }
@@ -59,7 +60,7 @@ export async function startIdentityProvider(
 }
 
 /** Clients send their id and secret in a header or in the form. */
-async function userOf(request: IncomingMessage, passwords: Passwords): Promise<string | undefined> {
+async function userOf(request: IncomingMessage, users: Users): Promise<string | undefined> {
   let body = ''
   for await (const chunk of request) body = (body + chunk).slice(0, FORM_LENGTH_MAX)
   const form = new URLSearchParams(body)
@@ -67,5 +68,7 @@ async function userOf(request: IncomingMessage, passwords: Passwords): Promise<s
   const given = basic
     ? Buffer.from(basic, 'base64').toString()
     : `${form.get('client_id')}:${form.get('client_secret')}`
-  return [...passwords].find((pair) => pair.join(':') === given)?.[0]
+  return [...users.passwords.keys()].find(
+    (name) => given.startsWith(`${name}:`) && users.accepts(name, given.slice(name.length + 1)),
+  )
 }

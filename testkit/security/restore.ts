@@ -4,26 +4,29 @@
  */
 import { createAcls } from '../../actors/controller/acls.ts'
 import type { ClusterState } from '../../actors/controller/cluster.ts'
-import { type Acl, aclKey } from '../../actors/metadata/acls.ts'
+import { type Acl, type AclRecord, aclKey } from '../../actors/metadata/acls.ts'
 import type { CredentialImage } from '../../actors/metadata/credentials.ts'
 import type { MetadataImage } from '../../actors/metadata/image.ts'
 import { checkErrorCode } from '../../runtime/client/failures.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import type { Kit } from '../kit.ts'
 
-export type SecurityState = CredentialImage & { acls: readonly Acl[] }
+/** Holds the users of the last start, in a data directory that is kept. */
+export const SECURITY_FILE = 'embedded-security.json'
+
+export type SecurityState = CredentialImage & { acls: readonly AclRecord[] }
 
 export const securityStateOf = (image: MetadataImage | undefined): SecurityState => ({
-  acls: Array.from(image?.acls().all() ?? [], ({ type: _, id: __, ...acl }) => acl),
+  acls: Array.from(image?.acls().all() ?? []),
   scram: new Map(image?.credentials().scram),
   tokens: new Map(image?.credentials().tokens),
 })
 
-function addedAcls(cluster: ClusterState, acls: readonly Acl[]): MetadataRecord[] {
+export function addedAcls(cluster: ClusterState, acls: readonly Acl[]): AclRecord[] {
   const { records, response } = createAcls(cluster, acls)
   for (const { errorCode, errorMessage } of response)
     checkErrorCode(errorCode, 'an ACL', errorMessage)
-  return records
+  return records.filter((record) => record.type === 'AccessControlEntryRecord')
 }
 
 function* changedAcls(cluster: ClusterState, acls: readonly Acl[]): Generator<MetadataRecord> {
@@ -32,6 +35,18 @@ function* changedAcls(cluster: ClusterState, acls: readonly Acl[]): Generator<Me
     if (!wanted.has(aclKey(acl))) yield { type: 'RemoveAccessControlEntryRecord', id: acl.id }
   }
   yield* addedAcls(cluster, acls)
+}
+
+/** The ACLs get their old ids back, by which the next start knows those of the options. */
+function* restoredAcls(
+  { image }: ClusterState,
+  acls: readonly AclRecord[],
+): Generator<MetadataRecord> {
+  const missing = new Map(acls.map((acl) => [acl.id, acl]))
+  for (const { id } of image.acls().all()) {
+    if (!missing.delete(id)) yield { type: 'RemoveAccessControlEntryRecord', id }
+  }
+  yield* missing.values()
 }
 
 function* changedCredentials(
@@ -49,14 +64,11 @@ function* changedCredentials(
   }
 }
 
-export const addAcls = (kit: Kit, acls: readonly Acl[]): Promise<void> =>
-  kit.writeMetadata((cluster) => addedAcls(cluster, acls))
-
 export const replaceAcls = (kit: Kit, acls: readonly Acl[]): Promise<void> =>
   kit.writeMetadata((cluster) => [...changedAcls(cluster, acls)])
 
 export const restoreSecurity = (kit: Kit, state: SecurityState): Promise<void> =>
   kit.writeMetadata((cluster) => [
-    ...changedAcls(cluster, state.acls),
+    ...restoredAcls(cluster, state.acls),
     ...changedCredentials(cluster.image.credentials(), state),
   ])

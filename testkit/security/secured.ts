@@ -1,16 +1,10 @@
 /** The options `security` and `saslMechanism`: listeners with TLS and SASL, and their users. */
 
 import { X509Certificate } from 'node:crypto'
-import { credentialRecord } from '../../actors/controller/scram-credentials.ts'
-import type { CredentialImage } from '../../actors/metadata/credentials.ts'
 import type { Clock } from '../../actors/ports/clock.ts'
-import {
-  ITERATIONS_MIN,
-  type Scram,
-  saltPassword,
-  scramKeysOf,
-  scramNamed,
-} from '../../actors/security/scram-keys.ts'
+import { scramNamed } from '../../actors/security/scram-keys.ts'
+import { isLoopback } from '../../http/hosts.ts'
+import { httpAddressOf } from '../../runtime/config/console.ts'
 import { jaasQuoted } from '../../runtime/config/jaas.ts'
 import { listenerSecurityOf } from '../../runtime/config/listener-security.ts'
 import type { SaslMechanismName, SecurityProtocol } from '../../runtime/config/listeners.ts'
@@ -30,23 +24,48 @@ import {
   keyStoreOf,
   type Login,
   PLAIN_MODULE,
-  passwordsOf,
+  publishedPasswords,
   toRegistry,
   trustStoreOf,
 } from './access.ts'
 import { createAuthority } from './certificate.ts'
+import { type ClusterUsers, clusterUsers } from './users.ts'
 
 type SecurityOptions = {
   saslMechanism?: SaslMechanismName | undefined
   users?: Record<string, string> | undefined
   config?: Record<string, unknown> | undefined
+  dataDir?: string | undefined
+  console?: boolean | number | string | undefined
+  schemaRegistry?: boolean | number | string | undefined
 }
+
+/** The kit's own client has a user of its own, because people may change or delete the others. */
+const KIT_USER = 'samsa-kit'
+
+const isLocal = (host: string): boolean => host === 'localhost' || isLoopback(host)
+
+const hasExposedListener = ({ config = {} }: SecurityOptions): boolean =>
+  'listeners' in config &&
+  String(config['listeners'])
+    .split(',')
+    .some((listener) => !isLocal(/:\/\/\[?(.*?)\]?:\d+\s*$/.exec(listener)?.[1] ?? ''))
+
+/** The console and the registry take the passwords of the brokers. */
+const isExposed = (options: SecurityOptions): boolean =>
+  hasExposedListener(options) ||
+  (['console', 'schemaRegistry'] as const).some((name) => {
+    const at = options[name]
+    return typeof at === 'string' && !isLocal(httpAddressOf(name, at).host)
+  })
 
 export type SecuredCluster = {
   /** For all nodes. */
   config: Record<string, string>
   /** The listener to advertise, if clients would reject the test's own certificate at this node's address. */
   addressFor: ((node: NodeConfig) => string | undefined) | undefined
+  /** Absent: the cluster has no passwords. */
+  users: ClusterUsers | undefined
   /** Call it once the nodes run. Their directories may have been formatted without these users. */
   addUsers(kit: Kit): Promise<void>
   /** @throws UserError if there is no such user */
@@ -69,18 +88,21 @@ export async function secured(
   const tls = protocol.endsWith('SSL') ? tlsLayer(protocol, options) : undefined
   let clock: Pick<Clock, 'now'> = systemClock
   const now = () => clock.now()
-  const sasl = protocol.startsWith('SASL') ? await saslLayer(protocol, options, now) : undefined
-  const passwords = passwordsOf(options.users)
-  const scram = scramNamed(options.saslMechanism ?? '')
+  const { users: given = {}, saslMechanism = 'PLAIN', dataDir } = options
+  const scram = scramNamed(saslMechanism)
+  const users = protocol.startsWith('SASL')
+    ? clusterUsers({ given, scram, dataDir, isExposed: isExposed(options) })
+    : undefined
+  const sasl = users && (await saslLayer(protocol, saslMechanism, users, now))
+  const passwords = users?.passwords ?? publishedPasswords
   return {
     config: { ...tls?.config, ...forEachListener(protocol, sasl?.config, options) },
     addressFor: tls?.addressFor,
+    users,
     async addUsers(kit) {
       clock = kit.clock.steady
       tls?.onStarted?.(kit)
-      if (scram === undefined) return
-      const users = missingCredentials(scram, passwords, kit.image()?.credentials())
-      await kit.writeMetadata(() => users)
+      await users?.store(kit)
     },
     access(brokers, username, url) {
       const password = passwords.get(username)
@@ -120,26 +142,6 @@ function forEachListener(
   )
 }
 
-/** A data directory may have the users from an earlier start. */
-function missingCredentials(
-  scram: Scram,
-  passwords: ReadonlyMap<string, string>,
-  stored: CredentialImage | undefined,
-) {
-  const known = [...(stored?.scram.values() ?? [])].filter(
-    ({ mechanism }) => mechanism === scram.code,
-  )
-  return [...passwords].flatMap(([name, password]) => {
-    const before = known.find((each) => each.name === name)
-    if (
-      before?.storedKey.equals(scramKeysOf(scram, saltPassword(scram, password, before)).storedKey)
-    )
-      return []
-    const user = { name, salt: Buffer.from(systemRandom.uuid()), iterations: ITERATIONS_MIN }
-    return credentialRecord(scram, { ...user, saltedPassword: saltPassword(scram, password, user) })
-  })
-}
-
 /** The certificates that a node presents to its clients. */
 function chainOf(node: NodeConfig): string {
   const [listener] = node.listeners.advertisedBroker
@@ -173,12 +175,15 @@ const replacedKeyStores = (config: Record<string, unknown>) =>
  * A key store of the test replaces the generated one. Without SASL, certificates name the users, unless the test
  * has a trust store of its own.
  */
-function tlsLayer(protocol: SecurityProtocol, { config = {} }: SecurityOptions): Layer {
+function tlsLayer(protocol: SecurityProtocol, options: SecurityOptions): Layer {
+  const { config = {} } = options
   const advertised = String(config['advertised.listeners']).match(/(?<=:\/\/)[\w.-]+/g)
   const { certificate: ca, issue } = createAuthority(advertised ?? [])
   const namesUsers =
     protocol === 'SSL' && !Object.keys(config).some((name) => name.includes('ssl.truststore.'))
   const replaced = replacedKeyStores(config)
+  // The kit's client shows the brokers' certificate, which the generated authority must have issued.
+  const needsCertificate = hasExposedListener(options) && replaced.length === 0
   let trusted = ca
   return {
     config: {
@@ -186,7 +191,7 @@ function tlsLayer(protocol: SecurityProtocol, { config = {} }: SecurityOptions):
       ...Object.fromEntries(replaced),
       ...(namesUsers && {
         ...trustStoreOf(ca),
-        'ssl.client.auth': 'requested',
+        'ssl.client.auth': needsCertificate ? 'required' : 'requested',
         'ssl.principal.mapping.rules': 'RULE:^CN=(.*)$/$1/',
       }),
     },
@@ -204,23 +209,22 @@ function tlsLayer(protocol: SecurityProtocol, { config = {} }: SecurityOptions):
 /** PLAIN is always enabled, because the kit's own client uses it. */
 async function saslLayer(
   protocol: SecurityProtocol,
-  { saslMechanism = 'PLAIN', users: own }: SecurityOptions,
+  saslMechanism: SaslMechanismName,
+  users: ClusterUsers,
   now: () => number,
 ): Promise<Layer> {
-  const passwords = passwordsOf(own)
-  const users = [...passwords].map(
+  // The kit's client authenticates as the first user.
+  const logins = Array.from(
+    new Map([[KIT_USER, systemRandom.uuid()], ...users.passwords]),
     ([user, password]) => `${jaasQuoted(`user_${user}`)}=${jaasQuoted(password)}`,
   )
   const config = {
     'sasl.enabled.mechanisms': [...new Set([saslMechanism, 'PLAIN'])].join(),
-    [`listener.name.${protocol.toLowerCase()}.plain.sasl.jaas.config`]: `${PLAIN_MODULE} ${users.join(' ')};`,
+    [`listener.name.${protocol.toLowerCase()}.plain.sasl.jaas.config`]: `${PLAIN_MODULE} ${logins.join(' ')};`,
   }
   if (saslMechanism !== 'OAUTHBEARER')
     return { config, access: (user) => byPassword(saslMechanism, user) }
-  const provider = await (await import('./identity-provider.ts')).startIdentityProvider(
-    passwords,
-    now,
-  )
+  const provider = await (await import('./identity-provider.ts')).startIdentityProvider(users, now)
   return {
     config: { ...config, ...provider.config },
     access: (user) => byToken(provider, user),

@@ -10,6 +10,7 @@ import * as assert from 'uvu/assert'
 import type { Cluster, ClusterOptions } from '../../packages/npm/index.ts'
 import { saslMechanisms } from '../../runtime/config/listeners.ts'
 import { writeClientFiles } from '../../testkit/environment/client-files.ts'
+import { privateFiles } from '../../testkit/security/private-files.ts'
 import { CreateDelegationToken } from '../../transport/messages/38-create-delegation-token.ts'
 import {
   admin,
@@ -159,7 +160,7 @@ if (
     // Debian builds it without the HTTP client that fetches tokens.
     const ways = [...clusters].filter(([way]) => way !== 'OAUTHBEARER')
     for (const [, cluster] of ways) {
-      const { kcat } = writeClientFiles(cluster, dir)
+      const { kcat } = writeClientFiles(cluster, privateFiles(dir))
       await run('kcat', ['-F', kcat, '-P', '-t', 'kcat'], { input: 'before\nafter\n' })
     }
     await assertWritten('kcat', ways)
@@ -170,7 +171,7 @@ if (
       '--bootstrap-server',
       withScram.bootstrapServers,
       '--command-config',
-      writeClientFiles(withScram, dir).admin,
+      writeClientFiles(withScram, privateFiles(dir)).admin,
     ]
     return (await java(type, [...at, ...args.split(' ')])).join('\n')
   }

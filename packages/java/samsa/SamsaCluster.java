@@ -174,6 +174,8 @@ public class SamsaCluster implements AutoCloseable {
         HttpURLConnection http = (HttpURLConnection) url.openConnection(Proxy.NO_PROXY);
         http.setRequestMethod(method);
         http.setRequestProperty("Accept", "application/json");
+        String token = Program.variable("SAMSA_CONTROL_TOKEN");
+        if (token != null) http.setRequestProperty("Authorization", "Bearer " + token);
         // Java would send a request again if a connection that it has kept breaks.
         http.setRequestProperty("Connection", "close");
         if (!method.equals("GET") && !json.isEmpty()) {

@@ -31,8 +31,9 @@ class Control:
         wait_ms = float(given.get("timeoutMs") or os.environ.get("SAMSA_WAIT_TIMEOUT_MS") or 0)
         # Unlike urllib, this class ignores the proxies of the environment.
         connection = HTTPConnection(urlsplit(self.url).netloc, timeout=HANG_SECONDS + wait_ms / 1000)
+        token = os.environ.get("SAMSA_CONTROL_TOKEN")
         try:
-            connection.request(method, path + query, body)
+            connection.request(method, path + query, body, {"Authorization": f"Bearer {token}"} if token else {})
             response = connection.getresponse()
             answer = json.load(response)
         except (OSError, HTTPException) as error:

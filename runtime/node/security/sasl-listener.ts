@@ -1,18 +1,19 @@
 /** Creates the mechanisms of a listener from its settings. Only a listener with OAUTHBEARER loads `jose`. */
 import type { Logger } from '../../../actors/ports/logger.ts'
 import { oauthBearer } from '../../../actors/security/oauthbearer.ts'
-import { plainMechanism } from '../../../actors/security/plain.ts'
+import { type CheckPassword, plainMechanism } from '../../../actors/security/plain.ts'
 import type { SaslListener, SaslMechanism } from '../../../actors/security/sasl-authenticator.ts'
 import { type ScramPorts, scramMechanism } from '../../../actors/security/scram.ts'
 import type { MechanismSettings } from '../../config/listener-sasl.ts'
 
-type Ports = ScramPorts & { log: Logger }
+type Ports = ScramPorts & { log: Logger; checkPassword?: CheckPassword | undefined }
 
 async function loginsOf(
   settings: MechanismSettings,
   ports: Ports,
 ): Promise<SaslMechanism['begin']> {
-  if ('users' in settings) return plainMechanism((user) => settings.users.get(user))
+  if ('users' in settings)
+    return plainMechanism((user) => settings.users.get(user), ports.checkPassword)
   if ('scram' in settings) return scramMechanism(settings.scram, ports)
   const { bearerValidator } = await import('./bearer-tokens.ts')
   return oauthBearer(await bearerValidator(settings.bearer, ports), ports.log)

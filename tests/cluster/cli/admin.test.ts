@@ -2,6 +2,8 @@
 import * as assert from 'uvu/assert'
 import { type Cluster, startCluster } from '../../../packages/npm/index.ts'
 import { type ClientFiles, writeClientFiles } from '../../../testkit/environment/client-files.ts'
+import { privateFiles } from '../../../testkit/security/private-files.ts'
+import { temporaryFolder } from '../../support/folders.ts'
 import { realSuite } from '../../support/real-suite.ts'
 import {
   addAclScenarios,
@@ -26,10 +28,9 @@ test.before(async () => {
       'transaction.partition.verification.enable': false,
     },
   })
-  files = writeClientFiles(cluster, undefined)
+  files = writeClientFiles(cluster, privateFiles(temporaryFolder()))
 })
 test.after(async () => {
-  files.remove()
   await cluster.close()
 })
 

@@ -1,0 +1,48 @@
+/** The private file in which a data directory remembers the users of its last start. */
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import * as v from 'valibot'
+import { UserError } from '../../util/user-error.ts'
+import { replacePrivately } from './private-files.ts'
+import { SECURITY_FILE } from './restore.ts'
+
+const userShape = () =>
+  v.object({
+    name: v.string(),
+    /** Of the SCRAM credentials that starts write. A credential with another salt was set by somebody else. */
+    salt: v.string(),
+    /** Of the password that the last start has given the user. Absent: no start has finished. */
+    digest: v.optional(v.string()),
+    /** The password that was generated, because other machines could reach the cluster. */
+    generated: v.optional(v.string()),
+    /** The user has had SCRAM credentials, so these decide for all mechanisms. Without any, it is deleted. */
+    isStored: v.boolean(),
+  })
+export type KnownUser = v.InferOutput<ReturnType<typeof userShape>>
+
+export type SecurityFile = {
+  exists(): boolean
+  /** @throws UserError if the file is damaged */
+  read(): KnownUser[]
+  write(users: readonly KnownUser[]): void
+}
+
+/** @param dataDir - absent if the directory ends with the cluster, which then remembers nothing */
+export function securityFile(dataDir: string | undefined): SecurityFile {
+  if (dataDir === undefined) return { exists: () => false, read: () => [], write() {} }
+  const path = join(dataDir, SECURITY_FILE)
+  return {
+    exists: () => existsSync(path),
+    read() {
+      if (!existsSync(path)) return []
+      const shape = v.pipe(v.string(), v.parseJson(), v.object({ users: v.array(userShape()) }))
+      const parsed = v.safeParse(shape, readFileSync(path, 'utf8'))
+      if (parsed.success) return parsed.output.users
+      throw new UserError(
+        `${path} is damaged; put it back, or remove it, which brings deleted users back`,
+      )
+    },
+    write: (users) =>
+      replacePrivately(path, `${JSON.stringify({ users }, null, 2)}\n`, { flush: true }),
+  }
+}
