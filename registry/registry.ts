@@ -7,7 +7,7 @@ import { errorMessage } from '../util/error-message.ts'
 import { isObject } from '../util/shape.ts'
 import type { Timer } from '../util/timers.ts'
 import { subjectAccessOf } from './decisions/authorization.ts'
-import { removalOfSome } from './decisions/delete.ts'
+import { contentsOf, type RegistryContents, removalOfSome } from './decisions/delete.ts'
 import { createParser } from './decisions/parser.ts'
 import { SchemaLogError } from './log/failure.ts'
 import { openSchemaLog, type SchemaLogPorts } from './log/schema-log.ts'
@@ -46,7 +46,8 @@ export type SchemaRegistry = {
   /** Lets the current ids resolve in this registry, also after `clear`. */
   keepIds(): void
   /** Deletes all subjects and settings. @throws SchemaLogError */
-  clear(): Promise<void>
+  clear(kept?: RegistryContents): Promise<void>
+  contents(): RegistryContents
   close(): void
 }
 
@@ -159,8 +160,10 @@ export function createRegistry(ports: RegistryPorts): SchemaRegistry {
       }),
     caughtUp,
     keepIds: () => keepIds(state),
-    async clear() {
-      for (let isDone = false; !isDone; ) isDone = await store.write(() => removalOfSome(state))
+    contents: () => contentsOf(state),
+    async clear(kept = new Map()) {
+      for (let isDone = false; !isDone; )
+        isDone = await store.write(() => removalOfSome(state, kept))
     },
     close,
   }

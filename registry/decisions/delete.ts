@@ -3,7 +3,7 @@
 import type { SchemaRecord } from '../log/batch.ts'
 import { rejectCall } from '../model/errors.ts'
 import { inContext, isWithin } from '../model/subjects.ts'
-import { keys, schemaRecordOf } from '../state/records.ts'
+import { contextRecord, keys, schemaRecordOf } from '../state/records.ts'
 import { type RegistryState, removalOf, tombstonesOf } from '../state/state.ts'
 import type { StoredVersion } from '../state/versions.ts'
 import {
@@ -134,21 +134,62 @@ export function deleteContext(state: RegistryState, context: string): RegistryDe
 /** A batch must stay below Kafka's limit, also with the longest subjects. */
 const REMOVALS_MAX = 100
 
+/** The value of each key in `_schemas`. */
+export type RegistryContents = ReadonlyMap<string, SchemaRecord['value']>
+
+export function contentsOf({
+  versions,
+  configs,
+  modes,
+  contexts,
+}: RegistryState): RegistryContents {
+  const records = [
+    ...Array.from(contexts, contextRecord),
+    ...versions
+      .all()
+      .map(({ subject, version, stored, deleted }) =>
+        schemaRecordOf(keys.schema(subject, version), { ...stored, deleted }),
+      ),
+    ...Array.from(configs, ([scope, { stored }]) => schemaRecordOf(keys.config(scope), stored)),
+    ...Array.from(modes, ([scope, mode]) =>
+      schemaRecordOf(keys.mode(scope), { subject: scope || null, mode }),
+    ),
+  ]
+  return new Map(records.map(({ key, value }) => [key, value]))
+}
+
+/** Writes back a kept record that was changed or deleted. Each goes alone, because a schema may be large. */
+function restorationOfOne(state: RegistryState, kept: RegistryContents): RegistryDecision<boolean> {
+  const now = contentsOf(state)
+  const [first, second] = [...kept].filter(([key, value]) => now.get(key) !== value)
+  return {
+    records: first ? [{ key: first[0], value: first[1] }] : [],
+    result: second === undefined,
+  }
+}
+
 /** The next step of `reset()`. Its result is true if it is the last step. */
-export function removalOfSome(state: RegistryState): RegistryDecision<boolean> {
+export function removalOfSome(
+  state: RegistryState,
+  kept: RegistryContents,
+): RegistryDecision<boolean> {
   const { versions, configs, modes, contexts } = state
-  const all = versions.all()
+  const all = versions.all().filter(({ subject, version, id }) => {
+    const value = kept.get(keys.schema(subject, version))
+    return !value || JSON.parse(value).id !== id
+  })
   const others = [
     ...Array.from(configs.keys(), keys.config),
     ...Array.from(modes.keys(), keys.mode),
     ...Array.from(contexts, keys.context),
-  ]
+  ].filter((key) => !kept.has(key))
+  if (all.length + others.length === 0) return restorationOfOne(state, kept)
   const going = all.slice(0, REMOVALS_MAX)
   // Some versions may have been added since the reset began. Keeping one twice is harmless.
   for (const each of going) state.former.keep(each, versions)
   const removals = others.slice(0, REMOVALS_MAX).flatMap((key) => removalOf(state, key))
   return {
     records: [...tombstonesOf(state, going), ...removals],
-    result: Math.max(all.length, others.length) <= REMOVALS_MAX,
+    result: kept.size === 0 && Math.max(all.length, others.length) <= REMOVALS_MAX,
   }
 }

@@ -146,7 +146,7 @@ export type ClusterControls = {
 
   /**
    * Makes the cluster as it was after `startCluster`, for the next test: all nodes run on the same ports,
-   * without faults or quotas, and with the topics, schemas, ACLs and users of the options only.
+   * without faults, and with the topics, schemas, ACLs and users of the options. What `dataDir` had at the start stays.
    * Consumers that still run join their groups again, and then read the new records.
    */
   reset(): Promise<void>

@@ -3,6 +3,7 @@
 import { SCHEMAS_TOPIC } from '../../actors/metadata/topic-names.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
 import { newestOf } from '../../http/access/authorization.ts'
+import type { RegistryContents } from '../../registry/decisions/delete.ts'
 import { SchemaLogError } from '../../registry/log/failure.ts'
 import { registryErrorResponse } from '../../registry/model/errors.ts'
 import { type InterceptRegistry, openRegistry } from '../../registry/open.ts'
@@ -90,6 +91,7 @@ export function prepareRegistry(
   // The users of such a cluster have only certificates.
   if (security === 'SSL' && !given.includes('://')) address.isTls = true
   return async () => {
+    const isEarlier = kit.image()?.topicByName(SCHEMAS_TOPIC) !== undefined
     const registry = await openRegistry({
       addresses: [address],
       client: kit.client().fork(),
@@ -111,15 +113,17 @@ export function prepareRegistry(
       },
     })
     let usual: string | undefined
+    let earlier: RegistryContents | undefined
     async function reset(): Promise<void> {
       registry.forgetLogins()
       registry.keepIds()
-      if (layoutOf(kit) !== usual) await deleteSchemasTopic(kit)
-      await registry.clear()
+      if (!isEarlier && layoutOf(kit) !== usual) await deleteSchemasTopic(kit)
+      await registry.clear(earlier)
       usual = layoutOf(kit)
     }
     kit.registry = { ...registry, reset: () => reset().catch(inWordsOfUser) }
     await registry.caughtUp().catch(inWordsOfUser)
+    earlier = registry.contents()
     usual = layoutOf(kit)
   }
 }

@@ -1,19 +1,16 @@
-/** Makes a used cluster like new, in milliseconds, because its nodes keep running. */
+/**
+ * Makes a used cluster like new, in milliseconds, because its nodes keep running.
+ * Only new records in the topics of earlier starts need a restart.
+ */
 
-import { isElrEnabled, MIN_ISR } from '../../actors/metadata/elr-version.ts'
-import type { MetadataImage } from '../../actors/metadata/image.ts'
-import { allQuotas } from '../../actors/metadata/quotas.ts'
 import { OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../actors/metadata/topic-names.ts'
-import { alterConfigs } from '../../runtime/client/configs.ts'
-import { checkErrorCode } from '../../runtime/client/failures.ts'
 import { listGroups } from '../../runtime/client/groups.ts'
 import { offsetsOf } from '../../runtime/client/offsets.ts'
-import { AlterClientQuotas } from '../../transport/messages/49-alter-client-quotas.ts'
-import { restoreMinIsr } from '../data-directory/min-isr.ts'
 import type { NodeDirs } from '../data-directory/node-directories.ts'
 import type { Kit } from '../kit.ts'
 import type { RegisterSeeds } from '../registry/seeds.ts'
 import { withEncodedRecords } from '../registry/serializers.ts'
+import type { EarlierData } from '../reset/earlier-data.ts'
 import type { Ends } from '../reset/starting-points.ts'
 import { type OldTopic, raisedEpochs, remembered } from '../reset/topic-users.ts'
 import { untouchedTopics } from '../reset/untouched-topics.ts'
@@ -23,33 +20,12 @@ import { deleteInBatches, seedTopics, type TopicsToCreate } from '../topics/topi
 import type { ClusterControllers } from './controllers.ts'
 import type { EmbeddedNode } from './member.ts'
 import { type EmbeddedNodes, removeBroker } from './members.ts'
-
-async function resetConfigs(kit: Kit, image: MetadataImage): Promise<void> {
-  for (const { type, name } of [...image.configResources()]) {
-    const changes = new Map([...image.configs({ type, name }).keys()].map((key) => [key, null]))
-    if (type === 'broker' && isElrEnabled(image)) changes.delete(MIN_ISR)
-    if (type === 'topic' || changes.size === 0) continue
-    await alterConfigs(kit.client(), { type, name }, changes)
-  }
-  await restoreMinIsr(kit)
-}
-
-async function resetQuotas(kit: Kit, image: MetadataImage): Promise<void> {
-  const entries = allQuotas(image.quotas()).map(({ entity, values }) => ({
-    entity,
-    ops: Array.from(values.keys(), (key) => ({ key, remove: true })),
-  }))
-  if (entries.length === 0) return
-  const client = kit.client()
-  await client.retrying(async () => {
-    const removed = await client.request(AlterClientQuotas, { entries })
-    for (const { errorCode, errorMessage } of removed.entries)
-      checkErrorCode(errorCode, 'a quota', errorMessage)
-  })
-}
+import { type ClusterSettings, restoreConfigs, restoreQuotas } from './settings.ts'
 
 export type Beginning = {
   topics: TopicsToCreate
+  earlier: EarlierData
+  settings: ClusterSettings
   security: SecurityState
   seeds: RegisterSeeds | undefined
 }
@@ -72,11 +48,12 @@ export function endFaults(kit: Kit, members: readonly EmbeddedNode[]): void {
 }
 
 /** Only consumers that run during the reset need the end offsets. */
-async function endsOf({ consumers, client }: Kit, topics: TopicsToCreate): Promise<Ends> {
+async function endsOf({ consumers, client }: Kit, { topics, earlier }: Beginning): Promise<Ends> {
   const ends = new Map<string, Map<number, number>>()
   if (!consumers.areThere()) return ends
-  for (const [name, { records = [] }] of Object.entries(topics)) {
-    if (records.length > 0) ends.set(name, await offsetsOf(client(), name, { at: 'latest' }))
+  const seeded = Object.keys(topics).filter((name) => topics[name]?.records?.length)
+  for (const name of new Set([...seeded, ...earlier.names()])) {
+    ends.set(name, await offsetsOf(client(), name, { at: 'latest' }))
   }
   return ends
 }
@@ -88,7 +65,11 @@ export async function resetCluster(
   kit.checkOpen()
   kit.operations.report({ call: 'reset' })
   kit.clock.resetDate()
-  const added = members.all.filter((each) => each.isBroker && !members.isFirst(each))
+  // A broker that has got replicas of an earlier topic may have the only ones.
+  const added = members.all.filter(
+    (each) =>
+      each.isBroker && !members.isFirst(each) && !beginning.earlier.hasReplicaOn(each.node.id),
+  )
   members.restore()
   const hadWaiting = kit.faults.endDelays()
   endFaults(kit, members.all)
@@ -107,8 +88,8 @@ export async function resetCluster(
     await kit.transactions.save()
     await restoreSecurity(kit, beginning.security)
     secured?.users?.reset()
-    await renew(kit, beginning)
-    kit.consumers.noteReset(await endsOf(kit, beginning.topics))
+    await renew(kit, members.all, beginning)
+    kit.consumers.noteReset(await endsOf(kit, beginning))
   } finally {
     resume()
   }
@@ -124,31 +105,48 @@ async function keepLeaderEpochs(kit: Kit, old: OldTopic[]): Promise<void> {
   kit.topicUsers.noteReset(old.filter(({ name }) => !now?.topicByName(name)))
 }
 
-async function renew(kit: Kit, { topics, seeds }: Beginning): Promise<void> {
+/** The controllers stop first and fence no broker, so the leaders stay. */
+async function removeNewRecords(kit: Kit, members: readonly EmbeddedNode[], earlier: EarlierData) {
+  for (const member of members) member.stopController()
+  await earlier.truncate()
+  await Promise.all(members.map((member) => member.stop(0)))
+  await Promise.all(members.map(({ node }) => node.start()))
+  await kit.until.ready()
+}
+
+async function renew(
+  kit: Kit,
+  members: readonly EmbeddedNode[],
+  beginning: Beginning,
+): Promise<void> {
+  const { topics, seeds, earlier, settings } = beginning
+  const earlierNames = new Set(earlier.names())
   const image = kit.image()
   const old = image && kit.topicUsers.needEpochs() && Array.from(image.topics(), remembered)
-  const hadGroups = image?.topicByName(OFFSETS_TOPIC) !== undefined
+  const deletesGroups = image?.topicByName(OFFSETS_TOPIC) && !earlierNames.has(OFFSETS_TOPIC)
   const kept = image ? await untouchedTopics(topics, image, kit.brokers()) : new Set<string>()
+  for (const name of earlierNames) kept.add(name)
   // The registry clears its topic itself, because that must keep the highest ids.
   if (kit.registry !== undefined) kept.add(SCHEMAS_TOPIC)
   if (image !== undefined) {
     // Quotas go first, because they could throttle the other steps.
-    await resetQuotas(kit, image)
+    await restoreQuotas(kit, image, settings)
     const names = Array.from(image.topics(), ({ name }) => name).filter((name) => !kept.has(name))
     await deleteInBatches(
       kit.client(),
       names,
       (name) => image.topicByName(name)?.partitionCount() ?? 1,
     )
-    await resetConfigs(kit, image)
+    await restoreConfigs(kit, image, settings, earlierNames)
   }
+  if (earlier.hasNewRecords()) await removeNewRecords(kit, members, earlier)
   await kit.registry?.reset()
   const missing = Object.entries(topics).filter(([name]) => !kept.has(name))
   if (kit.registry) await seeds?.(kit.registry.send)
   const encoded = await withEncodedRecords(kit.registry, Object.fromEntries(missing))
   await seedTopics(kit.client(), encoded, kit.until)
   if (old) await keepLeaderEpochs(kit, old)
-  if (!hadGroups) return
+  if (!deletesGroups) return
   // A coordinator forgets its groups only after its broker has deleted the replicas.
   for (const { group } of await listGroups(kit.client())) await kit.until.group(group, 'Dead')
 }

@@ -24,13 +24,18 @@ import {
   electSurvivors,
   rejectLogDirectory,
 } from '../data-directory/data-directory.ts'
-import { createFirstTopics, hasUnfinishedTopics } from '../data-directory/first-topics.ts'
+import {
+  createFirstTopics,
+  hasUnfinishedTopics,
+  keepingOldRecords,
+} from '../data-directory/first-topics.ts'
 import { checkAnyMetadata, checkAnyVoterWhole } from '../data-directory/lost-directories.ts'
 import { applyChangedMinIsr } from '../data-directory/min-isr.ts'
 import { createNodeDirs, type NodeDirs } from '../data-directory/node-directories.ts'
 import { firstNodeList, type NodeList, nodeIdsOf } from '../data-directory/node-list.ts'
 import { createKit, type Kit } from '../kit.ts'
 import { chanceOf, withSeededPlacement } from '../ports/seeded-random.ts'
+import { watchEarlierData } from '../reset/earlier-data.ts'
 import { aclsOf } from '../security/acl-rules.ts'
 import type { OwnCredentials } from '../security/own-credentials.ts'
 import { SECURITY_FILE, securityStateOf } from '../security/restore.ts'
@@ -48,6 +53,7 @@ import {
   partOf,
 } from './options.ts'
 import { runningCluster } from './running.ts'
+import { settingsOf } from './settings.ts'
 import { readyInTime } from './start-limit.ts'
 import type { Cluster } from './type.ts'
 
@@ -100,17 +106,26 @@ export async function startClusterIn(
     const parts = { clusterId, members: all, kit, warn }
     onCreated?.(parts)
     const openConsole = await consoleOf(given, parts)
-    await launch(setting, { kit, nodeDirs, failed: life.failed, isElectionDue }).catch((why) =>
-      rethrowWithAdvice(why, setting, configs),
-    )
+    const { earlier, topics: wanted } = await launch(setting, {
+      kit,
+      nodeDirs,
+      failed: life.failed,
+      isElectionDue,
+    }).catch((why) => rethrowWithAdvice(why, setting, configs))
     const image = kit.image()
-    const topics = image === undefined ? {} : withReplicas(options.topics ?? {}, image)
+    const topics = image === undefined ? {} : withReplicas(wanted, image)
     const members = memberList(all, { kit, nodeDirs }, (id, role) => {
       const config = embeddedConfigOf(partOf(id, role, options), dataDir, options)
       nodeDirs.format(config)
       return host(config)
     })
-    const beginning = { topics, seeds, security: securityStateOf(image) }
+    const beginning = {
+      topics,
+      seeds,
+      earlier,
+      settings: settingsOf(image),
+      security: securityStateOf(image),
+    }
     const started = {
       clusterId,
       members,
@@ -207,7 +222,11 @@ async function ownLoginFor([first]: NodeConfig[]): Promise<OwnCredentials> {
   return (await import('../security/own-credentials.ts')).ownCredentialsFor(first, false)
 }
 
-async function rethrowWithAdvice(why: unknown, { secured }: Setting, [first]: NodeConfig[]) {
+async function rethrowWithAdvice(
+  why: unknown,
+  { secured }: Setting,
+  [first]: NodeConfig[],
+): Promise<never> {
   if (secured === undefined || first === undefined) throw why
   throw (await import('../security/own-credentials.ts')).withCertificateAdvice(why, first)
 }
@@ -321,10 +340,13 @@ async function launch(setting: Setting, { kit, nodeDirs, failed, isElectionDue }
   await applyChangedMinIsr(kit, disk, dataDir, log)
   await setFirstAcls(setting, kit)
   await secured?.addUsers(kit)
+  const earlier = watchEarlierData(kit, openRegistry !== undefined)
   await openRegistry?.()
   if (kit.registry) await seeds?.(kit.registry.send)
-  await createFirstTopics(kit, options.topics ?? {}, { dataDir, disk, warn })
+  const topics = keepingOldRecords(kit, options)
+  await createFirstTopics(kit, topics, { dataDir, disk, warn })
   resume?.()
+  return { earlier, topics }
 }
 
 async function setFirstAcls({ options, acls }: Setting, kit: Kit): Promise<void> {

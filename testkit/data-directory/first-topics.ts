@@ -2,6 +2,7 @@
 import { effectiveTopicConfig } from '../../actors/config/topic-config.ts'
 import type { MetadataImage } from '../../actors/metadata/image.ts'
 import { unlessCode } from '../../runtime/client/failures.ts'
+import type { RecordToSend } from '../../runtime/client/input/record-options.ts'
 import { zonedTimeOf } from '../../runtime/client/time.ts'
 import { type Disk, exists } from '../../runtime/system/disk/disk.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
@@ -62,25 +63,32 @@ export async function createFirstTopics(
     throw Object.assign(new UserError(why.message, { cause: why }), { code: why.code })
   }
   finish()
-  for (const [name] of missing.filter(([name, wanted]) => hasExpiredRecords(kit, name, wanted))) {
-    warn(
-      `the topic ${name} has records that are older than its retention, so they may be deleted soon; give it the config retention.ms: -1, or newer timestamps (a number means milliseconds)`,
-    )
-  }
 }
 
-function hasExpiredRecords(kit: Kit, name: string, { records = [] }: TopicOptions): boolean {
-  const times = records.flatMap(({ timestamp }) => timestamp ?? [])
-  const [[broker], image] = [kit.brokers(), kit.image()]
-  if (times.length === 0 || broker === undefined || image === undefined) return false
-  const { retentionMs, cleanupPolicy, messageTimestampType } = effectiveTopicConfig(
-    broker.config,
-    image.configs({ type: 'topic', name }),
+/** Retention would soon delete records with old timestamps. Their topics get none, unless the options set one. */
+export function keepingOldRecords(
+  kit: Kit,
+  {
+    topics = {},
+    config: ofNodes = {},
+  }: { topics?: TopicsToCreate | undefined; config?: object | undefined },
+): TopicsToCreate {
+  const [broker] = kit.brokers()
+  const isChosen = Object.keys(ofNodes).some((name) =>
+    /^log\.retention\.(ms|minutes|hours)$/.test(name),
   )
-  if (retentionMs < 0 || !cleanupPolicy.includes('delete') || messageTimestampType !== 'CreateTime')
-    return false
-  const oldestMs = kit.clock.steady.now() - retentionMs
-  return times.some((time) => (zonedTimeOf(time) ?? Number(time)) < oldestMs)
+  if (broker === undefined || isChosen) return topics
+  const oldestMs =
+    kit.clock.steady.now() - effectiveTopicConfig(broker.config, new Map()).retentionMs
+  const isOld = ({ timestamp: time }: RecordToSend) => {
+    const ms = zonedTimeOf(time) ?? Number(time ?? -1)
+    return ms >= 0 && ms < oldestMs
+  }
+  const kept = Object.entries(topics).map(([name, topic]) => {
+    const isAtRisk = topic.records?.some(isOld) && kit.image()?.topicByName(name) === undefined
+    return [name, isAtRisk ? { ...topic, config: { 'retention.ms': -1, ...topic.config } } : topic]
+  })
+  return Object.fromEntries(kept)
 }
 
 /** Queries the controller, because the image may not have a new topic yet. */

@@ -23,20 +23,19 @@ const RETRY_MS = 2_000
 const configOf = (kit: Kit) => present(kit.brokers()[0], 'a ready cluster has a broker').config
 const optionOf = (kit: Kit): string => staticMinIsr(configOf(kit))
 
-async function setOption(kit: Kit): Promise<void> {
+async function setOption(kit: Kit, option: string): Promise<void> {
   const image = kit.image()
-  const option = optionOf(kit)
   if (image === undefined || !isElrEnabled(image) || clusterMinIsr(image) === option) return
   await alterConfigs(kit.client(), { type: 'broker', name: '' }, new Map([[MIN_ISR, option]]))
 }
 
 /** After a crash, the controller may reject the change until all leaders are elected. */
-export async function restoreMinIsr(kit: Kit): Promise<void> {
+export async function restoreMinIsr(kit: Kit, value = optionOf(kit)): Promise<void> {
   const leaderless = () => kit.image()?.countPartitions({ by: 'leader', brokerId: -1 }) ?? 0
   for (;;) {
     const before = leaderless()
     try {
-      return await setOption(kit)
+      return await setOption(kit, value)
     } catch (why) {
       if (!(why instanceof KafkaError && why.code === 'POLICY_VIOLATION')) throw why
       await sleep(kit.world.clock, RETRY_MS)

@@ -52,6 +52,7 @@ export type LocalAppend = {
   records: Buffer
   origin: AppendOptions['origin']
   error: ErrorName
+  endOffsetBefore: number | undefined
 }
 
 type Ports = PortsOf<'clock' | 'log' | 'progress' | 'validator'> & { leaders: PartitionLeader }
@@ -97,10 +98,17 @@ export function createAppends(ports: Ports) {
   const appended = createTap<LocalAppend>(ports.log)
 
   const write: Write = (appending, options, inflatedBytesMax) => {
-    const written = appendToLeader(ports, appending, options, inflatedBytesMax)
     const { replica, records } = appending
+    const endOffsetBefore = appended.hasListeners ? replica?.log?.endOffset() : undefined
+    const written = appendToLeader(ports, appending, options, inflatedBytesMax)
     if (appended.hasListeners && replica !== undefined)
-      appended.report({ replica, records, origin: options.origin, error: written.result.error })
+      appended.report({
+        replica,
+        records,
+        origin: options.origin,
+        error: written.result.error,
+        endOffsetBefore,
+      })
     return written
   }
 

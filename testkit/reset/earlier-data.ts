@@ -1,0 +1,69 @@
+/**
+ * What a data directory holds from earlier starts. A reset keeps these topics, and removes only the records that
+ * were appended since this start. In the internal topics, that also restores the groups and their offsets.
+ */
+import type { MetadataImage } from '../../actors/metadata/image.ts'
+import { SCHEMAS_TOPIC } from '../../actors/metadata/topic-names.ts'
+import type { Replica } from '../../actors/replica/state/replica.ts'
+import type { EachNode, NodeParts } from '../../runtime/observe/sources/node-parts.ts'
+
+type Ports = { image(): MetadataImage | undefined; nodes(): NodeParts[]; eachNode: EachNode }
+
+export type EarlierData = ReturnType<typeof watchEarlierData>
+
+const keyOf = ({ topicId, partition }: Replica): string => `${topicId} ${partition}`
+
+/**
+ * Call it before the start creates topics.
+ *
+ * @param hasRegistry - the registry restores its topic itself, because that must keep the highest ids
+ */
+export function watchEarlierData({ image, nodes, eachNode }: Ports, hasRegistry: boolean) {
+  const ids = new Set(Array.from(image()?.topics() ?? [], ({ id }) => id))
+  /** The offset of the first new record, for each partition that has got some. */
+  const firstNew = new Map<string, number>()
+
+  if (ids.size > 0) {
+    eachNode(({ broker }) =>
+      broker?.host.replicas.appended.listen(({ replica, endOffsetBefore }) => {
+        if (!ids.has(replica.topicId) || (hasRegistry && replica.topic === SCHEMAS_TOPIC)) return
+        if (endOffsetBefore === undefined || replica.log?.endOffset() === endOffsetBefore) return
+        const key = keyOf(replica)
+        firstNew.set(key, Math.min(firstNew.get(key) ?? endOffsetBefore, endOffsetBefore))
+      }),
+    )
+  }
+
+  const topics = () => [...ids].flatMap((id) => image()?.topicById(id) ?? [])
+
+  return {
+    names: (): string[] => topics().map(({ name }) => name),
+    hasReplicaOn: (brokerId: number): boolean =>
+      [...(image()?.walkPartitions({ by: 'replica', brokerId }) ?? [])].some(({ topicId }) =>
+        ids.has(topicId),
+      ),
+    hasNewRecords: (): boolean => firstNew.size > 0,
+    /**
+     * Kafka has no request that removes the end of a log. So this cuts all replicas, and stops their brokers in the
+     * same turn of the event loop, before a follower or a coordinator can notice. Restart the nodes afterwards.
+     */
+    async truncate(): Promise<void> {
+      const brokers = nodes().flatMap((parts) => (parts.isOver() ? [] : (parts.broker ?? [])))
+      const replicas = brokers.flatMap(({ host }) => [...host.replicas.loaded()])
+      // Retention or DeleteRecords may have passed the first new record.
+      for (const replica of replicas) {
+        const end = firstNew.get(keyOf(replica))
+        if (end !== undefined)
+          firstNew.set(keyOf(replica), Math.max(end, replica.log?.startOffset() ?? 0))
+      }
+      for (const replica of replicas) {
+        const end = firstNew.get(keyOf(replica))
+        if (end === undefined || replica.log === undefined) continue
+        replica.log.truncateTo(Math.min(end, replica.log.endOffset()))
+        replica.highWatermark = Math.min(replica.highWatermark, replica.log.endOffset())
+      }
+      firstNew.clear()
+      await Promise.all(brokers.map((broker) => broker.shutdown(0)))
+    },
+  }
+}

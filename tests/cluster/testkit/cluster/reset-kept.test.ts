@@ -1,0 +1,149 @@
+/** A reset on a data directory removes what was added since this start, and keeps what earlier starts have left. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { type Cluster, type ClusterOptions, startCluster } from '../../../../packages/npm/index.ts'
+import { alterConfigs } from '../../../../runtime/client/configs.ts'
+import { listGroups } from '../../../../runtime/client/groups.ts'
+import { kitOfCluster } from '../../../../testkit/cluster/running.ts'
+import { settingsOf } from '../../../../testkit/cluster/settings.ts'
+import { AlterClientQuotas } from '../../../../transport/messages/49-alter-client-quotas.ts'
+import { temporaryFolder } from '../../../support/folders.ts'
+import { untilIs } from '../../../support/hang.ts'
+import { consuming, kafkaOf, writeTransactions } from '../support.ts'
+
+const texts = async (cluster: Cluster, topic: string) =>
+  (await cluster.records(topic, { isolation: 'read_committed' })).map((each) => each.text())
+
+const topicsOf = (cluster: Cluster) =>
+  Array.from(kitOfCluster(cluster).image()!.topics(), ({ name }) => name)
+    .filter((name) => !name.startsWith('_'))
+    .sort()
+
+/** @returns the options of a directory, after a start with this scenario */
+async function after(given: ClusterOptions, scenario: (cluster: Cluster) => Promise<unknown>) {
+  const options = { ...given, dataDir: temporaryFolder() }
+  await using cluster = await startCluster(options)
+  await scenario(cluster)
+  return options
+}
+
+const withSample = (cluster: Cluster) => cluster.produce('samples', [{ value: 'by hand' }])
+
+async function readInGroup(cluster: Cluster, group: string): Promise<string[]> {
+  const { values, stop } = await consuming(kafkaOf(cluster), group, 'samples')
+  await cluster.until.group(group, 'Stable')
+  await cluster.until.lag(group, 0)
+  await stop()
+  return values
+}
+
+for (const layout of [{ brokers: 1 }, { brokers: 3 }, { brokers: 2, controllers: 1 }]) {
+  test(`earlier records and offsets stay, and new ones go, with ${JSON.stringify(layout)}`, async () => {
+    const options = await after(layout, async (cluster) => {
+      await withSample(cluster)
+      await readInGroup(cluster, 'billing')
+    })
+    {
+      const topics = { seeded: { records: [{ value: 'of the options' }] } }
+      await using cluster = await startCluster({ ...options, topics })
+      for (const value of ['first test', 'second test']) {
+        for (const topic of ['samples', 'seeded', 'new']) await cluster.produce(topic, [{ value }])
+        await writeTransactions(cluster, 'samples')
+        assert.equal(await readInGroup(cluster, 'billing'), [value, 'committed'])
+        await readInGroup(cluster, 'newcomers')
+        await cluster.reset()
+        assert.equal(topicsOf(cluster), ['samples', 'seeded'])
+        assert.equal(await texts(cluster, 'samples'), ['by hand'])
+        assert.equal(await texts(cluster, 'seeded'), ['of the options'])
+        const groups = await listGroups(kitOfCluster(cluster).client())
+        assert.equal(
+          groups.map(({ group }) => group),
+          ['billing'],
+        )
+      }
+      await cluster.produce('samples', [{ value: 'after the reset' }])
+    }
+    await using again = await startCluster(options)
+    for (const { id } of again.nodes.slice(0, layout.brokers)) {
+      await again.until.inSync('samples')
+      await again.moveLeader('samples', 0, id)
+      assert.equal(await texts(again, 'samples'), ['by hand', 'after the reset'])
+    }
+  })
+}
+
+test('a consumer and a producer that run during the reset go on', async () => {
+  await using cluster = await startCluster(
+    await after({}, async (first) => {
+      await withSample(first)
+      await readInGroup(first, 'billing')
+    }),
+  )
+  const kafka = kafkaOf(cluster)
+  await using producer = await kafka.connectedProducer()
+  const { values, stop } = await consuming(kafka, 'billing', 'samples')
+  for (const value of ['first test', 'second test', 'third test']) {
+    await producer.send({ topic: 'samples', messages: [{ value }] })
+    await untilIs('the last value', value, () => values.at(-1))
+    await cluster.reset()
+  }
+  await stop()
+  assert.equal(values, ['first test', 'second test', 'third test'])
+})
+
+test('earlier configurations and quotas are restored', async () => {
+  async function change(cluster: Cluster, value: number, client: string): Promise<void> {
+    const kit = kitOfCluster(cluster)
+    const set = (name: string) => new Map([[name, String(value)]])
+    await alterConfigs(kit.client(), { type: 'topic', name: 'samples' }, set('retention.bytes'))
+    await alterConfigs(kit.client(), { type: 'broker', name: '' }, set('log.retention.bytes'))
+    const entries = ['shop', client].map((entityName) => ({
+      entity: [{ entityType: 'client-id', entityName }],
+      ops: [{ key: 'producer_byte_rate', value }],
+    }))
+    await kit.client().request(AlterClientQuotas, { entries })
+    await kit.writeMetadata(() => [])
+  }
+  const options = await after({ brokers: 1 }, async (cluster) => {
+    await withSample(cluster)
+    await change(cluster, 1e6, 'earlier')
+  })
+  await using cluster = await startCluster(options)
+  const settings = () => settingsOf(kitOfCluster(cluster).image())
+  const atStart = settings()
+  assert.is(atStart.quotas.size, 2)
+  await change(cluster, 2e6, 'later')
+  await cluster.reset()
+  assert.equal(settings(), atStart)
+})
+
+test('earlier schemas are restored, and new ones go', async () => {
+  async function ask(cluster: Cluster, method: string, path: string, type?: string) {
+    const body = type === undefined ? null : JSON.stringify({ schema: `"${type}"` })
+    const headers = { 'content-type': 'application/json' }
+    return (await fetch(`${cluster.schemaRegistryUrl}${path}`, { method, headers, body })).json()
+  }
+  const options = await after({ brokers: 1, schemaRegistry: true }, async (cluster) => {
+    await ask(cluster, 'POST', '/subjects/a/versions', 'int')
+    await ask(cluster, 'POST', '/subjects/b/versions', 'string')
+  })
+  await using cluster = await startCluster(options)
+  const atStart = await ask(cluster, 'GET', '/schemas')
+  await ask(cluster, 'POST', '/subjects/a/versions', 'long')
+  await ask(cluster, 'POST', '/subjects/c/versions', 'bytes')
+  await ask(cluster, 'DELETE', '/subjects/a')
+  for (const query of ['', '?permanent=true']) await ask(cluster, 'DELETE', `/subjects/b${query}`)
+  await ask(cluster, 'POST', '/subjects/b/versions', 'boolean')
+  await cluster.reset()
+  assert.equal(await ask(cluster, 'GET', '/subjects'), ['a', 'b'])
+  assert.equal(await ask(cluster, 'GET', '/schemas'), atStart)
+})
+
+test('an added broker stays if an earlier topic has moved to it', async () => {
+  await using cluster = await startCluster(await after({ brokers: 1 }, withSample))
+  await cluster.moveLeader('samples', 0, (await cluster.addBroker()).id)
+  await cluster.reset()
+  assert.equal(await texts(cluster, 'samples'), ['by hand'])
+})
+
+test.run()
