@@ -4,9 +4,10 @@ import { join } from 'node:path'
 import { logLevel } from 'kafkajs'
 import * as assert from 'uvu/assert'
 import { clusterOptions } from '../../../cli/cluster-arguments.ts'
-import { startCluster } from '../../../packages/npm/index.ts'
+import { type Cluster, startCluster } from '../../../packages/npm/index.ts'
 import { WrittenJson } from '../../../runtime/client/content.ts'
 import { createLogger } from '../../../runtime/system/logging.ts'
+import { kitOfCluster } from '../../../testkit/cluster/running.ts'
 import { readSetup } from '../../../testkit/setup-file/setup.ts'
 import { topicFlagsIn, withTopicFlags } from '../../../testkit/setup-file/topic-flag.ts'
 import { samsaArgs, startSamsa } from '../../support/launch/samsa.ts'
@@ -268,6 +269,28 @@ test('git ignores a new data directory, but not a directory that has other files
   }
   assert.is(readFileSync(join(project, 'data/embedded/.gitignore'), 'utf8'), '*\n')
   assert.not.ok(existsSync(join(project, 'shared/.gitignore')))
+})
+
+test('records with old timestamps get a topic that keeps them, unless the options set a retention', async () => {
+  const records = [{ value: 'a book', timestamp: new Date('2020-01-02') }]
+  const topics = {
+    old: { records },
+    chosen: { records, config: { 'retention.ms': 1_000 } },
+    recent: { records: [{ value: 'a book' }] },
+  }
+  const retentions = (cluster: Cluster) =>
+    Object.keys(topics).map((name) =>
+      kitOfCluster(cluster).image()?.configs({ type: 'topic', name }).get('retention.ms'),
+    )
+  await using cluster = await startCluster({ brokers: 1, topics })
+  await cluster.reset()
+  assert.equal(retentions(cluster), ['-1', '1000', undefined])
+  await using other = await startCluster({
+    brokers: 1,
+    topics,
+    config: { 'log.retention.hours': 1 },
+  })
+  assert.equal(retentions(other), [undefined, '1000', undefined])
 })
 
 test.run()
