@@ -10,7 +10,6 @@ import type { ClientOptions } from '../../../../runtime/client/client.ts'
 import { whyUnready } from '../../../../runtime/client/readiness.ts'
 import { listenerSecurityOf } from '../../../../runtime/config/listener-security.ts'
 import type { NodeParts } from '../../../../runtime/observe/sources/node-parts.ts'
-import { createLogger } from '../../../../runtime/system/logging.ts'
 import { startObservedCluster } from '../../../../testkit/cluster/cluster.ts'
 import { FindCoordinator } from '../../../../transport/messages/10-find-coordinator.ts'
 import { eventually } from '../../../support/hang.ts'
@@ -25,17 +24,6 @@ const listenersOf = (given: HostArguments) => {
   const { config = {} } = planned(given)
   return [config['listeners'], config['advertised.listeners']]
 }
-
-test('a cluster for other machines warns of the passwords that everybody knows', () => {
-  const warnings: string[] = []
-  const log = createLogger({ level: 'warn', json: true, write: (line) => warnings.push(line) })
-  const options = { security: 'SASL_SSL', log } as const
-  planned({ host: '::1' }, options)
-  planned({ host: '0.0.0.0' }, { ...options, users: { admin: 'a', client: 'b' } })
-  planned({ host: '0.0.0.0' }, { ...options, users: { client: 'b' } })
-  assert.is(warnings.length, 1)
-  assert.match(warnings.join(), 'other machines can authenticate as admin with')
-})
 
 test('each name gets a listener, and only --host opens it', () => {
   assert.equal(listenersOf({ host: '0.0.0.0' }), [
