@@ -15,11 +15,17 @@ export type Authority = {
    */
   issue(names: string, days?: number, subject?: string): Certificate
   /** The certificate of an intermediate authority. */
-  issueAuthority(): Certificate
+  issueAuthority(curve?: string): Certificate
   remove(): void
 }
 
-const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes']
+const newKey = (curve = 'prime256v1') => [
+  '-newkey',
+  'ec',
+  '-pkeyopt',
+  `ec_paramgen_curve:${curve}`,
+  '-nodes',
+]
 
 /** @param own the certificate with which it signs; by default a new one that signs itself */
 export function createAuthority(own?: Certificate, extension?: string): Authority {
@@ -32,16 +38,16 @@ export function createAuthority(own?: Certificate, extension?: string): Authorit
   }
   if (own === undefined) {
     openssl(
-      ...['req', '-x509', ...newKey, '-subj', '/CN=authority of a test', '-days', '2'],
+      ...['req', '-x509', ...newKey(), '-subj', '/CN=authority of a test', '-days', '2'],
       ...['-keyout', caKey, '-out', caFile, ...(extension ? ['-addext', extension] : [])],
     )
   }
   let issued = 0
-  function sign(extension: string, days = 2, subject?: string): Certificate {
+  function sign(extension: string, days = 2, subject?: string, curve?: string): Certificate {
     const name = `${++issued}`
     const [certFile, keyFile, request] = [at(`${name}.pem`), at(`${name}.key`), at(`${name}.csr`)]
     openssl(
-      ...['req', ...newKey, '-subj', subject ?? `/CN=${name}`, '-addext', extension],
+      ...['req', ...newKey(curve), '-subj', subject ?? `/CN=${name}`, '-addext', extension],
       ...['-keyout', keyFile, '-out', request],
     )
     openssl(
@@ -53,7 +59,7 @@ export function createAuthority(own?: Certificate, extension?: string): Authorit
   return {
     caFile,
     issue: (names, days, subject) => sign(`subjectAltName=${names}`, days, subject),
-    issueAuthority: () => sign('basicConstraints=critical,CA:TRUE'),
+    issueAuthority: (curve) => sign('basicConstraints=critical,CA:TRUE', 2, undefined, curve),
     remove: () => rmSync(dir, { recursive: true }),
   }
 }

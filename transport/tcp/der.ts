@@ -42,11 +42,11 @@ export const descend = (from: DerElement, ...path: number[]): DerElement =>
     return child
   }, from)
 
-/** The object identifier with which a sequence begins, such as `2.5.4.3`. */
-export function oidOf(sequence: DerElement): string {
+/** The object identifier at an index of a sequence, such as `2.5.4.3`. */
+export function oidOf(sequence: DerElement, index = 0): string {
   const arcs: number[] = []
   let arc = 0
-  for (const byte of descend(sequence, 0).content) {
+  for (const byte of descend(sequence, index).content) {
     arc = arc * 128 + (byte & 0x7f)
     if (byte >= 0x80) continue
     arcs.push(arc)

@@ -52,9 +52,10 @@ const opensslName = (suite: string): string =>
 
 export function tlsOptionsOf({
   suites = [],
+  clientAuth = 'none',
   ...given
-}: Omit<TlsSettings, 'clientAuth'>): SecureContextOptions {
-  const settings = { ...given, ...trustOptionsOf(given.ca) }
+}: Partial<TlsSettings>): SecureContextOptions {
+  const settings = { ...given, ...trustOptionsOf(given.ca, clientAuth !== 'none') }
   if (suites.length === 0) return settings
   const names = suites.map(opensslName)
   // If the list has no suite of TLS 1.3, OpenSSL would offer all of them.
@@ -96,6 +97,9 @@ const rejections: Partial<Record<string, string>> = {
   INVALID_CA: 'has an issuer that is no authority: its basic constraints lack CA:TRUE',
   INVALID_PURPOSE:
     "is not meant for clients: its extended key usage, or an issuer's, lacks clientAuth",
+  UNHANDLED_CRITICAL_EXTENSION: 'or an issuer has a critical extension that Kafka does not check',
+  DISABLED_CURVE: 'or an issuer has a key on a curve other than P-256, P-384 and P-521',
+  NO_EXPLICIT_POLICY: 'lacks the certificate policy that an issuer requires',
   CERT_SIGNATURE_FAILURE: UNTRUSTED,
   DEPTH_ZERO_SELF_SIGNED_CERT: UNTRUSTED,
   SELF_SIGNED_CERT_IN_CHAIN: UNTRUSTED,

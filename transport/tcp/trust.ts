@@ -1,14 +1,12 @@
-/** Java and OpenSSL judge some certificates differently. This makes OpenSSL accept the clients that Java accepts. */
+/** Java and OpenSSL judge some certificates differently. This makes OpenSSL judge clients as Java does. */
 
 import { constants, X509Certificate } from 'node:crypto'
 import type { SecureContextOptions, Server, TLSSocket } from 'node:tls'
-import { childrenOf, type DerElement, descend, elementOf, oidOf, PEM_CERTIFICATES } from './der.ts'
+import { BASIC_CONSTRAINTS, chainFault, extensionOf, KEY_USAGE } from './chain.ts'
+import { PEM_CERTIFICATES } from './der.ts'
 
 type TrustStore = SecureContextOptions['ca']
 
-const EXTENSIONS_TAG = 0xa3
-const KEY_USAGE = '2.5.29.15'
-const BASIC_CONSTRAINTS = '2.5.29.19'
 const NETSCAPE_TYPE = '2.16.840.1.113730.1.1'
 const DIGITAL_SIGNATURE = 0x80
 const KEY_CERT_SIGN = 0x04
@@ -25,18 +23,12 @@ function certificateOf(pem: string): X509Certificate | undefined {
   }
 }
 
-function extensionOf({ raw }: X509Certificate, oid: string): DerElement | undefined {
-  const last = descend(elementOf(raw), 0, -1)
-  if (last.tag !== EXTENSIONS_TAG) return undefined
-  return childrenOf(descend(last, 0)).find((extension) => oidOf(extension) === oid)
-}
-
 /** @returns undefined if the certificate does not limit its key */
 function hasKeyUsage(certificate: X509Certificate, bit: number): boolean | undefined {
   const usage = extensionOf(certificate, KEY_USAGE)
   if (usage === undefined) return undefined
   // The first byte of a bit string counts its unused bits.
-  const [, bits = 0] = elementOf(descend(usage, -1).content).content
+  const [, bits = 0] = usage.content
   return (bits & bit) !== 0
 }
 
@@ -66,28 +58,41 @@ const isFalseAuthority = (trusted: X509Certificate): boolean =>
   extensionOf(trusted, BASIC_CONSTRAINTS) === undefined &&
   (hasKeyUsage(trusted, KEY_CERT_SIGN) ?? extensionOf(trusted, NETSCAPE_TYPE) !== undefined)
 
-export const trustOptionsOf = (ca: TrustStore): SecureContextOptions => ({
+export const trustOptionsOf = (ca: TrustStore, checksClients: boolean): SecureContextOptions => ({
   ...(typeof ca === 'string' && { ca: forAnyPurpose(ca) }),
   secureOptions:
     // As in Kafka. A socket would stay `authorized` after a second handshake with an untrusted certificate.
     constants.SSL_OP_NO_RENEGOTIATION |
     // A resumed session has no chain of certificates that could be checked.
-    (certificatesOf(ca).some(isFalseAuthority) ? constants.SSL_OP_NO_TICKET : 0),
+    (checksClients ? constants.SSL_OP_NO_TICKET : 0),
 })
 
 type Trust = { store: X509Certificate[]; falseAuthorities: X509Certificate[] }
 
-function needsFalseAuthority({ store, falseAuthorities }: Trust, socket: TLSSocket): boolean {
-  const own = socket.getPeerX509Certificate()
+function needsFalseAuthority(
+  { store, falseAuthorities }: Trust,
+  shown: X509Certificate[],
+): boolean {
+  const [own] = shown
   const vouches = (trusted: X509Certificate) =>
     own?.raw.equals(trusted.raw) || (trusted.ca && own?.verify(trusted.publicKey))
   // The client chooses the order of its chain, so a trusted certificate further on proves nothing.
-  for (let each = own; each !== undefined; each = each.issuerCertificate) {
-    const shown = each
-    if (falseAuthorities.some(({ publicKey }) => shown.verify(publicKey)))
-      return !store.some(vouches)
+  return (
+    shown.some((each) => falseAuthorities.some(({ publicKey }) => each.verify(publicKey))) &&
+    !store.some(vouches)
+  )
+}
+
+function faultOf(trust: Trust, socket: TLSSocket): string | undefined {
+  const shown: X509Certificate[] = []
+  for (let each = socket.getPeerX509Certificate(); each; each = each.issuerCertificate)
+    shown.push(each)
+  try {
+    return needsFalseAuthority(trust, shown) ? 'INVALID_CA' : chainFault(shown, trust.store)
+  } catch {
+    // OpenSSL has not parsed all extensions, so one of them may be malformed.
+    return 'INVALID_EXTENSION'
   }
-  return false
 }
 
 const trusts = new WeakMap<Server, Trust>()
@@ -107,10 +112,10 @@ export function trustAsJava(
     .filter(isFalseAuthority)
     .filter(({ raw }) => !trust.falseAuthorities.some((known) => known.raw.equals(raw)))
   trust.falseAuthorities.push(...added)
-  if (trusts.has(server) || added.length === 0) return
+  if (trusts.has(server)) return
   trusts.set(server, trust)
   server.prependListener('secureConnection', (socket) => {
-    if (needsFalseAuthority(trust, socket))
-      Object.assign(socket, { authorized: false, authorizationError: 'INVALID_CA' })
+    const authorizationError = socket.authorized ? faultOf(trust, socket) : undefined
+    if (authorizationError) Object.assign(socket, { authorized: false, authorizationError })
   })
 }

@@ -104,7 +104,58 @@ if (skipOneUnless('trust in client certificates', ['openssl'])) {
     await close()
   })
 
-  test('nor does it issue anything for a connection from before its removal', async () => {
+  test('only extensions that Java checks may be critical', async () => {
+    const root = newAuthority()
+    const { getsIn, lastSession, lines, close } = await serveTrusting(root.caFile)
+    const list = 'URI:http://127.0.0.1:1/ca.crl'
+    const between = root.issue(
+      `DNS:ca\nbasicConstraints=CA:TRUE\ncrlDistributionPoints=critical,${list}`,
+    )
+    const below = newAuthority(between).issue('DNS:shop')
+    assert.ok(await getsIn([root.issue(`DNS:shop\ncrlDistributionPoints=${list}`), between]))
+    assert.not(await getsIn([root.issue(`DNS:shop\ncrlDistributionPoints=critical,${list}`)]))
+    assert.not(await getsIn([below, between]))
+    assert.not(await getsIn([below, between], lastSession()), 'nor with that session')
+    assert.match(JSON.stringify(lines), 'a critical extension that Kafka does not check')
+    await close()
+  })
+
+  test('a client needs the policy that an intermediate authority requires', async () => {
+    const root = newAuthority()
+    const { getsIn, close } = await serveTrusting(root.caFile)
+    const strict = 'DNS:ca\nbasicConstraints=CA:TRUE\npolicyConstraints=requireExplicitPolicy'
+    const named = 'certificatePolicies=1.2.3'
+    for (const [ofIssuer, ofClient, isAccepted] of [
+      [`0\n${named}`, named, true],
+      [`0\n${named}`, 'certificatePolicies=1.2.4', false],
+      [`0\n${named}`, '', false],
+      [`1\n${named}`, '', false],
+      [`2\n${named}`, '', true],
+      ['0\ncertificatePolicies=2.5.29.32.0', named, true],
+      [`0\n${named}`, 'certificatePolicies=2.5.29.32.0', true],
+      [`0\n${named}\ninhibitAnyPolicy=critical,0`, 'certificatePolicies=2.5.29.32.0', false],
+      [`0\n${named}\npolicyMappings=1.2.3:1.2.4`, 'certificatePolicies=1.2.4', true],
+      [`0\n${named}\npolicyMappings=1.2.3:1.2.4`, named, false],
+    ] as const) {
+      const between = root.issue(`${strict}:${ofIssuer}`)
+      const client = newAuthority(between).issue(`DNS:shop\n${ofClient}`)
+      assert.is(await getsIn([client, between]), isAccepted, `${ofIssuer} and ${ofClient}`)
+    }
+    await close()
+  })
+
+  test('an authority needs a curve that Java has', async () => {
+    const root = newAuthority()
+    const { getsIn, close } = await serveTrusting(root.caFile)
+    for (const curve of ['secp384r1', 'secp256k1', 'prime192v1']) {
+      const between = root.issueAuthority(curve)
+      const client = newAuthority(between).issue('DNS:shop')
+      assert.is(await getsIn([client, between]), curve === 'secp384r1', curve)
+    }
+    await close()
+  })
+
+  test('a certificate without basic constraints issues nothing for a connection from before its removal', async () => {
     const root = newAuthority()
     const trusted = issueWithoutConstraints(newAuthority())
     const { getsIn, handshakes, port, close } = await serveTrusting(root.caFile, trusted.certFile)
