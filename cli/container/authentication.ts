@@ -24,7 +24,11 @@ const bitnamiFiles = ['bitnami/kafka/config', 'opt/bitnami/kafka/config'].map(
 const accounts = { CONTROLLER: 'controller_user', INTER_BROKER: 'user' }
 const OPTS = 'KAFKA_OPTS'
 const BITNAMI_CLIENTS = /^KAFKA_(CLIENT|BROKER)_PASSWORDS?(_FILE)?$/
-const BITNAMI_PASSWORD = 'bitnami'
+
+const missingPassword = (variable: string): never =>
+  misconfigured(
+    `${variable}: set it; the default of Bitnami's image, bitnami, would let everybody in`,
+  )
 
 const modules = new Map([
   ['PLAIN', 'plain.PlainLoginModule'],
@@ -118,7 +122,7 @@ export function takeJaasFile(
   return true
 }
 
-/** @param hasOthers - other users exist, so the image's well-known user is not needed */
+/** @param hasOthers - other users exist, so these variables are not needed */
 function takeClients(draft: PropertiesDraft, hasOthers: boolean): JaasUser[] {
   const listed = (variable: string) =>
     takeSecret(draft, variable)
@@ -132,19 +136,14 @@ function takeClients(draft: PropertiesDraft, hasOthers: boolean): JaasUser[] {
       listed(`KAFKA_CLIENT_${kind}`),
   )
   if (names === undefined && given === undefined && hasOthers) return []
-  if (given === undefined) {
-    draft.warnings.push(
-      "KAFKA_CLIENT_PASSWORDS is not set, so the default password of Bitnami's image lets clients in",
-    )
-  }
-  const passwords = given ?? [BITNAMI_PASSWORD]
+  const passwords = given ?? missingPassword('KAFKA_CLIENT_PASSWORDS')
   if ((names?.length ?? 1) !== passwords.length) {
     misconfigured('KAFKA_CLIENT_PASSWORDS: give one password for each of KAFKA_CLIENT_USERS')
   }
   return passwords.map((password, at) => ({ name: names?.[at] ?? 'user', password }))
 }
 
-/** A single node authenticates nowhere, so it gets no user with a well-known password. */
+/** A single node authenticates nowhere, so it needs no user of its own. */
 function takeOwnUser(
   draft: PropertiesDraft,
   kind: keyof typeof accounts,
@@ -156,11 +155,7 @@ function takeOwnUser(
     takeSecret(draft, `KAFKA_${kind}_PASSWORD`) ??
     clients.find(({ name }) => name === named)?.password
   if (password !== undefined) return [{ name: named, password }]
-  if (isAlone) return []
-  draft.warnings.push(
-    `KAFKA_${kind}_PASSWORD is not set, so the default password of Bitnami's image lets nodes in`,
-  )
-  return [{ name: named, password: BITNAMI_PASSWORD }]
+  return isAlone ? [] : missingPassword(`KAFKA_${kind}_PASSWORD`)
 }
 
 function loginOf(mechanism: string, users: JaasUser[], own: JaasUser | undefined): LoginModule {

@@ -103,16 +103,19 @@ function takeRegistry(draft: PropertiesDraft): void {
 
 function takeSecurity(
   draft: PropertiesDraft,
-  of: { isAlone: boolean; isBitnami: boolean; root: string },
+  of: { isAlone: boolean; isBitnami: boolean; hasAddedController: boolean; root: string },
 ) {
-  const listeners = securedListeners(draft)
+  // An added controller listener gets the users of the inter-broker listener.
+  const listeners = securedListeners(draft).filter(
+    ({ isController }) => !(isController && of.hasAddedController),
+  )
   const withTls = listeners.filter(({ protocol }) => protocol.endsWith('SSL'))
   const withSasl = listeners.filter(({ protocol }) => protocol.startsWith('SASL'))
   if (usesTls(draft)) takeSecretFiles(draft, of.root)
   if (withTls.length > 0 && of.isBitnami) takeBitnamiTls(draft, withTls, of.root)
   if (withSasl.length === 0) return takeUsersOfBrokers(draft, false)
   const isMissing = dropMissingJaasFile(draft, of.root, of.isBitnami)
-  // A missing file counts, too. Otherwise the listeners would get the image's well-known passwords.
+  // A missing file counts, too, so that the variables for Bitnami's passwords stay optional.
   const hasJaasFile = isMissing || takeJaasFile(draft, withSasl, of.root)
   const users = of.isBitnami ? takeBitnamiUsers(draft, withSasl, { ...of, hasJaasFile }) : []
   if (isMissing) checkJaasConfigured(draft, withSasl)
@@ -201,7 +204,7 @@ export function readEnvironment(
   const login = zooKeeper && zooKeeperLogin(draft, root)
   if (login) zooKeeper.settings.set(ZOOKEEPER_LOGIN, login)
   completeLogDirs(draft, isContainer ? root : undefined)
-  const scramUsers = takeSecurity(draft, { isAlone, isBitnami, root })
+  const scramUsers = takeSecurity(draft, { isAlone, isBitnami, hasAddedController, root })
   if (hasAddedController) secureController(draft)
   const clusterIdVariable = clusterIds.find((variable) => draft.left.has(variable))
   const [clusterId] = clusterIds.flatMap((variable) => takeVariable(draft, variable) ?? [])

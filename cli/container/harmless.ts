@@ -1,7 +1,7 @@
 /** Settings without effect that need no warning. Helm charts and Compose files have many. */
 import { authorizerDefinitions, nodeConfigDefinition } from '../../actors/config/definitions.ts'
 import { configEffectOf } from '../../actors/config/effects.ts'
-import { ofOneListener } from '../../runtime/config/config.ts'
+import { ofOneListener } from '../../runtime/config/spelling.ts'
 import { securedListeners } from './layout.ts'
 import { configNameOf, type PropertiesDraft } from './variables.ts'
 

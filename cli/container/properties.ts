@@ -7,9 +7,13 @@ import {
 import { configEffectOf } from '../../actors/config/effects.ts'
 import { isOfZooKeeper } from '../../actors/config/tables/zookeeper.ts'
 import { STANDARD_AUTHORIZER } from '../../runtime/config/authorizer.ts'
-import { ofOneListener } from '../../runtime/config/config.ts'
 import { misconfigured } from '../../runtime/config/config-error.ts'
-import { closestName, isMisspelt } from '../../runtime/config/spelling.ts'
+import {
+  closestName,
+  isMisspelt,
+  ofOneListener,
+  protectionMeantBy,
+} from '../../runtime/config/spelling.ts'
 import type { NodeConfig } from '../../runtime/config/types.ts'
 import { asksForIpv4 } from '../../runtime/system/ipv4-only.ts'
 import { isHarmlessProperty, isHarmlessVariable } from './harmless.ts'
@@ -56,7 +60,7 @@ function respelt(written: string, listeners: readonly string[]): string {
     const prefix = `listener.name.${listener.replace(/[_-]/g, '.')}.`
     return name.startsWith(prefix) ? name.replace(prefix, `listener.name.${listener}.`) : []
   })
-  return readings.find(isRead) ?? name
+  return readings.find(isRead) ?? readings.find(protectionMeantBy) ?? name
 }
 
 /** The longest name comes first, because PLAINTEXT_HOST begins like PLAINTEXT. */
@@ -86,6 +90,12 @@ export function takeProperties(draft: PropertiesDraft): void {
   const all = [...left].filter(([variable]) => variable.startsWith('KAFKA_'))
   for (const [variable, written] of all.sort(([a], [b]) => rank(a) - rank(b))) {
     const name = respelt(configNameOf(variable), listeners)
+    const meant = protectionMeantBy(name)
+    if (meant !== undefined) {
+      misconfigured(
+        `${variable}: there is no such configuration; did you mean ${speltLike(meant, variable)}?`,
+      )
+    }
     if (!isRead(name)) continue
     const isOlder = name === 'authorizer.class.name' && isStandardAuthorizer(draft, written)
     const value = isOlder ? STANDARD_AUTHORIZER : variableText(variable, written)
@@ -110,7 +120,7 @@ function correctionOf(variable: string): string | undefined {
 
 /**
  * Lists the unused variables in three lines: harmless, security, and others. Values may be passwords, so only
- * names are shown. @throws ConfigError for a misspelt security variable
+ * names are shown.
  */
 export function unusedVariables(
   draft: PropertiesDraft,
@@ -138,9 +148,6 @@ export function unusedVariables(
   const ofSecurity = unused.filter(asksForSecurity)
   const others = unused.flatMap((variable) => {
     const meant = left.has(variable) ? correctionOf(variable) : undefined
-    if (meant !== undefined && asksForSecurity(meant)) {
-      misconfigured(`${variable}: there is no such configuration; did you mean ${meant}?`)
-    }
     if (asksForSecurity(variable)) return []
     return meant === undefined ? variable : `${variable} (did you mean ${meant}?)`
   })

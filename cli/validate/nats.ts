@@ -52,7 +52,7 @@ const ANY_NODE_ID = 2 ** 31 - 1
 /** An unreachable server causes only a warning, if another server passes. */
 export async function checkNats(node: NodeConfig, clusterId: string): Promise<NatsFindings> {
   const check = { node, clusterId, name: `check-${systemRandom.uuid()}` }
-  const dialer = dialerOf(node)
+  const dialer = dialerOf(check)
   const results = await Promise.allSettled(dialer.servers.map((to) => connect(dialer, to, check)))
   const open = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
   try {
@@ -73,9 +73,9 @@ export async function checkNats(node: NodeConfig, clusterId: string): Promise<Na
   }
 }
 
-function dialerOf({ nats }: NodeConfig): Dialer {
+function dialerOf({ node, clusterId }: Check): Dialer {
   try {
-    return natsServers(natsOptionsOf(nats), systemClock)
+    return natsServers(natsOptionsOf(node, clusterId), systemClock)
   } catch (why) {
     throw why instanceof AddressError ? new UserError(`nats.servers: ${why.message}`) : why
   }

@@ -9,6 +9,13 @@ export const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.Standar
 /** @returns undefined if the node has no authorizer */
 export function authorizerSettings(config: Config): AuthorizerSettings | undefined {
   const className = config.text('authorizer.class.name')
+  const withoutAcl = config.raw('allow.everyone.if.no.acl.found')
+  const allowsEveryoneIfNoAcl = withoutAcl.value?.trim().toLowerCase() === 'true'
+  if (!className && withoutAcl.source !== 'default' && withoutAcl.value && !allowsEveryoneIfNoAcl) {
+    misconfigured(
+      `allow.everyone.if.no.acl.found: without an authorizer, everyone is allowed everything; set authorizer.class.name to ${STANDARD_AUTHORIZER}, or remove this setting`,
+    )
+  }
   if (!className) return undefined
   if (className !== STANDARD_AUTHORIZER) {
     misconfigured(`authorizer.class.name: ${className} is not offered; use ${STANDARD_AUTHORIZER}`)
@@ -21,8 +28,5 @@ export function authorizerSettings(config: Config): AuthorizerSettings | undefin
   if (wrong !== undefined) {
     misconfigured(`super.users: '${wrong}' is not a principal; write User:${wrong}`)
   }
-  return {
-    superUsers: new Set(superUsers),
-    allowsEveryoneIfNoAcl: config.text('allow.everyone.if.no.acl.found')?.toLowerCase() === 'true',
-  }
+  return { superUsers: new Set(superUsers), allowsEveryoneIfNoAcl }
 }

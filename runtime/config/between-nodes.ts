@@ -1,7 +1,7 @@
 /**
  * Kafka's nodes talk through the inter-broker listener and the first controller listener. Over TCP,
  * these listeners must exist. Over NATS, that connection must be as safe as the configuration says
- * they are.
+ * they are, and as safe as the listeners for clients.
  */
 
 import { misconfigured } from './config-error.ts'
@@ -10,38 +10,87 @@ import { protocolMapOf } from './listeners.ts'
 import { brokerChannelOf, controllerChannelOf } from './node-channels.ts'
 import type { NodeConfig } from './types.ts'
 
-/** `otherwise` is advice for running without TLS and SASL between nodes. It must not open a port. */
-type Demand = { setting: string; listener: string; protocol: string; otherwise: string }
+const ALLOW_ANONYMOUS = 'nats.allow.anonymous'
+const OF_CONTROLLERS = 'controller.listener.names'
+/** As the first of `controller.listener.names`, it says that nodes talk without TLS. */
+const WITHOUT_TLS = 'NATS'
 
-function demandsOf({ config, roles }: NodeConfig): Demand[] {
+/** Why NATS needs TLS or a login. `otherwise` is advice for running without TLS. It must not open a port. */
+type Demand = {
+  setting: string
+  subject: string
+  needsTls: boolean
+  needsLogin: boolean
+  otherwise: string
+}
+
+const isLoopback = (address: string): boolean =>
+  /(^|\/\/|@)(localhost|127(\.\d+){3}|\[::1\]|^::1)(:\d+)?$/.test(address)
+
+function needsOf({ config }: NodeConfig, listener: string, protocol = '') {
+  const checksCertificates = () =>
+    clientAuthOf(listenerSettingsOf(config, listener), 'SSL') === 'required'
+  return {
+    needsTls: protocol.endsWith('SSL'),
+    needsLogin: protocol.startsWith('SASL') || (protocol === 'SSL' && checksCertificates()),
+  }
+}
+
+function demandsOfNodes(node: NodeConfig): Demand[] {
+  const { config, roles } = node
   const protocols = protocolMapOf(config)
   const named = (setting: string, name: string | null | undefined, otherwise: string): Demand[] => {
     if (!name) return []
-    const listener = name.toUpperCase()
-    return [{ setting, listener, protocol: protocols.get(listener) ?? '', otherwise }]
+    const subject = name.toUpperCase()
+    const protocol = setting === byProtocol ? subject : protocols.get(subject)
+    return [{ setting, subject, otherwise, ...needsOf(node, subject, protocol) }]
   }
   const byProtocol = 'security.inter.broker.protocol'
   const byName = 'inter.broker.listener.name'
-  const ofControllers = 'controller.listener.names'
-  const protocol = config.text(byProtocol) ?? ''
   const remove = 'remove this line'
   return [
-    { setting: byProtocol, listener: protocol, protocol, otherwise: remove },
+    ...named(byProtocol, config.text(byProtocol), remove),
     ...(roles.broker ? named(byName, config.text(byName), remove) : []),
-    ...named(
-      ofControllers,
-      config.list(ofControllers)[0],
-      'begin this list with a name that no listener has, such as NATS',
-    ),
+    ...named(OF_CONTROLLERS, config.list(OF_CONTROLLERS)[0], `begin this list with ${WITHOUT_TLS}`),
   ]
 }
 
-const loopback = /(^|\/\/|@)(localhost|127(\.\d+){3}|\[::1\])(:\d+)?$/
+/** Over NATS, a file need not name a listener for other nodes. The records still need the protection that clients get. */
+function demandsOfClients(node: NodeConfig): Demand[] {
+  const { config, roles, listeners, nats } = node
+  const isRemote = !nats.servers.every(isLoopback)
+  const own = roles.broker ? listeners.broker : listeners.controller
+  // An open listener on the loopback address does not open the records to other machines.
+  const exposed = own.filter(({ host }) => isRemote && !isLoopback(host))
+  const needs = (exposed.length > 0 ? exposed : own).map(({ name }) =>
+    needsOf(node, name, listeners.protocols.get(name)),
+  )
+  if (needs.length === 0) return []
+  const isClearMeant = config.list(OF_CONTROLLERS)[0]?.toUpperCase() === WITHOUT_TLS
+  return [
+    {
+      setting: 'listeners',
+      subject: 'each listener for clients',
+      needsTls: isRemote && !isClearMeant && needs.every(({ needsTls }) => needsTls),
+      needsLogin: needs.every(({ needsLogin }) => needsLogin),
+      otherwise: `begin ${OF_CONTROLLERS} with ${WITHOUT_TLS}`,
+    },
+  ]
+}
 
-/** @returns warnings */
-export function checkBetweenNodes(node: NodeConfig): string[] {
+const demandsOf = (node: NodeConfig): Demand[] =>
+  [...demandsOfNodes(node), ...demandsOfClients(node)].map((demand) => ({
+    ...demand,
+    needsLogin: demand.needsLogin && !node.config.bool(ALLOW_ANONYMOUS),
+  }))
+
+/** Whether NATS must keep the node's messages from clients without a login. */
+export const needsPrivateNats = (node: NodeConfig): boolean =>
+  demandsOf(node).some(({ needsLogin }) => needsLogin)
+
+export function checkBetweenNodes(node: NodeConfig): void {
   if (node.links.tcp) checkOverTcp(node)
-  return node.links.nats ? checkOverNats(node) : []
+  if (node.links.nats) checkOverNats(node)
 }
 
 function checkOverTcp(node: NodeConfig): void {
@@ -60,7 +109,7 @@ function checkOverTcp(node: NodeConfig): void {
   }
 }
 
-function checkOverNats(node: NodeConfig): string[] {
+function checkOverNats(node: NodeConfig): void {
   const { servers, tls, user, token, credsFile } = node.nats
   const isEncrypted =
     tls.caFile ||
@@ -69,34 +118,14 @@ function checkOverNats(node: NodeConfig): string[] {
     servers.some((url) => /^tls:\/\//i.test(url))
   const logsIn =
     user || token || credsFile || tls.certFile || servers.every((url) => url.includes('@'))
-  for (const { setting, listener, protocol, otherwise } of demandsOf(node)) {
-    const reject = (asked: string, advice: string) =>
+  for (const { setting, subject, needsTls, needsLogin, otherwise } of demandsOf(node)) {
+    const reject = (asked: string, advice: string, waiver: string) =>
       misconfigured(
-        `${setting}: ${listener} ${asked}, but nodes talk over NATS, which does not; set ${advice}, or let all nodes talk over TCP with inter.node.link=tcp. To accept unprotected traffic between nodes, ${otherwise}`,
+        `${setting}: ${subject} ${asked}, but nodes talk over NATS, which does not; set ${advice}, or let all nodes talk over TCP with inter.node.link=tcp. To accept unprotected traffic between nodes, ${waiver}`,
       )
-    if (protocol.endsWith('SSL') && !isEncrypted)
-      reject('uses TLS', 'nats.tls.ca.file or a tls:// address')
-    const needsLogin =
-      protocol.startsWith('SASL') ||
-      (protocol === 'SSL' &&
-        clientAuthOf(listenerSettingsOf(node.config, listener), 'SSL') === 'required')
-    if (needsLogin && !logsIn) reject('asks who connects', 'nats.user and nats.password')
+    if (needsTls && !isEncrypted)
+      reject('uses TLS', 'nats.tls.ca.file or a tls:// address', otherwise)
+    if (needsLogin && !logsIn)
+      reject('asks who connects', 'nats.user and nats.password', `set ${ALLOW_ANONYMOUS}=true`)
   }
-  // Kafka would not start without a listener for other nodes, so no configuration above covers this.
-  const protocols = [...node.listeners.protocols.values()]
-  const areAll = (pattern: RegExp) =>
-    protocols.length > 0 && protocols.every((p) => pattern.test(p))
-  if (servers.every((url) => loopback.test(url))) return []
-  return [
-    ...(areAll(/SSL$/) && !isEncrypted
-      ? [
-          'nats.servers: all listeners use TLS, but records cross NATS without it; set nats.tls.ca.file',
-        ]
-      : []),
-    ...(areAll(/^SASL/) && !logsIn
-      ? [
-          'nats.servers: all listeners require authentication, but NATS does not; set nats.user and nats.password',
-        ]
-      : []),
-  ]
 }

@@ -19,16 +19,24 @@ import { MIGRATION_ENABLE } from '../../actors/metadata/zk-migration.ts'
 import { RACK_AWARE, replicaSelectors } from '../../actors/replica/fetch/replica-selector.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { present } from '../../util/invariant.ts'
+import { resolve } from '../../util/platform/paths.ts'
 import { authorizerSettings } from './authorizer.ts'
 import { checkBetweenNodes } from './between-nodes.ts'
 import { ConfigError, configNameIn, misconfigured } from './config-error.ts'
 import { checkConsole } from './console.ts'
+import { checkListenerPrefixes } from './listener-prefixes.ts'
 import { listenersOf } from './listeners.ts'
-import { absoluteLogDir, checkCordoned, logDirsOf } from './log-dirs.ts'
+import { checkCordoned, logDirsOf } from './log-dirs.ts'
 import { rejectKeyIn } from './pem.ts'
 import { resolveReferences } from './providers.ts'
 import { checkRegistry } from './registry.ts'
-import { closestName, isCompanion, isRemoved } from './spelling.ts'
+import {
+  closestName,
+  isCompanion,
+  isRemoved,
+  ofOneListener,
+  protectionMeantBy,
+} from './spelling.ts'
 import type { ConfiguredVoter, NatsSettings, NodeConfig, Properties } from './types.ts'
 import { checkZooKeeper } from './zookeeper.ts'
 
@@ -40,6 +48,14 @@ function unknownNames(properties: Properties): string[] {
       const close = closestName(name)
       return `${name}: unknown configuration${close === undefined ? '' : `; did you mean ${close}?`}`
     })
+}
+
+/** The default would apply instead, and let clients in or lose records. */
+function rejectNearMisses(properties: Properties): void {
+  for (const name of properties.keys()) {
+    const meant = protectionMeantBy(name)
+    if (meant !== undefined) misconfigured(`${name}: unknown configuration; did you mean ${meant}?`)
+  }
 }
 
 function withoutEffect(properties: Properties): string[] {
@@ -61,8 +77,8 @@ function orMisconfigured(check: () => void): void {
   }
 }
 
-/** The prefix that limits a configuration to one listener, or to one of its mechanisms. */
-export const ofOneListener = /^listener\.name\.[^.]+\.((plain|scram-sha-\d+|oauthbearer)\.)?/
+const isRead = (name: string): boolean =>
+  nodeConfigDefinition(name.replace(ofOneListener, '')) !== undefined
 
 function checkValues(properties: Properties): void {
   const migrates =
@@ -244,15 +260,15 @@ function ofReplicaSelector(config: Config): string[] {
  * @throws ConfigError with one line that says what to do
  */
 export function nodeConfig(written: Properties, link?: 'memory'): NodeConfig {
-  const { properties, references, warnings } = resolveReferences(written)
+  const { properties, references, warnings } = resolveReferences(written, isRead)
   try {
     const node = assembled(properties)
     if (link === 'memory' && node.links.tcp) {
       misconfigured('inter.node.link: the nodes of one process talk through memory; remove it')
     }
-    const ofLink = link === 'memory' ? [] : checkBetweenNodes(node)
+    if (link !== 'memory') checkBetweenNodes(node)
     const ofRegistry = checkRegistry(node, link === 'memory')
-    warnings.push(...node.warnings, ...ofLink, ...ofRegistry, ...checkZooKeeper(node))
+    warnings.push(...node.warnings, ...ofRegistry, ...checkZooKeeper(node))
     return { ...node, warnings }
   } catch (error) {
     const reference =
@@ -272,6 +288,7 @@ export const withListeners = (node: NodeConfig, listeners: string): NodeConfig =
 /** @param properties - with all references resolved */
 function assembled(properties: Properties): NodeConfig {
   checkValues(properties)
+  rejectNearMisses(properties)
   const warnings = unknownNames(properties)
   const nodeId = nodeIdOf(properties, layeredConfig(properties))
   const id = `${nodeId}`
@@ -279,6 +296,7 @@ function assembled(properties: Properties): NodeConfig {
   const config = layeredConfig(numbered)
   const roles = rolesOf(properties, config)
   const listeners = listenersOf(config, roles)
+  checkListenerPrefixes(config, properties, listeners)
   const staticVoters = votersOf(config, nodeId, roles)
   const logDirs = logDirsOf(config)
   if (roles.broker) checkCordoned(config, logDirs)
@@ -305,7 +323,7 @@ function assembled(properties: Properties): NodeConfig {
     metadataLogDir:
       metadataLogDir === null
         ? present(logDirs[0], 'log.dirs is not empty')
-        : absoluteLogDir('metadata.log.dir', metadataLogDir),
+        : resolve(metadataLogDir),
     staticVoters,
     bootstrapServers: bootstrapServersOf(config),
     authorizer: authorizerSettings(config),

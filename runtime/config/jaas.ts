@@ -78,8 +78,12 @@ export function loginSectionsOf(file: string, text: string): Map<string, LoginMo
   return sections
 }
 
+/** Without its backslash, `${` in a password would begin a reference to a provider. */
 export const jaasQuoted = (text: string): string =>
-  `"${text.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n').replaceAll('\r', '\\r')}"`
+  `"${text
+    .replace(/["\\]|(?<=\$)\{/g, '\\$&')
+    .replaceAll('\n', '\\n')
+    .replaceAll('\r', '\\r')}"`
 
 export const jaasLineOf = ({ name, options }: LoginModule): string =>
   `${[name, 'required', ...[...options].map((pair) => pair.map(jaasQuoted).join('='))].join(' ')};`

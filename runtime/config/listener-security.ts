@@ -83,16 +83,13 @@ function trusted({ of }: ListenerSettings, checksClients: boolean): Partial<TlsS
   const location = of('ssl.truststore.location')
   checkOnlyOne(inline, location)
   if (inline.value) return { ca: withLineBreaks(inline.value) }
-  const password = of('ssl.truststore.password')
   if (!location.value) {
-    // Kafka rejects these remains of a trust store, too.
-    const isMeant = [inline, location, password].some(({ value }) => value !== null)
-    if (!checksClients || !isMeant) return {}
+    if (!checksClients) return {}
     misconfigured(
       `${location.name}: set it to the file with the authorities of the clients; without it, every public authority would be trusted`,
     )
   }
-  const store = storeAt(location, of('ssl.truststore.type'), password)
+  const store = storeAt(location, of('ssl.truststore.type'), of('ssl.truststore.password'))
   return { ca: trustedIn(store, { mayBeEmpty: !checksClients }) }
 }
 

@@ -2,17 +2,9 @@ import { type Config, logDirsName } from '../../actors/config/config.ts'
 import { resolve } from '../../util/platform/paths.ts'
 import { misconfigured } from './config-error.ts'
 
-/** Rejects an unresolved reference, which would otherwise become the name of a directory. */
-export function absoluteLogDir(name: string, text: string): string {
-  const [reference] = /\$\{[^}]*:[^}]*\}/.exec(text) ?? []
-  if (reference === undefined) return resolve(text)
-  return misconfigured(`${name}: ${reference} has no value; see config.providers`)
-}
-
 /** As in Kafka, a directory that is named several times counts once. */
 export function logDirsOf(config: Config): string[] {
-  const name = logDirsName(config)
-  return [...new Set(config.list(name).map((text) => absoluteLogDir(name, text)))]
+  return [...new Set(config.list(logDirsName(config)).map((text) => resolve(text)))]
 }
 
 const CORDONED = 'cordoned.log.dirs'

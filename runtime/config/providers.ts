@@ -1,6 +1,6 @@
 /**
- * Resolves `${provider:path:key}` with Kafka's three `config.providers` (KIP-297, KIP-421). As in
- * Kafka, a reference without a value stays as it is written.
+ * Resolves `${provider:path:key}` with Kafka's three `config.providers` (KIP-297, KIP-421). A reference
+ * without a value is an error. In Kafka, its text becomes the value, also that of a password.
  */
 
 import { existsSync, readdirSync, statSync } from 'node:fs'
@@ -126,19 +126,27 @@ const isWholeValue = (written: string, text: string): boolean =>
   written === text || text.includes(`"${written}"`)
 const isPath = (name: string): boolean => /\.(dirs?|location|file)$/.test(name)
 
-/** As in Kafka, shell variables are not expanded. The warning omits the value, which may be a secret. */
-function variableWarning(name: string, text: string): string | undefined {
+/** As in Kafka, shell variables are not expanded. The error omits the value, which may be a secret. */
+function rejectVariables(name: string, text: string): void {
   // In the rules for principals, this form names a group of a regular expression.
   const hasBraces = /\$\{[a-z_][\w.]*([:?-][^}]*)?\}/i.test(text) && !name.endsWith('.rules')
   const [bare] = (isPath(name) && /\$[A-Z_]{2}\w*|%[A-Za-z_]\w{2,}%/.exec(text)) || []
-  if (!hasBraces && bare === undefined) return undefined
+  if (!hasBraces && bare === undefined) return
   const meaning = isSecret(name) ? 'the secret itself' : 'a part of the value'
-  return `${name}: ${bare ?? `\${...}`} is not replaced, and counts as ${meaning}; for a variable, write \${env:NAME} and set config.providers=env and config.providers.env.class=${PREFIX}EnvVarConfigProvider`
+  misconfigured(
+    `${name}: ${bare ?? `\${...}`} is not replaced, and would count as ${meaning}; for a variable, write \${env:NAME} and set config.providers=env and config.providers.env.class=${PREFIX}EnvVarConfigProvider`,
+  )
 }
 
-/** @throws ConfigError */
-export function resolveReferences(properties: Properties): Resolved {
-  const providers = properties.has('config.providers') ? providersOf(properties) : new Map()
+/**
+ * @param isRead - false for the configurations of plug-ins, whose values may be templates
+ * @throws ConfigError
+ */
+export function resolveReferences(
+  properties: Properties,
+  isRead: (name: string) => boolean = () => true,
+): Resolved {
+  const providers = providersOf(properties)
   const references = new Map<string, string>()
   const warnings: string[] = []
   const read = new Map<string, ReadonlyMap<string, string>>()
@@ -149,17 +157,18 @@ export function resolveReferences(properties: Properties): Resolved {
     return values
   }
   const resolved = [...properties].map(([name, text]): [string, string] => {
-    if (!/[$%]/.test(text)) return [name, text]
-    const warning = variableWarning(name, providers.size === 0 ? text : text.replace(reference, ''))
-    if (warning !== undefined) warnings.push(warning)
-    if (providers.size === 0) return [name, text]
+    if (!/[$%]/.test(text) || !isRead(name)) return [name, text]
+    const withoutKnown = (written: string, provider: string) =>
+      providers.has(provider) ? '' : written
+    rejectVariables(name, text.replace(reference, withoutKnown))
     const value = text.replace(reference, (written, provider, path = '', key) => {
-      const found = valuesAt(provider, path).get(key)
-      if (found === undefined)
-        warnings.push(`${name}: ${written} has no value and stays as it is written`)
-      else if (isSecret(name) && /^.*\r\s*$/.test(found) && isWholeValue(written, text))
+      if (!providers.has(provider)) return written
+      const found =
+        valuesAt(provider, path).get(key) ??
+        misconfigured(`${name}: ${written} has no value; set it, and let the provider read it`)
+      if (isSecret(name) && /^.*\r\s*$/.test(found) && isWholeValue(written, text))
         warnings.push(`${name}: the file of ${written} ends in a line break, which counts`)
-      return found ?? written
+      return found
     })
     if (value !== text) references.set(name, text)
     return [name, value]

@@ -2,10 +2,15 @@ import {
   authorizerDefinitions,
   brokerDefinitions,
   groupDefinitions,
+  nodeConfigDefinition,
   samsaDefinitions,
   topicConfigDefinition,
 } from '../../actors/config/definitions.ts'
+import { configEffectOf } from '../../actors/config/effects.ts'
 import { editDistance, nearestName } from '../../util/edit-distance.ts'
+
+/** The prefix that limits a configuration to one listener, or to one of its mechanisms. */
+export const ofOneListener = /^listener\.name\.[^.]+\.((plain|scram-sha-\d+|oauthbearer)\.)?/
 
 /** Kafka 4 has removed these, but old files still contain them. */
 const removed = [
@@ -45,28 +50,84 @@ const plain = (name: string): string =>
     .replace(/^kafka_(cfg_)?/, '')
     .replaceAll('_', '.')
 
+const knownNames = (): string[] => [
+  ...brokerDefinitions.keys(),
+  ...samsaDefinitions.keys(),
+  ...authorizerDefinitions.keys(),
+]
+
 /** @returns undefined if no name is similar enough */
 export function closestName(name: string): string | undefined {
   const ofResource = topicConfigDefinition(name) ?? groupDefinitions.get(name)
   if (ofResource?.brokerSynonym) return ofResource.brokerSynonym
   const meant = plain(name)
-  const known = [
-    ...brokerDefinitions.keys(),
-    ...samsaDefinitions.keys(),
-    ...authorizerDefinitions.keys(),
-  ]
-  return nearestName(meant, known, Math.min(3, Math.floor(meant.length / 3)))
+  return nearestName(meant, knownNames(), Math.min(3, Math.floor(meant.length / 3)))
 }
 
 const lettersOf = (name: string): string => plain(name).replace(/[.-]/g, '')
 const sorted = (letters: string): string => [...letters].sort().join('')
+
+/** Whether one letter is wrong, missing or added, or two are swapped. */
+export const isTypoOf = (given: string, meant: string): boolean =>
+  editDistance(given, meant) <= (sorted(given) === sorted(meant) ? 2 : 1)
 
 /**
  * Whether the name is one typo away from one of Kafka's. Valid names of clients and plug-ins differ
  * by as little as two letters (`fetch.min.bytes`), and short ones by less (`brokerid`).
  */
 export function isMisspelt(name: string): boolean {
-  const [given, meant] = [lettersOf(name), lettersOf(closestName(name) ?? '')]
-  const areSwapped = sorted(given) === sorted(meant)
-  return given.length >= 10 && editDistance(given, meant) <= (areSwapped ? 2 : 1)
+  const given = lettersOf(name)
+  return given.length >= 10 && isTypoOf(given, lettersOf(closestName(name) ?? ''))
+}
+
+const ofSecurity =
+  /^(ssl|sasl|security|authorizer|super|allow|delegation)\.|protocol\.map$|reauth|^(nats|console)\.(user|password|token|creds|tls|sender)/
+const ofRecords =
+  /retention|cleanup\.policy|compaction\.lag|replication\.factor|insync|min\.isr|^unclean|^replica\.lag|^broker\.rack/
+
+const protects = (name: string): boolean =>
+  (ofSecurity.test(name) || ofRecords.test(name)) &&
+  // The JAAS line works only with the prefix of a listener.
+  (configEffectOf(name).effect === 'works' || name === 'sasl.jaas.config')
+
+const wordsOf = (name: string): string => name.split('.').sort().join()
+const withoutLastWord = (name: string): string => name.replace(/\.[^.]*$/, '')
+
+/** Short names get less room, because they are close to real ones: `ssl.enabled`, `nats.url`. */
+function isNearMiss(given: string, meant: string): boolean {
+  const [letters, right] = [lettersOf(given), lettersOf(meant)]
+  if (letters.length < 8) return false
+  if (isTypoOf(letters, right) || wordsOf(given) === wordsOf(meant)) return true
+  if (letters.length < 13) return false
+  return editDistance(letters, right) <= 2 || given === withoutLastWord(meant)
+}
+
+function generalMeantBy(name: string): string | undefined {
+  const given = plain(name)
+  const near = knownNames().filter((meant) => protects(meant) && isNearMiss(given, meant))
+  if (near.length > 0) return nearestName(given, near, Number.POSITIVE_INFINITY)
+  // Units that Kafka does not have, such as log.retention.days.
+  if (/^(log|offsets)\.retention(\.|$)/.test(given))
+    return `${given.split('.')[0]}.retention.minutes`
+  // The names that topics have for a broker's configurations, such as retention.ms.
+  const synonym = topicConfigDefinition(given)?.brokerSynonym
+  return synonym && protects(synonym) ? synonym : undefined
+}
+
+/** @returns the configuration for security, retention or replication that an unknown name nearly is */
+export function protectionMeantBy(name: string): string | undefined {
+  const [prefix = ''] = ofOneListener.exec(name) ?? []
+  const general = name.slice(prefix.length)
+  if (nodeConfigDefinition(general) !== undefined || isRemoved(general)) return undefined
+  const isProtecting = (key: string) => nodeConfigDefinition(key) !== undefined && protects(key)
+  // After listener.name.ssl., the second ssl is easily left out.
+  const meant =
+    prefix && isProtecting(`ssl.${general}`) ? `ssl.${general}` : generalMeantBy(general)
+  if (meant !== undefined) return prefix + meant
+  const [, start = '', rest = ''] = /^([^.]+\.[^.]+)\.(.+)$/.exec(name) ?? []
+  const corrected = `listener.name.${rest}`
+  const hasWrongPrefix = editDistance(plain(start), 'listener.name') <= 2
+  return hasWrongPrefix && isProtecting(corrected.replace(ofOneListener, ''))
+    ? corrected
+    : undefined
 }

@@ -4,10 +4,12 @@ import type { Bus } from '../../transport/links/bus.ts'
 import { AddressError } from '../../transport/links/nats/address.ts'
 import { RejectedError } from '../../transport/links/nats/connection.ts'
 import type { NatsOptions } from '../../transport/links/nats/servers.ts'
+import { inboxSubject, withSender } from '../../transport/links/nats/subjects.ts'
 import { UserError } from '../../util/user-error.ts'
+import { needsPrivateNats } from '../config/between-nodes.ts'
 import { readText, trimmedLines } from '../config/file-text.ts'
 import { readPem } from '../config/pem.ts'
-import type { NatsSettings } from '../config/types.ts'
+import type { NodeConfig } from '../config/types.ts'
 import type { TcpPorts } from './tcp/link.ts'
 
 export function natsBus(
@@ -30,7 +32,7 @@ export function natsBus(
       clock,
       halt,
       transitions,
-      nats: natsOptionsOf(node.nats),
+      nats: natsOptionsOf(node, clusterId),
       onHandlerError,
       onOlderProcess,
       sessionMs: node.config.int('broker.session.timeout.ms'),
@@ -53,13 +55,18 @@ export const adviceFor = ({ message }: Error): string =>
     ? 'check nats.user and nats.password, or the credentials in nats.token, nats.creds.file or nats.servers, and that the server has loaded this user'
     : "check this node's nats.* settings"
 
-export function natsOptionsOf(settings: NatsSettings): NatsOptions {
+export function natsOptionsOf(node: NodeConfig, clusterId: string): NatsOptions {
+  const { nats: settings, nodeId } = node
+  const inbox = inboxSubject(clusterId, nodeId, 'privacy-check', 'control')
   const { servers, user, password, token, credsFile, tls } = settings
   const { handshakeFirst } = tls
   const files = defined({ caFile: tls.caFile, certFile: tls.certFile, keyFile: tls.keyFile })
   return {
     servers,
     isSenderInSubject: settings.isSenderInSubject,
+    ...(needsPrivateNats(node) && {
+      privateSubject: settings.isSenderInSubject ? withSender(inbox, nodeId) : inbox,
+    }),
     ...defined({ user, pass: password, token }),
     ...(credsFile !== null && { creds: () => trimmedLines(readText(credsFile)) }),
     ...((handshakeFirst || Object.keys(files).length > 0) && {

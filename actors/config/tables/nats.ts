@@ -12,6 +12,7 @@ nats.user                 string    read-only  null
 nats.password             password  read-only  null
 nats.token                password  read-only  null
 nats.creds.file           string    read-only  null
+nats.allow.anonymous      boolean   read-only  false
 nats.sender.in.subject    boolean   read-only  false
 nats.tls.ca.file          string    read-only  null
 nats.tls.cert.file        string    read-only  null

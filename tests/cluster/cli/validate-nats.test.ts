@@ -73,6 +73,23 @@ for (const [what, permissions, expected] of [
     for (const part of ['error', expected, least.publish, least.subscribe]) assert.match(said, part)
   })
 
+test('a node whose clients log in uses no server that shows its messages to strangers', async () => {
+  const secured = { ...login, listeners: 'SASL_PLAINTEXT://127.0.0.1:0' }
+  const one = '{ user: one, password: secret }'
+  const [open, shared, apart] = [
+    await serve(),
+    await serve(`accounts { A { users: [${one}, { user: guest }] } }\nno_auth_user: guest`),
+    await serve(
+      `accounts { A { users: [${one}] }, B { users: [{ user: guest }] } }\nno_auth_user: guest`,
+    ),
+  ]
+  for (const at of [open, shared]) {
+    assert.match(await outcome([at], secured), /^error.*to clients without a login/)
+    assert.is(await outcome([at], { ...secured, 'nats.allow.anonymous': 'true' }), '1 passed')
+  }
+  assert.is(await outcome([apart], secured), '1 passed')
+})
+
 test('a token must be right at each server', async () => {
   const at = [await serve('authorization { token: a }'), await serve('authorization { token: b }')]
   assert.is(await outcome(at.slice(0, 1), { 'nats.token': 'a' }), '1 passed')

@@ -38,6 +38,7 @@ export type DialOptions = {
   tls: (TlsFiles & { handshakeFirst?: boolean }) | undefined
   /** The name in the server's certificate, if it is not the host. */
   tlsName?: string | undefined
+  privateSubject?: string | undefined
 }
 
 export type NatsDial = {
@@ -46,6 +47,8 @@ export type NatsDial = {
   giveUp(): void
 }
 
+const OVERHEARD =
+  "it passes this node's messages to clients without a login, although the node's own clients need one; give the server users, or set nats.allow.anonymous=true"
 const GIVEN_UP = 'this connection attempt was given up'
 
 export function dialNats(address: NatsAddress, options: DialOptions): NatsDial {
@@ -93,7 +96,44 @@ export function dialNats(address: NatsAddress, options: DialOptions): NatsDial {
       throw new DialError(transport?.serverInfo?.lnoc ? ROUTE_PORT : reason, kind)
     }
   }
-  return { connected: connect(), giveUp }
+
+  async function checked(live: NatsConnection): Promise<NatsConnection> {
+    try {
+      if (!(await isOverheard(live, address, options))) return live
+      throw new DialError(OVERHEARD, 'refused')
+    } catch (error) {
+      await live.close()
+      throw error instanceof DialError ? error : new DialError(errorMessage(error), 'unreached')
+    }
+  }
+  return { connected: connect().then(checked), giveUp }
+}
+
+/**
+ * A server without users accepts any credentials. One with `no_auth_user` also admits clients without
+ * a login, but may keep them in another account. Only a message tells the two apart.
+ */
+async function isOverheard(live: NatsConnection, address: NatsAddress, options: DialOptions) {
+  const { privateSubject, creds, tls, ...others } = options
+  if (privateSubject === undefined || live.info?.auth_required || live.info?.tls_verify)
+    return false
+  const { certFile, keyFile, ...trust } = tls ?? {}
+  const withoutLogin = { ...others, credentials: {}, tls: tls && trust }
+  const stranger = await dialNats(address, withoutLogin).connected.catch((why: unknown) => {
+    if (!(why instanceof DialError) || why.kind !== 'refused') throw why
+  })
+  if (!stranger) return false
+  try {
+    // The callback also takes the error of a subscription that is not permitted.
+    const subscription = stranger.subscribe(privateSubject, { callback() {} })
+    await stranger.flush()
+    live.publish(privateSubject)
+    await live.flush()
+    await stranger.flush()
+    return subscription.getReceived() > 0
+  } finally {
+    await stranger.close()
+  }
 }
 
 function readSetting(setting: string, read: () => string): string {

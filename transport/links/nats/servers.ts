@@ -21,6 +21,8 @@ export type NatsOptions = {
   tls?: TlsFiles & { handshakeFirst?: boolean }
   /** The node names itself in the subjects that it publishes. */
   isSenderInSubject?: boolean
+  /** One of the node's subjects. A server that delivers it to a client without a login is not used. */
+  privateSubject?: string
 }
 
 const REPORTED_MAX = 64
@@ -55,6 +57,7 @@ export function natsServers(options: NatsOptions, clock: LinkClock): Dialer {
         // TLS.
         tls: isSecure ? (options.tls ?? {}) : undefined,
         tlsName: to.tlsName,
+        privateSubject: options.privateSubject,
       })
       const serversAt = (addresses: string[]) => reportedServers(addresses, to, configured)
       return natsSocket(begun, { ...socketOptions, timers: clock, serversAt })

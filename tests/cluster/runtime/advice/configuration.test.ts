@@ -34,7 +34,7 @@ function follow(message: string, properties: Properties, protocol: string): void
     [/set ([\w.]+)=(\S+)/, (name, value) => properties.set(name, value.replace('port', '1'))],
     [new RegExp(`has no protocol; add .*?(\\w+:${protocol}) `), (item) => append(subject, item)],
     [
-      /begin this list with .* such as (\w+)/,
+      /begin this list with (\w+)/,
       (name) => properties.set(subject, `${name},${properties.get(subject)}`),
     ],
     [/(\w+) is not a controller listener; add it to (\S+)/, (item, name) => append(name, item)],
@@ -76,7 +76,7 @@ function mend(mistake: Record<string, string>, protocol = 'PLAINTEXT'): Properti
   const properties = new Map(Object.entries({ ...sound, ...mistake }))
   const told: string[] = []
   for (let message = rejectionOf(properties); message; message = rejectionOf(properties)) {
-    assert.ok(!told.includes(message) && told.length < 3, [...told, message].join('\n'))
+    assert.ok(!told.includes(message) && told.length < 4, [...told, message].join('\n'))
     told.push(message)
     follow(message, properties, protocol)
   }

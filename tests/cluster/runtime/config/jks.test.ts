@@ -48,7 +48,7 @@ const subjectsIn = (pem: unknown) =>
   )
 
 function nodeWith(properties: Properties) {
-  const own = { 'process.roles': 'broker', 'node.id': '1', 'log.dirs': dir }
+  const own = { 'process.roles': 'broker', 'node.id': '1', 'log.dirs': dir, 'nats.token': 'a' }
   return nodeConfig(new Map(Object.entries({ ...own, listeners: 'SSL://:9092', ...properties })))
 }
 

@@ -84,7 +84,7 @@ const ofBitnami = `
   K_CFG_SASL_MECHANISM_INTER_BROKER_PROTOCOL=PLAIN
   K_CFG_SASL_MECHANISM_CONTROLLER_PROTOCOL=PLAIN`
 
-test("Bitnami's users log in, and its default password only if no other is given", () => {
+test("Bitnami's users log in, but never with its default password", () => {
   const block = `${ofBitnami}\nK_CLIENT_USERS=a,b\nK_CLIENT_PASSWORDS=1,2`
   const { node, scramUsers, warnings } = read(`${block}\nK_CONTROLLER_PASSWORD=3`)
   assert.equal([node.nodeId, warnings], [0, []])
@@ -95,9 +95,11 @@ test("Bitnami's users log in, and its default password only if no other is given
   assert.is(scramUsers.length, 4)
   assert.equal(usersAt(read(block).node, 'CONTROLLER'), {})
   assert.match(refusal(`${block},3`), 'one password for each')
-  const byDefault = read(ofBitnami)
-  assert.equal(usersAt(byDefault.node, 'CLIENT'), { user: 'bitnami' })
-  assert.match(byDefault.warnings.join(), 'the default password')
+  assert.match(refusal(ofBitnami), /^KAFKA_CLIENT_PASSWORDS: set it/)
+  assert.match(
+    refusal(`${block}\nK_CFG_CONTROLLER_QUORUM_VOTERS=0@a:9093,1@b:9093`),
+    /^KAFKA_(CONTROLLER|INTER_BROKER)_PASSWORD: set it/,
+  )
   const older = read(`${ofBitnami}\nK_BROKER_USER=a\nK_BROKER_PASSWORD=1`)
   assert.equal(usersAt(older.node, 'CLIENT'), { a: '1' })
 })
@@ -107,6 +109,7 @@ test('a single node puts the listener first at which it can log in itself', () =
     read(`
       K_CFG_LISTENERS=A://:9092,B://:9093,C://:9094
       K_CFG_LISTENER_SECURITY_PROTOCOL_MAP=A:SASL_PLAINTEXT,B:${protocol},C:SASL_PLAINTEXT
+      K_CLIENT_PASSWORDS=1
       K_CFG_INTER_BROKER_LISTENER_NAME=C`).node.listeners.advertisedBroker[0]?.name
   assert.equal(['PLAINTEXT', 'SASL_PLAINTEXT'].map(first), ['B', 'C'])
 })
@@ -195,6 +198,21 @@ test('a variable that asks for security is never passed over', () => {
     ),
     /^SCHEMA_REGISTRY_AUTHENTICATION_METHOD: /,
   )
+})
+
+test('a near miss of a variable for security, retention or replication stops the start', () => {
+  const block = 'K_LISTENERS=MY_TLS://:9092\nK_LISTENER_SECURITY_PROTOCOL_MAP=MY_TLS:PLAINTEXT'
+  for (const [written, meant] of [
+    ['LOG_RETENTION_HOUR', 'LOG_RETENTION_HOURS'],
+    ['CFG_MIN_INSYNC_REPLICA', 'CFG_MIN_INSYNC_REPLICAS'],
+    ['AUTHORIZER_CLASS', 'AUTHORIZER_CLASS_NAME'],
+    ['LISTENER_NAME_MY_TLS_SSL_CLIENT_AUHT', 'LISTENER_NAME_MY_TLS_SSL_CLIENT_AUTH'],
+  ]) {
+    assert.is(
+      refusal(`${block}\nK_${written}=1`),
+      `KAFKA_${written}: there is no such configuration; did you mean KAFKA_${meant}?`,
+    )
+  }
 })
 
 test.run()

@@ -95,7 +95,7 @@ test('a variable whose lack of effect matters still causes a warning', () => {
     'K_OPTS=-Djava.security.auth.login.config=/jaas.conf',
     'K_OPTS=-Djdk.tls.ephemeralDHKeySize=4096',
     'K_ZOOKEEPER_PROTOCOL=SSL',
-    'K_ALLOW_EVERYONE_IF_NO_ACL_FOUND=false',
+    'K_SUPER_USERS=User:admin',
     'K_SSL_CLIENT_AUTH=required',
     'K_SASL_JAAS_CONFIG=a',
     'K_KRAFT_BOOTSTRAP_SCRAM_USERS=true',

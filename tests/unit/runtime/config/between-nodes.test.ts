@@ -27,7 +27,7 @@ for (const protocol of ['SSL', 'SASL_PLAINTEXT', 'SASL_SSL']) {
       () => node(listeners),
       new RegExp(`take it out of listeners, or set the map to ${advised} `),
     )
-    assert.equal(node(`listeners=${protocol}://:9092`).listeners.controller, [])
+    assert.equal(node(`listeners=${protocol}://:9092`, ...withLogin).listeners.controller, [])
     const { protocols } = node(listeners, map + advised, withTls, ...withLogin).listeners
     assert.is(protocols.get('CONTROLLER'), protocol)
   })
@@ -72,7 +72,7 @@ test('the advice to do without TLS between nodes opens no port to everybody', ()
     () => node(...lines, 'inter.broker.listener.name=SSL'),
     /To accept unprotected traffic between nodes, remove this line$/,
   )
-  assert.throws(() => node(...lines), /between nodes, begin this list with a name .* such as NATS$/)
+  assert.throws(() => node(...lines), /between nodes, begin this list with NATS$/)
   const { protocols, controller } = node(
     ...lines,
     'controller.listener.names=NATS,CONTROLLER',
@@ -113,11 +113,37 @@ test('if nodes need certificates for their listener, they need a login at NATS',
   assert.not.throws(() => node(...lines, 'ssl.client.auth=required', ...withLogin))
 })
 
-test('there are warnings if only NATS on another machine lacks TLS and a login', () => {
-  const lines = ['listeners=SASL_SSL://:9092', 'nats.servers=nats://nats.example.org:4222']
-  assert.match(node(...lines).warnings.join(), /set nats.tls.ca.file,.*set nats.user/)
-  assert.equal(node(...lines, withTls, ...withLogin).warnings, [])
-  assert.equal(node('listeners=SASL_SSL://:9092').warnings, [])
+const remote = 'nats.servers=nats://nats.example.org:4222'
+
+test('if all clients need a login, so does NATS, unless the file says otherwise', () => {
+  for (const lines of [
+    ['listeners=SASL_PLAINTEXT://:9092'],
+    ['listeners=SSL://:9092', 'ssl.client.auth=required'],
+    ['listeners=SASL_SSL://:9092', 'controller.listener.names=NATS,CONTROLLER'],
+    [
+      'listeners=SASL_SSL://:9092,CONTROLLER://:9093',
+      `${map}SASL_SSL:SASL_SSL,CONTROLLER:PLAINTEXT`,
+    ],
+    ['listeners=SASL_PLAINTEXT://:9092,PLAINTEXT://localhost:9094', remote],
+  ]) {
+    assert.throws(() => node(...lines), /^listeners: .*set nats.user.*nats.allow.anonymous=true$/)
+    assert.equal(node(...lines, ...withLogin).warnings, [])
+    assert.equal(node(...lines, 'nats.allow.anonymous=true').warnings, [])
+  }
+})
+
+test('beside an open listener, NATS may be open, too', () => {
+  assert.not.throws(() => node('listeners=SASL_SSL://:9092,PLAINTEXT://:9094', remote))
+  assert.not.throws(() => node('listeners=SASL_SSL://:9092,PLAINTEXT://localhost:9094'))
+  assert.not.throws(() => node('listeners=SSL://:9092', 'ssl.client.auth=requested'))
+})
+
+test('if all clients use TLS, so does NATS on another machine, unless the file says otherwise', () => {
+  const lines = ['listeners=SASL_SSL://:9092', ...withLogin]
+  assert.throws(() => node(...lines, remote), /set nats.tls.ca.file.*listener.names with NATS$/)
+  assert.not.throws(() => node(...lines))
+  assert.not.throws(() => node(...lines, remote, withTls))
+  assert.not.throws(() => node(...lines, remote, 'controller.listener.names=NATS,CONTROLLER'))
 })
 
 test.run()

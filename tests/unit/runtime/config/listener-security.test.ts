@@ -20,7 +20,12 @@ writeFileSync(file, STORE)
 writeFileSync(`${file}.p12`, Buffer.from('30820a00020103', 'hex'))
 
 function security(protocol: string, lines: string[]) {
-  const node = ['process.roles=broker', 'node.id=1', 'log.dirs=/d', `listeners=${protocol}://:9092`]
+  const node = [
+    'process.roles=broker',
+    'node.id=1',
+    'nats.token=a',
+    `listeners=${protocol}://:9092`,
+  ]
   return listenerSecurityOf(nodeConfig(parseProperties([...node, ...lines].join('\n'))), protocol)
 }
 const plainWith = (passwords: Record<string, string>) => [
@@ -46,6 +51,7 @@ test('a configuration of the listener comes before that of the node', () => {
 })
 
 const pem = ['ssl.keystore.type=PEM', `ssl.keystore.location=${file}`]
+const trust = 'ssl.truststore.certificates=text'
 const plain = ['sasl.enabled.mechanisms=PLAIN', users]
 for (const [what, lines, why] of [
   ['Kerberos, the default,', [], /^sasl.enabled.mechanisms: GSSAPI is not offered/],
@@ -151,7 +157,7 @@ test('names of users may contain dots and hyphens', () => {
 
 test('a listener with a login asks for certificates only if it is itself configured so', () => {
   const auth = (protocol: string, ...lines: string[]) =>
-    security(protocol, [...pem, ...plain, ...lines]).tls?.clientAuth
+    security(protocol, [...pem, ...plain, trust, ...lines]).tls?.clientAuth
   assert.is(auth('SSL', 'ssl.client.auth=required'), 'required')
   assert.is(auth('SASL_SSL', 'ssl.client.auth=required'), 'none')
   assert.is(auth('SASL_SSL', `${prefix}ssl.client.auth=required`), 'required')
@@ -177,19 +183,19 @@ for (const [what, lines, why, advice] of [
   ],
   [
     'a TLS engine that checks clients',
-    ['ssl.client.auth=required', 'ssl.engine.factory.class=org.example.Engine'],
+    [trust, 'ssl.client.auth=required', 'ssl.engine.factory.class=org.example.Engine'],
     /^ssl.engine.factory.class: .*remove it/,
     'ssl.engine.factory.class=',
   ],
   [
     "a provider's way to check clients",
-    ['ssl.client.auth=required', 'ssl.trustmanager.algorithm=Spiffe'],
+    [trust, 'ssl.client.auth=required', 'ssl.trustmanager.algorithm=Spiffe'],
     /^ssl.trustmanager.algorithm: Spiffe .*remove it/,
     'ssl.trustmanager.algorithm=PKIX',
   ],
   [
-    'the password of a trust store whose location is misspelt',
-    ['ssl.client.auth=required', `ssl.trustore.location=${file}`, 'ssl.truststore.password=a'],
+    'client certificates without a trust store',
+    ['ssl.client.auth=required'],
     /^ssl.truststore.location: set it .*public authority/,
     'ssl.truststore.certificates=text',
   ],

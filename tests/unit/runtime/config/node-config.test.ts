@@ -92,8 +92,8 @@ test('the warning about a misspelt name suggests the right one', () => {
 
 test('the right name is found for typing errors and for other notations', () => {
   const meant: [string, string][] = [
-    ['log.retention.hour', 'log.retention.hours'],
-    ['log_retention_hours', 'log.retention.hours'],
+    ['log.roll.hour', 'log.roll.hours'],
+    ['log_roll_hours', 'log.roll.hours'],
     ['KAFKA_CFG_NUM_PARTITIONS', 'num.partitions'],
     ['Auto.Create.Topics.Enable', 'auto.create.topics.enable'],
     ['consumer.session.timeout.ms', 'group.consumer.session.timeout.ms'],
@@ -115,8 +115,8 @@ test('a configuration that Kafka 4 has removed does not count as misspelt', () =
 })
 
 test('if a node has the name of a topic configuration, the warning suggests the broker’s name', () => {
-  const { warnings } = read(`${combined}retention.ms=1000\nmax.message.bytes=2000000\n`)
-  assert.match(warnings[0]!, 'did you mean log.retention.ms?')
+  const { warnings } = read(`${combined}segment.ms=1000\nmax.message.bytes=2000000\n`)
+  assert.match(warnings[0]!, 'did you mean log.roll.ms?')
   assert.match(warnings[1]!, 'did you mean message.max.bytes?')
 })
 

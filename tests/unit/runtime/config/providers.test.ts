@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert'
 import { describeBrokerConfigs } from '../../../../actors/config/describe.ts'
 import { nodeConfig, withListeners } from '../../../../runtime/config/config.ts'
 import { ConfigError } from '../../../../runtime/config/config-error.ts'
+import { nodeConfigOf } from '../../../../runtime/config/node-file.ts'
 import { parseProperties } from '../../../../runtime/config/properties.ts'
 import { temporaryFolder } from '../../../support/folders.ts'
 import { refusalOf } from '../../../support/rejects.ts'
@@ -52,20 +53,28 @@ nats.user=me\nnats.password=\${file:${file}:nats}`,
   assert.equal(warnings, [])
 })
 
-test('a reference stays as it is written if its provider may not read it or does not exist', () => {
-  const { config, warnings } = read(
-    `broker.rack=\${env:SAMSA_OTHER}\nssl.protocol=\${dir:${dir}:rack}\nssl.provider=\${vault:a:b}`,
-  )
-  // biome-ignore lint/suspicious/noTemplateCurlyInString: the reference itself
-  assert.is(config.text('broker.rack'), '${env:SAMSA_OTHER}')
-  assert.is(warnings.length, 3)
-  assert.match(warnings[0]!, 'SAMSA_OTHER} has no value')
+test('a reference without a value is an error, whatever the reason', () => {
+  for (const reference of [
+    'env:SAMSA_TEST_UNSET',
+    'env:SAMSA_OTHER',
+    `dir:${dir}:rack`,
+    `dir:${secrets}:missing`,
+    `file:${file}:missing`,
+  ].map((each) => `\${${each}}`)) {
+    for (const name of ['console.password', 'log.dirs', 'listener.name.a.plain.sasl.jaas.config'])
+      assert.match(rejected(`${name}=a${reference}`), `${name}: ${reference} has no value`)
+  }
+  assert.match(rejected(`nats.password=\${vault:a:b}`), /^nats.password: .* is not replaced/)
 })
 
-test('a reference without a value never becomes the name of a directory', () => {
-  assert.match(rejected('log.dirs=/data/$' + '{env:NOT_SET_AT_ALL}'), 'has no value')
-  const plain = 'process.roles=broker\nnode.id=1\nlog.dirs=$' + '{env:HOME}'
-  assert.throws(() => nodeConfig(parseProperties(plain)), 'see config.providers')
+test('the error names the line', () => {
+  const own = join(dir, 'node.properties')
+  writeFileSync(own, `${providers}console.password=\${env:SAMSA_TEST_UNSET}\n`)
+  assert.throws(() => nodeConfigOf(own), /node.properties:11: console.password: .*_UNSET/)
+})
+
+test('the values of plug-ins may be templates', () => {
+  assert.equal(read(`confluent.topic.pattern=\${topic}-\${env:UNSET}`).warnings, [])
 })
 
 test('the error about an invalid value does not show it, since it may be a secret', () => {

@@ -7,8 +7,9 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { secretIn } from '../../../../cli/container/variables.ts'
 import { readOffsetsCsv as readCsv } from '../../../../cli/kafka-scripts/offsets-csv.ts'
+import { ConfigError } from '../../../../runtime/config/config-error.ts'
 import { readText, trimmedLines } from '../../../../runtime/config/file-text.ts'
-import { loginSectionsOf } from '../../../../runtime/config/jaas.ts'
+import { jaasQuoted, loginModuleOf, loginSectionsOf } from '../../../../runtime/config/jaas.ts'
 import { trustedIn } from '../../../../runtime/config/key-store.ts'
 import { resolveReferences } from '../../../../runtime/config/providers.ts'
 import { readOffsetCheckpoint } from '../../../../runtime/storage/files/checkpoints.ts'
@@ -19,6 +20,7 @@ import {
 import { readTopicId } from '../../../../runtime/storage/files/partition-metadata.ts'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
 import { temporaryFolder } from '../../../support/folders.ts'
+import { refusalOf } from '../../../support/rejects.ts'
 
 const test = suite('files after an editor has saved them')
 
@@ -105,24 +107,29 @@ test('a mistake in a JAAS file is told with its line', () => {
   assert.throws(() => loginSectionsOf('jaas.conf', '// a\nA {\n'), /^jaas.conf:2: /)
 })
 
-test('a variable that stays in a password causes a warning that does not show it', () => {
+const rejectionOf = (name: string, value: string) =>
+  refusalOf(() => resolveReferences(new Map([[name, value]])), ConfigError)
+
+test('a variable that would stay in a password causes an error that does not show it', () => {
   for (const value of ['{SECRET}', '{env:SECRET}'].map((rest) => `$${rest}`)) {
-    const { properties, warnings } = resolveReferences(new Map([['ssl.key.password', value]]))
-    assert.is(properties.get('ssl.key.password'), value)
-    assert.match(warnings.join(), /^ssl.key.password: .*config.providers/)
-    assert.not.match(warnings.join(), 'SECRET')
+    assert.match(rejectionOf('ssl.key.password', value), /^ssl.key.password: .*config.providers/)
+    assert.not.match(rejectionOf('ssl.key.password', value), 'SECRET')
   }
 })
 
-test('a variable of a shell causes a warning in any value, but a group of a rule does not', () => {
-  const warningsOf = (name: string, value: string) =>
-    resolveReferences(new Map([[name, value]])).warnings.join()
+test('a variable of a shell causes an error in any value, but a group of a rule does not', () => {
   for (const value of [`\${DATA}`, `/a,\${DATA:-/b}`, `\${env:DATA}`, '$DATA/a', '%AppData%/a'])
-    assert.match(warningsOf('log.dirs', value), /^log.dirs: .* is not replaced/)
-  assert.match(warningsOf('broker.rack', `\${ZONE}`), 'is not replaced')
-  assert.is(warningsOf('log.dirs', '//server/d$/kafka'), '')
-  assert.is(warningsOf('ssl.key.password', 'a$BC'), '')
-  assert.is(warningsOf('ssl.principal.mapping.rules', `RULE:CN=(?<name>.*)/\${name}/`), '')
+    assert.match(rejectionOf('log.dirs', value), /^log.dirs: .* is not replaced/)
+  assert.match(rejectionOf('broker.rack', `\${ZONE}`), 'is not replaced')
+  const literal = new Map([
+    ['log.dirs', '//server/d$/kafka'],
+    ['ssl.key.password', 'a$BC'],
+    ['ssl.principal.mapping.rules', `RULE:CN=(?<name>.*)/\${name}/`],
+    ['sasl.jaas.config', `Module required password=${jaasQuoted(`a\${b}`)};`],
+  ])
+  assert.equal(resolveReferences(literal).properties, literal)
+  const { options } = loginModuleOf('', literal.get('sasl.jaas.config')!)
+  assert.is(options.get('password'), `a\${b}`)
 })
 
 test('a secret in a directory is decoded, and the line break of Windows is named', () => {

@@ -1,0 +1,80 @@
+/** A name that is nearly that of a protection stops the start. Real names of other programs do not. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { nodeConfig } from '../../../../runtime/config/config.ts'
+import { parseProperties } from '../../../../runtime/config/properties.ts'
+
+const test = suite('near misses of configurations')
+
+const base = `process.roles=broker
+node.id=1
+listeners=INTERNAL://:9092,EXTERNAL://:9093,TLS1://:9094
+listener.security.protocol.map=INTERNAL:PLAINTEXT,EXTERNAL:SSL,TLS1:SSL,OTHERS:SSL
+`
+const read = (line: string) => nodeConfig(parseProperties(base + line))
+const own = 'listener.name.external.'
+
+for (const [written, meant] of [
+  ['authorizer.class.nam', 'authorizer.class.name'],
+  ['authorizer.class', 'authorizer.class.name'],
+  ['authoriser.clas.name', 'authorizer.class.name'],
+  ['ssl.client.auht', 'ssl.client.auth'],
+  ['ssl.auth.client', 'ssl.client.auth'],
+  ['SSL_CLIENT_AUTH', 'ssl.client.auth'],
+  ['super.user', 'super.users'],
+  ['console.pasword', 'console.password'],
+  ['log.retention.hour', 'log.retention.hours'],
+  ['log.retention.days', 'log.retention.minutes'],
+  ['retention.ms', 'log.retention.ms'],
+  ['cleanup.policy', 'log.cleanup.policy'],
+  ['min.insync.replica', 'min.insync.replicas'],
+  ['min.in.sync.replicas', 'min.insync.replicas'],
+  ['offset.topic.replication.factor', 'offsets.topic.replication.factor'],
+  [`${own}ssl.client.auht`, `${own}ssl.client.auth`],
+  [`${own}client.auth`, `${own}ssl.client.auth`],
+  [`${own}plain.sasl.jass.config`, `${own}plain.sasl.jaas.config`],
+  ['listeners.name.external.ssl.client.auth', `${own}ssl.client.auth`],
+  ['listener.name.EXTERNAL.ssl.client.auth', `${own}ssl.client.auth`],
+  ['listener.name.extrenal.ssl.truststore.location', `${own}ssl.truststore.location`],
+  ['listener.name.ssl.ssl.client.auth', `${own}ssl.client.auth`],
+]) {
+  test(`${written} is rejected`, () => {
+    assert.throws(() => read(`${written}=required`), new RegExp(`^${written}: .*mean ${meant}\\?$`))
+  })
+}
+
+test('a setting for client certificates that the console would ignore is rejected', () => {
+  assert.throws(() => read('listener.name.console.ssl.client.auth=required'), /as the brokers do/)
+})
+
+test('denying by default is rejected without an authorizer', () => {
+  assert.throws(() => read('allow.everyone.if.no.acl.found=false'), /set authorizer.class.name/)
+  assert.not.throws(() => read('allow.everyone.if.no.acl.found=true'))
+})
+
+test('the names of clients, vendors, plug-ins and other listeners are accepted', () => {
+  for (const name of [
+    'sasl.mechanism',
+    'sasl.mechanisms',
+    'security.protocol',
+    'ssl.ca.location',
+    'ssl.key.location',
+    'ssl.providers',
+    'ssl.client.authentication',
+    'replication.factor',
+    'offset.storage.replication.factor',
+    'delegation.token.master.key',
+    'confluent.license.topic.replication.factor',
+    'confluent.tier.local.hotset.ms',
+    'rsm.config.storage.backend.class',
+    'strimzi.authorization.client.id',
+    'cruise.control.metrics.topic.replication.factor',
+    `${own}oauthbearer.sasl.oauthbearer.jti.validation.enabled`,
+    'listener.name.others.ssl.client.auth',
+    'listener.name.tls2.ssl.truststore.location',
+    'listener.name.console.ssl.keystore.location',
+  ])
+    assert.not.throws(() => read(`${name}=required`), name)
+})
+
+test.run()
