@@ -36,6 +36,8 @@ export type Disk = {
   rename(from: string, to: string): void
   /** Creates missing parents, too. No error if the directory exists. */
   mkdir(path: string): void
+  /** Closes an existing directory of this user to other users. New directories and files are private already. */
+  makePrivate?(path: string): void
   /** The names, sorted. */
   readdir(path: string): string[]
   stat(path: string): FileStat | undefined

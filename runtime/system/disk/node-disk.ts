@@ -1,6 +1,8 @@
 /** Real files, through node:fs. */
 import {
+  chmodSync,
   closeSync,
+  existsSync,
   fdatasync,
   fsync,
   fsyncSync,
@@ -40,13 +42,15 @@ const flags: Record<OpenMode, string> = { read: 'r', write: 'r+', create: 'w+' }
 const datasync = promisify(fdatasync)
 const syncAll = promisify(fsync)
 
+const [PRIVATE_FILE, PRIVATE_DIRECTORY] = [0o600, 0o700]
+
 const whole = { recursive: true, force: true }
 
 const isWindows = process.platform === 'win32'
 
 const files: Disk = {
   isWindows,
-  open: (path, mode) => openSync(path, flags[mode]),
+  open: (path, mode) => openSync(path, flags[mode], PRIVATE_FILE),
   close: (fd) => closeSync(fd),
   read: readFully,
   // Windows moves a file's position during a read, which could harm the next owner of the handle.
@@ -61,9 +65,14 @@ const files: Disk = {
   truncate: (fd, sizeBytes) => ftruncateSync(fd, sizeBytes),
   rename: (from, to) => renameSync(from, to),
   mkdir(path) {
+    const parent = dirname(path)
     // For the root of a drive, Windows gives EPERM.
-    if (dirname(path) !== path) mkdirSync(path, { recursive: true })
+    if (parent === path) return
+    // The parents stay open, because root may format a directory and then give it to the node's user.
+    if (!existsSync(parent)) mkdirSync(parent, { recursive: true })
+    mkdirSync(path, { recursive: true, mode: PRIVATE_DIRECTORY })
   },
+  makePrivate,
   readdir: (path) => readdirSync(path).sort(),
   stat,
   setModified: (path, modifiedMs) => utimesSync(path, modifiedMs / 1000, modifiedMs / 1000),
@@ -75,7 +84,8 @@ const files: Disk = {
   unlink: (path) => unlinkSync(path),
   realPath: (path) => realpathSync(path),
   readFile: (path) => unlessMissing(() => readFileSync(path)),
-  writeFile: (path, bytes) => withPathInErrors(path, () => writeFileSync(path, bytes)),
+  writeFile: (path, bytes) =>
+    withPathInErrors(path, () => writeFileSync(path, bytes, { mode: PRIVATE_FILE })),
   sync: (fd) => fsyncSync(fd),
   syncDirectory: (path) => (isWindows ? syncDirectoryOfWindows(path) : syncDirectory(path, 'r')),
   async datasync(fd) {
@@ -103,6 +113,18 @@ export const nodeDisk = patientDisk(files, {
   mayBeHeld,
   sleep: (ms) => sleep(backgroundClock, ms),
 })
+
+/** Whoever may write to a directory keeps its access, because it is shared on purpose: a volume, or /tmp. */
+function makePrivate(path: string): void {
+  try {
+    const { mode, uid } = statSync(path)
+    const isOpen = (mode & 0o005) !== 0 && (mode & 0o002) === 0
+    if (isOpen && uid === process.getuid?.())
+      chmodSync(path, mode & (mode & 0o020 ? 0o7770 : 0o7700))
+  } catch {
+    // The directory is offline, or its file system has no modes, so that the mount decides who has access.
+  }
+}
 
 function stat(path: string): FileStat | undefined {
   // An exception costs several times as much as the call.
