@@ -123,6 +123,7 @@ const pluginWith = (entries: string[]): Plugin => ({
 export const clientCodecs = pluginWith(apiEntries(ofDailyCommands))
 export const startCodecs = pluginWith([
   ...apiEntries(ofStart),
+  ...entriesOf(EnvelopeWithOffset.request, 0),
   ...entriesOf(EnvelopeWithOffset.response, 0),
   ...servedEntries(ofFirstTest),
   ...recordVersions.flatMap(([{ codec }, version]) => entriesOf(codec, version)),

@@ -37,6 +37,7 @@ export async function openConsole(ports: ConsolePorts): Promise<RunningConsole> 
     node,
     isEmbedded,
     password: () => password,
+    warn: ports.warn,
     local: () => observer.local().map(({ observed }) => observed),
   }
   let routes: ReturnType<typeof routesOf> | undefined

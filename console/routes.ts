@@ -39,12 +39,14 @@ const addressOf = ({ request }: HttpExchange): string => request.socket.remoteAd
 function accessOf(logins: LoginPorts, observer: ClusterObserver) {
   const { node } = logins
   const sessions = createSessions(logins)
+  // A generated password does not count: it only adds a login for administrators.
+  const hasOwnPassword = node().node.config.text('console.password') !== null
 
   const sessionOf = (exchange: HttpExchange): Promise<HttpSession> =>
     sessions.of(exchange.request.headers.authorization, addressOf(exchange))
 
   const lacksLogin = ({ isExposed }: HttpExchange, { login }: HttpSession): boolean =>
-    login === undefined && (isExposed || authenticates(node()))
+    login === undefined && (isExposed || hasOwnPassword || authenticates(node()))
 
   function userOf(exchange: HttpExchange, session: HttpSession): Requester {
     if (lacksLogin(exchange, session)) throw new HttpError(401, 'The console needs a login.')

@@ -25,7 +25,7 @@ type ConnectionEvent =
   | { type: 'malformed'; why: string }
   /** The response cannot be sent, so close the connection: the client must not wait for it. */
   | { type: 'failed'; why: string }
-  /** The node stops. Requests that have started still get their responses. */
+  /** The node stops, or the client's user was deleted. Requests that have started still get their responses. */
   | { type: 'drain' }
   /** The connection drains, and every request has its response. */
   | { type: 'settled' }

@@ -38,12 +38,13 @@ export type RunningRegistry = LocalRegistry &
 
 const NAME = 'the Schema Registry'
 
-function guardsOf({ addresses, brokers }: OpenPorts) {
+function guardsOf({ addresses, brokers, warn }: OpenPorts) {
   let certifying: ListenerSecurity | undefined
   const allowed = brokers.node().node.config.list('console.allowed.hosts')
   const own = [hostname(), ...addresses.map(({ host }) => host)].filter(Boolean)
   const access = createAccess({
     brokers,
+    warn,
     certifying: () => certifying,
     allowedHosts: [...hostNamesOf('console.allowed.hosts', allowed), ...own].map((each) =>
       each.toLowerCase(),
@@ -75,7 +76,7 @@ export async function openRegistry(ports: OpenPorts): Promise<RunningRegistry> {
     // The client may go long before the response is ready.
     response.once('close', share.release)
     checkOrigin(http, NAME)
-    const asker = await askerOf(http)
+    const asker = await askerOf(exchange)
     const request = await requestOf(exchange)
     const takesNewFields = /^true$/i.test(`${http.headers['confluent-accept-unknown-properties']}`)
     const reply = await intercept(request, () =>

@@ -3,7 +3,8 @@
  * decided by the active controller (KIP-554).
  *
  * - Descriptions contain mechanisms and iterations, never salts or keys.
- * - A change applies to new authentications. Authenticated clients stay connected until their session expires.
+ * - A new password applies to new authentications. A deletion also ends the user's sessions and removes its
+ *   delegation tokens, except in a test cluster.
  */
 
 import { DescribeUserScramCredentials } from '../../transport/messages/50-describe-user-scram-credentials.ts'
@@ -71,9 +72,11 @@ export const handleAlterUserScramCredentials = handler<
 >(
   AlterUserScramCredentials,
   { versions, needs: { 'Cluster:Alter': true } },
-  async (request, _, { controller }) => ({
+  async (request, _, { controller, keepsDeletedUsers }) => ({
     throttleTimeMs: 0,
-    results: await controller.write((cluster) => alterCredentials(cluster, request)),
+    results: await controller.write((cluster) =>
+      alterCredentials(cluster, request, keepsDeletedUsers),
+    ),
   }),
   notAltered,
 )

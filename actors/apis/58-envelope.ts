@@ -33,7 +33,8 @@ export const handleEnvelope = (forwardable: () => ReadonlyMap<number, Handler<Co
   handler<typeof EnvelopeWithOffset, ControllerHost>(
     EnvelopeWithOffset,
     { versions: [0, 0], needs: { 'Cluster:ClusterAction': true } },
-    async ({ requestData, requestPrincipal, clientHostAddress }, outer, host) => {
+    async ({ requestData, requestPrincipal, clientHostAddress, needsAuthorizer }, outer, host) => {
+      if (needsAuthorizer) host.checkAuthorizer?.()
       if (!host.controller.isActive()) {
         reject('NOT_CONTROLLER', 'another node is the active controller')
       }

@@ -273,7 +273,7 @@ function growingPauses(clock: Clock, leader: ControllerLeader): () => number {
 }
 
 /** A controller of an older Kafka gets the request in the newest version that it supports. */
-async function callInEnvelope<A extends Api>(
+export async function callInEnvelope<A extends Api>(
   link: Link,
   to: number,
   { api, request, caller }: { api: A; request: Request<A>; caller: Caller },
@@ -286,6 +286,7 @@ async function callInEnvelope<A extends Api>(
       requestData: Buffer.concat(encodeRequest(api, version, caller, request)),
       requestPrincipal: principalData(caller),
       clientHostAddress: addressBytes(caller.clientAddress),
+      needsAuthorizer: caller.authorizer !== undefined,
     }
   }
   const response = await link.call(EnvelopeWithOffset, ENVELOPE_VERSION, to, envelope, options)

@@ -12,8 +12,15 @@ import type { Transitions } from '../hosting/transitions.ts'
 import { createServiceOrder, newAccount } from '../overload/service-order.ts'
 import { createDisconnectSignal } from '../requests/disconnect.ts'
 import { ANONYMOUS } from '../requests/node-caller.ts'
+import { endIfRevoked } from '../security/sasl-authenticator.ts'
 import { isRequestExpected, newRequestTiming } from './drain.ts'
-import { type ClientConnection, closeConnection, countWrite, dropConnection } from './queue.ts'
+import {
+  type ClientConnection,
+  closeConnection,
+  countWrite,
+  dropConnection,
+  isFetchKey,
+} from './queue.ts'
 import { type RequestPorts, serveRequests } from './requests.ts'
 import { isAuthenticating, isConnected, isDraining } from './state.ts'
 import { hasPendingWrites } from './writes-without-acks.ts'
@@ -24,6 +31,14 @@ export type ConnectionsPorts<Host> = RequestPorts<Host> & { transitions?: Transi
 export type QueueSizes = { requests: number; responses: number }
 
 const POLL_MS = 10
+
+/** Starts no new requests, responds to the open ones, and then closes the connection. */
+function drain(connection: ClientConnection): void {
+  connection.waiting = []
+  connection.actor.send({ type: 'drain' })
+  if (connection.open.length === 0 && isDraining(connection))
+    connection.actor.send({ type: 'settled' })
+}
 
 export function hostConnections<Host>(of: ConnectionsPorts<Host>) {
   const { listenerName, clock, log, unread, sasl, order = createServiceOrder(clock) } = of
@@ -51,7 +66,7 @@ export function hostConnections<Host>(of: ConnectionsPorts<Host>) {
           'connection closed: no response can be given',
         ),
       logRefusal: ({ context: { connectionId } }, { why }) =>
-        log.info({ connectionId, listenerName, why }, 'authentication failed'),
+        warnLimited(of, { connectionId, listenerName, why }, 'authentication failed'),
       logExpiry: ({ context: { connectionId } }) =>
         log.info({ connectionId, listenerName }, 'connection closed: its session has expired'),
       answerRefusal: ({ context }) => find(context.connectionId)?.answerRefusal(),
@@ -142,13 +157,19 @@ export function hostConnections<Host>(of: ConnectionsPorts<Host>) {
         poll()
       })
     },
-    /** Starts no new requests, responds to the open ones, and then closes each connection. */
     drain(): void {
-      for (const connection of [...connections.values()]) {
-        connection.waiting = []
-        connection.actor.send({ type: 'drain' })
-        if (connection.open.length === 0 && isDraining(connection))
-          connection.actor.send({ type: 'settled' })
+      for (const connection of [...connections.values()]) drain(connection)
+    },
+    /** Closes the connections whose user or delegation token no longer exists (W8). */
+    endRevokedSessions(): void {
+      if (sasl === undefined) return
+      for (const connection of connections.values()) {
+        if (connection.sasl === undefined || !endIfRevoked(connection.sasl)) continue
+        const { id: connectionId } = connection.socket
+        log.info({ connectionId, listenerName }, 'connection closed: its credential was removed')
+        // A waiting fetch would return later records. Other requests, such as the removal itself, get their responses.
+        if (connection.open.some(({ key }) => isFetchKey(key))) dropConnection(connection)
+        else drain(connection)
       }
     },
     /** Closes the connections of clients that wait for a response. */

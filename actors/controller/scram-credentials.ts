@@ -6,6 +6,7 @@ import { KafkaError, reject } from '../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { type ScramCredential, scramKey } from '../metadata/credentials.ts'
 import { metadataVersion, STORES_SCRAM } from '../metadata/metadata-version.ts'
+import { scramMechanismsOf } from '../security/scram.ts'
 import {
   ITERATIONS_MAX,
   ITERATIONS_MIN,
@@ -23,6 +24,7 @@ type Results = Response<typeof AlterUserScramCredentials>['results']
 export function alterCredentials(
   cluster: ClusterState,
   { deletions, upsertions }: Changes,
+  keepsTokens = false,
 ): Decision<Results> {
   const byUser = new Map<string, Change | 'twice'>()
   for (const change of [...deletions, ...upsertions]) {
@@ -38,7 +40,24 @@ export function alterCredentials(
       return { user, ...errorFields(error.code, error.message) }
     }
   })
+  if (!keepsTokens) records.push(...tokenRemovals(cluster, records))
   return { records, response }
+}
+
+/** A user who loses its last password could otherwise go on with a token that it owns or has requested. */
+function tokenRemovals({ image }: ClusterState, records: MetadataRecord[]): MetadataRecord[] {
+  const credentials = image.credentials()
+  const deleted = new Set(
+    records.flatMap((record) =>
+      record.type === 'RemoveUserScramCredentialRecord' &&
+      scramMechanismsOf(credentials, record.name).length === 1
+        ? `User:${record.name}`
+        : [],
+    ),
+  )
+  return [...credentials.tokens.values()]
+    .filter(({ owner, requester }) => deleted.has(owner) || deleted.has(requester))
+    .map(({ tokenId }) => ({ type: 'RemoveDelegationTokenRecord', tokenId }))
 }
 
 function recordOf({ image }: ClusterState, change: Change | 'twice'): MetadataRecord {

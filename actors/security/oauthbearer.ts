@@ -4,11 +4,11 @@
  *
  * Source: RFC 7628, KIP-255. Extensions (KIP-342) are accepted and ignored.
  */
-import { reject } from '../../transport/protocol/errors.ts'
-import type { Logger } from '../ports/logger.ts'
+import { type WarningPorts, warnLimited } from '../../util/warnings.ts'
 import {
   checkAuthorizationId,
   invalidCredentials,
+  rejectLogin,
   type SaslExchange,
 } from './sasl-authenticator.ts'
 
@@ -19,19 +19,21 @@ export type BearerResult =
 
 export type ValidateBearer = (token: string) => Promise<BearerResult>
 
-export const oauthBearer = (validate: ValidateBearer, log: Logger) => (): SaslExchange => {
-  let rejection: string | undefined
+export const oauthBearer = (validate: ValidateBearer, ports: WarningPorts) => (): SaslExchange => {
+  let rejection: { told: string; why: string } | undefined
   return async (message) => {
-    if (rejection !== undefined) reject('SASL_AUTHENTICATION_FAILED', rejection)
+    if (rejection !== undefined) rejectLogin(rejection.told, rejection.why)
     const [header = '', ...pairs] = message.toString().split('\x01')
     const actingAs = /^n,(?:a=([^,]*))?,$/.exec(header)
     const [token] = pairs.flatMap((pair) => /^auth=bearer +(\S+)$/i.exec(pair)?.[1] ?? [])
-    if (actingAs === null || token === undefined) return invalidCredentials('OAUTHBEARER')
+    if (actingAs === null || token === undefined)
+      return invalidCredentials('OAUTHBEARER', 'the client sent no bearer token')
     const result = await validate(token)
     if ('status' in result) {
-      log.info(result, 'bearer token rejected')
-      rejection = JSON.stringify({ status: result.status })
-      return { reply: Buffer.from(rejection) }
+      // Some clients leave without acknowledging the status, so the authentication never fails.
+      warnLimited(ports, result, 'bearer token rejected')
+      rejection = { told: JSON.stringify({ status: result.status }), why: result.why }
+      return { reply: Buffer.from(rejection.told) }
     }
     const { subject, expiresAtMs } = result
     checkAuthorizationId(actingAs[1] ?? '', subject)

@@ -7,6 +7,7 @@ import { digestOf, isSameSecret } from '../../util/platform/hashes.ts'
 import {
   checkAuthorizationId,
   failAuthentication,
+  quotedName,
   type SaslExchange,
 } from './sasl-authenticator.ts'
 
@@ -21,9 +22,16 @@ export type CheckPassword = (user: string, offered: string, configured: string) 
 
 const isConfigured: CheckPassword = (_, offered, configured) => isSamePassword(offered, configured)
 
-/** @param passwordOf - undefined if there is no such user */
+/**
+ * @param passwordOf - undefined if there is no such user
+ * @param hasScram - `check` may reject a user once its SCRAM credentials are deleted, which ends its sessions
+ */
 export const plainMechanism =
-  (passwordOf: (user: string) => string | undefined, check = isConfigured) =>
+  (
+    passwordOf: (user: string) => string | undefined,
+    check = isConfigured,
+    hasScram = (_user: string) => false,
+  ) =>
   (): SaslExchange =>
   (token) => {
     const parts = token.toString().split('\0')
@@ -33,9 +41,13 @@ export const plainMechanism =
     if (user === '') failAuthentication('username not specified')
     if (password === '') failAuthentication('password not specified')
     const expected = passwordOf(user)
-    if (!check(user, password, expected ?? '') || expected === undefined) {
-      failAuthentication('Invalid username or password')
+    const isAccepted = () => check(user, password, expected ?? '') && expected !== undefined
+    if (!isAccepted()) {
+      const why = expected === undefined ? 'PLAIN has no user' : 'wrong PLAIN password for user'
+      failAuthentication('Invalid username or password', `${why} ${quotedName(user)}`)
     }
     checkAuthorizationId(authorizationId, user)
-    return { reply: Buffer.alloc(0), identity: { principal: `User:${user}` } }
+    const isRevoked = () => !hasScram(user) && !isAccepted()
+    const identity = { principal: `User:${user}`, ...(hasScram(user) && { isRevoked }) }
+    return { reply: Buffer.alloc(0), identity }
   }

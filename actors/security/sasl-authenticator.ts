@@ -14,6 +14,8 @@ export type SaslIdentity = {
   expiresAtMs?: number
   /** The credential is a delegation token. */
   isToken?: boolean
+  /** Whether the credential was removed after the authentication. Absent: only a restart removes it. */
+  isRevoked?(): boolean
 }
 
 /** The response of a mechanism to a token. With an identity, the client is authenticated. */
@@ -53,15 +55,31 @@ export type SaslState = {
 
 type Attempt = { mechanism: string; exchange: SaslExchange; takesBareTokens: boolean }
 
-export const failAuthentication = (why: string): never =>
-  reject('SASL_AUTHENTICATION_FAILED', `Authentication failed: ${why}`)
+/** The client gets Kafka's message, which does not reveal whether the name or the password was wrong. */
+class FailedAuthentication extends KafkaError {
+  /** For the log. */
+  readonly why: string
+  constructor(message: string, why: string) {
+    super('SASL_AUTHENTICATION_FAILED', message)
+    this.why = why
+  }
+}
 
-/** Kafka's message, which does not reveal whether the name or the password was wrong. */
-export const invalidCredentials = (mechanism: string): never =>
-  reject(
-    'SASL_AUTHENTICATION_FAILED',
+export function rejectLogin(message: string, why: string): never {
+  throw new FailedAuthentication(message, why)
+}
+
+export const failAuthentication = (told: string, why = told): never =>
+  rejectLogin(`Authentication failed: ${told}`, why)
+
+export const invalidCredentials = (mechanism: string, why: string): never =>
+  rejectLogin(
     `Authentication failed during authentication due to invalid credentials with SASL mechanism ${mechanism}`,
+    why,
   )
+
+/** For the log. The client has chosen the name, so it may have any length. */
+export const quotedName = (name: string): string => `'${name.slice(0, 100)}'`
 
 /** SASL lets a client ask to act as another user. Kafka does not. */
 export function checkAuthorizationId(authorizationId: string, user: string): void {
@@ -73,6 +91,14 @@ export function checkAuthorizationId(authorizationId: string, user: string): voi
 /** W8: after its session has expired, a client may only re-authenticate. */
 export const hasExpired = ({ session, clock }: SaslState): boolean =>
   session?.endsAt !== undefined && clock.monotonic() >= session.endsAt
+
+/** Ends the session if its user or token was removed (W8). @returns whether it did */
+export function endIfRevoked(sasl: SaslState): boolean {
+  const { session } = sasl
+  if (!session?.isRevoked?.() || session.endsAt === Number.NEGATIVE_INFINITY) return false
+  session.endsAt = Number.NEGATIVE_INFINITY
+  return true
+}
 
 /** Fails a first authentication that another request interrupts. @returns whether it did */
 export function interruptsSasl(sasl: SaslState | undefined, request: string): boolean {
@@ -93,7 +119,7 @@ export function chooseMechanism(sasl: SaslState, mechanism: string, takesBareTok
   }
   const exchange = sasl.mechanisms.get(mechanism)?.begin()
   if (exchange === undefined) {
-    sasl.rejection = 'the listener does not offer its mechanism'
+    sasl.rejection = `the listener does not offer ${quotedName(mechanism)}, only ${[...sasl.mechanisms.keys()].join(', ')}`
     return 'UNSUPPORTED_SASL_MECHANISM'
   }
   sasl.attempt = { mechanism, exchange, takesBareTokens }
@@ -107,7 +133,8 @@ export function evaluateToken(sasl: SaslState, token: Buffer): SaslReply | Promi
     reject('ILLEGAL_SASL_STATE', 'The client is already authenticated.')
   }
   const failed = (error: unknown): never => {
-    sasl.rejection = error instanceof KafkaError ? error.message : 'the mechanism failed'
+    const told = error instanceof KafkaError ? error.message : 'the mechanism failed'
+    sasl.rejection = error instanceof FailedAuthentication ? error.why : told
     throw error
   }
   try {

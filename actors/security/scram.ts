@@ -13,6 +13,7 @@ import { isTokenExpired, tokenHmac, tokenSecretOf } from './delegation-tokens.ts
 import {
   checkAuthorizationId,
   invalidCredentials,
+  quotedName,
   type SaslExchange,
   type SaslIdentity,
   type SaslStep,
@@ -26,6 +27,7 @@ import {
   scramDigest,
   scramHmac,
   scramKeysOf,
+  scramMechanisms,
   xor,
 } from './scram-keys.ts'
 
@@ -50,11 +52,12 @@ type ClientFirst = {
 /** The first two messages of the SCRAM exchange. */
 type Challenge = { first: ClientFirst; serverFirst: string; nonce: string }
 
+const MALFORMED = 'the client sent a malformed SCRAM message'
+
 export function scramMechanism(scram: Scram, ports: ScramPorts): () => SaslExchange {
   const ofToken = tokenAccounts(scram, ports)
   const accountOf = ({ user, isToken }: ClientFirst): Credential =>
-    (isToken ? ofToken(user) : userAccount(scram, ports.credentials(), user)) ??
-    invalidCredentials(scram.name)
+    isToken ? ofToken(user) : userAccount(scram, ports, user)
 
   return () => {
     let challenge: Challenge | undefined
@@ -64,7 +67,7 @@ export function scramMechanism(scram: Scram, ports: ScramPorts): () => SaslExcha
         const credential = accountOf(challenge.first)
         return verify(scram, token.toString(), { ...challenge, account: credential })
       }
-      const first = parseFirst(token.toString()) ?? invalidCredentials(scram.name)
+      const first = parseFirst(token.toString()) ?? invalidCredentials(scram.name, MALFORMED)
       checkAuthorizationId(first.authorizationId, first.user)
       const { salt, iterations } = accountOf(first)
       const nonce = first.nonce + ports.random.uuid()
@@ -75,23 +78,35 @@ export function scramMechanism(scram: Scram, ports: ScramPorts): () => SaslExcha
   }
 }
 
-function userAccount(
-  { code }: Scram,
-  { scram }: CredentialImage,
-  name: string,
-): Credential | undefined {
-  const credential = scram.get(scramKey({ mechanism: code, name }))
-  return credential && { ...credential, identity: { principal: `User:${name}` } }
+function userAccount(scram: Scram, { credentials }: ScramPorts, name: string): Credential {
+  const key = scramKey({ mechanism: scram.code, name })
+  const credential = credentials().scram.get(key)
+  if (credential !== undefined) {
+    const isRevoked = () => !credentials().scram.has(key)
+    return { ...credential, identity: { principal: `User:${name}`, isRevoked } }
+  }
+  const [other] = scramMechanismsOf(credentials(), name)
+  const but = other === undefined ? '' : `, but ${other.name} has`
+  return invalidCredentials(scram.name, `${scram.name} has no user ${quotedName(name)}${but}`)
 }
+
+export const scramMechanismsOf = ({ scram }: CredentialImage, name: string): Scram[] =>
+  scramMechanisms.filter(({ code }) => scram.has(scramKey({ mechanism: code, name })))
 
 /** Deriving the keys of a token takes milliseconds, so they are kept as long as its record. */
 function tokenAccounts(scram: Scram, { credentials, config, clock }: ScramPorts) {
   const derived = new WeakMap<DelegationToken, ScramKeys>()
-  return (tokenId: string): Credential | undefined => {
+  function validToken(tokenId: string): DelegationToken | undefined {
     const token = credentials().tokens.get(tokenId)
-    const secret = tokenSecretOf(config)
-    if (token === undefined || secret === undefined || isTokenExpired(token, clock.now()))
-      return undefined
+    return token && !isTokenExpired(token, clock.now()) ? token : undefined
+  }
+  return (tokenId: string): Credential => {
+    const secret =
+      tokenSecretOf(config) ??
+      invalidCredentials(scram.name, 'this node has no delegation.token.secret.key')
+    const token =
+      validToken(tokenId) ??
+      invalidCredentials(scram.name, `the token ${quotedName(tokenId)} is unknown or has expired`)
     const salting = { salt: Buffer.from(tokenId), iterations: ITERATIONS_MIN }
     const password = tokenHmac(token, secret).toString('base64')
     const keys = derived.get(token) ?? scramKeysOf(scram, saltPassword(scram, password, salting))
@@ -100,6 +115,7 @@ function tokenAccounts(scram: Scram, { credentials, config, clock }: ScramPorts)
       principal: token.owner,
       expiresAtMs: token.expirationTimestamp,
       isToken: true,
+      isRevoked: () => validToken(tokenId) === undefined,
     }
     return { ...salting, ...keys, identity }
   }
@@ -120,11 +136,14 @@ function verify(scram: Scram, message: string, of: Challenge & { account: Creden
   const [, withoutProof, repeated, proof = ''] =
     /^(c=[^,]*,r=([^,]+)(?:,.*)?),p=([^,]+)$/s.exec(message) ?? []
   // librdkafka before 2.6.1 writes its own nonce twice. The proof covers ours in any case.
-  if (repeated !== nonce && repeated !== first.nonce + nonce) invalidCredentials(scram.name)
+  if (repeated !== nonce && repeated !== first.nonce + nonce)
+    invalidCredentials(scram.name, MALFORMED)
   const signed = `${first.bare},${serverFirst},${withoutProof}`
   const clientKey = xor(Buffer.from(proof, 'base64'), scramHmac(scram, account.storedKey, signed))
-  if (!isSameSecret(scramDigest(scram, clientKey), account.storedKey))
-    invalidCredentials(scram.name)
+  if (!isSameSecret(scramDigest(scram, clientKey), account.storedKey)) {
+    const whose = `${first.isToken ? 'the token' : 'user'} ${quotedName(first.user)}`
+    invalidCredentials(scram.name, `wrong ${scram.name} password for ${whose}`)
+  }
   const signature = scramHmac(scram, account.serverKey, signed).toString('base64')
   return { reply: Buffer.from(`v=${signature}`), identity: account.identity }
 }

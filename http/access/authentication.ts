@@ -1,6 +1,7 @@
 /** Checks the `Authorization` header. The brokers verify the credentials of cluster users. */
 
 import { createHash, timingSafeEqual } from 'node:crypto'
+import { scramMechanismsOf } from '../../actors/security/scram.ts'
 import type { SaslCredentials } from '../../runtime/client/sasl.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
 import { HttpError } from '../errors.ts'
@@ -13,7 +14,10 @@ export type HttpLogin = ClientIdentity & {
   principal?: string
 }
 
-export type LoginPorts = BrokerAccess & { password(): string | undefined }
+export type LoginPorts = BrokerAccess & {
+  password(): string | undefined
+  warn?(text: string): void
+}
 
 /** The header `WWW-Authenticate`, which tells a program to send a name and a password. */
 export const BASIC_CHALLENGE = 'Basic realm="Samsa", charset="UTF-8"'
@@ -28,6 +32,10 @@ export function loginKindsOf(ports: LoginPorts): LoginKind[] {
     ...(ports.password() === undefined ? [] : (['password'] as const)),
   ]
 }
+
+/** The SCRAM mechanisms for which this node's metadata has the user. */
+export const storedMechanisms = ({ node }: BrokerAccess, username: string): string[] =>
+  scramMechanismsOf(node().loader.image().credentials(), username).map(({ name }) => name)
 
 /** @throws HttpError 503 if no broker responds */
 export async function isAccepted(
@@ -75,7 +83,11 @@ export async function authenticateHeader(
   }
   // In PLAIN, a zero byte ends the name, so the broker would check a different user.
   if (secret === '' || username === '' || `${username}${secret}`.includes('\0')) return undefined
-  for (const mechanism of userMechanisms(ports.node())) {
+  // The brokers log each failed attempt, so begin with the mechanisms that know the user.
+  const known = storedMechanisms(ports, username ?? '')
+  const rank = (mechanism: string) =>
+    known.includes(mechanism) ? 0 : mechanism === 'PLAIN' ? 1 : 2
+  for (const mechanism of userMechanisms(ports.node()).toSorted((a, b) => rank(a) - rank(b))) {
     if ((mechanism === BY_TOKEN) !== (username === undefined)) continue
     if (mechanism === BY_TOKEN && !/^[\w.~+/=-]+$/.test(secret)) continue
     const credentials = { mechanism, username: username ?? 'of the token', password: secret }

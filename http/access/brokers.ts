@@ -62,11 +62,17 @@ export const authenticates = (parts: NodeParts): boolean =>
     authenticatesAt(parts, listener),
   )
 
-/** Whether a client listener requires authentication. @throws HttpError 503 if none is known */
-export function demandsLogin(parts: NodeParts): boolean {
+/**
+ * Whether a client listener requires authentication.
+ *
+ * @param isExposed - other machines reach the server, so an optional certificate counts as required
+ * @throws HttpError 503 if no listener is known
+ */
+export function demandsLogin(parts: NodeParts, isExposed: boolean): boolean {
   const listeners = listenersOf(parts)
   if (listeners.length === 0) throw new HttpError(503, 'No broker has registered yet.')
   const mayOmitCertificate = (listener: ListenerChoice) =>
+    !isExposed &&
     !hasSasl(listener) &&
     isOwn(parts, listener) &&
     clientAuthOf(listenerSettingsOf(parts.config, listener.name), 'SSL') === 'requested'

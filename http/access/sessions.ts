@@ -4,17 +4,21 @@
  */
 
 import type { Client } from '../../runtime/client/client.ts'
+import type { SaslCredentials } from '../../runtime/client/sasl.ts'
 import { backgroundClock as clock } from '../../runtime/system/clock.ts'
 import { systemRandom } from '../../runtime/system/random.ts'
 import { sleep } from '../../util/timers.ts'
+import { warnLimited } from '../../util/warnings.ts'
 import { HttpError } from '../errors.ts'
 import {
   authenticateHeader,
   type HttpLogin,
   isAccepted,
   type LoginPorts,
+  storedMechanisms,
   textDigest,
 } from './authentication.ts'
+import { userMechanisms } from './brokers.ts'
 import { clientOf } from './clients.ts'
 import { SESSION_SCHEME } from './model.ts'
 
@@ -33,7 +37,7 @@ type Kept = HttpSession & { end(): void }
 
 const SESSIONS_MAX = 200
 const SESSION_MS = 12 * 3_600_000
-/** A user who was deleted, or whose token has expired, is logged out within this time. */
+/** A user whose password has changed, or whose token has expired, is logged out within this time. */
 const RECHECK_MS = 60_000
 const FAILURE_DELAY_MS = 500
 const ATTEMPTS_MAX = { ofAddress: 4, inAll: 64 }
@@ -55,6 +59,9 @@ function sessionOf(ports: SessionPorts, login: HttpLogin | undefined): Kept {
     isRejected = true
     end()
   }
+  /** The node's metadata may lag behind that of the brokers, so they have the last word. */
+  const seemsDeleted = ({ mechanism, username }: SaslCredentials): boolean =>
+    mechanism.startsWith('SCRAM') && !storedMechanisms(ports, username).includes(mechanism)
   return {
     login,
     end,
@@ -66,9 +73,10 @@ function sessionOf(ports: SessionPorts, login: HttpLogin | undefined): Kept {
     async isValid() {
       const now = clock.monotonic()
       if (login !== undefined && now - begunAt > SESSION_MS) end()
-      if (!isOver && login?.credentials !== undefined && now - check.at > recheckMs) {
+      const { credentials } = login ?? {}
+      if (!isOver && credentials && (now - check.at > recheckMs || seemsDeleted(credentials))) {
         // While all brokers are down, the console is needed most, so only a rejection counts.
-        const accepted = isAccepted(ports, login.credentials).catch(() => true)
+        const accepted = isAccepted(ports, credentials).catch(() => true)
         check = { at: now, done: accepted.then((is) => (is ? undefined : reject())) }
       }
       // A healthy broker responds at once. A hanging one must not make a scrape time out.
@@ -79,10 +87,31 @@ function sessionOf(ports: SessionPorts, login: HttpLogin | undefined): Kept {
   }
 }
 
+function whyRejected(ports: LoginPorts): string {
+  const causes = [
+    ...(ports.password() === undefined ? [] : ['the password is not console.password']),
+    ...(userMechanisms(ports.node()).length > 0
+      ? ['the brokers reject the credentials, and log why']
+      : []),
+  ]
+  return causes.join('; ') || 'there is neither console.password nor a listener with SASL'
+}
+
+/** Each address gets one line a minute for each cause. */
+export function rejectionLog({ warn }: Pick<LoginPorts, 'warn'>) {
+  type Fields = { address?: string; why?: string }
+  const log = {
+    warn: ({ address, why }: Fields, text: string) => warn?.(`${text} from ${address}: ${why}`),
+  }
+  return (address: string, why: string): void =>
+    warnLimited({ log, clock }, { address, why }, 'HTTP authentication failed', address + why)
+}
+
 /** Wrong logins wait, and few may wait at once. That limits how fast a password can be guessed. */
 function createLoginChecks(ports: LoginPorts) {
   /** The addresses of the logins that are being checked. */
   const attempts: string[] = []
+  const logRejection = rejectionLog(ports)
 
   function checkCapacity(address: string): void {
     const own = attempts.filter((each) => each === address).length
@@ -96,6 +125,7 @@ function createLoginChecks(ports: LoginPorts) {
     try {
       const login = await authenticateHeader(ports, header)
       if (login !== undefined) return login
+      logRejection(address, whyRejected(ports))
       await sleep(clock, FAILURE_DELAY_MS)
       throw new HttpError(401, 'The name, the password or the token is wrong.')
     } finally {

@@ -5,9 +5,10 @@ import { TLSSocket } from 'node:tls'
 import type { HttpLogin } from '../../http/access/authentication.ts'
 import { httpRequesterOf } from '../../http/access/authorization.ts'
 import { type BrokerAccess, demandsLogin, userMechanisms } from '../../http/access/brokers.ts'
-import { createSessions, type HttpSession } from '../../http/access/sessions.ts'
+import { createSessions, type HttpSession, rejectionLog } from '../../http/access/sessions.ts'
 import { HttpError } from '../../http/errors.ts'
 import { checkHost } from '../../http/hosts.ts'
+import type { HttpExchange } from '../../http/server.ts'
 import {
   type ListenerSecurity,
   listenerSecurityOf,
@@ -18,7 +19,7 @@ import { certifiedNameOf } from '../../transport/tcp/tls.ts'
 import { errorMessage } from '../../util/error-message.ts'
 import { sleep } from '../../util/timers.ts'
 
-/** A user who was deleted, or whose token has expired, is rejected within this time. */
+/** A user whose password has changed, or whose token has expired, is rejected within this time. */
 const RECHECK_MS = 5_000
 /** How long a request waits while other logins are being checked. */
 const TURN = { tries: 100, everyMs: 100 }
@@ -44,11 +45,18 @@ type Ports = {
   certifying(): ListenerSecurity | undefined
   allowedHosts: readonly string[]
   hostAdvice(name: string): string
+  warn(text: string): void
 }
 
-export function createAccess({ brokers, certifying, allowedHosts, hostAdvice }: Ports) {
+export function createAccess({ brokers, certifying, allowedHosts, hostAdvice, warn }: Ports) {
   const { node } = brokers
-  const sessions = createSessions({ ...brokers, password: () => undefined, recheckMs: RECHECK_MS })
+  const sessions = createSessions({
+    ...brokers,
+    password: () => undefined,
+    recheckMs: RECHECK_MS,
+    warn,
+  })
+  const logRejection = rejectionLog({ warn })
 
   function byCertificate({ socket }: IncomingMessage): HttpLogin | undefined {
     const { nameOfSubject } = certifying() ?? {}
@@ -57,6 +65,7 @@ export function createAccess({ brokers, certifying, allowedHosts, hostAdvice }: 
       const name = certifiedNameOf(socket, nameOfSubject)
       return name === undefined ? undefined : { principal: `User:${name}` }
     } catch (why) {
+      logRejection(socket.remoteAddress ?? '', errorMessage(why))
       throw new HttpError(401, errorMessage(why))
     }
   }
@@ -74,7 +83,7 @@ export function createAccess({ brokers, certifying, allowedHosts, hostAdvice }: 
   }
 
   /** @throws HttpError */
-  async function requesterOf(request: IncomingMessage) {
+  async function requesterOf({ request, isExposed }: HttpExchange) {
     const { headers, socket } = request
     const address = socket.remoteAddress ?? ''
     const hasUsers = userMechanisms(node()).length > 0
@@ -82,7 +91,7 @@ export function createAccess({ brokers, certifying, allowedHosts, hostAdvice }: 
     const header = hasUsers ? headers.authorization : undefined
     const { login: byHeader, isConfirmed } = await sessionInTurn(header, address)
     const login = byHeader ?? byCertificate(request)
-    if (login === undefined && demandsLogin(node())) {
+    if (login === undefined && demandsLogin(node(), isExposed)) {
       const how = hasUsers
         ? 'Send a user of the cluster by Basic authentication, or an OAuth token as Bearer.'
         : 'Show a client certificate, over https.'

@@ -8,6 +8,7 @@ import type { Authorizer } from '../../actors/security/authorizer/authorization.
 import { standardAuthorizer } from '../../actors/security/authorizer/standard-authorizer.ts'
 import { reject } from '../../transport/protocol/errors.ts'
 import type { Tap } from '../../util/tap.ts'
+import { UserError } from '../../util/user-error.ts'
 import type { NodeBase } from './base.ts'
 
 const authorizerOver = (
@@ -46,4 +47,18 @@ export function controllerAuthorizer(base: NodeBase, controller: Controller) {
       reject('NOT_CONTROLLER', 'this controller has not loaded the ACLs yet; ask again')
     return image.acls()
   })
+}
+
+/**
+ * A dedicated controller without an authorizer would allow all requests that the brokers forward. A combined
+ * node goes on, because a rolling restart changes its two roles together, and its broker is open in any case.
+ */
+export function endWithoutAuthorizer({ node, halt }: NodeBase): void {
+  if (node.authorizer !== undefined || node.roles.broker) return
+  halt(
+    new UserError(
+      'authorizer.class.name: a broker has an authorizer, but this controller has none, and would let every user delete topics; set it and super.users here, or remove it from the brokers first',
+    ),
+  )
+  reject('NOT_CONTROLLER', 'this controller stops, because it has no authorizer')
 }

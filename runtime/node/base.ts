@@ -51,6 +51,7 @@ export async function openBase(options: BaseOptions) {
     nodeId: node.nodeId,
     clusterId: formatting.clusterId,
   })
+  for (const path of new Set([...node.logDirs, node.metadataLogDir])) world.disk.makePrivate?.(path)
   directories.onFailure(({ id }, why) => {
     if (id === directories.metadata.id) lifecycle.halt(why)
   })
@@ -88,6 +89,7 @@ export async function openBase(options: BaseOptions) {
     resolveHost: world.resolveHost,
     threads: world.threads,
     isEmbedded: world.isEmbedded === true,
+    keepsDeletedUsers: world.keepsDeletedUsers === true,
     directories,
     self,
     link,

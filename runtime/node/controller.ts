@@ -10,7 +10,7 @@ import { isMigrationEnabled } from '../../actors/metadata/zk-migration.ts'
 import { createMutationQuotas } from '../../actors/quota/mutations.ts'
 import { UserError } from '../../util/user-error.ts'
 import { bootstrapOf } from '../storage/format/checkpoints.ts'
-import { controllerAuthorizer } from './authorizers.ts'
+import { controllerAuthorizer, endWithoutAuthorizer } from './authorizers.ts'
 import type { NodeBase } from './base.ts'
 import { features } from './features.ts'
 import { advertisedEndpoints, type BoundListener } from './listeners.ts'
@@ -76,6 +76,8 @@ export function openController(
     clusterId: formatting.clusterId,
     mutationQuotaOf: createMutationQuotas({ quotas: () => loader.image().quotas(), config, clock }),
     resolveHost: base.resolveHost,
+    keepsDeletedUsers: base.keepsDeletedUsers,
+    checkAuthorizer: () => endWithoutAuthorizer(base),
     authorizer: controllerAuthorizer(base, controller),
     activeControllerId: () => quorum.leaderAndEpoch().leaderId,
     ...featuresToAdvertise(features, loader.image, kraftVersion),

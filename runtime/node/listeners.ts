@@ -46,7 +46,12 @@ export type BoundListener = {
   advertised: Address
   /** Where the socket listens, with the port that the operating system chose. */
   bound: Address
-  connections: { count(): number; queued(): QueueSizes; dropWaitingClients(): void }
+  connections: {
+    count(): number
+    queued(): QueueSizes
+    dropWaitingClients(): void
+    endRevokedSessions(): void
+  }
   open(): void
   hasPendingWritesWithoutAcks(): boolean
   /** Gives clients up to `ms` to notice that this broker no longer leads. */

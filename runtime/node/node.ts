@@ -26,6 +26,7 @@ import {
   type NodeController,
   openController,
 } from './controller.ts'
+import { checkControllerAuthorizers } from './controller-authorizers.ts'
 import { createIpLimits, type IpLimits } from './ip-limits.ts'
 import { type BoundListener, openListeners } from './listeners.ts'
 import { type NodeMetadata, openMetadata } from './metadata.ts'
@@ -204,13 +205,24 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
     for (const { isController, connections } of listeners)
       if (!isController) connections.dropWaitingClients()
   })
+  if (!base.keepsDeletedUsers) {
+    loader.listen(() => {
+      for (const { connections } of listeners) connections.endRevokedSessions()
+    })
+  }
   if (lifecycle.isOver()) throw await lifecycle.failed
   if (controller) joinControllers(base, metadata, { controller: controller.controller, listeners })
   // Over NATS, this waits for the server as long as necessary: a node may start before it.
   await lifecycle.unlessHalted(link.connect())
   await lifecycle.unlessHalted(quorum.start())
-  if (options.link === undefined && !base.isEmbedded) compareClocks(base, metadata)
-  return serve(base, { metadata, controller, broker, listeners })
+  const isInOwnProcess = options.link === undefined && !base.isEmbedded
+  if (isInOwnProcess) compareClocks(base, metadata)
+  // The nodes of one process share their configuration.
+  const beforeServing =
+    isInOwnProcess && authorizer
+      ? () => checkControllerAuthorizers(base, metadata, authorizer)
+      : undefined
+  return serve(base, { metadata, controller, broker, listeners }, beforeServing)
 }
 
 /** A node in its own process serves queries over the link, and sends them for DiagnoseGroup. */
@@ -247,15 +259,16 @@ async function followIpLimits(base: NodeBase, { config, loader }: NodeMetadata):
 /** A broker that is stopped during its start has not caught up, so its ACLs may be outdated (A3; KIP-801). */
 const mayServe = (broker: Broker | undefined): boolean => broker?.state() !== 'shuttingDown'
 
-function serve(base: NodeBase, parts: Parts): RunningNode {
+function serve(base: NodeBase, parts: Parts, beforeServing?: () => Promise<void>): RunningNode {
   const { lifecycle } = base
   const { metadata, broker, listeners } = parts
   const { nodeId } = base.node
   // Controllers serve at once, since their responses may explain why no broker serves.
   for (const listener of listeners) if (listener.isController) listener.open()
   const unfenced = broker?.start() ?? Promise.resolve()
-  const serving = unfenced.then(() => {
-    if (mayServe(broker)) for (const listener of listeners) listener.open()
+  const serving = unfenced.then(async () => {
+    if (beforeServing && mayServe(broker)) await beforeServing()
+    if (mayServe(broker) && !lifecycle.isOver()) for (const listener of listeners) listener.open()
   })
   serving.catch(() => {})
   const knowsLeader = metadata.leader.known()

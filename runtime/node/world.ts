@@ -32,6 +32,8 @@ export type World = {
   nodesInProcess?: number
   /** The process belongs to a program that must outlive a failure of the node. */
   isEmbedded?: boolean
+  /** As in Kafka, a deleted user keeps its connections and its tokens, so that no test relies on more. */
+  keepsDeletedUsers?: boolean
 }
 
 const openFiles = {

@@ -241,6 +241,7 @@ function kitFor(setting: Setting, login: OwnCredentials, keepsRequests: boolean)
     random: withSeededPlacement(given.random, seed),
     nodesInProcess: brokers + controllers,
     isEmbedded: true,
+    keepsDeletedUsers: options.dataDir === undefined,
   }
   const chance = chanceOf(seed)
   const network = memoryNetwork({ clock: timers, chance, ...(carry && { carry }) })

@@ -212,7 +212,7 @@ const adapterOf = (sasl?: SaslListener): Adapter<ConnectionWorld> => ({
       destroySocket: 'destroy',
       logAbuse: 'warn: connection closed: malformed request',
       logFailure: 'warn: connection closed: no response can be given',
-      logRefusal: 'info: authentication failed',
+      logRefusal: 'warn: authentication failed',
       logExpiry: 'info: connection closed: its session has expired',
       answerRefusal: 'write',
     }

@@ -107,6 +107,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/cluster/check/services.test.ts': { needs: 'waits', seconds: 130 },
   'tests/cluster/cli/admin-commands.test.ts': { seconds: 15 },
   'tests/cluster/cli/admin.test.ts': { run: 'ci', node24: 'no' },
+  'tests/cluster/cli/authorizers.test.ts': { needs: 'waits', seconds: 20, node24: 'no' },
   'tests/cluster/cli/completion.test.ts': { seconds: 5, node24: 'no' },
   'tests/cluster/cli/confirmations.test.ts': { seconds: 10, node24: 'no' },
   'tests/cluster/cli/container/hashed-id.test.ts': { needs: 'waits', seconds: 15, node24: 'no' },

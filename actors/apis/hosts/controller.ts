@@ -28,6 +28,10 @@ export type ControllerHost = NodeVersions &
     readonly resolveHost?: ResolveHost | undefined
     /** Authorizes clients, also those whose requests a broker forwards. */
     readonly authorizer?: Authorizer | undefined
+    /** A broker with an authorizer relies on this controller's. @throws KafkaError if the node stops for lack of one */
+    checkAuthorizer?(): void
+    /** As in Kafka, the delegation tokens of a deleted user stay valid. */
+    readonly keepsDeletedUsers?: boolean
     /** If absent, the node has no loggers whose levels can change. */
     readonly logLevels?: LogLevels
     /** The committed state, which all nodes share. */

@@ -111,7 +111,8 @@ export function serveController(link: Link, host: ControllerHost, clock: Clock):
   const once = forwardedOnce(clock)
   for (const { api, versions } of forwardable.values()) link.announce?.(api, versions)
   // A broker whose controller may be Kafka's sends CreateTopics for its internal topics without an Envelope.
-  for (const handler of [...ofNodes, handleCreateTopics]) {
+  // With DescribeAcls, a starting broker finds out whether this controller has an authorizer.
+  for (const handler of [...ofNodes, handleCreateTopics, handleDescribeAcls]) {
     link.serve(handler.api, handler.versions, (request: Request<Api>, called) => {
       const caller = nodeCaller(called, 'CONTROLLER')
       const decide = () =>

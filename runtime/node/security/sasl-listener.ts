@@ -3,7 +3,11 @@ import type { Logger } from '../../../actors/ports/logger.ts'
 import { oauthBearer } from '../../../actors/security/oauthbearer.ts'
 import { type CheckPassword, plainMechanism } from '../../../actors/security/plain.ts'
 import type { SaslListener, SaslMechanism } from '../../../actors/security/sasl-authenticator.ts'
-import { type ScramPorts, scramMechanism } from '../../../actors/security/scram.ts'
+import {
+  type ScramPorts,
+  scramMechanism,
+  scramMechanismsOf,
+} from '../../../actors/security/scram.ts'
 import type { MechanismSettings } from '../../config/listener-sasl.ts'
 
 type Ports = ScramPorts & { log: Logger; checkPassword?: CheckPassword | undefined }
@@ -12,11 +16,13 @@ async function loginsOf(
   settings: MechanismSettings,
   ports: Ports,
 ): Promise<SaslMechanism['begin']> {
-  if ('users' in settings)
-    return plainMechanism((user) => settings.users.get(user), ports.checkPassword)
+  if ('users' in settings) {
+    const hasScram = (user: string) => scramMechanismsOf(ports.credentials(), user).length > 0
+    return plainMechanism((user) => settings.users.get(user), ports.checkPassword, hasScram)
+  }
   if ('scram' in settings) return scramMechanism(settings.scram, ports)
   const { bearerValidator } = await import('./bearer-tokens.ts')
-  return oauthBearer(await bearerValidator(settings.bearer, ports), ports.log)
+  return oauthBearer(await bearerValidator(settings.bearer, ports), ports)
 }
 
 /** @throws ConfigError */

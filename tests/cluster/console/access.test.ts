@@ -8,6 +8,7 @@ import * as assert from 'uvu/assert'
 import { type Cluster, type ClusterOptions, startCluster } from '../../../packages/npm/index.ts'
 import { SCRAPES_MAX } from '../../../runtime/metrics/endpoints.ts'
 import { callConsole, watchConsole } from '../../support/console.ts'
+import { type LogLine, loggedTo } from '../../support/logger.ts'
 import { Kafka } from '../../support/patient/kafkajs.ts'
 import { rejects } from '../../support/rejects.ts'
 
@@ -296,6 +297,19 @@ test('with ACLs but no logins, a visitor is ANONYMOUS, and the password shows mo
   const cluster = await started({ acls: [] })
   await rejects(events(cluster), { status: 403 })
   assert.is((await events(cluster, basic('', cluster.consolePassword))).length, 1)
+})
+
+test('console.password is demanded on loopback, too, and a wrong one is logged', async () => {
+  const lines: LogLine[] = []
+  const config = { 'console.password': 'of the operator' }
+  const cluster = await started({ config, log: loggedTo(lines) })
+  assert.is((await ask(cluster, '/metrics')).status, 401)
+  assert.is((await ask(cluster, '/metrics', basic('any', 'of the operator'))).status, 200)
+  assert.is((await ask(cluster, '/metrics', basic('any', 'a guess'))).status, 401)
+  assert.equal(
+    lines.filter(({ level }) => level === 'warn').map(({ message }) => message),
+    ['HTTP authentication failed from 127.0.0.1: the password is not console.password'],
+  )
 })
 
 test.run()

@@ -11,6 +11,7 @@ import { createAuthority } from '../../../testkit/security/certificate.ts'
 import { AlterUserScramCredentials } from '../../../transport/messages/51-alter-user-scram-credentials.ts'
 import { temporaryFolder } from '../../support/folders.ts'
 import { sleep, until } from '../../support/hang.ts'
+import { type LogLine, loggedTo } from '../../support/logger.ts'
 import { openClient } from '../../support/patient/client.ts'
 import { apiAt, order, record } from './support.ts'
 
@@ -67,6 +68,17 @@ test('certificates name their users, if the brokers trust them', async () => {
   await as('client').gives('GET /subjects', [])
   const anonymous = apiAt(url, { ca: accessOf().ssl?.ca })
   assert.match(await anonymous.refused(401, 'GET /subjects'), /client certificate/)
+})
+
+test('off loopback, a client needs its certificate, even if the brokers only request it', async () => {
+  const lines: LogLine[] = []
+  await start({ security: 'SSL', schemaRegistry: '0.0.0.0:0', log: loggedTo(lines) })
+  const { ca } = accessOf().ssl!
+  assert.match(await apiAt(url, { ca }).refused(401, 'DELETE /subjects/a'), /client certificate/)
+  await as('client').register('a', order())
+  const { key, certificate: cert } = createAuthority().issue('admin')
+  await apiAt(url, { ca, key, cert }).refused(401, 'GET /subjects')
+  assert.match(lines.at(-1)?.message ?? '', /^HTTP authentication failed from .*trust store/)
 })
 
 test('a client cannot show another certificate in a second handshake', async () => {

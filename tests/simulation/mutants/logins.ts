@@ -22,4 +22,16 @@ export const loginMutants: Mutant[] = [
     patches: instead('actors/security/sasl-authenticator.ts', 'hasExpired', '() => false'),
     run,
   },
+  {
+    name: 'a deleted user keeps its connections',
+    rules: ['W8'],
+    patches: instead('actors/security/sasl-authenticator.ts', 'endIfRevoked', '() => false'),
+    run,
+  },
+  {
+    name: 'a deleted user keeps its tokens',
+    rules: ['W8'],
+    patches: instead('actors/controller/scram-credentials.ts', 'tokenRemovals', '() => []'),
+    run,
+  },
 ]

@@ -127,11 +127,26 @@ async function checkSessions(harness: Harness): Promise<void> {
   must(!(await holder.isServed()), 'W8', 'a session ends with its token')
 }
 
+async function checkDeletion(harness: Harness): Promise<void> {
+  const owner = visit(harness, harness.node(1))
+  await owner.logIn(eve)
+  const token = await owner.createToken(-1)
+  await harness.pass(1_000)
+  const at = (id: number) => visit(harness, harness.node(id))
+  const [user, holder, other] = [at(1), at(2), at(3)]
+  const areIn = await Promise.all([user.logIn(eve), holder.logIn(token), other.logIn(ann)])
+  must(areIn.every(Boolean), 'W7', 'a user and its token work until the deletion')
+  await alterUsers(harness, [], [eve])
+  must(!(await user.isServed()), 'W8', 'a session ends with its user')
+  must(!(await holder.isServed()), 'W8', 'the tokens of a user end with it')
+  must(await other.isServed(), 'W8', 'the sessions of other users go on')
+}
+
 export const scenario: Scenario = {
   lesson:
     'KIP-554, KIP-48, KIP-368: users and tokens change while a broker is down, and then the active ' +
     'controller is killed. The broker catches up from a snapshot. All brokers must accept exactly ' +
-    'the valid credentials (W7), and serve nobody beyond the end of a session (W8).',
+    'the valid credentials (W7), and serve nobody beyond the end of a session or a user (W8).',
   script: quietScript(368, {
     controllers: 3,
     config: {
@@ -163,5 +178,6 @@ export const scenario: Scenario = {
     )
     await checkLogins(harness, [ann, eve, lasting], [bob, removed, expiring])
     await checkSessions(harness)
+    await checkDeletion(harness)
   },
 }

@@ -48,7 +48,7 @@ test('the broker answers as in the RFC', () => {
   assert.is(say(first).identity, undefined)
   const { reply, identity } = say(final)
   assert.is(String(reply), 'v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=')
-  assert.equal(identity, { principal: 'User:user' })
+  assert.is(identity?.principal, 'User:user')
 })
 
 test('the messages of one login are worthless in another', () => {

@@ -78,9 +78,19 @@ scenario('after its login, a client is served under its name', async (client, { 
   assert.match(await authenticate(client, token('a secret')), /^ILLEGAL_SASL_STATE/)
 })
 
-for (const [what, bytes, why] of [
-  ['a wrong password', token('a guess'), 'Invalid username or password'],
-  ['an unknown user', token('a secret', 'nobody'), 'Invalid username or password'],
+for (const [what, bytes, why, logged = why] of [
+  [
+    'a wrong password',
+    token('a guess'),
+    'Invalid username or password',
+    "password for user 'client'",
+  ],
+  [
+    'an unknown user',
+    token('a secret', 'nobody'),
+    'Invalid username or password',
+    "has no user 'nobody'",
+  ],
   ['no password', token(''), 'password not specified'],
   ['no user', token('a secret', ''), 'username not specified'],
   ['the rights of another user', token('a secret', 'client', 'admin'), 'different from username'],
@@ -93,7 +103,9 @@ for (const [what, bytes, why] of [
     assert.match(response, why)
     assert.is(await client.next(), 'closed')
     const told = served.lines.map((line) => JSON.stringify(line)).join('\n')
-    assert.match(told, 'authentication failed')
+    const line = served.lines.find(({ message }) => message === 'authentication failed')
+    assert.is(line?.level, 'warn')
+    assert.match(String(line?.fields['why']), logged)
     assert.not.match(told, /a guess|a secret/)
   })
 }
