@@ -53,6 +53,7 @@ export type SchemaRegistry = {
 
 /** After this long without a response from `_schemas`, a read may use the state as it is. */
 const PATIENCE_MS = 1_000
+const RESERVE_AGAIN_MS = 10_000
 
 function openStore(ports: RegistryPorts) {
   const { isOnlyWriter = false, clock = ports.client.clock } = ports
@@ -65,6 +66,8 @@ function openStore(ports: RegistryPorts) {
       )
   })
   let isReserving = false
+  let reserveAtMs = 0
+  let isClosed = false
   let isComplete = false
   const log = openSchemaLog({
     ...ports,
@@ -94,10 +97,32 @@ function openStore(ports: RegistryPorts) {
       })
   }
 
+  /** Earlier releases, other registries and copies of the topic have stored ids without a reservation. */
+  function reserveStoredIds(): void {
+    const highest = Math.max(0, ...state.highestIds.values())
+    if (highest === 0 || clock.monotonic() < reserveAtMs) return
+    reserveAtMs = Number.POSITIVE_INFINITY
+    // With the next id, so that a registration seldom has to wait for the controller.
+    log.ids.reserve(highest + 1).then(
+      () => {
+        reserveAtMs = 0
+      },
+      (err) => {
+        reserveAtMs = clock.monotonic() + RESERVE_AGAIN_MS
+        if (!isClosed)
+          ports.log.warn(
+            { err },
+            'the ids of the stored schemas are not reserved; a later request tries again',
+          )
+      },
+    )
+  }
+
   async function caughtUp(): Promise<void> {
     await log.caughtUp()
     isComplete = true
     reserveLostIds()
+    reserveStoredIds()
   }
 
   const read: RegistryCall['read'] = async (look, isLasting = false) => {
@@ -116,7 +141,11 @@ function openStore(ports: RegistryPorts) {
   const write: RegistryCall['write'] = (decide) =>
     log.write(async () => decide()).finally(reserveLostIds)
   const parse = createParser(state, { clock, parserOf: ports.parserOf ?? parserOf })
-  return { state, parse, read, write, caughtUp, close: log.close }
+  function close(): void {
+    isClosed = true
+    log.close()
+  }
+  return { state, ids: log.ids, parse, read, write, caughtUp, close }
 }
 
 export function createRegistry(ports: RegistryPorts): SchemaRegistry {

@@ -13,6 +13,7 @@ import { IncrementalAlterConfigs } from '../../transport/messages/44-incremental
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { isKnownConfig } from '../config/definitions.ts'
 import { notBuiltAmong } from '../config/effects.ts'
+import { RESERVED_IDS_PREFIX } from '../config/reserved-ids.ts'
 import { configOperations } from '../config/types.ts'
 import { incrementalAlterConfigs as decide } from '../controller/configs.ts'
 import type { Controller } from '../controller/controller.ts'
@@ -108,7 +109,8 @@ export function warnOfNoEffect(log: Logger, changed: Named[]): void {
   if (configs.length > 0) log.warn({ configs }, 'these configurations have no effect yet')
   // As in Kafka, only brokers accept unknown property names.
   const unknown = set.filter(
-    ({ resourceType, name }) => resourceType === BROKER && !isKnownConfig(name),
+    ({ resourceType, name }) =>
+      resourceType === BROKER && !isKnownConfig(name) && !name.startsWith(RESERVED_IDS_PREFIX),
   )
   if (unknown.length === 0) return
   log.warn(

@@ -1,5 +1,6 @@
 /** Decides the id and the version of a schema that is registered or imported (E2). */
 import { INT32_MAX } from '../../util/shape.ts'
+import type { ReservedIds } from '../log/reserved-ids.ts'
 import { rejectCall } from '../model/errors.ts'
 import { checkSubject, contextOf, DEFAULT_CONTEXT } from '../model/subjects.ts'
 import { guidOf, type SchemaContent, schemaFieldsOf, schemaIdentity } from '../state/content.ts'
@@ -38,20 +39,23 @@ export type Registered = SchemaContent & {
   guid: string
 }
 
+type Registrar = Registry & { ids: ReservedIds }
+
 const nextVersionOf = ({ versions }: RegistryState, subject: string): number =>
   (versions.of(subject, true).at(-1)?.version ?? 0) + 1
 
 /** Equal schemas share an id, also across subjects. */
-function idFor(
-  { versions, former, highestIds }: RegistryState,
+async function idFor(
+  { state, ids }: Registrar,
   subject: string,
   content: SchemaContent,
-): number {
+): Promise<number> {
+  const { versions, former, highestIds } = state
   const context = contextOf(subject)
   const equal =
     versions.withIdentity(context, schemaIdentity(content))[0] ??
     former.equalTo(versions, subject, content)
-  return equal?.id ?? (highestIds.get(context) ?? 0) + 1
+  return equal?.id ?? ids.next(highestIds.get(context) ?? 0)
 }
 
 function stored(
@@ -83,7 +87,7 @@ function stored(
 }
 
 /** Takes the given id and version, and checks no compatibility. */
-async function imported(registry: Registry, request: SchemaRegistration, id: number) {
+async function imported(registry: Registrar, request: SchemaRegistration, id: number) {
   const { state } = registry
   const { subject } = request
   const canonical = await canonicalOf(registry, { ...request, normalize: false, withDeleted: true })
@@ -109,6 +113,7 @@ async function imported(registry: Registry, request: SchemaRegistration, id: num
     )
   }
   if (taken !== undefined && !taken.deleted) return { records: [], result: taken }
+  await registry.ids.reserve(id)
   return stored(state, { ...(owner ?? content), subject, version, id })
 }
 
@@ -131,7 +136,7 @@ function completed(state: RegistryState, request: SchemaRegistration): SchemaCon
 
 /** A schema that the subject has already gives no records. */
 export async function decideRegistration(
-  registry: Registry,
+  registry: Registrar,
   request: SchemaRegistration,
 ): Promise<RegistryDecision<Registered>> {
   const { state, parse } = registry
@@ -173,7 +178,12 @@ export async function decideRegistration(
     )
   }
   const { content } = candidate
-  return stored(state, { ...content, subject, version, id: idFor(state, subject, content) })
+  return stored(state, {
+    ...content,
+    subject,
+    version,
+    id: await idFor(registry, subject, content),
+  })
 }
 
 /** Finds an existing version with this schema. Serializers get it in every mode. */

@@ -6,7 +6,7 @@ import { encodeBatch } from '../../transport/records/records.ts'
 export type SchemaRecord = { key: string; value: string | null }
 
 /** Controllers hand out producer ids from 0 upwards, and never reach this one. It must never change. */
-const PRODUCER_ID = 2 ** 52
+export const PRODUCER_ID = 2 ** 52
 const SEQUENCES = 2 ** 31
 const WRITE_HEADER = 'samsa.write'
 
@@ -38,9 +38,11 @@ const producerOf = (baseSequence: number) => ({
   baseSequence,
 })
 
+export const nextSequence = (last: number): number => (last + 1) % SEQUENCES
+
 /** Undefined for the batch of another program. */
 export const sequenceAfter = (bytes: Buffer, at: number): number | undefined =>
-  producerId(bytes, at) === PRODUCER_ID ? (lastSequence(bytes, at) + 1) % SEQUENCES : undefined
+  producerId(bytes, at) === PRODUCER_ID ? nextSequence(lastSequence(bytes, at)) : undefined
 
 export const writeIdOf = ({ headers }: RecordEntry): string | undefined =>
   headers.find(({ key }) => key === WRITE_HEADER)?.value?.toString()

@@ -18,6 +18,7 @@ import {
   fetchFrom,
   leaderHasRecords,
   type SchemaLogTarget,
+  sequenceAtLeader,
   startOffset,
 } from './requests.ts'
 import { findLeader, isDeposed, type Leader, type SchemasTopicOptions } from './topic.ts'
@@ -29,6 +30,8 @@ type ReaderOptions = SchemasTopicOptions & {
 
 /** One pass through the log. A new object replaces it when the reader starts again. */
 export type ReaderPosition = {
+  /** The topic id and the start offset. It changes if a client deletes the topic or its records. */
+  readonly logName: string
   offset: number
   /** The epoch of the last batch; -1 before the first. */
   leaderEpoch: number
@@ -45,7 +48,7 @@ export type SchemaLogReader = {
 }
 
 const DELETED =
-  'the topic of schemas was deleted; this registry serves the schemas that it knows by their ids only until it stops; register them here again, or import them'
+  'the topic of schemas was deleted; its ids are not given again, but this registry resolves them only until it stops; register the schemas here again, or import them'
 
 export function createReader(options: ReaderOptions): SchemaLogReader {
   const { client, log, topic } = options
@@ -79,7 +82,7 @@ export function createReader(options: ReaderOptions): SchemaLogReader {
 
   async function read(from: SchemaLogTarget): Promise<void> {
     const isFirst = position === undefined
-    position ??= { offset: await startOffset(from), leaderEpoch: -1, sequence: 0 }
+    position ??= await firstPosition(from)
     const at = position
     let end: number | undefined
     while (end === undefined || at.offset < end) {
@@ -115,6 +118,12 @@ export function createReader(options: ReaderOptions): SchemaLogReader {
       }
     },
   }
+}
+
+async function firstPosition(from: SchemaLogTarget): Promise<ReaderPosition> {
+  const offset = await startOffset(from)
+  const sequence = offset === 0 ? 0 : await sequenceAtLeader(from)
+  return { logName: `${from.leader.topicId}.${offset}`, offset, leaderEpoch: -1, sequence }
 }
 
 function hasGap(bytes: Buffer, from: number): boolean {

@@ -6,8 +6,10 @@ import { Produce } from '../../transport/messages/00-produce.ts'
 import { Fetch } from '../../transport/messages/01-fetch.ts'
 import { ListOffsets } from '../../transport/messages/02-list-offsets.ts'
 import { OffsetForLeaderEpoch } from '../../transport/messages/23-offset-for-leader-epoch.ts'
+import { DescribeProducers } from '../../transport/messages/61-describe-producers.ts'
 import { errorCodes, reject } from '../../transport/protocol/errors.ts'
 import { EARLIEST, LATEST } from '../../transport/protocol/timestamps.ts'
+import { nextSequence, PRODUCER_ID } from './batch.ts'
 import type { Leader } from './topic.ts'
 
 export type SchemaLogTarget = { client: Client; topic: string; leader: Leader }
@@ -17,6 +19,8 @@ const REQUEST_MS = 4_000
 const COMMIT_MS = 3_000
 const FETCH_BYTES = 1024 * 1024
 const CONSUMER = -1
+/** It is told the end of the log, and not the high watermark. */
+const DEBUGGING_REPLICA = -2
 
 /** Another batch has the sequence number. */
 const SEQUENCE_TAKEN: readonly number[] = [
@@ -36,10 +40,14 @@ function checked<T extends { errorCode: number }>(
   return response
 }
 
-async function offsetAt(target: SchemaLogTarget, timestamp: number): Promise<number> {
+async function offsetAt(
+  target: SchemaLogTarget,
+  timestamp: number,
+  replicaId = CONSUMER,
+): Promise<number> {
   const { client, topic: name, leader } = target
   const partitions = [{ partitionIndex: 0, currentLeaderEpoch: leader.epoch, timestamp }]
-  const body = { replicaId: CONSUMER, topics: [{ name, partitions }] }
+  const body = { replicaId, topics: [{ name, partitions }] }
   const { topics } = await client.request(ListOffsets, body, to(target))
   return checked(target, topics[0]?.partitions[0]).offset
 }
@@ -49,6 +57,21 @@ export const startOffset = (target: SchemaLogTarget): Promise<number> => offsetA
 /** A new leader rejects this until its high watermark covers all earlier commits (KIP-207). A Fetch does not. */
 export const confirmHighWatermark = (target: SchemaLogTarget): Promise<number> =>
   offsetAt(target, LATEST)
+
+/**
+ * The leader still expects the sequence that follows batches which a client has deleted. An uncommitted batch
+ * must not count, since the registry has not read it.
+ */
+export async function sequenceAtLeader(target: SchemaLogTarget): Promise<number> {
+  const { client, topic: name } = target
+  const body = { topics: [{ name, partitionIndexes: [0] }] }
+  const { topics } = await client.request(DescribeProducers, body, to(target))
+  const { activeProducers } = checked(target, topics[0]?.partitions[0])
+  const own = activeProducers.find(({ producerId }) => producerId === PRODUCER_ID)
+  if (own === undefined) return 0
+  const end = await offsetAt(target, LATEST, DEBUGGING_REPLICA)
+  return (await confirmHighWatermark(target)) >= end ? nextSequence(own.lastSequence) : 0
+}
 
 /** Whether the leader has the records before `offset`, of which the last one is from `epoch` (KIP-320). */
 export async function leaderHasRecords(

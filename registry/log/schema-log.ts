@@ -9,6 +9,7 @@ import type { RecordEntry } from '../../transport/records/entry.ts'
 import { writeIdOf } from './batch.ts'
 import { createCatchUp } from './catch-up.ts'
 import { createReader } from './reader.ts'
+import { createReservedIds, type ReservedIds } from './reserved-ids.ts'
 import type { SchemasTopicOptions } from './topic.ts'
 import type { Decide } from './write.ts'
 import { createSchemaWriter } from './writer.ts'
@@ -39,6 +40,7 @@ type SchemaLog = {
    * applied. `decide` runs again if another registry was first, so it must change nothing. Its errors pass through.
    */
   write<T>(decide: Decide<T>): Promise<T>
+  ids: ReservedIds
   close(): void
 }
 
@@ -66,6 +68,7 @@ export function openSchemaLog(options: SchemaLogOptions): SchemaLog {
   return {
     caughtUp: catchUp.caughtUp,
     write: writer.write,
+    ids: createReservedIds(sender, () => reader.position()?.logName),
     close() {
       writer.close()
       catchUp.close()

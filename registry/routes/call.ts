@@ -3,6 +3,7 @@ import { INT32_MAX } from '../../util/shape.ts'
 import type { SubjectAccess } from '../decisions/authorization.ts'
 import { LATEST_VERSION, type RegistryDecision } from '../decisions/decision.ts'
 import type { Registry } from '../decisions/lookup.ts'
+import type { ReservedIds } from '../log/reserved-ids.ts'
 import { rejectCall } from '../model/errors.ts'
 import { integerField, type JsonFields } from '../model/fields.ts'
 import { contextOf, DEFAULT_CONTEXT, inContext, qualifiedSubject } from '../model/subjects.ts'
@@ -16,6 +17,7 @@ export type RegistryCall = Registry & {
   query: URLSearchParams
   body: JsonFields
   access: SubjectAccess
+  ids: ReservedIds
   clusterId: string | undefined
   /** Old clients reject responses with unknown fields. */
   takesNewFields: boolean

@@ -1,4 +1,5 @@
 /** The dynamic configurations and the quotas of a cluster at its start, which a reset restores. */
+import { RESERVED_IDS_PREFIX } from '../../actors/config/reserved-ids.ts'
 import type { ConfigResource } from '../../actors/config/types.ts'
 import { isElrEnabled, MIN_ISR } from '../../actors/metadata/elr-version.ts'
 import type { MetadataImage } from '../../actors/metadata/image.ts'
@@ -57,6 +58,8 @@ export async function restoreConfigs(
   )) {
     const { type, name } = entry.resource
     if (type === 'broker' && isElrEnabled(image)) changes.delete(MIN_ISR)
+    // The registry never gives an id twice, not even after a reset.
+    for (const key of changes.keys()) if (key.startsWith(RESERVED_IDS_PREFIX)) changes.delete(key)
     if (changes.size === 0 || (type === 'topic' && !topics.has(name))) continue
     await alterConfigs(kit.client(), { type, name }, changes)
   }

@@ -4,7 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Cluster, type ClusterOptions, startCluster } from '../../../packages/npm/index.ts'
 import { NO_LEADER_ERROR, TIMED_OUT } from '../../../registry/log/failure.ts'
-import { alterConfigs } from '../../../runtime/client/configs.ts'
+import { alterConfigs, describeConfigs } from '../../../runtime/client/configs.ts'
 import { deleteTopics } from '../../../runtime/client/topics.ts'
 import { temporaryFolder } from '../../support/folders.ts'
 import { until } from '../../support/hang.ts'
@@ -100,22 +100,43 @@ test('a registry that outlives _schemas reports an id that another one has given
   await cluster.produce('_schemas', [{ key, value }])
   await until(async () => (await answerTo('GET /subjects')).text === '["b"]')
   assert.match(JSON.stringify(lines), /the id 1 now names another schema/)
-  assert.is(await register('a', order('a')), 2)
+  assert.is(await register('a', order('a')), 1_001)
 })
 
-test('after _schemas was deleted, a registry warns, and an imported id keeps the old ones free', async () => {
+test('no id is given again after _schemas was deleted and the cluster has restarted', async () => {
   const lines: LogLine[] = []
-  await startWith([], { log: loggedTo(lines) })
+  const options = { dataDir: temporaryFolder(), log: loggedTo(lines) }
+  await startWith([], options)
   await register('a', order('a'))
+  await cluster.reset()
+  assert.is(await register('b', order('b')), 2)
+  const client = openClient({ bootstrapServers: cluster.bootstrapServers })
+  await deleteTopics(client, ['_schemas']).finally(() => client.close())
+  await cluster.close()
+  await startWith([], options)
+  assert.is(await register('c', order('c')), 1_001)
+  await refused(40403, 'GET /schemas/ids/1')
+
+  await ok('PUT /mode/a', { mode: 'IMPORT' })
+  assert.is(await register('a', { id: 1, ...order('a') }), 1)
   await deleteSchemas()
   assert.ok(lines.some((line) => JSON.stringify(line).includes('topic of schemas was deleted')))
-  assert.is(await register('b', order('b')), 2)
+  assert.is(await register('d', order('d')), 2_001)
+})
 
-  await ok('PUT /mode/first-id', { mode: 'IMPORT' })
-  await register('first-id', { id: 100_000, schema: '"null"' })
-  await startCompacted()
-  assert.is(await register('c', order('c')), 100_001)
-  await refused(40403, 'GET /schemas/ids/1')
+test('ids that were stored without a reservation get one when they are read', async () => {
+  const options = { dataDir: temporaryFolder() }
+  await startWith([schemaRecord('a', 1, { id: 4_500, schema: '"int"' })], options)
+  await gives('GET /subjects', ['a'])
+  const client = openClient({ bootstrapServers: cluster.bootstrapServers })
+  await until(async () => {
+    const defaults = await describeConfigs(client, { type: 'broker', name: '' })
+    return defaults.some(({ name }) => name.startsWith('schema.registry.reserved.ids.5000.'))
+  })
+  await deleteTopics(client, ['_schemas']).finally(() => client.close())
+  await cluster.close()
+  await startWith([], options)
+  assert.is(await register('b', order('b')), 5_001)
 })
 
 test('damaged and unknown records are skipped, and their ids stay taken', async () => {
@@ -193,7 +214,7 @@ test('after a reset, the ids that clients have cached stay right', async () => {
   await gives('GET /config', { compatibilityLevel: 'BACKWARD' })
   await refused(40409, 'GET /mode/:.eu:')
   await gives(`GET /schemas/ids/${id}`, order('id'))
-  assert.equal([await register('b', order()), await register('c', order('id'))], [id + 1, id])
+  assert.equal([await register('b', order()), await register('c', order('id'))], [1_001, id])
   for (const query of ['', '?permanent=true']) await ok(`DELETE /subjects/c${query}`)
   await refused(40403, `GET /schemas/ids/${id}`)
 })

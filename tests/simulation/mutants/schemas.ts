@@ -35,6 +35,16 @@ export const schemaMutants: Mutant[] = [
     run: { scenario: 'schemas-are-compacted' },
   },
   {
+    name: 'a registry reserves no ids outside its topic',
+    rules: ['E1'],
+    patches: instead(
+      `${log}/reserved-ids.ts`,
+      'createReservedIds',
+      '() => ({ next: async (id) => id + 1, reserve: async () => {} })',
+    ),
+    run: { scenario: 'schemas-topic-is-deleted-or-emptied' },
+  },
+  {
     name: 'a registry reads from a deposed leader',
     rules: ['E3'],
     patches: instead(`${log}/topic.ts`, 'isDeposed', 'async () => false'),
