@@ -89,6 +89,19 @@ export function releaseBuffer({ buffer }: Uint8Array): void {
   if (count === 1) keep(buffer)
 }
 
+/**
+ * Like `releaseBuffer`, for the only holder of any memory. Memory that is too large for the pool is freed at
+ * once. The garbage collector would let several such buffers pile up.
+ */
+export function freeBuffer(whole: Uint8Array): void {
+  releaseBuffer(whole)
+  if (whole.length <= FREE_BYTES_MAX) return
+  // JavaScript has no call for this, but a closed port drops the memory that is transferred to it.
+  const { port1 } = new MessageChannel()
+  port1.close()
+  port1.postMessage(undefined, [whole.buffer as ArrayBuffer])
+}
+
 function keep(memory: ArrayBufferLike): void {
   const size = memory.byteLength
   const ofSize = free.get(size) ?? []

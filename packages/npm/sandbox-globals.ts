@@ -9,7 +9,15 @@ const NAMES = [
   ...['setTimeout', 'setInterval', 'setImmediate', 'queueMicrotask', 'performance'],
   ...['clearTimeout', 'clearInterval', 'clearImmediate', 'AbortController', 'AbortSignal'],
   ...['TextDecoder', 'TextEncoder', 'Uint8Array', 'ArrayBuffer', 'atob', 'btoa'],
-  ...['structuredClone', 'crypto', 'CryptoKey', 'fetch', 'URL', 'URLSearchParams'],
+  ...[
+    'structuredClone',
+    'crypto',
+    'CryptoKey',
+    'fetch',
+    'URL',
+    'URLSearchParams',
+    'MessageChannel',
+  ],
   // Dependencies recognize a browser by these.
   ...['window', 'self', 'document', 'navigator'],
 ]

@@ -2,6 +2,9 @@
  * Runs jobs on worker threads, in the order of their arrival. A thread starts when a job finds none idle,
  * and ends when it has been idle for a while. Its program sends one message when it is ready, and then
  * one for each job.
+ *
+ * Large jobs need much memory. They run one after the other, and all on one thread, so that each reuses the
+ * memory of the last. Other jobs pass them.
  */
 import type { TransferListItem, Worker } from 'node:worker_threads'
 import type { Timer, Timers } from '../../util/timers.ts'
@@ -19,6 +22,7 @@ type Pool = {
 type Task<Job, Result> = {
   job: Job
   transfer: TransferListItem[]
+  isLarge: boolean
   done(result: Result | undefined): void
 }
 
@@ -34,6 +38,7 @@ export function createThreadPool<Job, Result>(pool: Pool) {
   const threads = new Set<Thread<Job, Result>>()
   /** Each caller has at most as many jobs as there are threads, which bounds this list. */
   const waiting: Task<Job, Result>[] = []
+  let ofLarge: Thread<Job, Result> | undefined
   let canStart = true
   let lastError: unknown
 
@@ -46,10 +51,12 @@ export function createThreadPool<Job, Result>(pool: Pool) {
   }
 
   function dispatch(): void {
-    for (let task = waiting[0]; task !== undefined; task = waiting[0]) {
-      const thread = [...threads].find((each) => each.task === undefined) ?? start()
-      if (thread === undefined && threads.size > 0) return
-      waiting.shift()
+    for (const task of [...waiting]) {
+      const own = task.isLarge ? ofLarge : undefined
+      if (own?.task !== undefined) continue
+      const thread = own ?? [...threads].find((each) => each.task === undefined) ?? start()
+      if (thread === undefined && threads.size > 0) continue
+      waiting.splice(waiting.indexOf(task), 1)
       if (thread === undefined) task.done(undefined)
       else assign(thread, task)
     }
@@ -58,6 +65,7 @@ export function createThreadPool<Job, Result>(pool: Pool) {
   function assign(thread: Thread<Job, Result>, task: Task<Job, Result>): void {
     if (thread.idleTimer !== undefined) timers.clearTimeout(thread.idleTimer)
     thread.task = task
+    if (task.isLarge) ofLarge = thread
     thread.worker.ref()
     thread.worker.postMessage(task.job, task.transfer)
   }
@@ -73,6 +81,7 @@ export function createThreadPool<Job, Result>(pool: Pool) {
   function end(thread: Thread<Job, Result>): void {
     if (!threads.delete(thread)) return
     if (!thread.isReady) pauseStarts()
+    if (thread === ofLarge) ofLarge = undefined
     void thread.worker.terminate()
     thread.task?.done(undefined)
     dispatch()
@@ -110,9 +119,13 @@ export function createThreadPool<Job, Result>(pool: Pool) {
    * @param transfer - memory of the job that moves to the thread
    * @returns undefined if no thread can start, or if the thread has died
    */
-  const run = (job: Job, transfer: TransferListItem[] = []): Promise<Result | undefined> =>
+  const run = (
+    job: Job,
+    transfer: TransferListItem[] = [],
+    isLarge = false,
+  ): Promise<Result | undefined> =>
     new Promise((done) => {
-      waiting.push({ job, transfer, done })
+      waiting.push({ job, transfer, isLarge, done })
       dispatch()
     })
 

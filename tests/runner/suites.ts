@@ -145,6 +145,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/cluster/console/groups/': { run: 'ci', seconds: 3 },
   'tests/cluster/playground/runs.test.ts': { needs: 'spare', seconds: 14 },
   'tests/cluster/playground/tour.test.ts': { needs: 'spare', seconds: 5 },
+  'tests/cluster/runtime/large-batches.test.ts': { seconds: 12 },
   'tests/cluster/runtime/warnings.test.ts': { seconds: 6 },
   'tests/cluster/runtime/advice/configuration.test.ts': { needs: 'waits', seconds: 5 },
   'tests/cluster/runtime/advice/damaged-batch.test.ts': { needs: 'waits', seconds: 25 },

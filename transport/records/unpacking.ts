@@ -4,7 +4,7 @@
  * With one view for both, and spare bytes after each, every copy can move whole words without a look at
  * its end. That takes half the time of exact copies.
  */
-import { allocatePooled } from '../buffer-pool.ts'
+import { allocatePooled, freeBuffer } from '../buffer-pool.ts'
 
 const WORD = 4
 /** Most copies are shorter. A copy may read and write this much too far. */
@@ -17,17 +17,20 @@ const KEPT_BYTES = 8 * 1024 * 1024
 let memory = Buffer.alloc(0)
 let view = new DataView(memory.buffer, 0, 0)
 
-function replaceMemory(bytes: number, keptBytes: number): void {
+function replaceMemory(bytes: number, keptBytes: number, isGivenAway = false): void {
   const next = Buffer.allocUnsafeSlow(bytes)
   memory.copy(next, 0, 0, keptBytes)
+  if (!isGivenAway) freeBuffer(memory)
   memory = next
   view = new DataView(next.buffer, 0, bytes)
 }
 
 /** @returns the view, with at least `bytes` free after `used` */
 export function viewWithSpace(used: number, bytes: number): DataView {
+  // A step needs the old memory and its copy, while pages that are never written cost nothing.
+  const growth = used > 2 * KEPT_BYTES ? 10 : 2
   if (memory.length < used + bytes + STEP)
-    replaceMemory(Math.max(used + bytes + STEP, 2 * used), used)
+    replaceMemory(Math.max(used + bytes + STEP, growth * used), used)
   return view
 }
 
@@ -38,6 +41,12 @@ export function unpacked(packed: Buffer, unpack: (start: number) => number): Buf
   memory.set(packed)
   try {
     const end = unpack(start)
+    if (end > KEPT_BYTES) {
+      // This memory is not kept, so it needs no copy.
+      const large = memory.subarray(start, end)
+      replaceMemory(0, 0, true)
+      return large
+    }
     const plain = allocatePooled(end - start)
     memory.copy(plain, 0, start, end)
     return plain

@@ -14,7 +14,7 @@ import {
   type RecordError,
   RecordValidationError,
 } from '../../../actors/ports/partition-log.ts'
-import { releaseBuffer } from '../../../transport/buffer-pool.ts'
+import { freeBuffer } from '../../../transport/buffer-pool.ts'
 import { KafkaError, reject } from '../../../transport/protocol/errors.ts'
 import {
   attributes,
@@ -63,6 +63,18 @@ export function checkClientBatch(
   const isLimited =
     inflatedBytesMax !== undefined && (codec !== 'none' || storedCodec(config, codec) !== 'none')
   const plain = isLimited ? unpackWithin(codec, body, inflatedBytesMax) : unpack(codec, body)
+  try {
+    return checkRecords({ b, at, plain, nowMs }, codec, config)
+  } finally {
+    if (plain.buffer !== b.buffer) freeBuffer(plain)
+  }
+}
+
+function checkRecords(
+  { b, at, plain, nowMs }: Omit<Batch, 'scanned'>,
+  codec: Compression,
+  config: LogConfig,
+): number {
   const scanned = scanRecords(plain, 0, plain.length, recordCount(b, at))
   // Kafka assigns new offset deltas only when it compresses the records again.
   if (codec !== 'none' && !scanned.isDense && storedCodec(config, codec) === codec) {
@@ -73,7 +85,6 @@ export function checkClientBatch(
   const batch: Batch = { b, at, plain, scanned, nowMs }
   const isKeyless = isCompacted(config) && scanned.hasRecordWithoutKey
   if (isKeyless || !areTimestampsValid(batch, config)) rejectRecords(batch, config)
-  if (plain.buffer !== b.buffer) releaseBuffer(plain)
   return largestTime(batch)
 }
 

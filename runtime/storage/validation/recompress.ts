@@ -4,6 +4,7 @@
  * default, `producer`, batches stay as they are.
  */
 import type { LeaderAppend, LogConfig } from '../../../actors/ports/partition-log.ts'
+import { freeBuffer } from '../../../transport/buffer-pool.ts'
 import { reject } from '../../../transport/protocol/errors.ts'
 import {
   attributes,
@@ -37,6 +38,7 @@ import {
   varintSize,
   writeVarint,
 } from '../../../transport/records/varint.ts'
+import { concatBuffers } from '../../../util/concat-buffers.ts'
 
 /**
  * Millions of equal records fit into a few kilobytes. With their new offsets they take many seconds to compress, and
@@ -71,7 +73,7 @@ export function recompress(
     )
     changed ||= !fits
   }
-  return changed ? Buffer.concat(batches) : records
+  return changed ? concatBuffers(batches) : records
 }
 
 function pack(records: Buffer, at: number, codec: Compression, level?: number): Buffer {
@@ -81,6 +83,7 @@ function pack(records: Buffer, at: number, codec: Compression, level?: number): 
   const body = compress(codec, numbered(records, at, plain), level)
   const batch = Buffer.allocUnsafeSlow(BATCH_HEADER_BYTES + body.length)
   body.copy(batch, BATCH_HEADER_BYTES)
+  if (plain.buffer !== records.buffer) freeBuffer(plain)
   writeHeader(batch, 0, batch.length, {
     baseOffset: baseOffset(records, at),
     partitionLeaderEpoch: partitionLeaderEpoch(records, at),

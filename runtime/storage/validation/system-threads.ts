@@ -8,6 +8,8 @@ import type { ValidationJob, ValidationResult, ValidationThreads } from './valid
 
 /** Decompressing this much takes about a millisecond. For less, a thread would cost more than it saves. */
 const INLINE_BYTES_MAX = 256 * 1024
+/** Few batches are larger. All threads may decompress this much at once, beside one large job. */
+const THREAD_BYTES_MAX = 8 * 1024 * 1024
 /** Each takes about 15 MB, and the node's own thread could not feed more. */
 const THREADS_MAX = 4
 
@@ -35,7 +37,9 @@ const pool = createThreadPool<ValidationJob, ValidationResult>({ startWorker, th
 
 export const systemValidationThreads: ValidationThreads = {
   inlineBytesMax: INLINE_BYTES_MAX,
+  threadBytesMax: THREAD_BYTES_MAX,
   count: threadsMax,
-  run: (job) => pool.run(job, [job.bytes.buffer as ArrayBuffer]),
+  run: (job) =>
+    pool.run(job, [job.bytes.buffer as ArrayBuffer], job.inflatedBytesMax === undefined),
   lastError: pool.lastError,
 }

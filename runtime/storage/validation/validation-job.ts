@@ -9,6 +9,7 @@ import type { BatchToValidate, BatchValidator } from '../../../actors/ports/batc
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Logger } from '../../../actors/ports/logger.ts'
 import {
+  InflateLimitError,
   type LogConfig,
   type RecordError,
   RecordValidationError,
@@ -24,6 +25,8 @@ export type ValidationJob = {
   bytes: Uint8Array
   batches: { length: number; config: LogConfig }[]
   nowMs: number
+  /** The job ends before a batch that decompresses to more. Absent in a large job, which has no such limit. */
+  inflatedBytesMax: number | undefined
 }
 
 type Rejection = { code: ErrorName; message: string; recordErrors?: readonly RecordError[] }
@@ -35,9 +38,13 @@ type BatchResult = { inflatedBytes: number } & (
 
 export type ValidationResult = { batches: BatchResult[]; threadMs: number }
 
+type Validating = ReturnType<BatchValidator['validate']>
+
 /** The threads of a process, or those of a simulation. */
 export type ValidationThreads = {
   inlineBytesMax: BatchValidator['inlineBytesMax']
+  /** A batch that decompresses to more needs a large job. Only one of these runs at a time. */
+  threadBytesMax: number
   /** How many jobs can run at a time. */
   count(): number
   /** @returns undefined if no thread could run the job. It never rejects. */
@@ -51,11 +58,13 @@ const JOB_BYTES = 8 * 1024 * 1024
 /** The default of Kafka's `queued.max.requests`. */
 const WAITING_MAX = 500
 
-export function runValidationJob({ bytes, batches, nowMs }: ValidationJob): BatchResult[] {
+export function runValidationJob(job: ValidationJob): BatchResult[] {
+  const { bytes, batches } = job
   const results: BatchResult[] = []
   let [at, spentBytes] = [bytes.byteOffset, 0]
   for (const { length, config } of batches) {
-    const result = validateBatch(Buffer.from(bytes.buffer, at, length), config, nowMs)
+    const result = validateBatch(Buffer.from(bytes.buffer, at, length), config, job)
+    if (result === undefined) break
     results.push(result)
     at += length
     spentBytes += result.inflatedBytes + estimateBytes(result)
@@ -64,12 +73,22 @@ export function runValidationJob({ bytes, batches, nowMs }: ValidationJob): Batc
   return results
 }
 
-function validateBatch(records: Buffer, config: LogConfig, nowMs: number): BatchResult {
+/** @returns undefined if the batch needs a large job */
+function validateBatch(
+  records: Buffer,
+  config: LogConfig,
+  { nowMs, inflatedBytesMax }: ValidationJob,
+): BatchResult | undefined {
   const before = inflatedBytes()
   try {
-    const valid = validateLeaderAppend(records, config, { origin: 'client', nowMs })
+    const valid = validateLeaderAppend(records, config, {
+      origin: 'client',
+      nowMs,
+      inflatedBytesMax,
+    })
     return { ...valid, inflatedBytes: inflatedBytes() - before }
   } catch (error) {
+    if (error instanceof InflateLimitError) return undefined
     if (!(error instanceof KafkaError)) throw error
     const rejection: Rejection = { code: error.code, message: error.message }
     if (error instanceof RecordValidationError) rejection.recordErrors = error.recordErrors
@@ -77,7 +96,11 @@ function validateBatch(records: Buffer, config: LogConfig, nowMs: number): Batch
   }
 }
 
-function newJob(all: readonly BatchToValidate[], nowMs: number): ValidationJob {
+function newJob(
+  all: readonly BatchToValidate[],
+  nowMs: number,
+  inflatedBytesMax: number | undefined,
+): ValidationJob {
   const batches: ValidationJob['batches'] = []
   let length = 0
   for (const { records, config } of all) {
@@ -88,7 +111,7 @@ function newJob(all: readonly BatchToValidate[], nowMs: number): ValidationJob {
   const bytes = Buffer.allocUnsafeSlow(length)
   let at = 0
   for (const { records } of all.slice(0, batches.length)) at += records.copy(bytes, at)
-  return { bytes, batches, nowMs }
+  return { bytes, batches, nowMs, inflatedBytesMax }
 }
 
 function toValidated(result: BatchResult, config: LogConfig): ValidatedBatch {
@@ -109,6 +132,9 @@ function toValidated(result: BatchResult, config: LogConfig): ValidatedBatch {
  * Jobs wait here and not in the threads, so that the connection with the lowest recent cost goes first (W10),
  * and the jobs of a stopped node never begin. A thread gets a copy of the batches, so nothing is lost if it
  * dies.
+ *
+ * A batch does not reliably declare its size. So it first gets a job with a limit, and a large job only if that
+ * was too little. Large jobs wait for each other without holding a thread (W13).
  */
 export function createBatchValidator(
   threads: ValidationThreads,
@@ -116,6 +142,8 @@ export function createBatchValidator(
   log: Logger,
 ): BatchValidator {
   const waiting = createFairQueue(clock)
+  const waitingLarge = createFairQueue(clock)
+  let hasLarge = false
   let running = 0
   const hasFreeThread = (): boolean => running < threads.count()
   let hasWarned = false
@@ -129,15 +157,25 @@ export function createBatchValidator(
     )
   }
 
-  async function run(all: readonly BatchToValidate[], usage: RecentCost) {
-    const job = newJob(all, clock.now())
+  async function run(
+    all: readonly BatchToValidate[],
+    usage: RecentCost,
+    isLarge: boolean,
+  ): Validating {
+    const job = newJob(all, clock.now(), isLarge ? undefined : threads.threadBytesMax)
     running++
     const result = await threads.run(job)
     clock.setTimeout(() => {
       running--
+      if (isLarge) hasLarge = false
+      waitingLarge.serveWhile(() => !hasLarge)
       waiting.serveWhile(hasFreeThread)
     }, 0)
     if (result === undefined) return warnOnce()
+    if (result.batches.length === 0 && !isLarge) {
+      const done = await runLarge(all.slice(0, 1), usage)
+      return done && { ...done, threadMs: done.threadMs + result.threadMs }
+    }
     const results = all.flatMap(({ config }, index) => {
       const batch = result.batches[index]
       return batch === undefined ? [] : toValidated(batch, config)
@@ -146,13 +184,30 @@ export function createBatchValidator(
     return { results, threadMs: result.threadMs }
   }
 
+  const runInTurn = (
+    all: readonly BatchToValidate[],
+    usage: RecentCost,
+    isLarge: boolean,
+  ): Validating =>
+    new Promise((resolve) => {
+      waiting.add(usage, () => resolve(run(all, usage, isLarge)))
+      waiting.serveWhile(hasFreeThread)
+    })
+
+  /** The end of a job serves this queue, and the job that found the batch too large is about to end. */
+  const runLarge = (one: readonly BatchToValidate[], usage: RecentCost): Validating =>
+    new Promise((resolve) => {
+      waitingLarge.add(usage, () => {
+        hasLarge = true
+        resolve(runInTurn(one, usage, true))
+      })
+    })
+
   return {
     inlineBytesMax: threads.inlineBytesMax,
     validate: (all, usage = { cost: 0, atMs: 0 }) =>
-      new Promise((resolve) => {
-        if (waiting.size() >= WAITING_MAX) return resolve(undefined)
-        waiting.add(usage, () => resolve(run(all, usage)))
-        waiting.serveWhile(hasFreeThread)
-      }),
+      waiting.size() + waitingLarge.size() >= WAITING_MAX
+        ? Promise.resolve(undefined)
+        : runInTurn(all, usage, false),
   }
 }

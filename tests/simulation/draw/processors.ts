@@ -31,6 +31,7 @@ export function withThreads(script: Script): Script {
     jobMs: [0.1, random.pick([1, 20, 200])],
     deathRate: random.pick([0, 0.1]),
     count: 4,
+    ...(script.seed % 2 === 0 && { threadBytesMax: 200 }),
   }
   const compression = random.pick(['lz4', 'snappy'] as const)
   if (random.chance(0.5)) script.shape.config['compression.type'] = compression

@@ -5,6 +5,16 @@ const waits = { scenario: 'batch-waits-for-a-thread' }
 
 export const threadMutants: Mutant[] = [
   {
+    name: 'all threads decompress large batches at once',
+    rules: ['W13'],
+    patches: instead(
+      'runtime/storage/validation/validation-job.ts',
+      'newJob',
+      '(all, nowMs) => original(all, nowMs, undefined)',
+    ),
+    run: { scenario: 'large-batches-take-turns' },
+  },
+  {
     name: 'a write overtakes the batch of its connection that a thread validates',
     rules: ['W13'],
     patches: instead(

@@ -4,6 +4,7 @@ import {
   runValidationJob,
   type ValidationThreads,
 } from '../../../runtime/storage/validation/validation-job.ts'
+import { UNPACKED_BYTES_MAX } from '../../../transport/records/compression.ts'
 import { sleep } from '../../../util/timers.ts'
 import type { SeededRandom } from '../../support/random.ts'
 
@@ -11,6 +12,8 @@ export type ThreadsShape = {
   count: number
   /** A real node's limit is far above the batches of a simulation. */
   inlineBytesMax: number
+  /** Absent: no job is large. */
+  threadBytesMax?: number
   /** The shortest and the longest time of a job. */
   jobMs: [number, number]
   /** The share of jobs whose thread dies. */
@@ -18,10 +21,11 @@ export type ThreadsShape = {
 }
 
 export const simulatedThreads = (
-  { count, inlineBytesMax, jobMs, deathRate }: ThreadsShape,
+  { count, inlineBytesMax, threadBytesMax = UNPACKED_BYTES_MAX, jobMs, deathRate }: ThreadsShape,
   { clock, random }: { clock: Clock; random: SeededRandom },
 ): ValidationThreads => ({
   inlineBytesMax,
+  threadBytesMax,
   count: () => count,
   async run(job) {
     const threadMs = random.between(...jobMs)

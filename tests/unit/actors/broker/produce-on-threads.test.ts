@@ -2,15 +2,23 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { handleProduce } from '../../../../actors/apis/00-produce.ts'
+import type { LogConfig } from '../../../../actors/ports/partition-log.ts'
 import { createBudgets, openBudget } from '../../../../actors/requests/budget.ts'
 import { createKillSwitch, killableClock } from '../../../../runtime/node/killable.ts'
 import { systemValidationThreads } from '../../../../runtime/storage/validation/system-threads.ts'
-import { createBatchValidator } from '../../../../runtime/storage/validation/validation-job.ts'
+import {
+  createBatchValidator,
+  runValidationJob,
+} from '../../../../runtime/storage/validation/validation-job.ts'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import { Produce } from '../../../../transport/messages/00-produce.ts'
 import { errorName } from '../../../../transport/protocol/errors.ts'
-import { BATCH_HEADER_BYTES, batchLayout } from '../../../../transport/records/batch.ts'
-import type { Compression } from '../../../../transport/records/compression.ts'
+import {
+  BATCH_HEADER_BYTES,
+  batchLayout,
+  LOG_OVERHEAD,
+} from '../../../../transport/records/batch.ts'
+import { type Compression, compress } from '../../../../transport/records/compression.ts'
 import { crc32c } from '../../../../transport/records/crc32c.ts'
 import { fakeClock } from '../../../support/clock.ts'
 import { until } from '../../../support/hang.ts'
@@ -23,11 +31,12 @@ const codecs = ['gzip', 'snappy', 'lz4', 'zstd'] as const
 const lines = Array.from({ length: 4_000 }, (_, index) => `line ${index} `.padEnd(100, 'x'))
 const large = (compression: Compression) => batchOf(lines, { compression })
 
-function countedThreads() {
+function countedThreads(threadBytesMax = systemValidationThreads.threadBytesMax) {
   const counted = { jobs: 0 }
   const validator = createBatchValidator(
     {
       ...systemValidationThreads,
+      threadBytesMax,
       async run(job) {
         const result = await systemValidationThreads.run(job)
         if (result !== undefined) counted.jobs++
@@ -74,7 +83,7 @@ for (const [name, configs] of Object.entries(topics)) {
     const { counted, validator } = countedThreads()
     const batches = codecs.flatMap((codec) => [large(codec), damaged(large(codec))])
     const outcomes = []
-    for (const ports of [{}, { validator }]) {
+    for (const ports of [{}, { validator }, { validator: countedThreads(1_000).validator }]) {
       await using rig = await startBrokers([1], {}, ports)
       rig.createTopic('orders', { configs })
       const responses = await write(rig, [batchOf(['first']), ...batches, large('none')])
@@ -83,6 +92,7 @@ for (const [name, configs] of Object.entries(topics)) {
       outcomes.push(JSON.stringify({ responses, stored: crc32c(stored) }))
     }
     assert.is(outcomes[1], outcomes[0])
+    assert.is(outcomes[2], outcomes[0], 'large jobs give the same')
     assert.ok(counted.jobs > 0)
   })
 }
@@ -99,6 +109,17 @@ for (const codec of codecs) {
   })
 }
 
+test('a batch that declares a false size is not decompressed beyond the limit of its job', () => {
+  // The last member of a gzip stream declares only its own size.
+  const honest = large('gzip')
+  const batch = Buffer.concat([honest, compress('gzip', Buffer.from('x'))])
+  batch.writeInt32BE(batch.length - LOG_OVERHEAD, LOG_OVERHEAD - 4)
+  batch.writeUInt32BE(crc32c(batch, batchLayout.attributes), batchLayout.crc)
+  const config = { maxMessageBytes: batch.length, compressionType: 'producer' } as LogConfig
+  const batches = [{ length: batch.length, config }]
+  assert.equal(runValidationJob({ bytes: batch, batches, nowMs: 0, inflatedBytesMax: 1_000 }), [])
+})
+
 test('uncompressed batches that the topic compresses count together', async () => {
   const { counted, validator } = countedThreads()
   await using rig = await startBrokers([1], {}, { validator })
@@ -110,7 +131,12 @@ test('uncompressed batches that the topic compresses count together', async () =
 test('a node that has ended begins none of its waiting jobs, and only 500 wait', async () => {
   const [life, clock] = [createKillSwitch(), fakeClock()]
   let jobs = 0
-  const threads = { inlineBytesMax: 0, count: () => 1, run: async () => void jobs++ }
+  const threads = {
+    inlineBytesMax: 0,
+    threadBytesMax: 0,
+    count: () => 1,
+    run: async () => void jobs++,
+  }
   const validator = createBatchValidator(threads, killableClock(clock, life), loggedTo([]))
   let returned = 0
   for (let count = 0; count < 600; count++)

@@ -37,6 +37,22 @@ test('threads start only when jobs need them, and never more than allowed', asyn
   assert.is(pool.workers.length, 2)
 })
 
+test('large jobs all run on one thread, and other jobs pass them', async () => {
+  const naming = DOUBLING.replace('2 * job', "require('node:worker_threads').threadId")
+  await using pool = poolOf(naming, 4)
+  const large = [1, 2, 3].map((job) => pool.run(job, [], true))
+  assert.is(pool.workers.length, 1)
+  const small = await pool.run(4)
+  const threads = new Set(await Promise.all(large))
+  assert.equal([threads.size, threads.has(small)], [1, false])
+})
+
+test('if the thread of large jobs dies, another one takes the next', async () => {
+  await using pool = poolOf(DOUBLING)
+  const results = await Promise.all(['exit', 1].map((job) => pool.run(job, [], true)))
+  assert.equal(results, [undefined, 2])
+})
+
 test('a thread that dies gives its job back, and a new one takes the waiting jobs', async () => {
   await using pool = poolOf(DOUBLING, 1)
   const results = await Promise.all(['exit', 1, 'throw', 2].map((job) => pool.run(job)))
