@@ -1,6 +1,6 @@
 /** `samsa nats-config`: writes the files of the NATS servers for the nodes of one cluster. */
 import { randomBytes } from 'node:crypto'
-import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { readText } from '../../runtime/config/file-text.ts'
 import { nodeConfigOf } from '../../runtime/config/node-file.ts'
@@ -33,7 +33,8 @@ export function natsConfig(
   checkClusterId(clusterId)
   // The password stays the same, so that servers with old and new files accept each other.
   const passwordFile = join(command.out, 'route-password')
-  const routePassword = textIfExists(passwordFile)?.trim() || randomBytes(24).toString('hex')
+  const knownPassword = textIfExists(passwordFile)?.trim()
+  const routePassword = knownPassword || randomBytes(24).toString('hex')
   const servers = serverConfigs(nodes, { ...command, clusterId, routePassword })
   if (command.routePort !== undefined && servers.length === 1) {
     throw new UserError('--route-port: a single server has no routes; leave it out')
@@ -53,7 +54,7 @@ export function natsConfig(
   }
 
   mkdirSync(command.out, { recursive: true })
-  if (servers.length > 1) writeSecret(passwordFile, `${routePassword}\n`)
+  if (servers.length > 1 && !knownPassword) writeSecret(passwordFile, `${routePassword}\n`)
   for (const { path, config } of files) {
     writeSecret(path, HEADING + blockText(config))
     terminal.log(`wrote ${path}`)
@@ -73,8 +74,7 @@ export const textIfExists = (path: string): string | undefined =>
 
 /** A server that reloads meanwhile sees the old file or the new one. */
 export function writeSecret(path: string, text: string): void {
-  const draft = `${path}.draft`
-  rmSync(draft, { force: true })
+  const draft = `${path}.${randomBytes(6).toString('hex')}.draft`
   writeFileSync(draft, text, { mode: 0o600, flag: 'wx' })
   renameSync(draft, path)
 }
