@@ -214,7 +214,7 @@ test('after a reset, the ids that clients have cached stay right', async () => {
   await gives('GET /config', { compatibilityLevel: 'BACKWARD' })
   await refused(40409, 'GET /mode/:.eu:')
   await gives(`GET /schemas/ids/${id}`, order('id'))
-  assert.equal([await register('b', order()), await register('c', order('id'))], [1_001, id])
+  assert.equal([await register('b', order()), await register('c', order('id'))], [id + 1, id])
   for (const query of ['', '?permanent=true']) await ok(`DELETE /subjects/c${query}`)
   await refused(40403, `GET /schemas/ids/${id}`)
 })
@@ -228,7 +228,7 @@ test('a reset repairs a topic that the test has broken', async () => {
   client.close()
   await cluster.reset()
   await gives('GET /subjects', [])
-  assert.equal([await register('b', order()), await register('a', order('id'))], [id + 1, id])
+  assert.equal([await register('b', order()), await register('a', order('id'))], [1_001, id])
 })
 
 test('it works while any one node is dead, and answers known schemas while all are', async () => {
