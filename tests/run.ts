@@ -10,7 +10,7 @@ import { type Job, plan, suiteFiles } from './runner/plan.ts'
 import { inOrder, pooled, poolOf } from './runner/pools.ts'
 import { runQueue } from './runner/queue.ts'
 import { jsonReport, type Result, textReport } from './runner/report.ts'
-import { SUITE_HANG_MS } from './support/hang.ts'
+import { TEST_HANG_MS } from './support/hang.ts'
 import { installCommand, missingPeers, node24 } from './support/peers.ts'
 import { RUNS } from './support/run.ts'
 
@@ -63,7 +63,7 @@ async function runAll(): Promise<void> {
       run: chosenRun,
       strict,
       bundles: !options.sources,
-      timeoutMs: options.timeout === undefined ? SUITE_HANG_MS : options.timeout * 1_000,
+      timeoutMs: options.timeout === undefined ? TEST_HANG_MS : options.timeout * 1_000,
     })
     const ended = (result: Result) => {
       results.push(result)

@@ -1,6 +1,8 @@
 /** Runs one process, measures it, and ends everything that it started. */
 import { spawn, spawnSync } from 'node:child_process'
-import { existsSync, readdirSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { isWindows } from '../support/platform.ts'
 import { procStat } from '../support/proc-stat.ts'
 
@@ -8,17 +10,21 @@ export type Launch = {
   command: string[]
   cwd: string
   env: NodeJS.ProcessEnv
-  /** The limit of each suite. */
+  /** The limit of each test, and of the time before and after the tests. */
   timeoutMs: number
   hasLowPriority: boolean
   /** Is called after each suite of the process. The last call follows its end. */
   ended(exit: Exit): void
+  /** The runner's own tests bring their clock. @returns a function that stops it */
+  everySecond?(tick: () => void): () => void
 }
 
 export type Exit = {
   output: string
   code: number | null
   timedOut: boolean
+  /** Where a suite hung, such as `in the test "a"`. */
+  where?: string | undefined
   seconds: number
   /** User and system time of the process, and of all descendants whose end was awaited. 0 on Windows. */
   cpuSeconds: number
@@ -31,10 +37,35 @@ const NICE = '15'
 /** Node does not report the CPU time of a child, but the shell's `times` does. */
 const MEASURED = '"$@" 2>&1 3>&-; code=$?; times >&3; exit $code'
 
-const running = new Set<number>()
+const running = new Map<number, Launch>()
+const notes = mkdtempSync(join(tmpdir(), 'samsa-running-'))
+let launches = 0
 process.on('exit', () => {
-  for (const pid of running) killTree(pid)
+  for (const pid of running.keys()) killTree(pid)
+  rmSync(notes, { recursive: true, force: true })
 })
+
+function eachSecond(tick: () => void): () => void {
+  const timer = setInterval(tick, 1_000)
+  return () => clearInterval(timer)
+}
+
+/**
+ * Calls `onHang` if the note of `named-tests.ts` stays the same for too long. The suite cannot time itself,
+ * because a test may never yield.
+ */
+function watchNote(job: Launch, file: string, onHang: (where: string | undefined) => void) {
+  let [last, sameMs] = ['', 0]
+  return (job.everySecond ?? eachSecond)(() => {
+    const note = existsSync(file) ? readFileSync(file, 'utf8') : ''
+    if (note !== last) [last, sameMs] = [note, 0]
+    // With a low priority, it may get almost no CPU time until the other suites have ended.
+    const mayStarve =
+      job.hasLowPriority && [...running.values()].some((each) => !each.hasLowPriority)
+    if (!mayStarve) sameMs += 1_000
+    if (sameMs >= job.timeoutMs) onHang(note.replace(/^\d+ /, '') || undefined)
+  })
+}
 
 function launch({ command, cwd, env, hasLowPriority }: Launch) {
   if (isWindows) {
@@ -51,22 +82,25 @@ function launch({ command, cwd, env, hasLowPriority }: Launch) {
 
 export function runChild(job: Launch): Promise<void> {
   let startedAt = performance.now()
-  const child = launch(job)
+  const note = join(notes, String(++launches))
+  const child = launch({ ...job, env: { ...job.env, SAMSA_TEST_NOTE: note } })
   const { pid } = child
   if (pid === undefined) return new Promise((_, reject) => child.on('error', reject))
-  running.add(pid)
+  running.set(pid, job)
   if (job.hasLowPriority) lowerSession(pid)
   let unread = ''
   let times = ''
   let timedOut = false
   let cpuBefore = 0
-  const timer = setTimeout(() => {
+  let where: string | undefined
+  const stopWatching = watchNote(job, note, (place) => {
     timedOut = true
+    where = place
     killTree(pid)
-  }, job.timeoutMs)
+  })
   function endJob(output: string, code: number | null, cpu: number): void {
     const seconds = (performance.now() - startedAt) / 1_000
-    job.ended({ output, code, timedOut, seconds, cpuSeconds: Math.max(0, cpu - cpuBefore) })
+    job.ended({ output, code, timedOut, where, seconds, cpuSeconds: Math.max(0, cpu - cpuBefore) })
     startedAt = performance.now()
     cpuBefore = cpu
   }
@@ -75,7 +109,6 @@ export function runChild(job: Launch): Promise<void> {
     for (let line = NEXT.exec(unread); line; line = NEXT.exec(unread)) {
       endJob(unread.slice(0, line.index), Number(line[1]), Number(line[2]))
       unread = unread.slice(line.index + line[0].length)
-      timer.refresh()
     }
   }
   for (const stream of [child.stdout, child.stderr]) stream?.setEncoding('utf8').on('data', read)
@@ -84,7 +117,7 @@ export function runChild(job: Launch): Promise<void> {
   })
   return new Promise((resolve) => {
     child.on('close', (code) => {
-      clearTimeout(timer)
+      stopWatching()
       if (!isWindows) killGroup(pid)
       running.delete(pid)
       endJob(unread, code, sumOfTimes(times))

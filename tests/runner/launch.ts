@@ -1,6 +1,5 @@
 /** Starts the process of a pool, and turns its output into a result for each job. */
 import { randomInt } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
 import { bundleSamsa, bundleTogether, writeEntry } from '../support/bundles.ts'
 import { node24 } from '../support/peers.ts'
 import { PORT_RANGES } from '../support/ports.ts'
@@ -34,11 +33,10 @@ function entryOf({ files }: Pool, index: number): string {
   )
 }
 
-/** Reads the note of `named-tests.ts`. */
-function whereIs(bundle: string): string {
-  const note = `${bundle}.running`
-  return existsSync(note) ? readFileSync(note, 'utf8') : 'before its tests'
-}
+export const fromSources = (file: string): string[] => [
+  ...['--import', 'tsx/esm', '--import', './tests/runner/name-tests.mjs'],
+  file,
+]
 
 /** The first is random, so that two runs on one machine seldom meet. */
 const firstRange = randomInt(PORT_RANGES)
@@ -52,7 +50,7 @@ async function commandOf(job: Job, bundle: string | undefined, run: Run) {
   const { file, isOnNode24 } = job
   // With this variable, each Node process reads all certificates first, which doubles its start.
   if (!job.usesNpm) delete env['NODE_EXTRA_CA_CERTS']
-  const args = bundle === undefined ? ['--import', 'tsx/esm', file] : [bundle]
+  const args = bundle === undefined ? fromSources(file) : [bundle]
   samsa ??= bundleSamsa()
   return {
     command: [isOnNode24 ? node24 : process.execPath, ...v8FlagsOf(file, isOnNode24), ...args],
@@ -84,9 +82,7 @@ export function launcherOf(pools: Pool[], { run, strict, bundles, timeoutMs }: S
     let done = 0
     function ended(exit: Exit): void {
       const job = jobs[done++]!
-      const where = exit.timedOut && bundle ? whereIs(bundle) : undefined
-      const outcome =
-        job.kind === 'check' ? checkOutcomeOf(exit) : outcomeOf({ ...exit, strict, where })
+      const outcome = job.kind === 'check' ? checkOutcomeOf(exit) : outcomeOf({ ...exit, strict })
       report.ended({ ...exit, ...outcome, job })
       if (done < jobs.length) report.started(jobs[done]!)
     }
@@ -98,8 +94,7 @@ export function launcherOf(pools: Pool[], { run, strict, bundles, timeoutMs }: S
         command: jobs.length > 1 ? [...command, String(done)] : command,
         env: { ...env, SAMSA_PORT_RANGE: range?.toString() },
         cwd: root,
-        // With a low priority, it may get almost no CPU time until the other suites have ended.
-        timeoutMs: hasLowPriority ? 3 * timeoutMs : timeoutMs,
+        timeoutMs,
         hasLowPriority,
         ended,
       })

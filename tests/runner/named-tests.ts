@@ -1,18 +1,19 @@
 /**
- * Stands for uvu in the bundle of a suite. uvu names a test only after it has failed, so this notes
- * each name in a file beside the bundle. The runner reads it if the suite hangs.
+ * Stands for uvu in a suite. uvu names a test only after it has failed, so this notes each name in a file.
+ * The runner reads it to see that the suite goes on, and where it hangs.
  */
 import { writeFileSync } from 'node:fs'
 import * as uvu from 'uvu'
 import { HANG_MS } from '../support/hang.ts'
 
-const file = `${process.argv[1]}.running`
+const file = process.env['SAMSA_TEST_NOTE']
+let notes = 0
 let hasTests = false
 let leak: NodeJS.Timeout | undefined
 
 function note(now: string): void {
   clearTimeout(leak)
-  writeFileSync(file, now)
+  if (file !== undefined) writeFileSync(file, `${++notes} ${now}`)
 }
 
 function afterTests(): void {

@@ -39,8 +39,8 @@ Examples:
 
 tests/support/peers/install.sh installs the programs that the longer runs need.
 A suite skips the tests whose program is missing. With CI=true, that is a failure.
-A wait fails after ten minutes, and so does a suite that leaves a timer or socket
-open. SAMSA_HANG_SECONDS=20 shortens that.
+A test that hangs fails within ten minutes. A wait fails after nine, and so does a
+suite that leaves a timer or socket open. SAMSA_HANG_SECONDS=20 shortens these two.
 tests/runner/suites.ts says in which run a suite is.`
 
 const isWhole = (text: string) => /^[1-9]\d*$/.test(text)
@@ -80,7 +80,7 @@ export function parseOptions() {
     .option('--jobs <count>', 'how many cores to keep busy', jobCount, CORES)
     .option(
       '--timeout <seconds>',
-      'end a suite that takes longer (default: an hour); one with a low priority gets three times as long',
+      'end a suite if one of its tests takes longer (default: almost ten minutes)',
       wholeNumber,
     )
     .addHelpText('after', EXAMPLES)

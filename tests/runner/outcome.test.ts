@@ -32,7 +32,7 @@ test('a process without any output counts as a failure', () => {
 test('a process that hangs counts as a failure', () => {
   const hung = outcomeOf({ output: '', code: null, timedOut: true, strict: false })
   assert.is(hung.failed, 1)
-  assert.is(hung.why, 'the hang limit of a suite ended it')
+  assert.is(hung.why, 'the hang limit ended it')
 })
 
 test('a skipped suite is counted, and is a failure in strict mode', () => {

@@ -11,7 +11,7 @@ export type Ended = {
   where?: string | undefined
 }
 
-const HUNG = 'the hang limit of a suite ended it'
+const HUNG = 'the hang limit ended it'
 
 const NO_TESTS = 'ran no tests; a suite uses uvu, and ends with test.run()'
 

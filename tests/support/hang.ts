@@ -3,7 +3,7 @@
  * hang, so it is far above what any step needs on a slow and busy machine.
  */
 
-const seconds = process.env['SAMSA_HANG_SECONDS'] || '600'
+const seconds = process.env['SAMSA_HANG_SECONDS'] || '540'
 if (!/^[1-9]\d{0,5}$/.test(seconds)) {
   console.error(
     `SAMSA_HANG_SECONDS is ${JSON.stringify(seconds)}; give a whole number from 1 to 999999`,
@@ -14,11 +14,13 @@ if (!/^[1-9]\d{0,5}$/.test(seconds)) {
 /** `SAMSA_HANG_SECONDS=20 npm test -- WORD` shows sooner where a broken test hangs. */
 export const HANG_MS = 1_000 * Number(seconds)
 
-/** The limit of a whole suite, which has many waits. It also ends a wait that has no limit. */
-export const SUITE_HANG_MS = 3_600_000
+/** The runner ends a test after this time, also one that waits without a limit. A wait fails first, and says why. */
+export const TEST_HANG_MS = Math.max(590_000, HANG_MS + 50_000)
+
+export const HOUR_MS = 3_600_000
 
 /** For a timeout that must not be the cause of what a test sees. The hang limit comes first. */
-export const NEVER_MS = 24 * SUITE_HANG_MS
+export const NEVER_MS = 24 * HOUR_MS
 
 // `cluster.until`, `fault.used` and the programs that tests start get the same limit.
 process.env['SAMSA_WAIT_TIMEOUT_MS'] = String(HANG_MS)

@@ -9,7 +9,7 @@ import { createTopic } from '../../../runtime/client/topics.ts'
 import { examining } from '../../../runtime/diagnosis/ask.ts'
 import type { Cause, DiagnosisVerdict, Level } from '../../../runtime/observe/model/diagnosis.ts'
 import { temporaryFolder } from '../../support/folders.ts'
-import { eventually, NEVER_MS, SUITE_HANG_MS, sleep } from '../../support/hang.ts'
+import { eventually, HOUR_MS, NEVER_MS, sleep } from '../../support/hang.ts'
 import { jvmArgs } from '../../support/jvm.ts'
 import { openClient } from '../../support/patient/client.ts'
 import { Kafka } from '../../support/patient/kafkajs.ts'
@@ -116,7 +116,7 @@ async function startBrokers(): Promise<Cluster> {
       'min.insync.replicas': 1,
       'allow.everyone.if.no.acl.found': true,
       'transaction.max.timeout.ms': NEVER_MS,
-      'group.share.max.record.lock.duration.ms': SUITE_HANG_MS,
+      'group.share.max.record.lock.duration.ms': HOUR_MS,
     },
   })
   const client = openClient({ bootstrapServers: cluster.brokers })

@@ -1,9 +1,9 @@
 /** The steps and settings that several situations share. */
-import { SUITE_HANG_MS } from '../../support/hang.ts'
+import { HOUR_MS } from '../../support/hang.ts'
 import type { ClientKind, Consumer, Stage } from './scene.ts'
 
 export const newProtocol = { 'group.protocol': 'consumer' }
-export const FOR_EVER_MS = SUITE_HANG_MS
+export const FOR_EVER_MS = HOUR_MS
 
 /** Fills the situation's topic, and starts one consumer. */
 export const reading =
