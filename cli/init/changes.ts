@@ -47,6 +47,13 @@ export function changesIn(out: string, renamed?: Rename) {
     pathOf,
     read,
     replace,
+    /** Replaces a file only if it is missing, or `isOwn` recognizes its text. */
+    replaceOwn(name: string, text: string, isOwn: (old: string) => boolean): void {
+      const old = read(name)
+      if (old !== undefined && !isOwn(old))
+        throw new UserError(`${pathOf(name)} was not written by samsa init; move it away first`)
+      replace(name, text)
+    },
     create(name: string, text: string): void {
       if (read(name) === undefined) replace(name, text)
     },

@@ -68,8 +68,11 @@ export function addMachineFiles(
   const { host, key } = machine
   const { days, edits } = wanted
   const certificate = machineCertificate(site.authority, { host, key, days, nowMs: Date.now() })
-  const writeCertificate = wanted.isRenewed ? files.replace : files.create
-  writeCertificate(`${host}/node.pem`, key + certificate)
+  // A file with another key is the operator's own, and may be the only copy of that key.
+  const hasOwnKey = (old: string) =>
+    old.replaceAll('\r', '').includes(key.replaceAll('\r', '').trim())
+  if (wanted.isRenewed) files.replaceOwn(`${host}/node.pem`, key + certificate, hasOwnKey)
+  else files.create(`${host}/node.pem`, key + certificate)
   files.create(`${host}/ca.pem`, site.authority.certificate)
   const properties = nodeProperties(site, machine, site.nats && preferredNatsServers(site, files))
   files.create(`${host}/node.properties`, edits ? withEdits(properties, edits) : properties)

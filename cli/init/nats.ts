@@ -24,6 +24,7 @@ export type InitNatsOptions = {
 }
 
 const HEADING = '# samsa init replaces this file. It contains passwords.\n'
+const hasHeading = (text: string): boolean => text.includes('# samsa init replaces this file.')
 const DEFAULT_ACCOUNT = 'samsa'
 
 /** The file stays secret, so it must belong to the server's user. Debian calls that user nats. */
@@ -221,14 +222,15 @@ export function addNatsFiles(site: Site, files: FileChanges): void {
   const { nats, clusterId, passwords } = site
   if (nats !== undefined) {
     const users = usersOf(site, files)
-    files.replace(
+    files.replaceOwn(
       accountFileOf(nats),
       nats.hasCreds ? accountScript(site, nats, users) : accountConfig(nats, users),
+      hasHeading,
     )
     for (const { host } of site.machines) if (nats.ca) files.replace(`${host}/nats-ca.pem`, nats.ca)
     return
   }
   const nodes = site.machines.map((machine) => natsPartOf(site, files, machine))
   for (const server of serverConfigs(nodes, { clusterId, routePassword: passwords.route }))
-    files.replace(`${server.host}/nats.conf`, HEADING + blockText(server.config))
+    files.replaceOwn(`${server.host}/nats.conf`, HEADING + blockText(server.config), hasHeading)
 }

@@ -33,6 +33,20 @@ async function writtenBy(words: string): Promise<string[]> {
   return JSON.parse(json).written
 }
 
+test("the operator's own certificate and NATS configuration are not replaced", async () => {
+  await succeeded(init(HOSTS))
+  for (const [name, own] of [
+    ['a.example/node.pem', read('b.example/node.pem')],
+    ['a.example/nats.conf', 'port: 4222'],
+  ] as const) {
+    writeFileSync(join(out, name), own)
+    assert.match(await refused(init('--renew')), 'was not written by samsa init')
+    assert.is(read(name), own)
+    rmSync(join(out, name))
+  }
+  await succeeded(init('--renew'))
+})
+
 test('a renewal replaces only the certificates, and a lost file comes back as it was', async () => {
   await succeeded(init(`${HOSTS} --days 2`))
   const [pem, properties] = [read('b.example/node.pem'), read('b.example/node.properties')]

@@ -83,6 +83,13 @@ test('a wildcard in the cluster id does not widen the permissions', () => {
   assert.not.match(text, 'samsa.>')
 })
 
+test("the user's own route password and drafts stay as they are", () => {
+  const own = { 'route-password': ' secret', 'a.example.org-4222.conf.draft': 'notes' }
+  for (const [name, text] of Object.entries(own)) writeFileSync(join(out, name), text)
+  writeNatsConfig(out, [two])
+  for (const [name, text] of Object.entries(own)) assert.is(textOf(join(out, name)), text)
+})
+
 test('a file of the user is not replaced', () => {
   writeFileSync(join(out, '127.0.0.1-4222.conf'), 'port: 4222')
   assert.throws(() => writeNatsConfig(out, [{}]), /was not written by this command/)
