@@ -36,6 +36,7 @@ export function watchClientActivity({ link, clock, others, onActive }: Ports) {
     if (wasIdle) onActive()
   }
 
+  /** A lost notice only delays the probes of that node until the next one. */
   function tellOthers(): void {
     for (const id of new Set(Array.from(others(), ({ nodeId }) => nodeId)))
       link.request(id, INBOX, [], NOTICE).catch(() => {})

@@ -271,7 +271,10 @@ async function sendAll(
   try {
     for await (const batch of sources) {
       mustFlush ||= options.acks === 0 && batch.length > 0
-      const sent: Promise<void> = produce(client, topic, batch, options)
+      const sent: Promise<void> = produce(client, topic, batch, {
+        ...options,
+        stopsAtFailure: true,
+      })
         .then(written)
         .catch((why: unknown) => {
           failure ??= { why }

@@ -136,7 +136,8 @@ export const followCalls: CallTable = {
       return {
         passages: parts.flatMap(({ passages }) => passages),
         uncertaintyMs: Math.max(0, ...parts.map(({ uncertaintyMs }) => uncertaintyMs)),
-        hasGaps: parts.some(({ hasGaps }) => hasGaps),
+        // A node that has failed to respond leaves a gap, too.
+        hasGaps: parts.length < asked.length || parts.some(({ hasGaps }) => hasGaps),
       }
     },
   },

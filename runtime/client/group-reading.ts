@@ -124,6 +124,7 @@ export async function* chunksAsMember(
       member = await joinUnlessStopped(client, topic, options, member.memberId)
     }
   } finally {
+    // The offsets are committed. If this fails, the member's session only ends later.
     if (member !== undefined) await leaveGroup(client, member).catch(() => {})
   }
 }

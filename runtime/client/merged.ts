@@ -30,6 +30,7 @@ export async function* merged<T>(sources: readonly AsyncIterator<T>[]): AsyncGen
       }
     }
   } finally {
+    // Nobody reads these sources any more, and one may still wait for its next item.
     for (const source of sources) source.return?.().catch(() => {})
   }
 }

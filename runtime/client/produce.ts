@@ -37,6 +37,8 @@ export type SendRecordsOptions = {
   acks?: 'all' | -1 | 0 | 1
   /** @default 'none' */
   compression?: Compression | undefined
+  /** After a failure in a partition, later calls of this client fail there too, and so leave no gap. */
+  stopsAtFailure?: boolean
 }
 
 /** A batch may have `max.message.bytes`, which is 1,048,588 unless it is configured. */
@@ -109,7 +111,7 @@ export async function producePlain(
     }
     add(batches, partition, { index, record })
   }
-  const { acks = 'all', compression = 'none' } = options
+  const { acks = 'all', compression = 'none', stopsAtFailure = false } = options
   const written = new Array<Written>(records.length)
   const sending = {
     topic,
@@ -118,6 +120,7 @@ export async function producePlain(
     leaders,
     written,
     onRejected,
+    stopsAtFailure,
   } as const
   const sent = [...batches].map(([partition, queue]) => {
     const entries = queue.map((batch) => batch.entries)

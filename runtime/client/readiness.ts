@@ -5,7 +5,7 @@ import { errorCodes, errorName, KafkaError } from '../../transport/protocol/erro
 import { UserError } from '../../util/user-error.ts'
 import type { Client } from './client.ts'
 import { type ConfigTarget, describeConfigs } from './configs.ts'
-import { ignoreKafkaError } from './failures.ts'
+import { ignoreKafkaError, unlessCode } from './failures.ts'
 import { registeredBrokers } from './nodes.ts'
 import { describeQuorum } from './quorum.ts'
 import { type Capacity, lateTopicNames, shortagesOf } from './shortages.ts'
@@ -26,7 +26,12 @@ async function whyNoLeader(client: Client): Promise<string | undefined> {
 
 /** A health check needs no ACLs, so settings that it may not read count as healthy. */
 async function settingsOf(client: Client, resource: ConfigTarget) {
-  const entries = await describeConfigs(client, resource).catch(ignoreKafkaError)
+  // Only the broker itself knows its settings, and its advertised address may be out of reach from here.
+  const ignore =
+    resource.type === 'broker'
+      ? ignoreKafkaError
+      : unlessCode('TOPIC_AUTHORIZATION_FAILED', 'UNKNOWN_TOPIC_OR_PARTITION')
+  const entries = await describeConfigs(client, resource).catch(ignore)
   return new Map(entries?.map(({ name, value }) => [name, value]))
 }
 

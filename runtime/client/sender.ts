@@ -29,6 +29,7 @@ type Sending = {
   /** Collects the partition and offset of each record. */
   written: Written[]
   onRejected: OnRejected | undefined
+  stopsAtFailure: boolean
 }
 
 type Producer = { id: number; epoch: number; sequences: Map<string, number> }
@@ -123,16 +124,15 @@ export async function sendInOrder(
   const lane = `${sending.topic}-${partition}`
   const before = lanes.get(lane)
   const work = async () => {
-    await before?.catch(() => {})
+    // An earlier call reports its own failure.
+    await (sending.stopsAtFailure ? before : before?.catch(() => {}))
     for (const entries of batches) await deliver(client, partition, entries, sending)
   }
   const mine = work()
   lanes.set(lane, mine)
-  try {
-    await mine
-  } finally {
-    if (lanes.get(lane) === mine) lanes.delete(lane)
-  }
+  await mine
+  // A call that has failed stays, so that a later one can stop at it.
+  if (lanes.get(lane) === mine) lanes.delete(lane)
 }
 
 async function deliver(

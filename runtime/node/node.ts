@@ -270,6 +270,7 @@ function serve(base: NodeBase, parts: Parts, beforeServing?: () => Promise<void>
     if (beforeServing && mayServe(broker)) await beforeServing()
     if (mayServe(broker) && !lifecycle.isOver()) for (const listener of listeners) listener.open()
   })
+  // `ready` reports this failure, but may be called later or never.
   serving.catch(() => {})
   const knowsLeader = metadata.leader.known()
   const shutdown = shutdownOf(base, parts)

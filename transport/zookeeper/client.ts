@@ -47,6 +47,7 @@ export function connectZooKeeper(settings: SessionSettings, ports: SessionPorts)
   const ready = new Promise<ZkConnection>((resolve, reject) => {
     settle = { resolve, reject }
   })
+  // It may fail before anybody waits. Each caller that waits still gets the failure.
   ready.catch(() => {})
 
   const deadline = timers.setTimeout(() => {

@@ -222,7 +222,7 @@ export function serveBrokers(
     const waitedFrom = given instanceof Promise ? host.clock.monotonic() : undefined
     const report = (response: ResponseOrNone<Api>) =>
       served.report({ api: handler.api, request, response, caller, begunAt, waitedFrom })
-    // Report in a separate `then`, so that listeners do not delay the response.
+    // Report in a separate `then`, so that listeners do not delay the response. The caller gets a failure.
     if (given instanceof Promise) given.then(report, () => {})
     else report(given)
     return given

@@ -172,6 +172,13 @@ test('a pattern does not delete the offsets of groups', async () => {
   assert.not.match(deleted.join(), '__consumer_offsets')
 })
 
+test('produce writes nothing behind a record that the partition has rejected', async () => {
+  await succeeded(samsa('topics create gapless -p 1 --config max.message.bytes=2000'.split(' ')))
+  const input = ['x'.repeat(3_000), ...Array(20_000).fill('y'.repeat(100))].join('\n')
+  assert.match(await refused(samsa(['produce', 'gapless'], input)), 'MESSAGE_TOO_LARGE')
+  assert.equal(await succeeded(samsa(['consume', 'gapless'])), [])
+})
+
 test('a pattern does not delete the schemas', async () => {
   for (const topic of ['_schemas', 'last']) await succeeded(samsa(['topics', 'create', topic]))
   assert.not.match((await succeeded(samsa(['topics', 'delete', '*']))).join(), '_schemas')

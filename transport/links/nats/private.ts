@@ -160,6 +160,7 @@ export function onDisconnect(connection: NatsConnection, listener: () => void): 
 /** nats.js would write before it closes, and wait forever if the peer reads nothing. */
 export function destroySocket(connection: NatsConnection): void {
   const protocol = protocolOf(connection)
+  // The caller has given this connection up, so an error of the close changes nothing.
   if (protocol === undefined) connection.close().catch(() => {})
   else if (protocol.connected) protocol.transport?.socket?.destroy()
 }

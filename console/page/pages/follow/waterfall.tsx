@@ -80,8 +80,8 @@ export function Waterfall({ journey, topic, partition, offset, isOver }: Props) 
       <Summary steps={steps} startAt={startAt} />
       {hasGaps && (
         <Notice tone="pending">
-          The partition was so busy that a node dropped steps before it knew the record. Follow
-          another one.
+          Some steps are missing, because a node did not respond or the partition was too busy.
+          Follow another record.
         </Notice>
       )}
       {isOver && (
