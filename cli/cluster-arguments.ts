@@ -29,6 +29,7 @@ export type ClusterArguments = InspectArguments & {
   logLevel: LogLevel
   logFormat?: LogFormat['logFormat']
   config?: string[]
+  configVariable?: string[]
   defaultConfig?: string[]
   /** Where to serve the test kit over HTTP: a port, or host:port. True if the flag has no value. */
   control?: string | true
@@ -90,6 +91,16 @@ const replacedBy = [
 const configOf = (option: string, pairs: string[] = []) =>
   Object.fromEntries(pairsOf(pairs, { option, form: 'key=value, such as num.partitions=6' }))
 
+/** @throws UserError if a variable of `--config-variable` holds no pair */
+export const configPairsOf = ({ config = [], configVariable = [] }: ClusterArguments): string[] => [
+  ...config,
+  ...configVariable.map((name) => {
+    const pair = process.env[name]
+    if (pair?.includes('=')) return pair
+    throw new UserError(`--config-variable ${name}: set this variable to key=value`)
+  }),
+]
+
 export async function clusterOptions(
   given: ClusterArguments,
   defaultPort = 0,
@@ -102,7 +113,7 @@ export async function clusterOptions(
   const config = {
     ...configOf('--default-config', given.defaultConfig),
     ...setup.config,
-    ...configOf('--config', given.config),
+    ...configOf('--config', configPairsOf(given)),
   }
   for (const [option, name] of replacedBy) {
     // Port 0 means any port, so any listener satisfies it. Another port needs a listener that has it.

@@ -48,6 +48,11 @@ export const clusterCommand = (command: Command, port: number): Command =>
       collect,
     )
     .option(
+      '--config-variable <name>',
+      'like --config, with the key=value that this environment variable holds, so that no argument shows a password; repeatable',
+      collect,
+    )
+    .option(
       '--schema-registry [port]',
       `serve a Schema Registry with Confluent's API on this port, or on host:port; 0: a free port${port === 0 ? ', as without a value' : '; without a value: 8081, or a free port if you give --port'}`,
     )

@@ -10,7 +10,7 @@ import type { ClusterOptions } from '../testkit/cluster/options.ts'
 import { topicFlagsIn } from '../testkit/setup-file/topic-flag.ts'
 import { UserError } from '../util/user-error.ts'
 import { pairsOf } from './arguments/pairs.ts'
-import { type ClusterArguments, REGISTRY_PORT } from './cluster-arguments.ts'
+import { type ClusterArguments, configPairsOf, REGISTRY_PORT } from './cluster-arguments.ts'
 import { withCommandsRun } from './container/commands.ts'
 import { checkOwnLogin, servers } from './container/embedded.ts'
 import { type FromEnvironment, readEnvironment } from './container/environment.ts'
@@ -147,6 +147,7 @@ async function runAlone(described: FromEnvironment, run: Whole): Promise<void> {
     topic: [...topicFlagsIn(process.env), ...topic],
     brokers: 1,
     data: node.metadataLogDir,
+    configVariable: [],
     config: [...properties].map(([name, value]) => `${name}=${value}`),
     outdated,
   }
@@ -168,7 +169,7 @@ export async function startFromEnv(
   options: ClusterArguments & { setup?: string },
   defaultPort: number,
 ): Promise<void> {
-  const overrides = pairsOf(options.config ?? [], { option: '--config', form: FORM })
+  const overrides = pairsOf(configPairsOf(options), { option: '--config', form: FORM })
   for (const [option, name] of servers) {
     const at = options[option]
     if (at !== undefined) overrides.set(name, at === true ? REGISTRY_PORT : at || '')

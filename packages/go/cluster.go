@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -66,8 +67,18 @@ func Start(options ...string) (*Cluster, error) {
 		cluster.process = process
 		return cluster, nil
 	case <-process.ended:
-		return nil, fmt.Errorf("samsa: the cluster has not started with the options %q: %w", options, process.whyNotStarted())
+		return nil, fmt.Errorf("samsa: the cluster has not started with the options %q: %w", withoutSecrets(options), process.whyNotStarted())
 	}
+}
+
+var secret = regexp.MustCompile(`(?s)^((?:--config=)?[\w.-]*(?:password|secret|jaas\.config|\.key)[\w.-]*=).*`)
+
+func withoutSecrets(options []string) []string {
+	shown := make([]string, len(options))
+	for at, option := range options {
+		shown[at] = secret.ReplaceAllString(option, "${1}[hidden]")
+	}
+	return shown
 }
 
 // Close stops the cluster, and removes its data. You may call it again, or on nil.

@@ -68,7 +68,7 @@ test('the examples of the manual pass, print nothing, and take the cluster of sa
   assert.not.match(await run(`./tests -test.run ${withWarnings}`), /warning|"level":[56]0/)
 
   const shared =
-    'SAMSA=missing samsa run --control --brokers 1 --security SSL --acls --topic orders'
+    'SAMSA_CONTROL_TOKEN=a-token-of-our-own SAMSA=missing samsa run --control --brokers 1 --security SSL --acls --topic orders'
   assert.is(await run(`${shared} -- ./tests -test.run Certificate`), 'PASS')
   assert.match(await run('SAMSA=missing ./tests', 'fails'), 'SAMSA names missing')
 })

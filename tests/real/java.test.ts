@@ -129,7 +129,7 @@ if (skipOneUnless('the jar', ['javac', 'kafka-jars', 'junit', 'git'])) {
       .join(' ')
     const tests = `${junit} -c OrdersTest ${inParallel}`
     const file = 'src/test/java/OrdersTest.java'
-    const shared = `SAMSA=missing samsa run --control --security SASL_SSL -- ${tests}`
+    const shared = `SAMSA_CONTROL_TOKEN=a-token-of-our-own SAMSA=missing samsa run --control --security SASL_SSL -- ${tests}`
     assert.match(await run(`${javac} ${file} && ${shared}`), /\b2 tests successful/)
     await run(`sed -i 's/"api": "Produce"/"topic": "ordrs"/' ${file} && ${javac} ${file}`)
     const output = await run(tests, 'fails')

@@ -27,6 +27,16 @@ test('the example starts its clusters, or takes that of samsa run', async () => 
   assert.match(await run(`SAMSA=missing ${unmarked}`, 'fails'), 'SAMSA names missing')
 })
 
+test('it sends the token of the control port, and passes no password as an argument', async () => {
+  const script = [
+    'import samsa',
+    'cluster = samsa.start_cluster(brokers=1, config={"ssl.keystore.password": "sesame"})',
+    'print(len(cluster.brokers), cluster._process._child.args[-1])',
+  ]
+  const command = `SAMSA_CONTROL_TOKEN=a-token-of-our-own python3 -c '${script.join('; ')}'`
+  assert.match(await project()(command), /^1 --config-variable=SAMSA_SECRET_1$/m)
+})
+
 test('a fixture that has left its container gets one broker', async () => {
   const command = 'printenv MOVED > test_moved.py && python3 -m pytest test_moved.py'
   assert.match(await project()(command), /\b1 passed/)

@@ -14,6 +14,11 @@ final class Program {
     private static final int NODE_MIN = 20;
     private static final String ENTRY = "dist/runtime/cli/samsa.cjs";
 
+    private static final String CONFIG = "--config=";
+    /** A configuration with a secret value. The group is all before the value. */
+    private static final Pattern SECRET =
+        Pattern.compile("((?:--config=)?[\\w.-]*(?:password|secret|jaas\\.config|\\.key)[\\w.-]*=).*", Pattern.DOTALL);
+
     private static List<String> packaged;
 
     private Program() {}
@@ -21,8 +26,14 @@ final class Program {
     static Process start(List<String> arguments) {
         String other = variable("SAMSA");
         List<String> command = new ArrayList<>(other == null ? packaged() : Collections.singletonList(other));
-        command.addAll(arguments);
         ProcessBuilder builder = new ProcessBuilder(command);
+        for (String argument : arguments) {
+            // Other users of the machine can read the arguments of a process, but not its environment.
+            boolean isSecret = argument.startsWith(CONFIG) && SECRET.matcher(argument).matches();
+            String name = "SAMSA_SECRET_" + command.size();
+            if (isSecret) builder.environment().put(name, argument.substring(CONFIG.length()));
+            builder.command().add(isSecret ? "--config-variable=" + name : argument);
+        }
         // The program then keeps its compiled code beside its files, where no other user can change it.
         if (other == null) builder.environment().remove("SAMSA_CACHE_DIR");
         try {
@@ -32,6 +43,13 @@ final class Program {
             throw new IllegalStateException(
                 "the variable SAMSA names " + other + ", which is no command; correct it, or remove it", cause);
         }
+    }
+
+    /** Returns the options for a message. */
+    static List<String> withoutSecrets(List<String> options) {
+        List<String> shown = new ArrayList<>(options);
+        shown.replaceAll(option -> SECRET.matcher(option).matches() ? SECRET.matcher(option).replaceFirst("$1[hidden]") : option);
+        return shown;
     }
 
     /** Returns null if the variable is missing or empty. */

@@ -61,7 +61,7 @@ final class Running {
             if (cause instanceof InterruptedException) Thread.currentThread().interrupt();
             end(process, log);
             String reason = cause.getCause() == null ? "the thread was interrupted" : cause.getCause().getMessage();
-            throw new IllegalStateException("Samsa has not started with the options " + options + ": " + reason);
+            throw new IllegalStateException("Samsa has not started with the options " + Program.withoutSecrets(options) + ": " + reason);
         }
     }
 

@@ -22,6 +22,8 @@ STOP_SECONDS = 60
 PROGRAM = Path(__file__).parent / "program/dist/runtime/cli/samsa.cjs"
 START = ["start", "--ephemeral", "--port=0", "--control=0", "--no-console", "--json", "--log-format=text", "--stop-at-eof"]
 
+SECRET = re.compile(r"--config=([^=]*(?:password|secret|jaas\.config|\.key)[^=]*=.*)", re.DOTALL)
+
 _inputs: set[IO[bytes]] = set()
 
 
@@ -40,8 +42,15 @@ else:
 
 class Process:
     def __init__(self, flags: Sequence[str]) -> None:
+        # Other users of the machine can read the arguments of a process, but not its environment.
+        arguments, variables = list(flags), dict(os.environ)
+        for index, flag in enumerate(flags):
+            if found := SECRET.fullmatch(flag):
+                variables[f"SAMSA_SECRET_{index}"] = found[1]
+                arguments[index] = f"--config-variable=SAMSA_SECRET_{index}"
         self._child = subprocess.Popen(
-            [*_command(), *START, *flags],
+            [*_command(), *START, *arguments],
+            env=variables,
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             bufsize=0,

@@ -60,6 +60,14 @@ test('the files of a release that kept no list of them keep their names', async 
   }
 })
 
+test('a data directory is private to its user', async () => {
+  const data = join(temporaryFolder(), 'data')
+  await using _ = await started(data, '--no-console')
+  if (unlessWindows('file modes')) {
+    for (const path of [data, join(data, 'node-1')]) assert.is(statSync(path).mode & 0o077, 0, path)
+  }
+})
+
 test('a first start rejects a directory with a file that it would replace', async () => {
   for (const name of ['embedded.properties', 'min-isr.properties', 'unfinished-topics']) {
     const data = temporaryFolder()
@@ -80,6 +88,19 @@ test('off loopback, the control port needs its token, and the output shows no se
   const headers = { authorization: `Bearer ${password}` }
   assert.is((await fetch(`${onLoopback(url)}/metrics`, { headers })).status, 200)
   for (const secret of [password, token]) assert.not.match(cluster.output(), secret)
+})
+
+test('--config-variable takes a configuration from the environment', async () => {
+  await using cluster = await started(temporaryFolder(), '--config-variable OWN', {
+    OWN: 'console.password=of-our-own',
+  })
+  const headers = { authorization: 'Bearer of-our-own' }
+  const metrics = `${cluster.ready.console}/metrics`
+  assert.equal(
+    [(await fetch(metrics)).status, (await fetch(metrics, { headers })).status],
+    [401, 200],
+  )
+  await rejects(runSamsa(['run', '--config-variable', 'UNSET', '--', 'true']), /UNSET: set this/)
 })
 
 test('a token of your own applies on loopback, too', async () => {

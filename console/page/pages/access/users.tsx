@@ -86,8 +86,8 @@ function UserDialog({ row, offered, onClose }: Props) {
           onBack={() => setDeleting(false)}
         >
           <p>
-            <b>{row.user}</b> can no longer authenticate with SCRAM. Its ACLs, quotas and open
-            connections stay.
+            <b>{row.user}</b> can no longer authenticate with SCRAM, and its connections end. Its
+            ACLs and quotas stay.
           </p>
         </Confirm>
       ) : (
