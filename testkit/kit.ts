@@ -74,8 +74,13 @@ export type Kit = {
   network: NetworkFaults
   showMessagesWhile: MemoryNetwork['showMessagesWhile']
   clock: ShiftedClock
-  /** Pauses new requests of all clients except the kit's. @returns a function that resumes them */
-  pauseClients(): () => void
+  /**
+   * Pauses new requests of all clients except the kit's and the console's.
+   *
+   * @param which - 'all': also those with the console's client id, which any client can choose
+   * @returns a function that resumes them
+   */
+  pauseClients(which?: 'all'): () => void
   whenResumed(): Promise<void>
   /** Reports each node that starts, after its parts are created and before they start. */
   readonly starts: Tap<NodeParts>
@@ -382,6 +387,7 @@ function ownClient(
 function admission(ownClientId: string) {
   /** Settles when clients may go on. */
   let pause: Promise<void> | undefined
+  let pausesAll = false
   const admit =
     (node: number, intercept: Intercept): Intercept =>
     (call) => {
@@ -390,7 +396,7 @@ function admission(ownClientId: string) {
         return call.handle(call.request)
       }
       // An open page must not use up the faults of a test. ACLs apply to it, so its id is no secret.
-      if (call.caller.clientId === CONSOLE_CLIENT_ID) return call.handle(call.request)
+      if (call.caller.clientId === CONSOLE_CLIENT_ID && !pausesAll) return call.handle(call.request)
       if (pause === undefined) return intercept(call)
       blockLater(call)
       return pause.then(() => intercept(call))
@@ -398,11 +404,13 @@ function admission(ownClientId: string) {
   return {
     admit,
     whenResumed: async () => pause,
-    pauseClients() {
+    pauseClients(which?: 'all') {
       const { promise, resolve } = deferred()
       pause = promise
+      pausesAll = which === 'all'
       return () => {
         pause = undefined
+        pausesAll = false
         resolve()
       }
     },

@@ -329,7 +329,7 @@ async function launch(setting: Setting, { kit, nodeDirs, failed, isElectionDue }
   // A client that comes too early would create a topic with the defaults, or take the id of a schema.
   const hasContents = (options.topics ?? options.schemas) || hasUnfinishedTopics(disk, dataDir)
   // Until the options are applied, the users and ACLs of the last start are in force.
-  const resume = hasContents || options.dataDir !== undefined ? kit.pauseClients() : undefined
+  const resume = hasContents || options.dataDir !== undefined ? kit.pauseClients('all') : undefined
   // Wait until all nodes have started or failed, so that a failure leaves no other node behind.
   const launched = await Promise.allSettled(all.map((member) => member.launch()))
   for (const each of launched) if (each.status === 'rejected') throw each.reason

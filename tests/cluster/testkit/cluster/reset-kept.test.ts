@@ -72,6 +72,27 @@ for (const layout of [{ brokers: 1 }, { brokers: 3 }, { brokers: 2, controllers:
   })
 }
 
+test('new records go although their leader was killed or cut off', async () => {
+  await using cluster = await startCluster(await after({}, withSample))
+  const breakages = [
+    (id: number) => cluster.node(id).kill(),
+    (id: number) => cluster.node(id).stop(),
+    (id: number) => cluster.partition([[id], [1, 2, 3].filter((each) => each !== id)]),
+  ]
+  for (const [index, breakNode] of breakages.entries()) {
+    const leader = await cluster.until.leader('samples', 0)
+    await cluster.produce('samples', [{ value: 'before' }])
+    await breakNode(leader)
+    await cluster.produce('samples', [{ value: 'after' }], { acks: 1 })
+    await cluster.reset()
+    await cluster.until.inSync('samples')
+    for (const id of [1, 2, 3]) {
+      await cluster.moveLeader('samples', 0, id)
+      assert.equal(await texts(cluster, 'samples'), ['by hand'], `${index} at ${id}`)
+    }
+  }
+})
+
 test('a consumer and a producer that run during the reset go on', async () => {
   await using cluster = await startCluster(
     await after({}, async (first) => {
