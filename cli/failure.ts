@@ -17,8 +17,18 @@ import { printable } from '../util/printable.ts'
 const rejectionLine = (error: unknown): string | undefined =>
   error instanceof Error && error.name === 'KafkaError' ? error.message : undefined
 
+/** A secret in an argument, after its name or in a URL. The group is the part that may be shown. */
+const secrets =
+  /([\w.-]*(?:pass?w\w*|secret|token|jaas\.config|store\.key)[=:]).+|(\/\/[^:/@]*:)[^/@]+(?=@)/gis
+
+/** Errors quote the argument that is wrong, and logs of CI keep them. */
+export const withoutSecrets = (text: string): string =>
+  process.argv
+    .flatMap((argument) => [...argument.matchAll(secrets)])
+    .reduce((all, [whole, name, user]) => all.replaceAll(whole, `${name ?? user}***`), text)
+
 const printError = (text: string) =>
-  console.error(textFor(process.stderr, 'error', `${pc.red('samsa:')} ${text}`))
+  console.error(textFor(process.stderr, 'error', `${pc.red('samsa:')} ${withoutSecrets(text)}`))
 
 /**
  * Writes to standard error and sets the exit code. The process ends when nothing keeps it alive.
@@ -27,7 +37,7 @@ export function reportFailure(error: unknown, json = false): void {
   process.exitCode = 1
   const line = failureLine(error) ?? rejectionLine(error)
   if (json) {
-    const message = line ?? errorMessage(error)
+    const message = withoutSecrets(line ?? errorMessage(error))
     const event = printable(JSON.stringify({ event: 'error', message }))
     console.log(textFor(process.stdout, 'error', event))
     return

@@ -8,7 +8,7 @@ import { addAdminCommands } from './admin/commands.ts'
 import { collect, countOption, rejectIgnoredOptions, repeatable } from './arguments/options.ts'
 import { addCheck } from './check-command.ts'
 import { controlledClusterCommand, inspectPort, logLevel } from './cluster-command.ts'
-import { hintAfterErrors, reportFailure } from './failure.ts'
+import { hintAfterErrors, reportFailure, withoutSecrets } from './failure.ts'
 import { addInit, addInstall } from './init/command.ts'
 import { addMigrate } from './migrate/commands.ts'
 import { exit } from './output/exit.ts'
@@ -33,7 +33,7 @@ export const program = new Command('samsa')
   .helpCommand(false)
   .exitOverride()
   .configureOutput({
-    outputError: (text, write) => write(text.split('\n').map(printable).join('\n')),
+    outputError: (text, write) => write(withoutSecrets(text).split('\n').map(printable).join('\n')),
   })
   .enablePositionalOptions()
   .showHelpAfterError('(samsa --help lists the commands)')

@@ -1,4 +1,5 @@
 /** `samsa configs`: shows, sets and deletes configurations of topics, brokers and groups. */
+import { brokerConfigDefinition, overriddenBy } from '../../actors/config/definitions.ts'
 import { isThrottle } from '../../actors/config/describe.ts'
 import type { Client } from '../../runtime/client/client.ts'
 import {
@@ -128,6 +129,9 @@ export const configs = (
       if (names.length > 0) throw new UserError(`${names[0]}: write name=value to set it`)
       await checkNames(client, resource, changes)
       await alterConfigs(client, resource, changes)
+      const isSecret = (key: string) =>
+        brokerConfigDefinition(overriddenBy(key) ?? key)?.type === 'password'
+      for (const [key, value] of changes) if (value && isSecret(key)) changes.set(key, '[hidden]')
       const messages = [...changes].map(([key, value]) =>
         value === null ? `deleted ${key}` : `set ${key}=${value}`,
       )

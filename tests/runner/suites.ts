@@ -118,6 +118,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   },
   'tests/cluster/cli/cut-off-broker.test.ts': { needs: 'waits', seconds: 7, node24: 'no' },
   'tests/cluster/cli/drain.test.ts': { seconds: 10, node24: 'no' },
+  'tests/cluster/cli/echoed-secrets.test.ts': { seconds: 5, node24: 'no' },
   'tests/cluster/cli/elect.test.ts': { seconds: 10 },
   'tests/cluster/cli/failing-disk.test.ts': { needs: 'waits', seconds: 25 },
   'tests/cluster/cli/init.test.ts': { seconds: 8, node24: 'no' },

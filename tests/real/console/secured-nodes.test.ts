@@ -25,6 +25,7 @@ test('a controller serves its console over TLS, and lets the broker check its us
     {
       'listener.security.protocol.map': 'PLAINTEXT:SASL_SSL,CONTROLLER:PLAINTEXT',
       'sasl.enabled.mechanisms': 'PLAIN',
+      'nats.allow.anonymous': 'true',
       'listener.name.plaintext.plain.sasl.jaas.config': `${PLAIN} user_alice="alice-secret";`,
       'ssl.keystore.type': 'PEM',
       'ssl.keystore.location': keyFile,
