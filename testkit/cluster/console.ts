@@ -2,8 +2,9 @@
 
 import { openConsole, type RunningConsole } from '../../console/console.ts'
 import { newestOf } from '../../http/access/authorization.ts'
-import { httpAddressOf } from '../../runtime/config/console.ts'
+import type { SecurityProtocol } from '../../runtime/config/listeners.ts'
 import { metricsEndpoints } from '../../runtime/metrics/endpoints.ts'
+import { serverAddressOf } from '../security/server-address.ts'
 import { type ConsoleParts, observeCluster } from './observe.ts'
 import type { Cluster } from './type.ts'
 
@@ -14,9 +15,10 @@ import type { Cluster } from './type.ts'
  */
 export function prepareConsole(
   at: true | number | string,
+  security: SecurityProtocol | undefined,
   parts: ConsoleParts,
 ): (cluster: Cluster) => Promise<RunningConsole> {
-  const addresses = [httpAddressOf('console', at === true ? 0 : at)]
+  const addresses = [serverAddressOf('console', at === true ? 0 : at, security)]
   const { members, kit, warn } = parts
   const { observer, inForce, conditionOf } = observeCluster(parts)
   const node = () => newestOf(kit.nodes())

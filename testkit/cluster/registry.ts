@@ -8,12 +8,12 @@ import { SchemaLogError } from '../../registry/log/failure.ts'
 import { registryErrorResponse } from '../../registry/model/errors.ts'
 import { type InterceptRegistry, openRegistry } from '../../registry/open.ts'
 import type { RegistryRequest } from '../../runtime/client/registry/rest.ts'
-import { httpAddressOf } from '../../runtime/config/console.ts'
 import type { NodeParts } from '../../runtime/observe/sources/node-parts.ts'
 import { backgroundClock } from '../../runtime/system/clock.ts'
 import { sleep } from '../../util/timers.ts'
 import { UserError } from '../../util/user-error.ts'
 import type { Kit } from '../kit.ts'
+import { serverAddressOf } from '../security/server-address.ts'
 import { deleteInBatches } from '../topics/topics.ts'
 import type { ClusterOptions } from './start-options.ts'
 
@@ -87,9 +87,7 @@ export function prepareRegistry(
   { kit, log, warn }: { kit: Kit; log: Logger; warn(text: string): void },
 ): () => Promise<void> {
   const given = typeof at === 'string' || typeof at === 'number' ? String(at) : '0'
-  const address = httpAddressOf('schemaRegistry', given)
-  // The users of such a cluster have only certificates.
-  if (security === 'SSL' && !given.includes('://')) address.isTls = true
+  const address = serverAddressOf('schemaRegistry', given, security)
   return async () => {
     const isEarlier = kit.image()?.topicByName(SCHEMAS_TOPIC) !== undefined
     const registry = await openRegistry({

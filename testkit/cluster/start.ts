@@ -367,5 +367,7 @@ async function consoleOf(options: ClusterOptions, parts: ConsoleParts) {
     const advice = at === false ? 'there is no console; turn it on by' : 'give the address to'
     parts.warn(`${name} has no effect: ${advice} the option console (--console)`)
   }
-  return at === false ? undefined : (await import('./console.ts')).prepareConsole(at, parts)
+  return at === false
+    ? undefined
+    : (await import('./console.ts')).prepareConsole(at, options.security, parts)
 }

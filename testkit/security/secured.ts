@@ -3,7 +3,6 @@
 import { X509Certificate } from 'node:crypto'
 import type { Clock } from '../../actors/ports/clock.ts'
 import { scramNamed } from '../../actors/security/scram-keys.ts'
-import { isLoopback } from '../../http/hosts.ts'
 import { httpAddressOf } from '../../runtime/config/console.ts'
 import { jaasQuoted } from '../../runtime/config/jaas.ts'
 import { listenerSecurityOf } from '../../runtime/config/listener-security.ts'
@@ -29,6 +28,7 @@ import {
   trustStoreOf,
 } from './access.ts'
 import { createAuthority } from './certificate.ts'
+import { isLocalHost } from './server-address.ts'
 import { type ClusterUsers, clusterUsers } from './users.ts'
 
 type SecurityOptions = {
@@ -43,20 +43,18 @@ type SecurityOptions = {
 /** The kit's own client has a user of its own, because people may change or delete the others. */
 const KIT_USER = 'samsa-kit'
 
-const isLocal = (host: string): boolean => host === 'localhost' || isLoopback(host)
-
 const hasExposedListener = ({ config = {} }: SecurityOptions): boolean =>
   'listeners' in config &&
   String(config['listeners'])
     .split(',')
-    .some((listener) => !isLocal(/:\/\/\[?(.*?)\]?:\d+\s*$/.exec(listener)?.[1] ?? ''))
+    .some((listener) => !isLocalHost(/:\/\/\[?(.*?)\]?:\d+\s*$/.exec(listener)?.[1] ?? ''))
 
 /** The console and the registry take the passwords of the brokers. */
 const isExposed = (options: SecurityOptions): boolean =>
   hasExposedListener(options) ||
   (['console', 'schemaRegistry'] as const).some((name) => {
     const at = options[name]
-    return typeof at === 'string' && !isLocal(httpAddressOf(name, at).host)
+    return typeof at === 'string' && !isLocalHost(httpAddressOf(name, at).host)
   })
 
 export type SecuredCluster = {

@@ -81,6 +81,16 @@ test('off loopback, a client needs its certificate, even if the brokers only req
   assert.match(lines.at(-1)?.message ?? '', /^HTTP authentication failed from .*trust store/)
 })
 
+test('off loopback, a cluster with TLS serves https, unless the address says http', async () => {
+  const schemes = () => [url(), cluster.consoleUrl].map((each) => each?.split(':')[0])
+  await start({ security: 'SASL_SSL', schemaRegistry: '0.0.0.0:0', console: '0.0.0.0:0' })
+  assert.equal(schemes(), ['https', 'https'])
+  await as('client').register('a', order())
+  await cluster.close()
+  await start({ security: 'SASL_SSL', console: 'http://0.0.0.0:0' })
+  assert.equal(schemes(), ['http', 'http'])
+})
+
 test('a client cannot show another certificate in a second handshake', async () => {
   await start({ security: 'SSL', acls: [] })
   const { hostname: host, port } = new URL(url()!)

@@ -1,0 +1,18 @@
+import { isLoopback } from '../../http/hosts.ts'
+import { type HttpAddress, httpAddressOf } from '../../runtime/config/console.ts'
+import type { SecurityProtocol } from '../../runtime/config/listeners.ts'
+
+export const isLocalHost = (host: string): boolean => host === 'localhost' || isLoopback(host)
+
+/** Without a scheme, a server of a cluster with TLS takes no password from another machine in the clear. */
+export function serverAddressOf(
+  option: 'console' | 'schemaRegistry',
+  given: string | number,
+  security: SecurityProtocol | undefined,
+): HttpAddress {
+  const address = httpAddressOf(option, given)
+  if (String(given).includes('://') || !security?.endsWith('SSL')) return address
+  // At the registry, the users of a cluster with SSL have only certificates.
+  const needsCertificates = option === 'schemaRegistry' && security === 'SSL'
+  return { ...address, isTls: needsCertificates || !isLocalHost(address.host) }
+}
