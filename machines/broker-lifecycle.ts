@@ -4,23 +4,27 @@
  * Source: KIP-631 (registration, heartbeats, fencing); states are Kafka's BrokerState.
  * In:     responses to BrokerRegistration and BrokerHeartbeat, and events of this process.
  * Out:    requests to send. `wantFence` and `wantShutDown` are the flags of the next heartbeat. The host reads
- *         `lostBrokers`.
+ *         `lostBrokers` and `isReplaced`.
  *
  * A broker that no controller responds to cannot learn that it was fenced. In Kafka, it keeps its clients, which then
- * wait until the network heals. Here it asks the other brokers, beside each further heartbeat (L10):
+ * wait until the network heals. Here it asks the other brokers beside each further heartbeat, over the link and at
+ * their listeners for clients (L10). It has to guess only if a broker is silent on both ways:
  *
- * | case                                     | controller | other brokers      | state             | clients |
- * | ---------------------------------------- | ---------- | ------------------ | ----------------- | ------- |
- * | a new controller is being elected        | late       | any                | asking            | stay    |
- * | only the controllers are down            | silent     | list this broker   | withoutController | stay    |
- * | it is the only broker                    | silent     | there are none     | withoutController | stay    |
- * | it is cut off only from the controllers  | silent     | no longer list it  | cutOff            | leave   |
- * | it is cut off with some other brokers    | silent     | some are silent    | cutOff            | leave   |
- * | controllers and a broker are down        | silent     | some are silent    | cutOff            | leave   |
- * | it is cut off alone, or all NATS is down | silent     | silent             | alone             | leave   |
- * | it can receive, but not send             | silent     | silent             | alone             | leave   |
- * | it can send, but not receive             | silent     | silent             | alone             | leave   |
- * | it is cut off only from other brokers    | responds   | are not asked      | resting           | stay    |
+ * | case                               | other brokers        | state             | clients | if nobody took over |
+ * | ---------------------------------- | -------------------- | ----------------- | ------- | ------------------- |
+ * | a new controller is being elected  | any                  | asking            | stay    | as in Kafka         |
+ * | only the controllers are down      | list this broker     | withoutController | stay    | as in Kafka         |
+ * | all NATS servers are down          | get no metadata      | withoutController | stay    | as in Kafka         |
+ * | the other processes are dead       | refuse connections   | withoutController | stay    | as in Kafka         |
+ * | it is the only broker              | there are none       | withoutController | stay    | as in Kafka         |
+ * | it has lost only the controllers   | no longer list it    | cutOff            | leave   | cannot happen       |
+ * | it has lost only its NATS server   | get further metadata | alone             | leave   | cannot happen       |
+ * | it is cut off with other brokers   | some are silent      | cutOff            | search  | they return         |
+ * | it is cut off alone, or in one way | silent               | alone             | search  | they return         |
+ * | the other machines are dead        | silent               | alone             | search  | they return         |
+ *
+ * A client that searches is sent to the brokers that would have taken over. If it keeps coming back, it has found no
+ * successor, and is served as in Kafka. `actors/apis/hosts/cut-off.ts` keeps track of that.
  *
  * Clients leave only those partitions that a lost broker can have taken over, so the only replica of a partition
  * goes on serving. The broker never asks to be fenced, and gives up no leadership. So if no other broker has taken
@@ -45,12 +49,17 @@ export type BrokerLifecycleContext = BrokerLifecycleInput & {
   ready: boolean
   /** The brokers that may lead in this broker's place. Empty or absent unless it is cut off. */
   lostBrokers?: readonly number[]
+  /** The last survey has shown that the cluster goes on without this broker. */
+  isReplaced?: boolean
 }
 
 /** The responses of the other brokers, collected until a heartbeat timed out. */
 export type BrokerSurvey = {
-  /** The brokers that did not respond, or that no longer list this broker. */
+  /** The brokers that are silent, or that go on without this broker. */
   lostBrokers: readonly number[]
+  /** One of them is known to go on without this broker. */
+  isReplaced: boolean
+  /** Some broker has responded over the link. */
   hasResponses: boolean
 }
 
@@ -135,7 +144,10 @@ export const brokerLifecycleSetup = setup({
     unexpected: effect(),
     count: assign({ sent: ({ context }) => context.sent + 1 }),
     markReady: assign({ ready: true }),
-    keepLostBrokers: assign({ lostBrokers: ({ event }) => surveyOf(event)?.lostBrokers ?? [] }),
+    keepLostBrokers: assign({
+      lostBrokers: ({ event }) => surveyOf(event)?.lostBrokers ?? [],
+      isReplaced: ({ event }) => surveyOf(event)?.isReplaced ?? false,
+    }),
     keepEpoch: assign({
       brokerEpoch: ({ context, event }) =>
         event.type === 'BrokerRegistration' ? event.brokerEpoch : context.brokerEpoch,
@@ -250,7 +262,7 @@ export const brokerLifecycle = brokerLifecycleSetup.createMachine({
               entry: ['count', 'askBrokers', { type: 'sendHeartbeat', params: wantsToRun }],
             },
             withoutController: {
-              description: 'The other brokers still follow this one, so it serves all clients.',
+              description: 'No other broker can have taken over, so this one serves all clients.',
               entry: ['count', 'askBrokers', { type: 'sendHeartbeat', params: wantsToRun }],
             },
             cutOff: {

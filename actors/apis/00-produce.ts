@@ -5,6 +5,8 @@
  * - acks=0 gets no response. With acks=1, the response is sent once the leader has the batch. With acks=-1, it is
  *   sent once the high watermark has passed the batch (a delayed produce).
  * - If a batch with acks=0 is rejected, the broker closes the connection, so that the client refreshes its metadata.
+ * - A broker that is cut off stores a batch with acks=0 before it closes the connection, because the client would not
+ *   send that batch again (L10).
  * - A transaction's first batch in a partition waits until the coordinator confirms that the partition is in the
  *   transaction. Up to v11, the producer has added the partition itself; from v12 on, this broker adds it (KIP-890).
  *   If the transaction ends during that wait, the log rejects all batches of that transaction.
@@ -68,6 +70,7 @@ export const handleProduce = handler<typeof Produce, BrokerHost>(
     const entries: AppendEntry[] = []
     /** Rejected batches, by their index in `entries`. */
     const rejections = new Map<number, AppendResult>()
+    let isSentAway = false
     for (const topic of request.topicData) {
       const isAllowed = mayWrite(caller, host, topic)
       for (const { index, records } of topic.partitionData) {
@@ -135,6 +138,7 @@ export const handleProduce = handler<typeof Produce, BrokerHost>(
         .find(({ error }) => error !== 'NONE')
       if (rejected !== undefined)
         caller.disconnect?.(withoutResponse(rejected.error, rejected.message))
+      else if (isSentAway) caller.disconnect?.()
       return undefined
     }
 
@@ -142,8 +146,10 @@ export const handleProduce = handler<typeof Produce, BrokerHost>(
       if (caller.apiVersion >= TOPIC_IDS_SINCE && topic.topicId === ZERO_UUID) {
         return { replica: undefined, error: 'UNKNOWN_TOPIC_ID' }
       }
-      if (isRejectedByCut(host, caller, topic, index))
-        return { replica: undefined, error: 'NOT_LEADER_OR_FOLLOWER' }
+      if (isRejectedByCut(host, caller, topic, index)) {
+        if (acks !== 0) return { replica: undefined, error: 'NOT_LEADER_OR_FOLLOWER' }
+        isSentAway = true
+      }
       return locateReplica(host, topic, index, 'find')
     }
 

@@ -133,7 +133,7 @@ function coordinatorOf(
   const partition = kind.partitionFor(host, key)
   const state = topic.partition(partition)
   const leaderId =
-    state && host.cutOff.hasRejected(caller) ? host.cutOff.likelyLeader(state) : state?.leader
+    state && host.cutOff.redirects(caller) ? host.cutOff.likelyLeader(state) : state?.leader
   const leader = image.brokers().get(leaderId ?? -1)
   const endpoint = leader?.endpoints.find(({ name }) => name === caller.listenerName)
   if (leader === undefined || leader.fenced || endpoint === undefined) {

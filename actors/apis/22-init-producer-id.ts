@@ -49,10 +49,7 @@ export const handleInitProducerId = handler<typeof InitProducerId, BrokerHost>(
     const id = producerIds.next()
     if (!(id instanceof Promise)) return givenNew(id)
     // No controller will send further ids. A disconnect makes the client refresh its metadata (L10).
-    if (cutOff.isActive()) {
-      cutOff.remember(caller)
-      caller.disconnect?.()
-    }
+    if (cutOff.isActive() && cutOff.sendsAway(caller)) caller.disconnect?.()
     return id.then(givenNew)
   },
   (_, error, __, { apiVersion }) =>

@@ -38,6 +38,7 @@ import type { ReplicaManager } from '../replica/state/types.ts'
 import { writeDeadLetters } from '../share-partition/dead-letters.ts'
 import { createSharePartitionManager } from '../share-partition/manager.ts'
 import { createTelemetry } from '../telemetry/telemetry.ts'
+import type { AskListener } from './ask-brokers.ts'
 import { type ControllerLeader, createControllerChannel } from './controller-channel.ts'
 import { createSendToBroker } from './inter-broker.ts'
 import { hostBrokerLifecycle } from './lifecycle.ts'
@@ -56,6 +57,7 @@ export type BrokerPorts = NodePorts<
   logLevels?: LogLevels
   /** Not connected yet. `self.incarnationId` is the broker's incarnation. */
   link: Link
+  askListener: AskListener
   store: LogManager
   /** All nodes of the cluster run in this process. */
   isEmbedded?: boolean
@@ -161,11 +163,13 @@ function assemble(ports: BrokerPorts, status: Status) {
   const socketTimeoutMs = config.int('controller.socket.timeout.ms')
   const replay = createReplayWait(ports)
   const controller = createControllerChannel({ ...ports, socketTimeoutMs, replay })
-  const cutOff = createCutOff(ports)
+  const cutOff = createCutOff(ports, () => rejectsWhenCutOff(ports))
   const lifecycle = hostBrokerLifecycle({
     ...ports,
     controller,
-    onLostBrokers: rejectsWhenCutOff(ports) ? cutOff.setLostBrokers : () => {},
+    onLostBrokers: cutOff.setLostBrokers,
+    askListener: async (...asked) =>
+      rejectsWhenCutOff(ports) ? ports.askListener(...asked) : undefined,
     incarnationId: link.self.incarnationId,
     features: link.bus ? [...ports.features, UNUSED_REPLICAS] : ports.features,
     directories: () => store.directories(),

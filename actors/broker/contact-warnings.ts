@@ -5,7 +5,7 @@ import type { NodePorts } from '../node-ports.ts'
 
 const WITHOUT_CONTROLLER =
   'no controller responds to this broker; it goes on serving, but no leader can be elected. ' +
-  'Check that a majority of the controllers runs'
+  'Check that a majority of the controllers runs, and the NATS servers'
 const CUT_OFF =
   'this broker is cut off: it reaches no controller, and other brokers may have taken over its partitions. ' +
   'Check that the other nodes run, and the network and the NATS servers between them'

@@ -21,7 +21,7 @@ import type { BrokerEndpoint } from '../metadata/image.ts'
 import type { NodePorts } from '../node-ports.ts'
 import type { LogDirectory } from '../ports/log-store.ts'
 import type { ControllerChannel } from '../requests/controller-channel.ts'
-import { askBrokers, type SurveyPorts } from './ask-brokers.ts'
+import { createSurveys, type SurveyPorts } from './ask-brokers.ts'
 import { createContactWarnings } from './contact-warnings.ts'
 import { createDirectoryReports } from './directory-reports.ts'
 
@@ -29,8 +29,8 @@ export type LifecyclePorts = NodePorts<
   'nodeId' | 'clusterId' | 'clock' | 'config' | 'log' | 'image' | 'halt' | 'giveUp' | 'transitions'
 > &
   SurveyPorts & {
-    /** Called with the chart's `lostBrokers` whenever they may have changed. */
-    onLostBrokers(ids: readonly number[]): void
+    /** Called with the chart's `lostBrokers` and `isReplaced` whenever they may have changed. */
+    onLostBrokers(ids: readonly number[], isReplaced: boolean): void
     incarnationId: string
     controller: ControllerChannel
     /** The addresses that clients use. Called at the registration, when the sockets listen. */
@@ -70,7 +70,7 @@ const LATE_HAND_OVER =
 const KEEPS_FAILING =
   'this broker cannot register or renew its session, so it leads no partitions; check that a majority of the controllers runs, and read the log of the active one'
 const PING = { clientSoftwareName: '', clientSoftwareVersion: '', clusterId: null, nodeId: -1 }
-const NOBODY_ASKED: BrokerSurvey = { lostBrokers: [], hasResponses: false }
+const NOBODY_ASKED: BrokerSurvey = { lostBrokers: [], isReplaced: false, hasResponses: false }
 
 export function hostBrokerLifecycle(ports: LifecyclePorts): BrokerLifecycle {
   const { nodeId, config, log, controller, image } = ports
@@ -80,6 +80,7 @@ export function hostBrokerLifecycle(ports: LifecyclePorts): BrokerLifecycle {
   let lastFailure = 'no active controller responded'
   let unfencedAt = Number.NEGATIVE_INFINITY
   let failures: FailureStreak | undefined
+  let askBrokers: ReturnType<typeof createSurveys> | undefined
   let endSurvey: (() => BrokerSurvey) | undefined
   const warn = createContactWarnings(ports)
   /** Half a session, so that there is time to retry before the session expires. */
@@ -97,7 +98,8 @@ export function hostBrokerLifecycle(ports: LifecyclePorts): BrokerLifecycle {
         void sendHeartbeat(context.sent, context.brokerEpoch, wants).catch(ports.halt),
       askBrokers() {
         takeSurvey()
-        endSurvey = askBrokers(ports, heartbeatTimeoutMs)
+        askBrokers ??= createSurveys(ports)
+        endSurvey = askBrokers(heartbeatTimeoutMs)
       },
       pingController: ({ context }) => void pingController(context.sent).catch(ports.halt),
       reportLateHandOver: ({ context: { deadlineMs } }) =>
@@ -124,9 +126,13 @@ export function hostBrokerLifecycle(ports: LifecyclePorts): BrokerLifecycle {
       const state = outerState(snapshot.value)
       if (state !== before) log.info({ nodeId, from: before, to: state }, 'broker state changed')
       before = state
-      if (!snapshot.matches({ running: 'unconfirmed' })) takeSurvey()
+      if (!snapshot.matches({ running: 'unconfirmed' })) {
+        takeSurvey()
+        askBrokers = undefined
+      }
       warn(snapshot)
-      ports.onLostBrokers(snapshot.context.lostBrokers ?? [])
+      const { lostBrokers = [], isReplaced = false } = snapshot.context
+      ports.onLostBrokers(lostBrokers, isReplaced)
     },
     onEnd() {
       takeSurvey()

@@ -6,6 +6,7 @@ import { UserError } from '../../util/user-error.ts'
 import { isCordonedIn } from '../config/log-dirs.ts'
 import { openLogManager } from '../storage/store/log-manager.ts'
 import { createBatchValidator } from '../storage/validation/validation-job.ts'
+import { listenerAsker } from './ask-listener.ts'
 import type { NodeBase } from './base.ts'
 import { features } from './features.ts'
 import { advertisedEndpoints, type BoundListener } from './listeners.ts'
@@ -42,6 +43,7 @@ export async function openBroker(
     replicaLog: loggers.of('replica'),
     logLevels: loggers.levels,
     link: base.link,
+    askListener: listenerAsker(base, config),
     isEmbedded: base.isEmbedded,
     order: base.order,
     validator: base.threads && createBatchValidator(base.threads, clock, loggers.of('storage')),

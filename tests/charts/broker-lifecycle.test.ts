@@ -42,7 +42,7 @@ async function world(): Promise<BrokerWorld> {
   const lines: string[] = []
   const asked: OpenRequest[] = []
   const ofBrokers: BrokerWorld['ofBrokers'] = new Map()
-  const brokers = new Map([2, 3].map((id) => [id, { id, fenced: false }]))
+  const brokers = new Map([2, 3].map((id) => [id, { id, fenced: false, endpoints: [] }]))
   let sent = 0
   let halted: unknown
   const lifecycle = hostBrokerLifecycle({
@@ -65,6 +65,7 @@ async function world(): Promise<BrokerWorld> {
       call: (_api: Api, _version: number, to: number) =>
         new Promise((respond) => ofBrokers.set(to, respond)),
     } as never,
+    askListener: async () => undefined,
     onLostBrokers() {},
     image: () => Object.assign(createImage(), { brokers: () => brokers }),
     endpoints: () => [],
@@ -115,9 +116,10 @@ function isOpen({ value }: AnyMachineSnapshot, type: string, isLate: boolean): b
 /** The other brokers are asked only after the first timeout. */
 const surveysIn = ({ value }: AnyMachineSnapshot) =>
   value.running?.unconfirmed === undefined
-    ? [{ lostBrokers: [], hasResponses: false }]
+    ? [{ lostBrokers: [], isReplaced: false, hasResponses: false }]
     : [[], [3], [2, 3]].map((lostBrokers) => ({
         lostBrokers,
+        isReplaced: false,
         hasResponses: lostBrokers.length < 2,
       }))
 

@@ -270,6 +270,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/check.test.ts': { needs: 'waits', seconds: 80 },
   'tests/real/budgets.test.ts': { seconds: 80 },
   'tests/real/console/playground.test.ts': { seconds: 40 },
+  'tests/real/cut-off-guess.test.ts': { needs: 'waits', seconds: 40 },
   'tests/real/cut-off.test.ts': { needs: 'waits', seconds: 35 },
   'tests/real/controller-commands.test.ts': { needs: 'waits' },
   'tests/real/client-matrix-go.test.ts': { needs: 'waits', seconds: 50 },

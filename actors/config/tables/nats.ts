@@ -6,7 +6,7 @@
 export const NATS_TABLE = `
 inter.node.link           list      read-only  nats                   [nats, tcp]
 subnet.listener.name      string    read-only  null
-cut.off.broker.rejects.clients  boolean  read-only  true
+cut.off.broker.rejects.clients  boolean  cluster-wide  true
 nats.servers              list      read-only  nats://127.0.0.1:4222
 nats.user                 string    read-only  null
 nats.password             password  read-only  null

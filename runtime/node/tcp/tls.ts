@@ -24,6 +24,10 @@ function optionsOf(listener: string, settings: ReturnType<typeof tlsTowards>): C
   }
 }
 
+/** Accepts any certificate. Only for a request that has no secret, and whose response gives no access. */
+export const unverifiedDial = (config: LayeredConfig, listener: string): Dial =>
+  dialTls({ ...optionsOf(listener, tlsTowards(config, listener)), rejectUnauthorized: false })
+
 /** @throws ConfigError */
 export function renewedDial(listener: string, { config, clock, log, renewals }: Ports): Dial {
   const read = (from = config()) => tlsTowards(from, listener)

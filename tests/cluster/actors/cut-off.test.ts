@@ -8,6 +8,7 @@ import { withCutOffRule } from '../../../actors/apis/tables/cut-off.ts'
 import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../../../actors/metadata/topic-names.ts'
 import type { Caller, Handler } from '../../../actors/requests/handler.ts'
 import { type Cluster, startCluster } from '../../../packages/npm/index.ts'
+import { alterConfigs } from '../../../runtime/client/configs.ts'
 import { silentLogger } from '../../../runtime/system/logging.ts'
 import { kitOfCluster } from '../../../testkit/cluster/running.ts'
 import { Metadata } from '../../../transport/messages/03-metadata.ts'
@@ -18,8 +19,10 @@ import { ZERO_UUID } from '../../../transport/protocol/schema.ts'
 import { type Fields, naming, requestOf } from '../../support/any-request.ts'
 import { authorizerOf } from '../../support/authorizer.ts'
 import { caller } from '../../support/caller.ts'
-import { eventually } from '../../support/hang.ts'
+import { eventually, NEVER_MS } from '../../support/hang.ts'
+import { batchOf } from '../../support/storage.ts'
 
+const SETTING = 'cut.off.broker.rejects.clients'
 const OF_COORDINATORS = `OffsetCommit OffsetFetch JoinGroup Heartbeat LeaveGroup SyncGroup
   InitProducerId AddPartitionsToTxn AddOffsetsToTxn EndTxn TxnOffsetCommit ConsumerGroupHeartbeat
   ShareGroupHeartbeat StreamsGroupHeartbeat`.split(/\s+/)
@@ -60,8 +63,12 @@ test.before(async () => {
   const onBoth = { replicas: [[1, 2]] }
   cluster = await startCluster({
     brokers: 2,
-    // The tests decide which brokers are lost. With this setting, the next heartbeat does not undo it.
-    config: { 'cut.off.broker.rejects.clients': false },
+    // The tests decide which brokers are lost, so no heartbeat may undo that.
+    config: {
+      [SETTING]: true,
+      'broker.heartbeat.interval.ms': NEVER_MS,
+      'broker.session.timeout.ms': 2 * NEVER_MS,
+    },
     topics: { shared: onBoth, single: { replicas: [[1]] } },
   })
   for (const topic of [OFFSETS_TOPIC, TRANSACTION_TOPIC]) await cluster.createTopic(topic, onBoth)
@@ -167,7 +174,7 @@ test('Metadata sends a rejected client on, but keeps the leader of a partition w
       leaders: topics.map(({ partitions }) => partitions[0]!.leaderId),
     }
   }
-  assert.equal(await view('shared'), { brokers: [2], leaders: [2] })
+  assert.equal(await view('shared'), { brokers: [1, 2], leaders: [2] })
   assert.equal(await view('shared', 'single'), { brokers: [1, 2], leaders: [2, 1] })
 })
 
@@ -178,6 +185,34 @@ test('a share fetch without an ACL is denied as always', async () => {
     errorsIn(await send('ShareFetch', 1, fetching, from))
   assert.is(await errors(withoutAcls), 'GROUP_AUTHORIZATION_FAILED')
   assert.is(await errors(onlyGroups), 'TOPIC_AUTHORIZATION_FAILED')
+})
+
+test('a record with acks=0 is stored, and then its producer is disconnected', async () => {
+  const topicId = host.image().topicByName('shared')!.id
+  const end = () => host.replicas.find({ topicId, partition: 0 })!.log!.endOffset()
+  const before = end()
+  let disconnects = 0
+  const partitionData = [{ index: 0, records: batchOf(['careless']) }]
+  const topicData = [{ name: 'shared', topicId: ZERO_UUID, partitionData }]
+  const request = { transactionalId: null, acks: 0, timeoutMs: 1_000, topicData }
+  const from = caller(9, { disconnect: () => disconnects++ })
+  await handlerOf('Produce').handle(request, from, host, silentLogger)
+  assert.equal([end(), disconnects], [before + 1, 1])
+})
+
+test('the setting changes while the broker runs', async () => {
+  const errors = async () => errorsIn(await send('OffsetFetch', 7, about('shared', 'known')))
+  for (const [value, expected] of [
+    ['false', ''],
+    ['true', 'NOT_COORDINATOR'],
+  ]) {
+    await alterConfigs(
+      kitOfCluster(cluster).client(),
+      { type: 'broker', name: '' },
+      new Map([[SETTING, value]]),
+    )
+    await eventually(`the setting is ${value}`, errors, (found) => found === expected)
+  }
 })
 
 test.run()

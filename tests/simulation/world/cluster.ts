@@ -17,6 +17,7 @@ import { InvariantError } from '../../../util/invariant.ts'
 import { UserError } from '../../../util/user-error.ts'
 import type { SeededRandom } from '../../support/random.ts'
 import { createSecondProcesses, type DuplicateProcess } from '../faults/second-process.ts'
+import { dialPeer } from './dial-peer.ts'
 import { createDisk } from './disk.ts'
 import { type ClusterShape, createFormatting, pathOf } from './formatting.ts'
 import { createLine } from './line.ts'
@@ -236,8 +237,14 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
       return
     }
     const [inside, outside] = [overTcp?.dial ?? dialNobody, node.dialOutside?.(own)]
-    const dial: Dial = (address, events) =>
-      (outside && !address.host.startsWith('node-') ? outside : inside)(address, events)
+    const dial: Dial = (address, events) => {
+      const peer = nodes.find((each) => each.address === `${address.host}:${address.port}`)
+      if (peer !== undefined) {
+        const path = { from: node.id, to: peer.id, network, isOver: () => !isCurrent() }
+        return dialPeer(sockets, machine, path, life.onEnd)(address, events)
+      }
+      return (outside && !address.host.startsWith('node-') ? outside : inside)(address, events)
+    }
     const disk = diskOn(platform, node.disk, {
       ...own,
       fail: (violation) => ports.onFailure(node, violation),

@@ -1,8 +1,8 @@
 /** Loyal clients that depend on one broker: two producers, a consumer and the member of a group (L10). */
 import { OFFSETS_TOPIC } from '../../../actors/metadata/topic-names.ts'
 import { Fetch } from '../../../transport/messages/01-fetch.ts'
-import { errorCodes } from '../../../transport/protocol/errors.ts'
-import { NoAnswerError } from '../clients/client.ts'
+import { errorCodes, errorName } from '../../../transport/protocol/errors.ts'
+import { type Client, NoAnswerError } from '../clients/client.ts'
 import { fetchRequest } from '../clients/consumer.ts'
 import { groupRequests } from '../clients/group-requests.ts'
 import { createLocator } from '../clients/locator.ts'
@@ -60,6 +60,7 @@ export async function dependOnOneBroker(harness: Harness) {
   /** When each client last had a success, and at which broker. */
   const last = new Map<string, { at: number; address: string }>()
   const memberErrors = new Set<number>()
+  const readers = new Map<string, Client>()
   function keep(name: string, step: () => Promise<string | undefined>): void {
     const run = async () => {
       for (; isOn; await client.sleep(300)) {
@@ -96,16 +97,45 @@ export async function dependOnOneBroker(harness: Harness) {
   const stalled = (names: string[], since: number, isRight: (address: string) => boolean) =>
     names.filter((name) => !(last.get(name)!.at > since && isRight(last.get(name)!.address)))
 
+  /** Reads at the end of `shared`, always at this broker. @returns the error */
+  async function readAtEnd(name: string, maxWaitMs = 0): Promise<string> {
+    const { highWatermark: offset } = harness.replica(broker, 'shared', index)
+    const request = {
+      ...fetchRequest({ topic: 'shared', partition: index, offset }, -1),
+      maxWaitMs,
+    }
+    const reader = readers.get(name) ?? harness.client(name)
+    readers.set(name, reader)
+    try {
+      const { responses } = await reader.request(broker.address, Fetch, 12, request, 60_000)
+      return errorName(responses[0]!.partitions[0]!.errorCode)
+    } catch (why) {
+      if (why instanceof NoAnswerError) return 'disconnected'
+      throw why
+    }
+  }
+
   return {
     broker,
     shared,
     memberErrors,
     logged,
+    others: [1, 2, 3].filter((id) => id !== broker.id),
+    readAtEnd,
+    /** Reads once a second. @returns the errors */
+    async keepReadingAtEnd(name: string, times: number): Promise<string[]> {
+      const errors: string[] = []
+      for (; errors.length < times; await harness.pass(1_000))
+        errors.push(await harness.within(2_000, 'the broker responds', readAtEnd(name)))
+      return errors
+    },
     /** Call it at the moment of the cut. */
-    async untilAllHaveMoved(ms = MOVED_WITHIN_MS): Promise<void> {
+    async untilAllHaveMoved(
+      ms = MOVED_WITHIN_MS,
+      names = ['producer', 'consumer', 'member'],
+    ): Promise<void> {
       const cutAt = scheduler.now()
-      const left = () =>
-        stalled(['producer', 'consumer', 'member'], cutAt, (at) => at !== broker.address)
+      const left = () => stalled(names, cutAt, (at) => at !== broker.address)
       await harness.waitFor(
         ms,
         'L10: the clients reach the new leaders',
@@ -113,11 +143,14 @@ export async function dependOnOneBroker(harness: Harness) {
         () => ({ left: left() }),
       )
     },
-    async requireServed(names = ['producer', 'consumer', 'member', 'local']): Promise<void> {
+    async requireServed(
+      names = ['producer', 'consumer', 'member', 'local'],
+      ms = 8_000,
+    ): Promise<void> {
       const since = scheduler.now()
       const left = () => stalled(names, since, () => true)
       await harness.waitFor(
-        8_000,
+        ms,
         'L10: the broker still serves what no other can',
         () => left().length === 0,
         () => ({ left: left() }),

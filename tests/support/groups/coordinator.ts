@@ -315,7 +315,7 @@ export function broker(on: World, nodeId = 1, settings: Settings = {}, log = sil
     clusterId: idOf('cluster'),
     groups,
     brokerEpoch: () => nodeId,
-    cutOff: createCutOff(ports),
+    cutOff: createCutOff(ports, () => true),
     controller: {
       call: async () =>
         assert.unreachable('controllers answer CreateTopics in an Envelope') as never,

@@ -289,6 +289,7 @@ export async function startBrokers(
       config,
       log: process.env['LOUD'] ? loud(id) : silentLogger,
       link: linkOver(link),
+      askListener: async () => undefined,
       store,
       ...ports,
       kraftVersion: () => 1,
