@@ -1,8 +1,9 @@
 /**
- * Moves the log start of a partition that this broker leads, and waits until all live replicas have
- * followed.
+ * Moves the log start of a partition that this broker leads, and waits until all live or eligible replicas
+ * have followed.
  *
- * Source: KIP-107; Kafka's DelayedDeleteRecords and lowWatermarkIfLeader.
+ * Source: KIP-107; Kafka's DelayedDeleteRecords and lowWatermarkIfLeader. Kafka does not wait for an eligible
+ * replica that is fenced, which then serves the deleted records if it is elected (P23).
  */
 import type { ErrorName } from '../../../transport/protocol/errors.ts'
 import type { Timer } from '../../../util/timers.ts'
@@ -23,18 +24,24 @@ const TIMED_OUT: DeleteRecordsResult = { error: 'REQUEST_TIMED_OUT', lowWatermar
 const CHECK_MS = 500
 
 export function createDeleteRecords({ clock, image }: Ports) {
-  /** The lowest log start of all live replicas, including the leader's own. */
-  function lowWatermark({ log, followers }: Replica): number {
-    const brokers = image().brokers()
+  /** An eligible replica can be elected before it has fetched again. */
+  function mustFollow(id: number, { topicId, partition }: Replica): boolean {
+    const state = image().topicById(topicId)?.partition(partition)
+    return image().brokers().get(id)?.fenced === false || state?.elr.includes(id) === true
+  }
+
+  /** The lowest log start of the leader and of the replicas that must follow. */
+  function lowWatermark(replica: Replica): number {
+    const { log, followers } = replica
     const starts = followers
-      .filter(({ id }) => brokers.get(id)?.fenced === false)
+      .filter(({ id }) => mustFollow(id, replica))
       // A follower that has not fetched has the log start -1. Count that as 0. Otherwise a request
       // for an unused partition could time out, because followers need not fetch such a partition.
       .map(({ logStartOffset }) => Math.max(0, logStartOffset))
     return Math.min(log?.storedStartOffset() ?? -1, ...starts)
   }
 
-  /** @returns undefined while a live replica has not followed yet */
+  /** @returns undefined while a replica has not followed yet */
   function outcome(replica: Replica, offset: number): DeleteRecordsResult | undefined {
     if (replica.role === 'offline') return { error: 'KAFKA_STORAGE_ERROR', lowWatermark: -1 }
     if (replica.role !== 'leader') return { error: 'NOT_LEADER_OR_FOLLOWER', lowWatermark: -1 }

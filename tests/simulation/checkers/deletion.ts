@@ -2,9 +2,9 @@
  * P23: records below the offset of an acknowledged DeleteRecords do not come back, even after a change of
  * leader. The check looks at the current leaders.
  *
- * As in Kafka, the response does not wait for fenced replicas. Such a replica may be elected from the ELR,
- * or uncleanly, before it has heard of the deletion. It may even lead already, if a deposed leader answers
- * by its outdated image.
+ * The response does not wait for fenced replicas that are not eligible. Such a replica may be elected uncleanly
+ * before it has heard of the deletion. It may even lead already, if a deposed leader answers by its outdated
+ * image. The check excuses all fenced replicas; the scenario `deleted-while-a-replica-is-fenced` covers eligible ones.
  */
 import type { SimCluster } from '../world/cluster.ts'
 import type { PartitionOf } from './logs.ts'

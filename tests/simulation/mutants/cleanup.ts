@@ -138,6 +138,16 @@ export const cleanupMutants: Mutant[] = [
     run: { scenario: 'deleted-records-stay-gone' },
   },
   {
+    name: 'DeleteRecords does not wait for an eligible replica that is fenced',
+    rules: ['P23'],
+    patches: instead(
+      'actors/replica/leader/delete-records.ts',
+      'mustFollow',
+      '(id) => image().brokers().get(id)?.fenced === false',
+    ),
+    run: { scenario: 'deleted-while-a-replica-is-fenced' },
+  },
+  {
     name: 'the first cleaning removes tombstones',
     rules: ['S15'],
     patches: instead(

@@ -1,24 +1,22 @@
-import { elrScript, shrinkToLeader, startAndWait, untilState } from '../world/elr-setup.ts'
+import { errorName } from '../../../transport/protocol/errors.ts'
+import { elrScript, shrinkToLeader, startAndWait } from '../world/elr-setup.ts'
 import type { Scenario } from '../world/harness.ts'
+import { restarts } from '../world/restart-setup.ts'
 
 export const scenario: Scenario = {
   lesson:
-    'P23, KIP-107: DeleteRecords does not wait for a fenced replica. If that replica is elected ' +
-    'from the ELR before it has fetched again, it serves the deleted records, as in Kafka.',
+    'P23, KIP-107: an eligible replica is stopped, and would serve deleted records if it were elected. ' +
+    'So DeleteRecords must wait for it, but not for a stopped replica that is not eligible.',
   script: elrScript(405),
   async play(harness) {
-    const startAt = (id: number) => harness.replica(harness.node(id)).log?.startOffset()
+    const deleteFirst = async () =>
+      errorName((await restarts(harness).deleteBefore(harness.node(1), 1)).errorCode)
     await shrinkToLeader(harness)
-    for (let tries = 0; startAt(1) === 0; tries++) {
-      harness.require(tries < 50, 'the leader deletes a record')
-      harness.act({ do: 'deleteRecords', topic: 'first', partition: 0, share: 0.5 })
-      await harness.pass(500)
-    }
-    harness.cluster.kill(harness.node(1))
-    await untilState(harness, 'leader -1, ISR -, ELR 1 2, last 1')
+    const early = await deleteFirst()
+    harness.require(early === 'REQUEST_TIMED_OUT', 'P23: the deletion is not confirmed', { early })
     await startAndWait(harness, 2)
-    harness.require(harness.partition().leader === 2, 'the eligible replica leads')
-    harness.require(startAt(2) === 0, 'it has its old log start')
-    for (const id of [1, 3]) await startAndWait(harness, id)
+    const late = await deleteFirst()
+    harness.require(late === 'NONE', 'it is confirmed without broker 3', { late })
+    await startAndWait(harness, 3)
   },
 }
