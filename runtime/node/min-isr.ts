@@ -1,8 +1,40 @@
-/** Warns that a broker's own min.insync.replicas has no effect. */
+/**
+ * With eligible leader replicas, the cluster's default of min.insync.replicas overrides a broker's own value. A new
+ * cluster takes that default from the file of its active controller, which often lacks the line.
+ */
+import type { BrokerHost } from '../../actors/apis/hosts/broker.ts'
 import type { LayeredConfig } from '../../actors/config/config.ts'
+import { staticMinIsr } from '../../actors/controller/min-isr.ts'
 import { clusterMinIsr, isElrEnabled, MIN_ISR } from '../../actors/metadata/elr-version.ts'
 import type { MetadataImage, MetadataListener } from '../../actors/metadata/image.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
+import { ownCaller } from '../../actors/requests/node-caller.ts'
+import { IncrementalAlterConfigs } from '../../transport/messages/44-incremental-alter-configs.ts'
+import { rethrowIfBroken } from '../../util/invariant.ts'
+
+const BROKER_RESOURCE = 4
+const SET = 0
+
+/** Once a cluster has topics, its operator may have lowered the default on purpose. */
+export const shouldRaiseMinIsr = (config: LayeredConfig, image: MetadataImage): boolean =>
+  isElrEnabled(image) &&
+  image.partitionCount() === 0 &&
+  clusterMinIsr(image) === '1' &&
+  Number(staticMinIsr(config)) > 1
+
+/** Makes the broker's own value the cluster's default. Otherwise one disk could lose a write with acks=all. */
+export async function raiseMinIsr(host: BrokerHost, log: Logger): Promise<void> {
+  const { nodeId, config, controller, image } = host
+  const configs = [{ name: MIN_ISR, configOperation: SET, value: staticMinIsr(config) }]
+  const resources = [{ resourceType: BROKER_RESOURCE, resourceName: '', configs }]
+  const request = { resources, validateOnly: false }
+  const timeoutMs = config.int('request.timeout.ms')
+  // If the change fails, the check below warns.
+  await controller
+    .forward(IncrementalAlterConfigs, request, ownCaller(nodeId, 1), timeoutMs)
+    .catch(rethrowIfBroken)
+  checkMinIsr(config, image(), log)
+}
 
 export function checkMinIsr(config: LayeredConfig, image: MetadataImage, log: Logger): void {
   if (!isElrEnabled(image)) return
@@ -19,5 +51,6 @@ export function checkMinIsr(config: LayeredConfig, image: MetadataImage, log: Lo
 export const warnOfOverriddenMinIsr =
   (config: LayeredConfig, log: Logger): MetadataListener =>
   (image, { fromSnapshot, featuresChanged }) => {
-    if (fromSnapshot || featuresChanged) checkMinIsr(config, image, log)
+    if ((fromSnapshot || featuresChanged) && !shouldRaiseMinIsr(config, image))
+      checkMinIsr(config, image, log)
   }

@@ -30,6 +30,7 @@ import { checkControllerAuthorizers } from './controller-authorizers.ts'
 import { createIpLimits, type IpLimits } from './ip-limits.ts'
 import { type BoundListener, openListeners } from './listeners.ts'
 import { type NodeMetadata, openMetadata } from './metadata.ts'
+import { raiseMinIsr, shouldRaiseMinIsr } from './min-isr.ts'
 import { versionOf } from './versions.ts'
 
 export type NodeOptions = BaseOptions & {
@@ -218,11 +219,13 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
   const isInOwnProcess = options.link === undefined && !base.isEmbedded
   if (isInOwnProcess) compareClocks(base, metadata)
   // The nodes of one process share their configuration.
-  const beforeServing =
-    isInOwnProcess && authorizer
-      ? () => checkControllerAuthorizers(base, metadata, authorizer)
-      : undefined
-  return serve(base, { metadata, controller, broker, listeners }, beforeServing)
+  async function beforeServing(): Promise<void> {
+    if (authorizer) await checkControllerAuthorizers(base, metadata, authorizer)
+    if (broker && shouldRaiseMinIsr(metadata.config, loader.image()))
+      await raiseMinIsr(broker.host, base.log)
+  }
+  const roles = { metadata, controller, broker, listeners }
+  return serve(base, roles, isInOwnProcess ? beforeServing : undefined)
 }
 
 /** A node in its own process serves queries over the link, and sends them for DiagnoseGroup. */
