@@ -77,8 +77,13 @@ export function createCutOff(
     return !hasFoundNobody(search)
   }
 
+  /** Requests that already wait would wait in vain. */
+  function endWaitingRequests(): void {
+    if (isActive()) began.report()
+  }
+
   return {
-    /** Reports that clients must look for successors. Requests that already wait would wait in vain. */
+    /** Reports that clients must look for successors. */
     began,
     isActive,
     mayHaveNewLeader,
@@ -97,7 +102,7 @@ export function createCutOff(
       lostBrokers = ids
       isReplaced = isNowReplaced
       if (isNews || ids.length === 0) searches.clear()
-      if (isNews && isActive()) began.report()
+      if (isNews) endWaitingRequests()
     },
   }
 }

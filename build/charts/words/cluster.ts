@@ -91,7 +91,7 @@ export const clusterWords = {
     'running: BrokerHeartbeat → resting': 'the controller responds',
     'BrokerHeartbeat → shuttingDown': 'leaderships moved',
     'heartbeatFailed → unconfirmed': 'no controller responds',
-    'heartbeatFailed → withoutController': 'the other brokers list it',
+    'heartbeatFailed → withoutController': 'no broker has taken over',
     'heartbeatFailed → cutOff': 'some broker is lost',
     'heartbeatFailed → alone': 'no broker responds',
     ApiVersions: 'the controller responds',

@@ -205,7 +205,7 @@ test('the setting changes while the broker runs', async () => {
   for (const [value, expected] of [
     ['false', ''],
     ['true', 'NOT_COORDINATOR'],
-  ]) {
+  ] as const) {
     await alterConfigs(
       kitOfCluster(cluster).client(),
       { type: 'broker', name: '' },

@@ -89,7 +89,7 @@ export const cutOffMutants: Mutant[] = [
   {
     name: 'waiting requests are not told of the cut',
     rules: ['L10'],
-    patches: instead(cutOff, 'began', '{ report() {}, listen() {} }'),
+    patches: instead(cutOff, 'endWaitingRequests', '() => {}'),
     run: { scenario: 'cut-off-broker-ends-waiting-requests' },
   },
 ]

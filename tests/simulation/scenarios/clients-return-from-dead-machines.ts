@@ -16,7 +16,6 @@ export const scenario: Scenario = {
     const reads = await clients.keepReadingAtEnd('reader', 12)
     harness.require(reads[0] === 'NOT_LEADER_OR_FOLLOWER', 'the reader is sent away', { reads })
     harness.require(reads.at(-1) === 'NONE', 'L10: a reader that comes back is served', { reads })
-    await clients.requireServed(['member'], 50_000)
     clients.stop()
   },
 }

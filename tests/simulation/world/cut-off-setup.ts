@@ -143,14 +143,11 @@ export async function dependOnOneBroker(harness: Harness) {
         () => ({ left: left() }),
       )
     },
-    async requireServed(
-      names = ['producer', 'consumer', 'member', 'local'],
-      ms = 8_000,
-    ): Promise<void> {
+    async requireServed(names = ['producer', 'consumer', 'member', 'local']): Promise<void> {
       const since = scheduler.now()
       const left = () => stalled(names, since, () => true)
       await harness.waitFor(
-        ms,
+        8_000,
         'L10: the broker still serves what no other can',
         () => left().length === 0,
         () => ({ left: left() }),
