@@ -8,6 +8,7 @@ import {
   type ConfigTarget,
   describeConfigs,
 } from '../../runtime/client/configs.ts'
+import { nearestName } from '../../util/edit-distance.ts'
 import { UserError } from '../../util/user-error.ts'
 import { pairsOf } from '../arguments/pairs.ts'
 import { lines, table } from '../output/table.ts'
@@ -21,6 +22,9 @@ type ConfigsOptions = CommonOptions & {
 
 /** Null deletes a configuration. */
 type Changes = Map<string, string | null>
+
+/** A name that differs from a known one in so few letters belongs to no plugin. */
+const MISSPELT_MAX = 2
 
 const types = ['topic', 'broker', 'group'] as const
 
@@ -79,7 +83,13 @@ async function checkNames(client: Client, resource: ConfigTarget, changes: Chang
   for (const [name, value] of unchecked) {
     if (known.some((each) => each.name === name)) continue
     if (resource.type === 'broker' && isThrottle(name)) continue
-    if (value === null) throw new UserError(unknown(name, known, resource))
+    const isMisspelt =
+      nearestName(
+        name,
+        known.map((each) => each.name),
+        MISSPELT_MAX,
+      ) !== undefined
+    if (value === null || isMisspelt) throw new UserError(unknown(name, known, resource))
     warn(unknown(name, known, resource))
   }
 }

@@ -120,12 +120,14 @@ async function* recordsIn(
   }
 }
 
-/** As in Kafka's console producer, each line is a record, even in indented JSON. */
-const warningOfIndents =
+/** Each line is a record, so indented JSON would be stored in pieces. */
+const rejectingIndents =
   (parse: Parse): Parse =>
   (line, number) => {
     if (number === 1 && /^[{[]\s*$/.test(line.toString())) {
-      warn('each line becomes a record, but this looks like indented JSON; pipe it through jq -c')
+      throw new UserError(
+        'each line would become a record, but this is indented JSON; pipe it through jq -c, or add --whole',
+      )
     }
     return parse(line, number)
   }
@@ -149,7 +151,7 @@ function recordsOfStream(stream: Readable, command: ProduceCommand, parse: Parse
     ? recordsIn(withJsonOnOneLine(lines), parse, isEncoded(command))
     : recordsIn(
         lines,
-        warningOfIndents(isEncoded(command) ? parse : warningOfEncoding(parse)),
+        rejectingIndents(isEncoded(command) ? parse : warningOfEncoding(parse)),
         isEncoded(command),
       )
 }

@@ -48,7 +48,7 @@ Examples:
       .action((user, _, self) => run((of) => of.setPassword(verb, user, self.optsWithGlobals())))
   }
   confirming(connecting(command.command('delete')))
-    .description('delete users; their ACLs, quotas and open connections stay')
+    .description('delete users; their ACLs and quotas stay')
     .argument('<names...>')
     .addOption(mechanism('delete only the password for this mechanism'))
     .action((names, _, self) => run((of) => of.removeUsers(names, self.optsWithGlobals())))

@@ -1,7 +1,5 @@
 /** Ends the process. `process.exit` alone would drop the output that a pipe has not taken yet. */
 import { constants } from 'node:os'
-import { UserError } from '../../util/user-error.ts'
-import { reportFailure } from '../failure.ts'
 
 const IMPATIENT_MS = 3_000
 /** The reader has gone, as `head` does when it has enough. That is no failure. */
@@ -39,7 +37,7 @@ export async function exit(
     process.on(signal, () => process.exit(code || 128 + constants.signals[signal]))
   }
   await written(process.stdout)
-  if (unwritten) reportFailure(new UserError(`cannot write the output: ${unwritten.message}`))
+  if (unwritten) console.error(`samsa: cannot write the output: ${unwritten.message}`)
   await written(process.stderr)
   process.exit(code || (unwritten ? 1 : 0))
 }

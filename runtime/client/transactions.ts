@@ -9,7 +9,7 @@ import { ListTransactions } from '../../transport/messages/66-list-transactions.
 import { errorCodes, reject } from '../../transport/protocol/errors.ts'
 import { chunksOf, grouped } from '../../util/lists.ts'
 import type { Client } from './client.ts'
-import { checkErrorCode, noLeaderError } from './failures.ts'
+import { checkErrorCode, noLeaderError, unlessCode } from './failures.ts'
 import { sendToCoordinator } from './groups.ts'
 import { leadersOf } from './leaders.ts'
 
@@ -165,6 +165,22 @@ export const describeProducers = (
  * @returns a function that finds the transaction whose coordinator will still write a marker for
  *   one of these producers
  */
+/** Lists leave out the ids that the user may not describe. An id that nobody has shows whether there can be any. */
+async function checkSeesAll(client: Client): Promise<void> {
+  const unused = {
+    transactionalId: client.random.uuid(),
+    state: '',
+    producerId: -1,
+    coordinator: -1,
+  }
+  const code = 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED'
+  if (await describeTransactions(client, [unused]).catch(unlessCode(code))) return
+  reject(
+    code,
+    'a transaction that you may not see would seem to hang; you need Describe on all transactional ids',
+  )
+}
+
 export async function coordinatedAmong(client: Client, producers: readonly ProducerDescription[]) {
   const { topics } = await client.metadata([TRANSACTION_TOPIC])
   if (topics[0]?.partitions.some(({ leaderId }) => leaderId < 0)) {
@@ -175,6 +191,9 @@ export async function coordinatedAmong(client: Client, producers: readonly Produ
   }
   const listings = await listTransactions(client, [...new Set(producers.map((p) => p.producerId))])
   const byId = new Map((await describeTransactions(client, listings)).map((t) => [t.producerId, t]))
+  const hasCoordinators = topics[0]?.errorCode !== errorCodes.UNKNOWN_TOPIC_OR_PARTITION
+  if (hasCoordinators && producers.some(({ producerId }) => !byId.has(producerId)))
+    await checkSeesAll(client)
   return ({
     producerId,
     topic,

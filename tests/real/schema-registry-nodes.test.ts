@@ -92,6 +92,10 @@ test('with TLS, logins and ACLs, no id is given twice while the leader of _schem
     )
     const allow = ['Create', 'Read', 'Write', 'DescribeConfigs'] as const
     await createAcls(admin, aclsOf([{ user: 'registry', allow: [...allow], topic: '_schemas' }]))
+    const refusal = async () => `${(await register(urls[0]!, 'early')).message}`
+    await eventually('the next advice', refusal, (text) => /AlterConfigs on the cluster/.test(text))
+    const rights = ['DescribeConfigs', 'AlterConfigs'] as const
+    await createAcls(admin, aclsOf([{ user: 'registry', allow: [...rights], cluster: true }]))
 
     let killed = cluster.node(1)
     const names = await registerAmid(urls, async () => {

@@ -1,17 +1,21 @@
 /** `samsa acls`, `users`, `quotas` and `transactions` on a cluster of Samsa. */
 import * as assert from 'uvu/assert'
 import { type Cluster, startCluster } from '../../../packages/npm/index.ts'
+import { readClientFile } from '../../../runtime/client/client-file.ts'
 import { type ClientFiles, writeClientFiles } from '../../../testkit/environment/client-files.ts'
 import { privateFiles } from '../../../testkit/security/private-files.ts'
 import { temporaryFolder } from '../../support/folders.ts'
+import { eventually } from '../../support/hang.ts'
+import { openClient } from '../../support/patient/client.ts'
 import { realSuite } from '../../support/real-suite.ts'
 import {
   addAclScenarios,
   addQuotaScenarios,
   addTransactionScenarios,
   addUserScenarios,
+  openTransaction,
 } from './support/admin.ts'
-import { refused } from './support/admin-commands.ts'
+import { refused, succeeded } from './support/admin-commands.ts'
 import { inProcess } from './support/in-process.ts'
 
 const test = realSuite('commands for administrators')
@@ -50,6 +54,23 @@ test('a user without rights gets a rejection, not an empty list', async () => {
     const ending = inProcess(`${command} --command-config ${files.java}`)
     assert.match(await refused(ending), 'CLUSTER_AUTHORIZATION_FAILED')
   }
+})
+
+test('a transaction that the user may not see is not reported as hanging', async () => {
+  const asAdmin = (words: string) =>
+    succeeded(inProcess(`${words} --command-config ${files.admin}`))
+  await asAdmin('topics create unseen -p 1')
+  await asAdmin('acls allow --user client --operation Read --topic unseen')
+  const client = openClient({
+    bootstrapServers: cluster.bootstrapServers,
+    ...readClientFile(files.admin).security,
+  })
+  await openTransaction(client, 'unseen', { topic: 'unseen', hangs: false }).finally(client.close)
+  const looking = () =>
+    refused(inProcess(`transactions find-hanging unseen --command-config ${files.java}`))
+  await eventually('the advice', looking, (text) =>
+    text.includes('Describe on all transactional ids'),
+  )
 })
 
 test.run()

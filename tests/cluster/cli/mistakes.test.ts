@@ -42,6 +42,7 @@ const mistakes: [command: string, words: string][] = [
   ['topics --internal delete two', '--internal has no effect on delete'],
   ['topics create t --config retention.ms=1 --config retention.ms=2', 'given twice'],
   ['configs topic two retention.ms=1 --delete retention.ms', 'not both'],
+  ['configs broker log.retention.mz=1000', 'did you mean log.retention.ms?'],
   ['configs topic two --delete retention.mz', 'did you mean retention.ms?'],
   ['configs broker --all', 'needs the id of a broker'],
   [`run --data ${dir} --ephemeral -- true`, 'cannot be used with'],

@@ -107,14 +107,13 @@ test('JSON lines copy the bytes, or are encoded anew by a subject', async () => 
   assert.equal(await printed('consume copy'), ['{"total":1}', '{"total":1,"note":""}', ''])
 })
 
-test('indented JSON is one record with a subject, and causes a warning without one', async () => {
+test('indented JSON is one record with a subject, and is rejected without one', async () => {
   const file = saved('indented.json', `${JSON.stringify({ total: 1 }, null, 2)}\n`.repeat(2))
   await printed(`produce indented -f ${file} --subject orders-value --schema-version 1`)
   assert.equal(await printed('consume indented'), ['{"total":1}', '{"total":1}'])
-  const { code, errors } = await samsa(`produce unjoined -f ${file}`)
-  assert.is(code, 0)
-  assert.match(errors.join('\n'), /^warning: each line becomes a record[^\n]*jq -c$/)
-  assert.is((await cluster.records('unjoined')).length, 6)
+  await rejected(`produce unjoined -f ${file}`, /indented JSON.*jq -c, or add --whole$/)
+  await printed(`produce unjoined -f ${file} --whole`)
+  assert.is((await cluster.records('unjoined')).length, 1)
 })
 
 test('lines in the code page of Windows keep their bytes, with one warning', async () => {

@@ -27,7 +27,7 @@ const rowsOf = (lines: string[]): string[] =>
   lines.slice(1).map((line) => stripVTControlCharacters(line).trim().replace(/ +/g, ' '))
 
 /** Writes one record in a transaction. It hangs if the coordinator does not learn of the partition. */
-async function openTransaction(
+export async function openTransaction(
   client: Client,
   transactionalId: string,
   { topic, hangs }: { topic: string; hangs: boolean },
