@@ -34,7 +34,7 @@ async function printed(words: string, on = cluster): Promise<string[]> {
 async function rejected(words: string, expected: RegExp, on = cluster): Promise<void> {
   const { code, errors } = await samsa(words, on)
   assert.is(code, 1)
-  assert.match(errors.join('\n'), expected)
+  assert.match(errors.join('\n'), expected, errors.join('\n'))
 }
 
 const order = (...fields: object[]) => ({ type: 'record', name: 'Order', fields })
