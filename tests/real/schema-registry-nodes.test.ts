@@ -69,6 +69,7 @@ test('with TLS, logins and ACLs, no id is given twice while the leader of _schem
     'ssl.truststore.location': authority.caFile,
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
     'super.users': 'User:admin',
+    'nats.allow.anonymous': 'true',
     'schema.registry.listeners': 'http://127.0.0.1:0',
     'console.listeners': 'http://127.0.0.1:0',
   })

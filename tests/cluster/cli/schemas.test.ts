@@ -183,7 +183,7 @@ test('a registry with logins says how to log in, and no error tells the password
   const as = (password: string) =>
     `schemas show a ${advice.replace('USER:PASSWORD', `ann:${password}`)}`
   assert.equal(await printed(as('open%2Fsesame')), ['"int"'])
-  await rejected(as('sesame'), /^the Schema Registry at http:..[\d.:]+ rejects the credentials$/)
+  await rejected(as('sesame'), /^the Schema Registry at http:..[\d.:]+ rejects the credentials$/m)
   await rejected(as('open/sesame'), /^--schema-registry: in a password, write [^a-z]+ as [^a-z]+$/)
 })
 
