@@ -72,6 +72,7 @@ function openStore(ports: RegistryPorts) {
   const log = openSchemaLog({
     ...ports,
     apply: (key, value) => applySchemaRecord(state, { key, value }),
+    hasIds: () => state.storedIds.size > 0,
     clear(isDeleted) {
       if (isDeleted) keepIds(state)
       wasDeleted ||= isDeleted

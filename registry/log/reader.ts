@@ -33,6 +33,8 @@ export type ReaderPosition = {
   /** The topic id and the start offset. It changes if a client deletes the topic or its records. */
   readonly logName: string
   offset: number
+  /** Compaction had removed records before this pass. */
+  isCompacted?: true
   /** The epoch of the last batch; -1 before the first. */
   leaderEpoch: number
   /** The sequence number for the next batch of a registry. */
@@ -90,9 +92,12 @@ export function createReader(options: ReaderOptions): SchemaLogReader {
       const { bytes, highWatermark } = await fetchFrom(from, before)
       end ??= highWatermark
       // A tombstone for a record that was read earlier may have been in the gap.
-      if (!isFirst && hasGap(bytes, before)) {
-        forget('compaction has removed unread records')
-        return read(from)
+      if (hasGap(bytes, before)) {
+        at.isCompacted = true
+        if (!isFirst) {
+          forget('compaction has removed unread records')
+          return read(from)
+        }
       }
       advance(at, bytes, options.take)
       if (at.offset === before && before < end) {

@@ -29,6 +29,8 @@ type SchemaLogOptions = SchemaLogPorts & {
   apply(key: string, value: string | null, offset: number): void
   /** Drops the state, because the log is read again from its start. `isDeleted`: the topic is a new one. */
   clear(isDeleted: boolean): void
+  /** Whether the records that were applied contain a schema id. */
+  hasIds?(): boolean
 }
 
 /** Both methods create the topic if it is missing, and throw SchemaLogError. */
@@ -60,6 +62,14 @@ export function openSchemaLog(options: SchemaLogOptions): SchemaLog {
     }
   }
 
+  /** A registry's own deletions keep the highest id. So without any id, a client's tombstones have emptied the log. */
+  function logName(): string | undefined {
+    const at = reader.position()
+    return at?.isCompacted && options.hasIds?.() === false
+      ? `${at.logName}.${at.offset}`
+      : at?.logName
+  }
+
   const reader = createReader({ ...ports, take })
   const catchUp = createCatchUp(reader.readToEnd, ports)
   // A batch that waits for its commit would hold up the reads on the same connection.
@@ -68,7 +78,7 @@ export function openSchemaLog(options: SchemaLogOptions): SchemaLog {
   return {
     caughtUp: catchUp.caughtUp,
     write: writer.write,
-    ids: createReservedIds(sender, () => reader.position()?.logName),
+    ids: createReservedIds(sender, logName),
     close() {
       writer.close()
       catchUp.close()

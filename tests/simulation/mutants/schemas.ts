@@ -45,6 +45,12 @@ export const schemaMutants: Mutant[] = [
     run: { scenario: 'schemas-topic-is-deleted-or-emptied' },
   },
   {
+    name: 'a registry does not notice that tombstones have emptied its topic',
+    rules: ['E1'],
+    patches: instead(`${log}/reader.ts`, 'hasGap', '() => false'),
+    run: { scenario: 'schemas-are-removed-by-tombstones' },
+  },
+  {
     name: 'a registry reads from a deposed leader',
     rules: ['E3'],
     patches: instead(`${log}/topic.ts`, 'isDeposed', 'async () => false'),
