@@ -4,9 +4,9 @@ import { commaSeparated, type PropertiesDraft, variableOf } from './variables.ts
 
 const SEGMENT_BYTES_MIN = 1_048_576
 
-/** Ignoring these could let in other clients, or change the node's address, cluster or directory. */
+/** Ignoring these could let in other clients, lose records, or change the node's address, cluster or directory. */
 const essential =
-  /(^|\.)(listeners?|sasl|ssl|security|authorizer|principal|super|allow|acl|token|policy\.class|controller|roles|id|dirs?|nats|console|registry|remote)(\.|$)/
+  /(^|\.)(listeners?|sasl|ssl|security|authorizer|principal|super|allow|acl|token|policy\.class|controller|roles|id|dirs?|nats|console|registry|remote|retention|cleanup|replication|insync)(\.|$)/
 
 /** Bitnami's image reads only `KAFKA_CFG_*`, with a few exceptions, and the other images never do. */
 function isOfOtherImage({ sources }: PropertiesDraft, variable: string): boolean {

@@ -115,7 +115,7 @@ schema.registry.listeners=https://0.0.0.0`
     assert.match(String(await install(0).catch(String)), why)
   }
   assert.is(readFileSync(join(hostAt(0).folder('/etc/samsa'), 'node.properties'), 'utf8'), good)
-  writeFileSync(file, `${good}log.retention.huors=5\nsuper.users=User:a,User:b\n`)
+  writeFileSync(file, `${good}log.roll.huors=5\nsuper.users=User:a,User:b\n`)
   assert.match(
     (await hostAt(0).run(`samsa node --validate ${file} 2>&1`)).join(),
     /huors.*semicolon/,

@@ -76,7 +76,7 @@ test('format reports its work, and rejects a formatted directory', async () => {
   assert.match(oneLine(await samsa('format', '-c', path)), '--cluster-id')
 })
 
-test('node --validate says that a file is valid, and warns of a variable in it', async () => {
+test('node --validate says that a file is valid, but not with a variable of the shell in it', async () => {
   const validate = (more: string) =>
     samsa(
       'node',
@@ -85,7 +85,7 @@ test('node --validate says that a file is valid, and warns of a variable in it',
     )
   assert.is((await validate('log.dirs=/data')).out, 'the configuration of node 11 is valid\n')
   const { out, err } = await validate(`log.dirs=\${DATA_DIR}`)
-  assert.is(out, 'the configuration of node 11 is valid, with 1 warning\n')
+  assert.is(out, '')
   assert.match(err, /valid.properties:\d+: log.dirs: .* is not replaced/)
 })
 

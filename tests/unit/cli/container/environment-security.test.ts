@@ -215,4 +215,10 @@ test('a near miss of a variable for security, retention or replication stops the
   }
 })
 
+test('the default never replaces an invalid retention, also in a variable of another image', () => {
+  const block = 'K_CFG_NODE_ID=1\nK_CFG_NUM_PARTITIONS=2\nK_CFG_LOG_ROLL_HOURS=1'
+  assert.match(read(`${block}\nK_MESSAGE_MAX_BYTES=large`).warnings.join(), 'the default is used')
+  assert.match(refusal(`${block}\nK_LOG_RETENTION_HOURS=forever`), /^KAFKA_LOG_RETENTION_HOURS: /)
+})
+
 test.run()
