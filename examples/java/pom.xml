@@ -26,7 +26,7 @@
     <dependency>
       <groupId>samsa</groupId>
       <artifactId>samsa</artifactId>
-      <version>0.7.0</version>
+      <version>0.8.0</version>
       <scope>test</scope>
     </dependency>
   </dependencies>
