@@ -1,14 +1,15 @@
 /** A broker has lost the controllers, but no other broker has taken over. Its clients must notice nothing (L10). */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { Kafka, logLevel } from 'kafkajs'
+import { logLevel } from 'kafkajs'
 import * as assert from 'uvu/assert'
 import { createAuthority } from '../support/certificates.ts'
 import { temporaryFolder } from '../support/folders.ts'
-import { until } from '../support/hang.ts'
+import { HANG_MS, until } from '../support/hang.ts'
 import { natsServer } from '../support/launch/nats.ts'
 import { ready, writeNodeFile } from '../support/launch/nodes.ts'
 import { samsaNodes } from '../support/launch/samsa.ts'
+import { Kafka } from '../support/patient/kafkajs.ts'
 import { skipUnless } from '../support/peers.ts'
 import { freePorts, loopback } from '../support/ports.ts'
 import { type Program, run, start } from '../support/processes.ts'
@@ -73,7 +74,7 @@ test('while NATS is down, writes are stored, and a group goes on reading', async
   const producer = kafka.producer({ retry: { retries: 0 } })
   await producer.connect()
   const send = (topic: string, value: string, acks: number) =>
-    producer.send({ topic, acks, timeout: 60_000, messages: [{ value }] })
+    producer.send({ topic, acks, timeout: HANG_MS, messages: [{ value }] })
   const noCommits = ['-X', 'enable.auto.offset.store=false', '-o', 'beginning']
   const member = start('kcat', [...kcat, ...noCommits, '-u', '-G', 'readers', 'single'])
   await send('single', 'before', -1)

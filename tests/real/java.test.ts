@@ -13,7 +13,6 @@ import { root, run as runProgram } from '../support/processes.ts'
 import { realSuite } from '../support/real-suite.ts'
 import { repeats } from '../support/run.ts'
 import { builtClone } from './package/project.ts'
-import { RELEASES } from './support/builds.ts'
 import { exampleIn } from './support/examples.ts'
 import { afterMove } from './support/moving.ts'
 
@@ -141,7 +140,7 @@ if (skipOneUnless('the jar', ['javac', 'kafka-jars', 'junit', 'git'])) {
 }
 
 function declareRepetitions(): void {
-  for (const version of Object.keys(RELEASES))
+  for (const version of ['0.5', '0.6'])
     test(`the file that users have copied from ${version} still works`, async () => {
       const { run } = await project()
       const output = await run(`${javac} copied/${version}/*.java && ${junit} -c OrdersTest`)

@@ -1,4 +1,4 @@
-/** Follows docs/operate/upgrade.md from 0.6 to today's build and back. */
+/** Follows docs/operate/upgrade.md from 0.7 to today's build and back. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
@@ -41,7 +41,7 @@ async function writeAt(id: number): Promise<void> {
 }
 
 test.before(async () => {
-  const [old = ''] = await buildReleased('0.6')
+  const [old = ''] = await buildReleased('0.7')
   variables = `OLD=${old} NEW=${samsaFile}`
   site = openSite(ids.map(nameOf))
   fakeGlobalInstalls(old)
@@ -67,7 +67,7 @@ test('each machine is upgraded, and samsa nodes shows how far that has come', as
       /^the next node may be stopped\ncluster .*\n.*VERSION$/m,
     )
     assert.match(await site.on(id, 'samsa topics --internal'), /^orders .* 0$/m)
-    const expected = ids.map((each) => (each <= id ? manifest.version : 'before 0.7'))
+    const expected = ids.map((each) => (each <= id ? manifest.version : '0.7.0'))
     assert.equal(await versionsAt(id), expected)
     await writeAt(id)
   }
@@ -83,7 +83,7 @@ test('each machine is restarted, right after the one before it', async () => {
 test('each machine is rolled back, right after the one before it', async () => {
   for (const id of ids) {
     await site.on(id, `${variables}\n${rollBack}`)
-    assert.is(await site.on(id, 'samsa --version'), '0.6.0')
+    assert.is(await site.on(id, 'samsa --version'), '0.7.0')
     await writeAt(id)
   }
   await site.ready(3)
