@@ -17,8 +17,8 @@
  * | all NATS servers are down          | get no metadata      | withoutController | stay    | as in Kafka         |
  * | the other processes are dead       | refuse connections   | withoutController | stay    | as in Kafka         |
  * | it is the only broker              | there are none       | withoutController | stay    | as in Kafka         |
- * | it has lost only the controllers   | no longer list it    | cutOff            | leave   | cannot happen       |
- * | it has lost only its NATS server   | get further metadata | alone             | leave   | cannot happen       |
+ * | it has lost only the controllers   | no longer list it    | cutOff            | leave   | one will            |
+ * | it has lost only its NATS server   | get further metadata | alone             | leave   | one will            |
  * | it is cut off with other brokers   | some are silent      | cutOff            | search  | they return         |
  * | it is cut off alone, or in one way | silent               | alone             | search  | they return         |
  * | the other machines are dead        | silent               | alone             | search  | they return         |

@@ -26,7 +26,7 @@ export type SurveyPorts = NodePorts<'nodeId' | 'clock' | 'image' | 'halt'> & {
 }
 
 /** A broker that `waits` has no controller either, or does not run. A silent broker has no finding. */
-type Finding = 'waits' | 'goesOn'
+type Findings = Map<number, 'waits' | 'goesOn'>
 
 /** A request may be lost. And a broker may learn of the fencing only after the first request. */
 const REQUESTS = 3
@@ -36,12 +36,33 @@ const REQUEST = {
   includeFencedBrokers: false,
 }
 
-/** The surveys of one period without a controller. */
-export function createSurveys(ports: SurveyPorts) {
+const addressOf = (id: number, { host, port }: BrokerEndpoint): string => `${id} ${host}:${port}`
+
+export function createSurveys(ports: SurveyPorts, timeoutMs: number) {
   const { nodeId, clock, image, halt } = ports
+  /** The process of each broker whose listeners were tried, and the addresses at which it responded. */
+  const tried = new Map<number, { incarnationId: string; addresses: Set<string> }>()
+  /** The first offset of each broker since this one has lost the controller. */
   const firstOffsets = new Map<number, number>()
-  /** These brokers may have been elected, even if they have lost their controller or died since. */
+  /** These brokers may have been elected, even if they have died since. */
   const gotMetadata = new Set<number>()
+
+  const otherBrokers = () => [...image().brokers().values()].filter(({ id }) => id !== nodeId)
+
+  function tryListeners({ id, incarnationId, endpoints }: BrokerState): void {
+    const addresses = new Set<string>()
+    tried.set(id, { incarnationId, addresses })
+    const ask = async (endpoint: BrokerEndpoint) => {
+      const response = await ports.askListener(id, endpoint, timeoutMs)
+      if (typeof response === 'number') addresses.add(addressOf(id, endpoint))
+    }
+    Promise.all(endpoints.map(ask)).catch(halt)
+  }
+
+  /** An address may work only for clients, as the published port of a container does. It then always refuses. */
+  function hasWorked(id: number, endpoint: BrokerEndpoint): boolean {
+    return tried.get(id)?.addresses.has(addressOf(id, endpoint)) === true
+  }
 
   function noteOffset(id: number, offset: number): void {
     const first = firstOffsets.get(id) ?? offset
@@ -49,15 +70,14 @@ export function createSurveys(ports: SurveyPorts) {
     if (offset > Math.max(first, image().offset)) gotMetadata.add(id)
   }
 
-  /** Adds the broker to `reached` if it responds at one of its listeners, or if all of them refuse. */
-  function askAtListeners({ id, endpoints }: BrokerState, timeoutMs: number, reached: Set<number>) {
-    let refused = 0
+  function askAtListeners({ id, endpoints }: BrokerState, leftMs: number, found: Findings) {
     const ask = async (endpoint: BrokerEndpoint) => {
-      const response = await ports.askListener(id, endpoint, timeoutMs)
-      if (response === undefined) return
-      if (response !== 'refused') noteOffset(id, response)
-      // An address such as `localhost` may be right only for clients, so one refusal says little.
-      if (response !== 'refused' || ++refused === endpoints.length) reached.add(id)
+      const response = await ports.askListener(id, endpoint, leftMs)
+      if (typeof response === 'number') {
+        noteOffset(id, response)
+        found.set(id, gotMetadata.has(id) ? 'goesOn' : 'waits')
+      } else if (response === 'refused' && hasWorked(id, endpoint) && !gotMetadata.has(id))
+        found.set(id, 'waits')
     }
     return Promise.all(endpoints.map(ask))
   }
@@ -67,10 +87,10 @@ export function createSurveys(ports: SurveyPorts) {
    *
    * @returns a function that ends the requests, and gives the result
    */
-  return function askBrokers(timeoutMs: number): () => BrokerSurvey {
-    const others = [...image().brokers().values()].filter(({ id }) => id !== nodeId)
-    const overLink = new Map<number, Finding>()
-    const reached = new Set<number>()
+  function askBrokers(): () => BrokerSurvey {
+    const others = otherBrokers()
+    const overLink: Findings = new Map()
+    const atListeners: Findings = new Map()
 
     async function askOverLink(broker: BrokerState, leftMs: number): Promise<void> {
       const isListed = await listsThisBroker(ports, broker, leftMs)
@@ -83,16 +103,12 @@ export function createSurveys(ports: SurveyPorts) {
         for (const broker of others) {
           // A fenced broker may still be replaying old metadata, so its list of brokers proves nothing.
           if (!broker.fenced) askOverLink(broker, timeoutMs - afterMs).catch(halt)
-          askAtListeners(broker, timeoutMs - afterMs, reached).catch(halt)
+          askAtListeners(broker, timeoutMs - afterMs, atListeners).catch(halt)
         }
       }, afterMs)
     })
 
-    function findingOf({ id }: BrokerState): Finding | undefined {
-      if (overLink.has(id)) return overLink.get(id)
-      if (gotMetadata.has(id)) return 'goesOn'
-      return reached.has(id) ? 'waits' : undefined
-    }
+    const findingOf = ({ id }: BrokerState) => overLink.get(id) ?? atListeners.get(id)
 
     return () => {
       for (const timer of timers) clock.clearTimeout(timer)
@@ -106,6 +122,22 @@ export function createSurveys(ports: SurveyPorts) {
         hasResponses: overLink.size > 0,
       }
     }
+  }
+
+  return {
+    askBrokers,
+    /** Tries the listeners of each running broker once, so that a refusal can later show that it is dead. */
+    onMetadata(): void {
+      for (const broker of otherBrokers()) {
+        const isNew = tried.get(broker.id)?.incarnationId !== broker.incarnationId
+        if (isNew && !broker.fenced) tryListeners(broker)
+      }
+    },
+    /** Call it while a controller responds. */
+    forgetOffsets(): void {
+      firstOffsets.clear()
+      gotMetadata.clear()
+    },
   }
 }
 

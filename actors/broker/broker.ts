@@ -248,6 +248,7 @@ function publishTo(parts: Parts, ports: BrokerPorts, status: Status): MetadataLi
     const published = isFirst ? { ...delta, fromSnapshot: true } : delta
     status.isCaughtUp = true
     host.telemetry.onMetadata(image, published)
+    lifecycle.onMetadata()
     // A controlled shutdown waits until all other brokers have reported that they replayed the new leaders.
     const isAnotherStopping = otherUnfenced(ports).some((other) => other.inControlledShutdown)
     // A change of this broker's configuration may cordon or uncordon its log directories.

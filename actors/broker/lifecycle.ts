@@ -49,6 +49,7 @@ export type BrokerLifecycle = {
   /** The last heartbeat response said "unfenced", and the session timeout has not passed since. */
   hasSession(): boolean
   readyToUnfence(): void
+  onMetadata(): void
   /** Sends a heartbeat at once, to report a change. */
   heartbeatNow(): void
   /** A log directory went offline; others are left. */
@@ -80,11 +81,11 @@ export function hostBrokerLifecycle(ports: LifecyclePorts): BrokerLifecycle {
   let lastFailure = 'no active controller responded'
   let unfencedAt = Number.NEGATIVE_INFINITY
   let failures: FailureStreak | undefined
-  let askBrokers: ReturnType<typeof createSurveys> | undefined
   let endSurvey: (() => BrokerSurvey) | undefined
   const warn = createContactWarnings(ports)
   /** Half a session, so that there is time to retry before the session expires. */
   const heartbeatTimeoutMs = config.int('broker.session.timeout.ms') / 2
+  const surveys = createSurveys(ports, heartbeatTimeoutMs)
   let resolveUnfenced: () => void
   const unfenced = new Promise<void>((resolve) => {
     resolveUnfenced = resolve
@@ -98,8 +99,7 @@ export function hostBrokerLifecycle(ports: LifecyclePorts): BrokerLifecycle {
         void sendHeartbeat(context.sent, context.brokerEpoch, wants).catch(ports.halt),
       askBrokers() {
         takeSurvey()
-        askBrokers ??= createSurveys(ports)
-        endSurvey = askBrokers(heartbeatTimeoutMs)
+        endSurvey = surveys.askBrokers()
       },
       pingController: ({ context }) => void pingController(context.sent).catch(ports.halt),
       reportLateHandOver: ({ context: { deadlineMs } }) =>
@@ -128,7 +128,7 @@ export function hostBrokerLifecycle(ports: LifecyclePorts): BrokerLifecycle {
       before = state
       if (!snapshot.matches({ running: 'unconfirmed' })) {
         takeSurvey()
-        askBrokers = undefined
+        surveys.forgetOffsets()
       }
       warn(snapshot)
       const { lostBrokers = [], isReplaced = false } = snapshot.context
@@ -269,6 +269,7 @@ export function hostBrokerLifecycle(ports: LifecyclePorts): BrokerLifecycle {
     },
     hasSession: () => ports.clock.monotonic() - unfencedAt < sessionMsOf(ports),
     readyToUnfence: () => sendEvent({ type: 'readyToUnfence' }),
+    onMetadata: surveys.onMetadata,
     heartbeatNow: () => sendEvent({ type: 'newsForController' }),
     directoryFailed(directory) {
       reports.failed(directory)

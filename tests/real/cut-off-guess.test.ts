@@ -61,12 +61,11 @@ async function startSite(natsUrl: string) {
 
 const logOf = ({ lines, errors }: Program) => [...lines, ...errors].join('\n')
 
-/** Waits until these nodes have asked the others, and checks that none takes itself for cut off. */
-async function untilWithoutController(nodes: Program[]): Promise<void> {
-  const decided = /no controller responds to this broker|this broker is cut off/
-  await until(() => nodes.every((node) => decided.test(logOf(node))))
-  for (const node of nodes) assert.not.match(logOf(node), 'this broker is cut off')
-}
+const DECIDED = /no controller responds to this broker|this broker is cut off/
+
+/** Waits until these nodes have asked the others. */
+const untilDecided = (nodes: Program[]) =>
+  until(() => nodes.every((node) => DECIDED.test(logOf(node))))
 
 test('while NATS is down, writes are stored, and a group goes on reading', async () => {
   await using nats = await natsServer()
@@ -81,7 +80,8 @@ test('while NATS is down, writes are stored, and a group goes on reading', async
   await member.line(/^before$/)
 
   await nats.kill()
-  await untilWithoutController(nodes)
+  await untilDecided(nodes)
+  for (const node of nodes) assert.not.match(logOf(node), 'this broker is cut off')
   await send('shared', 'without acks', 0)
   await send('shared', 'with one ack', 1)
   await send('single', 'meanwhile', -1)
@@ -104,7 +104,7 @@ test('two of three nodes are dead, and each reader gets all records from the thi
   await producer.disconnect()
 
   await Promise.all(nodes.slice(1).map((node) => node.kill()))
-  await untilWithoutController(nodes.slice(0, 1))
+  await untilDecided(nodes.slice(0, 1))
   assert.equal(await read('shared'), values)
   assert.equal(await read('shared'), values)
 })

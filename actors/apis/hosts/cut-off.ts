@@ -8,6 +8,7 @@
  *
  * If the other brokers are silent, only a client can find out whether one has taken over. A client that finds a
  * successor stays there. One that keeps coming back has found none, and is served as if the broker were not cut off.
+ * Many programs share an address and a client id, so only the same connection or group member counts as coming back.
  */
 import { createTap } from '../../../util/tap.ts'
 import type { PartitionState } from '../../metadata/image.ts'
@@ -16,34 +17,54 @@ import type { Caller } from '../../requests/handler.ts'
 
 /** Longer than clients wait for a broker that is silent, which is up to 30 s and some jitter. */
 const REMEMBERED_MS = 40_000
-/** Other programs on a client's machine may have its id, so one or two returns prove nothing. */
-const RETURNS_MIN = 4
 const CLIENTS_MAX = 10_000
-const CLIENT_ID_LENGTH_MAX = 200
+const ID_LENGTH_MAX = 200
 
-type Client = Pick<Caller, 'clientAddress' | 'clientId'>
-
-/** A client's search for a successor. `searchedMs` sums the times between its requests, each up to a limit. */
-type Search = { seenAt: number; searchedMs: number }
+type Client = Pick<Caller, 'clientAddress' | 'clientId' | 'connectionId'>
 
 /** Many clients ask for metadata on another connection than the one that got the rejection. */
 const keyOf = ({ clientAddress, clientId }: Client): string =>
-  `${clientAddress} ${clientId?.slice(0, CLIENT_ID_LENGTH_MAX)}`
+  `${clientAddress} ${clientId?.slice(0, ID_LENGTH_MAX)}`
+
+/** Remembers since when each key has kept coming. */
+function createVisits({ clock }: NodePorts<'clock'>) {
+  /** The key that came last comes last. */
+  const visits = new Map<string, { firstAt: number; lastAt: number }>()
+
+  function recent(key: string) {
+    const visit = visits.get(key)
+    return visit && clock.monotonic() - visit.lastAt < REMEMBERED_MS ? visit : undefined
+  }
+
+  return {
+    has: (key: string): boolean => recent(key) !== undefined,
+    /** @returns the ms since the first visit */
+    add(key: string): number {
+      const lastAt = clock.monotonic()
+      const { firstAt = lastAt } = recent(key) ?? {}
+      visits.delete(key)
+      visits.set(key, { firstAt, lastAt })
+      const [oldest] = visits.keys()
+      if (visits.size > CLIENTS_MAX && oldest !== undefined) visits.delete(oldest)
+      return lastAt - firstAt
+    },
+    clear: () => visits.clear(),
+  }
+}
 
 export type CutOff = ReturnType<typeof createCutOff>
 
 /** @param isEnabled - the current value of `cut.off.broker.rejects.clients` */
-export function createCutOff(
-  { clock, config }: NodePorts<'clock' | 'config'>,
-  isEnabled: () => boolean,
-) {
+export function createCutOff(ports: NodePorts<'clock' | 'config'>, isEnabled: () => boolean) {
   let lostBrokers: readonly number[] = []
   let isReplaced = false
-  /** The searches of the rejected clients. The one that was seen last comes last. */
-  const searches = new Map<string, Search>()
+  /** By address and client id. */
+  const rejected = createVisits(ports)
+  /** By connection or member id. */
+  const searches = createVisits(ports)
   const began = createTap<void>()
   /** If this broker's last heartbeats still arrived, a successor is elected only after this time. */
-  const searchMs = config.int('broker.session.timeout.ms')
+  const searchMs = ports.config.int('broker.session.timeout.ms')
 
   const isActive = (): boolean => lostBrokers.length > 0 && isEnabled()
 
@@ -56,25 +77,15 @@ export function createCutOff(
   const mayHaveNewLeader = (state: PartitionState | undefined): boolean =>
     isActive() && state !== undefined && successorOf(state) !== undefined
 
-  function searchOf(client: Client): Search | undefined {
-    const search = searches.get(keyOf(client))
-    return search && clock.monotonic() - search.seenAt < REMEMBERED_MS ? search : undefined
+  function hasFoundNobody(searcher: string): boolean {
+    return !isReplaced && searches.add(searcher) >= searchMs
   }
 
-  const hasFoundNobody = ({ searchedMs }: Search): boolean => !isReplaced && searchedMs >= searchMs
-
-  /** Notes that the client is here, for the first time or again. @returns whether it must look for a successor */
-  function sendsAway(client: Client): boolean {
-    const now = clock.monotonic()
-    const { seenAt = now, searchedMs = 0 } = searchOf(client) ?? {}
-    const awayMs = Math.min(now - seenAt, searchMs / RETURNS_MIN)
-    const search = { seenAt: now, searchedMs: searchedMs + awayMs }
-    const key = keyOf(client)
-    searches.delete(key)
-    searches.set(key, search)
-    const [oldest] = searches.keys()
-    if (searches.size > CLIENTS_MAX && oldest !== undefined) searches.delete(oldest)
-    return !hasFoundNobody(search)
+  /** @param memberId - the member of a group gets a new connection for each coordinator that it tries */
+  function sendsAway(client: Client, memberId?: string): boolean {
+    if (hasFoundNobody(memberId?.slice(0, ID_LENGTH_MAX) || client.connectionId)) return false
+    rejected.add(keyOf(client))
+    return true
   }
 
   /** Requests that already wait would wait in vain. */
@@ -92,16 +103,16 @@ export function createCutOff(
       lostBrokers.includes(state.leader) ? state.leader : (successorOf(state) ?? state.leader),
     sendsAway,
     /** Whether this client's request for the partition must be rejected. */
-    rejects: (client: Client, state: PartitionState | undefined): boolean =>
-      mayHaveNewLeader(state) && sendsAway(client),
+    rejects: (client: Client, state: PartitionState | undefined, memberId?: string): boolean =>
+      mayHaveNewLeader(state) && sendsAway(client, memberId),
     /** Whether this client, which asks for leaders or coordinators, must be told the likely ones. */
     redirects: (client: Client): boolean =>
-      isActive() && searchOf(client) !== undefined && sendsAway(client),
+      isActive() && rejected.has(keyOf(client)) && !hasFoundNobody(client.connectionId),
     setLostBrokers(ids: readonly number[], isNowReplaced = false): void {
       const isNews = ids.some((id) => !lostBrokers.includes(id)) || (isNowReplaced && !isReplaced)
       lostBrokers = ids
       isReplaced = isNowReplaced
-      if (isNews || ids.length === 0) searches.clear()
+      if (isNews || ids.length === 0) for (const visits of [rejected, searches]) visits.clear()
       if (isNews) endWaitingRequests()
     },
   }

@@ -55,8 +55,8 @@ function ofTransaction(
 const isOfMember = ({ memberEpoch }: { memberEpoch: number }): boolean => memberEpoch > 0
 
 /**
- * @param keepsSession - whether to handle the request although it is rejected. If no other broker has taken over, as when all NATS
- *   servers are down, the member comes back, and must not have expired meanwhile.
+ * @param keepsSession - whether to handle the request although it is rejected. If no other broker has taken over,
+ *   the member comes back, and must not have expired meanwhile.
  */
 function atCoordinator<A extends Api>(
   api: A,
@@ -65,7 +65,8 @@ function atCoordinator<A extends Api>(
 ): [Api, Rule] {
   const rule: Rule = (handler) => (request, caller, host, log) => {
     const partitions = partitionsOf(request as Request<A>, caller, host)
-    if (!partitions.some((state) => host.cutOff.rejects(caller, state)))
+    const { memberId } = request as { memberId?: string | null }
+    if (!partitions.some((state) => host.cutOff.rejects(caller, state, memberId ?? undefined)))
       return handler.handle(request, caller, host, log)
     const ignored = keepsSession?.(request as Request<A>)
       ? handler.handle(request, caller, host, log)

@@ -13,7 +13,7 @@ import { wakeAllFetches } from '../state/wake-fetches.ts'
 
 export type DeleteRecordsResult = { error: ErrorName; lowWatermark: number }
 
-type Ports = PortsOf<'clock' | 'image'>
+type Ports = PortsOf<'clock' | 'image' | 'isEmbedded'>
 
 const TIMED_OUT: DeleteRecordsResult = { error: 'REQUEST_TIMED_OUT', lowWatermark: -1 }
 /**
@@ -23,11 +23,13 @@ const TIMED_OUT: DeleteRecordsResult = { error: 'REQUEST_TIMED_OUT', lowWatermar
  */
 const CHECK_MS = 500
 
-export function createDeleteRecords({ clock, image }: Ports) {
-  /** An eligible replica can be elected before it has fetched again. */
+export function createDeleteRecords({ clock, image, isEmbedded }: Ports) {
+  /** An eligible replica can be elected before it has fetched again. A test cluster responds as Kafka does. */
   function mustFollow(id: number, { topicId, partition }: Replica): boolean {
-    const state = image().topicById(topicId)?.partition(partition)
-    return image().brokers().get(id)?.fenced === false || state?.elr.includes(id) === true
+    if (image().brokers().get(id)?.fenced === false) return true
+    return (
+      !isEmbedded && image().topicById(topicId)?.partition(partition)?.elr.includes(id) === true
+    )
   }
 
   /** The lowest log start of the leader and of the replicas that must follow. */

@@ -19,6 +19,8 @@ export type ManagerPorts = NodePorts<
   /** The clock for retention, compaction and the other scheduled tasks. */
   dataClock: Clock
   link: Link
+  /** All nodes of the cluster run in this process. */
+  isEmbedded?: boolean
   store: LogManager
   /** If absent, a delayed fetch completes as soon as it has enough records. */
   order?: FetchOrder | undefined

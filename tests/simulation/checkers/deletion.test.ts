@@ -8,8 +8,14 @@ const orders = { topicId: 'id', topic: 'orders', partition: 0 }
 
 /** Broker 1 leads, and broker 2 is outside the ISR. */
 function twoBrokers() {
-  const now = { ms: 0, isFenced: false, leader: 1, start: 0 }
-  const state = () => ({ leader: now.leader, leaderEpoch: 0, isr: [now.leader], replicas: [1, 2] })
+  const now = { ms: 0, isFenced: false, leader: 1, start: 0, elr: [] as number[] }
+  const state = () => ({
+    leader: now.leader,
+    leaderEpoch: 0,
+    isr: [now.leader],
+    elr: now.elr,
+    replicas: [1, 2],
+  })
   const image = () => ({
     brokers: () => new Map([[2, { fenced: now.isFenced }]]),
     topicById: () => ({ partition: state }),
@@ -21,8 +27,9 @@ function twoBrokers() {
   const cluster = { nodes, node: () => ({ parts }), newestImage: image } as unknown as SimCluster
   const checker = checkDeletions(cluster, () => now.ms)
   return {
-    deleteBelow(start: number, second: 'fenced' | 'live') {
-      Object.assign(now, { ms: now.ms + 10_000, isFenced: second === 'fenced', start })
+    deleteBelow(start: number, second: 'fenced' | 'eligible' | 'live') {
+      const elr = second === 'eligible' ? [2] : []
+      Object.assign(now, { ms: now.ms + 10_000, isFenced: second !== 'live', start, elr })
       checker.removed(orders, start)
     },
     electSecond() {
@@ -60,6 +67,12 @@ test('a repeated deletion binds a replica that is live again', () => {
   const { deleteBelow, electSecondWith } = twoBrokers()
   deleteBelow(10, 'fenced')
   deleteBelow(10, 'live')
+  assert.throws(electSecondWith(0), /deleted records do not come back/)
+})
+
+test('an eligible replica must not serve the records that were deleted while it was fenced', () => {
+  const { deleteBelow, electSecondWith } = twoBrokers()
+  deleteBelow(10, 'eligible')
   assert.throws(electSecondWith(0), /deleted records do not come back/)
 })
 

@@ -4,7 +4,7 @@
  *
  * The response does not wait for fenced replicas that are not eligible. Such a replica may be elected uncleanly
  * before it has heard of the deletion. It may even lead already, if a deposed leader answers by its outdated
- * image. The check excuses all fenced replicas; the scenario `deleted-while-a-replica-is-fenced` covers eligible ones.
+ * image.
  */
 import type { SimCluster } from '../world/cluster.ts'
 import type { PartitionOf } from './logs.ts'
@@ -18,7 +18,7 @@ export type DeletionChecker = {
   sometimes(): void
 }
 
-/** `unaware`: the replicas that were fenced around the response, and have not followed since. */
+/** `unaware`: the replicas that were fenced around the response and not eligible, and have not followed since. */
 type Deletion = PartitionOf & { below: number; unaware: number[] }
 
 /** A client waits 8 s for its response, and the images are seen twice a second. */
@@ -68,7 +68,8 @@ export function checkDeletions(cluster: SimCluster, nowMs: () => number): Deleti
       const state = stateOf(of)
       noteFenced()
       const wasFenced = (id: number) => nowMs() - (fencedMs.get(id) ?? -Infinity) < RESPONSE_MS_MAX
-      known.push({ ...of, below, unaware: state?.replicas.filter(wasFenced) ?? [] })
+      const unaware = state?.replicas.filter((id) => wasFenced(id) && !state.elr.includes(id))
+      known.push({ ...of, below, unaware: unaware ?? [] })
     },
     filesChanged(nodeId, hasLostStarts) {
       for (const { unaware } of known) if (hasLostStarts || unaware.length > 0) unaware.push(nodeId)

@@ -65,9 +65,21 @@ export const cutOffMutants: Mutant[] = [
     run: { scenario: 'clients-return-from-dead-machines' },
   },
   {
+    name: 'a broker takes all clients with one id for one that comes back',
+    rules: ['L10'],
+    patches: instead(cutOff, 'hasFoundNobody', "() => original('anybody')"),
+    run: { scenario: 'cut-off-broker-meets-clients-of-one-id' },
+  },
+  {
+    name: 'a broker believes a refusal at an address that never worked for it',
+    rules: ['L10'],
+    patches: instead(askBrokers, 'hasWorked', '() => true'),
+    run: { scenario: 'cut-off-broker-behind-published-ports' },
+  },
+  {
     name: 'a broker that knows of its successor serves a client that comes back',
     rules: ['L10'],
-    patches: instead(cutOff, 'hasFoundNobody', '({ searchedMs }) => searchedMs >= searchMs'),
+    patches: instead(cutOff, 'hasFoundNobody', '(searcher) => searches.add(searcher) >= searchMs'),
     run: { scenario: 'cut-off-broker-loses-only-nats' },
   },
   {

@@ -239,6 +239,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     const [inside, outside] = [overTcp?.dial ?? dialNobody, node.dialOutside?.(own)]
     const dial: Dial = (address, events) => {
       const peer = nodes.find((each) => each.address === `${address.host}:${address.port}`)
+      if (peer?.refusesPeers) return dialNobody(address, events)
       if (peer !== undefined) {
         const path = { from: node.id, to: peer.id, network, isOver: () => !isCurrent() }
         return dialPeer(sockets, machine, path, life.onEnd)(address, events)

@@ -123,10 +123,12 @@ export async function dependOnOneBroker(harness: Harness) {
     others: [1, 2, 3].filter((id) => id !== broker.id),
     readAtEnd,
     /** Reads once a second. @returns the errors */
-    async keepReadingAtEnd(name: string, times: number): Promise<string[]> {
+    async keepReadingAtEnd(name: string, times: number, connects?: 'anew'): Promise<string[]> {
       const errors: string[] = []
-      for (; errors.length < times; await harness.pass(1_000))
+      for (; errors.length < times; await harness.pass(1_000)) {
         errors.push(await harness.within(2_000, 'the broker responds', readAtEnd(name)))
+        if (connects === 'anew') readers.get(name)!.closeIdle()
+      }
       return errors
     },
     /** Call it at the moment of the cut. */

@@ -54,6 +54,8 @@ export type SimNode = {
   isStopping: boolean
   /** The disk lost data, and the broker has not registered since. */
   isSuspect: boolean
+  /** Its address for clients refuses the connections of other nodes. */
+  refusesPeers?: boolean
   /** How long a timer of 0 ms takes during the fault `slowTurns`. */
   slowTurnMs?: number
   /** Settings of this node alone, from its next start on. */
