@@ -81,14 +81,18 @@ export function isMisspelt(name: string): boolean {
 }
 
 const ofSecurity =
-  /^(ssl|sasl|security|authorizer|super|allow|delegation)\.|protocol\.map$|reauth|^(nats|console)\.(user|password|token|creds|tls|sender)/
+  /^(ssl|sasl|security|authorizer|principal|super|allow|delegation)\.|reauth|^(nats|console)\.(user|password|token|creds|tls|sender)/
+/** By default, a node listens without security on all addresses. */
+const ofListeners = /^listeners$|\.listener\.names?$|protocol\.map$/
 const ofRecords =
-  /retention|cleanup\.policy|compaction\.lag|replication\.factor|insync|min\.isr|^unclean|^replica\.lag|^broker\.rack/
+  /retention|cleanup\.policy|compaction\.lag|replication\.factor|insync|min\.isr|^unclean|^replica\.lag|^broker\.rack|^delete\.topic|log\.dirs?$/
+/** They have no effect, but a value that would keep out clients stops the start. */
+const ofPlugIns = /\.class$|^ssl\.trustmanager\./
 
 const protects = (name: string): boolean =>
-  (ofSecurity.test(name) || ofRecords.test(name)) &&
+  [ofSecurity, ofListeners, ofRecords].some((pattern) => pattern.test(name)) &&
   // The JAAS line works only with the prefix of a listener.
-  (configEffectOf(name).effect === 'works' || name === 'sasl.jaas.config')
+  (configEffectOf(name).effect === 'works' || ofPlugIns.test(name) || name === 'sasl.jaas.config')
 
 const wordsOf = (name: string): string => name.split('.').sort().join()
 const withoutLastWord = (name: string): string => name.replace(/\.[^.]*$/, '')
@@ -96,14 +100,15 @@ const withoutLastWord = (name: string): string => name.replace(/\.[^.]*$/, '')
 /** Short names get less room, because they are close to real ones: `ssl.enabled`, `nats.url`. */
 function isNearMiss(given: string, meant: string): boolean {
   const [letters, right] = [lettersOf(given), lettersOf(meant)]
-  if (letters.length < 8) return false
   if (isTypoOf(letters, right) || wordsOf(given) === wordsOf(meant)) return true
   if (letters.length < 13) return false
   return editDistance(letters, right) <= 2 || given === withoutLastWord(meant)
 }
 
 function generalMeantBy(name: string): string | undefined {
-  const given = plain(name)
+  const given = plain(name).replace(/\breplicas?\.factor$/, 'replication.factor')
+  // Bitnami's image and chart have these names.
+  if (/^logs\.dirs?$/.test(given)) return undefined
   const near = knownNames().filter((meant) => protects(meant) && isNearMiss(given, meant))
   if (near.length > 0) return nearestName(given, near, Number.POSITIVE_INFINITY)
   // Units that Kafka does not have, such as log.retention.days.

@@ -205,6 +205,8 @@ test('a near miss of a variable for security, retention or replication stops the
   for (const [written, meant] of [
     ['LOG_RETENTION_HOUR', 'LOG_RETENTION_HOURS'],
     ['CFG_MIN_INSYNC_REPLICA', 'CFG_MIN_INSYNC_REPLICAS'],
+    ['PRINCIPAL_BUILDER_CLAS', 'PRINCIPAL_BUILDER_CLASS'],
+    ['SSL_ENGINE_FACTORY_CLAS', 'SSL_ENGINE_FACTORY_CLASS'],
     ['AUTHORIZER_CLASS', 'AUTHORIZER_CLASS_NAME'],
     ['LISTENER_NAME_MY_TLS_SSL_CLIENT_AUHT', 'LISTENER_NAME_MY_TLS_SSL_CLIENT_AUTH'],
   ]) {

@@ -21,6 +21,16 @@ for (const [written, meant] of [
   ['ssl.client.auht', 'ssl.client.auth'],
   ['ssl.auth.client', 'ssl.client.auth'],
   ['SSL_CLIENT_AUTH', 'ssl.client.auth'],
+  ['listener', 'listeners'],
+  ['listners', 'listeners'],
+  ['inter.broker.listner.name', 'inter.broker.listener.name'],
+  ['controller.listener.name', 'controller.listener.names'],
+  ['principal.builder.clas', 'principal.builder.class'],
+  ['ssl.engine.factory.clas', 'ssl.engine.factory.class'],
+  ['ssl.trustmanager.algoritm', 'ssl.trustmanager.algorithm'],
+  ['delete.topics.enable', 'delete.topic.enable'],
+  ['default.replica.factor', 'default.replication.factor'],
+  ['log.dris', 'log.dirs'],
   ['super.user', 'super.users'],
   ['console.pasword', 'console.password'],
   ['log.retention.hour', 'log.retention.hours'],
@@ -54,6 +64,10 @@ test('denying by default is rejected without an authorizer', () => {
 
 test('the names of clients, vendors, plug-ins and other listeners are accepted', () => {
   for (const name of [
+    'logs.dir',
+    'log.file',
+    'nats.url',
+    'ssl.enabled',
     'sasl.mechanism',
     'sasl.mechanisms',
     'security.protocol',
