@@ -126,15 +126,19 @@ const isWholeValue = (written: string, text: string): boolean =>
   written === text || text.includes(`"${written}"`)
 const isPath = (name: string): boolean => /\.(dirs?|location|file)$/.test(name)
 
+/** `$NAME` of shells or `$(NAME)` of Kubernetes, as the whole value or as an option of a JAAS line. */
+const secretVariable =
+  /(^["']?|\s[\w.@-]+\s*=\s*["']?)\$([A-Z_][A-Z\d_]+|\([A-Z_][A-Z\d_]*\))(["';\s]|$)/
+
 /** As in Kafka, shell variables are not expanded. The error omits the value, which may be a secret. */
 function rejectVariables(name: string, text: string): void {
   // In the rules for principals, this form names a group of a regular expression.
   const hasBraces = /\$\{[a-z_][\w.]*([:?-][^}]*)?\}/i.test(text) && !name.endsWith('.rules')
   const [bare] = (isPath(name) && /\$[A-Z_]{2}\w*|%[A-Za-z_]\w{2,}%/.exec(text)) || []
-  if (!hasBraces && bare === undefined) return
+  if (!hasBraces && bare === undefined && !(isSecret(name) && secretVariable.test(text))) return
   const meaning = isSecret(name) ? 'the secret itself' : 'a part of the value'
   misconfigured(
-    `${name}: ${bare ?? `\${...}`} is not replaced, and would count as ${meaning}; for a variable, write \${env:NAME} and set config.providers=env and config.providers.env.class=${PREFIX}EnvVarConfigProvider`,
+    `${name}: ${bare ?? (hasBraces ? `\${...}` : 'a variable such as $NAME')} is not replaced, and would count as ${meaning}; for a variable, write \${env:NAME} and set config.providers=env and config.providers.env.class=${PREFIX}EnvVarConfigProvider`,
   )
 }
 

@@ -109,4 +109,16 @@ test('a secret that looks like a reference is not replaced', () => {
   assert.is(again.config.text('broker.rack'), '$' + '{env:SAMSA_TEST_PARTITIONS}')
 })
 
+test('a variable without braces never becomes a password, but a password may have a dollar sign', () => {
+  const jaas = 'listener.name.a.plain.sasl.jaas.config=PlainLoginModule required user_a='
+  for (const secret of ['$ADMIN_PASSWORD', '$(SECRET)']) {
+    for (const line of [`console.password=${secret}`, `${jaas}"${secret}";`, `${jaas}${secret};`]) {
+      assert.match(rejected(line), /is not replaced, and would count as the secret itself/)
+      assert.not.match(rejected(line), secret)
+    }
+  }
+  for (const secret of ['pa$$WORD1', '$ecretOfMine', 'MY$SECRET', '$SECRETive', '$2a$10$ABCDEF'])
+    assert.is(read(`console.password=${secret}`).config.text('console.password'), secret)
+})
+
 test.run()
