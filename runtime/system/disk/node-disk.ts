@@ -7,6 +7,7 @@ import {
   fsync,
   fsyncSync,
   ftruncateSync,
+  lchownSync,
   mkdirSync,
   openSync,
   promises,
@@ -43,6 +44,10 @@ const datasync = promisify(fdatasync)
 const syncAll = promisify(fsync)
 
 const [PRIVATE_FILE, PRIVATE_DIRECTORY] = [0o600, 0o700]
+const [GROUP_WRITES, OTHERS_WRITE, OTHERS_READ_OR_ENTER] = [0o020, 0o002, 0o005]
+const [WITHOUT_OTHERS, WITHOUT_GROUP_AND_OTHERS] = [0o7770, 0o7700]
+
+const ROOT = 0
 
 const whole = { recursive: true, force: true }
 
@@ -50,7 +55,11 @@ const isWindows = process.platform === 'win32'
 
 const files: Disk = {
   isWindows,
-  open: (path, mode) => openSync(path, flags[mode], PRIVATE_FILE),
+  open(path, mode) {
+    const fd = openSync(path, flags[mode], PRIVATE_FILE)
+    if (mode === 'create') giveToOwnerOfDirectory(path)
+    return fd
+  },
   close: (fd) => closeSync(fd),
   read: readFully,
   // Windows moves a file's position during a read, which could harm the next owner of the handle.
@@ -70,7 +79,8 @@ const files: Disk = {
     if (parent === path) return
     // The parents stay open, because root may format a directory and then give it to the node's user.
     if (!existsSync(parent)) mkdirSync(parent, { recursive: true })
-    mkdirSync(path, { recursive: true, mode: PRIVATE_DIRECTORY })
+    const created = mkdirSync(path, { recursive: true, mode: PRIVATE_DIRECTORY })
+    if (created !== undefined) giveToOwnerOfDirectory(path)
   },
   makePrivate,
   readdir: (path) => readdirSync(path).sort(),
@@ -84,8 +94,10 @@ const files: Disk = {
   unlink: (path) => unlinkSync(path),
   realPath: (path) => realpathSync(path),
   readFile: (path) => unlessMissing(() => readFileSync(path)),
-  writeFile: (path, bytes) =>
-    withPathInErrors(path, () => writeFileSync(path, bytes, { mode: PRIVATE_FILE })),
+  writeFile(path, bytes) {
+    withPathInErrors(path, () => writeFileSync(path, bytes, { mode: PRIVATE_FILE }))
+    giveToOwnerOfDirectory(path)
+  },
   sync: (fd) => fsyncSync(fd),
   syncDirectory: (path) => (isWindows ? syncDirectoryOfWindows(path) : syncDirectory(path, 'r')),
   async datasync(fd) {
@@ -118,11 +130,22 @@ export const nodeDisk = patientDisk(files, {
 function makePrivate(path: string): void {
   try {
     const { mode, uid } = statSync(path)
-    const isOpen = (mode & 0o005) !== 0 && (mode & 0o002) === 0
+    const isOpen = (mode & OTHERS_READ_OR_ENTER) !== 0 && (mode & OTHERS_WRITE) === 0
     if (isOpen && uid === process.getuid?.())
-      chmodSync(path, mode & (mode & 0o020 ? 0o7770 : 0o7700))
+      chmodSync(path, mode & (mode & GROUP_WRITES ? WITHOUT_OTHERS : WITHOUT_GROUP_AND_OTHERS))
   } catch {
     // The directory is offline, or its file system has no modes, so that the mount decides who has access.
+  }
+}
+
+/** Root may format the directory of the node's user, who could not read root's private files. */
+function giveToOwnerOfDirectory(path: string): void {
+  if (process.geteuid?.() !== ROOT) return
+  try {
+    const { mode, uid, gid } = statSync(dirname(path))
+    if (uid !== ROOT && (mode & OTHERS_WRITE) === 0) lchownSync(path, uid, gid)
+  } catch {
+    // The file system has no owners, or a container withholds this right. Root can still use the file.
   }
 }
 

@@ -1,10 +1,13 @@
 /** Other users of the machine cannot read a node's data. */
-import { chmodSync, readdirSync, statSync } from 'node:fs'
+
+import { chmodSync, chownSync, mkdirSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../../../packages/npm/index.ts'
 import { temporaryFolder } from '../../../support/folders.ts'
+import { writeNodeFile } from '../../../support/launch/nodes.ts'
+import { runSamsa } from '../../../support/launch/samsa.ts'
 import { unlessWindows } from '../../../support/platform.ts'
 
 const modeOf = (path: string) => (statSync(path).mode & 0o7777).toString(8)
@@ -40,6 +43,24 @@ if (unlessWindows('file modes')) {
       await runIn(dataDir)
       assert.is(modeOf(logDir), after)
     }
+  })
+}
+
+if (process.geteuid?.() === 0) {
+  test("if root formats the directory of the node's user, the files belong to that user", async () => {
+    const [dir, user] = [temporaryFolder(), 4321]
+    const logDir = join(dir, 'data')
+    mkdirSync(logDir)
+    chownSync(logDir, user, user)
+    const listeners = { controller: '127.0.0.1:9093', broker: '127.0.0.1:9092' }
+    const file = writeNodeFile(dir, 1, listeners, { 'log.dirs': logDir })
+    await runSamsa(['format', '--config', file, '--standalone'])
+    const names = readdirSync(logDir, { recursive: true, encoding: 'utf8' })
+    assert.ok(names.includes('meta.properties'))
+    assert.equal(
+      names.filter((name) => statSync(join(logDir, name)).uid !== user),
+      [],
+    )
   })
 }
 
