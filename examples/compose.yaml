@@ -4,7 +4,10 @@
 #                  on the host              in other containers
 #   brokers        localhost:9092           kafka:19092
 #   registry       http://localhost:8081    http://kafka:8081
-#   console        http://localhost:9404    (docker compose logs shows its password)
+#   console        http://localhost:9404
+#
+# This prints the console's password:
+#   docker compose -f examples/compose.yaml exec kafka cat /var/lib/kafka/data/console.password
 services:
   kafka:
     image: samsa
