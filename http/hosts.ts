@@ -30,5 +30,3 @@ export function checkOrigin({ method, headers }: IncomingMessage, server: string
   if (isOwn && (site === 'none' || site === 'same-origin' || isLink)) return
   throw new HttpError(403, `pages of other sites may not use ${server}`)
 }
-
-export const isLoopback = (address: string): boolean => /^((::ffff:)?127\.|::1$)/.test(address)

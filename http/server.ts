@@ -1,4 +1,5 @@
 /** The HTTP server of the console, the Schema Registry, the control port and the inspector. */
+
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -12,9 +13,9 @@ import { prefersIpv4Stack } from '../runtime/system/ipv4-only.ts'
 import { hostToBind, isPortOfIpv6 } from '../transport/tcp/ip.ts'
 import type { TlsSettings } from '../transport/tcp/tls.ts'
 import { errorMessage } from '../util/error-message.ts'
+import { isLoopback } from '../util/ip-addresses.ts'
 import { UserError } from '../util/user-error.ts'
 import { type MemoryLease, sharedBudget } from './budget.ts'
-import { isLoopback } from './hosts.ts'
 
 export type HttpExchange = {
   request: IncomingMessage

@@ -73,3 +73,7 @@ export function rangeBits(host: string): string | undefined {
   if (length === undefined) return bits
   return Number(length) < bits.length ? bits.slice(0, 1 + Number(length)) : undefined
 }
+
+/** @param host - a name or an address, which may have the brackets of a URL */
+export const isLoopback = (host: string): boolean =>
+  /^(localhost|(::ffff:)?127(\.\d+){1,3}|::1|\[::1\])$/i.test(host)

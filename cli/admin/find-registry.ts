@@ -9,6 +9,7 @@ import {
 } from '../../runtime/client/registry/registry.ts'
 import { DescribeConfigs } from '../../transport/messages/32-describe-configs.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
+import { isLoopback } from '../../util/ip-addresses.ts'
 import { UserError } from '../../util/user-error.ts'
 import { registryOf } from './registry-access.ts'
 import type { TargetCluster } from './target.ts'
@@ -17,8 +18,6 @@ const NAME_IT = 'name the registry with --schema-registry URL or SCHEMA_REGISTRY
 const BROKER = 4
 const PORT_CONFIG = 'schema.registry.url'
 const PROBE_MS = 5_000
-
-const isLoopback = (host: string): boolean => /^(localhost|127(\.\d+){3}|\[?::1\]?)$/.test(host)
 
 /** A broker advertises only a port of its own host, so it cannot redirect the command elsewhere. */
 async function advertisedBy(

@@ -2,11 +2,12 @@
  * `--host` and `--advertised-host`. A client continues at the address that a broker advertises, so each
  * name under which applications know the cluster needs a listener of its own.
  */
+
 import { isIP } from 'node:net'
-import { isLoopback } from '../../http/hosts.ts'
 import { LOOPBACK } from '../../runtime/config/console.ts'
 import type { NodeParts } from '../../runtime/observe/sources/node-parts.ts'
 import type { ClusterOptions } from '../../testkit/cluster/options.ts'
+import { isLoopback } from '../../util/ip-addresses.ts'
 import { UserError } from '../../util/user-error.ts'
 
 export type HostArguments = { host?: string; advertisedHost?: string[] }
@@ -17,7 +18,6 @@ const PORTS_APART = 10_000
 export const ALLOWED_HOSTS = 'console.allowed.hosts'
 
 const isAny = (host: string): boolean => host === '0.0.0.0' || host === '::'
-const isLocal = (host: string): boolean => host === 'localhost' || isLoopback(host)
 const bracketed = (host: string): string => (host.includes(':') ? `[${host}]` : host)
 
 function addressOf(option: string, text: string): { host: string; port: number | undefined } {
@@ -36,7 +36,7 @@ function addressOf(option: string, text: string): { host: string; port: number |
 
 /** The console also accepts the host names of the brokers. */
 export function allowNames(config: Map<string, string>, hosts: readonly string[]): void {
-  const names = hosts.filter((host) => /^[\w.-]+$/.test(host) && !isLocal(host) && !isIP(host))
+  const names = hosts.filter((host) => /^[\w.-]+$/.test(host) && !isLoopback(host) && !isIP(host))
   if (names.length > 0)
     config.set(ALLOWED_HOSTS, [config.get(ALLOWED_HOSTS) ?? [], names].flat().join())
 }
@@ -57,7 +57,7 @@ function listenersOf(host: string, names: readonly string[], options: ClusterOpt
       )
     }
     // Applications on this machine would not find a listener on another of its addresses.
-    const bound = isLocal(advertised) && !isAny(host) && !isLocal(host) ? LOOPBACK : host
+    const bound = isLoopback(advertised) && !isAny(host) && !isLoopback(host) ? LOOPBACK : host
     return { name: index === 0 ? security : `${security}_${index + 1}`, bound, advertised, port }
   })
 }
@@ -108,16 +108,16 @@ export function withHosts(
 }
 
 function audienceOf(advertised: string, bound: string, isContainer: boolean): string {
-  if (isLocal(advertised)) {
+  if (isLoopback(advertised)) {
     if (!isContainer) return 'applications on this machine'
-    return isLocal(bound)
+    return isLoopback(bound)
       ? 'applications in this container'
       : 'applications on the host, if it publishes these ports'
   }
   const who = /^host\.(docker|containers)\.internal$/.test(advertised)
     ? 'applications in containers'
     : `applications that reach this ${isContainer ? 'container' : 'machine'} as ${advertised}`
-  return isLocal(bound) ? `${who}, but it listens on ${bound} only (see --host)` : who
+  return isLoopback(bound) ? `${who}, but it listens on ${bound} only (see --host)` : who
 }
 
 /** Tells for each listener which applications can use it. */

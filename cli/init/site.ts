@@ -1,10 +1,12 @@
 /** The ids and secrets of a cluster, as `cluster.json` in its directory keeps them. */
+
 import { randomBytes } from 'node:crypto'
 import { isIPv4 } from 'node:net'
 import * as v from 'valibot'
 import { readText } from '../../runtime/config/file-text.ts'
 import { systemRandom } from '../../runtime/system/random.ts'
 import { newKey, siteAuthority } from '../../testkit/security/certificate.ts'
+import { isLoopback } from '../../util/ip-addresses.ts'
 import { UserError } from '../../util/user-error.ts'
 
 const MACHINES_MIN = 3
@@ -58,7 +60,7 @@ function checkHost(host: string, known: readonly Machine[]): void {
       `${host} is no host name or IPv4 address; separate hosts by blanks, and give no port`,
     )
   }
-  if (/^(localhost|127\.[\d.]+|0\.0\.0\.0)$/.test(host))
+  if (isLoopback(host) || host === '0.0.0.0')
     throw new UserError(`other machines cannot reach ${host}; on one machine, run samsa start`)
   if (known.some((machine) => machine.host === host))
     throw new UserError(`the cluster has ${host} already; name each machine once`)

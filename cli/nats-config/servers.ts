@@ -6,6 +6,7 @@
 import type { NodeConfig } from '../../runtime/config/types.ts'
 import { type NatsAddress, parseAddress } from '../../transport/links/nats/address.ts'
 import { natsPermissionsOf } from '../../transport/links/nats/subjects.ts'
+import { isLoopback } from '../../util/ip-addresses.ts'
 import { UserError } from '../../util/user-error.ts'
 import type { Block } from './syntax.ts'
 
@@ -35,8 +36,6 @@ function wrong(why: string): never {
 const hostPortOf = ({ host, port }: Pick<NatsAddress, 'host' | 'port'>): string =>
   `${host.includes(':') ? `[${host}]` : host}:${port}`.toLowerCase()
 
-const isLoopback = ({ host }: NatsAddress): boolean => /^(localhost|127\.[\d.]+|::1)$/i.test(host)
-
 const routeHostPortOf = ({ host, routePort }: Server): string =>
   hostPortOf({ host, port: routePort })
 
@@ -48,7 +47,7 @@ export function serverConfigs(configs: readonly NodeConfig[], options: NatsServe
   const servers = serversOf(nodes, options)
   return servers.map((server) => {
     const name = `${server.host.replaceAll(':', '_')}-${server.port}`
-    const host = isLoopback(server) ? server.host : '0.0.0.0'
+    const host = isLoopback(server.host) ? server.host : '0.0.0.0'
     const tls = tlsOf(server, nodes, options)
     const config: Block = {
       server_name: name,
@@ -75,7 +74,7 @@ export function serverConfigs(configs: readonly NodeConfig[], options: NatsServe
             `nats-route://route:${encodeURIComponent(options.routePassword)}@${routeHostPortOf(other)}`,
         ),
     }
-    const isInClear = tls === undefined && !isLoopback(server)
+    const isInClear = tls === undefined && !isLoopback(server.host)
     return {
       name,
       host: server.host,
@@ -99,7 +98,8 @@ function nodeOf({ nodeId, nats }: NodeConfig): Node {
 function serversOf(nodes: Node[], { routePort: ports = [] }: NatsServerOptions): Server[] {
   const named = nodes.flatMap(({ addresses }) => addresses)
   const distinct = [...new Map(named.map((address) => [hostPortOf(address), address])).values()]
-  if (distinct.some(isLoopback) && !distinct.every(isLoopback)) {
+  const hosts = distinct.map(({ host }) => host)
+  if (hosts.some(isLoopback) && !hosts.every(isLoopback)) {
     wrong(
       'nats.servers has local and remote addresses; name each server as other machines reach it',
     )

@@ -4,6 +4,7 @@
  * they are, and as safe as the listeners for clients.
  */
 
+import { isLoopback } from '../../util/ip-addresses.ts'
 import { misconfigured } from './config-error.ts'
 import { clientAuthOf, listenerSettingsOf } from './listener-settings.ts'
 import { protocolMapOf } from './listeners.ts'
@@ -24,8 +25,7 @@ type Demand = {
   otherwise: string
 }
 
-const isLoopback = (address: string): boolean =>
-  /(^|\/\/|@)(localhost|127(\.\d+){3}|\[::1\]|^::1)(:\d+)?$/.test(address)
+const hostOf = (url: string): string => url.replace(/^.*(\/\/|@)|:\d+\/?$/g, '')
 
 function needsOf({ config }: NodeConfig, listener: string, protocol = '') {
   const checksCertificates = () =>
@@ -58,10 +58,11 @@ function demandsOfNodes(node: NodeConfig): Demand[] {
 /** Over NATS, a file need not name a listener for other nodes. The records still need the protection that clients get. */
 function demandsOfClients(node: NodeConfig): Demand[] {
   const { config, roles, listeners, nats } = node
-  const isRemote = !nats.servers.every(isLoopback)
+  const isRemote = !nats.servers.map(hostOf).every(isLoopback)
   const own = roles.broker ? listeners.broker : listeners.controller
-  // An open listener on the loopback address does not open the records to other machines.
-  const exposed = own.filter(({ host }) => isRemote && !isLoopback(host))
+  // An open listener on the loopback address does not open the records to other machines. NATS does, even
+  // if this node reaches it there, because it listens on all addresses by default.
+  const exposed = own.filter(({ host }) => !isLoopback(host))
   const needs = (exposed.length > 0 ? exposed : own).map(({ name }) =>
     needsOf(node, name, listeners.protocols.get(name)),
   )

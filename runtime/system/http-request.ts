@@ -1,6 +1,8 @@
 /** Sends an HTTP request. Its own agent keeps `NODE_USE_ENV_PROXY` from proxying 127.0.0.1. */
+
 import type { Agent, IncomingMessage } from 'node:http'
 import type { RequestOptions } from 'node:https'
+import { isLoopback } from '../../util/ip-addresses.ts'
 
 type Options = RequestOptions & {
   body?: string | undefined
@@ -13,7 +15,7 @@ const POOLING = { keepAlive: true, timeout: 5_000 }
 const directAgents: Record<string, Agent> = {}
 
 export const isOnThisMachine = ({ hostname }: URL): boolean =>
-  /^((.+\.)?localhost\.?|127(\.\d+){3}|0\.0\.0\.0|\[::1?\])$/.test(hostname)
+  isLoopback(hostname) || /^((.+\.)?localhost\.?|0\.0\.0\.0|\[::\])$/.test(hostname)
 
 /** It follows no redirect. The caller reads or destroys the response. */
 export async function sendHttp(url: URL, { body, isDirect, ...options }: Options) {

@@ -10,6 +10,7 @@ import type { SaslMechanismName, SecurityProtocol } from '../../runtime/config/l
 import type { NodeConfig } from '../../runtime/config/types.ts'
 import { systemClock } from '../../runtime/system/clock.ts'
 import { systemRandom } from '../../runtime/system/random.ts'
+import { isLoopback } from '../../util/ip-addresses.ts'
 import { noSuch } from '../../util/shape.ts'
 import { UserError } from '../../util/user-error.ts'
 import type { Kit } from '../kit.ts'
@@ -28,7 +29,6 @@ import {
   trustStoreOf,
 } from './access.ts'
 import { createAuthority } from './certificate.ts'
-import { isLocalHost } from './server-address.ts'
 import { type ClusterUsers, clusterUsers } from './users.ts'
 
 type SecurityOptions = {
@@ -47,14 +47,14 @@ const hasExposedListener = ({ config = {} }: SecurityOptions): boolean =>
   'listeners' in config &&
   String(config['listeners'])
     .split(',')
-    .some((listener) => !isLocalHost(/:\/\/\[?(.*?)\]?:\d+\s*$/.exec(listener)?.[1] ?? ''))
+    .some((listener) => !isLoopback(/:\/\/\[?(.*?)\]?:\d+\s*$/.exec(listener)?.[1] ?? ''))
 
 /** The console and the registry take the passwords of the brokers. */
 const isExposed = (options: SecurityOptions): boolean =>
   hasExposedListener(options) ||
   (['console', 'schemaRegistry'] as const).some((name) => {
     const at = options[name]
-    return typeof at === 'string' && !isLocalHost(httpAddressOf(name, at).host)
+    return typeof at === 'string' && !isLoopback(httpAddressOf(name, at).host)
   })
 
 export type SecuredCluster = {

@@ -1,8 +1,6 @@
-import { isLoopback } from '../../http/hosts.ts'
 import { type HttpAddress, httpAddressOf } from '../../runtime/config/console.ts'
 import type { SecurityProtocol } from '../../runtime/config/listeners.ts'
-
-export const isLocalHost = (host: string): boolean => host === 'localhost' || isLoopback(host)
+import { isLoopback } from '../../util/ip-addresses.ts'
 
 /** Without a scheme, a server of a cluster with TLS takes no password from another machine in the clear. */
 export function serverAddressOf(
@@ -14,5 +12,5 @@ export function serverAddressOf(
   if (String(given).includes('://') || !security?.endsWith('SSL')) return address
   // At the registry, the users of a cluster with SSL have only certificates.
   const needsCertificates = option === 'schemaRegistry' && security === 'SSL'
-  return { ...address, isTls: needsCertificates || !isLocalHost(address.host) }
+  return { ...address, isTls: needsCertificates || !isLoopback(address.host) }
 }

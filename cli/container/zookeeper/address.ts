@@ -1,11 +1,12 @@
 /** Chooses the addresses that the controller writes into the broker list. */
+
 import { createServer } from 'node:net'
 import { hostname, networkInterfaces } from 'node:os'
 import { interBrokerListenerOf } from '../../../actors/config/config.ts'
-import { isLoopback } from '../../../http/hosts.ts'
 import type { NodeConfig } from '../../../runtime/config/types.ts'
 import { resolveHost } from '../../../runtime/system/own-name.ts'
 import { hostAndPort } from '../../../transport/zookeeper/connection.ts'
+import { isLoopback } from '../../../util/ip-addresses.ts'
 
 const FIRST_PORT = 9190
 const PORTS = 100
@@ -33,7 +34,7 @@ export function plaintextAddress({ listeners, config }: NodeConfig): string | nu
   const open = listeners.advertisedBroker
     .filter(({ name }) => listeners.protocols.get(name) === 'PLAINTEXT')
     .map((listener) => ({ ...listener, host: listener.host || hostname() }))
-  const remote = open.filter(({ host }) => host !== 'localhost' && !isLoopback(host))
+  const remote = open.filter(({ host }) => !isLoopback(host))
   const best =
     remote.find(({ name }) => name === interBrokerListenerOf(config)) ?? remote[0] ?? open[0]
   return best ? hostAndPort(best) : null

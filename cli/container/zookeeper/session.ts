@@ -1,6 +1,6 @@
 /** Keeps one ZooKeeper session, and reopens it after a failure. */
+
 import { layeredConfig } from '../../../actors/config/layered-config.ts'
-import { isLoopback } from '../../../http/hosts.ts'
 import { ConfigError } from '../../../runtime/config/config-error.ts'
 import { systemClock } from '../../../runtime/system/clock.ts'
 import { resolveHost } from '../../../runtime/system/own-name.ts'
@@ -8,6 +8,7 @@ import { systemRandom } from '../../../runtime/system/random.ts'
 import { ensembleOf, zooKeeperOf } from '../../../runtime/zookeeper/settings.ts'
 import { dialTcp } from '../../../transport/tcp/dial.ts'
 import { type ZooKeeper, ZooKeeperError } from '../../../transport/zookeeper/zookeeper.ts'
+import { isLoopback } from '../../../util/ip-addresses.ts'
 import { ownAddresses } from './address.ts'
 
 const CONNECT = 'zookeeper.connect'

@@ -1,4 +1,5 @@
 /** Finds surprising effects of an ACL change, by running the authorizer before and after it. */
+
 import {
   ACL_WILDCARD,
   type Acl,
@@ -18,8 +19,8 @@ import {
   type AuthorizerSettings,
   standardAuthorizer,
 } from '../../../actors/security/authorizer/standard-authorizer.ts'
-import { isLoopback } from '../../../http/hosts.ts'
 import { aclPatternText, coversName } from '../../../runtime/client/acls.ts'
+import { isLoopback } from '../../../util/ip-addresses.ts'
 
 export const EVERYBODY = 'User:*'
 const WARNINGS_MAX = 10

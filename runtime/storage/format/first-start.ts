@@ -6,8 +6,10 @@
  * This works on one machine only. On several machines, each would format all nodes for itself and
  * so create a cluster of its own.
  */
+
 import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isLoopback } from '../../../util/ip-addresses.ts'
 import { UserError } from '../../../util/user-error.ts'
 import { nodeConfigOf } from '../../config/node-file.ts'
 import type { NodeConfig } from '../../config/types.ts'
@@ -22,13 +24,14 @@ const RETRIES_MAX = 400
 const isFormatted = (node: NodeConfig): boolean =>
   [...node.logDirs, node.metadataLogDir].every((path) => metaOf(nodeDisk, path, node) !== undefined)
 
-const unnamed = /^(|0\.0\.0\.0|::|localhost|127\..*|::1)$/i
+const isUnnamed = (host: string): boolean =>
+  ['', '0.0.0.0', '::'].includes(host) || isLoopback(host)
 
 /** The host names of a node's machine; empty if its addresses do not show them. */
 function hostsOf({ listeners }: NodeConfig): string[] {
   const all = [...listeners.advertisedBroker, ...listeners.advertisedController]
   const hosts = all.map(({ host }) => host)
-  return hosts.some((host) => unnamed.test(host)) ? [] : hosts
+  return hosts.some(isUnnamed) ? [] : hosts
 }
 
 function checkOneMachine(node: NodeConfig, all: NodeConfig[]): void {

@@ -76,7 +76,10 @@ function mend(mistake: Record<string, string>, protocol = 'PLAINTEXT'): Properti
   const properties = new Map(Object.entries({ ...sound, ...mistake }))
   const told: string[] = []
   for (let message = rejectionOf(properties); message; message = rejectionOf(properties)) {
-    assert.ok(!told.includes(message) && told.length < 4, [...told, message].join('\n'))
+    // SASL_SSL needs four rounds: a protocol for each listener, and then TLS and a login at NATS,
+    // which the user waives separately.
+    const roundsMax = protocol === 'SASL_SSL' ? 4 : 3
+    assert.ok(!told.includes(message) && told.length < roundsMax, [...told, message].join('\n'))
     told.push(message)
     follow(message, properties, protocol)
   }

@@ -125,6 +125,7 @@ test('if all clients need a login, so does NATS, unless the file says otherwise'
       `${map}SASL_SSL:SASL_SSL,CONTROLLER:PLAINTEXT`,
     ],
     ['listeners=SASL_PLAINTEXT://:9092,PLAINTEXT://localhost:9094', remote],
+    ['listeners=SASL_PLAINTEXT://:9092,PLAINTEXT://127.0.0.1:9094'],
   ]) {
     assert.throws(() => node(...lines), /^listeners: .*set nats.user.*nats.allow.anonymous=true$/)
     assert.equal(node(...lines, ...withLogin).warnings, [])
@@ -134,7 +135,7 @@ test('if all clients need a login, so does NATS, unless the file says otherwise'
 
 test('beside an open listener, NATS may be open, too', () => {
   assert.not.throws(() => node('listeners=SASL_SSL://:9092,PLAINTEXT://:9094', remote))
-  assert.not.throws(() => node('listeners=SASL_SSL://:9092,PLAINTEXT://localhost:9094'))
+  assert.not.throws(() => node('listeners=SASL_SSL://localhost:9092,PLAINTEXT://localhost:9094'))
   assert.not.throws(() => node('listeners=SSL://:9092', 'ssl.client.auth=requested'))
 })
 
