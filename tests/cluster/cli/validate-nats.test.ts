@@ -1,4 +1,6 @@
 /** The check of a node's access to NATS, against real servers. */
+import { readFileSync } from 'node:fs'
+import { connect } from 'nats'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { linkToNats } from '../../../actors/nats/link.ts'
@@ -88,6 +90,45 @@ test('a node whose clients log in uses no server that shows its messages to stra
     assert.is(await outcome([at], { ...secured, 'nats.allow.anonymous': 'true' }), '1 passed')
   }
   assert.is(await outcome([apart], secured), '1 passed')
+})
+
+test('what a server announces about logins does not count', async () => {
+  const listeners = 'SASL_PLAINTEXT://127.0.0.1:0'
+  const users = 'authorization { users: [{ user: one, password: secret }] }'
+  const system = 'accounts { $SYS { users: [{ user: system, password: secret }] } }'
+  const [closed, withSystem] = [await serve(users), await serve(`${users}\n${system}`)]
+  assert.is(await outcome([closed], { ...login, listeners }), '1 passed')
+  // Only some releases of NATS admit strangers here.
+  const stranger = await connect({ servers: withSystem.url }).catch(() => undefined)
+  await stranger?.close()
+  const expected = stranger ? /^error.*to clients without a login/ : /^1 passed/
+  assert.match(await outcome([withSystem], { ...login, listeners }), expected)
+
+  const authority = createAuthority()
+  try {
+    const { certFile, keyFile } = authority.issue('IP:127.0.0.1')
+    const { caFile } = authority
+    const tls = `tls { cert_file: "${certFile}", key_file: "${keyFile}", ca_file: "${caFile}", verify: true }`
+    const own = {
+      listeners,
+      'nats.tls.ca.file': caFile,
+      'nats.tls.cert.file': certFile,
+      'nats.tls.key.file': keyFile,
+    }
+    assert.is(await outcome([await serve(tls)], own), '1 passed')
+    const optional = await serve(`${tls}\nallow_non_tls: true`)
+    assert.match(await outcome([optional], own), /^error.*to clients without a login/)
+  } finally {
+    authority.remove()
+  }
+})
+
+test('a process tries a server only once without a login', async () => {
+  const log = saved('nats.log', '')
+  const at = [await serve(`${userWith(least)}\nlog_file: "${log}"`)]
+  const secured = { ...login, listeners: 'SASL_PLAINTEXT://127.0.0.1:0' }
+  for (const _ of [1, 2, 3]) assert.is(await outcome(at, secured), '1 passed')
+  assert.is(readFileSync(log, 'utf8').match(/authentication error/g)?.length, 1)
 })
 
 test('a token must be right at each server', async () => {

@@ -34,8 +34,8 @@ export type DialOptions = {
   credentials: NatsCredentials
   /** Returns the text of a `.creds` file. */
   creds?: (() => string) | undefined
-  /** If undefined, TLS is used only if the server demands it. */
-  tls: (TlsFiles & { handshakeFirst?: boolean }) | undefined
+  /** If undefined, TLS is used if the server offers it. If null, only if the server demands it. */
+  tls: (TlsFiles & { handshakeFirst?: boolean }) | undefined | null
   /** The name in the server's certificate, if it is not the host. */
   tlsName?: string | undefined
   privateSubject?: string | undefined
@@ -109,18 +109,44 @@ export function dialNats(address: NatsAddress, options: DialOptions): NatsDial {
   return { connected: connect().then(checked), giveUp }
 }
 
-/**
- * A server without users accepts any credentials. One with `no_auth_user` also admits clients without
- * a login, but may keep them in another account. Only a message tells the two apart.
- */
+/** By the server's id, which changes when it starts, and the subject. A server logs each stranger. */
+const probes = new Map<string, Promise<boolean>>()
+
+/** Only a private server is remembered, so that a reload can repair the others. */
 async function isOverheard(live: NatsConnection, address: NatsAddress, options: DialOptions) {
-  const { privateSubject, creds, tls, ...others } = options
-  if (privateSubject === undefined || live.info?.auth_required || live.info?.tls_verify)
-    return false
+  const { privateSubject } = options
+  if (privateSubject === undefined) return false
+  const key = `${live.info?.server_id} ${privateSubject}`
+  const probe = probes.get(key) ?? reachesStranger(live, privateSubject, address, options)
+  probes.set(key, probe)
+  let isPrivate = false
+  try {
+    isPrivate = !(await probe)
+    return !isPrivate
+  } finally {
+    if (!isPrivate) probes.delete(key)
+  }
+}
+
+/**
+ * A server without users accepts any credentials. One that announces a login may still admit strangers, and
+ * one that admits them may keep them in another account. Only a message tells these apart.
+ */
+async function reachesStranger(
+  live: NatsConnection,
+  privateSubject: string,
+  address: NatsAddress,
+  { privateSubject: _, creds, tls, ...others }: DialOptions,
+): Promise<boolean> {
+  const { auth_required, tls_required, tls_verify } = live.info ?? {}
   const { certFile, keyFile, ...trust } = tls ?? {}
-  const withoutLogin = { ...others, credentials: {}, tls: tls && trust }
+  const needsTls = tls_required || tls?.handshakeFirst
+  const withoutLogin = { ...others, credentials: {}, tls: needsTls ? tls && trust : null }
   const stranger = await dialNats(address, withoutLogin).connected.catch((why: unknown) => {
-    if (!(why instanceof DialError) || why.kind !== 'refused') throw why
+    // A server that demands a login may close the connection before its reason arrives.
+    const isRefused =
+      why instanceof DialError && (why.kind === 'refused' || auth_required || tls_verify)
+    if (!isRefused) throw why
   })
   if (!stranger) return false
   try {
@@ -189,6 +215,7 @@ function settingsFor({ host, port }: NatsAddress, options: DialOptions): Connect
     maxPingOut: options.isBulk ? BULK_PINGS_MAX : PINGS_MAX,
     timeout: options.timeoutMs,
     ...credentials,
+    ...(tls === null && { tls }),
     // nats.js passes these options to Node's TLS. It compares a certificate with the name of the
     // server, or with its address if it has no name.
     ...(tls && {
