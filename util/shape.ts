@@ -182,6 +182,25 @@ export const named = <T>(
     v.record(key, of),
   )
 
+function typeOf(value: unknown): string {
+  if (Array.isArray(value)) return 'a list'
+  if (typeof value === 'object') return value === null ? 'null' : 'an object of this class'
+  return typeof value === 'string' ? 'a text' : `a ${typeof value}`
+}
+
+/** As `named`, for values that may be passwords. The message for a wrong form shows only its type. */
+export function namedSecrets<T>(
+  of: Shape<T>,
+  expected: string,
+  key?: Shape<string>,
+): Shape<Record<string, T>> {
+  const object = v.custom<Record<string, T>>(
+    isObject,
+    ({ input }) => `${typeOf(input)} is not ${expected}`,
+  )
+  return v.pipe(object, named(of, expected, key))
+}
+
 /** Adds a rule that concerns a valid value as a whole. @param mistake - returns the message, if any */
 export const ruled = <T>(shape: Shape<T>, mistake: (value: T) => string | undefined): Shape<T> =>
   v.pipe(

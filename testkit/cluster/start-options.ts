@@ -11,6 +11,7 @@ import {
   list,
   name,
   named,
+  namedSecrets,
   type Optional,
   type OptionsOf,
   oneOf,
@@ -127,7 +128,11 @@ export const clusterFields = () => ({
    * @example { billing: 'billing-secret' }
    */
   users: v.optional(
-    named(oneLine('password'), "an object such as { billing: 'secret' }", oneLine('user name')),
+    namedSecrets(
+      oneLine('password'),
+      "an object such as { billing: 'secret' }",
+      oneLine('user name'),
+    ),
   ),
   /**
    * Topics that exist from the beginning, with their records. Those that `dataDir` has already stay as they are.

@@ -80,6 +80,8 @@ const losesDigits = (source: string, value: number): boolean =>
 const causes: Partial<Record<YAMLError['code'], string>> = {
   TAB_AS_INDENT: 'YAML allows no tabs for indentation; use spaces',
   DUPLICATE_KEY: 'this name is given twice; remove one of them',
+  // The parser's message has the text, which may be a password.
+  TAG_RESOLVE_FAILED: 'put a text that begins with ! in quotes',
   MULTIPLE_DOCS: 'a second document begins here; remove the ---',
   BLOCK_AS_IMPLICIT_KEY: 'correct the indentation, or put a text that contains ": " in quotes',
 }
@@ -115,6 +117,13 @@ export function readDocument(file: string, places: Places): Document {
   const misread = isJson ? undefined : firstMisreading(parsed, text, isData)
   if (misread !== undefined) throw at(misread.offset, misread.why)
   visit(parsed, {
+    Alias(_, alias) {
+      if (alias.resolve(parsed) !== undefined) return
+      throw at(
+        alias.range?.[0] ?? 0,
+        'no anchor has this name; put a text that begins with * in quotes',
+      )
+    },
     Scalar(index, scalar, above) {
       const { value, source = '', range } = scalar
       if (typeof value === 'string') return

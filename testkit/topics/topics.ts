@@ -16,11 +16,10 @@ import { ElectLeaders } from '../../transport/messages/43-elect-leaders.ts'
 import { AlterPartitionReassignments } from '../../transport/messages/45-alter-partition-reassignments.ts'
 import { errorCodes, errorName, KafkaError, reject } from '../../transport/protocol/errors.ts'
 import {
-  either,
   flag,
   isUrl,
   list,
-  named,
+  namedSecrets,
   type Optional,
   type OptionsOf,
   oneOrList,
@@ -36,9 +35,9 @@ import type { Until } from '../until/until.ts'
 
 /** Kafka's configurations. A list becomes a text with commas. */
 export function configuration(): Shape<Record<string, string | number | boolean>> {
-  const value = either('a text, a number or a boolean', text(), v.number(), flag())
+  const value = v.union([text(), v.number(), flag()], 'give a text, a number or a boolean')
   const written = satisfying('a text', (given) => typeof given === 'bigint' || isUrl(given))
-  return named(
+  return namedSecrets(
     tolerating(value, oneOrList(tolerating(value, written))),
     "an object such as { 'retention.ms': 1000 }",
   )

@@ -238,6 +238,23 @@ test('a new cluster is not created inside the directory of a node', async () => 
   }
 })
 
+test('a mistake among users or configurations shows no password', async () => {
+  for (const [text, expected] of [
+    ['users:\n  bob:S3CRET', 'users: a text is not an object'],
+    ['users:\n  - bob: S3CRET', 'users: a list is not an object'],
+    ['users: { bob:S3CRET }', 'a field has no value'],
+    ['users:\n  bob: *S3CRET', 'begins with * in quotes'],
+    ['users:\n  bob: !S3CRET', 'begins with ! in quotes'],
+    ['users: { bob: [S3CRET] }', 'users.bob: a password is'],
+    ['config: [ssl.key.password=S3CRET]', 'config: a list is not an object'],
+    ['config: { ssl.key.password: { is: S3CRET } }', 'config.ssl.key.password: give a text'],
+  ] as const) {
+    const message = await refusal(readSetup(saved('secret.yaml', `security: SASL_SSL\n${text}\n`)))
+    assert.match(message, expected)
+    assert.not.match(message, 'S3CRET')
+  }
+})
+
 test('acls without rules still turn authorization on', async () => {
   assert.equal(await readSetup(saved('none.yaml', 'acls:\n  # - { user: a }\n')), { acls: [] })
 })
