@@ -33,8 +33,9 @@ export const handleEnvelope = (forwardable: () => ReadonlyMap<number, Handler<Co
   handler<typeof EnvelopeWithOffset, ControllerHost>(
     EnvelopeWithOffset,
     { versions: [0, 0], needs: { 'Cluster:ClusterAction': true } },
-    async ({ requestData, requestPrincipal, clientHostAddress, needsAuthorizer }, outer, host) => {
-      if (needsAuthorizer) host.checkAuthorizer?.()
+    async (envelope, outer, host) => {
+      const { requestData, requestPrincipal, clientHostAddress, deniesByDefault } = envelope
+      if (envelope.needsAuthorizer) host.checkAuthorizer?.(deniesByDefault)
       if (!host.controller.isActive()) {
         reject('NOT_CONTROLLER', 'another node is the active controller')
       }
@@ -55,7 +56,7 @@ export const handleEnvelope = (forwardable: () => ReadonlyMap<number, Handler<Co
         correlationId,
         clientId,
         ...sender,
-        authorizer: authorizerFor(sender, host),
+        authorizer: authorizerFor(sender, host, deniesByDefault),
         clientAddress: addressOf(clientHostAddress),
         forwarded: true,
       }
@@ -71,9 +72,14 @@ export const handleEnvelope = (forwardable: () => ReadonlyMap<number, Handler<Co
 
 type Sender = Pick<Caller, 'principal' | 'isTokenAuthenticated'>
 
-/** The inner request is authorized as the client, not as the broker that forwards it (A2). */
-const authorizerFor = (sender: Sender, { authorizer }: ControllerHost) =>
-  isNode(sender) ? undefined : authorizer
+/**
+ * The inner request is authorized as the client, not as the broker that forwards it (A2). What no ACL covers
+ * is allowed only if both nodes allow it.
+ */
+function authorizerFor(sender: Sender, { authorizer }: ControllerHost, deniesByDefault: boolean) {
+  if (isNode(sender)) return undefined
+  return (deniesByDefault && authorizer?.denyingByDefault) || authorizer
+}
 
 async function decided(
   inner: Handler<ControllerHost>,

@@ -13,6 +13,7 @@
  * There, a forwarded change that may have arrived is not sent again in the same epoch (M9), and the sender
  * of an AlterPartition is warned that a copy may still arrive (P1).
  */
+
 import {
   type AgreedVersion,
   type CallOptions,
@@ -42,6 +43,7 @@ import type { LeaderAndEpoch } from '../metadata/committed.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { ControllerChannel } from '../requests/controller-channel.ts'
 import type { Caller } from '../requests/handler.ts'
+import { deniesByDefault } from '../security/authorizer/authorization.ts'
 import type { ReplayWait } from './wait-for-replay.ts'
 
 /** The leader of the metadata quorum, in this node's view. */
@@ -287,6 +289,7 @@ export async function callInEnvelope<A extends Api>(
       requestPrincipal: principalData(caller),
       clientHostAddress: addressBytes(caller.clientAddress),
       needsAuthorizer: caller.authorizer !== undefined,
+      deniesByDefault: deniesByDefault(caller.authorizer),
     }
   }
   const response = await link.call(EnvelopeWithOffset, ENVELOPE_VERSION, to, envelope, options)

@@ -50,14 +50,17 @@ export function controllerAuthorizer(base: NodeBase, controller: Controller) {
 }
 
 /**
- * A dedicated controller without an authorizer would allow all requests that the brokers forward. A combined
- * node goes on, because a rolling restart changes its two roles together, and its broker is open in any case.
+ * A controller without an authorizer would allow all requests that the brokers forward. A rolling restart
+ * changes both roles of a combined node together, so that node goes on while the broker allows by default.
  */
-export function endWithoutAuthorizer({ node, halt }: NodeBase): void {
-  if (node.authorizer !== undefined || node.roles.broker) return
+export function endWithoutAuthorizer({ node, halt }: NodeBase, deniesByDefault: boolean): void {
+  if (node.authorizer !== undefined || (node.roles.broker && !deniesByDefault)) return
+  const otherwise = node.roles.broker
+    ? 'set allow.everyone.if.no.acl.found=true on the brokers first'
+    : 'remove it from the brokers first'
   halt(
     new UserError(
-      'authorizer.class.name: a broker has an authorizer, but this controller has none, and would let every user delete topics; set it and super.users here, or remove it from the brokers first',
+      `authorizer.class.name: a broker has an authorizer, but this controller has none, and would let every user delete topics; set it and super.users here, or ${otherwise}`,
     ),
   )
   reject('NOT_CONTROLLER', 'this controller stops, because it has no authorizer')

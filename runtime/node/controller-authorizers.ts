@@ -1,13 +1,14 @@
 /**
  * The active controller authorizes the requests that a broker forwards. So a broker with an authorizer never
- * runs beside a dedicated controller without one: the node that comes later stops.
+ * runs beside a controller without one: the node that comes later stops. The exception is the rolling restart
+ * that turns ACLs on or off, in which the controller is a combined node and the broker allows by default.
  *
  * The broker asks the running controllers. A note in the metadata log could be outdated, and would then keep
  * a cluster from starting after all its files have changed.
  */
 import { callInEnvelope } from '../../actors/broker/controller-channel.ts'
 import { ownCaller } from '../../actors/requests/node-caller.ts'
-import type { Authorizer } from '../../actors/security/authorizer/authorization.ts'
+import { type Authorizer, deniesByDefault } from '../../actors/security/authorizer/authorization.ts'
 import { DescribeAcls } from '../../transport/messages/29-describe-acls.ts'
 import { ListPartitionReassignments } from '../../transport/messages/46-list-partition-reassignments.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
@@ -36,20 +37,26 @@ export async function checkControllerAuthorizers(
   { loader, quorum, leader }: NodeMetadata,
   authorizer: Authorizer,
 ): Promise<void> {
-  const isDedicated = (id: number) => loader.image().brokers().get(id)?.fenced !== false
+  const isCombined = (id: number) => loader.image().brokers().has(id)
 
   /** Kafka's controllers respond to this, too. One that does not respond is checked when it registers again. */
   const lacksAuthorizer = (id: number): Promise<boolean> =>
     link.call(DescribeAcls, 3, id, ACLS_OF_NOBODY, CALL).then(
       ({ errorCode }) => errorCode === errorCodes.SECURITY_DISABLED,
-      (why) => Boolean(rethrowIfBroken(why)),
+      (why) => {
+        rethrowIfBroken(why)
+        return false
+      },
     )
 
   async function checkEarlier(id: number): Promise<void> {
     if (!(await lacksAuthorizer(id))) return
     const why = `this broker has an authorizer, but controller ${id} has none, and would let every user delete topics`
-    if (isDedicated(id))
-      halt(new UserError(`authorizer.class.name: ${why}; set it on the controllers first`))
+    const refuse = (advice: string) =>
+      halt(new UserError(`authorizer.class.name: ${why}; ${advice}`))
+    if (!isCombined(id)) refuse('set it on the controllers first')
+    else if (deniesByDefault(authorizer))
+      refuse('set it on all nodes, or set allow.everyone.if.no.acl.found=true until all have one')
     else log.warn({}, `${why}; set authorizer.class.name on all nodes`)
   }
 

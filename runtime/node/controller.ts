@@ -77,7 +77,7 @@ export function openController(
     mutationQuotaOf: createMutationQuotas({ quotas: () => loader.image().quotas(), config, clock }),
     resolveHost: base.resolveHost,
     keepsDeletedUsers: base.keepsDeletedUsers,
-    checkAuthorizer: () => endWithoutAuthorizer(base),
+    checkAuthorizer: (deniesByDefault) => endWithoutAuthorizer(base, deniesByDefault),
     authorizer: controllerAuthorizer(base, controller),
     activeControllerId: () => quorum.leaderAndEpoch().leaderId,
     ...featuresToAdvertise(features, loader.image, kraftVersion),

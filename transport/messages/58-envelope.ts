@@ -20,15 +20,19 @@ export const Envelope = api(
 const OWN_TAG = 10_000
 
 /**
- * Samsa's broker also says whether it has an authorizer. Samsa's controller also returns the offset of its
- * last committed record, or -1.
+ * Samsa's broker also says whether it has an authorizer, and whether that denies what no ACL covers.
+ * Samsa's controller also returns the offset of its last committed record, or -1.
  */
 export const EnvelopeWithOffset = {
   ...Envelope,
   // The built package finds its codecs by name, so these need names of their own.
   request: codec(
     'Envelope request with authorizer',
-    { ...Envelope.request.struct, needsAuthorizer: tagged(OWN_TAG, boolean, false) },
+    {
+      ...Envelope.request.struct,
+      needsAuthorizer: tagged(OWN_TAG, boolean, false),
+      deniesByDefault: tagged(OWN_TAG + 1, boolean, false),
+    },
     Envelope,
   ),
   response: codec(

@@ -29,7 +29,7 @@ export type ControllerHost = NodeVersions &
     /** Authorizes clients, also those whose requests a broker forwards. */
     readonly authorizer?: Authorizer | undefined
     /** A broker with an authorizer relies on this controller's. @throws KafkaError if the node stops for lack of one */
-    checkAuthorizer?(): void
+    checkAuthorizer?(deniesByDefault: boolean): void
     /** As in Kafka, the delegation tokens of a deleted user stay valid. */
     readonly keepsDeletedUsers?: boolean
     /** If absent, the node has no loggers whose levels can change. */

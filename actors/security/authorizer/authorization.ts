@@ -96,7 +96,12 @@ export type Authorizer = {
    */
   allowsSome(requester: Requester, action: AclAction): boolean
   logDenial(requester: Requester, action: AclAction, name: string): void
+  /** With `allow.everyone.if.no.acl.found`: the same authorizer without it. */
+  denyingByDefault?: Authorizer
 }
+
+export const deniesByDefault = (authorizer: Authorizer | undefined): boolean =>
+  authorizer !== undefined && authorizer.denyingByDefault === undefined
 
 /** A copy that may be kept after the request, because it does not refer to the connection. */
 export const requesterOf = ({ principal, clientAddress, authorizer }: Requester): Requester => ({

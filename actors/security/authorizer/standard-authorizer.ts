@@ -98,6 +98,12 @@ export function standardAuthorizer(settings: AuthorizerSettings, { acls, log }: 
   }
 
   return {
+    ...(settings.allowsEveryoneIfNoAcl && {
+      denyingByDefault: standardAuthorizer(
+        { ...settings, allowsEveryoneIfNoAcl: false },
+        { acls, log },
+      ),
+    }),
     allows,
     allowsSome(requester, action) {
       if (allows(requester, action, UNUSED_NAME)) return true

@@ -1,4 +1,4 @@
-/** Brokers with an authorizer never run beside a dedicated controller without one. */
+/** Brokers with an authorizer never run beside a controller that lets every user delete topics. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { STANDARD_AUTHORIZER } from '../../../runtime/config/authorizer.ts'
@@ -16,6 +16,8 @@ const withAcls = ['authorizer.class.name', 'super.users'].flatMap((name, at) => 
   '--override',
   `${name}=${[STANDARD_AUTHORIZER, 'User:ANONYMOUS'][at]}`,
 ])
+
+const allowingEveryone = ['--override', 'allow.everyone.if.no.acl.found=true']
 
 /** Node 1 is the only controller, and node 2 is a broker. */
 async function twoNodes(link: Properties, { isCombined = false } = {}) {
@@ -75,11 +77,32 @@ if (hasNatsServer()) {
 
 test('combined nodes get their authorizers one after another', async () => {
   const { start, createTopic } = await twoNodes({ 'inter.node.link': 'tcp' }, { isCombined: true })
-  await ready([start(1)])
-  const broker = start(2, withAcls)
+  const combined = start(1)
+  await ready([combined])
+  await assertRefuses(start(2, withAcls), /set allow.everyone.if.no.acl.found=true until/)
+  const broker = start(2, [...withAcls, ...allowingEveryone])
   await ready([broker])
   assert.match(broker.errors.join(), 'set authorizer.class.name on all nodes')
   await createTopic('meanwhile')
+})
+
+test('a combined node without an authorizer does not join brokers that deny by default', async () => {
+  const { start } = await twoNodes({ 'inter.node.link': 'tcp' }, { isCombined: true })
+  const combined = start(1, withAcls)
+  await ready([combined, start(2, withAcls)])
+  await combined.stop()
+  await assertRefuses(start(1), /this controller has none.*allow.everyone.if.no.acl.found=true/)
+})
+
+test('a controller allows by default only for a broker that does, too', async () => {
+  const { start, createTopic } = await twoNodes({ 'inter.node.link': 'tcp' })
+  const withoutSuperUsers = withAcls.slice(0, 2)
+  const lenient = start(2, [...withoutSuperUsers, ...allowingEveryone])
+  await ready([start(1, [...withoutSuperUsers, ...allowingEveryone]), lenient])
+  await createTopic('allowed')
+  await lenient.stop()
+  await ready([start(2, withoutSuperUsers)])
+  assert.match(await createTopic('denied').then(String, String), /authorization failed/i)
 })
 
 test.run()
