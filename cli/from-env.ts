@@ -17,6 +17,7 @@ import { type FromEnvironment, readEnvironment } from './container/environment.t
 import { formatVolume } from './container/first-start.ts'
 import { ALLOWED_HOSTS } from './container/hosts.ts'
 import type { Membership } from './container/quorum.ts'
+import { addOwnUser, followStoredUsers } from './container/stored-users.ts'
 import { createTopicsLater } from './container/topics.ts'
 import { commaSeparated } from './container/variables.ts'
 import { formatOfLog } from './log-format.ts'
@@ -81,7 +82,9 @@ async function runOneOfSeveral(described: FromEnvironment, run: Run): Promise<vo
   const { runNode } = await import('./node.ts')
   const config = { ...node, warnings: node.warnings.map(reworded) }
   const runUntil = (outdated = run.outdated) =>
-    runNode(config, run.options, { outdated, onReady }).finally(() => stopCreating())
+    runNode(config, run.options, { ...followStoredUsers(described), outdated, onReady }).finally(
+      () => stopCreating(),
+    )
   if (described.agreedId !== undefined) return runUntil()
   const { runUntilHashedId } = await import('./container/hashed-id.ts')
   if ((await runUntilHashedId(node, runUntil, run.warn)) && !isStopRequested()) await runUntil()
@@ -139,6 +142,7 @@ async function runAlone(described: FromEnvironment, run: Whole): Promise<void> {
   if (allowHost) properties.delete(ALLOWED_HOSTS)
   // The ACLs of a setup file would otherwise make admin a super user of the variables' authorizer.
   if (node.authorizer && !properties.has('super.users')) properties.set('super.users', '')
+  addOwnUser(described)
   const asOptions = {
     ...options,
     ...addresses,
@@ -151,7 +155,7 @@ async function runAlone(described: FromEnvironment, run: Whole): Promise<void> {
     config: [...properties].map(([name, value]) => `${name}=${value}`),
     outdated,
   }
-  await start(asOptions, defaultPort, ({ topics: ofOptions, log, ...given }) => {
+  function complete({ topics: ofOptions, log, ...given }: ClusterOptions): ClusterOptions {
     const all = { ...Object.fromEntries(topics), ...ofOptions }
     const whole: ClusterOptions = {
       ...given,
@@ -161,7 +165,8 @@ async function runAlone(described: FromEnvironment, run: Whole): Promise<void> {
     if (whole.topics ?? whole.schemaRegistry) checkOwnLogin(node)
     prepare(described, run, releases?.featuresToFormat(given.kafkaVersion))
     return whole
-  })
+  }
+  await start(asOptions, defaultPort, complete, followStoredUsers(described))
 }
 
 /** @throws UserError, or the error that stopped a node */

@@ -2,6 +2,7 @@
  * `samsa node FILE.properties`: runs one node in this process, which reaches the others over NATS or
  * TCP. It prints a line that starts with `ready` once it serves.
  */
+
 import pc from 'picocolors'
 import type { RunningConsole } from '../console/console.ts'
 import { nodeConfigOf } from '../runtime/config/node-file.ts'
@@ -15,6 +16,7 @@ import { type LogLevel, streamLogger } from '../runtime/system/logging.ts'
 import { deferred } from '../util/deferred.ts'
 import { UserError } from '../util/user-error.ts'
 import { pairsOf } from './arguments/pairs.ts'
+import type { PasswordHooks } from './container/stored-users.ts'
 import { warnOfExpiry } from './expiry-warning.ts'
 import { type InspectArguments, inspected } from './inspect/option.ts'
 import { formatOfLog } from './log-format.ts'
@@ -51,7 +53,7 @@ export async function runNodeCommand(
 /** The node's systemd unit treats a line without a priority as an error. */
 const print = (line: string) => console.log(textFor(process.stdout, 'info', line))
 
-type Hooks = {
+type Hooks = PasswordHooks & {
   /** Stops the node cleanly. */
   outdated?: Promise<unknown> | undefined
   onReady?(): void
@@ -86,6 +88,7 @@ export async function runNode(
   const opening = deferred<Promise<RunningConsole> | undefined>()
   function observe(parts: NodeParts): void {
     inspect?.(parts)
+    hooks.observe?.(parts)
     started.push(parts)
     warnWithoutLeader(parts, log)
     endWithoutLog?.(parts, fail)
@@ -94,7 +97,7 @@ export async function runNode(
     opening.resolve(openNodeConsole?.(parts, log, () => registry?.running()))
   }
   const [running, nodeConsole] = await Promise.all([
-    startNode({ node: config, log, observe }),
+    startNode({ node: config, log, observe, checkPassword: hooks.checkPassword }),
     opening.promise,
   ])
   const stopped = untilStopped({

@@ -2,6 +2,7 @@
  * `samsa start`: runs a whole cluster in this process, connected in memory, with real listeners and
  * real disks. It prints a line that starts with `ready` once clients can use it.
  */
+
 import { resolve } from 'node:path'
 import pc from 'picocolors'
 import { backgroundClock } from '../runtime/system/clock.ts'
@@ -17,6 +18,7 @@ import { ADMIN_PASSWORD } from '../testkit/security/access.ts'
 import { privateFiles } from '../testkit/security/private-files.ts'
 import { printable } from '../util/printable.ts'
 import { type ClusterArguments, clusterOptions } from './cluster-arguments.ts'
+import type { PasswordHooks } from './container/stored-users.ts'
 import { startControlServer } from './control-server.ts'
 import { inspected } from './inspect/option.ts'
 import { reportWhileSlow, startStage } from './slow-work.ts'
@@ -104,6 +106,7 @@ export async function start(
   options: ClusterArguments & { data: string; outdated?: Promise<unknown> | undefined },
   defaultPort: number,
   complete = (given: ClusterOptions) => given,
+  passwords: PasswordHooks = {},
 ): Promise<void> {
   const print = progressPrinter(options.json ?? false)
   // Report an invalid option before anything starts.
@@ -117,10 +120,14 @@ export async function start(
     { nodes: described(options), folder: dir },
     pc.dim(`starting ${described(options)} in ${printable(dir)}`),
   )
-  const { observe, stage } = startStage(options.brokers + options.controllers, inspect)
+  const { observe, stage } = startStage(options.brokers + options.controllers, (parts) => {
+    inspect?.(parts)
+    passwords.observe?.(parts)
+  })
   const starting = startObservedCluster(given, beside?.observing(observe) ?? observe, {
     startedBy: 'samsa start',
     isControlled: options.control !== undefined,
+    checkPassword: passwords.checkPassword,
   })
   reportWhileSlow(starting, { doing: 'starting', stage }, terminal)
   let control: ControlServer | undefined

@@ -4,7 +4,7 @@ import type { AlterUserScramCredentials } from '../../transport/messages/51-alte
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { KafkaError, reject } from '../../transport/protocol/errors.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
-import { type ScramCredential, scramKey } from '../metadata/credentials.ts'
+import { type CredentialImage, type ScramCredential, scramKey } from '../metadata/credentials.ts'
 import { metadataVersion, STORES_SCRAM } from '../metadata/metadata-version.ts'
 import { scramMechanismsOf } from '../security/scram.ts'
 import {
@@ -40,22 +40,21 @@ export function alterCredentials(
       return { user, ...errorFields(error.code, error.message) }
     }
   })
-  if (!keepsTokens) records.push(...tokenRemovals(cluster, records))
+  const credentials = cluster.image.credentials()
+  const withoutPassword = records.flatMap((record) =>
+    record.type === 'RemoveUserScramCredentialRecord' &&
+    scramMechanismsOf(credentials, record.name).length === 1
+      ? record.name
+      : [],
+  )
+  if (!keepsTokens) records.push(...tokenRemovals(credentials, withoutPassword))
   return { records, response }
 }
 
-/** A user who loses its last password could otherwise go on with a token that it owns or has requested. */
-function tokenRemovals({ image }: ClusterState, records: MetadataRecord[]): MetadataRecord[] {
-  const credentials = image.credentials()
-  const deleted = new Set(
-    records.flatMap((record) =>
-      record.type === 'RemoveUserScramCredentialRecord' &&
-      scramMechanismsOf(credentials, record.name).length === 1
-        ? `User:${record.name}`
-        : [],
-    ),
-  )
-  return [...credentials.tokens.values()]
+/** A deleted user could otherwise go on with a token that it owns or has requested. */
+export function tokenRemovals({ tokens }: CredentialImage, users: string[]): MetadataRecord[] {
+  const deleted = new Set(users.map((name) => `User:${name}`))
+  return [...tokens.values()]
     .filter(({ owner, requester }) => deleted.has(owner) || deleted.has(requester))
     .map(({ tokenId }) => ({ type: 'RemoveDelegationTokenRecord', tokenId }))
 }

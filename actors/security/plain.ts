@@ -17,10 +17,8 @@ const digest = (text: string): Buffer => digestOf('sha256', [text])
 export const isSamePassword = (one: string, other: string): boolean =>
   isSameSecret(digest(one), digest(other))
 
-/** Decides about a user that the listener knows. An embedded cluster follows changes of its passwords. */
+/** Decides about a user that the listener knows. It may follow changes of the user's SCRAM credentials. */
 export type CheckPassword = (user: string, offered: string, configured: string) => boolean
-
-const isConfigured: CheckPassword = (_, offered, configured) => isSamePassword(offered, configured)
 
 /**
  * @param passwordOf - undefined if there is no such user
@@ -29,7 +27,7 @@ const isConfigured: CheckPassword = (_, offered, configured) => isSamePassword(o
 export const plainMechanism =
   (
     passwordOf: (user: string) => string | undefined,
-    check = isConfigured,
+    check?: CheckPassword,
     hasScram = (_user: string) => false,
   ) =>
   (): SaslExchange =>
@@ -41,13 +39,15 @@ export const plainMechanism =
     if (user === '') failAuthentication('username not specified')
     if (password === '') failAuthentication('password not specified')
     const expected = passwordOf(user)
-    const isAccepted = () => check(user, password, expected ?? '') && expected !== undefined
+    const isAccepted = () =>
+      (check?.(user, password, expected ?? '') ?? isSamePassword(password, expected ?? '')) &&
+      expected !== undefined
     if (!isAccepted()) {
       const why = expected === undefined ? 'PLAIN has no user' : 'wrong PLAIN password for user'
       failAuthentication('Invalid username or password', `${why} ${quotedName(user)}`)
     }
     checkAuthorizationId(authorizationId, user)
     const isRevoked = () => !hasScram(user) && !isAccepted()
-    const identity = { principal: `User:${user}`, ...(hasScram(user) && { isRevoked }) }
+    const identity = { principal: `User:${user}`, ...(check && { isRevoked }) }
     return { reply: Buffer.alloc(0), identity }
   }

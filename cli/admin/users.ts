@@ -11,7 +11,7 @@ import { UserError } from '../../util/user-error.ts'
 import { lines, table } from '../output/table.ts'
 import { type Confirming, confirm, questionAbout } from './confirm.ts'
 import { ownLoginWarning, superUserWarning } from './lockout.ts'
-import { chosenItems, hasWildcard } from './names.ts'
+import { chosenItems, closest, hasWildcard, shellWord } from './names.ts'
 import { passwordOf } from './password.ts'
 import { type CommonOptions, printResult, warn, withClient } from './with-client.ts'
 
@@ -27,6 +27,19 @@ const described = ({ user, scram, iterations }: Credential) => ({
 
 const named = (all: Credential[], names: string[]): Credential[] =>
   chosenItems(names, all, ({ user }) => user, kind)
+
+/** Kafka's protocol can neither list nor delete a user that has only a PLAIN password. */
+function namedForDeletion(all: Credential[], names: string[]): Credential[] {
+  const missing = names.find((name) => !hasWildcard(name) && all.every(({ user }) => user !== name))
+  if (missing === undefined) return named(all, names)
+  const similar = closest(
+    missing,
+    all.map(({ user }) => user),
+  )
+  throw new UserError(
+    `user ${missing} has no SCRAM password${similar ? `; did you mean ${similar}?` : '.'} To delete a PLAIN user of samsa start, first run samsa users set ${shellWord(missing)}. Remove any other PLAIN user from the JAAS line or the variables of the brokers`,
+  )
+}
 
 const showDone = (options: Options, done: string, credentials: Credential[]): void =>
   printResult(options, credentials.map(described), () =>
@@ -69,7 +82,7 @@ export const setPassword = (verb: 'add' | 'set', user: string, options: Options)
 export const removeUsers = (names: string[], options: Options & Confirming): Promise<void> =>
   withClient(options, async (client, _, { file }) => {
     const { mechanism } = options
-    const found = named(await listCredentials(client), names).filter(
+    const found = namedForDeletion(await listCredentials(client), names).filter(
       ({ scram }) => mechanism === undefined || scram.name === mechanism,
     )
     if (found.length === 0)

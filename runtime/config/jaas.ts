@@ -78,10 +78,10 @@ export function loginSectionsOf(file: string, text: string): Map<string, LoginMo
   return sections
 }
 
-/** Without its backslash, `${` in a password would begin a reference to a provider. */
+/** Without its backslash, `${` in a password would begin a reference to a provider, and a first `$` a variable. */
 export const jaasQuoted = (text: string): string =>
   `"${text
-    .replace(/["\\]|(?<=\$)\{/g, '\\$&')
+    .replace(/["\\]|(?<=\$)\{|^\$(?=[A-Z_(])/g, '\\$&')
     .replaceAll('\n', '\\n')
     .replaceAll('\r', '\\r')}"`
 

@@ -41,7 +41,10 @@ export function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
 export async function startObservedCluster(
   options: ClusterOptions,
   observe: NodeOptions['observe'],
-  use: ClusterUse = { startedBy: 'library', isControlled: true },
+  use: ClusterUse & Pick<NodeOptions, 'checkPassword'> = {
+    startedBy: 'library',
+    isControlled: true,
+  },
 ): Promise<Cluster> {
   checkOptions(options)
   defaultWaitMs() // rejects a wrong value now, and not in the middle of a test

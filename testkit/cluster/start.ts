@@ -70,6 +70,8 @@ export type ClusterWorld = Omit<World, 'disk'> & {
 export type Observing = ClusterUse & {
   /** Gets the parts of each node before they start, also if it restarts or joins later. */
   observe?: NodeOptions['observe']
+  /** For users of PLAIN that come from `config`, and not from `security`. */
+  checkPassword?: NodeOptions['checkPassword']
   /** Gets the kit and the nodes before these start. */
   onCreated?(parts: ConsoleParts): void
 }
@@ -78,7 +80,7 @@ export type Observing = ClusterUse & {
 export async function startClusterIn(
   world: ClusterWorld,
   given: ClusterOptions,
-  { observe, onCreated, ...use }: Observing,
+  { observe, onCreated, checkPassword, ...use }: Observing,
 ): Promise<Cluster> {
   const setting = await settingOf(world, given)
   const { options, all, dataDir, temporary, secured, seeds, offer, log, warn } = setting
@@ -96,7 +98,7 @@ export async function startClusterIn(
         link: (self, onHandlerError) => network.link({ clusterId, self, onHandlerError }),
         log,
         inspect: options.inspect,
-        checkPassword: secured?.users?.check,
+        checkPassword: secured?.users?.check ?? checkPassword,
         fail: (why) => life.noteFailure(config.nodeId, why),
         ...(offer && { offer }),
         nodeDirs,

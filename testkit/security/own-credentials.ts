@@ -11,6 +11,8 @@ import { dialBy } from '../../transport/tcp/dial.ts'
 import { errorMessage } from '../../util/error-message.ts'
 import { UserError } from '../../util/user-error.ts'
 
+export const KIT_USER = 'samsa-kit'
+
 export type OwnCredentials = Pick<ClientOptions, 'credentials' | 'dial'>
 
 /** The PLAIN users; with SCRAM, the inter-broker user. */

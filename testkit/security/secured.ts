@@ -29,6 +29,7 @@ import {
   trustStoreOf,
 } from './access.ts'
 import { createAuthority } from './certificate.ts'
+import { KIT_USER } from './own-credentials.ts'
 import { type ClusterUsers, clusterUsers } from './users.ts'
 
 type SecurityOptions = {
@@ -41,7 +42,6 @@ type SecurityOptions = {
 }
 
 /** The kit's own client has a user of its own, because people may change or delete the others. */
-const KIT_USER = 'samsa-kit'
 
 const hasExposedListener = ({ config = {} }: SecurityOptions): boolean =>
   'listeners' in config &&

@@ -1,7 +1,9 @@
 /** The private file in which a data directory remembers the users of its last start. */
+
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as v from 'valibot'
+import { digestOf } from '../../util/platform/hashes.ts'
 import { UserError } from '../../util/user-error.ts'
 import { replacePrivately } from './private-files.ts'
 import { SECURITY_FILE } from './restore.ts'
@@ -20,6 +22,9 @@ const userShape = () =>
   })
 export type KnownUser = v.InferOutput<ReturnType<typeof userShape>>
 
+export const passwordDigest = ({ salt }: KnownUser, password: string): string =>
+  digestOf('sha256', [salt, password]).toString('base64url')
+
 export type SecurityFile = {
   exists(): boolean
   /** @throws UserError if the file is damaged */
@@ -28,9 +33,9 @@ export type SecurityFile = {
 }
 
 /** @param dataDir - absent if the directory ends with the cluster, which then remembers nothing */
-export function securityFile(dataDir: string | undefined): SecurityFile {
+export function securityFile(dataDir: string | undefined, name = SECURITY_FILE): SecurityFile {
   if (dataDir === undefined) return { exists: () => false, read: () => [], write() {} }
-  const path = join(dataDir, SECURITY_FILE)
+  const path = join(dataDir, name)
   return {
     exists: () => existsSync(path),
     read() {

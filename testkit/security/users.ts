@@ -4,27 +4,20 @@
  * PLAIN and the identity provider know the passwords of the options. Commands and the console change only SCRAM
  * credentials, so once a user has had those, they decide for all mechanisms.
  */
-import { credentialRecord } from '../../actors/controller/scram-credentials.ts'
+import { credentialRecord, tokenRemovals } from '../../actors/controller/scram-credentials.ts'
+import type { CredentialImage, ScramCredential } from '../../actors/metadata/credentials.ts'
+import { ITERATIONS_MIN, type Scram, saltPassword } from '../../actors/security/scram-keys.ts'
 import {
-  type CredentialImage,
-  type ScramCredential,
-  scramKey,
-} from '../../actors/metadata/credentials.ts'
-import { type CheckPassword, isSamePassword } from '../../actors/security/plain.ts'
-import {
-  ITERATIONS_MIN,
-  type Scram,
-  saltPassword,
-  scramKeysOf,
-  scramMechanisms,
-} from '../../actors/security/scram-keys.ts'
+  checkStoredPassword,
+  credentialsOf,
+  hasPassword,
+} from '../../actors/security/stored-passwords.ts'
 import { systemRandom } from '../../runtime/system/random.ts'
 import type { MetadataRecord } from '../../transport/records/metadata.ts'
 import { present } from '../../util/invariant.ts'
-import { digestOf, isSameSecret } from '../../util/platform/hashes.ts'
 import type { Kit } from '../kit.ts'
 import { publishedPasswords } from './access.ts'
-import { type KnownUser, securityFile } from './security-file.ts'
+import { type KnownUser, passwordDigest, securityFile } from './security-file.ts'
 
 type UserOptions = {
   given: Record<string, string>
@@ -36,24 +29,6 @@ type UserOptions = {
 }
 
 export type ClusterUsers = ReturnType<typeof clusterUsers>
-
-const credentialsOf = (image: CredentialImage | undefined, name: string) =>
-  scramMechanisms.flatMap((scram) => {
-    const credential = image?.scram.get(scramKey({ mechanism: scram.code, name }))
-    return credential ? { scram, credential } : []
-  })
-
-const hasPassword = (
-  { scram, credential }: { scram: Scram; credential: ScramCredential },
-  password: string,
-): boolean =>
-  isSameSecret(
-    credential.storedKey,
-    scramKeysOf(scram, saltPassword(scram, password, credential)).storedKey,
-  )
-
-const passwordDigest = ({ salt }: KnownUser, password: string): string =>
-  digestOf('sha256', [salt, password]).toString('base64url')
 
 /**
  * A password that the options give anew replaces any other. Otherwise a start updates only the credentials that
@@ -90,13 +65,9 @@ function dueCredentials(
   )
 }
 
-/** A delegation token would still let a removed user in. */
 function* removalOf({ name }: KnownUser, image: CredentialImage): Generator<MetadataRecord> {
   for (const { scram } of credentialsOf(image, name)) {
     yield { type: 'RemoveUserScramCredentialRecord', name, mechanism: scram.code }
-  }
-  for (const { tokenId, owner } of image.tokens.values()) {
-    if (owner === `User:${name}`) yield { type: 'RemoveDelegationTokenRecord', tokenId }
   }
 }
 
@@ -129,13 +100,11 @@ export function clusterUsers(options: UserOptions) {
     remember(users.map((user) => ({ ...user, isStored: user.isStored || isNewlyStored(user) })))
   }
 
-  /** The test's own JAAS line may give a user of the same name another password. */
-  const check: CheckPassword = (name, offered, configured) => {
-    const isStored = users.some((user) => user.name === name && user.isStored)
-    if (!isStored || configured !== passwords.get(name)) return isSamePassword(offered, configured)
-    const stored = credentialsOf(credentials(), name)
-    return stored.length > 0 && stored.every((each) => hasPassword(each, offered))
-  }
+  const check = checkStoredPassword({
+    passwords,
+    isStored: (name) => users.some((user) => user.name === name && user.isStored),
+    credentials: () => credentials(),
+  })
 
   return {
     passwords,
@@ -161,6 +130,10 @@ export function clusterUsers(options: UserOptions) {
       const image = present(credentials(), 'the nodes have started')
       const records = [
         ...removed.flatMap((user) => [...removalOf(user, image)]),
+        ...tokenRemovals(
+          image,
+          removed.map(({ name }) => name),
+        ),
         ...wanted.flatMap(({ user, password }) => dueCredentials(user, password, options, image)),
       ]
       if (records.length > 0) await kit.writeMetadata(() => records)

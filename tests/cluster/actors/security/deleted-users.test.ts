@@ -1,4 +1,6 @@
 /** What a deleted user can still do: nothing in a cluster that keeps its data, and as much as with Kafka in a test. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Cluster } from '../../../../packages/npm/index.ts'
@@ -7,7 +9,9 @@ import { DescribeUserScramCredentials } from '../../../../transport/messages/50-
 import { AlterUserScramCredentials } from '../../../../transport/messages/51-alter-user-scram-credentials.ts'
 import { temporaryFolder } from '../../../support/folders.ts'
 import { eventually, untilIs } from '../../../support/hang.ts'
+import { startSamsa } from '../../../support/launch/samsa.ts'
 import { type LogLine, loggedTo } from '../../../support/logger.ts'
+import { endOf } from '../../../support/processes.ts'
 import {
   admin,
   clientOf,
@@ -60,6 +64,27 @@ test('so does a user of the options who has logged in with PLAIN', async () => {
   const users = { ann: ann.password }
   await using cluster = await scramCluster({ dataDir: temporaryFolder(), users })
   const client = clientWith({ ...propertiesOf(cluster, ann), 'sasl.mechanism': 'PLAIN' })
+  await client.request(AlterUserScramCredentials, deletion)
+  await eventually(
+    'the client is rejected',
+    () => client.request(DescribeUserScramCredentials, { users: [] }).then(() => 'served', String),
+    (outcome) => outcome.includes('Invalid username or password'),
+  ).finally(client.close)
+})
+
+test('so does a user who had only a PLAIN password when it logged in, and the command says how', async () => {
+  const options = { dataDir: temporaryFolder(), users: { ann: ann.password } }
+  await using cluster = await scramCluster({ ...options, saslMechanism: 'PLAIN' })
+  const properties = { ...propertiesOf(cluster, ann), 'sasl.mechanism': 'PLAIN' }
+  const lines = Object.entries(properties).map((pair) => pair.join('='))
+  const file = join(options.dataDir, 'ann.properties')
+  writeFileSync(file, lines.join('\n'))
+  const command = startSamsa(['users', 'delete', 'ann', '--command-config', file])
+  assert.is(await endOf(command), 1)
+  assert.match(command.errors.join(), 'first run samsa users set ann')
+
+  const client = clientWith(properties)
+  await client.request(AlterUserScramCredentials, { upsertions: [upsertionOf(ann)] })
   await client.request(AlterUserScramCredentials, deletion)
   await eventually(
     'the client is rejected',

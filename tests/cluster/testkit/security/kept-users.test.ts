@@ -130,6 +130,11 @@ test('a cluster with only PLAIN follows a changed password, until a reset', asyn
   assert.is(await logins(cluster, 'admin', 'admin-secret'), 'PLAIN')
 })
 
+test('a password of the options may look like a variable', async () => {
+  await using cluster = await startCluster({ ...withScram, users: { billing: '$ECRET' } })
+  assert.is(await logins(cluster, 'billing', '$ECRET'), BOTH)
+})
+
 test('the identity provider follows a changed password', async () => {
   await using cluster = await startCluster({ ...withPlain, saslMechanism: 'OAUTHBEARER' })
   async function statusWith(password: string) {
