@@ -21,11 +21,14 @@ const rejectionLine = (error: unknown): string | undefined =>
 const secrets =
   /([\w.-]*(?:pass?w\w*|secret|token|jaas\.config|store\.key)[=:]).+|(\/\/[^:/@]*:)[^/@]+(?=@)/gis
 
-/** Errors quote the argument that is wrong, and logs of CI keep them. */
+const secretOfUrl = /(\/\/(?:[^\s:/@]*:)?)[^\s/@]+(?=@)/g
+
+/** Errors quote the argument or value that is wrong, and logs of CI keep them. */
 export const withoutSecrets = (text: string): string =>
   process.argv
     .flatMap((argument) => [...argument.matchAll(secrets)])
     .reduce((all, [whole, name, user]) => all.replaceAll(whole, `${name ?? user}***`), text)
+    .replace(secretOfUrl, '$1***')
 
 const printError = (text: string) =>
   console.error(textFor(process.stderr, 'error', `${pc.red('samsa:')} ${withoutSecrets(text)}`))

@@ -274,6 +274,7 @@ Examples:
       repeatable(countOption(0, PARTITIONS_MAX)),
     )
     .option('--dry-run', 'only show the new offsets')
+    .option('--new', 'create the group although its name is nearly that of another')
     .action((group, _, self) => run((of) => of.reset(group, self.optsWithGlobals())))
   confirming(connecting(command.command('delete')))
     .description('delete groups with their offsets')
@@ -291,7 +292,7 @@ function addLag(program: Command, { running }: CommandHooks): void {
 }
 
 function addConfigs(program: Command, { running }: CommandHooks): void {
-  connecting(program.command('configs'))
+  confirming(connecting(program.command('configs')))
     .description('show, set and delete configurations of topics, brokers and groups')
     .argument('<type>', 'topic, broker or group')
     .argument('[name]', 'of the topic or group, or id of the broker; none: all brokers')

@@ -12,13 +12,15 @@ import { nearestName } from '../../util/edit-distance.ts'
 import { UserError } from '../../util/user-error.ts'
 import { pairsOf } from '../arguments/pairs.ts'
 import { lines, table } from '../output/table.ts'
+import { type Confirming, confirmTopics } from './confirm.ts'
 import { closest } from './names.ts'
 import { type CommonOptions, printResult, warn, withClient } from './with-client.ts'
 
-type ConfigsOptions = CommonOptions & {
-  all?: boolean
-  delete?: string[]
-}
+type ConfigsOptions = CommonOptions &
+  Confirming & {
+    all?: boolean
+    delete?: string[]
+  }
 
 /** Null deletes a configuration. */
 type Changes = Map<string, string | null>
@@ -94,6 +96,18 @@ async function checkNames(client: Client, resource: ConfigTarget, changes: Chang
   }
 }
 
+/** Without a policy of its own, a topic has that of the brokers, which deletes by default. */
+async function confirmRetention(
+  { type, name }: ConfigTarget,
+  changes: Changes,
+  options: Confirming,
+) {
+  const policy = changes.get('cleanup.policy')
+  if (type !== 'topic' || !(policy === null || policy?.includes('delete'))) return
+  const change = { verb: 'Let retention delete from', isByPattern: false, advice: 'add --yes' }
+  await confirmTopics(options, { ...change, topics: [name] })
+}
+
 /** @throws UserError if they contradict each other */
 function changesOf(settings: readonly string[], options: ConfigsOptions): Changes {
   const form = 'name=value, such as retention.ms=86400000'
@@ -138,6 +152,7 @@ export const configs = (
     if (changes.size > 0) {
       if (names.length > 0) throw new UserError(`${names[0]}: write name=value to set it`)
       await checkNames(client, resource, changes)
+      await confirmRetention(resource, changes, options)
       await alterConfigs(client, resource, changes)
       const isSecret = (key: string) =>
         brokerConfigDefinition(overriddenBy(key) ?? key)?.type === 'password'

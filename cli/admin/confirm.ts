@@ -7,19 +7,20 @@ import { plainCounted } from '../output/table.ts'
 
 export type Confirming = { yes?: boolean; json?: boolean; isUnattended?: boolean }
 
-/** Only a terminal is asked, so that scripts do not block. */
-const canAsk = ({ json, isUnattended }: Confirming): boolean =>
-  !json &&
-  !isUnattended &&
-  [process.stdin, process.stdout, process.stderr].every(({ isTTY }) => isTTY)
+/** Only a terminal is asked, so that scripts do not block. @returns the stream that the user sees */
+const terminalOf = ({ json, isUnattended }: Confirming) =>
+  json || isUnattended || !process.stdin.isTTY
+    ? undefined
+    : [process.stderr, process.stdout].find(({ isTTY }) => isTTY)
 
 /**
  * @param question - shows what the command will do. The caller makes it printable.
  * @throws UserError unless the user agrees
  */
 export async function confirm(options: Confirming, question: string): Promise<void> {
-  if (options.yes || !canAsk(options)) return
-  process.stderr.write(`${question} [y/N] `)
+  const terminal = terminalOf(options)
+  if (options.yes || terminal === undefined) return
+  terminal.write(`${question} [y/N] `)
   const reader = createInterface({ input: process.stdin })
   const { value = '' } = await reader[Symbol.asyncIterator]().next()
   reader.close()
@@ -47,7 +48,7 @@ export async function confirmTopics(options: Confirming, change: TopicChange): P
     const content = internalContentOf(topic)
     return content ? `${topic} is an internal topic, and this loses ${content}` : []
   })
-  if (dangers.length > 0 && !options.yes && !canAsk(options)) {
+  if (dangers.length > 0 && !options.yes && !terminalOf(options)) {
     throw new UserError(`${dangers.join('; ')}; ${advice}`)
   }
   if (dangers.length > 0 || isByPattern) await confirm(options, [...dangers, question].join('\n'))

@@ -16,7 +16,7 @@ import { UserError } from '../../util/user-error.ts'
 import { lines, plainCounted, table } from '../output/table.ts'
 import { type Confirming, confirm, questionAbout } from './confirm.ts'
 import { lagSummary, lagTable } from './lag-table.ts'
-import { chosenItems, hasWildcard } from './names.ts'
+import { chosenItems, hasWildcard, rejectMisspelt } from './names.ts'
 import { checkReached, fromOf } from './position.ts'
 import { type CommonOptions, printResult, withClient } from './with-client.ts'
 
@@ -129,6 +129,7 @@ type ResetOptions = CommonOptions &
     topic?: string[]
     partition?: number[]
     dryRun?: boolean
+    new?: boolean
   }
 
 /** @throws UserError if the group has members, which would commit their own offsets again */
@@ -165,7 +166,10 @@ const newGroup = (group: string): GroupLag => ({
 
 export const reset = (group: string, options: ResetOptions): Promise<void> =>
   withClient(options, async (client) => {
-    const [found] = (await listGroups(client)).filter((each) => each.group === group)
+    const all = await listGroups(client)
+    const names = all.map((each) => each.group)
+    if (!options.new) rejectMisspelt(group, names, 'group')
+    const found = all.find((each) => each.group === group)
     const lag =
       found === undefined
         ? newGroup(group)

@@ -22,6 +22,21 @@ export function closest(name: string, all: readonly string[]): string | undefine
   return nearestName(name, all, Math.max(1, Math.min(3, Math.floor(name.length / 3))))
 }
 
+const withoutDigits = (name: string): string => name.replace(/\d/g, '')
+
+/**
+ * For a command that creates what it does not find. Numbered names, such as `billing-2`, are no typos.
+ *
+ * @throws UserError if the name does not exist, but nearly does
+ */
+export function rejectMisspelt(name: string, all: readonly string[], what: string): void {
+  if (all.includes(name)) return
+  const others = all.filter((each) => withoutDigits(each) !== withoutDigits(name))
+  const similar = nearestName(name, others, Math.min(2, Math.floor(name.length / 5)))
+  if (similar === undefined) return
+  throw new UserError(`${what} ${name} does not exist; did you mean ${similar}? If not, add --new`)
+}
+
 type Kind = {
   /** `topic` or `group`. */
   what: string

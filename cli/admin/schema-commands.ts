@@ -83,6 +83,7 @@ export function addSchemas(program: Command, shared: CommandHooks): void {
     .argument('[level]', 'BACKWARD, FORWARD or FULL, each also with _TRANSITIVE, or NONE')
     .option('--global <level>', 'set the level of the whole registry')
     .option('--delete', "return to the registry's level")
+    .option('--new', 'the subject does not exist yet, although its name is nearly that of another')
     .action((subject, level, _, self) =>
       run((of) => of.compatibility(subject, level, self.optsWithGlobals())),
     )

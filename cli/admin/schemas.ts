@@ -25,7 +25,7 @@ import { progress } from '../output/progress.ts'
 import { lines, table } from '../output/table.ts'
 import { type Confirming, confirm } from './confirm.ts'
 import { namedRegistry, registryOfBrokers } from './find-registry.ts'
-import { chosen, closest } from './names.ts'
+import { chosen, closest, rejectMisspelt } from './names.ts'
 import { rejectIgnoredBrokers } from './registry-access.ts'
 import { announcedTarget, type CommonOptions, printResult, withClientOf } from './with-client.ts'
 
@@ -293,7 +293,7 @@ export const diff = (
 export async function compatibility(
   subject: string | undefined,
   level: string | undefined,
-  options: CommonOptions & { global?: string; delete?: boolean },
+  options: CommonOptions & { global?: string; delete?: boolean; new?: boolean },
 ): Promise<void> {
   if (subject !== undefined && options.global !== undefined) {
     throw new UserError('give either a subject or --global')
@@ -306,6 +306,8 @@ export async function compatibility(
   }
   await withRegistry(options, undefined, async (registry) => {
     const wanted = (level ?? options.global)?.toUpperCase()
+    if (subject !== undefined && !options.new && !options.delete)
+      rejectMisspelt(subject, await allSubjects(registry), 'subject')
     if (wanted !== undefined) await registry.setLevel(subject, wanted)
     if (options.delete) await unlessMissing(registry.deleteConfig(subject))
     const own = await registry.level(subject)

@@ -1,3 +1,4 @@
+import { internalContentOf } from '../../actors/metadata/topic-names.ts'
 import type { PartitionDescription } from '../../runtime/client/descriptions.ts'
 import type { RecordCalls } from './records.ts'
 
@@ -67,7 +68,9 @@ export type TopicCalls = RecordCalls & {
 }
 
 export const whyCompactedStays = (topic: string): string =>
-  `${topic} is compacted, so Kafka does not empty it. Set its cleanup.policy to compact,delete first, and back afterwards; retention.ms applies meanwhile`
+  internalContentOf(topic)
+    ? `${topic} is an internal topic, so the console does not empty it`
+    : `${topic} is compacted, so Kafka does not empty it. Set its cleanup.policy to compact,delete first, and back afterwards; retention.ms applies meanwhile`
 
 type Placement = Pick<PartitionDetail, 'leader' | 'replicas' | 'isr'>
 

@@ -46,8 +46,13 @@ export const topicCalls: CallTable = {
     needs: [],
     input: () =>
       options({ topic: name('topic'), name: name('configuration'), value: v.optional(text()) }),
-    run: ({ client }, { topic, name, value = null }) =>
-      alterConfigs(client, { type: 'topic', name: topic }, new Map([[name, value]])).then(done),
+    run({ client }, { topic, name, value = null }) {
+      if (name === 'cleanup.policy' && value !== 'compact')
+        spareInternal(topic, 'the console does not let retention delete from it')
+      return alterConfigs(client, { type: 'topic', name: topic }, new Map([[name, value]])).then(
+        done,
+      )
+    },
   },
   createTopic: {
     needs: [],

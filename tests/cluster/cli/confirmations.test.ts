@@ -47,6 +47,15 @@ test('a pattern of topics shows them and asks, and exact names do not', async ()
   assert.not.match(await printed('topics'), /^[a-d][12]/m)
 })
 
+test('a command also asks if one of its outputs goes to a pipe', async () => {
+  await printed('topics create piped')
+  for (const shown of ['stdout', 'stderr'])
+    assert.match(
+      await typing('n\n', at('topics delete pi*'), ['stdin', shown]),
+      /^1 .*Delete 1 topic/,
+    )
+})
+
 test('a reset shows the offsets and asks, and a dry run does not', async () => {
   const reset = 'groups reset billing --to beginning'
   assert.not.match(await typing('', at(`${reset} --dry-run`)), 'y/N')
@@ -73,6 +82,26 @@ test('patterns of groups, users and ACLs ask', async () => {
     (text) => text.includes('app-1'),
   )
   await asks('users delete app-*', /app-1 \(SCRAM-SHA-256\) Delete 1 password\?/)
+})
+
+test('a misspelt group or subject is not created, unless a flag says that it is new', async () => {
+  const reset = (group: string) => `groups reset ${group} -t orders --to end`
+  for (const group of ['shipping', 'shipping2']) await printed(reset(group))
+  assert.match(await refused(samsa(reset('shiping'))), /did you mean shipping\?.*--new/)
+  await printed(`${reset('shiping')} --new`)
+  const level = 'schemas compatibility order-value FULL'
+  assert.match(await refused(samsa(level)), /did you mean orders-value\?.*--new/)
+  assert.match(await printed(`${level} --new`), 'FULL')
+})
+
+test('retention in an internal topic needs a confirmation', async () => {
+  for (const change of ['cleanup.policy=compact,delete', '--delete cleanup.policy'])
+    assert.match(
+      await refused(samsa(`configs topic _schemas ${change}`)),
+      /loses all schemas.*--yes/,
+    )
+  await printed('configs topic _schemas cleanup.policy=compact')
+  await printed('configs topic orders cleanup.policy=delete')
 })
 
 test('a permanent deletion of schemas asks', async () => {
