@@ -13,6 +13,7 @@ import {
   isMisspelt,
   ofOneListener,
   protectionMeantBy,
+  unitAdvice,
 } from '../../runtime/config/spelling.ts'
 import type { NodeConfig } from '../../runtime/config/types.ts'
 import { asksForIpv4 } from '../../runtime/system/ipv4-only.ts'
@@ -93,7 +94,7 @@ export function takeProperties(draft: PropertiesDraft): void {
     const meant = protectionMeantBy(name)
     if (meant !== undefined) {
       misconfigured(
-        `${variable}: there is no such configuration; did you mean ${speltLike(meant, variable)}?`,
+        `${variable}: there is no such configuration; did you mean ${speltLike(meant, variable)}?${unitAdvice(name)}`,
       )
     }
     if (!isRead(name)) continue

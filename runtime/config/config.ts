@@ -36,6 +36,7 @@ import {
   isRemoved,
   ofOneListener,
   protectionMeantBy,
+  unitAdvice,
 } from './spelling.ts'
 import type { ConfiguredVoter, NatsSettings, NodeConfig, Properties } from './types.ts'
 import { checkZooKeeper } from './zookeeper.ts'
@@ -54,8 +55,11 @@ function unknownNames(properties: Properties): string[] {
 function rejectNearMisses(properties: Properties): void {
   for (const name of properties.keys()) {
     const meant = protectionMeantBy(name)
-    if (meant !== undefined) misconfigured(`${name}: unknown configuration; did you mean ${meant}?`)
+    if (meant !== undefined)
+      misconfigured(`${name}: unknown configuration; did you mean ${meant}?${unitAdvice(name)}`)
   }
+  if (properties.has('export'))
+    misconfigured('export: this file is no shell script; write name=value')
 }
 
 function withoutEffect(properties: Properties): string[] {

@@ -132,13 +132,15 @@ const secretVariable =
 
 /** As in Kafka, shell variables are not expanded. The error omits the value, which may be a secret. */
 function rejectVariables(name: string, text: string): void {
+  if (isPath(name) && /(^|,)\s*~\//.test(text))
+    misconfigured(`${name}: ~ is not replaced; write the whole path`)
   // In the rules for principals, this form names a group of a regular expression.
   const hasBraces = /\$\{[a-z_][\w.]*([:?-][^}]*)?\}/i.test(text) && !name.endsWith('.rules')
   const [bare] = (isPath(name) && /\$[A-Z_]{2}\w*|%[A-Za-z_]\w{2,}%/.exec(text)) || []
   if (!hasBraces && bare === undefined && !(isSecret(name) && secretVariable.test(text))) return
   const meaning = isSecret(name) ? 'the secret itself' : 'a part of the value'
   misconfigured(
-    `${name}: ${bare ?? (hasBraces ? `\${...}` : 'a variable such as $NAME')} is not replaced, and would count as ${meaning}; for a variable, write \${env:NAME} and set config.providers=env and config.providers.env.class=${PREFIX}EnvVarConfigProvider`,
+    `${name}: ${bare ?? (hasBraces ? `\${...}` : 'a variable such as $NAME')} is not replaced, and would count as ${meaning}; to use a variable, set config.providers=env and config.providers.env.class=${PREFIX}EnvVarConfigProvider, and write \${env:NAME}`,
   )
 }
 
@@ -161,7 +163,7 @@ export function resolveReferences(
     return values
   }
   const resolved = [...properties].map(([name, text]): [string, string] => {
-    if (!/[$%]/.test(text) || !isRead(name)) return [name, text]
+    if (!/[$%~]/.test(text) || !isRead(name)) return [name, text]
     const withoutKnown = (written: string, provider: string) =>
       providers.has(provider) ? '' : written
     rejectVariables(name, text.replace(reference, withoutKnown))
@@ -170,6 +172,9 @@ export function resolveReferences(
       const found =
         valuesAt(provider, path).get(key) ??
         misconfigured(`${name}: ${written} has no value; set it, and let the provider read it`)
+      // Compose passes an unset variable on as an empty one. Only a key store may lack a password.
+      if (found === '' && isSecret(name) && !/ssl\./.test(name))
+        misconfigured(`${name}: ${written} is empty; give it a value`)
       if (isSecret(name) && /^.*\r\s*$/.test(found) && isWholeValue(written, text))
         warnings.push(`${name}: the file of ${written} ends in a line break, which counts`)
       return found

@@ -105,8 +105,15 @@ function isNearMiss(given: string, meant: string): boolean {
   return editDistance(letters, right) <= 2 || given === withoutLastWord(meant)
 }
 
+/** Names that people shorten so much that they are no typos. */
+const shortened = new Map([
+  ['authorizer', 'authorizer.class.name'],
+  ['min.isr', 'min.insync.replicas'],
+])
+
 function generalMeantBy(name: string): string | undefined {
   const given = plain(name).replace(/\breplicas?\.factor$/, 'replication.factor')
+  if (shortened.has(given)) return shortened.get(given)
   // Bitnami's image and chart have these names.
   if (/^logs\.dirs?$/.test(given)) return undefined
   const near = knownNames().filter((meant) => protects(meant) && isNearMiss(given, meant))
@@ -118,6 +125,10 @@ function generalMeantBy(name: string): string | undefined {
   const synonym = topicConfigDefinition(given)?.brokerSynonym
   return synonym && protects(synonym) ? synonym : undefined
 }
+
+/** A corrected name with the old value would keep records for a much shorter time. */
+export const unitAdvice = (name: string): string =>
+  /retention.(days?|weeks?|months?|years?)$/i.test(name) ? ' Convert the value to that unit' : ''
 
 /** @returns the configuration for security, retention or replication that an unknown name nearly is */
 export function protectionMeantBy(name: string): string | undefined {

@@ -53,7 +53,7 @@ export function natsBus(
 export const adviceFor = ({ message }: Error): string =>
   /Authorization Violation/i.test(message)
     ? 'check nats.user and nats.password, or the credentials in nats.token, nats.creds.file or nats.servers, and that the server has loaded this user'
-    : "check this node's nats.* settings"
+    : "check the server's configuration, and this node's nats.* settings"
 
 export function natsOptionsOf(node: NodeConfig, clusterId: string): NatsOptions {
   const { nats: settings, nodeId } = node

@@ -34,7 +34,8 @@ for (const [written, meant] of [
   ['super.user', 'super.users'],
   ['console.pasword', 'console.password'],
   ['log.retention.hour', 'log.retention.hours'],
-  ['log.retention.days', 'log.retention.minutes'],
+  ['authorizer', 'authorizer.class.name'],
+  ['min.isr', 'min.insync.replicas'],
   ['retention.ms', 'log.retention.ms'],
   ['cleanup.policy', 'log.cleanup.policy'],
   ['min.insync.replica', 'min.insync.replicas'],
@@ -52,6 +53,15 @@ for (const [written, meant] of [
     assert.throws(() => read(`${written}=required`), new RegExp(`^${written}: .*mean ${meant}\\?$`))
   })
 }
+
+test('a retention in days is rejected, with a word on the unit', () => {
+  assert.throws(() => read('log.retention.days=30'), /log.retention.minutes\? Convert the value/)
+})
+
+test('the habits of a shell are rejected', () => {
+  assert.throws(() => read('export ssl.client.auth=required'), /no shell script/)
+  assert.throws(() => read('log.dirs=/data,~/kafka'), /~ is not replaced/)
+})
 
 test('a setting for client certificates that the console would ignore is rejected', () => {
   assert.throws(() => read('listener.name.console.ssl.client.auth=required'), /as the brokers do/)

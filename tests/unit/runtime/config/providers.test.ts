@@ -19,7 +19,7 @@ const file = join(dir, 'secrets.properties')
 test.before(() => {
   mkdirSync(join(secrets, 'not-a-file'), { recursive: true })
   writeFileSync(join(secrets, 'rack'), 'r7')
-  writeFileSync(file, 'nats=hunter2\nrack=r8\nparts=many\n')
+  writeFileSync(file, 'nats=hunter2\nrack=r8\nparts=many\nempty=\n')
   Object.assign(process.env, { SAMSA_TEST_PARTITIONS: '6', SAMSA_OTHER: 'x' })
 })
 test.after(() => {
@@ -65,6 +65,12 @@ test('a reference without a value is an error, whatever the reason', () => {
       assert.match(rejected(`${name}=a${reference}`), `${name}: ${reference} has no value`)
   }
   assert.match(rejected(`nats.password=\${vault:a:b}`), /^nats.password: .* is not replaced/)
+})
+
+test('an empty password is an error, except for a key store', () => {
+  const empty = `\${file:${file}:empty}`
+  assert.match(rejected(`console.password=${empty}`), 'is empty')
+  assert.not.throws(() => read(`ssl.key.password=${empty}`))
 })
 
 test('the error names the line', () => {
