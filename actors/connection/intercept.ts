@@ -12,6 +12,8 @@ export type InterceptedRequest = {
   caller: Caller
   /** Its `errorResponse` builds a response with an error. */
   handler: Pick<Handler<never>, 'api' | 'errorResponse'>
+  /** The API keys of the requests that have reached this connection, and have not started at the time of the call. */
+  queuedKeys?(): number[]
   /** Passes this request, or a changed one, to the handler. */
   handle(request: Request<Api>): ResponseOrNone<Api> | Promise<ResponseOrNone<Api>>
 }

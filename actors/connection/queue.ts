@@ -137,6 +137,11 @@ export function dropConnection(connection: ClientConnection): void {
   if (isConnected(connection)) connection.actor.send({ type: 'disconnected' })
 }
 
+export const queuedKeysOf = (connection: ClientConnection) => (): number[] =>
+  [...connection.waiting.map(({ header }) => header), connection.arriving].flatMap(
+    (each) => each?.apiKey ?? [],
+  )
+
 /** Whether the last open request blocks the later ones. */
 function isBlocked({ open }: ClientConnection): boolean {
   const last = open.at(-1)

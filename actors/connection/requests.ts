@@ -61,6 +61,7 @@ import {
   needsAdmission,
   PRODUCE_KEY,
   type QueuedRequest,
+  queuedKeysOf,
   releaseFrame,
   sendReadyResponses,
 } from './queue.ts'
@@ -372,6 +373,7 @@ function callHandler<Host>(
             frame,
             caller,
             handler,
+            queuedKeys: queuedKeysOf(connection),
             handle: (wanted) => handler.handle(wanted, caller, host, log),
           })
     call.meter?.worked(clock.monotonic() - begunAt)

@@ -1,6 +1,7 @@
 /** The write behind a batch that another thread validates, during a reset and after a rejection. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Worker } from 'node:worker_threads'
+import { CompressionTypes } from 'kafkajs'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../../../packages/npm/index.ts'
@@ -10,6 +11,7 @@ import { encodeBatch } from '../../../../transport/records/records.ts'
 import { until } from '../../../support/hang.ts'
 import { rejects } from '../../../support/rejects.ts'
 import { client } from '../../../unit/actors/connection/support.ts'
+import { kafkaOf } from '../support.ts'
 
 /** Sends a small write, a costly one and another small one together. The costly one has no key. */
 async function writeThree({ brokers }: { brokers: readonly string[] }, acks: number) {
@@ -79,6 +81,27 @@ test('a reset fails if the write does not end, and the next one empties the topi
   assert.equal(await cluster.records('orders'), [])
   producer.socket.destroy()
 })
+
+for (const inFlight of [1, 3]) {
+  test(`a reset ends beside producers that always have ${inFlight} costly writes in flight`, async () => {
+    await using cluster = await startCluster({ brokers: 1, topics: { orders: {} } })
+    const messages = [{ value: 'x'.repeat(400_000) }]
+    let [sent, isOver] = [0, false]
+    const producers = [1, 2, 3].map(async () => {
+      await using producer = await kafkaOf(cluster).connectedProducer()
+      async function keepWriting(): Promise<void> {
+        for (; !isOver; sent++)
+          await producer.send({ topic: 'orders', compression: CompressionTypes.GZIP, messages })
+      }
+      await Promise.all(Array.from({ length: inFlight }, keepWriting))
+    })
+    await until(() => sent > 10, 'the producers write')
+    await cluster.reset().finally(() => {
+      isOver = true
+    })
+    await Promise.all(producers)
+  })
+}
 
 test('with acks=0, a rejected batch closes the connection before it', async () => {
   const topics = { orders: { config: { 'cleanup.policy': 'compact' } } }
