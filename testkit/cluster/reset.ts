@@ -11,6 +11,7 @@ import type { Kit } from '../kit.ts'
 import type { RegisterSeeds } from '../registry/seeds.ts'
 import { withEncodedRecords } from '../registry/serializers.ts'
 import type { EarlierData } from '../reset/earlier-data.ts'
+import { removeMembers } from '../reset/earlier-members.ts'
 import type { Ends } from '../reset/starting-points.ts'
 import { type OldTopic, raisedEpochs, remembered } from '../reset/topic-users.ts'
 import { untouchedTopics } from '../reset/untouched-topics.ts'
@@ -112,6 +113,7 @@ async function removeNewRecords(kit: Kit, members: readonly EmbeddedNode[], earl
   await Promise.all(members.map((member) => member.stop(0)))
   await Promise.all(members.map(({ node }) => node.start()))
   await kit.until.ready()
+  earlier.forgetProducers()
 }
 
 async function renew(
@@ -140,6 +142,10 @@ async function renew(
     await restoreConfigs(kit, image, settings, earlierNames)
   }
   if (earlier.hasNewRecords()) await removeNewRecords(kit, members, earlier)
+  if (earlierNames.has(OFFSETS_TOPIC)) {
+    await removeMembers(kit.client())
+    earlier.keepGroups()
+  }
   await kit.registry?.reset()
   const missing = Object.entries(topics).filter(([name]) => !kept.has(name))
   if (kit.registry) await seeds?.(kit.registry.send)

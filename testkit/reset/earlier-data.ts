@@ -3,7 +3,7 @@
  * were appended since this start. In the internal topics, that also restores the groups and their offsets.
  */
 import type { MetadataImage } from '../../actors/metadata/image.ts'
-import { SCHEMAS_TOPIC } from '../../actors/metadata/topic-names.ts'
+import { OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../actors/metadata/topic-names.ts'
 import type { Replica } from '../../actors/replica/state/replica.ts'
 import type { EachNode, NodeParts } from '../../runtime/observe/sources/node-parts.ts'
 
@@ -35,6 +35,9 @@ export function watchEarlierData({ image, nodes, eachNode }: Ports, hasRegistry:
   }
 
   const topics = () => [...ids].flatMap((id) => image()?.topicById(id) ?? [])
+  const runningBrokers = () =>
+    nodes().flatMap((parts) => (parts.isOver() ? [] : (parts.broker ?? [])))
+  const loadedReplicas = () => runningBrokers().flatMap(({ host }) => [...host.replicas.loaded()])
 
   return {
     names: (): string[] => topics().map(({ name }) => name),
@@ -48,8 +51,7 @@ export function watchEarlierData({ image, nodes, eachNode }: Ports, hasRegistry:
      * same turn of the event loop, before a follower or a coordinator can notice. Restart the nodes afterwards.
      */
     async truncate(): Promise<void> {
-      const brokers = nodes().flatMap((parts) => (parts.isOver() ? [] : (parts.broker ?? [])))
-      const replicas = brokers.flatMap(({ host }) => [...host.replicas.loaded()])
+      const [brokers, replicas] = [runningBrokers(), loadedReplicas()]
       // Retention or DeleteRecords may have passed the first new record.
       for (const replica of replicas) {
         const end = firstNew.get(keyOf(replica))
@@ -64,6 +66,20 @@ export function watchEarlierData({ image, nodes, eachNode }: Ports, hasRegistry:
       }
       firstNew.clear()
       await Promise.all(brokers.map((broker) => broker.shutdown(0)))
+    },
+    /**
+     * A producer that has run since an earlier start is ahead of the sequences in the truncated logs. A partition
+     * accepts any sequence once it has forgotten the producer. The registry relies on its sequences.
+     */
+    forgetProducers(): void {
+      for (const { topic, log } of loadedReplicas())
+        if (topic !== SCHEMAS_TOPIC && log?.producers().length)
+          log.expireProducers(Number.POSITIVE_INFINITY)
+    },
+    /** Later resets keep what the groups have stored until now, and so need no restart for it. */
+    keepGroups(): void {
+      for (const replica of loadedReplicas())
+        if (replica.topic === OFFSETS_TOPIC) firstNew.delete(keyOf(replica))
     },
   }
 }

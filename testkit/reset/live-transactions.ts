@@ -2,7 +2,8 @@
  * Keeps transactional producers working across a reset, which deletes `__transaction_state`.
  *
  * A producer keeps its id and epoch, and would get INVALID_PRODUCER_ID_MAPPING forever. Its next request
- * therefore restores the old state at its coordinator. Unused ids stay deleted.
+ * therefore restores the old state at its coordinator. Unused ids stay deleted. In a data directory, the
+ * coordinator may have the id with the epoch of an earlier start, which the old state then replaces.
  *
  * The producer also keeps its sequences. A new partition expects 0 once it has a marker of that producer, so
  * sequences are renumbered from 0 until the producer has a new epoch.
@@ -125,14 +126,21 @@ const awaitCoordinator = (client: Client, id: string) =>
 const coordinatorOf = ({ coordinators }: Ports, id: string) =>
   coordinators().find((each) => unlessRejected(() => [each.describe(id)]))
 
+const isOlder = (one: Producer, other: Producer): boolean =>
+  one.producerId === other.producerId && one.producerEpoch < other.producerEpoch
+
 async function restore(ports: Ports, saved: Saved, producer: Producer): Promise<void> {
   const { id, last } = saved
   // If no coordinator appears, the producer gets that error itself.
   if (!coordinatorOf(ports, id)) await awaitCoordinator(ports.client(), id).catch(() => {})
   const coordinator = coordinatorOf(ports, id)
   const found = coordinator?.describe(id)
-  if (found !== undefined) saved.isStored = found.transaction !== saved.adopted
-  if (found !== undefined || coordinator === undefined) return
+  if (coordinator === undefined) return
+  if (found !== undefined && !isOlder(found.transaction, last.transaction)) {
+    saved.isStored = found.transaction !== saved.adopted
+    return
+  }
+  if (found === undefined && producer.producerId !== last.transaction.producerId) return
   const state = stateFor(last, producer, ports.now())
   saved.adopted = state.transaction
   coordinator.adopt(state)
@@ -213,6 +221,20 @@ function withSteps(
   }
 }
 
+/** A new producer must fence the one from before the reset, so its epoch cannot follow that of an earlier start. */
+const asSuccessor = (
+  ports: Ports,
+  saved: Saved,
+  producer: Producer,
+  call: InterceptedRequest,
+): InterceptedRequest => ({
+  ...call,
+  async handle(request) {
+    if (ports.image()?.topicByName(TRANSACTION_TOPIC)) await restore(ports, saved, producer)
+    return call.handle(request)
+  },
+})
+
 /** The markers of a decided transaction are deleted with its records. */
 const withoutMarkers = (last: DescribedTransaction, nowMs: number): DescribedTransaction =>
   isDecided(last.transaction)
@@ -256,8 +278,11 @@ export function liveTransactions(ports: Ports) {
       if (!used.has(id)) evict(used, id)
       used.add(id)
       const [saved, producer] = [ids.get(id), producerIn(fields)]
-      // A new producer needs no old state, and one that was replaced must not get the id back.
-      if (saved?.last.transaction.producerId !== producer.producerId) return call
+      if (saved === undefined) return call
+      if (call.handler.api.name === 'InitProducerId' && producer.producerId < 0)
+        return saved.isStored ? call : asSuccessor(ports, saved, producer, call)
+      // A producer that was replaced must not get the id back.
+      if (saved.last.transaction.producerId !== producer.producerId) return call
       return withSteps(ports, saved, producer, call)
     },
     /** Call it when clients are paused and their writes are complete, before the topics are deleted. */

@@ -1,14 +1,24 @@
 /** A reset on a data directory removes what was added since this start, and keeps what earlier starts have left. */
+import type { Producer } from 'kafkajs'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Cluster, type ClusterOptions, startCluster } from '../../../../packages/npm/index.ts'
 import { alterConfigs } from '../../../../runtime/client/configs.ts'
-import { listGroups } from '../../../../runtime/client/groups.ts'
+import { checkErrorCode } from '../../../../runtime/client/failures.ts'
+import { listGroups, sendToCoordinator } from '../../../../runtime/client/groups.ts'
 import { kitOfCluster } from '../../../../testkit/cluster/running.ts'
 import { settingsOf } from '../../../../testkit/cluster/settings.ts'
+import { Produce } from '../../../../transport/messages/00-produce.ts'
+import { JoinGroup } from '../../../../transport/messages/11-join-group.ts'
+import { SyncGroup } from '../../../../transport/messages/14-sync-group.ts'
 import { AlterClientQuotas } from '../../../../transport/messages/49-alter-client-quotas.ts'
+import { ConsumerGroupHeartbeat } from '../../../../transport/messages/68-consumer-group-heartbeat.ts'
+import { ShareGroupHeartbeat } from '../../../../transport/messages/76-share-group-heartbeat.ts'
+import type { Api } from '../../../../transport/protocol/api.ts'
+import { encodeBatch } from '../../../../transport/records/records.ts'
 import { temporaryFolder } from '../../../support/folders.ts'
-import { untilIs } from '../../../support/hang.ts'
+import { HANG_MS, untilIs } from '../../../support/hang.ts'
+import { rejects } from '../../../support/rejects.ts'
 import { consuming, kafkaOf, writeTransactions } from '../support.ts'
 
 const texts = async (cluster: Cluster, topic: string) =>
@@ -110,6 +120,100 @@ test('a consumer and a producer that run during the reset go on', async () => {
   }
   await stop()
   assert.equal(values, ['first test', 'second test', 'third test'])
+})
+
+async function commit(producer: Producer, value: string): Promise<void> {
+  const transaction = await producer.transaction()
+  await transaction.send({ topic: 'samples', messages: [{ value }] })
+  await transaction.commit()
+}
+
+const shopOf = (cluster: Cluster) => kafkaOf(cluster).connectedProducer({ transactionalId: 'shop' })
+
+async function withTransaction(cluster: Cluster): Promise<void> {
+  await using producer = await shopOf(cluster)
+  await commit(producer, 'earlier')
+  await untilIs('the commit', 1, async () => (await texts(cluster, 'samples')).length)
+}
+
+test('a transactional producer goes on although an earlier start has used its id', async () => {
+  await using cluster = await startCluster(await after({ brokers: 1 }, withTransaction))
+  await using producer = await shopOf(cluster)
+  for (const value of ['first test', 'second test', 'third test']) {
+    for (const each of [value, 'more']) await commit(producer, each)
+    const read = async () => (await texts(cluster, 'samples')).join()
+    await untilIs('the records', `earlier,${value},more`, read)
+    await cluster.reset()
+  }
+})
+
+test('a transactional producer that starts after the reset fences the one from before', async () => {
+  await using cluster = await startCluster(await after({ brokers: 1 }, withTransaction))
+  await using old = await shopOf(cluster)
+  await commit(old, 'old')
+  await cluster.reset()
+  await using successor = await shopOf(cluster)
+  await commit(successor, 'new')
+  await rejects(commit(old, 'fenced'), /epoch|fenced/i)
+})
+
+test('an idempotent producer goes on, also one that has run since an earlier start', async () => {
+  const write = (cluster: Cluster, producerId: number, baseSequence: number) => {
+    const records = [{ key: null, value: Buffer.from(`${baseSequence}`), timestamp: Date.now() }]
+    const batch = { baseOffset: 0, leaderEpoch: -1, producerId, producerEpoch: 0, baseSequence }
+    const partitionData = [{ index: 0, records: encodeBatch({ ...batch, records }) }]
+    const body = { acks: -1, timeoutMs: HANG_MS, topicData: [{ name: 'samples', partitionData }] }
+    const client = kitOfCluster(cluster).client()
+    return client.retrying(async () => {
+      const { responses } = await client.request(Produce, body, { upTo: 9 })
+      checkErrorCode(responses[0]!.partitionResponses[0]!.errorCode, 'the write')
+    })
+  }
+  const [earlier, later] = [7_000, 7_001]
+  const options = { brokers: 1, topics: { samples: { partitions: 1 } } }
+  await using cluster = await startCluster(await after(options, (each) => write(each, earlier, 0)))
+  await write(cluster, earlier, 1)
+  await write(cluster, later, 0)
+  await cluster.reset()
+  await write(cluster, earlier, 2)
+  await write(cluster, later, 1)
+  assert.equal(await texts(cluster, 'samples'), ['0', '2', '1'])
+})
+
+test('the members of earlier groups do not come back', async () => {
+  const joining = { memberId: 'gone', memberEpoch: 0, subscribedTopicNames: ['samples'] }
+  const options = await after({ brokers: 1 }, async (cluster) => {
+    await withSample(cluster)
+    const client = kitOfCluster(cluster).client()
+    const checked = ({ errorCode }: { errorCode: number }) => checkErrorCode(errorCode, 'a member')
+    const ask = <A extends Api>(api: A, groupId: string, body: object) =>
+      sendToCoordinator(client, groupId, api, { groupId, ...body } as never, {
+        checked: checked as never,
+        upTo: 3,
+      })
+    const timeouts = { sessionTimeoutMs: 1_000_000, rebalanceTimeoutMs: 1_000_000 }
+    const protocols = [{ name: 'any', metadata: Buffer.alloc(0) }]
+    const { memberId, generationId } = await ask(JoinGroup, 'classic', {
+      ...timeouts,
+      protocolType: 'workers',
+      protocols,
+    })
+    await ask(SyncGroup, 'classic', { memberId, generationId })
+    await ask(ConsumerGroupHeartbeat, 'consumer', { ...joining, ...timeouts, topicPartitions: [] })
+    await ask(ShareGroupHeartbeat, 'share', joining)
+  })
+  await using cluster = await startCluster(options)
+  const kit = kitOfCluster(cluster)
+  const states = async () => (await listGroups(kit.client())).map(({ state }) => state)
+  assert.not.ok((await states()).includes('Empty'))
+  for (const _ of ['first test', 'second test']) {
+    await readInGroup(cluster, 'newcomers')
+    await cluster.reset()
+    assert.equal(await states(), ['Empty', 'Empty', 'Empty'])
+  }
+  const [node] = kit.nodes()
+  await cluster.reset()
+  assert.not.ok(node?.isOver(), 'a reset without new records restarts no node')
 })
 
 test('earlier configurations and quotas are restored', async () => {
