@@ -3,6 +3,7 @@
 import type { Logger } from '../actors/ports/logger.ts'
 import type { BrokerAccess } from '../http/access/brokers.ts'
 import { dialOf } from '../http/access/clients.ts'
+import { reservationPortsOf } from '../registry/log/reserved-ids.ts'
 import { openRegistry, type RunningRegistry } from '../registry/open.ts'
 import { openClient } from '../runtime/client/client.ts'
 import { registryAddressesOf, registryChannelOf } from '../runtime/config/registry.ts'
@@ -36,6 +37,7 @@ export function nodeRegistry(log: Logger): NodeRegistry {
     async open(node) {
       try {
         running = await openAt(present(observed, 'a node is observed before it is ready'), log)
+        running.readInBackground()
         return running.urls
       } catch (why) {
         await node.stop().finally(() => fail(why as Error))
@@ -65,6 +67,7 @@ function openAt(parts: NodeParts, log: Logger): Promise<RunningRegistry> {
   return openRegistry({
     client,
     brokers,
+    ...reservationPortsOf(parts),
     eachNode: (visit) => visit(parts),
     log,
     transitions,

@@ -1,5 +1,6 @@
 /** A Schema Registry without HTTP: its state, its log, and its request handler. */
 
+import { SCHEMAS_TOPIC } from '../actors/metadata/topic-names.ts'
 import type { Requester } from '../actors/security/authorizer/authorization.ts'
 import type { RegistryRequest, RegistryResponse } from '../runtime/client/registry/rest.ts'
 import { parserOf } from '../runtime/schema-formats/parsers.ts'
@@ -43,6 +44,8 @@ export type SchemaRegistry = {
   ask(request: RegistryRequest, asker?: Caller): Promise<RegistryResponse>
   /** Creates `_schemas` if it is missing, and reads it. @throws SchemaLogError */
   caughtUp(): Promise<void>
+  /** If `_schemas` exists, reads it and reserves its ids, without waiting for a request. */
+  readInBackground(): void
   /** Lets the current ids resolve in this registry, also after `clear`. */
   keepIds(): void
   /** Deletes all subjects and settings. @throws SchemaLogError */
@@ -65,8 +68,10 @@ function openStore(ports: RegistryPorts) {
         `the id ${id} now names another schema than before _schemas was deleted; older records with this id are decoded wrongly`,
       )
   })
+  let isStoring = false
   let isReserving = false
-  let reserveAtMs = 0
+  let retry: Timer | undefined
+  let hasWarned = false
   let isClosed = false
   let isComplete = false
   const log = openSchemaLog({
@@ -82,9 +87,9 @@ function openStore(ports: RegistryPorts) {
   })
 
   /** No request waits for this, because reads must go on while the topic takes no records. */
-  function reserveLostIds(): void {
-    if (isReserving || lostIdRecords(state).length === 0) return
-    isReserving = true
+  function storeHighestIds(): void {
+    if (isStoring || lostIdRecords(state).length === 0) return
+    isStoring = true
     log
       .write(() => ({ records: lostIdRecords(state), result: undefined }))
       .catch((err) =>
@@ -94,35 +99,43 @@ function openStore(ports: RegistryPorts) {
         ),
       )
       .finally(() => {
-        isReserving = false
+        isStoring = false
       })
   }
 
   /** Earlier releases, other registries and copies of the topic have stored ids without a reservation. */
   function reserveStoredIds(): void {
     const highest = Math.max(0, ...state.highestIds.values())
-    if (highest === 0 || clock.monotonic() < reserveAtMs) return
-    reserveAtMs = Number.POSITIVE_INFINITY
+    if (highest === 0 || isReserving || retry !== undefined) return
+    isReserving = true
     // With the next id, so that a registration seldom has to wait for the controller.
-    log.ids.reserve(highest + 1).then(
-      () => {
-        reserveAtMs = 0
-      },
-      (err) => {
-        reserveAtMs = clock.monotonic() + RESERVE_AGAIN_MS
-        if (!isClosed)
-          ports.log.warn(
-            { err },
-            'the ids of the stored schemas are not reserved; a later request tries again',
-          )
-      },
-    )
+    log.ids
+      .reserve(highest + 1)
+      .catch(tryAgainLater)
+      .finally(() => {
+        isReserving = false
+      })
+  }
+
+  function tryAgainLater(err: unknown): void {
+    if (isClosed || retry !== undefined) return
+    const message = 'the ids of the stored schemas are not reserved yet; the registry keeps trying'
+    if (!hasWarned) ports.log.warn({ err }, message)
+    hasWarned = true
+    retry = clock.setTimeout(() => {
+      retry = undefined
+      readInBackground()
+    }, RESERVE_AGAIN_MS)
+  }
+
+  function readInBackground(): void {
+    if (ports.image()?.topicByName(SCHEMAS_TOPIC)) caughtUp().catch(tryAgainLater)
   }
 
   async function caughtUp(): Promise<void> {
     await log.caughtUp()
     isComplete = true
-    reserveLostIds()
+    storeHighestIds()
     reserveStoredIds()
   }
 
@@ -140,17 +153,18 @@ function openStore(ports: RegistryPorts) {
   }
 
   const write: RegistryCall['write'] = (decide) =>
-    log.write(async () => decide()).finally(reserveLostIds)
+    log.write(async () => decide()).finally(storeHighestIds)
   const parse = createParser(state, { clock, parserOf: ports.parserOf ?? parserOf })
   function close(): void {
     isClosed = true
+    if (retry !== undefined) clock.clearTimeout(retry)
     log.close()
   }
-  return { state, ids: log.ids, parse, read, write, caughtUp, close }
+  return { state, ids: log.ids, parse, read, write, caughtUp, readInBackground, close }
 }
 
 export function createRegistry(ports: RegistryPorts): SchemaRegistry {
-  const { caughtUp, close, ...store } = openStore(ports)
+  const { caughtUp, readInBackground, close, ...store } = openStore(ports)
   const { state } = store
   const { clusterId } = ports
 
@@ -189,6 +203,7 @@ export function createRegistry(ports: RegistryPorts): SchemaRegistry {
         return registryErrorResponse(500, errorMessage(err))
       }),
     caughtUp,
+    readInBackground,
     keepIds: () => keepIds(state),
     contents: () => contentsOf(state),
     async clear(kept = new Map()) {

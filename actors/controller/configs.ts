@@ -2,6 +2,7 @@
  * Changes the configurations of topics, brokers and groups (KIP-226, 339). The changes of one
  * resource succeed or fail together, and all values that it would then have are validated together.
  */
+
 import { match } from 'ts-pattern'
 import type { AlterConfigs } from '../../transport/messages/33-alter-configs.ts'
 import type { IncrementalAlterConfigs } from '../../transport/messages/44-incremental-alter-configs.ts'
@@ -19,6 +20,7 @@ import {
   topicConfigDefinition,
 } from '../config/definitions.ts'
 import { validateClientMetrics, validateGroupConfigs } from '../config/group-config.ts'
+import { RESERVED_IDS_PREFIX } from '../config/reserved-ids.ts'
 import { inheritedTopicConfig, validateTopicConfigs } from '../config/topic-config.ts'
 import {
   type ConfigDefinition,
@@ -62,7 +64,7 @@ export function incrementalAlterConfigs(
   })
 }
 
-/** Properties that the request does not name return to their defaults. */
+/** Properties that the request does not name return to their defaults. Reserved schema ids stay. */
 export function legacyAlterConfigs(
   cluster: ClusterState,
   request: AlterRequest<Request<typeof AlterConfigs>['resources'][number]>,
@@ -73,7 +75,12 @@ export function legacyAlterConfigs(
     for (const { name, value } of configs) {
       after.set(name, value ?? reject('INVALID_REQUEST', `Null value not supported for : ${name}`))
     }
-    return { after, touched: [...after.keys(), ...before.keys()] }
+    const touched = [...after.keys()]
+    for (const [name, value] of before) {
+      if (!name.startsWith(RESERVED_IDS_PREFIX)) touched.push(name)
+      else if (!after.has(name)) after.set(name, value)
+    }
+    return { after, touched }
   })
 }
 

@@ -31,7 +31,7 @@ type ReaderOptions = SchemasTopicOptions & {
 /** One pass through the log. A new object replaces it when the reader starts again. */
 export type ReaderPosition = {
   /** The topic id and the start offset. It changes if a client deletes the topic or its records. */
-  readonly logName: string
+  logName: string
   offset: number
   /** Compaction had removed records before this pass. */
   isCompacted?: true
@@ -89,7 +89,9 @@ export function createReader(options: ReaderOptions): SchemaLogReader {
     let end: number | undefined
     while (end === undefined || at.offset < end) {
       const before = at.offset
-      const { bytes, highWatermark } = await fetchFrom(from, before)
+      const { bytes, highWatermark, logStartOffset } = await fetchFrom(from, before)
+      // A registry that starts later finds this name, and both must reserve ids under one.
+      at.logName = logNameOf(from, logStartOffset)
       end ??= highWatermark
       // A tombstone for a record that was read earlier may have been in the gap.
       if (hasGap(bytes, before)) {
@@ -125,10 +127,12 @@ export function createReader(options: ReaderOptions): SchemaLogReader {
   }
 }
 
+const logNameOf = ({ leader }: SchemaLogTarget, start: number) => `${leader.topicId}.${start}`
+
 async function firstPosition(from: SchemaLogTarget): Promise<ReaderPosition> {
   const offset = await startOffset(from)
   const sequence = offset === 0 ? 0 : await sequenceAtLeader(from)
-  return { logName: `${from.leader.topicId}.${offset}`, offset, leaderEpoch: -1, sequence }
+  return { logName: logNameOf(from, offset), offset, leaderEpoch: -1, sequence }
 }
 
 function hasGap(bytes: Buffer, from: number): boolean {

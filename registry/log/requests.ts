@@ -95,8 +95,8 @@ export async function fetchFrom(target: SchemaLogTarget, fetchOffset: number) {
   const topics = [{ topic, topicId: leader.topicId, partitions }]
   const body = { replicaId: CONSUMER, maxWaitMs: 0, minBytes: 0, maxBytes: FETCH_BYTES, topics }
   const { responses } = await client.request(Fetch, body, to(target))
-  const { records, highWatermark } = checked(target, responses[0]?.partitions[0])
-  return { bytes: records ?? Buffer.alloc(0), highWatermark }
+  const { records, highWatermark, logStartOffset } = checked(target, responses[0]?.partitions[0])
+  return { bytes: records ?? Buffer.alloc(0), highWatermark, logStartOffset }
 }
 
 /** Also returns if the leader has another batch with this sequence number. */

@@ -9,12 +9,37 @@
  * values of unknown keys, and because a late write then cannot replace a higher reservation.
  */
 import { RESERVED_IDS_PREFIX } from '../../actors/config/reserved-ids.ts'
+import type { MetadataImage } from '../../actors/metadata/image.ts'
 import type { Client } from '../../runtime/client/client.ts'
-import { alterConfigs, describeConfigs } from '../../runtime/client/configs.ts'
+import { alterConfigs } from '../../runtime/client/configs.ts'
+import { alterBrokerDefaults } from '../../runtime/node/broker-defaults.ts'
+import type { NodeParts } from '../../runtime/observe/sources/node-parts.ts'
 import { KafkaError, reject } from '../../transport/protocol/errors.ts'
+import { present } from '../../util/invariant.ts'
 import { SchemaLogError, STORE_FAILED } from './failure.ts'
 
 type Reservation = { key: string; highestId: number; log: string }
+
+type Changes = ReadonlyMap<string, string | null>
+
+/** The registry's user needs no rights on the cluster, because its node reads and writes the reservations. */
+export type ReservationPorts = {
+  image(): MetadataImage | undefined
+  /** Absent: the client has the rights of a node. @throws KafkaError */
+  alterBrokerDefaults?(changes: Changes): Promise<void>
+}
+
+export const reservationPortsOf = ({ loader, broker }: NodeParts): ReservationPorts => ({
+  image: () => loader.image(),
+  alterBrokerDefaults: (changes) =>
+    alterBrokerDefaults(present(broker, 'a registry runs on a broker').host, changes),
+})
+
+/**
+ * `suffix` is set while compaction has left the log without any id. Tombstones may have removed ids then, so it
+ * counts as another log.
+ */
+export type LogName = { name: string; suffix?: string }
 
 /** Both methods throw SchemaLogError. */
 export type ReservedIds = {
@@ -35,45 +60,55 @@ function reservationOf(key: string): Reservation[] {
 const highestOf = (some: readonly Reservation[]): number =>
   Math.max(0, ...some.map(({ highestId }) => highestId))
 
+function fail(message: string): never {
+  throw new SchemaLogError(STORE_FAILED, message)
+}
+
 function failureOf(why: unknown): never {
   if (!(why instanceof KafkaError)) throw why
   const advice =
     why.code === 'CLUSTER_AUTHORIZATION_FAILED'
-      ? "; allow the registry's user DescribeConfigs and AlterConfigs on the cluster"
+      ? "; at the controllers, allow this broker's user AlterConfigs on the cluster"
       : ''
-  throw new SchemaLogError(STORE_FAILED, `no schema id can be reserved: ${why.message}${advice}`)
+  fail(`no schema id can be reserved: ${why.message}${advice}`)
 }
 
-/** @param logName - names the log that the registry has read; undefined while it reads again */
-export function createReservedIds(client: Client, logName: () => string | undefined): ReservedIds {
-  /** It may be outdated. But if it has a reservation, it also has all that were made before that one. */
-  let known: Reservation[] = []
+const keyOf = (highestId: number, log: string) => `${RESERVED_IDS_PREFIX}${highestId}.${log}`
 
-  async function look(): Promise<void> {
-    known = (await describeConfigs(client, ALL_BROKERS)).flatMap(({ name }) => reservationOf(name))
+/** @param logName - names the log that the registry has read; undefined while it reads again */
+export function createReservedIds(
+  client: Client,
+  ports: ReservationPorts,
+  logName: () => LogName | undefined,
+): ReservedIds {
+  /** The image may be behind. Once it has a reservation of this log, it also has all earlier ones of other logs. */
+  const all = () => [...(ports.image()?.configs(ALL_BROKERS).keys() ?? [])].flatMap(reservationOf)
+  const of = (name: string) => all().filter(({ log }) => log === name)
+  const { alterBrokerDefaults: alter = (changes) => alterConfigs(client, ALL_BROKERS, changes) } =
+    ports
+
+  /** Resolves when the image has the new reservation. */
+  async function replace(old: readonly Reservation[], highestId: number, name: string) {
+    const removed = old.map(({ key }) => [key, null] as const)
+    const changes = new Map([...removed, [keyOf(highestId, name), 'true']])
+    await client.retrying(() => alter(changes))
+    await client.retrying(async () => {
+      if (highestOf(of(name)) < highestId)
+        reject('REQUEST_TIMED_OUT', 'the metadata of this node is behind')
+    })
   }
 
   /** @param choose - gets the highest id that other logs have reserved */
   async function reserved(choose: (ofOthers: number) => number): Promise<number> {
-    const name = logName()
-    if (name === undefined)
-      throw new SchemaLogError(STORE_FAILED, 'the schemas are being read again')
-    const own = () => known.filter(({ log }) => log === name)
-    const id = () => choose(highestOf(known.filter(({ log }) => log !== name)))
-    const isReserved = () => id() <= highestOf(own())
-    if (!isReserved()) await look()
-    while (!isReserved()) {
-      const blockEnd = Math.ceil(id() / BLOCK) * BLOCK
-      const key = `${RESERVED_IDS_PREFIX}${blockEnd}.${name}`
-      const lower = own().map((each) => [each.key, null] as const)
-      await alterConfigs(client, ALL_BROKERS, new Map([...lower, [key, 'true']]))
-      await client.retrying(async () => {
-        await look()
-        if (highestOf(own()) < blockEnd)
-          reject('REQUEST_TIMED_OUT', 'the metadata of a broker is behind')
-      })
-    }
-    return id()
+    const { name: plain, suffix = '' } = logName() ?? fail('the schemas are being read again')
+    const name = plain + suffix
+    const ofOthers = () => highestOf(all().filter(({ log }) => log !== name))
+    while (choose(ofOthers()) > highestOf(of(name)))
+      await replace(of(name), Math.ceil(choose(ofOthers()) / BLOCK) * BLOCK, name)
+    const id = choose(ofOthers())
+    // No id was given before, so none is lost, and the next one can follow in the same block.
+    if (suffix && ofOthers() === 0) await replace(of(name), highestOf(of(name)), plain)
+    return id
   }
 
   return {

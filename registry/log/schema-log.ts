@@ -9,13 +9,19 @@ import type { RecordEntry } from '../../transport/records/entry.ts'
 import { writeIdOf } from './batch.ts'
 import { createCatchUp } from './catch-up.ts'
 import { createReader } from './reader.ts'
-import { createReservedIds, type ReservedIds } from './reserved-ids.ts'
+import {
+  createReservedIds,
+  type LogName,
+  type ReservationPorts,
+  type ReservedIds,
+} from './reserved-ids.ts'
 import type { SchemasTopicOptions } from './topic.ts'
 import type { Decide } from './write.ts'
 import { createSchemaWriter } from './writer.ts'
 
 /** The log closes the client when it is closed itself. */
 export type SchemaLogPorts = Omit<SchemasTopicOptions, 'topic'> &
+  ReservationPorts &
   Omit<ChartPorts, 'clock'> & {
     /** Absent: that of the client. */
     clock?: Clock
@@ -63,11 +69,10 @@ export function openSchemaLog(options: SchemaLogOptions): SchemaLog {
   }
 
   /** A registry's own deletions keep the highest id. So without any id, a client's tombstones have emptied the log. */
-  function logName(): string | undefined {
+  function logName(): LogName | undefined {
     const at = reader.position()
-    return at?.isCompacted && options.hasIds?.() === false
-      ? `${at.logName}.${at.offset}`
-      : at?.logName
+    const mayBeEmptied = at?.isCompacted && options.hasIds?.() === false
+    return at && { name: at.logName, ...(mayBeEmptied && { suffix: `.${at.offset}` }) }
   }
 
   const reader = createReader({ ...ports, take })
@@ -78,7 +83,7 @@ export function openSchemaLog(options: SchemaLogOptions): SchemaLog {
   return {
     caughtUp: catchUp.caughtUp,
     write: writer.write,
-    ids: createReservedIds(sender, logName),
+    ids: createReservedIds(sender, options, logName),
     close() {
       writer.close()
       catchUp.close()

@@ -73,7 +73,7 @@ export function tombstonesOf(
   ]
 }
 
-/** Records that reserve the ids that the topic has lost, for other registries. */
+/** Records that tell other registries the highest ids, if the topic has lost them. */
 export const lostIdRecords = ({ highestIds, storedIds }: RegistryState): SchemaRecord[] =>
   [...highestIds]
     .filter(([context, id]) => id > (storedIds.get(context) ?? 0))

@@ -8,12 +8,8 @@ import { staticMinIsr } from '../../actors/controller/min-isr.ts'
 import { clusterMinIsr, isElrEnabled, MIN_ISR } from '../../actors/metadata/elr-version.ts'
 import type { MetadataImage, MetadataListener } from '../../actors/metadata/image.ts'
 import type { Logger } from '../../actors/ports/logger.ts'
-import { ownCaller } from '../../actors/requests/node-caller.ts'
-import { IncrementalAlterConfigs } from '../../transport/messages/44-incremental-alter-configs.ts'
 import { rethrowIfBroken } from '../../util/invariant.ts'
-
-const BROKER_RESOURCE = 4
-const SET = 0
+import { alterBrokerDefaults } from './broker-defaults.ts'
 
 /** Once a cluster has topics, its operator may have lowered the default on purpose. */
 export const shouldRaiseMinIsr = (config: LayeredConfig, image: MetadataImage): boolean =>
@@ -24,15 +20,9 @@ export const shouldRaiseMinIsr = (config: LayeredConfig, image: MetadataImage): 
 
 /** Makes the broker's own value the cluster's default. Otherwise one disk could lose a write with acks=all. */
 export async function raiseMinIsr(host: BrokerHost, log: Logger): Promise<void> {
-  const { nodeId, config, controller, image } = host
-  const configs = [{ name: MIN_ISR, configOperation: SET, value: staticMinIsr(config) }]
-  const resources = [{ resourceType: BROKER_RESOURCE, resourceName: '', configs }]
-  const request = { resources, validateOnly: false }
-  const timeoutMs = config.int('request.timeout.ms')
+  const { config, image } = host
   // If the change fails, the check below warns.
-  await controller
-    .forward(IncrementalAlterConfigs, request, ownCaller(nodeId, 1), timeoutMs)
-    .catch(rethrowIfBroken)
+  await alterBrokerDefaults(host, new Map([[MIN_ISR, staticMinIsr(config)]])).catch(rethrowIfBroken)
   checkMinIsr(config, image(), log)
 }
 

@@ -93,6 +93,7 @@ export function prepareRegistry(
     const registry = await openRegistry({
       addresses: [address],
       client: kit.client().fork(),
+      image: kit.image,
       log,
       warn,
       isOnlyWriter: true,

@@ -2,8 +2,10 @@
 
 import { appendFileSync, readFileSync } from 'node:fs'
 import * as assert from 'uvu/assert'
+import { RESERVED_IDS_PREFIX } from '../../actors/config/reserved-ids.ts'
 import { createAcls } from '../../runtime/client/acls.ts'
 import { openClient } from '../../runtime/client/client.ts'
+import { alterConfigs, describeConfigs } from '../../runtime/client/configs.ts'
 import { securityOf } from '../../runtime/client/security.ts'
 import { aclsOf } from '../../testkit/security/acl-rules.ts'
 import { createAuthority } from '../support/certificates.ts'
@@ -93,10 +95,6 @@ test('with TLS, logins and ACLs, no id is given twice while the leader of _schem
     )
     const allow = ['Create', 'Read', 'Write', 'DescribeConfigs'] as const
     await createAcls(admin, aclsOf([{ user: 'registry', allow: [...allow], topic: '_schemas' }]))
-    const refusal = async () => `${(await register(urls[0]!, 'early')).message}`
-    await eventually('the next advice', refusal, (text) => /AlterConfigs on the cluster/.test(text))
-    const rights = ['DescribeConfigs', 'AlterConfigs'] as const
-    await createAcls(admin, aclsOf([{ user: 'registry', allow: [...rights], cluster: true }]))
 
     let killed = cluster.node(1)
     const names = await registerAmid(urls, async () => {
@@ -133,6 +131,31 @@ test('with TLS, logins and ACLs, no id is given twice while the leader of _schem
     admin.close()
     await cluster.close()
     authority.remove()
+  }
+})
+
+test('a node reserves the stored ids at its start, without a request', async () => {
+  const cluster = await startProcesses(combined(1), {
+    'schema.registry.listeners': 'http://127.0.0.1:0',
+    'offsets.topic.replication.factor': '1',
+  })
+  const admin = openClient({ bootstrapServers: cluster.bootstrap })
+  const defaults = { type: 'broker', name: '' } as const
+  const reservations = async () =>
+    (await describeConfigs(admin, defaults))
+      .map(({ name }) => name)
+      .filter((name) => name.startsWith(RESERVED_IDS_PREFIX))
+  try {
+    const node = cluster.node(1)
+    assert.is((await register(await urlOf(node), 'old')).id, 1)
+    const [key = ''] = await reservations()
+    await alterConfigs(admin, defaults, new Map([[key, null]]))
+    assert.is(await node.stop(), 0)
+    node.start()
+    await eventually('the reservation', reservations, (keys) => keys.includes(key))
+  } finally {
+    admin.close()
+    await cluster.close()
   }
 })
 

@@ -26,6 +26,7 @@ function open(ports: Partial<SchemaLogPorts> = {}) {
   const schemas = openSchemaLog({
     client: openClient({ bootstrapServers: cluster.bootstrapServers }),
     log,
+    image: () => undefined,
     halt: (why) => assert.unreachable(String(why)),
     timeoutMs: HANG_MS,
     ...ports,

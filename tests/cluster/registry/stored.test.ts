@@ -2,12 +2,16 @@
 
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { RESERVED_IDS_PREFIX } from '../../../actors/config/reserved-ids.ts'
 import { type Cluster, type ClusterOptions, startCluster } from '../../../packages/npm/index.ts'
 import { NO_LEADER_ERROR, TIMED_OUT } from '../../../registry/log/failure.ts'
 import { alterConfigs, describeConfigs } from '../../../runtime/client/configs.ts'
 import { deleteTopics } from '../../../runtime/client/topics.ts'
+import { kitOfCluster } from '../../../testkit/cluster/running.ts'
+import { DeleteRecords } from '../../../transport/messages/21-delete-records.ts'
+import { AlterConfigs } from '../../../transport/messages/33-alter-configs.ts'
 import { temporaryFolder } from '../../support/folders.ts'
-import { until } from '../../support/hang.ts'
+import { HANG_MS, until } from '../../support/hang.ts'
 import { type LogLine, loggedTo } from '../../support/logger.ts'
 import { openClient } from '../../support/patient/client.ts'
 import { apiAt, order, record } from './support.ts'
@@ -137,6 +141,67 @@ test('ids that were stored without a reservation get one when they are read', as
   await cluster.close()
   await startWith([], options)
   assert.is(await register('b', order('b')), 5_001)
+})
+
+const DEFAULTS = { type: 'broker', name: '' } as const
+
+const reservations = () =>
+  [...kitOfCluster(cluster).image()!.configs(DEFAULTS).keys()].filter((key) =>
+    key.startsWith(RESERVED_IDS_PREFIX),
+  )
+
+test('AlterConfigs keeps the reservations, and a registry renews one that was removed', async () => {
+  await startWith([])
+  await register('a', order('a'))
+  const before = reservations()
+  const client = kitOfCluster(cluster).client()
+  const configs = [
+    { name: 'min.insync.replicas', value: '1' },
+    { name: 'log.retention.ms', value: '999999999' },
+  ]
+  const resources = [{ resourceType: 4, resourceName: '', configs }]
+  assert.is((await client.request(AlterConfigs, { resources })).responses[0]?.errorCode, 0)
+  assert.equal(reservations(), before)
+  await alterConfigs(client, DEFAULTS, new Map([[before[0]!, null]]))
+  assert.is(await register('b', order('b')), 2)
+  assert.equal(reservations(), before)
+})
+
+test('ids have no gap in a compacted topic that has had only settings', async () => {
+  const options = { dataDir: temporaryFolder() }
+  await startWith([], options)
+  const topic = { type: 'topic', name: '_schemas' } as const
+  const eager = new Map([
+    ['segment.ms', '1'],
+    ['min.cleanable.dirty.ratio', '0'],
+  ])
+  await alterConfigs(kitOfCluster(cluster).client(), topic, eager)
+  await until(async () => {
+    await ok('PUT /config', { compatibility: 'FULL' })
+    await ok('PUT /config', { compatibility: 'NONE' })
+    await cluster.clock.advance(60_000)
+    return (await cluster.records('_schemas'))[0]?.offset !== 0
+  }, 'a compaction')
+  await cluster.close()
+  await startWith([], options)
+  assert.equal([await register('a', order('a')), await register('b', order('b'))], [1, 2])
+})
+
+test('after DeleteRecords, a running and a restarted registry go on in the same block', async () => {
+  const options = { dataDir: temporaryFolder() }
+  await startWith([], options)
+  for (const name of ['a', 'b']) await register(name, order(name))
+  const client = kitOfCluster(cluster).client()
+  const setPolicy = (policy: string) =>
+    alterConfigs(client, { type: 'topic', name: '_schemas' }, new Map([['cleanup.policy', policy]]))
+  await setPolicy('compact,delete')
+  const topics = [{ name: '_schemas', partitions: [{ partitionIndex: 0, offset: 1 }] }]
+  await client.request(DeleteRecords, { topics, timeoutMs: HANG_MS })
+  await setPolicy('compact')
+  assert.is(await register('c', order('c')), 1_001)
+  await cluster.close()
+  await startWith([], options)
+  assert.is(await register('d', order('d')), 1_002)
 })
 
 test('damaged and unknown records are skipped, and their ids stay taken', async () => {

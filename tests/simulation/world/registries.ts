@@ -1,5 +1,6 @@
 /** The production Schema Registry on each broker, without HTTP. It pauses and dies with its node. */
 
+import { reservationPortsOf } from '../../../registry/log/reserved-ids.ts'
 import { createRegistry, type SchemaRegistry } from '../../../registry/registry.ts'
 import { openClient } from '../../../runtime/client/client.ts'
 import type { RegistryRequest, RegistryResponse } from '../../../runtime/client/registry/rest.ts'
@@ -45,6 +46,7 @@ export async function startRegistries(world: World): Promise<Registries> {
       clock,
       random,
       transitions,
+      ...reservationPortsOf(parts),
       halt: fail,
       parserOf: async () => parse,
       client: openClient({ bootstrapServers: node.address, clock, random, dial }),
