@@ -1,11 +1,11 @@
 /** The runner ends a test that hangs, and names it. */
-import { rmSync, statSync } from 'node:fs'
+import { rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { bundleTogether, writeEntry } from '../support/bundles.ts'
 import { temporaryFolder } from '../support/folders.ts'
-import { within } from '../support/hang.ts'
+import { NEVER_MS, within } from '../support/hang.ts'
 import { type Exit, runChild } from './child.ts'
 import { fromSources } from './launch.ts'
 import { outcomeOf } from './outcome.ts'
@@ -15,16 +15,17 @@ import { root } from './plan.ts'
  * The runner's clock ticks only when the suite asks for it, so the speed of the machine does not matter.
  * `spend` lets ticks pass, and the limit of a test is ten ticks.
  */
-async function outcome(tests: string, { isBundled = true } = {}) {
+async function outcome(tests: string, { isBundled = true, hasLowPriority = false } = {}) {
   const asked = join(temporaryFolder(), 'asked')
   const entry = writeEntry(
     `hanging-${Math.random().toString(36).slice(2)}.ts`,
     `import { existsSync, writeFileSync } from 'node:fs'
      import { test } from 'uvu'
-     const ask = (ticks) => writeFileSync(${JSON.stringify(asked)}, '.'.repeat(ticks), { flag: 'a' })
+     const asked = ${JSON.stringify(asked)}
+     const ask = (ticks) => writeFileSync(asked, '.'.repeat(ticks), { flag: 'a' })
      async function spend(ticks) {
        ask(ticks)
-       while (existsSync(${JSON.stringify(asked)})) await new Promise((resolve) => setTimeout(resolve, 5))
+       while (existsSync(asked)) await new Promise((resolve) => setTimeout(resolve, 5))
      }
      ${tests}
      test.run()`,
@@ -38,7 +39,7 @@ async function outcome(tests: string, { isBundled = true } = {}) {
     cwd: root,
     env: process.env,
     timeoutMs: 10_000,
-    hasLowPriority: false,
+    hasLowPriority,
     ended(each) {
       exit = each
     },
@@ -77,5 +78,40 @@ test('a suite may take far longer than the limit of a test, even if its tests ha
   )
   assert.equal([passed, failed], [5, 0])
 })
+
+/** Runs a suite with a low priority while another process has the usual one. */
+async function besideAnother(tests: string) {
+  const end = join(temporaryFolder(), 'end')
+  const waiting = `setInterval(() => fs.existsSync(${JSON.stringify(end)}) && process.exit(), 20)`
+  const other = runChild({
+    command: [process.execPath, '-e', waiting],
+    cwd: root,
+    env: process.env,
+    timeoutMs: NEVER_MS,
+    hasLowPriority: false,
+    ended() {},
+  })
+  try {
+    return await outcome(tests, { hasLowPriority: true })
+  } finally {
+    writeFileSync(end, '')
+    await other
+  }
+}
+
+if (process.platform === 'linux') {
+  test('with a low priority, a test that waits fails while other suites still run', async () => {
+    const { why } = await besideAnother(
+      "test('waits', () => new Promise(() => setInterval(() => ask(3), 200)))",
+    )
+    assert.is(why, 'the hang limit ended it in the test "waits"')
+  })
+
+  test('but the time in which it wants a core and gets none does not count', async () => {
+    const working = `ask(30); while (existsSync(asked));`
+    const { passed, failed } = await besideAnother(`test('starves', () => { ${working} })`)
+    assert.equal([passed, failed], [1, 0])
+  })
+}
 
 test.run()

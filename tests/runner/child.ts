@@ -33,6 +33,8 @@ export type Exit = {
 /** `in-turn.ts` prints this between two suites, with the exit code and the CPU time so far. */
 const NEXT = /\nNEXT SUITE (\d+) (\S+)\n/
 
+const hasProc = existsSync('/proc/self/stat')
+
 const NICE = '15'
 /** Node does not report the CPU time of a child, but the shell's `times` does. */
 const MEASURED = '"$@" 2>&1 3>&-; code=$?; times >&3; exit $code'
@@ -54,17 +56,49 @@ function eachSecond(tick: () => void): () => void {
  * Calls `onHang` if the note of `named-tests.ts` stays the same for too long. The suite cannot time itself,
  * because a test may never yield.
  */
-function watchNote(job: Launch, file: string, onHang: (where: string | undefined) => void) {
+function watchNote(
+  job: Launch,
+  pid: number,
+  file: string,
+  onHang: (where: string | undefined) => void,
+) {
   let [last, sameMs] = ['', 0]
+  const usableMs = usableTimeOf(pid)
   return (job.everySecond ?? eachSecond)(() => {
     const note = existsSync(file) ? readFileSync(file, 'utf8') : ''
     if (note !== last) [last, sameMs] = [note, 0]
     // With a low priority, it may get almost no CPU time until the other suites have ended.
     const mayStarve =
       job.hasLowPriority && [...running.values()].some((each) => !each.hasLowPriority)
-    if (!mayStarve) sameMs += 1_000
+    sameMs += mayStarve ? usableMs() : 1_000
     if (sameMs >= job.timeoutMs) onHang(note.replace(/^\d+ /, '') || undefined)
   })
+}
+
+/**
+ * @returns a function that tells how much of the last second counts. If a thread wants a core, that is only the CPU
+ *   time that the processes got. If all of them sleep, it is the whole second. Only Linux tells this.
+ */
+function usableTimeOf(root: number): () => number {
+  let before: number | undefined
+  return () => {
+    if (!hasProc) return 0
+    const pids = treeOf(root).map(({ pid }) => pid)
+    const stats = pids.flatMap((pid) => procStat(pid) ?? [])
+    const cpuMs = stats.reduce((sum, each) => sum + each.cpuMs + each.endedChildrenCpuMs, 0)
+    const gotMs = Math.max(0, cpuMs - (before ?? cpuMs))
+    before = cpuMs
+    return pids.some(wantsCore) ? Math.min(gotMs, 1_000) : 1_000
+  }
+}
+
+function wantsCore(pid: number): boolean {
+  try {
+    return readdirSync(`/proc/${pid}/task`).some((id) => procStat(`${pid}/task/${id}`)?.isRunnable)
+  } catch {
+    // The process has ended.
+    return false
+  }
 }
 
 function launch({ command, cwd, env, hasLowPriority }: Launch) {
@@ -93,7 +127,7 @@ export function runChild(job: Launch): Promise<void> {
   let timedOut = false
   let cpuBefore = 0
   let where: string | undefined
-  const stopWatching = watchNote(job, note, (place) => {
+  const stopWatching = watchNote(job, pid, note, (place) => {
     timedOut = true
     where = place
     killTree(pid)
@@ -153,17 +187,15 @@ function killGroup(group: number): void {
 
 /** Also ends descendants that have a group of their own, such as the NATS server of a Procfile. */
 function killTree(root: number): void {
+  for (const group of new Set([root, ...treeOf(root).map(({ group }) => group)])) killGroup(group)
+}
+
+/** A process and its descendants. */
+function treeOf(root: number): Listed[] {
   const all = processes()
-  const groups = new Set([root])
-  const tree = new Set([root])
-  for (const member of tree) {
-    for (const { pid, parent, group } of all) {
-      if (parent !== member) continue
-      tree.add(pid)
-      groups.add(group)
-    }
-  }
-  for (const group of groups) killGroup(group)
+  const tree = new Set(all.filter(({ pid }) => pid === root))
+  for (const member of tree) for (const each of all) if (each.parent === member.pid) tree.add(each)
+  return [...tree]
 }
 
 type Listed = { pid: number; parent: number; group: number }
@@ -171,7 +203,7 @@ type Listed = { pid: number; parent: number; group: number }
 function processes(): Listed[] {
   if (isWindows) return []
   // A bare Linux has no `ps`, and macOS has no /proc.
-  return existsSync('/proc/self/stat') ? listedInProc() : listedByPs()
+  return hasProc ? listedInProc() : listedByPs()
 }
 
 function listedByPs(): Listed[] {

@@ -15,6 +15,8 @@ export function procStat(pid: number | string) {
     const fromThird = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
     const field = (number: number) => Number(fromThird[number - 3])
     return {
+      /** It runs, or waits for a core. */
+      isRunnable: fromThird[0] === 'R',
       parent: field(4),
       group: field(5),
       cpuMs: (field(14) + field(15)) * TICK_MS,
