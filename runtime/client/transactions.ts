@@ -162,10 +162,9 @@ export const describeProducers = (
   })
 
 /**
- * @returns a function that finds the transaction whose coordinator will still write a marker for
- *   one of these producers
+ * ListTransactions silently leaves out the ids that the user may not describe. So this describes a random id,
+ * which only a user with Describe on all ids may do.
  */
-/** Lists leave out the ids that the user may not describe. An id that nobody has shows whether there can be any. */
 async function checkSeesAll(client: Client): Promise<void> {
   const unused = {
     transactionalId: client.random.uuid(),
@@ -181,6 +180,10 @@ async function checkSeesAll(client: Client): Promise<void> {
   )
 }
 
+/**
+ * @returns a function that finds the transaction whose coordinator will still write a marker for
+ *   one of these producers
+ */
 export async function coordinatedAmong(client: Client, producers: readonly ProducerDescription[]) {
   const { topics } = await client.metadata([TRANSACTION_TOPIC])
   if (topics[0]?.partitions.some(({ leaderId }) => leaderId < 0)) {

@@ -194,7 +194,7 @@ export function createBatchValidator(
       waiting.serveWhile(hasFreeThread)
     })
 
-  /** The end of a job serves this queue, and the job that found the batch too large is about to end. */
+  /** Only queues the batch. The `run` that calls this has set a timer, which starts the next large batch. */
   const runLarge = (one: readonly BatchToValidate[], usage: RecentCost): Validating =>
     new Promise((resolve) => {
       waitingLarge.add(usage, () => {
