@@ -11,22 +11,43 @@ import { ShareGroupHeartbeat } from '../../transport/messages/76-share-group-hea
 import { StreamsGroupHeartbeat } from '../../transport/messages/88-streams-group-heartbeat.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 
-const LEAVE_EPOCH = -1
+/** A heartbeat that leaves its group. Null means that a field has not changed. */
+const LEAVING = {
+  memberEpoch: -1,
+  rackId: null,
+  subscribedTopicNames: null,
+  instanceId: null,
+  topology: null,
+  activeTasks: null,
+  standbyTasks: null,
+  warmupTasks: null,
+  processId: null,
+  userEndpoint: null,
+  clientTags: null,
+  taskOffsets: null,
+  taskEndOffsets: null,
+}
 
 async function emptyGroup(client: Client, { group, type }: GroupListing): Promise<void> {
   const described = await describeGroup(client, group, type)
-  const members = described.members.map(({ memberId }) => ({ memberId }))
+  const members = described.members.map(({ memberId }) => ({ memberId, groupInstanceId: null }))
   function checked({ errorCode }: { errorCode: number }): void {
     // Its session may have ended meanwhile.
     if (errorCode !== errorCodes.UNKNOWN_MEMBER_ID) checkErrorCode(errorCode, `group ${group}`)
   }
   if (type === 'classic' || type === 'consumer') {
-    await sendToCoordinator(client, group, LeaveGroup, { groupId: group, members }, { checked })
+    await sendToCoordinator(
+      client,
+      group,
+      LeaveGroup,
+      { groupId: group, members },
+      { checked: (response) => [response, ...response.members].forEach(checked) },
+    )
     return
   }
   const api = type === 'share' ? ShareGroupHeartbeat : StreamsGroupHeartbeat
   for (const { memberId } of members) {
-    const body = { groupId: group, memberId, memberEpoch: LEAVE_EPOCH }
+    const body = { groupId: group, memberId, ...LEAVING }
     await sendToCoordinator(client, group, api, body, { checked })
   }
 }

@@ -14,6 +14,7 @@ import { SyncGroup } from '../../../../transport/messages/14-sync-group.ts'
 import { AlterClientQuotas } from '../../../../transport/messages/49-alter-client-quotas.ts'
 import { ConsumerGroupHeartbeat } from '../../../../transport/messages/68-consumer-group-heartbeat.ts'
 import { ShareGroupHeartbeat } from '../../../../transport/messages/76-share-group-heartbeat.ts'
+import { StreamsGroupHeartbeat } from '../../../../transport/messages/88-streams-group-heartbeat.ts'
 import type { Api } from '../../../../transport/protocol/api.ts'
 import { encodeBatch } from '../../../../transport/records/records.ts'
 import { temporaryFolder } from '../../../support/folders.ts'
@@ -181,14 +182,26 @@ test('an idempotent producer goes on, also one that has run since an earlier sta
 })
 
 test('the members of earlier groups do not come back', async () => {
-  const joining = { memberId: 'gone', memberEpoch: 0, subscribedTopicNames: ['samples'] }
+  const joining = {
+    memberId: 'gone',
+    memberEpoch: 0,
+    instanceId: null,
+    rackId: null,
+    serverAssignor: null,
+    subscribedTopicNames: ['samples'],
+  }
   const options = await after({ brokers: 1 }, async (cluster) => {
     await withSample(cluster)
     const client = kitOfCluster(cluster).client()
-    const checked = ({ errorCode }: { errorCode: number }) => checkErrorCode(errorCode, 'a member')
     const ask = <A extends Api>(api: A, groupId: string, body: object) =>
       sendToCoordinator(client, groupId, api, { groupId, ...body } as never, {
-        checked: checked as never,
+        checked(response) {
+          const { errorCode, errorMessage } = response as {
+            errorCode: number
+            errorMessage?: string
+          }
+          checkErrorCode(errorCode, groupId, errorMessage)
+        },
         upTo: 3,
       })
     const timeouts = { sessionTimeoutMs: 1_000_000, rebalanceTimeoutMs: 1_000_000 }
@@ -201,6 +214,14 @@ test('the members of earlier groups do not come back', async () => {
     await ask(SyncGroup, 'classic', { memberId, generationId })
     await ask(ConsumerGroupHeartbeat, 'consumer', { ...joining, ...timeouts, topicPartitions: [] })
     await ask(ShareGroupHeartbeat, 'share', joining)
+    const topology = { subtopologies: [{ subtopologyId: '0', sourceTopics: ['samples'] }] }
+    await ask(StreamsGroupHeartbeat, 'streams', {
+      ...joining,
+      ...timeouts,
+      topology,
+      processId: 'gone',
+      userEndpoint: null,
+    })
   })
   await using cluster = await startCluster(options)
   const kit = kitOfCluster(cluster)
@@ -209,7 +230,7 @@ test('the members of earlier groups do not come back', async () => {
   for (const _ of ['first test', 'second test']) {
     await readInGroup(cluster, 'newcomers')
     await cluster.reset()
-    assert.equal(await states(), ['Empty', 'Empty', 'Empty'])
+    assert.equal(await states(), ['Empty', 'Empty', 'Empty', 'Empty'])
   }
   const [node] = kit.nodes()
   await cluster.reset()
