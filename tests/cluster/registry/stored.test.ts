@@ -143,6 +143,11 @@ test('ids that were stored without a reservation get one when they are read', as
   assert.is(await register('b', order('b')), 5_001)
 })
 
+function adminClient() {
+  const client = openClient({ bootstrapServers: cluster.bootstrapServers })
+  return { ...client, [Symbol.dispose]: client.close }
+}
+
 const DEFAULTS = { type: 'broker', name: '' } as const
 
 const reservations = () =>
@@ -154,7 +159,7 @@ test('AlterConfigs keeps the reservations, and a registry renews one that was re
   await startWith([])
   await register('a', order('a'))
   const before = reservations()
-  const client = kitOfCluster(cluster).client()
+  using client = adminClient()
   const configs = [
     { name: 'min.insync.replicas', value: '1' },
     { name: 'log.retention.ms', value: '999999999' },
@@ -175,7 +180,8 @@ test('ids have no gap in a compacted topic that has had only settings', async ()
     ['segment.ms', '1'],
     ['min.cleanable.dirty.ratio', '0'],
   ])
-  await alterConfigs(kitOfCluster(cluster).client(), topic, eager)
+  using client = adminClient()
+  await alterConfigs(client, topic, eager)
   await until(async () => {
     await ok('PUT /config', { compatibility: 'FULL' })
     await ok('PUT /config', { compatibility: 'NONE' })
@@ -191,7 +197,7 @@ test('after DeleteRecords, a running and a restarted registry go on in the same 
   const options = { dataDir: temporaryFolder() }
   await startWith([], options)
   for (const name of ['a', 'b']) await register(name, order(name))
-  const client = kitOfCluster(cluster).client()
+  using client = adminClient()
   const setPolicy = (policy: string) =>
     alterConfigs(client, { type: 'topic', name: '_schemas' }, new Map([['cleanup.policy', policy]]))
   await setPolicy('compact,delete')

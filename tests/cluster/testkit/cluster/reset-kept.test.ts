@@ -19,6 +19,7 @@ import type { Api } from '../../../../transport/protocol/api.ts'
 import { encodeBatch } from '../../../../transport/records/records.ts'
 import { temporaryFolder } from '../../../support/folders.ts'
 import { HANG_MS, untilIs } from '../../../support/hang.ts'
+import { openClient } from '../../../support/patient/client.ts'
 import { rejects } from '../../../support/rejects.ts'
 import { consuming, kafkaOf, writeTransactions } from '../support.ts'
 
@@ -39,6 +40,11 @@ async function after(given: ClusterOptions, scenario: (cluster: Cluster) => Prom
 }
 
 const withSample = (cluster: Cluster) => cluster.produce('samples', [{ value: 'by hand' }])
+
+function clientOf({ bootstrapServers }: Cluster) {
+  const client = openClient({ bootstrapServers })
+  return { ...client, [Symbol.dispose]: client.close }
+}
 
 async function readInGroup(cluster: Cluster, group: string): Promise<string[]> {
   const { values, stop } = await consuming(kafkaOf(cluster), group, 'samples')
@@ -159,13 +165,13 @@ test('a transactional producer that starts after the reset fences the one from b
 })
 
 test('an idempotent producer goes on, also one that has run since an earlier start', async () => {
-  const write = (cluster: Cluster, producerId: number, baseSequence: number) => {
+  const write = async (cluster: Cluster, producerId: number, baseSequence: number) => {
     const records = [{ key: null, value: Buffer.from(`${baseSequence}`), timestamp: Date.now() }]
     const batch = { baseOffset: 0, leaderEpoch: -1, producerId, producerEpoch: 0, baseSequence }
     const partitionData = [{ index: 0, records: encodeBatch({ ...batch, records }) }]
     const body = { acks: -1, timeoutMs: HANG_MS, topicData: [{ name: 'samples', partitionData }] }
-    const client = kitOfCluster(cluster).client()
-    return client.retrying(async () => {
+    using client = clientOf(cluster)
+    await client.retrying(async () => {
       const { responses } = await client.request(Produce, body, { upTo: 9 })
       checkErrorCode(responses[0]!.partitionResponses[0]!.errorCode, 'the write')
     })
@@ -192,11 +198,11 @@ test('the members of earlier groups do not come back', async () => {
   }
   const options = await after({ brokers: 1 }, async (cluster) => {
     await withSample(cluster)
-    const client = kitOfCluster(cluster).client()
+    using client = clientOf(cluster)
     const ask = <A extends Api>(api: A, groupId: string, body: object) =>
       sendToCoordinator(client, groupId, api, { groupId, ...body } as never, {
         checked(response) {
-          const { errorCode, errorMessage } = response as {
+          const { errorCode, errorMessage } = response as unknown as {
             errorCode: number
             errorMessage?: string
           }
@@ -224,15 +230,15 @@ test('the members of earlier groups do not come back', async () => {
     })
   })
   await using cluster = await startCluster(options)
-  const kit = kitOfCluster(cluster)
-  const states = async () => (await listGroups(kit.client())).map(({ state }) => state)
+  using client = clientOf(cluster)
+  const states = async () => (await listGroups(client)).map(({ state }) => state)
   assert.not.ok((await states()).includes('Empty'))
   for (const _ of ['first test', 'second test']) {
     await readInGroup(cluster, 'newcomers')
     await cluster.reset()
     assert.equal(await states(), ['Empty', 'Empty', 'Empty', 'Empty'])
   }
-  const [node] = kit.nodes()
+  const [node] = kitOfCluster(cluster).nodes()
   await cluster.reset()
   assert.not.ok(node?.isOver(), 'a reset without new records restarts no node')
 })
