@@ -31,9 +31,9 @@ function filled(
   const [first] = path
   const variable = (name: string) =>
     Object.hasOwn(environment, name) ? environment[name] : undefined
-  const [, bare] = /^\$([A-Z][A-Z\d_]*)$/.exec(text) ?? []
+  const [, bare] = /^\$([A-Z_][A-Z\d_]*)$/.exec(text) ?? []
   if (bare !== undefined && isCount(path)) reject(BRACES)
-  if (bare && first === 'users' && (bare.includes('_') || variable(bare) !== undefined)) {
+  if (bare !== undefined && first === 'users') {
     reject(`${BRACES}; if this is the password itself, give it through a variable`)
   }
   // Kafka's `${provider:path:key}` is left to `config.providers`.

@@ -100,6 +100,12 @@ test('a variable without braces in the place of a number is named as the mistake
   }
 })
 
+test('a variable without braces is no password, also if it is not set', async () => {
+  for (const password of ['$PW', '$PASSWORD', '$MY_SECRET', '$_PW']) {
+    assert.match(await refusal(setupOf(`users:\n  a: ${password}`)), /^a.yaml:2: .*braces/)
+  }
+})
+
 test('a timestamp may be a time with its zone, or a day', async () => {
   const at = (time: string) =>
     `topics:\n  a:\n    records:\n      - { value: a, timestamp: ${time} }`
