@@ -65,6 +65,7 @@ export async function runWithCluster(
   const cluster = await startObservedCluster(given, await inspected(options), {
     startedBy: 'samsa run',
     isControlled: options.control !== undefined,
+    hasSetup: options.setup !== undefined,
   })
   void lifeOf(cluster).broken.then(() => pass('SIGTERM'))
   const { env, remove } = await environmentOf(cluster, given)

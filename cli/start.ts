@@ -6,13 +6,14 @@
 import { resolve } from 'node:path'
 import pc from 'picocolors'
 import { backgroundClock } from '../runtime/system/clock.ts'
+import { nodeDisk } from '../runtime/system/disk/node-disk.ts'
 import { startObservedCluster } from '../testkit/cluster/cluster.ts'
 import type { ClusterOptions } from '../testkit/cluster/options.ts'
 import { lifeOf, usersOf } from '../testkit/cluster/running.ts'
 import type { Cluster } from '../testkit/cluster/type.ts'
 import type { ControlServer } from '../testkit/control-port/server.ts'
 import { holdingProcess } from '../testkit/controls/process.ts'
-import { described } from '../testkit/data-directory/data-directory.ts'
+import { described, describedIn } from '../testkit/data-directory/data-directory.ts'
 import type { ClientFiles } from '../testkit/environment/client-files.ts'
 import { ADMIN_PASSWORD } from '../testkit/security/access.ts'
 import { privateFiles } from '../testkit/security/private-files.ts'
@@ -81,12 +82,21 @@ function printAddresses(
 /** Tells how clients and people get into a secured cluster. */
 function printLogins(cluster: Cluster, written: ClientFiles, print: Print) {
   const { env: _, ...files } = written
-  const clients = `clients  kcat -F ${files.kcat}  --command-config ${files.java}`
-  print('clients', files, `${clients}\nadmin  --command-config ${files.admin}`)
-  const users = cluster.consoleUrl === undefined ? undefined : usersOf(cluster)
+  const users = usersOf(cluster)
+  const outdated = ['client', 'admin'].filter((name) => users?.isOutdated(name))
+  const usage = (user: string, options: string, ...paths: string[]) =>
+    outdated.includes(user)
+      ? `the user ${user} has another password, or is deleted; put a valid login into a copy of ${paths.join(' or ')}`
+      : options
+  const lines = [
+    `clients  ${usage('client', `kcat -F ${files.kcat}  --command-config ${files.java}`, files.kcat, files.java)}`,
+    `admin  ${usage('admin', `--command-config ${files.admin}`, files.admin)}`,
+  ]
+  const fields = { ...files, ...(outdated.length > 0 && { withoutPassword: outdated.join() }) }
+  print('clients', fields, lines.join('\n'))
   const password = users?.passwords.get('admin')
   // Only the password of the manual may appear in a log.
-  if (password !== undefined && users?.accepts('admin', password)) {
+  if (cluster.consoleUrl && password !== undefined && !outdated.includes('admin')) {
     const isPublished = password === ADMIN_PASSWORD
     const line = `login  at the console as admin, with the password ${isPublished ? password : `in ${files.admin}`}`
     print('login', { user: 'admin', ...(isPublished && { password }) }, line)
@@ -115,11 +125,8 @@ export async function start(
   const given = complete(beside?.withHosts(read) ?? read)
   const inspect = await inspected(options)
   const dir = options.ephemeral ? 'a temporary directory' : resolve(options.data)
-  print(
-    'starting',
-    { nodes: described(options), folder: dir },
-    pc.dim(`starting ${described(options)} in ${printable(dir)}`),
-  )
+  const nodes = options.ephemeral ? described(options) : describedIn(nodeDisk, dir, options)
+  print('starting', { nodes, folder: dir }, pc.dim(`starting ${nodes} in ${printable(dir)}`))
   const { observe, stage } = startStage(options.brokers + options.controllers, (parts) => {
     inspect?.(parts)
     passwords.observe?.(parts)
@@ -127,6 +134,7 @@ export async function start(
   const starting = startObservedCluster(given, beside?.observing(observe) ?? observe, {
     startedBy: 'samsa start',
     isControlled: options.control !== undefined,
+    hasSetup: options.setup !== undefined,
     checkPassword: passwords.checkPassword,
   })
   reportWhileSlow(starting, { doing: 'starting', stage }, terminal)

@@ -14,11 +14,19 @@ import {
 const digest = (text: string): Buffer => digestOf('sha256', [text])
 
 /** Takes the same time for all passwords. */
-export const isSamePassword = (one: string, other: string): boolean =>
-  isSameSecret(digest(one), digest(other))
+export const isSamePassword = (offered: string, configured: string | undefined): boolean =>
+  isSameSecret(digest(offered), digest(configured ?? '')) && configured !== undefined
 
-/** Decides about a user that the listener knows. It may follow changes of the user's SCRAM credentials. */
-export type CheckPassword = (user: string, offered: string, configured: string) => boolean
+/**
+ * Decides in place of the listener. It may follow the user's SCRAM credentials.
+ *
+ * @param configured - undefined if the listener does not know the user
+ */
+export type CheckPassword = (
+  user: string,
+  offered: string,
+  configured: string | undefined,
+) => boolean
 
 /**
  * @param passwordOf - undefined if there is no such user
@@ -39,11 +47,12 @@ export const plainMechanism =
     if (user === '') failAuthentication('username not specified')
     if (password === '') failAuthentication('password not specified')
     const expected = passwordOf(user)
-    const isAccepted = () =>
-      (check?.(user, password, expected ?? '') ?? isSamePassword(password, expected ?? '')) &&
-      expected !== undefined
+    const isAccepted = () => check?.(user, password, expected) ?? isSamePassword(password, expected)
     if (!isAccepted()) {
-      const why = expected === undefined ? 'PLAIN has no user' : 'wrong PLAIN password for user'
+      const why =
+        expected === undefined && !(check && hasScram(user))
+          ? 'PLAIN has no user'
+          : 'wrong PLAIN password for user'
       failAuthentication('Invalid username or password', `${why} ${quotedName(user)}`)
     }
     checkAuthorizationId(authorizationId, user)

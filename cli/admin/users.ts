@@ -37,7 +37,7 @@ function namedForDeletion(all: Credential[], names: string[]): Credential[] {
     all.map(({ user }) => user),
   )
   throw new UserError(
-    `user ${missing} has no SCRAM password${similar ? `; did you mean ${similar}?` : '.'} To delete a PLAIN user of samsa start, first run samsa users set ${shellWord(missing)}. Remove any other PLAIN user from the JAAS line or the variables of the brokers`,
+    `user ${missing} has no SCRAM password${similar ? `; did you mean ${similar}?` : '.'} To delete a PLAIN user of samsa run or samsa start --ephemeral, first run samsa users set ${shellWord(missing)}. Remove any other PLAIN user from the JAAS line or the variables of the brokers`,
   )
 }
 

@@ -17,7 +17,7 @@ const PORTS_APART = 10_000
 
 export const ALLOWED_HOSTS = 'console.allowed.hosts'
 
-const isAny = (host: string): boolean => host === '0.0.0.0' || host === '::'
+export const isAny = (host: string): boolean => host === '0.0.0.0' || host === '::'
 const bracketed = (host: string): string => (host.includes(':') ? `[${host}]` : host)
 
 function addressOf(option: string, text: string): { host: string; port: number | undefined } {

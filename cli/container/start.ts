@@ -4,7 +4,7 @@ import type { NodeParts } from '../../runtime/observe/sources/node-parts.ts'
 import type { ClusterOptions } from '../../testkit/cluster/options.ts'
 import { printable } from '../../util/printable.ts'
 import { serveHealth } from './health-server.ts'
-import { type HostArguments, servedAddresses, withHosts } from './hosts.ts'
+import { type HostArguments, isAny, servedAddresses, withHosts } from './hosts.ts'
 import { startedLine } from './started-line.ts'
 
 type Observe = (parts: NodeParts) => void
@@ -29,11 +29,13 @@ export function containerStart(
     announce(print: Print): void {
       if (isContainer) serveHealth(() => [...nodes.values()])
       const byId = [...nodes.values()].sort((a, b) => a.node.nodeId - b.node.nodeId)
+      const isUnnamed = !isContainer && isAny(given.host ?? '') && !given.advertisedHost
+      const advice = isUnnamed ? '; for other machines, add --advertised-host NAME' : ''
       for (const served of servedAddresses(byId, isContainer)) {
         print(
           'listener',
           served,
-          printable(`listener  ${served['bootstrap.servers']}  for ${served.for}`),
+          printable(`listener  ${served['bootstrap.servers']}  for ${served.for}${advice}`),
         )
       }
       if (isContainer && given.fromEnv)

@@ -7,6 +7,8 @@ export type ClusterUse = {
   startedBy: 'library' | 'samsa run' | 'samsa start'
   /** A test has the controls, as methods or over HTTP. */
   isControlled: boolean
+  /** Whether the command has a setup file. Absent for the library. */
+  hasSetup?: boolean
 }
 
 export type ClusterLife = {

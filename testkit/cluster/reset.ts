@@ -28,6 +28,8 @@ export type Beginning = {
   earlier: EarlierData
   settings: ClusterSettings
   security: SecurityState
+  /** False if the data directory ends with the cluster. */
+  isKept: boolean
   seeds: RegisterSeeds | undefined
 }
 
@@ -87,8 +89,8 @@ export async function resetCluster(
   try {
     await kit.writes.whenResponded()
     await kit.transactions.save()
-    await restoreSecurity(kit, beginning.security)
-    secured?.users?.reset()
+    await restoreSecurity(kit, beginning.security, beginning.isKept)
+    if (!beginning.isKept) secured?.users?.reset()
     await renew(kit, members.all, beginning)
     kit.consumers.noteReset(await endsOf(kit, beginning))
   } finally {

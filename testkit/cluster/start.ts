@@ -33,12 +33,19 @@ import { checkAnyMetadata, checkAnyVoterWhole } from '../data-directory/lost-dir
 import { applyChangedMinIsr } from '../data-directory/min-isr.ts'
 import { createNodeDirs, type NodeDirs } from '../data-directory/node-directories.ts'
 import { firstNodeList, type NodeList, nodeIdsOf } from '../data-directory/node-list.ts'
+import {
+  keepProtection,
+  PROTECTION_FILE,
+  securityOfClients,
+  type Traces,
+} from '../data-directory/protection.ts'
 import { createKit, type Kit } from '../kit.ts'
 import { chanceOf, withSeededPlacement } from '../ports/seeded-random.ts'
 import { watchEarlierData } from '../reset/earlier-data.ts'
 import { aclsOf } from '../security/acl-rules.ts'
 import type { OwnCredentials } from '../security/own-credentials.ts'
 import { SECURITY_FILE, securityStateOf } from '../security/restore.ts'
+import { isExposed } from '../security/server-address.ts'
 import { withReplicas } from '../topics/topics.ts'
 import { type ClusterUse, watchLife } from './life.ts'
 import { type EmbeddedNode, hostMember } from './member.ts'
@@ -82,7 +89,7 @@ export async function startClusterIn(
   given: ClusterOptions,
   { observe, onCreated, checkPassword, ...use }: Observing,
 ): Promise<Cluster> {
-  const setting = await settingOf(world, given)
+  const setting = await settingOf(world, given, use)
   const { options, all, dataDir, temporary, secured, seeds, offer, log, warn } = setting
   const opened: { close(): void }[] = secured ? [secured] : []
   try {
@@ -127,6 +134,7 @@ export async function startClusterIn(
       earlier,
       settings: settingsOf(image),
       security: securityStateOf(image),
+      isKept: temporary === undefined,
     }
     const started = {
       clusterId,
@@ -166,7 +174,7 @@ type Setting = Awaited<ReturnType<typeof settingOf>>
  * Derives the settings from the options. Code for schemas, security and older releases loads on
  * demand.
  */
-async function settingOf(world: ClusterWorld, given: ClusterOptions) {
+async function settingOf(world: ClusterWorld, given: ClusterOptions, use: ClusterUse) {
   const { schemas, security, kafkaVersion, apiVersions, log = loggerOfTests() } = given
   const seeds = schemas && (await import('../registry/seeds.ts')).readSeeds(schemas)
   const secured =
@@ -194,7 +202,7 @@ async function settingOf(world: ClusterWorld, given: ClusterOptions) {
   const place = world.openDataDir(() => {
     for (const { node } of all) node.kill()
   })
-  return { world, options, seeds, secured, offer, features, acls, log, warn, all, ...place }
+  return { world, options, use, seeds, secured, offer, features, acls, log, warn, all, ...place }
 }
 
 const configsOf = ({ options, dataDir }: Setting, nodeList: NodeList): NodeConfig[] =>
@@ -298,9 +306,12 @@ function openDir(setting: Setting, planned: ReturnType<typeof plan>, kit: Kit) {
     nodeList.addedBrokerIds.length === 0
   const configs = isAsPlanned ? planned.configs : configsOf(setting, nodeList)
   checkAnyMetadata(disk, dataDir, configs)
-  // The users of a cluster whose nodes were removed would count as deleted.
-  if (isKept && !configs.some((node) => hasMetadata(disk, node)))
-    removeFile(disk, dataDir, SECURITY_FILE)
+  if (isKept) {
+    const isNew = !configs.some((node) => hasMetadata(disk, node))
+    // These describe a cluster whose nodes were removed. Its users would count as deleted.
+    if (isNew) for (const name of [SECURITY_FILE, PROTECTION_FILE]) removeFile(disk, dataDir, name)
+    protect(setting, configs, isNew ? {} : { security: securityOfClients(disk, dataDir) })
+  }
   const formatting = { ignoreFormatted: true, disk, clusterId: options.clusterId, features }
   const { clusterId } = formatNodes(
     configs,
@@ -318,6 +329,21 @@ function openDir(setting: Setting, planned: ReturnType<typeof plan>, kit: Kit) {
   })
   return { clusterId, configs, nodeDirs, isElectionDue }
 }
+
+function protect(
+  { disk, dataDir, options, use }: Setting,
+  configs: readonly NodeConfig[],
+  traces: Traces,
+): void {
+  const broker = configs.find(({ roles }) => roles.broker)
+  if (options.dataDir === undefined || broker === undefined) return
+  const mayOpen = use.startedBy === 'library' && !isExposed(options)
+  keepProtection({ disk, dataDir, options, broker, mayOpen }, traces)
+}
+
+/** A start that lists no users or ACLs says nothing about those of earlier starts, so it removes none. */
+const lists = ({ use, options }: Setting, name: 'users' | 'acls'): boolean =>
+  use.hasSetup ?? options[name] !== undefined
 
 type Launch = { kit: Kit; nodeDirs: NodeDirs; failed: Promise<Error>; isElectionDue: boolean }
 
@@ -342,7 +368,7 @@ async function launch(setting: Setting, { kit, nodeDirs, failed, isElectionDue }
   if (isElectionDue) await electSurvivors(kit, disk, dataDir)
   await applyChangedMinIsr(kit, disk, dataDir, log)
   await setFirstAcls(setting, kit)
-  await secured?.addUsers(kit)
+  await secured?.addUsers(kit, { listsUsers: lists(setting, 'users'), warn })
   const earlier = watchEarlierData(kit, openRegistry !== undefined)
   await openRegistry?.()
   if (kit.registry) await seeds?.(kit.registry.send)
@@ -352,11 +378,14 @@ async function launch(setting: Setting, { kit, nodeDirs, failed, isElectionDue }
   return { earlier, topics }
 }
 
-async function setFirstAcls({ options, acls }: Setting, kit: Kit): Promise<void> {
+async function setFirstAcls(setting: Setting, kit: Kit): Promise<void> {
+  const { options, acls, warn } = setting
   const [any] = kit.image()?.acls().all() ?? []
-  if (any === undefined && options.acls === undefined) return
+  const configs = kit.nodes().map(({ node }) => node)
+  if (any !== undefined) protect(setting, configs, { hasAcls: true })
+  if (!lists(setting, 'acls') || (any === undefined && options.acls === undefined)) return
   const { applyFirstAcls } = await import('../security/first-acls.ts')
-  await applyFirstAcls(kit, acls, options.dataDir)
+  await applyFirstAcls(kit, acls, { dataDir: options.dataDir, warn })
 }
 
 /** Without the option `console`, no code of the console is loaded. */

@@ -18,7 +18,7 @@ import { counted } from '../../util/format.ts'
 import { grouped } from '../../util/lists.ts'
 import { dirname, join, resolve } from '../../util/platform/paths.ts'
 import { UserError } from '../../util/user-error.ts'
-import { SECURITY_FILE } from '../security/restore.ts'
+import { AUTHORITY_FILE, SECURITY_FILE } from '../security/restore.ts'
 import { UNFINISHED } from './first-topics.ts'
 import { checkReplaceable, isLost, metaOfNode, newestMetadataLog } from './lost-directories.ts'
 import { MIN_ISR_FILE } from './min-isr.ts'
@@ -33,9 +33,24 @@ import {
   readNodeList,
   writeNodeList,
 } from './node-list.ts'
+import { PROTECTION_FILE } from './protection.ts'
 
 /** This file exists from the loss of a node's directory until the election, in case a start fails. */
 const ELECTION_DUE = 'unclean-election-due'
+
+const OWN_FILES = [
+  NODE_LIST,
+  SECURITY_FILE,
+  AUTHORITY_FILE,
+  PROTECTION_FILE,
+  MIN_ISR_FILE,
+  UNFINISHED,
+  ELECTION_DUE,
+]
+
+/** The directories of nodes, and the files that `samsa start` writes for clients. */
+const alsoWritten =
+  /^(node-\d+|\.gitignore|\.samsa-files|access\.json|kcat\.conf|ca\.pem|admin\.properties|client\.(properties|key|pem)|console\.password|control\.token)$/
 
 type Claim = {
   nodeList: NodeList
@@ -58,6 +73,9 @@ export function claimDataDir(
   const names = disk.readdir(dataDir)
   // In a directory with other files, this would hide those from git, too.
   if (names.length === 0 && isKept) disk.writeFile(join(dataDir, '.gitignore'), Buffer.from('*\n'))
+  // Others may need the user's own files in it.
+  if (names.every((name) => OWN_FILES.includes(name) || alsoWritten.test(name)))
+    disk.makePrivate?.(dataDir)
   const formatted = names
     .flatMap((name) => /^node-(\d+)$/.exec(name)?.slice(1).map(Number) ?? [])
     .filter((id) => metaOfNode(disk, dataDir, id) !== undefined)
@@ -91,8 +109,7 @@ export function claimDataDir(
 }
 
 function rejectForeignFiles(dataDir: string, names: readonly string[]): void {
-  const own = [NODE_LIST, SECURITY_FILE, MIN_ISR_FILE, UNFINISHED, ELECTION_DUE]
-  const taken = names.find((name) => own.includes(name))
+  const taken = names.find((name) => OWN_FILES.includes(name))
   if (taken === undefined) return
   throw new UserError(
     `a cluster would replace ${join(dataDir, taken)}; move that file, or choose another directory (--data DIR)`,
@@ -191,6 +208,33 @@ export async function electSurvivors(
   if (!isComplete && emptied !== undefined) return false
   removeFile(disk, dataDir, ELECTION_DUE)
   return true
+}
+
+/** Also counts the nodes that were added to the cluster of this directory, or removed from it. */
+export function describedIn(
+  disk: Disk,
+  dataDir: string,
+  layout: Omit<NodeCounts, 'firstId'>,
+): string {
+  const { brokers } = layout
+  const list = listedNodes(disk, dataDir)
+  if (list?.brokers !== brokers || list.controllers !== layout.controllers) return described(layout)
+  const controllers = list.controllerIds.length
+  const added = list.addedBrokerIds.length
+  if (layout.controllers > 0) return described({ brokers: brokers + added, controllers })
+  const others = Object.entries({ broker: added, controller: controllers })
+    .filter(([, count]) => count > 0)
+    .map(([role, count]) => counted(count, `added ${role}`, String))
+  return [described(layout), ...others].join(' and ')
+}
+
+function listedNodes(disk: Disk, dataDir: string): NodeList | undefined {
+  try {
+    return readNodeList(disk, dataDir)
+  } catch {
+    // This is a first start, or the start itself reports what is wrong with the directory.
+    return undefined
+  }
 }
 
 /** Uses plain digits, because creating a number format would slow each start. */

@@ -69,6 +69,17 @@ export function aclsOf(rules: readonly AclRule[]): Acl[] {
   })
 }
 
+const nameOf = (codes: Record<string, number | { code: number }>, code: number) =>
+  Object.entries(codes).find(([, of]) => (typeof of === 'number' ? of : of.code) === code)?.[0]
+
+/** @example allow User:shop Read on Topic orders-* */
+export function ruleTextOf(acl: Acl): string {
+  const host = acl.host === ACL_WILDCARD ? '' : ` from ${acl.host}`
+  const name = acl.resourceName + (acl.patternType === patternTypes.prefixed ? ACL_WILDCARD : '')
+  const who = `${nameOf(permissionTypes, acl.permissionType)} ${acl.principal}${host}`
+  return `${who} ${nameOf(operationCodes, acl.operation)} on ${nameOf(resourceOperations, acl.resourceType)} ${name}`
+}
+
 export const aclCount = (rules: readonly AclRule[]): number =>
   rules.reduce((sum, rule) => sum + patternsOf(rule).length * permissionsOf(rule).length, 0)
 

@@ -135,12 +135,20 @@ const forHosts = (hosts: readonly string[]) => [
   extension('extendedKeyUsage', sequence(oid('serverAuth'), oid('clientAuth'))),
 ]
 
+const CLUSTER_AUTHORITY = 'Samsa test cluster'
+
+/** It does not expire. */
+export function clusterAuthority(): OwnCertificate {
+  const own = { name: CLUSTER_AUTHORITY, key: newKey() }
+  return { key: own.key, certificate: certify(own, own, ALWAYS, asAuthority) }
+}
+
 /** Its certificates are valid for `localhost` and these hosts, and do not expire. */
-export function createAuthority(otherHosts: readonly string[] = []) {
-  const own = { name: 'Samsa test cluster', key: newKey() }
+export function createAuthority(otherHosts: readonly string[] = [], root = clusterAuthority()) {
+  const own = { name: CLUSTER_AUTHORITY, key: root.key }
   const purposes = forHosts(['localhost', '127.0.0.1', ...otherHosts])
   return {
-    certificate: certify(own, own, ALWAYS, asAuthority),
+    certificate: root.certificate,
     issue(name: string): OwnCertificate {
       const key = newKey()
       return { key, certificate: certify(own, { name, key }, ALWAYS, purposes) }

@@ -9,7 +9,7 @@ import type { AddressInfo } from 'node:net'
 import type { IdentityProvider } from './access.ts'
 import type { ClusterUsers } from './users.ts'
 
-type Users = Pick<ClusterUsers, 'passwords' | 'accepts'>
+type Users = Pick<ClusterUsers, 'names' | 'accepts'>
 
 const LIFETIME_SECONDS = 3_600
 const FORM_LENGTH_MAX = 16 * 1024
@@ -68,7 +68,9 @@ async function userOf(request: IncomingMessage, users: Users): Promise<string | 
   const given = basic
     ? Buffer.from(basic, 'base64').toString()
     : `${form.get('client_id')}:${form.get('client_secret')}`
-  return [...users.passwords.keys()].find(
-    (name) => given.startsWith(`${name}:`) && users.accepts(name, given.slice(name.length + 1)),
-  )
+  return users
+    .names()
+    .find(
+      (name) => given.startsWith(`${name}:`) && users.accepts(name, given.slice(name.length + 1)),
+    )
 }

@@ -11,6 +11,7 @@ import { dialBy } from '../../transport/tcp/dial.ts'
 import { errorMessage } from '../../util/error-message.ts'
 import { UserError } from '../../util/user-error.ts'
 
+/** The kit's own client has a user of its own, because people may change or delete the others. */
 export const KIT_USER = 'samsa-kit'
 
 export type OwnCredentials = Pick<ClientOptions, 'credentials' | 'dial'>

@@ -14,6 +14,9 @@ import type { Kit } from '../kit.ts'
 /** Holds the users of the last start, in a data directory that is kept. */
 export const SECURITY_FILE = 'embedded-security.json'
 
+/** Holds the key and the certificate of its authority. */
+export const AUTHORITY_FILE = 'embedded-authority.pem'
+
 export type SecurityState = CredentialImage & { acls: readonly AclRecord[] }
 
 export const securityStateOf = (image: MetadataImage | undefined): SecurityState => ({
@@ -67,8 +70,23 @@ function* changedCredentials(
 export const replaceAcls = (kit: Kit, acls: readonly Acl[]): Promise<void> =>
   kit.writeMetadata((cluster) => [...changedAcls(cluster, acls)])
 
-export const restoreSecurity = (kit: Kit, state: SecurityState): Promise<void> =>
-  kit.writeMetadata((cluster) => [
-    ...restoredAcls(cluster, state.acls),
-    ...changedCredentials(cluster.image.credentials(), state),
-  ])
+/** The state of the start, without what has been deleted since, and with the passwords of now. */
+function withRevocations(start: SecurityState, now: SecurityState): SecurityState {
+  const rules = new Set(now.acls.map(aclKey))
+  const users = new Set(Array.from(start.scram.values(), ({ name }) => name))
+  return {
+    acls: start.acls.filter((acl) => rules.has(aclKey(acl))),
+    scram: new Map([...now.scram].filter(([, { name }]) => users.has(name))),
+    tokens: start.tokens,
+  }
+}
+
+/** @param isKept - people share such a cluster, so a reset must not let anybody back in */
+export const restoreSecurity = (kit: Kit, start: SecurityState, isKept: boolean): Promise<void> =>
+  kit.writeMetadata((cluster) => {
+    const state = isKept ? withRevocations(start, securityStateOf(cluster.image)) : start
+    return [
+      ...restoredAcls(cluster, state.acls),
+      ...changedCredentials(cluster.image.credentials(), state),
+    ]
+  })

@@ -3,14 +3,12 @@
 import { X509Certificate } from 'node:crypto'
 import type { Clock } from '../../actors/ports/clock.ts'
 import { scramNamed } from '../../actors/security/scram-keys.ts'
-import { httpAddressOf } from '../../runtime/config/console.ts'
 import { jaasQuoted } from '../../runtime/config/jaas.ts'
 import { listenerSecurityOf } from '../../runtime/config/listener-security.ts'
 import type { SaslMechanismName, SecurityProtocol } from '../../runtime/config/listeners.ts'
 import type { NodeConfig } from '../../runtime/config/types.ts'
 import { systemClock } from '../../runtime/system/clock.ts'
 import { systemRandom } from '../../runtime/system/random.ts'
-import { isLoopback } from '../../util/ip-addresses.ts'
 import { noSuch } from '../../util/shape.ts'
 import { UserError } from '../../util/user-error.ts'
 import type { Kit } from '../kit.ts'
@@ -29,33 +27,19 @@ import {
   trustStoreOf,
 } from './access.ts'
 import { createAuthority } from './certificate.ts'
+import { keptAuthority } from './kept-authority.ts'
 import { KIT_USER } from './own-credentials.ts'
-import { type ClusterUsers, clusterUsers } from './users.ts'
+import { type Addresses, hasExposedListener, isExposed } from './server-address.ts'
+import { type ClusterUsers, clusterUsers, type UsersOfStart } from './users.ts'
 
-type SecurityOptions = {
+type SecurityOptions = Addresses & {
   saslMechanism?: SaslMechanismName | undefined
   users?: Record<string, string> | undefined
-  config?: Record<string, unknown> | undefined
   dataDir?: string | undefined
-  console?: boolean | number | string | undefined
-  schemaRegistry?: boolean | number | string | undefined
 }
 
-/** The kit's own client has a user of its own, because people may change or delete the others. */
-
-const hasExposedListener = ({ config = {} }: SecurityOptions): boolean =>
-  'listeners' in config &&
-  String(config['listeners'])
-    .split(',')
-    .some((listener) => !isLoopback(/:\/\/\[?(.*?)\]?:\d+\s*$/.exec(listener)?.[1] ?? ''))
-
-/** The console and the registry take the passwords of the brokers. */
-const isExposed = (options: SecurityOptions): boolean =>
-  hasExposedListener(options) ||
-  (['console', 'schemaRegistry'] as const).some((name) => {
-    const at = options[name]
-    return typeof at === 'string' && !isLoopback(httpAddressOf(name, at).host)
-  })
+/** Stands in the options for clients, in place of a password that no longer works. */
+const UNKNOWN_PASSWORD = 'PASSWORD-WAS-CHANGED'
 
 export type SecuredCluster = {
   /** For all nodes. */
@@ -65,7 +49,7 @@ export type SecuredCluster = {
   /** Absent: the cluster has no passwords. */
   users: ClusterUsers | undefined
   /** Call it once the nodes run. Their directories may have been formatted without these users. */
-  addUsers(kit: Kit): Promise<void>
+  addUsers(kit: Kit, start: UsersOfStart): Promise<void>
   /** @throws UserError if there is no such user */
   access(brokers: string[], user: ClusterUser, registryUrl?: string): ClusterAccess
   close(): void
@@ -88,8 +72,11 @@ export async function secured(
   const now = () => clock.now()
   const { users: given = {}, saslMechanism = 'PLAIN', dataDir } = options
   const scram = scramNamed(saslMechanism)
+  // A JAAS line of the test has users and passwords of its own, to which nothing may be added.
+  const hasOwnJaas = Object.keys(options.config ?? {}).some((name) => name.endsWith('.jaas.config'))
+  const storesAll = dataDir !== undefined && !hasOwnJaas
   const users = protocol.startsWith('SASL')
-    ? clusterUsers({ given, scram, dataDir, isExposed: isExposed(options) })
+    ? clusterUsers({ given, scram, storesAll, dataDir, isExposed: isExposed(options) })
     : undefined
   const sasl = users && (await saslLayer(protocol, saslMechanism, users, now))
   const passwords = users?.passwords ?? publishedPasswords
@@ -97,13 +84,13 @@ export async function secured(
     config: { ...tls?.config, ...forEachListener(protocol, sasl?.config, options) },
     addressFor: tls?.addressFor,
     users,
-    async addUsers(kit) {
+    async addUsers(kit, start) {
       clock = kit.clock.steady
       tls?.onStarted?.(kit)
-      await users?.store(kit)
+      await users?.store(kit, start)
     },
     access(brokers, username, url) {
-      const password = passwords.get(username)
+      const password = users?.isOutdated(username) ? UNKNOWN_PASSWORD : passwords.get(username)
       if (password === undefined) {
         throw new UserError(`access: user: ${noSuch(username, 'user', [...passwords.keys()])}`)
       }
@@ -176,7 +163,8 @@ const replacedKeyStores = (config: Record<string, unknown>) =>
 function tlsLayer(protocol: SecurityProtocol, options: SecurityOptions): Layer {
   const { config = {} } = options
   const advertised = String(config['advertised.listeners']).match(/(?<=:\/\/)[\w.-]+/g)
-  const { certificate: ca, issue } = createAuthority(advertised ?? [])
+  const authority = keptAuthority(options.dataDir)
+  const { certificate: ca, issue } = createAuthority(advertised ?? [], authority)
   const namesUsers =
     protocol === 'SSL' && !Object.keys(config).some((name) => name.includes('ssl.truststore.'))
   const replaced = replacedKeyStores(config)
@@ -193,13 +181,13 @@ function tlsLayer(protocol: SecurityProtocol, options: SecurityOptions): Layer {
         'ssl.principal.mapping.rules': 'RULE:^CN=(.*)$/$1/',
       }),
     },
-    ...(replaced.length > 0 && {
-      addressFor: (node) => addressOfCertificate(node, config),
-      onStarted(kit) {
-        const chains = kit.nodes().map(({ node }) => chainOf(node))
-        trusted = `${ca}\n${chains.find(Boolean) ?? ''}`
-      },
-    }),
+    ...(replaced.length > 0 && { addressFor: (node) => addressOfCertificate(node, config) }),
+    onStarted(kit) {
+      authority.keep()
+      if (replaced.length === 0) return
+      const chains = kit.nodes().map(({ node }) => chainOf(node))
+      trusted = `${ca}\n${chains.find(Boolean) ?? ''}`
+    },
     access: ({ username }) => byTls(trusted, namesUsers ? issue(username) : undefined),
   }
 }

@@ -17,6 +17,8 @@ const userShape = () =>
     digest: v.optional(v.string()),
     /** The password that was generated, because other machines could reach the cluster. */
     generated: v.optional(v.string()),
+    /** The options of a start have listed the user, with a password. */
+    isListed: v.optional(v.boolean()),
     /** The user has had SCRAM credentials, so these decide for all mechanisms. Without any, it is deleted. */
     isStored: v.boolean(),
   })

@@ -14,3 +14,23 @@ export function serverAddressOf(
   const needsCertificates = option === 'schemaRegistry' && security === 'SSL'
   return { ...address, isTls: needsCertificates || !isLoopback(address.host) }
 }
+
+export type Addresses = {
+  config?: Record<string, unknown> | undefined
+  console?: boolean | number | string | undefined
+  schemaRegistry?: boolean | number | string | undefined
+}
+
+export const hasExposedListener = ({ config = {} }: Addresses): boolean =>
+  'listeners' in config &&
+  String(config['listeners'])
+    .split(',')
+    .some((listener) => !isLoopback(/:\/\/\[?(.*?)\]?:\d+\s*$/.exec(listener)?.[1] ?? ''))
+
+/** The console and the registry take the passwords of the brokers. */
+export const isExposed = (options: Addresses): boolean =>
+  hasExposedListener(options) ||
+  (['console', 'schemaRegistry'] as const).some((name) => {
+    const at = options[name]
+    return typeof at === 'string' && !isLoopback(httpAddressOf(name, at).host)
+  })

@@ -58,7 +58,7 @@ test("a test's faults are listed as text, a mistake is explained, and a reset as
   await assertAccessible(page)
 
   await button('Reset the cluster…').click()
-  await button('Delete everything and reset').click()
+  await button('Delete and reset').click()
   await page.getByRole('dialog').waitFor({ state: 'detached' })
   await page.getByText('No fault is in force').waitFor()
 })

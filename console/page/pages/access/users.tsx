@@ -39,8 +39,8 @@ const columns: Column<ScramUser>[] = [
 ]
 
 const waysToStart = [
-  ['samsa start', '--security SASL_PLAINTEXT --sasl-mechanism SCRAM-SHA-512'],
-  ['startCluster', "security: 'SASL_PLAINTEXT', saslMechanism: 'SCRAM-SHA-512'"],
+  ['samsa start', '--sasl-mechanism SCRAM-SHA-512, with --security SASL_SSL or SASL_PLAINTEXT'],
+  ['startCluster', "saslMechanism: 'SCRAM-SHA-512', with security: 'SASL_SSL' or 'SASL_PLAINTEXT'"],
   ['samsa node', 'sasl.enabled.mechanisms=SCRAM-SHA-512, and a SASL listener'],
 ]
 
@@ -48,7 +48,9 @@ const NoScram = () => (
   <Card title="No listener offers SCRAM">
     <div class="stack">
       <p>
-        You can add users now, but they can authenticate only once the brokers have these options:
+        If samsa start or startCluster keeps its data and has a security with SASL, these users
+        authenticate with PLAIN. Otherwise they can authenticate only once the brokers have these
+        options:
       </p>
       <WaysToStart ways={waysToStart} />
     </div>

@@ -70,13 +70,16 @@ function Reset() {
           <div class="stack">
             <p>
               A reset ends all faults and starts all nodes. It also{' '}
-              <b>deletes all topics, records and groups</b>, also those in a data directory, and
-              removes quotas and added nodes. Only the topics, ACLs and users of the start come
-              back. This cannot be undone.
+              <b>deletes what was added since this start</b>: topics, records, groups, schemas,
+              quotas, users, ACLs and nodes. This cannot be undone.
+            </p>
+            <p>
+              A data directory keeps what earlier starts have left. In it, deleted users and ACLs
+              stay deleted, and changed passwords stay changed.
             </p>
             <div class="row faults-submit">
               <Button kind="danger" aria-busy={isBusy} onClick={() => run()}>
-                Delete everything and reset
+                Delete and reset
               </Button>
               <Copyable label="the code for a reset" text={testLineOf({ call: 'reset' })} />
             </div>

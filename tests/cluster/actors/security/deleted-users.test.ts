@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Cluster } from '../../../../packages/npm/index.ts'
+import { PLAIN_MODULE } from '../../../../testkit/security/access.ts'
 import { CreateDelegationToken } from '../../../../transport/messages/38-create-delegation-token.ts'
 import { DescribeUserScramCredentials } from '../../../../transport/messages/50-describe-user-scram-credentials.ts'
 import { AlterUserScramCredentials } from '../../../../transport/messages/51-alter-user-scram-credentials.ts'
@@ -73,7 +74,10 @@ test('so does a user of the options who has logged in with PLAIN', async () => {
 })
 
 test('so does a user who had only a PLAIN password when it logged in, and the command says how', async () => {
-  const options = { dataDir: temporaryFolder(), users: { ann: ann.password } }
+  // With a JAAS line of the test, a start stores no SCRAM credentials.
+  const line = `${PLAIN_MODULE} user_kit="kit" user_ann="${ann.password}";`
+  const config = { 'listener.name.sasl_plaintext.plain.sasl.jaas.config': line }
+  const options = { dataDir: temporaryFolder(), users: { ann: ann.password }, config }
   await using cluster = await scramCluster({ ...options, saslMechanism: 'PLAIN' })
   const properties = { ...propertiesOf(cluster, ann), 'sasl.mechanism': 'PLAIN' }
   const lines = Object.entries(properties).map((pair) => pair.join('='))

@@ -8,6 +8,7 @@ import { type Cluster, type ClusterOptions, startCluster } from '../../../../pac
 import { openClient } from '../../../../runtime/client/client.ts'
 import { deleteCredential, setCredential } from '../../../../runtime/client/users.ts'
 import { kitOfCluster } from '../../../../testkit/cluster/running.ts'
+import { PLAIN_MODULE } from '../../../../testkit/security/access.ts'
 import { KafkaError } from '../../../../transport/protocol/errors.ts'
 import { temporaryFolder } from '../../../support/folders.ts'
 import { untilIs } from '../../../support/hang.ts'
@@ -156,15 +157,14 @@ test('a start removes the users and ACLs of earlier options, and no others', asy
   await next(
     { users: { leaver: 'own' }, acls: [rule('leaver'), rule('stayer')] },
     async (cluster) => {
-      await cluster.setAcls([])
       await cluster.reset()
       await cluster.setAcls(['leaver', 'stayer', 'guest'].map(rule))
       await setPassword(cluster, 'guest', 'own')
     },
   )
-  await next({ acls: [rule('stayer'), rule('guest')] }, async (cluster) => {
+  await next({ users: {}, acls: [rule('stayer'), rule('guest')] }, async (cluster) => {
     assert.is(await logins(cluster, 'leaver', 'own'), '')
-    assert.is(await logins(cluster, 'guest', 'own'), scram.name)
+    assert.is(await logins(cluster, 'guest', 'own'), BOTH)
     assert.equal(principalsOf(cluster), ['User:guest', 'User:stayer'])
   })
   await next({ acls: [] }, async (cluster) => assert.equal(principalsOf(cluster), ['User:guest']))
@@ -184,6 +184,85 @@ test('a directory without the list of users keeps a changed password, and no pub
     assert.is(await logins(cluster, 'client', 'changed'), BOTH)
   })
   await next({ acls: [] }, async (cluster) => assert.equal(principalsOf(cluster), ['User:guest']))
+})
+
+test('a start without users or ACLs removes none, and the next one revives nobody', async () => {
+  const next = starts(withPlain)
+  const users = { admin: 'first', shop: 'first', leaver: 'first', stayer: 'first' }
+  const listed = { users, acls: [rule('shop')] }
+  async function check(cluster: Cluster) {
+    assert.is(await logins(cluster, 'admin', 'admin-secret'), '')
+    for (const user of ['shop', 'leaver']) assert.is(await logins(cluster, user, 'first'), '')
+    for (const user of ['admin', 'stayer']) assert.is(await logins(cluster, user, 'first'), 'PLAIN')
+    assert.is(await logins(cluster, 'shop', 'changed'), 'PLAIN')
+    assert.equal(principalsOf(cluster), ['User:shop'])
+  }
+  await next(listed, async (cluster) => {
+    await setPassword(cluster, 'shop', 'changed')
+    await deleteUser(cluster, 'leaver')
+  })
+  await next({}, check)
+  await next(listed, check)
+})
+
+test('a reset in a data directory removes what was added, and lets nobody back in', async () => {
+  const next = starts(withPlain)
+  const users = { shop: 'first', leaver: 'first' }
+  async function check(cluster: Cluster) {
+    for (const user of ['shop', 'leaver', 'guest'])
+      assert.is(await logins(cluster, user, 'first'), '')
+    assert.is(await logins(cluster, 'shop', 'changed'), 'PLAIN')
+  }
+  await next({ users, acls: [rule('shop'), rule('leaver')] }, async (cluster) => {
+    await setPassword(cluster, 'shop', 'changed')
+    await setPassword(cluster, 'guest', 'first')
+    await deleteUser(cluster, 'leaver')
+    await cluster.setAcls([])
+    await cluster.setAcls([rule('shop'), rule('guest')])
+    await cluster.reset()
+    await check(cluster)
+    assert.equal(principalsOf(cluster), ['User:shop'])
+  })
+  await next({ users, acls: [] }, async (cluster) => {
+    await check(cluster)
+    assert.equal(principalsOf(cluster), [])
+  })
+})
+
+test('PLAIN takes no user with only SCRAM credentials in a temporary cluster, or with a JAAS line of the test', async () => {
+  const line = `${PLAIN_MODULE} user_own="own";`
+  const own = { ...config, 'listener.name.sasl_plaintext.plain.sasl.jaas.config': line }
+  for (const options of [{}, { dataDir: temporaryFolder(), config: own }]) {
+    await using cluster = await startCluster({ ...withPlain, ...options })
+    assert.is(kitOfCluster(cluster).image()!.credentials().scram.size, 0)
+    await setPassword(cluster, 'guest', 'first')
+    assert.is(await logins(cluster, 'guest', 'first'), '')
+  }
+})
+
+test('in a directory without the list of users, a changed password wins over that of the options', async () => {
+  const next = starts({ ...withScram, users: { shop: 'first', billing: 'first' } })
+  await next({}, (cluster) => setPassword(cluster, 'shop', 'changed'))
+  rmSync(next.file)
+  for (const _start of ['first', 'second']) {
+    await next({}, async (cluster) => {
+      assert.is(await logins(cluster, 'shop', 'first'), '')
+      assert.is(await logins(cluster, 'shop', 'changed'), BOTH)
+      assert.is(await logins(cluster, 'billing', 'first'), BOTH)
+    })
+  }
+})
+
+test('a test may open its secured directory on the loopback address, but not to other machines', async () => {
+  const next = starts({ brokers: 1 })
+  await next({ ...withPlain, acls: [] }, async () => {})
+  await next({}, (cluster) => cluster.produce('orders', [{ value: 'without a login' }]))
+  const open = {
+    listeners: 'PLAINTEXT://0.0.0.0:0',
+    'advertised.listeners': 'PLAINTEXT://127.0.0.1:0',
+  }
+  const outcome = await next({ config: open }, async () => {}).catch(String)
+  assert.match(String(outcome), /--security SASL_PLAINTEXT again.*had ACLs/)
 })
 
 test('a new cluster in the directory of a removed one has all its users', async () => {
