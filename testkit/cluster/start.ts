@@ -338,7 +338,10 @@ function protect(
   const broker = configs.find(({ roles }) => roles.broker)
   if (options.dataDir === undefined || broker === undefined) return
   const mayOpen = use.startedBy === 'library' && !isExposed(options)
-  keepProtection({ disk, dataDir, options, broker, mayOpen }, traces)
+  keepProtection(
+    { disk, dataDir, options, broker, isOfNode: namesLogDirs(options), mayOpen },
+    traces,
+  )
 }
 
 /** A start that lists no users or ACLs says nothing about those of earlier starts, so it removes none. */

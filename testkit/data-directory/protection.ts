@@ -8,7 +8,6 @@ import { replaceFile } from '../../runtime/storage/files/small-files.ts'
 import type { Disk } from '../../runtime/system/disk/disk.ts'
 import { join } from '../../util/platform/paths.ts'
 import { UserError } from '../../util/user-error.ts'
-import { type ClusterOptions, namesLogDirs } from '../cluster/options.ts'
 
 export const PROTECTION_FILE = 'embedded-protection.properties'
 const AUTHORIZER = 'authorizer.class.name'
@@ -17,8 +16,10 @@ const OPEN = 'PLAINTEXT'
 type Start = {
   disk: Disk
   dataDir: string
-  options: ClusterOptions
+  options: { security?: string | undefined; acls?: unknown; config?: object | undefined }
   broker: NodeConfig
+  /** The variables of a container are a node's whole configuration. As in Kafka, that alone decides. */
+  isOfNode: boolean
   /** A test may open its own directory on the loopback address, such as to look at the records. */
   mayOpen: boolean
 }
@@ -32,15 +33,13 @@ export const securityOfClients = (disk: Disk, dataDir: string): string | undefin
 
 /** @throws UserError if the options leave out a protection, and do not turn it off explicitly */
 export function keepProtection(start: Start, traces: Traces): void {
-  const { disk, dataDir, options, broker, mayOpen } = start
+  const { disk, dataDir, options, broker, isOfNode, mayOpen } = start
   const { listeners } = broker
   const protocol = listeners.broker
     .map(({ name }) => listeners.protocols.get(name))
     .find((each) => each !== OPEN)
   const hasAuthorizer = broker.authorizer !== undefined
   const turnsAuthorizerOff = !hasAuthorizer && AUTHORIZER in (options.config ?? {})
-  // The variables of a container are a node's whole configuration. As in Kafka, that alone decides.
-  const isOfNode = namesLogDirs(options)
   const stored = storedProperties(disk, join(dataDir, PROTECTION_FILE))
   const kept = new Map(stored)
   if (!isOfNode) {
