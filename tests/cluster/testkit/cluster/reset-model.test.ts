@@ -39,7 +39,8 @@ const changes: Record<string, Step> = {
   addBroker: (c) => c.addBroker(),
   addController: (c) => c.addController(),
   removeController: (c, node) => c.removeController(node),
-  setAcls: (c) => c.setAcls([{ allow: 'All', topic: '*', group: '*', transactionalId: '*' }]),
+  // In a data directory, a deleted ACL stays deleted, so this only adds one.
+  setAcls: (c) => c.setAcls([...options.acls, { user: 'guest', allow: 'Read', topic: 'orders' }]),
   'clock.advance': (c) => c.clock.advance('8 days'),
   transactions: (c) => writeTransactions(c, 'orders'),
   group: async (c) => (await consuming(kafkaOf(c), 'billing', 'orders')).stop(),
