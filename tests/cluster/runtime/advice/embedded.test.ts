@@ -262,19 +262,17 @@ test('a log that is newer than the metadata rejects writes, and its records can 
   assert.ok(logged.some(({ message }) => message.includes('copy its records to a new topic')))
 })
 
-test('a start warns of first records that retention will delete', async () => {
-  const { options, logged } = stopped(1)
+test('a topic keeps its old first records, unless the options give it a retention', async () => {
   const old = [{ value: 'a', timestamp: new Date('2024-01-02') }]
   const topics = {
     old: { records: old },
-    kept: { records: old, config: { 'retention.ms': -1 } },
+    chosen: { records: old, config: { 'retention.ms': 1_000 } },
     fresh: { records: [{ value: 'a' }] },
   }
-  await (await startCluster({ ...options, topics })).close()
-  const warned = logged.flatMap(
-    ({ message }) => /topic (\w+) .*retention.ms/.exec(message)?.[1] ?? [],
-  )
-  assert.equal(warned, ['old'])
+  await using cluster = await startCluster({ ...stopped(1).options, topics })
+  const retentionOf = (name: string) =>
+    kitOfCluster(cluster).image()!.configs({ type: 'topic', name }).get('retention.ms')
+  assert.equal(Object.keys(topics).map(retentionOf), ['-1', '1000', undefined])
 })
 
 test('a first record from the future is rejected with the name of its limit', async () => {
