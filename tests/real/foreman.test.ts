@@ -42,13 +42,17 @@ async function roundTrip({ bootstrap, replicas }: ProcfileCopy) {
   await producer.disconnect()
   const read = new Set<string>()
   const consumer = await kafka.connectedConsumer({ groupId: 'readers', maxWaitTimeInMs: 100 })
+  const crashes: string[] = []
+  consumer.on(consumer.events.CRASH, ({ payload }) => crashes.push(String(payload.error)))
   await consumer.subscribe({ topic: 'greetings', fromBeginning: true })
   await consumer.run({
     eachMessage: async ({ message }) => {
       read.add(message.value!.toString())
     },
   })
-  await untilIs('all greetings are read', written.length, () => read.size)
+  await untilIs('all greetings are read', written.length, () => read.size).catch((why) => {
+    throw new Error([why.message, ...crashes, ...foreman!.lines.slice(-30)].join('\n'))
+  })
   await consumer.disconnect()
 }
 

@@ -63,7 +63,7 @@ function brokerWith(bytesMax?: number) {
     nodeId: 1,
     clusterId: 'c',
     encodedTopics,
-    cutOff: { hasRejected: () => false },
+    cutOff: { redirects: () => false },
     image: () => counted,
     succession: () => undefined,
     activeControllerId: () => 1,
