@@ -66,7 +66,8 @@ async function oneContainer(): Promise<void> {
   await app('echo book | kcat -P -b kafka:19092 -t orders -p 5')
   assert.equal(await brokersAt('kafka:9092'), ['localhost:9092'])
   assert.is(await status('http://kafka:8081/subjects'), '200')
-  const password = (await kafka.line(/password=/)).replace(/.*=/, '')
+  const [, passwordFile = ''] = /exec kafka cat (\S+)/.exec(read('examples/compose.yaml')) ?? []
+  const password = await kafka.exec('cat', passwordFile).line(/./)
   assert.is(await status('http://kafka:9404/metrics'), '401')
   assert.is(await status('http://kafka:9404/metrics', { auth: `any:${password}` }), '200')
   assert.is(await status('http://kafka:9404/ready', { headers: { host: 'other.test' } }), '403')
