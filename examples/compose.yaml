@@ -7,7 +7,7 @@
 #   console        http://localhost:9404
 #
 # This prints the console's password:
-#   docker compose -f examples/compose.yaml exec kafka cat /var/lib/kafka/data/console.password
+#   docker compose -f examples/compose.yaml exec kafka cat /var/lib/kafka/data/embedded/console.password
 services:
   kafka:
     image: samsa
