@@ -1,13 +1,17 @@
 import type { Scenario } from '../world/harness.ts'
-import { JOB_MS, THREAD_BYTES, threadsScript, writeValue } from '../world/threads-setup.ts'
+import { JOB_MS, threadsScript, writeValue } from '../world/threads-setup.ts'
 
+const THREAD_BYTES = 100_000
 const [usual, large] = [Buffer.alloc(THREAD_BYTES / 10), Buffer.alloc(2 * THREAD_BYTES)]
+
+const script = threadsScript(139, { count: 4 })
+script.shape.threads!.threadBytesMax = THREAD_BYTES
 
 export const scenario: Scenario = {
   lesson:
     'W13: four connections each write a batch that decompresses to more than all threads may hold at once. They ' +
     'are validated one after the other. Meanwhile, a usual batch gets one of the idle threads.',
-  script: threadsScript(139, { count: 4 }),
+  script,
   async play(harness) {
     await harness.within(9_000, 'the topic is created', harness.createTopic('bulk', 1, [[1, 2, 3]]))
     await harness.pass(500)

@@ -9,17 +9,10 @@ import { replicaScript } from './harness.ts'
 
 export const JOB_MS = 2_000
 export const INLINE_BYTES = 1_000
-export const THREAD_BYTES = 100_000
 
 export function threadsScript(seed: number, { count = 1, deathRate = 0 } = {}) {
   const script = replicaScript(seed, [1, 2, 3])
-  script.shape.threads = {
-    count,
-    inlineBytesMax: INLINE_BYTES,
-    threadBytesMax: THREAD_BYTES,
-    jobMs: [JOB_MS, JOB_MS],
-    deathRate,
-  }
+  script.shape.threads = { count, inlineBytesMax: INLINE_BYTES, jobMs: [JOB_MS, JOB_MS], deathRate }
   return script
 }
 
