@@ -68,7 +68,10 @@ async function play(title: string, buttons: RegExp[], atLastButton = async () =>
   await page.getByRole('link', { name: 'Lessons' }).click()
   await button(`Begin: ${title}`).click()
   const steps = page.getByRole('list', { name: 'Steps' })
-  const failure = page.getByRole('alert')
+  const alerts = page.getByRole('alert')
+  // That lesson takes the majority away, and the console rightly says so once the sessions have expired.
+  const hasNotText = 'no contact with the active controller'
+  const failure = title === 'An election' ? alerts.filter({ hasNotText }) : alerts
   for (const name of buttons) {
     await steps.getByRole('button', { name }).and(page.locator(':focus')).or(failure).waitFor()
     assert.equal(await failure.allTextContents(), [])
