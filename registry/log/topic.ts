@@ -116,6 +116,6 @@ async function checkPolicy({ client, topic }: SchemasTopicOptions): Promise<void
   if (!policy?.includes('delete')) return
   throw new SchemaLogError(
     STORE_FAILED,
-    `${topic} has cleanup.policy=${policy}, so retention would delete schemas; run: samsa configs topic ${topic} cleanup.policy=compact. If the cluster does not start, start it without the registry for that`,
+    `${topic} has cleanup.policy=${policy}, so retention would delete schemas; start the cluster, if necessary without the registry, and run: samsa configs topic ${topic} cleanup.policy=compact`,
   )
 }
