@@ -126,9 +126,12 @@ const isWholeValue = (written: string, text: string): boolean =>
   written === text || text.includes(`"${written}"`)
 const isPath = (name: string): boolean => /\.(dirs?|location|file)$/.test(name)
 
-/** `$NAME` of shells or `$(NAME)` of Kubernetes, as the whole value or as an option of a JAAS line. */
-const secretVariable =
-  /(^["']?|\s[\w.@-]+\s*=\s*["']?)\$([A-Z_][A-Z\d_]+|\([A-Z_][A-Z\d_]*\))(["';\s]|$)/
+/** `$NAME` of shells, or `$(NAME)` of Kubernetes. */
+const VARIABLE = String.raw`\$([A-Z_][A-Z\d_]+|\([A-Z_][A-Z\d_]*\))`
+/** It is the whole value, or the value of an option in a JAAS line. */
+const secretVariable = new RegExp(
+  String.raw`^["']?${VARIABLE}["']?$|\s[\w.@-]+\s*=\s*["']?${VARIABLE}(["';\s]|$)`,
+)
 
 /** As in Kafka, shell variables are not expanded. The error omits the value, which may be a secret. */
 function rejectVariables(name: string, text: string): void {
