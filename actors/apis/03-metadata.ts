@@ -109,7 +109,7 @@ function respond(
   const entries = isAll
     ? image.partitionCount()
     : found.reduce((sum, one) => sum + (isTopic(one) ? one.partitionCount() : 0), 0)
-  const leaving = host.cutOff.redirects(caller) ? viewForLeaving(host) : undefined
+  const leaving = host.cutOff.redirects(caller) ? viewForLeaving(found, host) : undefined
   if (entries > PLAIN_ENTRIES_MAX && caller.budget !== undefined) {
     const cached = leaving ?? host.encodedTopics.of(caller.listenerName, caller.apiVersion)
     return longTopics(found, { request, caller, host, known: cached }, caller.budget).then(
@@ -125,17 +125,31 @@ function respond(
   return withBrokers(topics, view.brokers, request, caller, host)
 }
 
+/** Whether this broker leads one of these partitions, and no lost broker can have taken that one over. */
+function stillServesAny(found: Found[], { cutOff, nodeId }: BrokerHost): boolean {
+  for (const topic of found.filter(isTopic)) {
+    for (let index = 0; index < topic.partitionCount(); index++) {
+      const state = topic.partition(index)
+      if (state?.leader === nodeId && !cutOff.mayHaveNewLeader(state)) return true
+    }
+  }
+  return false
+}
+
 type ClusterView = { brokers: Brokers; likelyLeader?(state: PartitionState): number }
 
 /**
  * For a client that this broker has rejected because it is cut off (L10). It names the brokers that have probably taken
  * over. If a partition had no leader, KafkaJS would drop the whole response, and ask here again.
  *
- * This broker stays in the list, so that the client can come back if the others are dead.
+ * It also leaves this broker out if the client has no use for it. Otherwise Java's client goes on asking here, because
+ * this connection is idle, and never learns the new leader epoch.
  */
-function viewForLeaving(host: BrokerHost): ClusterView & TopicsOfListener {
+function viewForLeaving(found: Found[], host: BrokerHost): ClusterView & TopicsOfListener {
+  const brokers = new Map(host.image().brokers())
+  if (!stillServesAny(found, host)) brokers.delete(host.nodeId)
   return {
-    brokers: host.image().brokers(),
+    brokers,
     likelyLeader: host.cutOff.likelyLeader,
     get: () => undefined,
     begin: () => () => {},

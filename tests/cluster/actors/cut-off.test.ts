@@ -174,7 +174,7 @@ test('Metadata sends a rejected client on, but keeps the leader of a partition w
       leaders: topics.map(({ partitions }) => partitions[0]!.leaderId),
     }
   }
-  assert.equal(await view('shared'), { brokers: [1, 2], leaders: [2] })
+  assert.equal(await view('shared'), { brokers: [2], leaders: [2] })
   assert.equal(await view('shared', 'single'), { brokers: [1, 2], leaders: [2, 1] })
 })
 
