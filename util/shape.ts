@@ -182,9 +182,12 @@ export const named = <T>(
     v.record(key, of),
   )
 
-function typeOf(value: unknown): string {
+export function shownWithoutSecret(value: unknown): string {
   if (Array.isArray(value)) return 'a list'
+  if (isObject(value)) return 'an object'
   if (typeof value === 'object') return value === null ? 'null' : 'an object of this class'
+  // A symbol is no password.
+  if (typeof value === 'symbol') return String(value)
   return typeof value === 'string' ? 'a text' : `a ${typeof value}`
 }
 
@@ -196,7 +199,7 @@ export function namedSecrets<T>(
 ): Shape<Record<string, T>> {
   const object = v.custom<Record<string, T>>(
     isObject,
-    ({ input }) => `${typeOf(input)} is not ${expected}`,
+    ({ input }) => `${shownWithoutSecret(input)} is not ${expected}`,
   )
   return v.pipe(object, named(of, expected, key))
 }

@@ -27,6 +27,7 @@ import {
   ruled,
   type Shape,
   satisfying,
+  shownWithoutSecret,
   text,
   tolerating,
   whole,
@@ -35,7 +36,10 @@ import type { Until } from '../until/until.ts'
 
 /** Kafka's configurations. A list becomes a text with commas. */
 export function configuration(): Shape<Record<string, string | number | boolean>> {
-  const value = v.union([text(), v.number(), flag()], 'give a text, a number or a boolean')
+  const value = v.union(
+    [text(), v.number(), flag()],
+    ({ input }) => `${shownWithoutSecret(input)} is not a text, a number or a boolean`,
+  )
   const written = satisfying('a text', (given) => typeof given === 'bigint' || isUrl(given))
   return namedSecrets(
     tolerating(value, oneOrList(tolerating(value, written))),

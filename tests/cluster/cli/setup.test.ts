@@ -247,7 +247,10 @@ test('a mistake among users or configurations shows no password', async () => {
     ['users:\n  bob: !S3CRET', 'begins with ! in quotes'],
     ['users: { bob: [S3CRET] }', 'users.bob: a password is'],
     ['config: [ssl.key.password=S3CRET]', 'config: a list is not an object'],
-    ['config: { ssl.key.password: { is: S3CRET } }', 'config.ssl.key.password: give a text'],
+    [
+      'config: { ssl.key.password: { is: S3CRET } }',
+      'config.ssl.key.password: an object is not a text',
+    ],
   ] as const) {
     const message = await refusal(readSetup(saved('secret.yaml', `security: SASL_SSL\n${text}\n`)))
     assert.match(message, expected)
