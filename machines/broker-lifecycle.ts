@@ -24,7 +24,8 @@
  * | the other machines are dead        | silent               | alone             | search  | they return         |
  *
  * A client that searches is sent to the brokers that would have taken over. If it keeps coming back, it has found no
- * successor, and is served as in Kafka. `actors/apis/hosts/cut-off.ts` keeps track of that.
+ * successor, and is served as in Kafka. `actors/apis/hosts/cut-off.ts` keeps track of that. It recognizes a client by
+ * its connection or its member id, so one that reconnects after each attempt goes on searching.
  *
  * Clients leave only those partitions that a lost broker can have taken over, so the only replica of a partition
  * goes on serving. The broker never asks to be fenced, and gives up no leadership. So if no other broker has taken
