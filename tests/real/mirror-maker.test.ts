@@ -43,6 +43,7 @@ source->target.refresh.topics.interval.seconds=1
 source->target.refresh.groups.interval.seconds=1
 source->target.sync.topic.configs.interval.seconds=1
 source->target.offset.lag.max=0
+offset.flush.interval.ms=1000
 `
 
 /** Reads as a member of the group, to the end of all partitions. */
@@ -80,16 +81,15 @@ test.after(async () => {
 })
 
 if (skipUnless('java', 'kafka-jars', 'mirror-maker', 'kcat')) {
-  test('existing and new records are copied', async () => {
-    const arrived = (count: number) =>
-      eventually(
-        `${count} records`,
-        () => kcatRead(target.bootstrap, 'source.orders'),
-        (lines) => lines.length >= count,
-      )
+  const arrived = (count: number) =>
+    eventually(
+      `${count} records`,
+      () => kcatRead(target.bootstrap, 'source.orders'),
+      (lines) => lines.length >= count,
+    )
+
+  test('existing records are copied', async () => {
     assert.equal(sorted(await arrived(300)), numbers(0, 300))
-    await kcatWrite(source.bootstrap, 'orders', numbers(300, 320))
-    assert.equal(sorted(await arrived(320)), numbers(0, 320))
   })
 
   test('the copied topic has the partitions and configurations of the original', async () => {
@@ -109,6 +109,12 @@ if (skipUnless('java', 'kafka-jars', 'mirror-maker', 'kcat')) {
     await untilIs('the offsets of the group', 300, () =>
       offsetsOf(target, 'readers', 'source.orders'),
     )
+  })
+
+  // MirrorMaker translates an offset exactly only near the end of a log, so these records come later.
+  test('new records are copied', async () => {
+    await kcatWrite(source.bootstrap, 'orders', numbers(300, 320))
+    assert.equal(sorted(await arrived(320)), numbers(0, 320))
   })
 
   test('MirrorMaker logged no errors', () => {
