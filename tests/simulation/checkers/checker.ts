@@ -181,6 +181,7 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
       },
       swapped: (old, now): void => logMoves.swapped(old, now),
       restarted: (view) => producers.restarted(view),
+      found: (view) => producers.found(view),
       dropped(view, gone) {
         if (view.name === METADATA) return
         replicas.dropped(view, gone)

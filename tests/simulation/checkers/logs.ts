@@ -93,6 +93,8 @@ export type LogEvents = {
   dropped(view: LogView, gone: Entry[]): void
   /** The log is empty and starts again, usually at another offset than its old end. */
   restarted(view: LogView): void
+  /** The whole log was read again after `forget`. */
+  found?(view: LogView): void
   /** A complete batch whose bytes do not match its CRC. */
   damaged(view: LogView, file: string, position: number): void
 }
@@ -386,6 +388,7 @@ export function createLogs(
       for (const [now, old] of arrived) if (old !== undefined) events.swapped?.(old, asArrived(now))
       arrived.clear()
       arrivedSizes.clear()
+      for (const view of fresh) events.found?.(view)
       fresh.clear()
       spoiled.clear()
       renamed.clear()

@@ -43,6 +43,8 @@ export type ProducerChecker = {
   /** The log is empty and no longer knows any producer. */
   restarted(view: LogView): void
   truncated(view: LogView, gone: readonly Entry[]): void
+  /** The log was read from a disk that may have lost its end. */
+  found(view: LogView): void
   /** The cleaner has replaced segments of a compacted log, or retention has deleted them. */
   cleaned(view: LogView): void
   /**
@@ -85,6 +87,8 @@ export function checkProducers(
   const cleanedBelow = new Map<string, number>()
   /** By producer: where a truncation has cut its batches in the compacted part of the log. */
   const cutsInCleaned = new WeakMap<LogView, Map<number, number>>()
+  /** Where a log ends whose files were cut in its compacted part. That concerns all producers. */
+  const endsInCleaned = new WeakMap<LogView, number>()
   let turn = 0
 
   function of(view: LogView): Map<number, Kept> {
@@ -150,7 +154,7 @@ export function checkProducers(
       const own = kept.get(producerId)
       if (own === undefined && !isWhole) continue
       // A snapshot may still know a batch that the cleaner has removed.
-      const cutAt = cutsInCleaned.get(view)?.get(producerId) ?? 0
+      const cutAt = cutsInCleaned.get(view)?.get(producerId) ?? endsInCleaned.get(view) ?? 0
       if (lastOffset < cutAt && lastOffset > (own?.batches.at(-1)?.last ?? -1)) continue
       must(
         own?.epoch === epoch &&
@@ -217,6 +221,10 @@ export function checkProducers(
       known.delete(view)
       histories.delete(view)
       cutsInCleaned.delete(view)
+      endsInCleaned.delete(view)
+    },
+    found(view) {
+      if (view.end < (cleanedBelow.get(replicaOf(view)) ?? 0)) endsInCleaned.set(view, view.end)
     },
     cleaned(view) {
       const node = cluster.node(view.nodeId)

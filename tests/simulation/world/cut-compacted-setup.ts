@@ -6,17 +6,12 @@ import { keyedWriter, topic, valuesOn } from './compacted-setup.ts'
 import type { Harness } from './harness.ts'
 import { restarts } from './restart-setup.ts'
 
-/**
- * For `startInGapScript`. Broker 1 removes a producer's second batch, and crashes with a stored high
- * watermark below the third. Its next leader cannot compare the logs, so it truncates to that offset.
- * In the end it leads, and must accept the producer's next batch.
- */
-export async function cutCompactedBatches(harness: Harness, crash: (node: SimNode) => void) {
-  const { until, stop, start, deleteBefore } = restarts(harness)
+/** Broker 1 compacts away a producer's second batch, at offset 1, because of its third one, at offset 3. */
+export async function compactBatchAway(harness: Harness) {
+  const { until, stop } = restarts(harness)
   const { put } = keyedWriter(harness)
   const client = harness.client('careful')
-  const [first, second] = [harness.node(1), harness.node(2)]
-  const state = () => harness.partition(topic)
+  const first = harness.node(1)
   const asked = takeProducerId(client, first.address)
   const { producerId, producerEpoch } = await harness.within(9_000, 'it gets an id', asked)
   async function send(to: number, baseSequence: number, key: string) {
@@ -37,6 +32,20 @@ export async function cutCompactedBatches(harness: Harness, crash: (node: SimNod
   await put('replaced', 'b')
   await until('broker 1 has compacted', () => !valuesOn(first, 'replaced').includes('1'))
   await harness.pass(200)
+  return send
+}
+
+/**
+ * For `startInGapScript`. Broker 1 removes a producer's second batch, and crashes with a stored high
+ * watermark below the third. Its next leader cannot compare the logs, so it truncates to that offset.
+ * In the end it leads, and must accept the producer's next batch.
+ */
+export async function cutCompactedBatches(harness: Harness, crash: (node: SimNode) => void) {
+  const { until, stop, start, deleteBefore } = restarts(harness)
+  const { put } = keyedWriter(harness)
+  const [first, second] = [harness.node(1), harness.node(2)]
+  const state = () => harness.partition(topic)
+  const send = await compactBatchAway(harness)
   crash(first)
 
   await until('broker 2 leads', () => state().leader === 2)
