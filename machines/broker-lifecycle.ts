@@ -25,7 +25,7 @@
  *
  * A client that searches is sent to the brokers that would have taken over. If it keeps coming back, it has found no
  * successor, and is served as in Kafka. `actors/apis/hosts/cut-off.ts` keeps track of that. It recognizes a client by
- * its connection or its member id, so one that reconnects after each attempt goes on searching.
+ * its connection or its member id, so the broker gives it no reason to close that connection.
  *
  * Clients leave only those partitions that a lost broker can have taken over, so the only replica of a partition
  * goes on serving. The broker never asks to be fenced, and gives up no leadership. So if no other broker has taken

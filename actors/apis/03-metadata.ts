@@ -109,11 +109,11 @@ function respond(
   const entries = isAll
     ? image.partitionCount()
     : found.reduce((sum, one) => sum + (isTopic(one) ? one.partitionCount() : 0), 0)
-  const leaving = host.cutOff.redirects(caller) ? viewForLeaving(found, host) : undefined
+  const leaving = host.cutOff.redirects(caller) ? viewForLeaving(caller, host) : undefined
   if (entries > PLAIN_ENTRIES_MAX && caller.budget !== undefined) {
     const cached = leaving ?? host.encodedTopics.of(caller.listenerName, caller.apiVersion)
     return longTopics(found, { request, caller, host, known: cached }, caller.budget).then(
-      (topics) => withBrokers(topics, cached.brokers, request, caller, host),
+      (topics) => withBrokers(topics, cached, request, caller, host),
     )
   }
   const view = leaving ?? { brokers: image.brokers() }
@@ -122,39 +122,28 @@ function respond(
     if (isAll && !maySee(caller, 'Topic:Describe', one.name)) return []
     return topicResponse(one, caller, view, operationsOn(one.name, request, caller))
   })
-  return withBrokers(topics, view.brokers, request, caller, host)
+  return withBrokers(topics, view, request, caller, host)
 }
 
-/** Whether this broker leads one of these partitions, and no lost broker can have taken that one over. */
-function stillServesAny(found: Found[], { cutOff, nodeId }: BrokerHost): boolean {
-  for (const topic of found.filter(isTopic)) {
-    for (let index = 0; index < topic.partitionCount(); index++) {
-      const state = topic.partition(index)
-      if (state?.leader === nodeId && !cutOff.mayHaveNewLeader(state)) return true
-    }
-  }
-  return false
+type ClusterView = {
+  brokers: Brokers
+  throttleTimeMs?: number
+  likelyLeader?(state: PartitionState): number
 }
-
-type ClusterView = { brokers: Brokers; likelyLeader?(state: PartitionState): number }
 
 /**
  * For a client that this broker has rejected because it is cut off (L10). It names the brokers that have probably taken
  * over. If a partition had no leader, KafkaJS would drop the whole response, and ask here again.
  *
- * It also leaves this broker out if the client has no use for it. Otherwise Java's client goes on asking here, because
- * this connection is idle, and never learns the new leader epoch.
+ * This broker stays in the list. Otherwise clients would close their connections, and could never come back.
  */
-function viewForLeaving(found: Found[], host: BrokerHost): ClusterView & TopicsOfListener {
-  const brokers = new Map(host.image().brokers())
-  if (!stillServesAny(found, host)) brokers.delete(host.nodeId)
-  return {
-    brokers,
-    likelyLeader: host.cutOff.likelyLeader,
-    get: () => undefined,
-    begin: () => () => {},
-  }
-}
+const viewForLeaving = (caller: Caller, host: BrokerHost): ClusterView & TopicsOfListener => ({
+  brokers: new Map(host.image().brokers()),
+  throttleTimeMs: host.cutOff.throttleMs(caller),
+  likelyLeader: host.cutOff.likelyLeader,
+  get: () => undefined,
+  begin: () => () => {},
+})
 
 type DescribeContext = {
   request: MetadataRequest
@@ -203,7 +192,7 @@ function longTopics(
 
 function withBrokers(
   topics: TopicResponse[],
-  registered: Brokers,
+  { brokers: registered, throttleTimeMs = 0 }: ClusterView,
   request: MetadataRequest,
   caller: Caller,
   host: BrokerHost,
@@ -213,7 +202,7 @@ function withBrokers(
     .filter((broker) => isReachable(broker, listenerName))
     .sort((a, b) => a.id - b.id)
   return {
-    throttleTimeMs: 0,
+    throttleTimeMs,
     brokers: brokers.flatMap((broker) => {
       const endpoint = brokerEndpoint(broker, listenerName)
       if (endpoint === undefined) return []

@@ -17,6 +17,8 @@ import type { Caller } from '../../requests/handler.ts'
 
 /** Longer than clients wait for a broker that is silent, which is up to 30 s and some jitter. */
 const REMEMBERED_MS = 40_000
+/** Longer than the `retry.backoff.max.ms` of Java's client, so that its next request falls into this time. */
+const THROTTLE_MS = 1_500
 const CLIENTS_MAX = 10_000
 const ID_LENGTH_MAX = 200
 
@@ -38,6 +40,10 @@ function createVisits({ clock }: NodePorts<'clock'>) {
 
   return {
     has: (key: string): boolean => recent(key) !== undefined,
+    sinceFirstMs: (key: string): number => {
+      const now = clock.monotonic()
+      return now - (recent(key)?.firstAt ?? now)
+    },
     /** @returns the ms since the first visit */
     add(key: string): number {
       const lastAt = clock.monotonic()
@@ -108,6 +114,12 @@ export function createCutOff(ports: NodePorts<'clock' | 'config'>, isEnabled: ()
     /** Whether this client, which asks for leaders or coordinators, must be told the likely ones. */
     redirects: (client: Client): boolean =>
       isActive() && rejected.has(keyOf(client)) && !hasFoundNobody(client.connectionId),
+    /**
+     * Java's client asks for metadata over an idle connection, so it would never learn the new leader epoch from
+     * another broker. It avoids a broker that throttles it, so each search begins with a throttle.
+     */
+    throttleMs: ({ connectionId }: Client): number =>
+      Math.max(0, Math.ceil(THROTTLE_MS - searches.sinceFirstMs(connectionId))),
     setLostBrokers(ids: readonly number[], isNowReplaced = false): void {
       const isNews = ids.some((id) => !lostBrokers.includes(id)) || (isNowReplaced && !isReplaced)
       lostBrokers = ids

@@ -174,8 +174,19 @@ test('Metadata sends a rejected client on, but keeps the leader of a partition w
       leaders: topics.map(({ partitions }) => partitions[0]!.leaderId),
     }
   }
-  assert.equal(await view('shared'), { brokers: [2], leaders: [2] })
+  assert.equal(await view('shared'), { brokers: [1, 2], leaders: [2] })
   assert.equal(await view('shared', 'single'), { brokers: [1, 2], leaders: [2, 1] })
+})
+
+test('a rejected client is throttled, so that it asks another broker for metadata', async () => {
+  const from = { clientId: 'idle', connectionId: 'its first connection' }
+  const isThrottled = async (connectionId: string) => {
+    const response = await send('Metadata', 11, { topics: null }, { ...from, connectionId })
+    return (response as Response<typeof Metadata>).throttleTimeMs > 0
+  }
+  assert.not(await isThrottled(from.connectionId))
+  await send('OffsetFetch', 7, about('shared', 'known'), from)
+  assert.ok(await isThrottled('a new connection'))
 })
 
 test('a share fetch without an ACL is denied as always', async () => {

@@ -77,7 +77,7 @@ export type ClientPorts = {
   machine: Machine
   random: SeededRandom
   addresses: readonly string[]
-  /** Like real clients, it asks a broker that it is connected to, among those of the last Metadata response. */
+  /** Like real clients, it asks a broker that it is connected to, among those of the last Metadata response, unless that one throttles it. */
   isLoyal?: boolean | undefined
 }
 
@@ -89,16 +89,22 @@ export function createClient(ports: ClientPorts): Client {
   let lastId = 0
   let listed = addresses
   let lastUsed = ''
+  let throttled = { address: '', untilMs: 0 }
 
   function loyalAddress(): string {
-    const open = listed.filter((address) => connections.has(address))
-    return open.includes(lastUsed) ? lastUsed : random.pick(open.length > 0 ? open : listed)
+    const isReady = (at: string) =>
+      at !== throttled.address || machine.monotonic() >= throttled.untilMs
+    const ready = listed.length > 1 ? listed.filter(isReady) : listed
+    const open = ready.filter((address) => connections.has(address))
+    return open.includes(lastUsed) ? lastUsed : random.pick(open.length > 0 ? open : ready)
   }
 
   /** A client that reaches none of the listed brokers returns to its bootstrap servers (KIP-899). */
-  async function loyalMetadata(asked: Promise<Response<typeof Metadata>>) {
+  async function loyalMetadata(address: string, asked: Promise<Response<typeof Metadata>>) {
     try {
       const response = await asked
+      if (response.throttleTimeMs > 0)
+        throttled = { address, untilMs: machine.monotonic() + response.throttleTimeMs }
       listed = response.brokers.map(({ nodeId }) => client.addressOf(nodeId))
       if (listed.length === 0) listed = addresses
       return response
@@ -187,8 +193,9 @@ export function createClient(ports: ClientPorts): Client {
     addressOf: (brokerId) => addresses[brokerId - 1]!,
     sleep: (ms) => new Promise<void>((done) => void machine.setTimeout(done, ms)),
     metadata(topics) {
+      const address = client.anyAddress()
       const asked = request(
-        client.anyAddress(),
+        address,
         Metadata,
         12,
         {
@@ -197,7 +204,7 @@ export function createClient(ports: ClientPorts): Client {
         },
         3_000,
       )
-      return ports.isLoyal ? loyalMetadata(asked) : asked
+      return ports.isLoyal ? loyalMetadata(address, asked) : asked
     },
   }
   return client
