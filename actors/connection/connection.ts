@@ -13,6 +13,7 @@ import { createServiceOrder, newAccount } from '../overload/service-order.ts'
 import { createDisconnectSignal } from '../requests/disconnect.ts'
 import { ANONYMOUS } from '../requests/node-caller.ts'
 import { endIfRevoked } from '../security/sasl-authenticator.ts'
+import type { RequestPorts } from './calls.ts'
 import { isRequestExpected, newRequestTiming } from './drain.ts'
 import {
   type ClientConnection,
@@ -21,7 +22,7 @@ import {
   dropConnection,
   isFetchKey,
 } from './queue.ts'
-import { type RequestPorts, serveRequests } from './requests.ts'
+import { serveRequests } from './requests.ts'
 import { isAuthenticating, isConnected, isDraining } from './state.ts'
 import { hasPendingWrites } from './writes-without-acks.ts'
 

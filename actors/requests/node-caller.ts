@@ -1,6 +1,6 @@
 /**
  * The callers that are nodes of the cluster. Only nodes can reach the link, so they are allowed
- * everything and have no authorizer. The callers of clients are made in `actors/connection/requests.ts`.
+ * everything and have no authorizer. The callers of clients are made in `actors/connection/calls.ts`.
  */
 import type { CallInfo } from '../../transport/links/link.ts'
 import type { Caller } from './handler.ts'

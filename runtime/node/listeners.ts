@@ -1,10 +1,10 @@
 /** Listeners are bound before the broker registers. Early clients wait. */
 
 import { interBrokerListenerOf, type LayeredConfig } from '../../actors/config/config.ts'
+import type { RequestPorts } from '../../actors/connection/calls.ts'
 import type { CompletedRequest } from '../../actors/connection/completed-request.ts'
 import { hostConnections, type QueueSizes } from '../../actors/connection/connection.ts'
 import type { Intercept } from '../../actors/connection/intercept.ts'
-import type { RequestPorts } from '../../actors/connection/requests.ts'
 import {
   createUnreadResponses,
   type UnreadResponses,

@@ -32,7 +32,7 @@ export const busyNodeMutants: Mutant[] = [
   {
     name: 'all kinds of requests share one queue',
     rules: ['W10'],
-    patches: instead('actors/connection/requests.ts', 'kindOf', "() => 'write'"),
+    patches: instead('actors/connection/calls.ts', 'kindOf', "() => 'write'"),
     run: flood,
   },
   {
