@@ -14,7 +14,7 @@ import { errorCodes } from '../../transport/protocol/errors.ts'
 import { isKnownConfig } from '../config/definitions.ts'
 import { notBuiltAmong } from '../config/effects.ts'
 import { RESERVED_IDS_PREFIX } from '../config/reserved-ids.ts'
-import { configOperations } from '../config/types.ts'
+import { configOperations, configResourceCodes } from '../config/types.ts'
 import { incrementalAlterConfigs as decide } from '../controller/configs.ts'
 import type { Controller } from '../controller/controller.ts'
 import { electMissingLeaders } from '../controller/elections.ts'
@@ -32,7 +32,6 @@ import { alterSome } from './configs/split-resources.ts'
 import type { ControllerHost } from './hosts/controller.ts'
 
 const versions = [0, 1] as const
-const BROKER = 4
 
 export const handleIncrementalAlterConfigs = handler<
   typeof IncrementalAlterConfigs,
@@ -110,7 +109,9 @@ export function warnOfNoEffect(log: Logger, changed: Named[]): void {
   // As in Kafka, only brokers accept unknown property names.
   const unknown = set.filter(
     ({ resourceType, name }) =>
-      resourceType === BROKER && !isKnownConfig(name) && !name.startsWith(RESERVED_IDS_PREFIX),
+      resourceType === configResourceCodes.broker &&
+      !isKnownConfig(name) &&
+      !name.startsWith(RESERVED_IDS_PREFIX),
   )
   if (unknown.length === 0) return
   log.warn(

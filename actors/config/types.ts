@@ -44,3 +44,12 @@ export type ConfigBound =
 
 /** Kafka's ConfigResource types. */
 export type ConfigResource = { type: 'topic' | 'broker' | 'group' | 'client-metrics'; name: string }
+
+/** Kafka's codes for these types, and for the loggers of a node. */
+export const configResourceCodes = {
+  topic: 2,
+  broker: 4,
+  'broker-logger': 8,
+  'client-metrics': 16,
+  group: 32,
+}

@@ -6,19 +6,16 @@
 import { reject } from '../../transport/protocol/errors.ts'
 import type { MetadataRecord, RecordOf } from '../../transport/records/metadata.ts'
 import type { LayeredConfig } from '../config/config.ts'
-import type { ConfigResource } from '../config/types.ts'
+import { type ConfigResource, configResourceCodes } from '../config/types.ts'
 import { clusterMinIsr, isElrEnabled, MIN_ISR } from '../metadata/elr-version.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { NO_LEADER } from './choose-leader.ts'
 import { type ClusterState, OPERATION_RECORDS_MAX } from './cluster.ts'
 import { unchangedPartition } from './partition-change.ts'
 
-const TOPIC_RESOURCE = 2
-const BROKER_RESOURCE = 4
-
 const brokerMinIsr = (resourceName: string, value: string | null): RecordOf<'ConfigRecord'> => ({
   type: 'ConfigRecord',
-  resourceType: BROKER_RESOURCE,
+  resourceType: configResourceCodes.broker,
   resourceName,
   name: MIN_ISR,
   value,
@@ -75,7 +72,7 @@ export function clearingRecords(
   if (!isElrEnabled(image)) return []
   const topicNames = changes.flatMap((record) => {
     if (record.type !== 'ConfigRecord' || record.name !== MIN_ISR) return []
-    return record.resourceType === TOPIC_RESOURCE ? record.resourceName : ''
+    return record.resourceType === configResourceCodes.topic ? record.resourceName : ''
   })
   if (topicNames.length === 0) return []
   return [

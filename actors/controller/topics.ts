@@ -11,6 +11,7 @@ import { duplicatesIn } from '../../util/duplicates.ts'
 import { invariant } from '../../util/invariant.ts'
 import { topicConfigDescriber } from '../config/describe.ts'
 import { validateTopicConfigs } from '../config/topic-config.ts'
+import { configResourceCodes } from '../config/types.ts'
 import type { PartitionState, TopicView } from '../metadata/image.ts'
 import { partitionRecord } from '../metadata/snapshot.ts'
 import { METADATA_TOPIC, topicNameFault } from '../metadata/topic-names.ts'
@@ -157,7 +158,7 @@ function createTopic(
         overrides,
         ([key, value]): MetadataRecord => ({
           type: 'ConfigRecord',
-          resourceType: 2,
+          resourceType: configResourceCodes.topic,
           resourceName: name,
           name: key,
           value,

@@ -7,7 +7,7 @@
  */
 
 import type { MetadataRecord, RecordOf } from '../../transport/records/metadata.ts'
-import type { ConfigResource } from '../config/types.ts'
+import { type ConfigResource, configResourceCodes } from '../config/types.ts'
 import { scramKey, withOwnBytes } from './credentials.ts'
 import type { DeltaBuilder } from './delta.ts'
 import { directoryOn, MIGRATING_DIRECTORY } from './directory-ids.ts'
@@ -238,12 +238,12 @@ function marker(_: ImageState, record: MetadataRecord): void {
 }
 
 /** Kafka's codes for the types of resources whose configurations the metadata log holds. */
-export const resourceTypes: ReadonlyMap<number, ConfigResource['type']> = new Map([
-  [2, 'topic'],
-  [4, 'broker'],
-  [16, 'client-metrics'],
-  [32, 'group'],
-])
+export const resourceTypes: ReadonlyMap<number, ConfigResource['type']> = new Map(
+  (['topic', 'broker', 'client-metrics', 'group'] as const).map((type) => [
+    configResourceCodes[type],
+    type,
+  ]),
+)
 
 function brokerOf(state: ImageState, record: MetadataRecord, id: number, epoch: number) {
   const broker = state.brokers.get(id)

@@ -9,7 +9,7 @@
 import type { MetadataRecord, RecordOf } from '../../transport/records/metadata.ts'
 import { invariant } from '../../util/invariant.ts'
 import { digestOf } from '../../util/platform/hashes.ts'
-import { resourceTypes } from './apply.ts'
+import { configResourceCodes } from '../config/types.ts'
 import type { MutableImage } from './create-image.ts'
 import { credentialRecords } from './credentials.ts'
 import { supportedRange } from './features.ts'
@@ -207,8 +207,6 @@ export const partitionRecord = (
   lastKnownElr: partition.lastKnownElr.length > 0 ? partition.lastKnownElr : null,
 })
 
-const resourceCodes = new Map([...resourceTypes].map(([code, type]) => [type, code]))
-
 /** The records of the configurations as they are now. They are made on demand. */
 const configRecords = ({ configs }: ImageState): Iterable<MetadataRecord> =>
   configRecordsOf([...configs.keys()], [...configs.values()])
@@ -219,8 +217,7 @@ function* configRecordsOf(
 ): Generator<MetadataRecord> {
   for (const [index, key] of keys.entries()) {
     const { type, name: resourceName } = resourceOfKey(key)
-    const resourceType = resourceCodes.get(type)
-    invariant(resourceType !== undefined, 'each type of resource has a code', { type })
+    const resourceType = configResourceCodes[type]
     for (const [name, value] of values[index] ?? []) {
       yield { type: 'ConfigRecord', resourceType, resourceName, name, value }
     }

@@ -1,5 +1,6 @@
 /** Finds the Schema Registry of a command: the one that the user names, or else the brokers' own. */
 
+import { configResourceCodes } from '../../actors/config/types.ts'
 import type { Client } from '../../runtime/client/client.ts'
 import { type RegistryAccess, sendByHttp } from '../../runtime/client/registry/http.ts'
 import {
@@ -15,7 +16,6 @@ import { registryOf } from './registry-access.ts'
 import type { TargetCluster } from './target.ts'
 
 const NAME_IT = 'name the registry with --schema-registry URL or SCHEMA_REGISTRY_URL'
-const BROKER = 4
 const PORT_CONFIG = 'schema.registry.url'
 const PROBE_MS = 5_000
 
@@ -26,7 +26,11 @@ async function advertisedBy(
   host: string,
 ): Promise<string | undefined> {
   const resources = [
-    { resourceType: BROKER, resourceName: `${node}`, configurationKeys: [PORT_CONFIG] },
+    {
+      resourceType: configResourceCodes.broker,
+      resourceName: `${node}`,
+      configurationKeys: [PORT_CONFIG],
+    },
   ]
   const response = await client.request(DescribeConfigs, { resources }, { node }).catch((why) => {
     if (!(why instanceof KafkaError)) throw why

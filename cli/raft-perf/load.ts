@@ -7,6 +7,7 @@
  * The number of uncommitted bytes is bounded; beyond it the load waits.
  */
 
+import { configResourceCodes } from '../../actors/config/types.ts'
 import type { CommittedBatch, QuorumListener } from '../../actors/metadata/committed.ts'
 import type { Clock } from '../../actors/ports/clock.ts'
 import type { Quorum } from '../../actors/quorum/types.ts'
@@ -52,7 +53,13 @@ const IN_FLIGHT_BYTES_MAX = 8 * 1024 * 1024
 function recordOf(size: number): MetadataRecord {
   const framing = 14
   const value = 'x'.repeat(Math.max(0, size - framing))
-  return { type: 'ConfigRecord', resourceType: 2, resourceName: 'perf', name: 'v', value }
+  return {
+    type: 'ConfigRecord',
+    resourceType: configResourceCodes.topic,
+    resourceName: 'perf',
+    name: 'v',
+    value,
+  }
 }
 
 /** Appends the records that are due within one epoch of the leader. */

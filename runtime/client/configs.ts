@@ -1,3 +1,4 @@
+import { configResourceCodes } from '../../actors/config/types.ts'
 import { DescribeConfigs } from '../../transport/messages/32-describe-configs.ts'
 import { IncrementalAlterConfigs } from '../../transport/messages/44-incremental-alter-configs.ts'
 import { ListConfigResources } from '../../transport/messages/74-list-config-resources.ts'
@@ -7,7 +8,7 @@ import type { Client, SendTarget } from './client.ts'
 import { checkErrorCode } from './failures.ts'
 
 /** An empty name of a broker stands for the defaults of all brokers. */
-export type ConfigTarget = { type: keyof typeof types; name: string }
+export type ConfigTarget = { type: keyof typeof configResourceCodes; name: string }
 
 export type ConfigEntry = {
   name: string
@@ -17,8 +18,6 @@ export type ConfigEntry = {
   source: string
   isReadOnly: boolean
 }
-
-const types = { topic: 2, broker: 4, 'broker-logger': 8, group: 32, 'client-metrics': 16 }
 
 const sources = [
   'UNKNOWN',
@@ -57,7 +56,9 @@ const title = ({ type, name }: ConfigTarget): string =>
 
 function askFor(client: Client, resource: ConfigTarget, more = {}) {
   const { type, name } = resource
-  const resources = [{ resourceType: types[type], resourceName: name, configurationKeys: null }]
+  const resources = [
+    { resourceType: configResourceCodes[type], resourceName: name, configurationKeys: null },
+  ]
   return client.retrying(async () => {
     const body = { resources, ...more }
     const { results } = await client.request(DescribeConfigs, body, placeOf(resource))
@@ -97,7 +98,9 @@ export const configsWithSynonyms = async (
 
 export const listResources = (client: Client, type: ConfigTarget['type']): Promise<string[]> =>
   client.retrying(async () => {
-    const response = await client.request(ListConfigResources, { resourceTypes: [types[type]] })
+    const response = await client.request(ListConfigResources, {
+      resourceTypes: [configResourceCodes[type]],
+    })
     checkErrorCode(response.errorCode, `the configurations of each ${type}`)
     return response.configResources.map(({ resourceName }) => resourceName)
   })
@@ -110,7 +113,7 @@ export async function alterConfigs(
 ): Promise<void> {
   const configs = operationsOf(changes)
   const { type, name: resourceName } = resource
-  const body = { resources: [{ resourceType: types[type], resourceName, configs }] }
+  const body = { resources: [{ resourceType: configResourceCodes[type], resourceName, configs }] }
   const to = placeOf(resource, 'controller')
   await client.retrying(async () => {
     const { responses } = await client.request(IncrementalAlterConfigs, body, to)
@@ -131,7 +134,7 @@ async function forTopics<Result extends TopicResult>(
   for (const names of chunksOf(topics, TOPICS_PER_REQUEST)) {
     await client.retrying(async () => {
       const results = await ask(
-        names.map((name) => ({ resourceType: types.topic, resourceName: name })),
+        names.map((name) => ({ resourceType: configResourceCodes.topic, resourceName: name })),
       )
       const found = results.filter(
         (each) => each.errorCode !== errorCodes.UNKNOWN_TOPIC_OR_PARTITION,

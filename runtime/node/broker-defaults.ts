@@ -1,11 +1,10 @@
 /** Changes the default configuration of all brokers with the rights of the node, which no client's user needs. */
 import type { BrokerHost } from '../../actors/apis/hosts/broker.ts'
-import { configOperations } from '../../actors/config/types.ts'
+import { configOperations, configResourceCodes } from '../../actors/config/types.ts'
 import { ownCaller } from '../../actors/requests/node-caller.ts'
 import { IncrementalAlterConfigs } from '../../transport/messages/44-incremental-alter-configs.ts'
 import { errorCodes, errorName, reject } from '../../transport/protocol/errors.ts'
 
-const BROKER_RESOURCE = 4
 const VERSION = 1
 
 /** @param changes - null removes a key. @throws KafkaError */
@@ -18,7 +17,7 @@ export async function alterBrokerDefaults(
     value,
     configOperation: value === null ? configOperations.delete : configOperations.set,
   }))
-  const resources = [{ resourceType: BROKER_RESOURCE, resourceName: '', configs }]
+  const resources = [{ resourceType: configResourceCodes.broker, resourceName: '', configs }]
   const request = { resources, validateOnly: false }
   const timeoutMs = config.int('request.timeout.ms')
   const caller = ownCaller(nodeId, VERSION)

@@ -1,17 +1,19 @@
 /** The lesson on the ISR: a silent follower holds up writes until it is removed, and later joins again. */
 
+import { configResourceCodes } from '../../actors/config/types.ts'
 import { checkErrorCode } from '../../runtime/client/failures.ts'
 import { IncrementalAlterConfigs } from '../../transport/messages/44-incremental-alter-configs.ts'
 import { duration, listed } from '../../util/format.ts'
 import { expectResponse, type Lesson, type LessonStage } from './stage.ts'
 
 const MIN_ISR = 'min.insync.replicas'
-const TOPIC_RESOURCE = 2
 
 /** Sends the request to this broker, because any other may be frozen. */
 async function demandThree({ partition, topic }: LessonStage, node: number): Promise<void> {
   const configs = [{ name: MIN_ISR, configOperation: 0, value: '3' }]
-  const body = { resources: [{ resourceType: TOPIC_RESOURCE, resourceName: topic, configs }] }
+  const body = {
+    resources: [{ resourceType: configResourceCodes.topic, resourceName: topic, configs }],
+  }
   const { responses } = await partition.client.request(IncrementalAlterConfigs, body, { node })
   checkErrorCode(responses[0]?.errorCode ?? -1, topic, responses[0]?.errorMessage)
 }

@@ -8,7 +8,7 @@ import type { IncrementalAlterConfigs } from '../../../transport/messages/44-inc
 import type { Request } from '../../../transport/protocol/api.ts'
 import { KafkaError, reject } from '../../../transport/protocol/errors.ts'
 import { configSources, type DescribedConfig } from '../../config/describe.ts'
-import { configOperations as operations } from '../../config/types.ts'
+import { configResourceCodes, configOperations as operations } from '../../config/types.ts'
 import { errorFields, noError } from '../../controller/cluster.ts'
 import type { LogLevels } from '../../ports/logger.ts'
 import {
@@ -18,7 +18,7 @@ import {
 } from '../../security/authorizer/authorization.ts'
 import { type AlterConfigsResult, alterSome } from './split-resources.ts'
 
-export const BROKER_LOGGER = 8
+export const BROKER_LOGGER = configResourceCodes['broker-logger']
 
 export type LoggersHost = {
   readonly nodeId: number

@@ -5,9 +5,11 @@
  *         empty, ignores unknown resource types, and copies encrypted passwords as they are if it lacks
  *         the secret. Here, each of these is a MigrationError.
  */
+
 import type { MetadataRecord } from '../../../transport/records/metadata.ts'
 import type { ZooKeeper } from '../../../transport/zookeeper/zookeeper.ts'
 import { isEncryptedInZooKeeper } from '../../config/tables/zookeeper.ts'
+import { configResourceCodes } from '../../config/types.ts'
 import type { Random } from '../../ports/random.ts'
 import type { MigrationError, PassProgress, ZnodeSettings } from '../model/types.ts'
 import { ACL_STORES, decodeAcls, resourceTypeOf } from '../znodes/acls.ts'
@@ -30,7 +32,6 @@ import {
 import { configRecords, readTopicZnodes } from './topics.ts'
 
 const SLICE_RECORDS = 1_000
-const BROKER_RESOURCE = 4
 
 export type ReadOptions = {
   settings: ZnodeSettings
@@ -85,7 +86,12 @@ async function* readBrokerConfigs(source: ZnodeSource, { passwords }: ZnodeSetti
         : value
       return [name, clear] as const
     })
-    return configRecords(path, BROKER_RESOURCE, brokerResourceName(znodeName(path)), configs)
+    return configRecords(
+      path,
+      configResourceCodes.broker,
+      brokerResourceName(znodeName(path)),
+      configs,
+    )
   }
   // One broker at a time, because each password costs milliseconds.
   yield* decodeEach(source, await pathsBelow(source, configsPath('brokers')), decode, 1)

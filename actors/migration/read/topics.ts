@@ -4,9 +4,11 @@
  * Source: Kafka's ZkTopicMigrationClient. Kafka copies partitions that contradict themselves. The
  *         image rejects those, so here they cause a MigrationError.
  */
+
 import { STRING_BYTES_MAX } from '../../../transport/protocol/reader.ts'
 import type { MetadataRecord, RecordOf } from '../../../transport/records/metadata.ts'
 import type { Znode } from '../../../transport/zookeeper/zookeeper.ts'
+import { configResourceCodes } from '../../config/types.ts'
 import { isReservedDirectory } from '../../metadata/directory-ids.ts'
 import { topicNameFault } from '../../metadata/topic-names.ts'
 import { MigrationError, type PassProgress } from '../model/types.ts'
@@ -22,8 +24,6 @@ import {
   type ZkAssignment,
 } from '../znodes/topics.ts'
 import { inGroups, type RecordSlices, type ZnodeSource } from './source.ts'
-
-const TOPIC_RESOURCE = 2
 
 type Topic = { name: string; id: string; partitions: ZkAssignment[] }
 /** Without an assignment, it stands for the topic itself and its configurations. */
@@ -91,7 +91,9 @@ async function readHead(source: ZnodeSource, { name, id }: Topic): Promise<Metad
   const configs = await source.attempt(async () => {
     const znode = await source.get(path)
     if (znode === undefined) return []
-    return configRecords(path, TOPIC_RESOURCE, name, [...decodeConfigs(path, znode.data)])
+    return configRecords(path, configResourceCodes.topic, name, [
+      ...decodeConfigs(path, znode.data),
+    ])
   })
   return [{ type: 'TopicRecord', name, topicId: id }, ...configs]
 }
