@@ -1,11 +1,11 @@
-/** Yields the items of several sources as they come. A source waits while its item is not taken. */
+/** Yields the items of several sources as they arrive. It reads a source again only after yielding its last item. */
 export async function* merged<T>(sources: readonly AsyncIterator<T>[]): AsyncGenerator<T, void> {
   type Outcome = { source: AsyncIterator<T>; next: Promise<IteratorResult<T>> }
   const settled: Outcome[] = []
   let wake = () => {}
   function pull(source: AsyncIterator<T>): void {
     const next = source.next()
-    // `Promise.race` would add a listener to each quiet source in every iteration.
+    // `Promise.race` would leak: each iteration would add a listener to the promise of each idle source.
     const report = () => {
       settled.push({ source, next })
       wake()
@@ -30,7 +30,7 @@ export async function* merged<T>(sources: readonly AsyncIterator<T>[]): AsyncGen
       }
     }
   } finally {
-    // Nobody reads these sources any more, and one may still wait for its next item.
+    // Do not await this: a source ends only after its pending read. Its errors no longer matter to the caller.
     for (const source of sources) source.return?.().catch(() => {})
   }
 }

@@ -1,5 +1,5 @@
 /**
- * What a data directory holds from earlier starts. A reset keeps these topics, and removes only the records that
+ * Tracks the topics that a data directory has from earlier starts. A reset keeps these topics, and removes only the records that
  * were appended since this start. In the internal topics, that also restores the groups and their offsets.
  */
 import type { MetadataImage } from '../../actors/metadata/image.ts'
@@ -16,11 +16,11 @@ const keyOf = ({ topicId, partition }: Replica): string => `${topicId} ${partiti
 /**
  * Call it before the start creates topics.
  *
- * @param hasRegistry - the registry restores its topic itself, because that must keep the highest ids
+ * @param hasRegistry - if true, `_schemas` is left out. The registry resets it, so that no schema id is given twice
  */
 export function watchEarlierData({ image, nodes, eachNode }: Ports, hasRegistry: boolean) {
   const ids = new Set(Array.from(image()?.topics() ?? [], ({ id }) => id))
-  /** The offset of the first new record, for each partition that has got some. */
+  /** The offset of the first new record, for each partition that was written to since this start. */
   const firstNew = new Map<string, number>()
 
   if (ids.size > 0) {
@@ -47,12 +47,12 @@ export function watchEarlierData({ image, nodes, eachNode }: Ports, hasRegistry:
       ),
     hasNewRecords: (): boolean => firstNew.size > 0,
     /**
-     * Kafka has no request that removes the end of a log. So this cuts all replicas, and stops their brokers in the
+     * Kafka has no request that removes the end of a log. So this truncates all replicas, and stops their brokers in the
      * same turn of the event loop, before a follower or a coordinator can notice. Restart the nodes afterwards.
      */
     async truncate(): Promise<void> {
       const [brokers, replicas] = [runningBrokers(), loadedReplicas()]
-      // Retention or DeleteRecords may have passed the first new record.
+      // Retention or DeleteRecords may have deleted the first new record. Do not truncate below the log start.
       for (const replica of replicas) {
         const end = firstNew.get(keyOf(replica))
         if (end !== undefined)
@@ -68,15 +68,16 @@ export function watchEarlierData({ image, nodes, eachNode }: Ports, hasRegistry:
       await Promise.all(brokers.map((broker) => broker.shutdown(0)))
     },
     /**
-     * A producer that has run since an earlier start is ahead of the sequences in the truncated logs. A partition
-     * accepts any sequence once it has forgotten the producer. The registry relies on its sequences.
+     * After a truncation, the next sequence number of a running producer is too high for the log. So remove the
+     * producer state: a partition accepts any sequence from an unknown producer. `_schemas` keeps its state,
+     * because the registry depends on the check of sequences.
      */
     forgetProducers(): void {
       for (const { topic, log } of loadedReplicas())
         if (topic !== SCHEMAS_TOPIC && log?.producers().length)
           log.expireProducers(Number.POSITIVE_INFINITY)
     },
-    /** Later resets keep what the groups have stored until now, and so need no restart for it. */
+    /** Treats the current records of `__consumer_offsets` as earlier data, so that they cause no further restart. */
     keepGroups(): void {
       for (const replica of loadedReplicas())
         if (replica.topic === OFFSETS_TOPIC) firstNew.delete(keyOf(replica))

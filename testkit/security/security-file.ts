@@ -11,15 +11,15 @@ import { SECURITY_FILE } from './restore.ts'
 const userShape = () =>
   v.object({
     name: v.string(),
-    /** Of the SCRAM credentials that starts write. A credential with another salt was set by somebody else. */
+    /** The salt of the SCRAM credentials that a start writes. Another salt shows that somebody has changed them. */
     salt: v.string(),
-    /** Of the password that the last start has given the user. Absent: no start has finished. */
+    /** The digest of the password that the last start has set. It is absent until a start has finished. */
     digest: v.optional(v.string()),
     /** The password that was generated, because other machines could reach the cluster. */
     generated: v.optional(v.string()),
-    /** The options of a start have listed the user, with a password. */
+    /** Whether the user and its password came from the options of a start. */
     isListed: v.optional(v.boolean()),
-    /** The user has had SCRAM credentials, so these decide for all mechanisms. Without any, it is deleted. */
+    /** If true, all mechanisms check the user's SCRAM credentials. If it has none, it counts as deleted. */
     isStored: v.boolean(),
   })
 export type KnownUser = v.InferOutput<ReturnType<typeof userShape>>
@@ -34,7 +34,7 @@ export type SecurityFile = {
   write(users: readonly KnownUser[]): void
 }
 
-/** @param dataDir - absent if the directory ends with the cluster, which then remembers nothing */
+/** @param dataDir - absent for a temporary directory, which needs no such file */
 export function securityFile(dataDir: string | undefined, name = SECURITY_FILE): SecurityFile {
   if (dataDir === undefined) return { exists: () => false, read: () => [], write() {} }
   const path = join(dataDir, name)

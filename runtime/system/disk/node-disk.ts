@@ -62,7 +62,7 @@ const files: Disk = {
   },
   close: (fd) => closeSync(fd),
   read: readFully,
-  // Windows moves a file's position during a read, which could harm the next owner of the handle.
+  // On Windows, a read moves the file's position. A late prefetch could do that to a file that reuses the handle.
   prefetch: isWindows ? undefined : prefetchRanges,
   blockCounter,
   write: writeFully,
@@ -77,7 +77,7 @@ const files: Disk = {
     const parent = dirname(path)
     // For the root of a drive, Windows gives EPERM.
     if (parent === path) return
-    // The parents stay open, because root may format a directory and then give it to the node's user.
+    // Parent directories get the default mode. If root creates them, the node's user must still pass through them.
     if (!existsSync(parent)) mkdirSync(parent, { recursive: true })
     const created = mkdirSync(path, { recursive: true, mode: PRIVATE_DIRECTORY })
     if (created !== undefined) giveToOwnerOfDirectory(path)
@@ -104,7 +104,7 @@ const files: Disk = {
     await inBackground({ name: 'fdatasyncSync', args: [fd] }, () => datasync(fd))
   },
   async datasyncDirectory(path) {
-    // An open directory could block its own renaming there. NTFS at least keeps changes of names in order.
+    // Windows may refuse to rename a directory while it is open. NTFS keeps renames in order without a sync.
     if (isWindows) return
     const fd = openSync(path, 'r')
     try {
@@ -126,7 +126,10 @@ export const nodeDisk = patientDisk(files, {
   sleep: (ms) => sleep(backgroundClock, ms),
 })
 
-/** Whoever may write to a directory keeps its access, because it is shared on purpose: a volume, or /tmp. */
+/**
+ * Removes the access of other users. If the group or everybody may write to the directory, they keep their
+ * access, because such a directory is shared on purpose, like a volume or /tmp.
+ */
 function makePrivate(path: string): void {
   try {
     const { mode, uid } = statSync(path)
@@ -134,18 +137,18 @@ function makePrivate(path: string): void {
     if (isOpen && uid === process.getuid?.())
       chmodSync(path, mode & (mode & GROUP_WRITES ? WITHOUT_OTHERS : WITHOUT_GROUP_AND_OTHERS))
   } catch {
-    // The directory is offline, or its file system has no modes, so that the mount decides who has access.
+    // The directory is offline, or its file system has no modes. In that case, the mount options control access.
   }
 }
 
-/** Root may format the directory of the node's user, who could not read root's private files. */
+/** If root formats a directory of the node's user, that user must own the new private files to read them. */
 function giveToOwnerOfDirectory(path: string): void {
   if (process.geteuid?.() !== ROOT) return
   try {
     const { mode, uid, gid } = statSync(dirname(path))
     if (uid !== ROOT && (mode & OTHERS_WRITE) === 0) lchownSync(path, uid, gid)
   } catch {
-    // The file system has no owners, or a container withholds this right. Root can still use the file.
+    // The file system has no owners, or the container may not change them. Root can still use the file.
   }
 }
 
@@ -166,7 +169,7 @@ async function removeInTurn(path: string): Promise<void> {
     if ((await promises.lstat(path)).isDirectory()) await removeDir(path)
     else await promises.unlink(path)
   } catch {
-    // It ignores a missing file, copes with read-only files on Windows, and reports all else.
+    // `rm` ignores a missing file, removes read-only files on Windows, and throws for any other error.
     await promises.rm(path, whole)
   }
 }

@@ -1,4 +1,4 @@
-/** What a deleted user can still do: nothing in a cluster that keeps its data, and as much as with Kafka in a test. */
+/** A cluster with a data directory disconnects a deleted user. A test cluster keeps the connections, as Kafka does. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'uvu'
@@ -27,7 +27,7 @@ import {
 const ann = { username: 'ann', password: 'password of ann' }
 const deletion = { deletions: [{ name: 'ann', mechanism: 1 }] }
 
-/** Connects as ann, and with one of her tokens. */
+/** Creates the user ann, and connects twice: with her password, and with a delegation token of hers. */
 async function withAnn(cluster: Cluster) {
   const operator = clientOf(cluster, admin)
   await operator.request(AlterUserScramCredentials, { upsertions: [upsertionOf(ann)] })
@@ -61,7 +61,7 @@ test('a deleted user loses its connections and its tokens, and the log says why'
   assert.match(causes.join(), 'is unknown or has expired')
 })
 
-test('so does a user of the options who has logged in with PLAIN', async () => {
+test('a deleted user of the options loses its PLAIN connections', async () => {
   const users = { ann: ann.password }
   await using cluster = await scramCluster({ dataDir: temporaryFolder(), users })
   const client = clientWith({ ...propertiesOf(cluster, ann), 'sasl.mechanism': 'PLAIN' })
@@ -73,8 +73,8 @@ test('so does a user of the options who has logged in with PLAIN', async () => {
   ).finally(client.close)
 })
 
-test('so does a user who had only a PLAIN password when it logged in, and the command says how', async () => {
-  // With a JAAS line of the test, a start stores no SCRAM credentials.
+test('a user with only a PLAIN password can be deleted after users set, and then loses its connections', async () => {
+  // If the configuration has its own JAAS line, the start stores no SCRAM credentials.
   const line = `${PLAIN_MODULE} user_kit="kit" user_ann="${ann.password}";`
   const config = { 'listener.name.sasl_plaintext.plain.sasl.jaas.config': line }
   const options = { dataDir: temporaryFolder(), users: { ann: ann.password }, config }
