@@ -21,9 +21,10 @@ const moves: Record<string, string> = {
   lameDuck: 'the NATS server is about to stop; moved to',
 }
 
+/** Either side may have refused the other: the node refuses an open server, or a bad certificate. */
 function rejectionIn(failures: Failures): string | undefined {
   const [server, why] = [...failures].find(([, { kind }]) => kind === 'refused') ?? []
-  return server && `NATS at ${server.shown} rejects us: ${why?.message}`
+  return server && `cannot use NATS at ${server.shown}: ${why?.message}`
 }
 
 export function createReports(

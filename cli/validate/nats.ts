@@ -102,9 +102,7 @@ async function connect(dialer: Dialer, server: NatsServer, check: Check): Promis
 function unreached(address: string | undefined, why: unknown): string {
   if (!(why instanceof DialError)) throw why
   if (why.kind !== 'refused') return `cannot reach NATS at ${address} (${why.message})`
-  throw new UserError(
-    `cannot authenticate to NATS at ${address}: ${why.message}; ${adviceFor(why)}`,
-  )
+  throw new UserError(`cannot use NATS at ${address}: ${why.message}; ${adviceFor(why)}`)
 }
 
 function needs({ node: { nodeId, nats }, clusterId }: Check): string {

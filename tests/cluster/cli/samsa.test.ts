@@ -166,7 +166,7 @@ if (hasNatsServer()) {
     const path = file('seven.properties', wrong)
     assert.is((await samsa('format', '-t', 'AAAAAAAAQACAAAAAAAAAAQ', '-c', path)).code, 0)
     const line = oneLine(await samsa('node', path, '--log-level', 'error'))
-    assert.match(line, /rejects us: .*Authorization.*; check nats\.user and nats\.password/)
+    assert.match(line, /cannot use NATS at .*Authorization.*; check nats\.user and nats\.password/)
     await server.stop()
   })
 }

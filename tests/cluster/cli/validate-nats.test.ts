@@ -86,7 +86,7 @@ test('a node whose clients log in uses no server that shows its messages to stra
     ),
   ]
   for (const at of [open, shared]) {
-    assert.match(await outcome([at], secured), /^error.*to clients without a login/)
+    assert.match(await outcome([at], secured), /^error: cannot use NATS at .* without a login/)
     assert.is(await outcome([at], { ...secured, 'nats.allow.anonymous': 'true' }), '1 passed')
   }
   assert.is(await outcome([apart], secured), '1 passed')
@@ -134,10 +134,7 @@ test('a process tries a server only once without a login', async () => {
 test('a token must be right at each server', async () => {
   const at = [await serve('authorization { token: a }'), await serve('authorization { token: b }')]
   assert.is(await outcome(at.slice(0, 1), { 'nats.token': 'a' }), '1 passed')
-  assert.match(
-    await outcome(at, { 'nats.token': 'a' }),
-    `error: cannot authenticate to NATS at ${at[1]?.url}`,
-  )
+  assert.match(await outcome(at, { 'nats.token': 'a' }), `error: cannot use NATS at ${at[1]?.url}`)
 })
 
 test('a credentials file must come from the operator of the server', async () => {

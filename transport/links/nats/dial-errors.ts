@@ -1,6 +1,6 @@
 /** Explains why a NATS server could not be used, and whether a retry may help. */
 
-/** The server rejects the node, or was reached but the handshake took too long, or was not reached. */
+/** The server or the node rejects the other, or the handshake took too long, or the server was not reached. */
 type Kind = 'refused' | 'slow' | 'unreached'
 
 export class DialError extends Error {

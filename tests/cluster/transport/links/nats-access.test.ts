@@ -119,7 +119,7 @@ if (hasNatsServer()) {
     const wrong = node(1, { servers: [server.url], user: 'one', pass: 'guessed' })
     await wrong.connect().then(
       () => assert.unreachable(),
-      (error) => assert.match(error.message, 'rejects us'),
+      (error) => assert.match(error.message, 'cannot use NATS at'),
     )
     await wrong.close()
     await server.stop()
@@ -153,7 +153,7 @@ if (hasNatsServer()) {
     const troubles: string[] = []
     const wrong = node(1, { servers: [server.url.replace('//', '//one:guessed@')] }, troubles)
     const why = await wrong.connect().catch((error) => error)
-    assert.is(why.message, `NATS at ${server.url} rejects us: Authorization Violation`)
+    assert.is(why.message, `cannot use NATS at ${server.url}: Authorization Violation`)
     await wrong.close()
     await server.stop()
     const rejectedNode = node(
@@ -184,7 +184,7 @@ if (hasNatsServer()) {
     })
     const why = await wrong.connect().catch((error) => error)
     assert.instance(why, RejectedError)
-    assert.match(why.message, 'rejects us: Authorization Violation')
+    assert.match(why.message, /cannot use NATS at \S+: Authorization Violation/)
     await wrong.close()
     await server.stop()
   })
@@ -243,7 +243,7 @@ if (hasNatsServer()) {
     const one = node(1, { servers, user: 'one', pass: 'first' }, troubles)
     await one.connect()
     await until(() => troubles.length > 0)
-    assert.equal(troubles, [`NATS at ${other.url} rejects us: Authorization Violation`])
+    assert.equal(troubles, [`cannot use NATS at ${other.url}: Authorization Violation`])
     await one.close()
     await Promise.all([server.stop(), other.stop()])
   })
@@ -274,7 +274,7 @@ if (hasNatsServer()) {
     server.reload()
     await until(() => !one.isUp() && troubles.length > 0)
     await sleep(2_000)
-    const rejection = `NATS at ${server.url} rejects us: Authorization Violation; retrying`
+    const rejection = `cannot use NATS at ${server.url}: Authorization Violation; retrying`
     assert.equal(troubles, [rejection])
     server.configure(users)
     server.reload()
@@ -297,7 +297,7 @@ if (hasNatsServer()) {
     await until(() => !one.isUp() && troubles.length > 0)
     await sleep(4_000)
     assert.is(troubles.length, 1, troubles.join('\n'))
-    assert.match(troubles[0]!, 'rejects us: Authorization Violation; retrying')
+    assert.match(troubles[0]!, /cannot use NATS at \S+: Authorization Violation; retrying/)
     await one.close()
     await Promise.all(all.map((server) => server.stop()))
   })

@@ -66,7 +66,7 @@ if (hasNatsServer()) {
     await until(() => !one.link.isUp())
     server.configure(renewed.config)
     await server.start()
-    await until(() => one.troubles.some((what) => what.includes('rejects us')))
+    await until(() => one.troubles.some((what) => what.includes('cannot use NATS at')))
     creds = renewed.creds()
     await until(() => one.link.isUp())
     await one.link.close()
@@ -76,7 +76,10 @@ if (hasNatsServer()) {
   test('a token of another operator, a missing file and a damaged one are rejected', async () => {
     const server = await natsServer(undefined, accounts.config)
     const foreign = createAccounts().creds()
-    assert.match(await rejection(server, () => foreign), 'rejects us: Authorization Violation')
+    assert.match(
+      await rejection(server, () => foreign),
+      /cannot use NATS at \S+: Authorization Violation/,
+    )
     const missing = await rejection(server, () => {
       throw new Error('ENOENT: no such file or directory, open /nowhere/user.creds')
     })

@@ -90,7 +90,7 @@ if (hasNatsServer() && skipUnless('openssl')) {
   test('a certificate for another host is rejected', async () => {
     const trusting = { caFile: authority.caFile }
     const byAddress = await outcome({ names: 'DNS:localhost' }, trusting)
-    assert.match(byAddress, /rejects us: .*127\.0\.0\.1 is not in the cert's list/)
+    assert.match(byAddress, /cannot use NATS at .*127\.0\.0\.1 is not in the cert's list/)
     const byName = await outcome({ names: 'DNS:nats1' }, trusting, 'tls://localhost')
     assert.match(byName, /localhost.* is not in the cert's altnames: DNS:nats1/)
   })
@@ -131,7 +131,7 @@ if (hasNatsServer() && skipUnless('openssl')) {
     const users = 'authorization { users: [{ user: "node1" }] }'
     assert.is(await outcome({ more, users }, known), 'connected')
     const unknown = { ...authority.issue('DNS:node2'), caFile }
-    assert.match(await outcome({ more, users }, unknown), 'rejects us: ')
+    assert.match(await outcome({ more, users }, unknown), 'cannot use NATS at')
   })
 
   test('a server may begin with TLS before its INFO (handshake_first)', async () => {

@@ -21,7 +21,7 @@ test('a fault is reported at once, then once a minute', async () => {
     await clock.stall(50)
   }
   const both = [
-    'NATS at nats://a:4222 rejects us: no; retrying',
+    'cannot use NATS at nats://a:4222: no; retrying',
     'cannot reach a NATS server at nats://a:4222, nats://b:4222 (no); retrying',
   ]
   assert.equal(lines, Array(3).fill(both).flat())
