@@ -1,8 +1,10 @@
 /** Builds the client properties for `samsa profiles add`. */
 import { resolve } from 'node:path'
 import { bootstrapAddresses } from '../../runtime/client/client.ts'
+import { rejectMisspelt } from '../../runtime/client/client-file.ts'
 import { securityOf } from '../../runtime/client/security.ts'
-import { readProperties } from '../../runtime/config/properties.ts'
+import { locationsIn } from '../../runtime/config/error-location.ts'
+import { readPropertyLines, valuesOf } from '../../runtime/config/properties.ts'
 import { resolveReferences } from '../../runtime/config/providers.ts'
 import { byPassword } from '../../testkit/security/access.ts'
 import { UserError } from '../../util/user-error.ts'
@@ -24,7 +26,9 @@ type Properties = Map<string, string>
 
 function givenProperties(options: NewProfile): Properties {
   const { commandConfig, config = [] } = options
-  const properties: Properties = commandConfig ? readProperties(commandConfig) : new Map()
+  const written = commandConfig ? readPropertyLines(commandConfig).properties : []
+  const properties = valuesOf(written)
+  if (commandConfig) rejectMisspelt(properties, locationsIn(commandConfig, written).placed)
   for (const setting of config) {
     const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(setting) ?? []
     if (name === undefined) throw new UserError('--config: write name=value')
@@ -37,6 +41,7 @@ function givenProperties(options: NewProfile): Properties {
     'schema.registry.url': options.schemaRegistry,
   }
   for (const [name, value] of Object.entries(named)) if (value) properties.set(name, value)
+  rejectMisspelt(properties)
   // A profile must work in every directory.
   for (const [name, value] of properties) {
     const isPath = name.endsWith('.location') && value.trim() !== '' && !value.includes('${')

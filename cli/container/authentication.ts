@@ -2,12 +2,19 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { ConfigError, misconfigured } from '../../runtime/config/config-error.ts'
-import { jaasLineOf, type LoginModule, loginSectionsOf } from '../../runtime/config/jaas.ts'
+import {
+  checkedJaasLineOf,
+  jaasLineOf,
+  type LoginModule,
+  loginSectionsOf,
+} from '../../runtime/config/jaas.ts'
 import { saslMechanisms } from '../../runtime/config/listeners.ts'
 import { KAFKA } from '../../runtime/config/plug-ins.ts'
+import { rejectVariables } from '../../runtime/config/unexpanded.ts'
 import type { SecuredListener } from './layout.ts'
 import {
   commaSeparated,
+  configNameOf,
   fileText,
   interBrokerOf,
   type PropertiesDraft,
@@ -22,6 +29,7 @@ const bitnamiFiles = ['bitnami/kafka/config', 'opt/bitnami/kafka/config'].map(
   (dir) => `${dir}/kafka_jaas.conf`,
 )
 const accounts = { CONTROLLER: 'controller_user', INTER_BROKER: 'user' }
+const SEPARATOR = /[,;\s]+/
 const OPTS = 'KAFKA_OPTS'
 const BITNAMI_CLIENTS = /^KAFKA_(CLIENT|BROKER)_PASSWORDS?(_FILE)?$/
 
@@ -44,6 +52,15 @@ const settingOf = (listener: string, mechanism: string): string =>
 export function takeSecret(draft: PropertiesDraft, variable: string): string | undefined {
   const file = takeVariable(draft, `${variable}_FILE`)
   return file === undefined ? takeVariable(draft, variable) : secretIn(`${variable}_FILE`, file)
+}
+
+/** Names and passwords are escaped in JAAS lines, so the node's own check cannot find a variable in them. */
+function takeLogin(draft: PropertiesDraft, variable: string): string | undefined {
+  const text = draft.left.has(`${variable}_FILE`) ? '' : (draft.left.get(variable) ?? '')
+  const advice = `write the value, or name a file with it in ${variable}_FILE`
+  for (const part of [text, ...text.split(SEPARATOR)])
+    rejectVariables(configNameOf(variable), part, advice, variable)
+  return takeSecret(draft, variable)
 }
 
 function jaasFileOf(draft: PropertiesDraft, root: string) {
@@ -116,7 +133,7 @@ export function takeJaasFile(
     const section = sections.get(`${name.toLowerCase()}.KafkaServer`) ?? sections.get('KafkaServer')
     for (const mechanism of saslMechanisms) {
       const module = section?.find((each) => each.name === moduleOf(mechanism))
-      setIfAbsent(draft, settingOf(name, mechanism), module && jaasLineOf(module), OPTS)
+      setIfAbsent(draft, settingOf(name, mechanism), module && checkedJaasLineOf(module), OPTS)
     }
   }
   return true
@@ -124,10 +141,7 @@ export function takeJaasFile(
 
 /** @param hasOthers - other users exist, so these variables are not needed */
 function takeClients(draft: PropertiesDraft, hasOthers: boolean): JaasUser[] {
-  const listed = (variable: string) =>
-    takeSecret(draft, variable)
-      ?.split(/[,;\s]+/)
-      .filter(Boolean)
+  const listed = (variable: string) => takeLogin(draft, variable)?.split(SEPARATOR).filter(Boolean)
   // In the image, the older names with BROKER win.
   const [names, given] = ['USER', 'PASSWORD'].map(
     (kind) =>
@@ -150,9 +164,9 @@ function takeOwnUser(
   clients: JaasUser[],
   isAlone: boolean,
 ): JaasUser[] {
-  const named = takeSecret(draft, `KAFKA_${kind}_USER`) ?? accounts[kind]
+  const named = takeLogin(draft, `KAFKA_${kind}_USER`) ?? accounts[kind]
   const password =
-    takeSecret(draft, `KAFKA_${kind}_PASSWORD`) ??
+    takeLogin(draft, `KAFKA_${kind}_PASSWORD`) ??
     clients.find(({ name }) => name === named)?.password
   if (password !== undefined) return [{ name: named, password }]
   return isAlone ? [] : missingPassword(`KAFKA_${kind}_PASSWORD`)

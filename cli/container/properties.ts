@@ -8,9 +8,9 @@ import { configEffectOf } from '../../actors/config/effects.ts'
 import { isOfZooKeeper } from '../../actors/config/tables/zookeeper.ts'
 import { STANDARD_AUTHORIZER } from '../../runtime/config/authorizer.ts'
 import { misconfigured } from '../../runtime/config/config-error.ts'
+import { isNearMiss } from '../../runtime/config/near-miss.ts'
 import {
   closestName,
-  isMisspelt,
   ofOneListener,
   protectionMeantBy,
   unitAdvice,
@@ -115,8 +115,9 @@ function correctionOf(variable: string): string | undefined {
   const name = configNameOf(variable)
   const [prefix = ''] = ofOneListener.exec(name) ?? []
   const general = name.slice(prefix.length)
-  const meant = isMisspelt(general) ? closestName(general) : undefined
-  return meant === undefined || meant === general ? undefined : speltLike(prefix + meant, variable)
+  const meant = closestName(general) ?? general
+  const isTypo = meant !== general && isNearMiss(general, meant, { onlyTypos: true })
+  return isTypo ? speltLike(prefix + meant, variable) : undefined
 }
 
 /**

@@ -1,9 +1,9 @@
 /** The client properties of a call: from its file, its flags, and the JAAS file of `KAFKA_OPTS`. */
 
-import { readClientFile } from '../../runtime/client/client-file.ts'
+import { readClientFile, rejectMisspelt } from '../../runtime/client/client-file.ts'
 import { securityOf } from '../../runtime/client/security.ts'
 import { readText } from '../../runtime/config/file-text.ts'
-import { jaasLineOf, loginSectionsOf } from '../../runtime/config/jaas.ts'
+import { checkedJaasLineOf, loginSectionsOf } from '../../runtime/config/jaas.ts'
 import type { Properties } from '../../runtime/config/types.ts'
 import { errorMessage } from '../../util/error-message.ts'
 import { UserError } from '../../util/user-error.ts'
@@ -22,7 +22,9 @@ function withLogin(properties: Properties): Properties {
     throw new UserError(`KAFKA_OPTS: cannot read ${file}: ${errorMessage(cause)}`, { cause })
   }
   const [login] = loginSectionsOf(file, text).get('KafkaClient') ?? []
-  return login ? new Map([...properties, ['sasl.jaas.config', jaasLineOf(login)]]) : properties
+  return login
+    ? new Map([...properties, ['sasl.jaas.config', checkedJaasLineOf(login)]])
+    : properties
 }
 
 export function readSettings(
@@ -33,6 +35,7 @@ export function readSettings(
   const completed = (own: Properties) => withLogin(new Map([...own, ...more]))
   if (file === undefined) {
     const properties = completed(new Map())
+    rejectMisspelt(properties)
     return { properties, security: securityOf(properties) }
   }
   const read = readClientFile(file, completed)

@@ -24,7 +24,7 @@ import { authorizerSettings } from './authorizer.ts'
 import { checkBetweenNodes } from './between-nodes.ts'
 import { ConfigError, configNameIn, misconfigured } from './config-error.ts'
 import { checkConsole } from './console.ts'
-import { checkListenerPrefixes } from './listener-prefixes.ts'
+import { checkClientAuth, checkListenerPrefixes } from './listener-prefixes.ts'
 import { listenersOf } from './listeners.ts'
 import { checkCordoned, logDirsOf } from './log-dirs.ts'
 import { rejectKeyIn } from './pem.ts'
@@ -270,6 +270,7 @@ export function nodeConfig(written: Properties, link?: 'memory'): NodeConfig {
     if (link === 'memory' && node.links.tcp) {
       misconfigured('inter.node.link: the nodes of one process talk through memory; remove it')
     }
+    checkClientAuth(node)
     if (link !== 'memory') checkBetweenNodes(node)
     const ofRegistry = checkRegistry(node, link === 'memory')
     warnings.push(...node.warnings, ...ofRegistry, ...checkZooKeeper(node))

@@ -3,11 +3,15 @@
  * the line, because any part of it may be a password.
  */
 import { misconfigured } from './config-error.ts'
+import { rejectVariables } from './unexpanded.ts'
 
 export type LoginModule = { name: string; options: ReadonlyMap<string, string> }
 
+/** A module of a JAAS file, with each of its tokens as it is written there. */
+type FileModule = LoginModule & { written: string[]; place: string }
+
 /** Words and quoted strings have a text; numbers and signs have none. */
-type Token = { text?: string; sign?: string; at: number }
+type Token = { text?: string; sign?: string; at: number; written: string }
 
 const LETTER = 'A-Za-z_$\\u00a0-\\uffff'
 const tokenPattern = new RegExp(
@@ -38,11 +42,11 @@ const unescaped = (quoted: string): string =>
   )
 
 const tokensOf = (line: string): Token[] =>
-  [...line.matchAll(tokenPattern)].flatMap(({ groups = {}, index: at }): Token[] => {
+  [...line.matchAll(tokenPattern)].flatMap(({ 0: written, groups = {}, index: at }): Token[] => {
     const { word, quoted, sign } = groups
-    if (sign !== undefined) return [{ sign, at }]
+    if (sign !== undefined) return [{ sign, at, written }]
     const text = quoted === undefined ? word : unescaped(quoted)
-    return text === undefined ? [] : [{ text, at }]
+    return text === undefined ? [] : [{ text, at, written }]
   })
 
 const flags = ['required', 'requisite', 'sufficient', 'optional']
@@ -52,8 +56,8 @@ export const loginModuleOf = (setting: string, line: string): LoginModule =>
   moduleOf(setting, tokensOf(line), ', and each line before the last with a backslash')
 
 /** Reads a JAAS file: `Name { module required ...; ... };` */
-export function loginSectionsOf(file: string, text: string): Map<string, LoginModule[]> {
-  const sections = new Map<string, LoginModule[]>()
+export function loginSectionsOf(file: string, text: string): Map<string, FileModule[]> {
+  const sections = new Map<string, FileModule[]>()
   const placeOf = (token?: Token) => `${file}:${text.slice(0, token?.at).split(/\r\n?|\n/).length}`
   let rest = tokensOf(text)
   while (rest.length > 0) {
@@ -64,12 +68,18 @@ export function loginSectionsOf(file: string, text: string): Map<string, LoginMo
         `${placeOf(name)}: cannot read section ${sections.size + 1}; write KafkaServer { ... };`,
       )
     }
-    const modules: LoginModule[] = []
+    const modules: FileModule[] = []
     for (let body = rest.slice(2, end); body.length > 0; ) {
       const length = body.findIndex(({ sign }) => sign === ';') + 1 || body.length
-      modules.push(
-        moduleOf(`${placeOf(body[0])}: section ${sections.size + 1}`, body.slice(0, length)),
-      )
+      const [tokens, place] = [
+        body.slice(0, length),
+        `${placeOf(body[0])}: section ${sections.size + 1}`,
+      ]
+      modules.push({
+        ...moduleOf(place, tokens),
+        place,
+        written: tokens.map(({ written }) => written),
+      })
       body = body.slice(length)
     }
     sections.set(name.text, modules)
@@ -87,6 +97,13 @@ export const jaasQuoted = (text: string): string =>
 
 export const jaasLineOf = ({ name, options }: LoginModule): string =>
   `${[name, 'required', ...[...options].map((pair) => pair.map(jaasQuoted).join('='))].join(' ')};`
+
+/** Only a module that is used gets this check, because other programs may read the other sections. */
+export function checkedJaasLineOf(module: FileModule): string {
+  const advice = 'write the value, and a backslash before each $ and { that belongs to it'
+  for (const text of module.written) rejectVariables('jaas.config', text, advice, module.place)
+  return jaasLineOf(module)
+}
 
 /** @param ofLines - advice that holds for a property, but not for a JAAS file */
 function moduleOf(setting: string, [module, flag, ...rest]: Token[], ofLines = ''): LoginModule {

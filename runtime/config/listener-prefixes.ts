@@ -1,9 +1,9 @@
-/** Finds security settings for one listener that would reach no listener. Kafka ignores them. */
+/** Finds security settings that would reach no listener. Kafka ignores them. */
 import type { Config } from '../../actors/config/config.ts'
 import { misconfigured } from './config-error.ts'
 import { type Listeners, protocolMapOf } from './listeners.ts'
-import { isTypoOf } from './spelling.ts'
-import type { Properties } from './types.ts'
+import { isTypoOf } from './near-miss.ts'
+import type { NodeConfig, Properties } from './types.ts'
 
 const ofSecurity =
   /^listener\.name\.([^.]+)\.((?:[\w-]+\.)?(?:ssl\.|sasl\.|connections\.max\.re).*)$/
@@ -42,4 +42,28 @@ export function checkListenerPrefixes(
     if (meant !== undefined)
       misconfigured(`${name}: there is no listener ${listener}; did you mean ${meant}?`)
   }
+}
+
+/**
+ * One file may serve brokers and controllers, so TLS for the other role counts, too. A controller cannot tell
+ * which names in the map of protocols the brokers use.
+ *
+ * @throws ConfigError
+ */
+export function checkClientAuth({ config, properties, roles, listeners }: NodeConfig): void {
+  const isRequired = (name: string) => properties.get(name)?.trim() === 'required'
+  const advice =
+    'so no client shows a certificate; use SSL in listeners and listener.security.protocol.map, or remove this setting'
+  for (const [listener, protocol] of listeners.protocols) {
+    const name = `listener.name.${listener.toLowerCase()}.ssl.client.auth`
+    if (isRequired(name) && !protocol.endsWith('SSL'))
+      misconfigured(`${name}: ${listener} does not use TLS, ${advice}`)
+  }
+  if (!isRequired('ssl.client.auth')) return
+  const ofControllers = config.list('controller.listener.names').map((name) => name.toUpperCase())
+  const ofOthers = [...protocolMapOf(config)].filter(
+    ([name]) => !roles.broker || ofControllers.includes(name),
+  )
+  if (![...listeners.protocols, ...ofOthers].some(([, protocol]) => protocol.endsWith('SSL')))
+    misconfigured(`ssl.client.auth: no listener uses TLS, ${advice}`)
 }

@@ -9,6 +9,7 @@ import { errorMessage } from '../../util/error-message.ts'
 import { misconfigured } from './config-error.ts'
 import { readText } from './file-text.ts'
 import { parseProperties } from './properties.ts'
+import { isSecret, rejectVariables } from './unexpanded.ts'
 
 type Properties = ReadonlyMap<string, string>
 
@@ -86,6 +87,7 @@ function dirs(parameters: Parameters): Provider {
 }
 
 const PREFIX = 'org.apache.kafka.common.config.provider.'
+const WITH_PROVIDER = `to use a variable, set config.providers=env and config.providers.env.class=${PREFIX}EnvVarConfigProvider, and write \${env:NAME}`
 const known: Record<string, (parameters: Parameters) => Provider> = {
   EnvVarConfigProvider: environment,
   FileConfigProvider: files,
@@ -120,32 +122,9 @@ const reference =
       /\$\{([^}:]*):(?:((?:[a-z]:[\\/])?[^}]*?):)?([^}]*?)\}/gi
     : /\$\{([^}:]*):(?:([^}]*?):)?([^}]*?)\}/g
 
-const isSecret = (name: string): boolean => /(password|secret|token|jaas\.config)$/.test(name)
 /** A JAAS configuration has its password in quotes. */
 const isWholeValue = (written: string, text: string): boolean =>
   written === text || text.includes(`"${written}"`)
-const isPath = (name: string): boolean => /\.(dirs?|location|file)$/.test(name)
-
-/** `$NAME` of shells, or `$(NAME)` of Kubernetes. */
-const VARIABLE = String.raw`\$([A-Z_][A-Z\d_]+|\([A-Z_][A-Z\d_]*\))`
-/** It is the whole value, or the value of an option in a JAAS line. */
-const secretVariable = new RegExp(
-  String.raw`^["']?${VARIABLE}["']?$|\s[\w.@-]+\s*=\s*["']?${VARIABLE}(["';\s]|$)`,
-)
-
-/** As in Kafka, shell variables are not expanded. The error omits the value, which may be a secret. */
-function rejectVariables(name: string, text: string): void {
-  if (isPath(name) && /(^|,)\s*~\//.test(text))
-    misconfigured(`${name}: ~ is not replaced; write the whole path`)
-  // In the rules for principals, this form names a group of a regular expression.
-  const hasBraces = /\$\{[a-z_][\w.]*([:?-][^}]*)?\}/i.test(text) && !name.endsWith('.rules')
-  const [bare] = (isPath(name) && /\$[A-Z_]{2}\w*|%[A-Za-z_]\w{2,}%/.exec(text)) || []
-  if (!hasBraces && bare === undefined && !(isSecret(name) && secretVariable.test(text))) return
-  const meaning = isSecret(name) ? 'the secret itself' : 'a part of the value'
-  misconfigured(
-    `${name}: ${bare ?? (hasBraces ? `\${...}` : 'a variable such as $NAME')} is not replaced, and would count as ${meaning}; to use a variable, set config.providers=env and config.providers.env.class=${PREFIX}EnvVarConfigProvider, and write \${env:NAME}`,
-  )
-}
 
 /**
  * @param isRead - false for the configurations of plug-ins, whose values may be templates
@@ -169,7 +148,7 @@ export function resolveReferences(
     if (!/[$%~]/.test(text) || !isRead(name)) return [name, text]
     const withoutKnown = (written: string, provider: string) =>
       providers.has(provider) ? '' : written
-    rejectVariables(name, text.replace(reference, withoutKnown))
+    rejectVariables(name, text.replace(reference, withoutKnown), WITH_PROVIDER)
     const value = text.replace(reference, (written, provider, path = '', key) => {
       if (!providers.has(provider)) return written
       const found =

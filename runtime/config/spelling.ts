@@ -8,6 +8,7 @@ import {
 } from '../../actors/config/definitions.ts'
 import { configEffectOf } from '../../actors/config/effects.ts'
 import { editDistance, nearestName } from '../../util/edit-distance.ts'
+import { isNearMiss, plainName } from './near-miss.ts'
 
 /** The prefix that limits a configuration to one listener, or to one of its mechanisms. */
 export const ofOneListener = /^listener\.name\.[^.]+\.((plain|scram-sha-\d+|oauthbearer)\.)?/
@@ -43,13 +44,6 @@ const companions = Object.entries({
 export const isCompanion = (name: string, properties: ReadonlyMap<string, string>): boolean =>
   companions.some(([prefix, of]) => `${name}.`.startsWith(prefix) && properties.has(of))
 
-/** Also accepts container variables, such as KAFKA_CFG_NODE_ID. */
-const plain = (name: string): string =>
-  name
-    .toLowerCase()
-    .replace(/^kafka_(cfg_)?/, '')
-    .replaceAll('_', '.')
-
 const knownNames = (): string[] => [
   ...brokerDefinitions.keys(),
   ...samsaDefinitions.keys(),
@@ -60,24 +54,8 @@ const knownNames = (): string[] => [
 export function closestName(name: string): string | undefined {
   const ofResource = topicConfigDefinition(name) ?? groupDefinitions.get(name)
   if (ofResource?.brokerSynonym) return ofResource.brokerSynonym
-  const meant = plain(name)
+  const meant = plainName(name)
   return nearestName(meant, knownNames(), Math.min(3, Math.floor(meant.length / 3)))
-}
-
-const lettersOf = (name: string): string => plain(name).replace(/[.-]/g, '')
-const sorted = (letters: string): string => [...letters].sort().join('')
-
-/** Whether one letter is wrong, missing or added, or two are swapped. */
-export const isTypoOf = (given: string, meant: string): boolean =>
-  editDistance(given, meant) <= (sorted(given) === sorted(meant) ? 2 : 1)
-
-/**
- * Whether the name is one typo away from one of Kafka's. Valid names of clients and plug-ins differ
- * by as little as two letters (`fetch.min.bytes`), and short ones by less (`brokerid`).
- */
-export function isMisspelt(name: string): boolean {
-  const given = lettersOf(name)
-  return given.length >= 10 && isTypoOf(given, lettersOf(closestName(name) ?? ''))
 }
 
 const ofSecurity =
@@ -94,25 +72,15 @@ const protects = (name: string): boolean =>
   // The JAAS line works only with the prefix of a listener.
   (configEffectOf(name).effect === 'works' || ofPlugIns.test(name) || name === 'sasl.jaas.config')
 
-const wordsOf = (name: string): string => name.split('.').sort().join()
-const withoutLastWord = (name: string): string => name.replace(/\.[^.]*$/, '')
-
-/** Short names get less room, because they are close to real ones: `ssl.enabled`, `nats.url`. */
-function isNearMiss(given: string, meant: string): boolean {
-  const [letters, right] = [lettersOf(given), lettersOf(meant)]
-  if (isTypoOf(letters, right) || wordsOf(given) === wordsOf(meant)) return true
-  if (letters.length < 13) return false
-  return editDistance(letters, right) <= 2 || given === withoutLastWord(meant)
-}
-
 /** Names that people shorten so much that they are no typos. */
 const shortened = new Map([
   ['authorizer', 'authorizer.class.name'],
   ['min.isr', 'min.insync.replicas'],
+  ['replication.factor', 'default.replication.factor'],
 ])
 
 function generalMeantBy(name: string): string | undefined {
-  const given = plain(name).replace(/\breplicas?\.factor$/, 'replication.factor')
+  const given = plainName(name).replace(/\breplicas?\.factor$/, 'replication.factor')
   if (shortened.has(given)) return shortened.get(given)
   // Bitnami's image and chart have these names.
   if (/^logs\.dirs?$/.test(given)) return undefined
@@ -142,7 +110,7 @@ export function protectionMeantBy(name: string): string | undefined {
   if (meant !== undefined) return prefix + meant
   const [, start = '', rest = ''] = /^([^.]+\.[^.]+)\.(.+)$/.exec(name) ?? []
   const corrected = `listener.name.${rest}`
-  const hasWrongPrefix = editDistance(plain(start), 'listener.name') <= 2
+  const hasWrongPrefix = editDistance(plainName(start), 'listener.name') <= 2
   return hasWrongPrefix && isProtecting(corrected.replace(ofOneListener, ''))
     ? corrected
     : undefined

@@ -1,7 +1,7 @@
 /** Turns the options of an embedded cluster into the configuration of each of its nodes. */
 import { STANDARD_AUTHORIZER } from '../../runtime/config/authorizer.ts'
 import { nodeConfig } from '../../runtime/config/config.ts'
-import { isMisspelt } from '../../runtime/config/spelling.ts'
+import { isNearMiss } from '../../runtime/config/near-miss.ts'
 import type { NodeConfig } from '../../runtime/config/types.ts'
 import { UserError } from '../../util/user-error.ts'
 import { nodeDir } from '../data-directory/node-list.ts'
@@ -170,8 +170,9 @@ export function embeddedConfigOf(part: Part, dataDir: string, options: ClusterOp
  */
 function checkSpelling({ warnings }: NodeConfig): void {
   for (const warning of warnings) {
-    const [name = '', suggestion] = warning.split(': unknown configuration; did you mean')
-    if (suggestion !== undefined && isMisspelt(name)) throw new UserError(warning)
+    const [, name = '', meant] =
+      /^(.*): unknown configuration; did you mean (.*)\?$/.exec(warning) ?? []
+    if (meant && isNearMiss(name, meant, { onlyTypos: true })) throw new UserError(warning)
   }
 }
 

@@ -121,7 +121,11 @@ test('a subject is not deleted at the registry of a variable if an option names 
 })
 
 test('a mistake saves nothing, and a profile is removed', async () => {
+  const misspelt = join(temporaryFolder(), 'client.properties')
+  writeFileSync(misspelt, 'bootstrap.servers=127.0.0.1:3\nsecurity.protocl=SSL')
   const mistakes = {
+    [`new --command-config ${misspelt}`]: `${misspelt}:2: security.protocl: unknown`,
+    'new -b 127.0.0.1:3 --config security.protocl=SSL': 'did you mean security.protocol?',
     'prod -b 127.0.0.1:3': 'profile prod exists',
     '../new -b 127.0.0.1:3': 'no name of a profile',
     new: 'add --bootstrap-server',

@@ -13,6 +13,42 @@ import { skipUnless } from '../../../support/peers.ts'
 
 const test = suite('client property files')
 
+function readLines(...lines: string[]) {
+  const file = join(temporaryFolder(), 'client.properties')
+  writeFileSync(file, lines.join('\n'))
+  return readClientFile(file)
+}
+
+for (const [written, meant] of [
+  ['security.protocl', 'security.protocol'],
+  ['security_protocol', 'security.protocol'],
+  ['ssl.truststore.locaton', 'ssl.truststore.location'],
+  ['ssl.ca.locaton', 'ssl.ca.location'],
+  ['sasl.jass.config', 'sasl.jaas.config'],
+  ['bootstrap.server', 'bootstrap.servers'],
+  ['isolation.levle', 'isolation.level'],
+]) {
+  test(`${written} is rejected with its line`, () => {
+    assert.throws(
+      () => readLines('acks=all', `${written}=SSL`),
+      new RegExp(
+        `client.properties:2: ${written}: unknown configuration; did you mean ${meant}\\?$`,
+      ),
+    )
+  })
+}
+
+test('the keys of other clients and libraries are accepted', () => {
+  const others = `ssl.protocol ssl.provider ssl.providers security.providers ssl.engine.location
+    ssl.ca.certificate.stores ssl.curves.list https.ca.location https.ca.pem ssl.key.location
+    ssl_cafile ssl_keyfile ssl_password sasl_plain_password sasl.oauthbearer.config
+    sasl.kerberos.service.name enable.ssl.certificate.verification spring.kafka.security.protocol
+    schema.registry.ssl.truststore.location producer.security.protocol`.split(/\s+/)
+  assert.equal(readLines(...others.map((name) => `${name}=a`)).warnings, [])
+  // One file may serve two libraries.
+  assert.ok(readLines('security_protocol=SSL', 'security.protocol=SSL').security.dial)
+})
+
 if (skipUnless('openssl')) {
   const dir = temporaryFolder()
   const at = (name: string) => join(dir, name)
@@ -43,14 +79,8 @@ if (skipUnless('openssl')) {
   })
   test.after(() => cluster.close())
 
-  test('a misspelt property causes a warning, and a running cluster is not to be started', async () => {
-    const file = at('misspelt.properties')
-    const others = 'acks=all\nssl.key.location=\nschema.registry.ssl.truststore.location=ca'
-    writeFileSync(file, `security.protocol=SSL\nssl.truststore.locaton=${at('ca')}\n${others}`)
-    const { warnings, security } = readClientFile(file)
-    assert.equal(warnings, [
-      `${file}:2: ssl.truststore.locaton: unknown configuration; did you mean ssl.truststore.location?`,
-    ])
+  test('a client that does not trust the brokers is told what to set', async () => {
+    const { security } = read('security.protocol=SSL')
     const client = openClient({ ...security, bootstrapServers: cluster.bootstrapServers })
     const rejection = await client.request(CreateDelegationToken, {}).catch(String)
     client.close()

@@ -104,6 +104,34 @@ test("Bitnami's users log in, but never with its default password", () => {
   assert.equal(usersAt(older.node, 'CLIENT'), { a: '1' })
 })
 
+test('a variable that was not expanded never becomes a password', () => {
+  const block = `${ofBitnami}\nK_CLIENT_USERS=a,b\nK_CLIENT_PASSWORDS=1,2`
+  const withJaas = (options: string, more = '') => {
+    const file = mount('jaas.conf', `KafkaServer {\n${PLAIN} ${options};\n};${more}`)
+    return `${withSasl}\nK_OPTS=-Djava.security.auth.login.config=${file}`
+  }
+  for (const text of ['$(X)', '$SECRET', `\${SECRET}`, `\${env:SECRET}`]) {
+    for (const [variable, value] of [
+      ['CLIENT_PASSWORDS', `1,${text}`],
+      ['INTER_BROKER_PASSWORD', text],
+      ['CONTROLLER_PASSWORD', text],
+    ]) {
+      const why = refusal(`${block}\nK_${variable}=${value}`)
+      assert.match(why, new RegExp(`^KAFKA_${variable}: .* is not replaced.*${variable}_FILE$`))
+    }
+    assert.match(refusal(withJaas(`"user_a@b"="${text}"`)), /jaas\.conf:2: .* is not replaced/)
+  }
+
+  // A password may really look like that, and other programs may read other sections.
+  const fromFile = `${block}\nK_CLIENT_PASSWORDS_FILE=${mount('passwords', '$(X),a$BC')}`
+  assert.equal(usersAt(read(fromFile).node, 'CLIENT'), { a: '$(X)', b: 'a$BC' })
+  const escaped = withJaas(
+    `/* \${A} */ user_a="\\$SECRET" user_b="$\\{B}"`,
+    `KafkaClient { ${PLAIN} password="\${C}"; };`,
+  )
+  assert.equal(usersAt(read(escaped).node, 'SASL_PLAINTEXT'), { a: '$SECRET', b: `\${B}` })
+})
+
 test('a single node puts the listener first at which it can log in itself', () => {
   const first = (protocol: string) =>
     read(`
@@ -185,6 +213,10 @@ test('a variable that asks for security is never passed over', () => {
     'KAFKA_LISTENER_NAME_A_SSL_CLIENT_AUTH?',
   )
   assert.match(read('K_SUPER_USERS=User:a').warnings.join(), 'protect nothing: KAFKA_SUPER_USERS')
+  assert.match(
+    refusal('K_SSL_CLIENT_AUTH=required'),
+    /^KAFKA_SSL_CLIENT_AUTH: no listener uses TLS/,
+  )
   assert.match(refusal('ALLOW_PLAINTEXT_LISTENER=no'), 'PLAINTEXT lets everybody in')
   assert.match(refusal('K_AUTHORIZER_CLASS_NAME=io.example.Rbac'), 'is not offered')
   assert.match(

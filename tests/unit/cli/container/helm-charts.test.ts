@@ -96,7 +96,7 @@ test('a variable whose lack of effect matters still causes a warning', () => {
     'K_OPTS=-Djdk.tls.ephemeralDHKeySize=4096',
     'K_ZOOKEEPER_PROTOCOL=SSL',
     'K_SUPER_USERS=User:admin',
-    'K_SSL_CLIENT_AUTH=required',
+    'K_SSL_CLIENT_AUTH=requested',
     'K_SASL_JAAS_CONFIG=a',
     'K_KRAFT_BOOTSTRAP_SCRAM_USERS=true',
     'K_CONFLUENT_LOG_PLACEMENT_CONSTRAINTS={}',

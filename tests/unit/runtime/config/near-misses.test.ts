@@ -30,6 +30,7 @@ for (const [written, meant] of [
   ['ssl.trustmanager.algoritm', 'ssl.trustmanager.algorithm'],
   ['delete.topics.enable', 'delete.topic.enable'],
   ['default.replica.factor', 'default.replication.factor'],
+  ['replication.factor', 'default.replication.factor'],
   ['log.dris', 'log.dirs'],
   ['super.user', 'super.users'],
   ['console.pasword', 'console.password'],
@@ -67,6 +68,38 @@ test('a setting for client certificates that the console would ignore is rejecte
   assert.throws(() => read('listener.name.console.ssl.client.auth=required'), /as the brokers do/)
 })
 
+const withAuth =
+  (...lines: string[]) =>
+  () =>
+    nodeConfig(parseProperties(['node.id=1', 'ssl.client.auth=required', ...lines].join('\n')))
+const map = 'listener.security.protocol.map='
+const broker = ['process.roles=broker', 'listeners=PLAINTEXT://:9092']
+const controller = [
+  'process.roles=controller',
+  'listeners=CONTROLLER://:9093',
+  'controller.listener.names=CONTROLLER',
+]
+
+test('demanding client certificates is rejected without TLS', () => {
+  for (const lines of [
+    broker,
+    [...broker, `${map}PLAINTEXT:PLAINTEXT,SSL:SSL`],
+    [...controller, `${map}PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT`],
+  ])
+    assert.throws(withAuth(...lines), /^ssl.client.auth: no listener uses TLS/)
+  assert.throws(
+    () => read('listener.name.internal.ssl.client.auth=required'),
+    /^listener.name.internal.ssl.client.auth: INTERNAL does not use TLS/,
+  )
+})
+
+test('a shared file may demand client certificates for the nodes of the other role', () => {
+  assert.not.throws(withAuth(...controller))
+  assert.not.throws(withAuth(...controller, `${map}CLIENTS:SSL,CONTROLLER:PLAINTEXT`))
+  const overNats = ['controller.listener.names=NATS,CONTROLLER']
+  assert.not.throws(withAuth(...broker, ...overNats, `${map}PLAINTEXT:PLAINTEXT,CONTROLLER:SSL`))
+})
+
 test('denying by default is rejected without an authorizer', () => {
   assert.throws(() => read('allow.everyone.if.no.acl.found=false'), /set authorizer.class.name/)
   assert.not.throws(() => read('allow.everyone.if.no.acl.found=true'))
@@ -85,7 +118,6 @@ test('the names of clients, vendors, plug-ins and other listeners are accepted',
     'ssl.key.location',
     'ssl.providers',
     'ssl.client.authentication',
-    'replication.factor',
     'offset.storage.replication.factor',
     'delegation.token.master.key',
     'confluent.license.topic.replication.factor',
