@@ -42,14 +42,16 @@ async function roundTrip({ bootstrap, replicas }: ProcfileCopy) {
   await producer.disconnect()
   const read = new Set<string>()
   const consumer = await kafka.connectedConsumer({ groupId: 'readers', maxWaitTimeInMs: 100 })
+  const run = () =>
+    consumer.run({ eachMessage: async ({ message }) => void read.add(message.value!.toString()) })
   const crashes: string[] = []
-  consumer.on(consumer.events.CRASH, ({ payload }) => crashes.push(String(payload.error)))
-  await consumer.subscribe({ topic: 'greetings', fromBeginning: true })
-  await consumer.run({
-    eachMessage: async ({ message }) => {
-      read.add(message.value!.toString())
-    },
+  consumer.on(consumer.events.CRASH, async ({ payload: { error, restart } }) => {
+    crashes.push(String(error))
+    // KafkaJS stops for good if a connection ends during FindCoordinator, as when a slow broker is fenced.
+    if (!restart && error.name === 'KafkaJSGroupCoordinatorNotFound') await run()
   })
+  await consumer.subscribe({ topic: 'greetings', fromBeginning: true })
+  await run()
   await untilIs('all greetings are read', written.length, () => read.size).catch((why) => {
     throw new Error([why.message, ...crashes, ...foreman!.lines.slice(-30)].join('\n'))
   })
