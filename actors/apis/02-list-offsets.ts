@@ -19,7 +19,7 @@ import { duplicatesIn } from '../../util/duplicates.ts'
 import { StorageError } from '../ports/partition-log.ts'
 import { checkLeaderEpoch } from '../replica/fetch/read-checks.ts'
 import { type ReaderKind, readableEnd } from '../replica/state/readable.ts'
-import type { Replica } from '../replica/state/replica.ts'
+import type { ReadonlyReplica } from '../replica/state/replica.ts'
 import { andThen, handleEach } from '../requests/budget.ts'
 import { handler } from '../requests/handler.ts'
 import { isAuthorized } from '../security/authorizer/authorization.ts'
@@ -166,13 +166,16 @@ function find(
 }
 
 /** `samsa elect` must not skip a damaged log that may still turn out to be the best (S28). */
-function mayStillLead({ replicas }: BrokerHost, replica: Replica): boolean {
+function mayStillLead({ replicas }: BrokerHost, replica: ReadonlyReplica): boolean {
   const state = replicas.recoveryOf(replica)
   return state !== undefined && state !== 'waitsForOperator' && state !== 'waitsForDirectory'
 }
 
 /** The high watermark of a new leader may still be lower than one that clients have seen (P5). */
-function checkAvailable({ highWatermark, epochStart, role }: Replica, version: number): void {
+function checkAvailable(
+  { highWatermark, epochStart, role }: ReadonlyReplica,
+  version: number,
+): void {
   if (role !== 'leader' || highWatermark >= epochStart) return
   reject(
     version >= OFFSET_NOT_AVAILABLE_SINCE ? 'OFFSET_NOT_AVAILABLE' : 'LEADER_NOT_AVAILABLE',

@@ -36,6 +36,7 @@ import {
   type FetchEntry,
   hasDueWaiter,
   partitionViewOf,
+  type ReadonlyReplica,
   type Replica,
   waitForCommit,
 } from './state/replica.ts'
@@ -51,18 +52,18 @@ import { wakeAllFetches } from './state/wake-fetches.ts'
  */
 export type BrokerReplicas = ReplicaManager & {
   /** Loads the replica if it is not loaded yet. */
-  find(of: TopicIdPartition): Replica | undefined
-  findByName(of: TopicPartition): Replica | undefined
+  find(of: TopicIdPartition): ReadonlyReplica | undefined
+  findByName(of: TopicPartition): ReadonlyReplica | undefined
   /** Loads nothing. An unloaded replica is returned as a copy, valid until the next await. */
-  peek(of: TopicIdPartition): Replica | undefined
-  peekByName(of: TopicPartition): Replica | undefined
+  peek(of: TopicIdPartition): ReadonlyReplica | undefined
+  peekByName(of: TopicPartition): ReadonlyReplica | undefined
   /**
    * Whether the replica is unused and not loaded. Call this only for a replica that the image assigns
    * to this broker.
    */
   isUnloaded(of: TopicIdPartition): boolean
   /** The loaded replicas. A replica with records is always loaded. */
-  loaded(): Iterable<Replica>
+  loaded(): Iterable<ReadonlyReplica>
   appendAll(all: readonly AppendEntry[], options: AppendOptions): MaybePromise<AppendResult[]>
   readonly appended: Tap<LocalAppend>
   readonly progress: Tap<ReplicationStep>
@@ -71,7 +72,7 @@ export type BrokerReplicas = ReplicaManager & {
   fetch(options: FetchOptions): FetchResult | Promise<FetchResult>
   /** Moves the log start at the leader. Resolves when the live replicas have followed. */
   deleteRecordsBefore(
-    replica: Replica,
+    replica: ReadonlyReplica,
     offset: number,
     timeoutMs: number,
   ): Promise<DeleteRecordsResult>
@@ -109,7 +110,7 @@ export function createReplicaManager(broker: ManagerPorts): BrokerReplicas {
   const { store, image } = broker
   let stopped = false
   const parts = connectParts(broker, () => stopped)
-  const { table, charts, lifecycle, leaders, logDirs, appends, throttles } = parts
+  const { table, charts, lifecycle, logDirs, appends, throttles } = parts
   const findByName = byName(image, lifecycle.find)
   const reading = fetchPorts(parts, findByName)
   serveLeaders(parts)
@@ -157,7 +158,7 @@ export function createReplicaManager(broker: ManagerPorts): BrokerReplicas {
     stop: () => {
       stopParts()
       for (const replica of table.all()) {
-        leaders.resign(replica)
+        charts.resign(replica)
         charts.stop(replica)
       }
       reading.sessions.closeAll()

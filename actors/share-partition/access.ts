@@ -1,7 +1,7 @@
 /** Checks that a partition exists, that the client may read it, and that this broker leads it. */
 import type { ErrorName } from '../../transport/protocol/errors.ts'
 import { checkLeaderEpoch } from '../replica/fetch/read-checks.ts'
-import type { Replica } from '../replica/state/replica.ts'
+import type { ReadonlyReplica } from '../replica/state/replica.ts'
 import type { Caller } from '../requests/handler.ts'
 import { isAuthorized, maySee, type Requester } from '../security/authorizer/authorization.ts'
 import type { PartitionId, SharePartition, SharePorts } from './types.ts'
@@ -12,7 +12,7 @@ export function checkShareAccess(
   { image, replicas }: Pick<SharePorts, 'image' | 'replicas'>,
   of: PartitionId,
   client: ShareClient,
-): Replica | ErrorName {
+): ReadonlyReplica | ErrorName {
   const topic = image().topicById(of.topicId)
   if (topic === undefined) return 'UNKNOWN_TOPIC_ID'
   if (!isAuthorized(client, 'Topic:Read', topic.name)) return 'TOPIC_AUTHORIZATION_FAILED'

@@ -3,7 +3,7 @@ import { BATCH_HEADER_BYTES, isControl } from '../../transport/records/batch.ts'
 import type { RecordEntry } from '../../transport/records/entry.ts'
 import { batchRecords, type NewRecord } from '../../transport/records/records.ts'
 import { offsetAfterBatches } from '../replica/fetch/read-partition.ts'
-import { leaderLog, type Replica } from '../replica/state/replica.ts'
+import { leaderLog, type ReadonlyReplica } from '../replica/state/replica.ts'
 import type { InFlightBatch } from './in-flight.ts'
 import { shareFailureOf } from './partition.ts'
 import type { SharePartition } from './types.ts'
@@ -64,7 +64,7 @@ const bytesOf = ({ key, value, headers = [] }: Letter): number =>
   )
 
 /** Returns a function that reads records by ascending offset. It decodes each batch once. */
-function originals(replica: Replica): (offset: number) => RecordEntry | undefined {
+function originals(replica: ReadonlyReplica): (offset: number) => RecordEntry | undefined {
   const known = new Map<number, RecordEntry>()
   let knownEnd = 0
   return (offset) => {

@@ -5,7 +5,12 @@ import { storesNothing } from '../coordinators/share-state/persister.ts'
 import { type Persister, UNKNOWN } from '../coordinators/share-state/types.ts'
 import type { EntityState } from '../hosting/census.ts'
 import { hostChart } from '../hosting/host-chart.ts'
-import { leaderLog, type Replica } from '../replica/state/replica.ts'
+import {
+  addShareReader,
+  leaderLog,
+  type ReadonlyReplica,
+  removeShareReader,
+} from '../replica/state/replica.ts'
 import { archiveRecords } from './deliveries.ts'
 import { ACQUIRED, ARCHIVING, recordStateName, restoreInFlight } from './in-flight.ts'
 import {
@@ -39,7 +44,7 @@ export function hostSharePartitions(ports: SharePorts) {
     /** Skips the leadership check, so the result may belong to an earlier leader epoch. */
     peek: (groupId: string, of: PartitionId) => shares.get(idOf(groupId, of)),
     /** Connects a session to the share partition of a replica that this broker leads. */
-    attach(entry: SessionEntry, replica: Replica): void {
+    attach(entry: SessionEntry, replica: ReadonlyReplica): void {
       const { groupId } = entry.session
       const loaded = find(groupId, replica)
       // Offsets may have been altered before this session, so the chart reads the state again.
@@ -67,7 +72,7 @@ function* recordsIn(shares: Iterable<SharePartition>): Iterable<EntityState> {
 
 function load(
   ports: SharePorts,
-  { groupId, replica }: { groupId: string; replica: Replica },
+  { groupId, replica }: { groupId: string; replica: ReadonlyReplica },
   shares: Map<string, SharePartition>,
 ): SharePartition {
   const { dataClock, persister, halt, transitions } = ports
@@ -87,7 +92,7 @@ function load(
       wakeFetches: () => share.wake(),
       unload: () => {
         shares.delete(id)
-        replica.sharePartitions?.delete(share)
+        removeShareReader(replica, share)
         if (share.lockTimer !== undefined) dataClock.clearTimeout(share.lockTimer.timer)
       },
       unexpected: ({ event }) => invariant(false, 'X1: a share partition knows its events', event),
@@ -115,8 +120,7 @@ function load(
   }
   invariant(!shares.has(id), 'a share partition is loaded once')
   shares.set(id, share)
-  replica.sharePartitions ??= new Set()
-  replica.sharePartitions.add(share)
+  addShareReader(replica, share)
   share.actor.start()
   return share
 }

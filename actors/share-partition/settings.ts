@@ -6,7 +6,7 @@ import type { MetadataImage } from '../metadata/image.ts'
 import { shareVersionOf } from '../metadata/share-version.ts'
 import type { NodePorts } from '../node-ports.ts'
 import type { Log } from '../ports/partition-log.ts'
-import type { Replica } from '../replica/state/replica.ts'
+import type { ReadonlyReplica } from '../replica/state/replica.ts'
 
 export type ShareSettings = {
   lockDurationMs: number
@@ -62,7 +62,7 @@ function settingsOf(ports: Sources, image: MetadataImage, name: string): ShareSe
  */
 export function firstStartOffset(
   { autoOffsetReset }: ShareSettings,
-  { log, replica, nowMs }: { log: Log; replica: Replica; nowMs: number },
+  { log, replica, nowMs }: { log: Log; replica: ReadonlyReplica; nowMs: number },
 ): number {
   if (autoOffsetReset === 'earliest') return log.startOffset()
   const durationMs = resetDurationMs(autoOffsetReset)
@@ -71,7 +71,7 @@ export function firstStartOffset(
   return log.offsetForTimestamp(since, replica.highWatermark)?.offset ?? committedEnd(replica)
 }
 
-const committedEnd = ({ highWatermark, epochStart }: Replica): number =>
+const committedEnd = ({ highWatermark, epochStart }: ReadonlyReplica): number =>
   highWatermark >= epochStart
     ? highWatermark
     : reject('OFFSET_NOT_AVAILABLE', 'the high watermark has not reached this leader epoch')

@@ -7,7 +7,7 @@ import type { Persister, SharePartitionKey } from '../coordinators/share-state/t
 import type { NodePorts } from '../node-ports.ts'
 import type { Clock } from '../ports/clock.ts'
 import type { BrokerReplicas } from '../replica/replica-manager.ts'
-import type { Replica } from '../replica/state/replica.ts'
+import type { ReadonlyReplica } from '../replica/state/replica.ts'
 import type { InFlight, InFlightBatch } from './in-flight.ts'
 import type { TypicalBatch } from './read.ts'
 import type { ShareSettings } from './settings.ts'
@@ -31,7 +31,7 @@ export type ShareFailure = { readonly code: ErrorName; readonly message: string 
 export type SharePartition = {
   readonly ports: SharePorts
   readonly key: SharePartitionKey
-  readonly replica: Replica
+  readonly replica: ReadonlyReplica
   readonly actor: ActorRefFrom<typeof sharePartition>
   readonly settings: () => ShareSettings
   /** The sessions that fetch from here. */

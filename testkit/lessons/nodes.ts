@@ -1,6 +1,6 @@
 /** Reads the state of the nodes. Nothing here may change it, or looking would change a run of the playground. */
 
-import type { Replica } from '../../actors/replica/state/replica.ts'
+import type { ReadonlyReplica } from '../../actors/replica/state/replica.ts'
 import { stateKeyOf } from '../../runtime/observe/model/states.ts'
 import type { Kit } from '../kit.ts'
 
@@ -13,7 +13,7 @@ export function nodesOf(kit: Kit) {
   /** The broker closes its logs before the node's controller has handed over. */
   const isStopping = (id: number): boolean => node(id)?.broker?.state() === 'shuttingDown'
 
-  const replica = (id: number, topic: string, partition: number): Replica | undefined =>
+  const replica = (id: number, topic: string, partition: number): ReadonlyReplica | undefined =>
     isStopping(id) ? undefined : node(id)?.broker?.host.replicas.peekByName({ topic, partition })
 
   /** By the newest metadata of all nodes. */
@@ -21,7 +21,7 @@ export function nodesOf(kit: Kit) {
     kit.image()?.topicByName(topic)?.partition(partition)
 
   /** The leader in the newest metadata, once that broker has applied it. */
-  function leader(topic: string, partition: number): Replica | undefined {
+  function leader(topic: string, partition: number): ReadonlyReplica | undefined {
     const { leader: id = -1, leaderEpoch } = partitionState(topic, partition) ?? {}
     const found = replica(id, topic, partition)
     return found?.role === 'leader' && found.context.leaderEpoch === leaderEpoch ? found : undefined

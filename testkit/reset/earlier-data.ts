@@ -4,14 +4,14 @@
  */
 import type { MetadataImage } from '../../actors/metadata/image.ts'
 import { OFFSETS_TOPIC, SCHEMAS_TOPIC } from '../../actors/metadata/topic-names.ts'
-import type { Replica } from '../../actors/replica/state/replica.ts'
+import { type ReadonlyReplica, truncateReplica } from '../../actors/replica/state/replica.ts'
 import type { EachNode, NodeParts } from '../../runtime/observe/sources/node-parts.ts'
 
 type Ports = { image(): MetadataImage | undefined; nodes(): NodeParts[]; eachNode: EachNode }
 
 export type EarlierData = ReturnType<typeof watchEarlierData>
 
-const keyOf = ({ topicId, partition }: Replica): string => `${topicId} ${partition}`
+const keyOf = ({ topicId, partition }: ReadonlyReplica): string => `${topicId} ${partition}`
 
 /**
  * Call it before the start creates topics.
@@ -61,8 +61,7 @@ export function watchEarlierData({ image, nodes, eachNode }: Ports, hasRegistry:
       for (const replica of replicas) {
         const end = firstNew.get(keyOf(replica))
         if (end === undefined || replica.log === undefined) continue
-        replica.log.truncateTo(Math.min(end, replica.log.endOffset()))
-        replica.highWatermark = Math.min(replica.highWatermark, replica.log.endOffset())
+        truncateReplica(replica, replica.log, end)
       }
       firstNew.clear()
       await Promise.all(brokers.map((broker) => broker.shutdown(0)))

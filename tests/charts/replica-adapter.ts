@@ -2,8 +2,10 @@
  * Connects the walk to the replicas of a broker. The image assigns their role, followers fetch from
  * them, they fetch from leaders, and the controller answers their proposals.
  */
+
 import * as assert from 'uvu/assert'
 import type { AnyMachineSnapshot } from 'xstate'
+import type { Replica } from '../../actors/replica/state/replica.ts'
 import { type ReplicaContext, type ReplicaEvent, replica } from '../../machines/replica.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
 import {
@@ -178,7 +180,7 @@ export const adapterOf = (start: Start): Adapter<BrokerWorld> => ({
         return
       }
       case 'leaderLacksRecords': {
-        const replica = on.replicas.findByName(of)!
+        const replica: Replica = on.replicas.findByName(of)!
         replica.highWatermark = 1
         const fetch = on.parked.find(({ to }) => to === was.leader)
         fetch?.answer([divergedAt({ epoch: 0, endOffset: 0 })])
@@ -187,7 +189,8 @@ export const adapterOf = (start: Start): Adapter<BrokerWorld> => ({
         return
       }
       case 'diverged': {
-        on.replicas.findByName(of)!.highWatermark = 0
+        const replica: Replica = on.replicas.findByName(of)!
+        replica.highWatermark = 0
         const epoch = on.log.latestEpoch() ?? 0
         const end = on.log.endOffset()
         const endOffset = Math.max(0, end - 1)

@@ -80,7 +80,7 @@ const adapter: Adapter<Awaited<ReturnType<typeof open>>> = {
   },
   effect: (_, { type }) => seen[type] ?? {},
   holds({ on }, { status }) {
-    assert.is(on.replica.sharePartitions?.size, status === 'active' ? 1 : 0)
+    assert.is(on.replica.sharePartitions?.length, status === 'active' ? 1 : 0)
   },
 }
 

@@ -25,7 +25,7 @@ export const BUGS: Record<string, Change[]> = {
     ...instead(producers, 'isNextSequence', '(sequence, last) => sequence <= last + 1'),
   ],
   aborted: instead(
-    'runtime/storage/log/transactions.ts',
+    'runtime/storage/log/producer-state.ts',
     'lastStableOffset',
     '(_, highWatermark) => highWatermark',
   ),

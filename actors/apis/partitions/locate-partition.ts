@@ -6,7 +6,7 @@ import type { ErrorName } from '../../../transport/protocol/errors.ts'
 import { ZERO_UUID } from '../../../transport/protocol/schema.ts'
 import type { BrokerEndpoint, BrokerState, MetadataImage } from '../../metadata/image.ts'
 import type { BrokerReplicas } from '../../replica/replica-manager.ts'
-import type { Replica } from '../../replica/state/replica.ts'
+import type { ReadonlyReplica } from '../../replica/state/replica.ts'
 import type { Caller } from '../../requests/handler.ts'
 import type { CutOff } from '../hosts/cut-off.ts'
 
@@ -17,7 +17,7 @@ type Host = {
 }
 
 export type LocatedReplica =
-  | { replica: Replica; error: 'NONE' }
+  | { replica: ReadonlyReplica; error: 'NONE' }
   | { replica: undefined; error: ErrorName }
 
 /** A topic as the request names it: by id in versions that have ids, otherwise by name. */

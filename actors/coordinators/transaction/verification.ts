@@ -15,7 +15,7 @@ import {
 } from '../../../transport/records/batch.ts'
 import type { VerificationGuard } from '../../ports/partition-log.ts'
 import type { AppendEntry } from '../../replica/leader/append.ts'
-import type { Replica } from '../../replica/state/replica.ts'
+import type { ReadonlyReplica } from '../../replica/state/replica.ts'
 import { type AddToTxnPorts, addOrVerifyPartitions } from './add-partitions.ts'
 
 const producerOf = (records: Buffer): Producer => ({
@@ -42,7 +42,7 @@ const isVerified = ({ config }: AddToTxnPorts, { verifyOnly }: TxnVerification):
  * until this batch is retried.
  */
 const guardOf = (
-  { log }: Replica,
+  { log }: ReadonlyReplica,
   { verifyOnly }: TxnVerification,
   producer: Producer,
   baseSequence: number,
@@ -55,7 +55,7 @@ const fenced = ({ producerId }: Producer) =>
  * The error for a partition that this broker does not lead. Its batch was not verified, so it must be
  * rejected even if this broker becomes leader before the append.
  */
-const notLed = ({ role, topic, partition }: Replica): KafkaError =>
+const notLed = ({ role, topic, partition }: ReadonlyReplica): KafkaError =>
   new KafkaError(
     role === 'offline' ? 'KAFKA_STORAGE_ERROR' : 'NOT_LEADER_OR_FOLLOWER',
     `this broker does not lead ${topic}-${partition}`,
@@ -80,7 +80,7 @@ const toProducer = (rejection: KafkaError): KafkaError =>
 /** The transactional batches with their index. @throws KafkaError if their producers differ */
 function transactionalIn(appending: readonly AppendEntry[]) {
   let producer: Producer | undefined
-  const batches: { index: number; batch: AppendEntry; replica: Replica }[] = []
+  const batches: { index: number; batch: AppendEntry; replica: ReadonlyReplica }[] = []
   for (const [index, batch] of appending.entries()) {
     const { replica, records } = batch
     if (replica === undefined || records.length === 0 || !isTransactional(records, 0)) continue
@@ -137,7 +137,7 @@ export function verifyTransactions(
 export async function verifyTransaction(
   host: AddToTxnPorts,
   verification: TxnVerification,
-  { replica: partition, producer }: { replica: Replica; producer: Producer },
+  { replica: partition, producer }: { replica: ReadonlyReplica; producer: Producer },
 ): Promise<VerificationGuard | undefined> {
   if (partition.role !== 'leader') throw notLed(partition)
   if (!isVerified(host, verification)) return undefined

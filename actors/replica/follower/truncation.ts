@@ -15,7 +15,7 @@ import { type Log, StorageError } from '../../ports/partition-log.ts'
 import { type Divergence, endOfEpoch } from '../fetch/read-checks.ts'
 import { orOffline } from '../state/assignments.ts'
 import type { PortsOf } from '../state/ports.ts'
-import type { Replica } from '../state/replica.ts'
+import { type Replica, truncateReplica } from '../state/replica.ts'
 import { wakeAllFetches } from '../state/wake-fetches.ts'
 import type { FetchedData, PartitionResult } from './fetch-response.ts'
 import type { FetcherSettings } from './replica-fetcher.ts'
@@ -167,12 +167,7 @@ function truncateTo(log: Logger, replica: Replica, own: Log, offset: number): vo
     if (offset < highWatermark) log.warn(fields, 'log truncated below the high watermark')
     else log.info(fields, 'log truncated where it differs from the leader')
   }
-  try {
-    own.truncateTo(Math.min(offset, own.endOffset()))
-  } finally {
-    // A truncation that fails midway may have shortened the log already (P15).
-    replica.highWatermark = Math.min(replica.highWatermark, own.endOffset())
-  }
+  truncateReplica(replica, own, offset)
   wakeAllFetches(replica)
 }
 

@@ -32,7 +32,7 @@ import {
   nextSlice,
 } from '../../requests/budget.ts'
 import type { PortsOf } from '../state/ports.ts'
-import { hasMinIsr, type Replica } from '../state/replica.ts'
+import { hasMinIsr, type ReadonlyReplica, type Replica } from '../state/replica.ts'
 import { type AppendOptions, type AppendResult, failedAppend } from '../state/types.ts'
 import { wakeFollowerFetches } from '../state/wake-fetches.ts'
 import { delayProduce, type LogAppendResult, whenSynced } from './delayed-produce.ts'
@@ -48,7 +48,7 @@ export type AppendEntry = {
 
 /** An attempt to append a batch at a replica of this broker. */
 export type LocalAppend = {
-  replica: Replica
+  replica: ReadonlyReplica
   records: Buffer
   origin: AppendOptions['origin']
   error: ErrorName

@@ -69,8 +69,6 @@ function leadership({ nodeId, clock, log, fetchStarts }: Ports, advance: Step) {
       replica.followers = replicas
         .filter((id) => id !== nodeId)
         .map((id) => newFollower(id, context.isr.includes(id), now))
-      // The chart sets the role only after this event, but `advance` needs it now.
-      replica.role = 'leader'
       advance(replica)
       wakeAllFetches(replica)
     },
@@ -79,7 +77,6 @@ function leadership({ nodeId, clock, log, fetchStarts }: Ports, advance: Step) {
       replica.followers = []
       replica.isReadAtFollowers = false
       replica.joining = []
-      replica.role = 'assigned'
       for (const waiter of takeWaiters(replica)) if (!waiter.gone) waiter.done(false)
       for (const look of replica.startWaiters) look()
       wakeAllFetches(replica)

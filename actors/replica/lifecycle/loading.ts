@@ -126,7 +126,7 @@ function createLoaded(ports: LoadingPorts) {
   function end(replica: Replica, endChart: (replica: Replica) => void) {
     logDirs.moves.removed(replica)
     ports.fetchers.stop(replica)
-    ports.leaders.resign(replica)
+    ports.charts.resign(replica)
     endChart(replica)
     table.delete(replica)
     unloading.forget(replica)

@@ -108,7 +108,7 @@ function isIdle(replica: Replica, image: MetadataImage): boolean {
     context.proposedIsr === context.isr &&
     replica.replicaFetches.size +
       replica.consumerFetches.length +
-      (replica.sharePartitions?.size ?? 0) ===
+      (replica.sharePartitions?.length ?? 0) ===
       0
   )
 }

@@ -62,7 +62,7 @@ export type KnownLog = {
 }
 
 /** A log on this broker. `Log` explains the fields. */
-export type LocalLog = KnownLog & {
+export type InspectedLog = KnownLog & {
   hasHole: boolean
   isSuspect: boolean
   epochAtStop(offset: number): number
@@ -253,7 +253,7 @@ const extendsLog = (log: KnownLog, end: End): boolean =>
  * Offers our log to a recovering broker, whose log ends at `other`.
  * @returns undefined if our log has nothing that the other broker needs
  */
-export function offerFor(own: LocalLog, other: OfferQuery): LogOffer | undefined {
+export function offerFor(own: InspectedLog, other: OfferQuery): LogOffer | undefined {
   // Do not offer a log with a hole. The other broker could not detect that records are missing.
   if (own.hasHole) return undefined
   const isDeleted = hasOnlyDeleted(own, other)
@@ -269,7 +269,7 @@ export function offerFor(own: LocalLog, other: OfferQuery): LogOffer | undefined
   return offered(own, epoch, isDeleted ? Math.min(endOffset, own.startOffset) : endOffset)
 }
 
-function offered(own: LocalLog, divergingEpoch: number, divergingEnd: number): LogOffer {
+function offered(own: InspectedLog, divergingEpoch: number, divergingEnd: number): LogOffer {
   invariant(!own.hasHole, 'P27: a log with a hole is not offered')
   const { endOffset, lastEpoch, committed } = summaryOf(own)
   invariant(committed.endOffset <= endOffset, 'P27: an offer claims no commit beyond its end')
@@ -285,7 +285,7 @@ function offered(own: LocalLog, divergingEpoch: number, divergingEnd: number): L
 }
 
 /** Whether our log has all records of the recovering broker's log, and more. */
-function continues(own: LocalLog, other: OfferQuery, isDeleted: boolean): boolean {
+function continues(own: InspectedLog, other: OfferQuery, isDeleted: boolean): boolean {
   const { endOffset, lastEpoch } = other
   if (own.endOffset <= endOffset) return false
   // An empty log has no records that could differ from ours.
@@ -299,7 +299,7 @@ function continues(own: LocalLog, other: OfferQuery, isDeleted: boolean): boolea
 }
 
 /** Whether the log starts above offset 0, and all its epochs are later than `epoch`. */
-const hasForgotten = (own: LocalLog, epoch: number): boolean =>
+const hasForgotten = (own: InspectedLog, epoch: number): boolean =>
   own.startOffset > 0 && own.epochAt(own.endOfEpoch(epoch).endOffset - 1) < 0
 
 /**
@@ -307,7 +307,7 @@ const hasForgotten = (own: LocalLog, epoch: number): boolean =>
  * broker's last epoch is higher than the epochs of our deleted records, which is possible only after an unclean
  * election.
  */
-function hasOnlyDeleted(own: LocalLog, { endOffset, lastEpoch }: End): boolean {
+function hasOnlyDeleted(own: InspectedLog, { endOffset, lastEpoch }: End): boolean {
   if (own.endOffset <= endOffset) return false
   if (endOffset > own.startOffset) {
     const endsInFirstGap = own.epochAt(endOffset - 1) < 0
@@ -320,7 +320,7 @@ function hasOnlyDeleted(own: LocalLog, { endOffset, lastEpoch }: End): boolean {
  * Whether our log comes from a later leader than the recovering broker's log. That broker's latest epoch counts even
  * if it has no records, because the broker may have won an unclean election.
  */
-function replaces(own: LocalLog, other: OfferQuery): boolean {
+function replaces(own: InspectedLog, other: OfferQuery): boolean {
   if (other.lastEpoch < 0 || other.leaderEpoch < 0) return false
   const { lastEpoch, committed } = summaryOf(own)
   return provedEpoch(lastEpoch, committed.lastEpoch, other.leaderEpoch) > other.latestEpoch
@@ -329,7 +329,7 @@ function replaces(own: LocalLog, other: OfferQuery): boolean {
 // The recovering broker
 
 /** A log with a hole reports itself as empty, since it needs the whole log of another replica. */
-export function logPositionOf(own: LocalLog): LogPosition {
+export function logPositionOf(own: InspectedLog): LogPosition {
   const endOffset = own.hasHole ? 0 : own.endOffset
   const isEmptied = own.startOffset > 0 && own.startOffset === own.endOffset
   return {
@@ -352,7 +352,7 @@ export type OwnLog = Summary & {
 }
 
 export function ownLogOf(
-  log: LocalLog,
+  log: InspectedLog,
   minIsr: number,
   offers: readonly End[] = [],
   notCopyable: readonly KnownLog[] = [],
@@ -630,7 +630,7 @@ export const unheardOf = (others: readonly OtherReplica[]): number[] =>
  * operator must elect its replica.
  */
 export function rivalsOf(
-  local: LocalLog,
+  local: InspectedLog,
   others: readonly OtherReplica[],
   { minIsr, leaderEpoch }: { minIsr: number; leaderEpoch: number },
 ): number[] {
@@ -653,8 +653,8 @@ export function rivalsOf(
 /** The log with which a damaged replica would lead: a copy of another log, or its own log. */
 type Kept =
   | { is: 'bestOffer'; end: Mark }
-  | { is: 'ownLog'; end: Mark; local: LocalLog }
-  | { is: 'withHole'; own: OwnLog; local: LocalLog }
+  | { is: 'ownLog'; end: Mark; local: InspectedLog }
+  | { is: 'withHole'; own: OwnLog; local: InspectedLog }
 
 /**
  * Whether `log` may have committed records that `kept` lacks. We cannot copy `log`, and would lead with
@@ -668,7 +668,7 @@ type Kept =
  */
 function isRival(log: Summary, kept: Kept, leaderEpoch: number): boolean {
   const counts = (end: Mark) => !outdates(end, log, leaderEpoch)
-  const differs = (local: LocalLog) => disputes(log.committed, local, leaderEpoch)
+  const differs = (local: InspectedLog) => disputes(log.committed, local, leaderEpoch)
   // We cannot send a `FollowUp` to a broker whose log we cannot copy. So if in doubt, assume that its
   // log has our committed records.
   const mayReplace = (own: OwnLog) => log.endOffset > 0 && mayReplaceHole(log, own, () => true)
@@ -686,7 +686,7 @@ function isRival(log: Summary, kept: Kept, leaderEpoch: number): boolean {
  * Whether our log is suspect, and differs from a record that another replica has committed. Our log may
  * then be an old copy.
  */
-const disputes = (committed: End, own: LocalLog, leaderEpoch: number): boolean =>
+const disputes = (committed: End, own: InspectedLog, leaderEpoch: number): boolean =>
   own.isSuspect && !isOfLastLeader(own.latestEpoch, leaderEpoch) && !agreesWith(own, committed)
 
 /**

@@ -6,7 +6,7 @@ import {
   type CandidateLog,
   type FollowUpResult,
   followUpsOf,
-  type LocalLog,
+  type InspectedLog,
   ownLogOf,
   type RecoveryInputs,
 } from './best-log.ts'
@@ -35,7 +35,7 @@ export async function requestOffers(
   return sources
 }
 
-export function ownLog({ store }: Ports, of: AssignedReplica): LocalLog | undefined {
+export function ownLog({ store }: Ports, of: AssignedReplica): InspectedLog | undefined {
   const own = store.get(of)
   return own && localLog(own, store.checkpointedHighWatermark(own))
 }

@@ -6,7 +6,7 @@ import type { DirPlacement } from '../directories/placement.ts'
 import { endOfEpoch } from '../fetch/read-checks.ts'
 import { type AssignedReplica, isReplicaNeeded, partitionInImage } from '../state/assignments.ts'
 import type { PortsOf } from '../state/ports.ts'
-import type { LocalLog } from './best-log.ts'
+import type { InspectedLog } from './best-log.ts'
 
 export type InspectPorts = PortsOf<'nodeId' | 'store' | 'image' | 'settingsOf'> & {
   placement: Pick<DirPlacement, 'isOnline' | 'waitsForDirectory'>
@@ -27,7 +27,7 @@ export function inspectLog(
 }
 
 /** The epochs are looked up in the log itself, so use the result before the next await. */
-export const localLog = (own: Log, highWatermark = 0): LocalLog => ({
+export const localLog = (own: Log, highWatermark = 0): InspectedLog => ({
   startOffset: own.startOffset(),
   endOffset: own.endOffset(),
   highWatermark,

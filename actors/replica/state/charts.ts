@@ -37,6 +37,8 @@ export type SendToReplica = (replica: Replica, event: ReplicaEvent) => void
 
 export type ReplicaCharts = {
   send: SendToReplica
+  /** Ends the leadership of a replica that is about to stop, without a transition. */
+  resign(replica: Replica): void
   /** Stops the timers. The replica accepts no more events. */
   stop(replica: Replica): void
   /** Stops a replica that leaves this broker, and notifies the listeners even if it has no actor. */
@@ -77,6 +79,10 @@ export function hostReplicaCharts(ports: Ports): ReplicaCharts {
       copySnapshot(replica)
       if (--replica.depth === 0) releaseActor(replica)
     },
+    resign(replica) {
+      replica.role = 'assigned'
+      ports.effects.endLeading(replica)
+    },
     stop,
     remove(replica) {
       if (replica.actor === undefined) reportEnd(replica, ports.transitions)
@@ -90,10 +96,13 @@ function provideEffects(ports: Ports) {
   /**
    * Runs an action of the chart. It first copies the chart's context to the replica, so that the action
    * sees it.
+   *
+   * @param role - the role that the action belongs to. The chart's snapshot shows it only after the transition.
    */
-  function act(context: ReplicaContext, effect: (replica: Replica) => void) {
+  function act(context: ReplicaContext, effect: (replica: Replica) => void, role?: ReplicaRole) {
     const replica = table.find(context)
     invariant(replica !== undefined, 'the replica of a chart is loaded', { ...context })
+    replica.role = role ?? replica.role
     replica.context = context
     replica.maximalIsr = maximalIsr(context)
     replica.depth++
@@ -105,8 +114,8 @@ function provideEffects(ports: Ports) {
   }
   return hostChart(ports, replicaChart, {
     actions: {
-      beginLeading: ({ context }) => act(context, effects.beginLeading),
-      endLeading: ({ context }) => act(context, effects.endLeading),
+      beginLeading: ({ context }) => act(context, effects.beginLeading, 'leader'),
+      endLeading: ({ context }) => act(context, effects.endLeading, 'assigned'),
       beginFollowing: ({ context }) => act(context, effects.beginFollowing),
       truncate: ({ context, self }, to) => {
         act(context, (replica) => effects.truncate(replica, to))

@@ -1,11 +1,11 @@
-import type { Replica } from './replica.ts'
+import type { ReadonlyReplica } from './replica.ts'
 import type { AppendOptions } from './types.ts'
 
 /**
  * Reports that the records from `from` to `to` (exclusive) have completed one step of replication. The
  * range is empty for a duplicate batch.
  */
-export type ReplicationStep = { replica: Replica; from: number; to: number } & (
+export type ReplicationStep = { replica: ReadonlyReplica; from: number; to: number } & (
   | { step: 'appended'; records: Buffer; options: AppendOptions }
   /** This follower has appended the records. */
   | { step: 'received' }

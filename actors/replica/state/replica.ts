@@ -134,6 +134,8 @@ export type FetchSession = {
   size: number
 }
 
+type ShareReader = { readonly waiting: ReadonlySet<unknown>; wake(): void }
+
 /**
  * A replica on this broker. While it has a log:
  *
@@ -147,7 +149,7 @@ export type Replica = TopicPartition & {
   log: Log | undefined
   /** The log contains a higher leader epoch than the partition's current one, so the leader rejects appends (P14). */
   isLogAhead: boolean
-  /** This field and the next three are copied from the chart after each event. */
+  /** Only `charts.ts` writes this field and the next three. It copies them from the chart. */
   role: ReplicaRole
   context: ReplicaContext
   maximalIsr: readonly number[]
@@ -188,12 +190,15 @@ export type Replica = TopicPartition & {
    */
   consumerFetches: FetchEntry[]
   /** The share groups that read here. They are woken by the same changes as consumers. */
-  sharePartitions: Set<{ readonly waiting: ReadonlySet<unknown>; wake(): void }> | undefined
+  sharePartitions: readonly ShareReader[] | undefined
   /** A request has used the replica recently, so it stays loaded even if it has no records. */
   wasNeeded: boolean
   /** The replica is no longer in the table: its topic was deleted, or it was moved away or unloaded. */
   removed: boolean
 }
+
+/** A replica as code outside this directory gets it. */
+export type ReadonlyReplica = Readonly<Replica>
 
 const noFetches: Set<FetchEntry> = Object.freeze(new Set<FetchEntry>()) as Set<FetchEntry>
 const noConsumers: FetchEntry[] = Object.freeze([]) as unknown as FetchEntry[]
@@ -299,6 +304,24 @@ export function unwatchReplica(entry: FetchEntry): void {
   if (last === undefined || last === entry) return
   replica.consumerFetches[watchIndex] = last
   last.watchIndex = watchIndex
+}
+
+export function addShareReader(replica: Replica, reader: ShareReader): void {
+  replica.sharePartitions = [...(replica.sharePartitions ?? []), reader]
+}
+
+export function removeShareReader(replica: Replica, reader: ShareReader): void {
+  replica.sharePartitions = replica.sharePartitions?.filter((each) => each !== reader)
+}
+
+/** Removes the records from this offset on, even committed ones. */
+export function truncateReplica(replica: Replica, own: Log, offset: number): void {
+  try {
+    own.truncateTo(Math.min(offset, own.endOffset()))
+  } finally {
+    // A truncation that fails midway may have shortened the log already (P15).
+    replica.highWatermark = Math.min(replica.highWatermark, own.endOffset())
+  }
 }
 
 export function waitForCommit(replica: Replica, waiter: CommitWaiter): void {

@@ -2,7 +2,7 @@
 import type { BrokerHost } from '../../../actors/apis/hosts/broker.ts'
 import { topicInt } from '../../../actors/config/topic-config.ts'
 import { effectiveMinIsr } from '../../../actors/replica/leader/compute-high-watermark.ts'
-import type { Replica, ReplicaRole } from '../../../actors/replica/state/replica.ts'
+import type { ReadonlyReplica, ReplicaRole } from '../../../actors/replica/state/replica.ts'
 import { unloadedReplicas } from '../../../actors/replica/unloaded.ts'
 import type { TimeSlices } from '../../../util/slices.ts'
 
@@ -11,7 +11,7 @@ export const partitionLimits = { series: 20_000 }
 
 export type ScrapedReplicas = {
   /** A copy of the list, so that a topic that is created again cannot appear twice. */
-  replicas: Replica[]
+  replicas: ReadonlyReplica[]
   counts: Record<'all' | 'led' | 'offline' | 'underReplicated' | 'underMinIsr' | 'atMinIsr', number>
 }
 
@@ -29,12 +29,12 @@ export async function scrapeReplicas(host: BrokerHost, slices: TimeSlices) {
     if (isr < minIsr) counts.underMinIsr++
     if (isr === minIsr) counts.atMinIsr++
   }
-  const countRow = ({ role, context, replicas, minIsr }: Replica) =>
+  const countRow = ({ role, context, replicas, minIsr }: ReadonlyReplica) =>
     count(role, context.isr.length, replicas.length, minIsr)
 
   const own = { by: 'replica', brokerId } as const
   if (image.countPartitions(own) <= partitionLimits.series) {
-    const byName = new Map<string, Replica>()
+    const byName = new Map<string, ReadonlyReplica>()
     await slices.forEach(
       image.walkPartitions(own),
       ({ topicId, topicName, partition: { partition } }) => {

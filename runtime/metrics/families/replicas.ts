@@ -1,5 +1,5 @@
 /** The metrics of a broker's replicas and logs. Sources: Kafka's ReplicaManager, Partition and UnifiedLog. */
-import { hasMinIsr, type Replica } from '../../../actors/replica/state/replica.ts'
+import { hasMinIsr, type ReadonlyReplica } from '../../../actors/replica/state/replica.ts'
 import { familyOf, labels, partitionLabels, samplesOf } from '../collect/family.ts'
 import type { ScrapedNode } from '../collect/node.ts'
 import type { ScrapedReplicas } from '../collect/replicas.ts'
@@ -13,9 +13,9 @@ const BROKER_STATES: Record<string, number> = {
   shuttingDown: 7,
 }
 
-const leads = ({ role }: Replica) => role === 'leader'
-const isUnderMinIsr = (replica: Replica) => leads(replica) && !hasMinIsr(replica)
-const isAtMinIsr = (replica: Replica) =>
+const leads = ({ role }: ReadonlyReplica) => role === 'leader'
+const isUnderMinIsr = (replica: ReadonlyReplica) => leads(replica) && !hasMinIsr(replica)
+const isAtMinIsr = (replica: ReadonlyReplica) =>
   leads(replica) && replica.context.isr.length === replica.minIsr
 
 const ofBroker = familyOf((node: ScrapedNode) => node.broker)
@@ -30,7 +30,7 @@ const countedAsLeader: typeof counted = (name, help, count) =>
 
 export const replicaSamples = (
   { replicas, seesTopic }: ScrapedNode,
-  read: (replica: Replica) => number | boolean | undefined,
+  read: (replica: ReadonlyReplica) => number | boolean | undefined,
 ) =>
   samplesOf(
     replicas?.replicas ?? [],
@@ -93,7 +93,8 @@ export const replicaFamilies = [
     'kafka_server_replicafetchermanager_maxlag',
     'The most records that a follower on this broker lacked after its last fetch.',
     (_, { replicas }) => {
-      const lagOf = (replica: Replica) => (replica.role === 'follower' ? replica.fetchLag : 0)
+      const lagOf = (replica: ReadonlyReplica) =>
+        replica.role === 'follower' ? replica.fetchLag : 0
       const lag = (replicas?.replicas ?? []).reduce(
         (max, replica) => Math.max(max, lagOf(replica)),
         0,

@@ -4,9 +4,11 @@
  *
  * Source: Kafka's LogCleanerManager; KIP-58 (min.compaction.lag.ms), KIP-354 (max.compaction.lag.ms).
  */
+
 import type { CleanableRange } from '../../../actors/ports/partition-log.ts'
 import { maxTimestamp } from '../../../transport/records/batch.ts'
-import { type LogState, segmentAt } from '../log/state.ts'
+import { segmentAt } from '../log/local-log.ts'
+import type { LogState } from '../log/state.ts'
 import { walkLog } from '../log/walk.ts'
 import { largestTimestamp, type Segment } from '../segment/segment.ts'
 import { isCompacted } from '../validation/client-batch.ts'

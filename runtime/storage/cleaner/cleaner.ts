@@ -30,10 +30,18 @@ import { invariant } from '../../../util/invariant.ts'
 import { sleep } from '../../../util/timers.ts'
 import { warnLimited } from '../../../util/warnings.ts'
 import { entryCount } from '../files/entry-file.ts'
-import { dropDraft, isCleaningStopped } from '../log/cleaning.ts'
-import { flushLog, syncFile, syncIndexes } from '../log/flush.ts'
+import { flushLog, syncFile, syncIndexes } from '../log/durability.ts'
+import {
+  type Cleaning,
+  cleanedUpTo,
+  dropDraft,
+  gapsFound,
+  isCleaningStopped,
+  whileCleaning,
+} from '../log/integrity.ts'
+import { segmentAt } from '../log/local-log.ts'
 import { prefetchBytes } from '../log/prefetch.ts'
-import { type Cleaning, type LogState, segmentAt } from '../log/state.ts'
+import type { LogState } from '../log/state.ts'
 import { walkLog } from '../log/walk.ts'
 import { lastBatch } from '../producers/batches.ts'
 import { type Producers, updateProducers } from '../producers/state.ts'
@@ -108,27 +116,13 @@ export async function cleanLog(
   const { endOffset } = range
   invariant(endOffset <= upTo, 'S9: only stable records are compacted', { endOffset, upTo })
   invariant(range.segments < log.segments.length, 'S9: the active segment is not compacted')
-  const cleaning: Cleaning = { endOffset, isAborted: false, draft: undefined }
-  log.cleaning = cleaning
-  const transactions = noTransactions()
-  try {
-    return await cleanAll({
-      log,
-      cleaning,
-      limits,
-      range,
-      transactions,
-      producers: new Map(),
-      epoch: 0,
-      nowMs,
-    })
-  } catch (error) {
+  return whileCleaning(log, endOffset, (cleaning) => {
+    const nothingRead = { transactions: noTransactions(), producers: new Map(), epoch: 0 }
+    return cleanAll({ log, cleaning, limits, range, nowMs, ...nothingRead })
+  }).catch((error: unknown) => {
     if (error instanceof CleaningAborted) return undefined
     throw error
-  } finally {
-    log.cleaning = undefined
-    dropDraft(log, cleaning)
-  }
+  })
 }
 
 async function cleanAll(run: CleanerRun): Promise<CleanerStats | undefined> {
@@ -149,7 +143,7 @@ async function cleanAll(run: CleanerRun): Promise<CleanerStats | undefined> {
   // Write the cleaner checkpoint before compaction creates the first gap. Recovery accepts gaps only
   // in logs that are listed in that checkpoint.
   if (log.cleanedTo === undefined) {
-    log.cleanedTo = run.range.firstDirtyOffset
+    gapsFound(log, run.range.firstDirtyOffset)
     await log.checkpoints.cleanerOffsets.writeLater()
   }
   // Checkpoint the recovery point before compacting, so that log recovery never reads compacted batches. Recovery
@@ -161,7 +155,7 @@ async function cleanAll(run: CleanerRun): Promise<CleanerStats | undefined> {
   for (const group of groupSegments(log, segments)) bytesAfter += await cleanGroup(run, map, group)
   throwIfStopped(run)
   writeCleanedOffset(log.directory.disk, log.path, cleanedTo)
-  log.cleanedTo = cleanedTo
+  cleanedUpTo(log, cleanedTo)
   await log.checkpoints.cleanerOffsets.writeLater()
   return { cleanedTo, bytesBefore, bytesAfter }
 }

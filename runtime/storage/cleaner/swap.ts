@@ -14,13 +14,13 @@ import { invariant, present } from '../../../util/invariant.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { DELETED_SUFFIX } from '../files/deletions.ts'
 import { closedFile } from '../files/open-files.ts'
-import { isCleaningStopped } from '../log/cleaning.ts'
 import { hideSegments } from '../log/drop-segments.ts'
 import { writeChecksums } from '../log/index-checksums.ts'
-import { dropProducerSnapshots } from '../log/reload-producers.ts'
+import { type Cleaning, isCleaningStopped } from '../log/integrity.ts'
+import { segmentsCleaned } from '../log/local-log.ts'
+import { dropProducerSnapshots } from '../log/producer-snapshots.ts'
 import { setFileAside } from '../log/set-aside.ts'
-import { type Cleaning, type LogState, segmentAt } from '../log/state.ts'
-import { dropTail } from '../log/tail-cache.ts'
+import type { LogState } from '../log/state.ts'
 import { isWhole } from '../segment/read-batches.ts'
 import { createSegment, LOG_SUFFIX, type Segment, segmentFiles } from '../segment/segment.ts'
 import { walkBatches } from '../segment/walk.ts'
@@ -44,26 +44,19 @@ export async function replaceSegments(
   draft: Segment,
 ): Promise<boolean> {
   invariant(!draft.dirty && !draft.indexesDirty, 'a cleaned segment is synced before its swap')
-  invariant(draft.baseOffset === old[0].baseOffset, 'S9: a cleaned segment keeps its base offset')
   renameAll(log, draft, CLEANED, SWAP)
   await syncNames(log)
   if (isCleaningStopped(log, cleaning)) return false
   cleaning.draft = undefined
-  const index = log.segments.indexOf(old[0])
-  const areInLog = index >= 0 && old.every((segment, at) => log.segments[index + at] === segment)
-  invariant(areInLog, 'only segments of the log are replaced', { baseOffset: old[0].baseOffset })
-  const end = segmentAt(log, index + old.length).baseOffset
+  const end = segmentsCleaned(log, old, draft)
   const { recoveryPoint, cleanedTo } = log
   invariant(end <= recoveryPoint, 'only flushed segments are replaced', { end, recoveryPoint })
   invariant(cleanedTo !== undefined, 'a log has a cleaner offset before its first gap', { end })
-  log.segments.splice(index, old.length, draft)
   // Delete the producer snapshots inside the merged range. Each roll writes a snapshot, and a
   // compacted log would otherwise keep them for ever.
-  if (!log.unsyncedSnapshots.has(end)) {
+  if (!log.unsyncedSnapshots.includes(end)) {
     dropProducerSnapshots(log, (offset) => offset > draft.baseOffset && offset < end)
   }
-  log.cursors = []
-  dropTail(log.tail) // the tail cache may still hold the removed records
   const hidden = hideSegments(log, old)
   writeChecksums(log, [draft])
   await syncNames(log)

@@ -30,16 +30,17 @@ import {
   checkFollowerAppend,
   validateLeaderAppend,
 } from '../validation/validation.ts'
-import { flushInBackground } from './flush.ts'
+import { flushInBackground } from './durability.ts'
+import { expectGaps, mayHaveGaps } from './integrity.ts'
 import { assignEpoch, latestEpoch } from './leader-epochs.ts'
+import { activeSegment, batchesAppended } from './local-log.ts'
 import { makePartitionDir } from './partition-dir.ts'
+import { applyBatch } from './producer-state.ts'
 import { recordAppend } from './quick-reads.ts'
 import { hasSameRecords } from './retries.ts'
 import { rollSegment, shouldRoll } from './roll.ts'
-import { activeSegment, checkEpochs, checkOrder, type LogState, mayHaveGaps } from './state.ts'
+import type { LogState } from './state.ts'
 import { syncTruncationNow } from './sync-truncation.ts'
-import { dropTail } from './tail-cache.ts'
-import { applyBatch } from './transactions.ts'
 import { appendBegin, beginAt } from './truncate.ts'
 
 /** @throws KafkaError if the records are rejected; then nothing was stored */
@@ -173,24 +174,12 @@ function hasGap(records: Buffer, bytes: number, begin: number): boolean {
 }
 
 /**
- * Adds the log to the cleaner checkpoint. Call this before a follower acknowledges records that have gaps from the
- * leader's compaction. Recovery does not have the topic's configuration, so it uses that checkpoint to tell which logs
- * may have gaps.
- *
- * The checkpoint write is delayed, so that a thousand logs of a new broker can share it.
- */
-export function expectGaps(log: LogState) {
-  log.cleanedTo = log.startOffset
-  log.checkpoints.cleanerOffsets.writeSoon()
-}
-
-/**
  * Writes batches that are validated and have their offsets.
  *
  * @param isKept - whether the batches are also put into the tail cache
  */
 function writeBatches(log: LogState, records: Buffer, nowMs: number, isKept: boolean) {
-  const { files, tail } = log.shared
+  const { files } = log.shared
   const first = baseOffset(records, 0)
   const { next, latestTime } = scanBatches(records)
   invariant(first >= log.endOffset, 'P15: a batch begins at or above the log end', {
@@ -212,11 +201,7 @@ function writeBatches(log: LogState, records: Buffer, nowMs: number, isKept: boo
     if (epoch >= 0) assignEpoch(log.epochs, epoch, baseOffset(records, at))
     applyBatch(log, records, at, segment)
   }
-  log.endOffset = next
-  checkOrder(log)
-  checkEpochs(log)
-  if (isKept) tail.push(log.tail, first, next, records)
-  else if (log.tail.entries.length > 0) dropTail(log.tail)
+  batchesAppended(log, first, next, isKept ? records : undefined)
   flushIfDue(log, nowMs)
 }
 

@@ -4,12 +4,16 @@ import { joinPath } from '../../system/disk/disk.ts'
 import { LEADER_EPOCHS } from '../files/checkpoints.ts'
 import { entryCount } from '../files/entry-file.ts'
 import { closeIndexes } from '../segment/segment.ts'
-import { abortCleaning } from './cleaning.ts'
-import { flushLog, syncIndexes, syncPartitionDir } from './flush.ts'
+import { flushLog, syncIndexes, syncPartitionDir } from './durability.ts'
 import { writeChecksums } from './index-checksums.ts'
-import { writeProducerSnapshot } from './producer-snapshot.ts'
-import { dropProducerSnapshots, producerSnapshotOffsets } from './reload-producers.ts'
-import { activeSegment, type LogState } from './state.ts'
+import { abortCleaning } from './integrity.ts'
+import { activeSegment } from './local-log.ts'
+import {
+  dropProducerSnapshots,
+  producerSnapshotOffsets,
+  writeProducerSnapshot,
+} from './producer-snapshots.ts'
+import type { LogState } from './state.ts'
 
 /**
  * @param isOneOfMany - many logs are being closed together. A tiny log then gets no indexes, leader epoch

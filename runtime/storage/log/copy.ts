@@ -4,15 +4,18 @@
  *
  * Source: Kafka's ReplicaAlterLogDirsThread and LocalLeaderEndPoint.
  */
+
 import { KafkaError, reject } from '../../../transport/protocol/errors.ts'
 import { batches, batchSize, nextOffset } from '../../../transport/records/batch.ts'
 import { READS_MAX } from '../segment/read-batches.ts'
 import { appendAsFollower } from './append.ts'
+import { expectGaps, mayHaveGaps } from './integrity.ts'
 import { endOffsetFor, latestEpoch } from './leader-epochs.ts'
+import { endFound, segmentAt, segmentIndexAt } from './local-log.ts'
+import { dropCommittedMarkers } from './producer-state.ts'
 import { readLog } from './read.ts'
 import { rollSegment } from './roll.ts'
-import { type LogState, mayHaveGaps, segmentAt, segmentIndexAt } from './state.ts'
-import { dropCommittedMarkers } from './transactions.ts'
+import type { LogState } from './state.ts'
 import { truncateFullyAndStartAt, truncateTo } from './truncate.ts'
 
 /** The fields that open and closed logs both have. */
@@ -136,7 +139,6 @@ function appendNext(copy: LogState, log: LogState, upTo: number, maxBytes: numbe
 /** Moves the end of the copy past offsets that compaction has removed. */
 function skipGap(copy: LogState, end: number) {
   if (end <= copy.endOffset) return
-  copy.endOffset = end
-  copy.cleanedTo ??= copy.startOffset
-  copy.checkpoints.cleanerOffsets.writeSoon()
+  endFound(copy, end)
+  expectGaps(copy)
 }

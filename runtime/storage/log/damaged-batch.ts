@@ -1,10 +1,12 @@
 /** Logs a damaged batch for the operator. Consumers get only an error code, and followers retry silently. */
+
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { batchSize, nextOffset } from '../../../transport/records/batch.ts'
 import { partitionDirName } from '../files/checkpoints.ts'
 import { isWhole, passesCheck } from '../segment/read-batches.ts'
+import { segmentIndexAt } from './local-log.ts'
 import { beginRead } from './read.ts'
-import { type LogState, segmentIndexAt } from './state.ts'
+import type { LogState } from './state.ts'
 import { walkLog } from './walk.ts'
 
 const REPEAT_MS = 60_000

@@ -21,7 +21,9 @@ import { lastIndexedOffset, OFFSET_ENTRY_BYTES } from '../segment/offset-index.t
 import { isWhole } from '../segment/read-batches.ts'
 import { GAP_MAX, type Segment } from '../segment/segment.ts'
 import { walkBatches } from '../segment/walk.ts'
-import { activeSegment, type LogState, mayHaveGaps } from './state.ts'
+import { mayHaveGaps } from './integrity.ts'
+import { activeSegment } from './local-log.ts'
+import type { LogState } from './state.ts'
 
 /**
  * An index that is at least this large and ends in zeros was preallocated by Kafka, whose default
@@ -50,7 +52,7 @@ export function isLeftByKilledKafka(log: LogState): boolean {
  * Whether offsets are missing inside one of these segments. That proves compaction, because a power
  * cut removes only the end of a segment.
  */
-export async function showsCompaction(log: LogState, segments: Segment[], pause: Pause) {
+export async function showsCompaction(log: LogState, segments: readonly Segment[], pause: Pause) {
   for (const segment of segments) {
     let end = segment.baseOffset
     let isCompacted = false

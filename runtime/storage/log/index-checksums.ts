@@ -56,7 +56,7 @@ function checksumOfEnds({ sizeBytes, offsets, times, aborted }: Segment, files: 
   return crc32c(Buffer.from(parts.join()))
 }
 
-export function readChecksums({ directory, path, segments }: LogState) {
+export function readChecksums({ directory, path }: LogState, segments: readonly Segment[]) {
   const text = directory.disk.readFile(joinPath(path, INDEX_CHECKSUMS))?.toString('latin1') ?? ''
   const lines = text.matchAll(/^(\d+) (\d+)\n/gm)
   const found = new Map(Array.from(lines, ([, offset, sum]) => [Number(offset), Number(sum)]))

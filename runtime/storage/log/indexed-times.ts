@@ -2,6 +2,7 @@
  * Lookups in a time index. Its checksum covers only its end, so each entry is confirmed against its batch.
  * Damage then causes a longer walk instead of a wrong response (S7).
  */
+
 import { BATCH_HEADER_BYTES, holdsHeader, maxTimestamp } from '../../../transport/records/batch.ts'
 import { entryCount, type IsBelow, searchConfirmed, searchEntries } from '../files/entry-file.ts'
 import { confirmedPosition, offsetTwoBefore } from '../segment/offset-index.ts'

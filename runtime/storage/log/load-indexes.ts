@@ -1,4 +1,5 @@
 /** When a log is loaded, checks the indexes of the segments that need no recovery, and rebuilds wrong ones (S7). */
+
 import { reject } from '../../../transport/protocol/errors.ts'
 import { isTransactional } from '../../../transport/records/batch.ts'
 import { entryCount } from '../files/entry-file.ts'
@@ -15,8 +16,9 @@ import {
 } from '../segment/segment.ts'
 import { endsInOrder, lastIndexedTime } from '../segment/time-index.ts'
 import { invalidateChecksums, matchesChecksum } from './index-checksums.ts'
-import { activeSegment, type LogState } from './state.ts'
-import { rebuildAborted } from './transactions.ts'
+import { activeSegment } from './local-log.ts'
+import { rebuildAborted } from './producer-state.ts'
+import type { LogState } from './state.ts'
 import { ownBatchCheck, walkLog } from './walk.ts'
 
 /**
@@ -51,9 +53,6 @@ export function loadIndexes(
   rebuildAborted(log, withTransactions)
   for (const segment of withTransactions) writeIndexes(segment, log.shared.files)
   if (rolled.length > 0) syncRebuilt(log, rolled)
-  // `rebuildAborted` has filled this field as a side effect. A later step of loading sets the real
-  // value.
-  log.transactions = undefined
 }
 
 /**

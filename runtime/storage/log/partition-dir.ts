@@ -1,17 +1,17 @@
 /** Creates the partition directory when the log first has something to store. */
-import { invariant } from '../../../util/invariant.ts'
+
 import { partitionDirName } from '../files/checkpoints.ts'
 import { writePartitionMetadata } from '../files/partition-metadata.ts'
-import { activeSegment, type LogState } from './state.ts'
+import { dirCreated } from './durability.ts'
+import { activeSegment, dirMade } from './local-log.ts'
+import type { LogState } from './state.ts'
 
 /**
  * Does not sync. The first flush syncs the new directory and its files, before any record counts as
  * durable.
  */
 export function makePartitionDir(log: LogState) {
-  const { directory, path, shared, endOffset } = log
-  invariant(!log.hasDir, 'a log gets its directory once', { path })
-  invariant(endOffset === 0, 'a log without a directory is empty', { path, endOffset })
+  const { directory, path, shared } = log
   // The checkpoint files may still have entries of an earlier log of this name, so remove them. Keep them if this log
   // has lost its directory: the entries are then its own, and show that records are missing.
   if (log.damage === undefined) log.checkpoints.forget(partitionDirName(log))
@@ -20,7 +20,6 @@ export function makePartitionDir(log: LogState) {
   const segment = activeSegment(log)
   shared.files.make(segment.log)
   segment.createdMs = shared.clock.now()
-  log.hasDir = true
-  log.isDirNew = true
-  log.namesChanged = true
+  dirMade(log)
+  dirCreated(log)
 }

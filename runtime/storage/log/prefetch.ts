@@ -2,13 +2,15 @@
  * Brings old records into the page cache on another thread, so that the next read does not block the
  * event loop (S26). A prefetch discards its bytes, so it is safe if the log changes meanwhile.
  */
+
 import type { PrefetchPart } from '../../../actors/ports/partition-log.ts'
 import { batchSize, nextOffset } from '../../../transport/records/batch.ts'
 import { guessedPosition } from '../segment/offset-index.ts'
 import type { Segment } from '../segment/segment.ts'
+import { segmentIndexAt } from './local-log.ts'
 import { blocksBeforePrefetch, recordPrefetch } from './quick-reads.ts'
 import { beginRead } from './read.ts'
-import { type LogState, segmentIndexAt } from './state.ts'
+import type { LogState } from './state.ts'
 import { walkLog } from './walk.ts'
 
 /** Prefetch this many extra bytes, because a read goes a little beyond the requested batches. */

@@ -1,4 +1,5 @@
 /** Finds offsets by timestamp and sizes by offset, with the indexes and a short walk. */
+
 import type { FileOffset } from '../../../actors/ports/partition-log.ts'
 import {
   baseOffset,
@@ -17,8 +18,9 @@ import { latestTime, type Segment } from '../segment/segment.ts'
 import { isOlderThan, isUpTo } from '../segment/time-index.ts'
 import { findHead } from '../validation/record-heads.ts'
 import { indexedOffset, skipOlder } from './indexed-times.ts'
-import { knownPosition, rememberCursor } from './read.ts'
-import { type LogState, segmentAt, segmentIndexAt } from './state.ts'
+import { segmentAt, segmentIndexAt } from './local-log.ts'
+import { knownPosition, rememberCursor } from './read-cursors.ts'
+import type { LogState } from './state.ts'
 import { findPosition, walkLog } from './walk.ts'
 
 /** The first record at or after a timestamp, in offset order. */
@@ -163,9 +165,9 @@ function bytesBefore(log: LogState, offset: number): number {
  * and again when it reads the records.
  */
 function positionOf(log: LogState, segment: Segment, offset: number): number {
-  const known = knownPosition(log, segment, offset)
+  const known = knownPosition(log.cursors, segment, offset)
   if (known !== undefined) return known
   const position = findPosition(log, segment, offset)
-  rememberCursor(log, { offset, segment, position })
+  rememberCursor(log.cursors, { offset, segment, position })
   return position
 }

@@ -7,7 +7,23 @@
  *
  * A wrong guess blocks the event loop for one read. If such stalls add up, the broker stops guessing for a minute.
  */
-import type { AppendMark, LogState, QuickReads } from './state.ts'
+import type { LocalLog } from './local-log.ts'
+import type { QuickReads } from './origin.ts'
+
+/** One append to a log: its first offset, its time, and how many bytes all logs had appended before it. */
+type AppendMark = { offset: number; atMs: number; appendedBytes: number }
+
+type Fields = {
+  /** Offsets from which a read needs no prefetch. */
+  quickReads?: { offset: number; untilMs: number }[]
+  /** Two recent appends. The records after them are probably in the page cache. */
+  appendMarks?: [older: AppendMark, newer: AppendMark]
+  /** The segment and the positions of the last prefetch. */
+  prefetched?: { baseOffset: number; start: number; end: number }
+}
+
+export type LogWithGuesses = LocalLog & Readonly<Fields>
+type Own = LocalLog & Fields
 
 /**
  * New records count as cached for `RECENT_MS`, or until the broker has appended `RECENT_TAILS` times
@@ -62,7 +78,7 @@ const isWithin = (share: number, mark: AppendMark, store: QuickReads, nowMs: num
  * Remembers two recent appends in `appendMarks`. The records from such an append on count as cached until its entry
  * expires. A new entry is added when the newer one is half expired, so that a busy log always has a valid entry.
  */
-export function recordAppend(log: LogState, offset: number, bytes: number, nowMs: number): void {
+export function recordAppend(log: Own, offset: number, bytes: number, nowMs: number): void {
   const store = log.shared.quickReads
   const newer = log.appendMarks?.[1]
   if (newer === undefined || !isWithin(1 / 2, newer, store, nowMs)) {
@@ -72,17 +88,17 @@ export function recordAppend(log: LogState, offset: number, bytes: number, nowMs
   store.appendedBytes += bytes
 }
 
-function isRecent({ appendMarks, shared }: LogState, from: number): boolean {
+function isRecent({ appendMarks, shared }: Own, from: number): boolean {
   const mark = appendMarks?.findLast(({ offset }) => offset <= from)
   return mark !== undefined && isWithin(1, mark, shared.quickReads, shared.clock.now())
 }
 
-function expectQuickRead(log: LogState, offset: number, nowMs: number): void {
+function expectQuickRead(log: Own, offset: number, nowMs: number): void {
   const others = log.quickReads?.slice(1 - READERS_MAX) ?? []
   log.quickReads = [...others, { offset, untilMs: nowMs + PAUSE_MS_MAX }]
 }
 
-export function isQuickAt(log: LogState, from: number): boolean {
+export function isQuickAt(log: Own, from: number): boolean {
   const nowMs = log.shared.clock.monotonic()
   if (nowMs < log.shared.quickReads.cautiousUntilMs) return false
   if (isRecent(log, from)) return true
@@ -90,10 +106,7 @@ export function isQuickAt(log: LogState, from: number): boolean {
 }
 
 /** Whether a slow read has only waited for the CPU or the event loop, and not for the disk. */
-function wasOnlyDelayed(
-  { directory, shared: { quickReads: store } }: LogState,
-  ms: number,
-): boolean {
+function wasOnlyDelayed({ directory, shared: { quickReads: store } }: Own, ms: number): boolean {
   const before = store.blocksRead
   store.blocksRead = directory.disk.blocksRead()
   return before !== undefined && store.blocksRead === before && ms < CACHED_MS_MAX
@@ -106,7 +119,7 @@ function recordStall(store: QuickReads, beganMs: number, nowMs: number): void {
   if (store.stoppedMs > STOPPED_MS_MAX) store.cautiousUntilMs = nowMs + CAUTION_MS
 }
 
-type Range = NonNullable<LogState['prefetched']>
+type Range = NonNullable<Own['prefetched']>
 
 const overlap = (range: Range, other: Range | undefined): number =>
   range.baseOffset === other?.baseOffset
@@ -117,11 +130,11 @@ const overlap = (range: Range, other: Range | undefined): number =>
  * Returns how many blocks the process has read from disks. That costs a system call, so it is
  * skipped for a prefetch that is too small for a guess.
  */
-export const blocksBeforePrefetch = ({ directory }: LogState, bytesMax: number) =>
+export const blocksBeforePrefetch = ({ directory }: Own, bytesMax: number) =>
   bytesMax < BYTES_MIN ? undefined : directory.disk.blocksRead()
 
 export function recordPrefetch(
-  log: LogState,
+  log: Own,
   from: number,
   range: Range,
   began: { atMs: number; blocksRead: number | undefined },
@@ -148,7 +161,7 @@ export function recordPrefetch(
  * @param read - must add a cursor for the end of the read to `log.cursors`
  */
 export function timedRead(
-  log: LogState,
+  log: Own,
   { from, maxBytes }: { from: number; maxBytes: number },
   read: (maxBytes: number) => Buffer,
 ): Buffer {

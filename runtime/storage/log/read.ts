@@ -22,12 +22,13 @@ import { present } from '../../../util/invariant.ts'
 import { confirmedPosition } from '../segment/offset-index.ts'
 import { isWhole, readBatches } from '../segment/read-batches.ts'
 import { RELATIVE_OFFSET_MAX, type Segment } from '../segment/segment.ts'
+import { segmentAt, segmentIndexAt } from './local-log.ts'
 import { isQuickAt, timedRead } from './quick-reads.ts'
-import { type LogState, segmentAt, segmentIndexAt } from './state.ts'
+import { dropCursors, knownPosition, rememberCursor } from './read-cursors.ts'
+import type { LogState } from './state.ts'
 import { findInTail, tailBatches } from './tail-cache.ts'
 import { findPosition, isBeforeReader, ownBatchCheck } from './walk.ts'
 
-const CURSORS_MAX = 4
 /**
  * A read begins at an indexed position, which may be before the wanted batch. These extra bytes
  * usually make a second read unnecessary.
@@ -67,7 +68,7 @@ export function readLog(log: LogState, request: ReadRequest): Buffer {
     return timedRead(log, request, (maxBytes) => readFiles(log, { ...request, maxBytes }))
   } catch (error) {
     // The remembered positions may come from a wrong read. Let the next read use the index.
-    log.cursors = []
+    dropCursors(log.cursors)
     throw error
   }
 }
@@ -151,7 +152,7 @@ function readFiles(log: LogState, request: ReadRequest): Buffer {
     const served = isSound ? bytes : soundPart(bytes, start)
     const run = cut(served, start, maxBytes, upTo, minOneBatch)
     if (run.to > run.from) {
-      rememberCursor(log, { offset: run.nextOffset, segment, position: position + run.to })
+      rememberCursor(log.cursors, { offset: run.nextOffset, segment, position: position + run.to })
       return bytes.subarray(run.from, run.to)
     }
     // A batch that ends beyond the log end has a damaged base offset, which no CRC covers. Report it,
@@ -161,7 +162,7 @@ function readFiles(log: LogState, request: ReadRequest): Buffer {
     if (holdsBatch(bytes, start)) return nothing
     if (start === 0) return minOneBatch ? readOne(log, segment, position, request) : nothing
     // The bytes contain only the beginning of the wanted batch. Read again, starting at that batch.
-    rememberCursor(log, { offset: from, segment, position: position + start })
+    rememberCursor(log.cursors, { offset: from, segment, position: position + start })
     return readFiles(log, request)
   }
   return nothing
@@ -180,7 +181,7 @@ function readFarther(
   const { from, minOneBatch } = request
   const at = findPosition(log, segment, from, isBeforeReader)
   if (at <= position) return minOneBatch ? readOne(log, segment, at, request) : nothing
-  rememberCursor(log, { offset: from, segment, position: at })
+  rememberCursor(log.cursors, { offset: from, segment, position: at })
   return readFiles(log, request)
 }
 
@@ -201,7 +202,7 @@ function readOne(
   const { bytes, isSound } = readSegment(log, segment, position, batchSize(header, 0), allocate)
   if (!isSound) checkBatch(bytes, 0)
   if (end > upTo) return nothing
-  rememberCursor(log, { offset: end, segment, position: position + bytes.length })
+  rememberCursor(log.cursors, { offset: end, segment, position: position + bytes.length })
   return bytes
 }
 
@@ -237,19 +238,11 @@ export function beginRead(
   from: number,
   lookUp = confirmedPosition,
 ): number {
-  const known = knownPosition(log, segment, from)
+  const known = knownPosition(log.cursors, segment, from)
   if (known !== undefined) return known
   const relative = from - segment.baseOffset
   if (relative <= 0) return 0
   return lookUp(segment, log.shared.files, Math.min(relative, RELATIVE_OFFSET_MAX))
-}
-
-export const knownPosition = ({ cursors }: LogState, segment: Segment, offset: number) =>
-  cursors.find((cursor) => cursor.offset === offset && cursor.segment === segment)?.position
-
-export function rememberCursor(log: LogState, cursor: LogState['cursors'][number]) {
-  if (log.cursors.length === CURSORS_MAX) log.cursors.shift()
-  log.cursors.push(cursor)
 }
 
 const holdsBatch = (bytes: Buffer, at: number) => wholeBatch(bytes, at) > 0

@@ -31,12 +31,14 @@ import { walkBatches } from '../segment/walk.ts'
 import { dropSegments } from './drop-segments.ts'
 import { firstOffsetOfBatch, isGapExplained, showsCompaction } from './gaps.ts'
 import { lastIntactEnd, SEARCH_BYTES_MAX } from './intact-end.ts'
+import { gapsFound, mayHaveGaps } from './integrity.ts'
 import { assignEpoch, epochAt, latestEpoch, truncateEpochsFromEnd } from './leader-epochs.ts'
-import { producerSnapshotOffsets } from './reload-producers.ts'
+import { endFound, segmentAt, segmentIndexAt, takeSegmentsAfter } from './local-log.ts'
+import { producerSnapshotOffsets } from './producer-snapshots.ts'
+import { applyBatch, continueFromSnapshot, seekProducers } from './producer-state.ts'
 import { isUnfinishedBatch, type SegmentRest, setAside, usedBytes } from './set-aside.ts'
-import { type LogState, mayHaveGaps, segmentAt, segmentIndexAt } from './state.ts'
+import type { LogState } from './state.ts'
 import { beginTruncation } from './sync-truncation.ts'
-import { applyBatch, continueFromSnapshot, seekProducers } from './transactions.ts'
 
 /** How many bytes are recovered before the event loop runs again. */
 const SLICE_BYTES = 4 * 1024 * 1024
@@ -104,7 +106,7 @@ export async function recoverLog(log: LogState, how: Recovery): Promise<Recovere
     }
     if (index < log.segments.length - 1) closeIndexes(segment, log.shared.files)
   }
-  log.endOffset = end
+  endFound(log, end)
   return endAt(end)
 }
 
@@ -125,7 +127,7 @@ async function truncateAtDamage(
 ): Promise<number> {
   const { files } = log.shared
   const { segment, position, offset } = rest
-  const later = log.segments.splice(log.segments.indexOf(segment) + 1)
+  const later = takeSegmentsAfter(log, segment)
   const last = later.findLast(({ sizeBytes }) => sizeBytes > 0)
   const heldHere = lastIntactEnd(segment, files, position)
   const heldThere = last === undefined ? 0 : lastIntactEnd(last, files, 0)
@@ -145,7 +147,7 @@ async function truncateAtDamage(
     later.filter((each) => !kept.includes(each)),
     0,
   )
-  log.endOffset = offset
+  endFound(log, offset)
   return Math.max(offset, heldHere, last?.baseOffset ?? 0, heldThere)
 }
 
@@ -207,7 +209,7 @@ async function recoverSegment(
           offset: nextOffset(bytes, at),
         }
         if (how.isDense || !continuesAfterGap(log, next)) return false
-        log.cleanedTo = log.startOffset
+        gapsFound(log)
       }
       epoch = Math.max(epoch, own)
       how.beforeBatch(end)

@@ -14,12 +14,13 @@ import { warnLimited } from '../../../util/warnings.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import { largestTimestamp, type Segment } from '../segment/segment.ts'
 import { dropSegments } from './drop-segments.ts'
-import { flushLog } from './flush.ts'
-import { truncateEpochsFromStart } from './leader-epochs.ts'
-import { dropProducerSnapshots } from './reload-producers.ts'
+import { flushLog, oldestDropped } from './durability.ts'
+import { firstSegment, oldestDeleted, raiseStart, takeOldest } from './local-log.ts'
+import { dropProducerSnapshots } from './producer-snapshots.ts'
+import { forgetCommitted } from './producer-state.ts'
 import { rollSegment } from './roll.ts'
-import { checkOrder, firstSegment, type LogState } from './state.ts'
-import { dropCommittedMarkers } from './transactions.ts'
+import type { LogState } from './state.ts'
+import { startReached, startWillRise, storeStartLater } from './stored-start.ts'
 
 /**
  * The offset up to which `retention.ms` may delete. A follower waits until its leader has moved the log
@@ -37,11 +38,7 @@ export function applyRetention(
   isFollower = false,
 ) {
   const { config } = log
-  // Drop the undo records below the high watermark, because those batches are never truncated. This
-  // saves memory in idle logs.
-  log.producerChanges = log.producerChanges.filter(({ lastOffset }) => lastOffset >= highWatermark)
-  // `lastStableOffset` also drops these markers, but on a follower it may never be called.
-  dropCommittedMarkers(log, highWatermark)
+  forgetCommitted(log, highWatermark)
   const expirable = expiryLimit(log, highWatermark, isFollower)
   const count = Math.max(
     deletableSegments(log, highWatermark, logStartOffsetBreach(log)),
@@ -53,7 +50,7 @@ export function applyRetention(
       : 0,
   )
   if (count > 0) {
-    log.formerStart ??= log.startOffset
+    startWillRise(log)
     deleteOldestSegments(log, count, nowMs)
     const { baseOffset } = firstSegment(log)
     invariant(baseOffset <= highWatermark, 'S10: retention removes only committed records', {
@@ -127,14 +124,8 @@ function retentionSizeBreach({ retentionBytes }: LogConfig, sizeBytes: number): 
 function deleteOldestSegments(log: LogState, count: number, nowMs: number) {
   invariant(log.cleaning === undefined, 'a log keeps its segments while it is cleaned')
   if (count === log.segments.length) rollSegment(log, nowMs)
-  invariant(count < log.segments.length, 'retention keeps the active segment')
-  const dropped = log.segments.splice(0, count)
+  const dropped = takeOldest(log, count)
   const end = firstSegment(log).baseOffset
-  log.startOffset = Math.max(log.startOffset, end)
-  log.cursors = []
-  truncateEpochsFromStart(log.epochs, end)
-  checkOrder(log)
-  log.deleting.push(dropped)
   removeFiles(log, dropped, end).catch(ignoreOffline).catch(log.shared.halt)
 }
 
@@ -145,20 +136,16 @@ function deleteOldestSegments(log: LogState, count: number, nowMs: number) {
  * - The log start offset. A power cut may bring back only some of the deleted segments, which would look like a hole.
  *   With this offset, the next startup drops them again.
  */
-async function removeFiles(log: LogState, dropped: Segment[], end: number) {
-  const isSnapshotDurable = log.flushing === undefined && log.unsyncedSnapshots.size === 0
+async function removeFiles(log: LogState, dropped: readonly Segment[], end: number) {
+  const isSnapshotDurable = log.flushing === undefined && log.unsyncedSnapshots.length === 0
   // Await even if no flush is needed. The other logs of this retention check then run first, and
   // all share one checkpoint write.
   await (isSnapshotDurable ? undefined : flushLog(log))
   if (!log.isGone) await log.checkpoints.logStarts.writeLater()
-  const index = log.deleting.indexOf(dropped)
-  if (log.isGone || index < 0) return
-  invariant(end <= firstSegment(log).baseOffset, 'retention deletes only files below the log')
-  log.deleting.splice(index, 1)
-  if (log.deleting.length === 0 && log.startWrite === undefined) log.formerStart = undefined
-  log.namesChanged = true
-  log.dropsUnsynced = true
-  log.recoveryPoint = Math.max(log.recoveryPoint, end)
+  if (log.isGone || !log.deleting.includes(dropped)) return
+  oldestDeleted(log, dropped)
+  oldestDropped(log, end)
+  startReached(log)
   dropSegments(log, dropped, log.config.fileDeleteDelayMs)
   dropProducerSnapshots(log, (offset) => offset < end)
 }
@@ -166,8 +153,22 @@ async function removeFiles(log: LogState, dropped: Segment[], end: number) {
 /** Raises the log start offset, and removes whole segments below it except the active one. */
 export function advanceStartOffset(log: LogState, offset: number, nowMs: number) {
   if (offset <= log.startOffset) return
-  log.startOffset = offset
-  checkOrder(log)
+  raiseStart(log, offset)
   const count = deletableSegments(log, log.endOffset, logStartOffsetBreach(log))
   if (count > 0) deleteOldestSegments(log, count, nowMs)
+}
+
+/** Adopts the leader's log start offset, and checkpoints it in the background. @param offset - at most the high watermark */
+export function followStartOffset(log: LogState, offset: number, nowMs: number) {
+  // During a cleaning, the segments below the new log start offset are not deleted yet. The checkpoint would then
+  // get that offset before the producer state of those segments is in a durable snapshot (I1).
+  invariant(log.cleaning === undefined, 'a log that is being cleaned stores its start at once')
+  if (offset > log.startOffset) {
+    startWillRise(log)
+    // If all records will be deleted, run retention first, which rolls the active segment. If the roll came
+    // after the new start offset, it would have to sync the producer snapshot, and block the event loop.
+    if (offset === log.endOffset) applyRetention(log, offset, nowMs)
+    advanceStartOffset(log, offset, nowMs)
+  }
+  storeStartLater(log)
 }

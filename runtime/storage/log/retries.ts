@@ -1,4 +1,5 @@
 /** Distinguishes a duplicate from a new batch that has the same sequence numbers (I1). */
+
 import {
   baseTimestamp,
   deleteHorizon,
@@ -8,7 +9,8 @@ import {
 } from '../../../transport/records/batch.ts'
 import { unpackBatch } from '../../../transport/records/unpack-batch.ts'
 import type { ProducerBatch } from '../producers/batches.ts'
-import { type LogState, segmentIndexAt } from './state.ts'
+import { segmentIndexAt } from './local-log.ts'
+import type { LogState } from './state.ts'
 import { findPosition, walkLog } from './walk.ts'
 
 /**

@@ -1,6 +1,6 @@
 /** Decides when to roll a new segment, and rolls it. */
 
-import type { LogConfig, TopicPartition } from '../../../actors/ports/partition-log.ts'
+import type { LogConfig } from '../../../actors/ports/partition-log.ts'
 import { invariant } from '../../../util/invariant.ts'
 import {
   areIndexesFull,
@@ -10,10 +10,11 @@ import {
   GAP_MAX,
 } from '../segment/segment.ts'
 import { isCompacted } from '../validation/client-batch.ts'
-import { flushInBackground } from './flush.ts'
+import { filesChanged, flushInBackground } from './durability.ts'
 import { writeChecksums } from './index-checksums.ts'
-import { replaceProducerSnapshot, writeProducerSnapshot } from './producer-snapshot.ts'
-import { activeSegment, type LogState } from './state.ts'
+import { activeSegment, segmentRolled } from './local-log.ts'
+import { replaceProducerSnapshot, writeProducerSnapshot } from './producer-snapshots.ts'
+import type { LogState } from './state.ts'
 import { syncTruncationNow } from './sync-truncation.ts'
 
 /** Like Kafka's LogSegment.shouldRoll: by size, record age, a full index or offset overflow. */
@@ -52,10 +53,6 @@ export function rollSegment(log: LogState, nowMs: number, next = log.endOffset) 
   const full = activeSegment(log)
   const baseOffset = next - endOffset > GAP_MAX ? next : endOffset
   if (full.baseOffset === baseOffset) return
-  invariant(baseOffset > full.baseOffset, 'P15: segments follow each other', {
-    baseOffset,
-    before: full.baseOffset,
-  })
   invariant(log.hasDir, 'only a log with a directory rolls', { path })
   syncTruncationNow(log)
   // Make the first segment's file durable before the second is created. If a power cut kept only
@@ -68,19 +65,7 @@ export function rollSegment(log: LogState, nowMs: number, next = log.endOffset) 
   // drops those segments, so the snapshot is the only source of their producer state.
   const write = baseOffset <= log.startOffset ? replaceProducerSnapshot : writeProducerSnapshot
   write(log, baseOffset, log.producers)
-  log.segments.push(createSegment(shared.files, directory.disk, path, baseOffset, nowMs))
-  log.namesChanged = true // the flush below syncs the directory entries of the new files
-  log.rollJitterMs = rollJitter(log, log)
+  segmentRolled(log, createSegment(shared.files, directory.disk, path, baseOffset, nowMs))
+  filesChanged(log)
   flushInBackground(log)
-}
-
-/** A hash instead of a random number, so that a replayed simulation rolls at the same points. */
-export function rollJitter(
-  { topic, partition }: TopicPartition,
-  { endOffset, config }: Pick<LogState, 'endOffset' | 'config'>,
-): number {
-  if (config.segmentJitterMs <= 0) return 0
-  let hash = partition + endOffset
-  for (let i = 0; i < topic.length; i++) hash = (hash * 31 + topic.charCodeAt(i)) >>> 0
-  return hash % Math.min(config.segmentJitterMs, config.segmentMs)
 }

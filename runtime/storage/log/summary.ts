@@ -2,13 +2,15 @@
  * The summary of a closed log: enough to decide whether retention or the cleaner must open it. It is
  * stored as text in the log list (`samsa-logs-checkpoint`).
  */
+
 import type { LogConfig } from '../../../actors/ports/partition-log.ts'
 import { crc32c } from '../../../transport/records/crc32c.ts'
 import type { EpochEntry } from '../files/checkpoints.ts'
 import { largestTimestamp } from '../segment/segment.ts'
 import { isCompacted } from '../validation/client-batch.ts'
+import { activeSegment, firstSegment, segmentIndexAt } from './local-log.ts'
 import { logSize } from './retention.ts'
-import { activeSegment, firstSegment, type LogState, segmentIndexAt } from './state.ts'
+import type { LogState } from './state.ts'
 
 const FIELDS = [
   'startOffset',

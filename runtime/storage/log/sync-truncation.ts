@@ -6,10 +6,18 @@
  * The sync runs off the event loop, and followers fetch again only after it. Code that cannot wait calls
  * `syncTruncationNow` before it writes.
  */
+
 import { joinPath } from '../../system/disk/disk.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
-import { syncFile } from './flush.ts'
-import { activeSegment, type LogState, type UnsyncedTruncation } from './state.ts'
+import { type DurableLog, syncFile, type UnsyncedTruncation } from './durability.ts'
+import { activeSegment } from './local-log.ts'
+
+type Fields = {
+  /** Nothing is appended while it is set. Only this file changes it. */
+  truncation: UnsyncedTruncation | undefined
+}
+
+type Own = Omit<DurableLog, 'truncation'> & Fields
 
 /**
  * An empty file that exists until the truncation is synced. If the process is killed before that,
@@ -17,11 +25,16 @@ import { activeSegment, type LogState, type UnsyncedTruncation } from './state.t
  */
 export const TRUNCATION_MARKER = 'truncation.unsynced'
 
-const markerOf = (log: LogState) => joinPath(log.path, TRUNCATION_MARKER)
+const markerOf = (log: Own) => joinPath(log.path, TRUNCATION_MARKER)
 
 /** Call this before a segment is cut or dropped at the log's end, and `syncTruncation` after it. */
-export function beginTruncation(log: LogState) {
+export function beginTruncation(log: Own) {
   if (log.truncation === undefined) log.directory.disk.writeFile(markerOf(log), Buffer.alloc(0))
+  log.truncation = { syncing: undefined }
+}
+
+/** The last run was killed before it had synced a truncation. */
+export function truncationFound(log: Own) {
   log.truncation = { syncing: undefined }
 }
 
@@ -29,14 +42,14 @@ export function beginTruncation(log: LogState) {
  * Starts the sync unless it is already running. The promise also resolves if the log directory
  * fails.
  */
-export function syncTruncation(log: LogState): Promise<void> | undefined {
+export function syncTruncation(log: Own): Promise<void> | undefined {
   const { truncation } = log
   if (truncation === undefined) return undefined
   truncation.syncing ??= syncLater(log, truncation).catch(ignoreOffline)
   return truncation.syncing
 }
 
-async function syncLater(log: LogState, truncation: UnsyncedTruncation): Promise<void> {
+async function syncLater(log: Own, truncation: UnsyncedTruncation): Promise<void> {
   const isWanted = () => !log.isGone && log.truncation === truncation
   await Promise.all([
     syncFile(log, activeSegment(log).log, isWanted),
@@ -50,7 +63,7 @@ async function syncLater(log: LogState, truncation: UnsyncedTruncation): Promise
 }
 
 /** Syncs a pending truncation on the event loop. */
-export function syncTruncationNow(log: LogState) {
+export function syncTruncationNow(log: Own) {
   if (log.truncation === undefined) return
   const { disk } = log.directory
   disk.sync(log.shared.files.fd(activeSegment(log).log))
@@ -58,7 +71,7 @@ export function syncTruncationNow(log: LogState) {
   endTruncation(log)
 }
 
-function endTruncation(log: LogState) {
+function endTruncation(log: Own) {
   log.directory.disk.unlink(markerOf(log))
   log.truncation = undefined
 }

@@ -5,34 +5,37 @@ import { invariant } from '../../../util/invariant.ts'
 import type { Pause } from '../../../util/slices.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { LEADER_EPOCHS } from '../files/checkpoints.ts'
-import { canRevertFrom, revertFrom } from '../producers/state.ts'
+import { canRevertFrom } from '../producers/state.ts'
 import { createSegment, type Segment, truncateSegment } from '../segment/segment.ts'
-import { abortCleaning } from './cleaning.ts'
 import { dropSegments } from './drop-segments.ts'
+import { checkRecoveryPoint, lowerRecoveryPoint, oldestDropped } from './durability.ts'
 import { canTruncateTimes } from './indexed-times.ts'
+import {
+  abortCleaning,
+  damageAccepted,
+  isSuspect,
+  lowerCleanerOffset,
+  mayHaveGaps,
+} from './integrity.ts'
 import { truncateEpochsFromEnd } from './leader-epochs.ts'
 import { rebuildIndexes } from './load-indexes.ts'
-import { makePartitionDir } from './partition-dir.ts'
-import { prefetchBytes } from './prefetch.ts'
-import {
-  dropProducerSnapshots,
-  loadProducers,
-  producerSnapshotOffsets,
-} from './reload-producers.ts'
-import { setAside, usedBytes } from './set-aside.ts'
 import {
   activeSegment,
-  checkEpochs,
-  checkOrder,
-  isSuspect,
-  type LogState,
-  mayHaveGaps,
+  logEmptied,
   segmentAt,
   segmentIndexAt,
-} from './state.ts'
+  takeSegmentsAfter,
+  truncationBegins,
+  truncationEnded,
+} from './local-log.ts'
+import { makePartitionDir } from './partition-dir.ts'
+import { prefetchBytes } from './prefetch.ts'
+import { dropProducerSnapshots, producerSnapshotOffsets } from './producer-snapshots.ts'
+import { replaceProducers, restoreProducers } from './producer-state.ts'
+import { setAside, usedBytes } from './set-aside.ts'
+import type { LogState } from './state.ts'
+import { startLowered, startReached } from './stored-start.ts'
 import { beginTruncation, syncTruncation } from './sync-truncation.ts'
-import { dropTail } from './tail-cache.ts'
-import { restoreTransactions } from './transactions.ts'
 import { findPosition, ownBatchCheck, walkLog } from './walk.ts'
 
 /** If `offset` lies inside a batch, the whole batch is removed. */
@@ -51,21 +54,17 @@ export function truncateTo(log: LogState, offset: number) {
   const end = Math.min(offset, offsetAt(log, segment, position))
   const areTimesRight = canTruncateTimes(log, segment, end)
   prepareTruncation(log, end)
-  dropSegments(log, log.segments.splice(index + 1), 0)
+  dropSegments(log, takeSegmentsAfter(log, segment), 0)
   cutSegment(log, segment, position, end)
   if (!areTimesRight) rebuildIndexes(log, segment)
   // Truncate the epochs only now. The steps above read batches, and need the epochs to validate them.
-  truncateEpochsFromEnd(log.epochs, end)
-  log.endOffset = end
+  truncationEnded(log, end)
   syncTruncation(log)?.catch(log.shared.halt)
   dropProducerSnapshots(log, (of) => of > end)
-  restoreProducers(log, end)
+  restoreProducers(log)
   invariant(log.endOffset <= offset, 'a truncation leaves no record at or above its offset')
-  invariant(activeSegment(log) === segment, 'the truncated segment becomes the active one')
-  invariant(log.tail.entries.length === 0, 'the tail cache serves no truncated records')
   invariant((log.cleanedTo ?? 0) <= end, 'cleaner offset <= log end')
-  checkOrder(log)
-  checkEpochs(log)
+  checkRecoveryPoint(log)
 }
 
 /**
@@ -100,12 +99,6 @@ export function prefetchTruncation(log: LogState, offset: number, isCurrent: () 
     }
   }
   return bytes > REPLAY_BYTES_MAX ? prefetchAll() : undefined
-}
-
-/** Returns the producers to their state at an offset (I4). */
-function restoreProducers(log: LogState, offset: number) {
-  if (!revertFrom(log.producers, log.producerChanges, offset)) log.producers = loadProducers(log)
-  restoreTransactions(log)
 }
 
 /**
@@ -181,34 +174,22 @@ function restartAt(log: LogState, endOffset: number, startOffset: number) {
   if (!log.hasDir) makePartitionDir(log)
   prepareTruncation(log, Math.min(endOffset, log.endOffset))
   abortCleaning(log)
-  log.formerStart = undefined
+  startReached(log, true)
   // Also drop the segments that retention is still deleting, because the new segment may get the
   // name of one of them.
-  dropSegments(log, [...log.deleting.splice(0).flat(), ...log.segments], 0)
-  log.dropsUnsynced = true
-  log.segments = [createSegment(shared.files, directory.disk, path, endOffset, shared.clock.now())]
-  clearEpochs(log)
-  log.producers = new Map()
-  log.producerChanges = []
-  log.transactions = undefined
-  log.verifications = undefined
+  dropSegments(log, [...log.deleting.flat(), ...log.segments], 0)
+  oldestDropped(log)
+  const segment = createSegment(shared.files, directory.disk, path, endOffset, shared.clock.now())
+  logEmptied(log, segment, startOffset)
+  replaceProducers(log)
+  // New records may have a lower epoch than the old ones. If the file still had the old epochs, a recovery would
+  // truncate those new records.
+  const epochs = joinPath(path, LEADER_EPOCHS)
+  if (directory.disk.stat(epochs) !== undefined) directory.disk.unlink(epochs)
   dropProducerSnapshots(log, () => true)
-  log.startOffset = startOffset
-  log.endOffset = endOffset
   syncTruncation(log)?.catch(log.shared.halt)
   // Records below the new log start offset are not needed, so they no longer count as lost.
-  if (log.damage !== undefined && log.damage.recoveryPoint <= startOffset) log.damage = undefined
-}
-
-/**
- * Empties the leader epoch cache, and deletes its checkpoint file at once. New records may have a lower epoch than the
- * old ones. If the file still had the old epochs, a recovery would truncate those new records.
- */
-function clearEpochs(log: LogState) {
-  log.epochs = { entries: [], changed: true }
-  const { disk } = log.directory
-  const path = joinPath(log.path, LEADER_EPOCHS)
-  if (disk.stat(path) !== undefined) disk.unlink(path)
+  if (log.damage !== undefined && log.damage.recoveryPoint <= startOffset) damageAccepted(log)
 }
 
 /**
@@ -234,36 +215,15 @@ export function beginAt(log: LogState, offset: number) {
   log.checkpoints.logStarts.writeSoon()
 }
 
+/** Tells all parts of the log, before any segment changes. */
 function prepareTruncation(log: LogState, end: number) {
+  const isBelowStart = end < log.startOffset
   beginTruncation(log)
   abortCleaning(log, end)
-  // Clear `damage` if the lost records were fetched again. Otherwise the log would become suspect
-  // again when the next line lowers the recovery point.
-  if (!isSuspect(log)) log.damage = undefined
-  log.recoveryPoint = Math.min(log.recoveryPoint, end)
-  log.lowestEnd = Math.min(log.lowestEnd, end)
-  dropTail(log.tail)
-  log.cursors = []
-  // Make the next flush sync the directory. Otherwise a power cut could bring the deleted segments
-  // back after the recovery point has passed them.
-  log.namesChanged = true
-  // Checkpoint the lower recovery point now. After a crash, a recovery point above the log end
-  // would look like damage.
-  if (log.recoveryPoint < log.checkpointedRecoveryPoint) {
-    log.checkpointedRecoveryPoint = log.recoveryPoint
-    log.checkpoints.recoveryPoints.write()
-  }
-  // Checkpoint the lower log start offset now. After a crash, the old offset would delete or hide the
-  // records that are appended next.
-  if (end < log.startOffset) {
-    log.startOffset = end
-    log.formerStart &&= Math.min(log.formerStart, end)
-    if (log.startWrite !== undefined) log.startWrite.offset = undefined
-    log.checkpoints.logStarts.write()
-  }
-  if (log.cleanedTo === undefined || log.cleanedTo <= end) return
-  // Lower the cleaner offset, because the records that are appended from `end` on are not compacted
-  // yet.
-  log.cleanedTo = end
-  log.checkpoints.cleanerOffsets.write()
+  // The lost records were fetched again. The log must not become suspect again with its lower recovery point.
+  if (!isSuspect(log)) damageAccepted(log)
+  lowerRecoveryPoint(log, end)
+  truncationBegins(log, end)
+  if (isBelowStart) startLowered(log)
+  lowerCleanerOffset(log, end)
 }

@@ -14,8 +14,9 @@ import { confirmedPosition } from '../segment/offset-index.ts'
 import type { IsOwn } from '../segment/read-batches.ts'
 import { RELATIVE_OFFSET_MAX, type Segment } from '../segment/segment.ts'
 import { type BatchVisitor, walkBatches } from '../segment/walk.ts'
+import { type CheckedLog, mayHaveGaps } from './integrity.ts'
 import { epochAt } from './leader-epochs.ts'
-import { type LogState, mayHaveGaps, segmentIndexAt } from './state.ts'
+import { segmentIndexAt } from './local-log.ts'
 
 /**
  * Returns a function that checks whether a batch belongs to the segment:
@@ -24,7 +25,7 @@ import { type LogState, mayHaveGaps, segmentIndexAt } from './state.ts'
  *   Messages of formats 0 and 1 pass, because they are older than all cached epochs.
  * - Its base offset must lie within the segment and follow the previous batch. No CRC covers that field.
  */
-export function ownBatchCheck(log: LogState, { baseOffset }: Segment): IsOwn {
+export function ownBatchCheck(log: CheckedLog, { baseOffset }: Segment): IsOwn {
   const endOffset = log.segments[segmentIndexAt(log, baseOffset) + 1]?.baseOffset ?? log.endOffset
   const isDense = !mayHaveGaps(log)
   let nextPosition = 0
@@ -44,7 +45,7 @@ export function ownBatchCheck(log: LogState, { baseOffset }: Segment): IsOwn {
 }
 
 export const walkLog = (
-  log: LogState,
+  log: CheckedLog,
   segment: Segment,
   from: number,
   want: 'headers' | 'whole',
@@ -65,7 +66,7 @@ export const isBeforeReader = (bytes: Buffer, at: number, offset: number): boole
 
 /** The position of the first batch that reaches `offset`, or else the size of the segment. */
 export function findPosition(
-  log: LogState,
+  log: CheckedLog,
   segment: Segment,
   offset: number,
   isBefore = endsBefore,

@@ -28,8 +28,11 @@ import {
 import { readTopicId, writePartitionMetadata } from '../files/partition-metadata.ts'
 import { MalformedFileError, replaceFile } from '../files/small-files.ts'
 import { closeLogCleanly } from '../log/close.ts'
+import { filesChanged, recoveryPointCheckpointed } from '../log/durability.ts'
+import { damageFound, recoveryPointToCheckpoint } from '../log/integrity.ts'
+import { firstSegment } from '../log/local-log.ts'
 import { advanceStartOffset } from '../log/retention.ts'
-import { firstSegment, type LogState, recoveryPointToCheckpoint } from '../log/state.ts'
+import type { LogState } from '../log/state.ts'
 import { truncateFullyAndStartAt } from '../log/truncate.ts'
 import { loadLog } from '../store/load-log.ts'
 import { logPortOf } from '../store/log.ts'
@@ -108,7 +111,7 @@ export async function openQuorumStore(options: QuorumStoreOptions): Promise<Open
     writePartitionMetadata(disk, path, METADATA_TOPIC_ID)
   }
   const state: LogState = (await loadLog(origin, stored, pauseOf(clock))).log
-  state.namesChanged ||= isNew
+  if (isNew) filesChanged(state)
   dropParts(disk, path)
   compareWithRecoveryPoint(state)
   const checking = { files: shared.files, disk, pause: pauseOf(clock) }
@@ -207,7 +210,7 @@ const ownCheckpoints = (state: () => LogState): LogState['checkpoints'] => ({
 function writeRecoveryPoint(state: LogState) {
   const offset = recoveryPointToCheckpoint(state)
   writeOffset(state, RECOVERY_POINTS, offset)
-  state.checkpointedRecoveryPoint = offset
+  recoveryPointCheckpointed(state, offset)
 }
 
 /** Every append is flushed, so damage before intact batches may have hit acknowledged records. */
@@ -215,9 +218,9 @@ function compareWithRecoveryPoint(state: LogState) {
   const checkpointed = readOffset(state.directory.disk, state.path, RECOVERY_POINTS)
   const heldEnd = state.damage?.heldEnd ?? 0
   const recoveryPoint = Math.max(checkpointed, heldEnd)
-  state.checkpointedRecoveryPoint = Math.max(state.checkpointedRecoveryPoint, checkpointed)
+  recoveryPointCheckpointed(state, checkpointed)
   if (recoveryPoint <= state.endOffset) return
-  state.damage = { endOffset: state.endOffset, recoveryPoint, heldEnd }
+  damageFound(state, { endOffset: state.endOffset, recoveryPoint, heldEnd })
   if (recoveryPoint > checkpointed) writeRecoveryPoint(state)
 }
 

@@ -7,9 +7,11 @@ import { invariant } from '../../../util/invariant.ts'
 import { inTurns, pauseOf } from '../../../util/slices.ts'
 import { groupCommit } from '../files/group-commit.ts'
 import { closeLogCleanly } from '../log/close.ts'
-import { flushLog, syncPartitionDir } from '../log/flush.ts'
+import { flushLog, syncPartitionDir, withSharedSync } from '../log/durability.ts'
+import { isSuspect } from '../log/integrity.ts'
+import { closeFiles, segmentIndexAt } from '../log/local-log.ts'
 import { rollSegment } from '../log/roll.ts'
-import { closeFiles, isSuspect, type LogState, segmentIndexAt } from '../log/state.ts'
+import type { LogState } from '../log/state.ts'
 import { formatListed, listedAsOpen, logSummaryOf } from '../log/summary.ts'
 import { endsInGap } from '../log/truncate.ts'
 import { closedLog, describeFiles, isClosed } from './closed-log.ts'
@@ -145,9 +147,7 @@ async function forEachLog(
   const sharedSync = () => syncVolume().then((isSynced) => nextSlice().then(() => isSynced))
   const share = async (log: OpenLog) => {
     await nextSlice()
-    log.state.sharedSync = sharedSync
-    await work(log)
-    log.state.sharedSync = undefined
+    await withSharedSync(log.state, sharedSync, () => work(log))
   }
   await Promise.all(all.map(share))
 }

@@ -9,17 +9,15 @@ import { joinPath } from '../../system/disk/disk.ts'
 import { partitionDirName } from '../files/checkpoints.ts'
 import { DELETED_SUFFIX } from '../files/deletions.ts'
 import { PARTITION_METADATA } from '../files/partition-metadata.ts'
+import { recoveryPointCheckpointed } from '../log/durability.ts'
+import { damageFound, type LogDamage, recoveryPointToCheckpoint } from '../log/integrity.ts'
 import { assignEpoch, type LeaderEpochs, latestEpoch } from '../log/leader-epochs.ts'
-import {
-  activeSegment,
-  type LogDamage,
-  type LogState,
-  recoveryPointToCheckpoint,
-  type StorageDirectory,
-} from '../log/state.ts'
+import { activeSegment } from '../log/local-log.ts'
+import type { LogOrigin, StorageDirectory } from '../log/origin.ts'
+import type { LogState } from '../log/state.ts'
 import { EMPTY_SUMMARY, type LogSummary } from '../log/summary.ts'
 import { LOG_SUFFIX } from '../segment/segment.ts'
-import { createLog, type LogOrigin, reopenLog } from './load-log.ts'
+import { createLog, reopenLog } from './load-log.ts'
 
 /** The parts that all logs of one log directory share. */
 export type LogDirParts = Pick<LogState, 'shared' | 'directory' | 'checkpoints'>
@@ -36,7 +34,7 @@ export type ClosedLog = {
   readonly cleanedTo: number | undefined
   config: LogConfig
   /** Set if the partition directory was lost. Other suspect logs are never closed. */
-  damage: LogDamage | undefined
+  readonly damage: LogDamage | undefined
   isGone: boolean
 }
 
@@ -100,8 +98,8 @@ export function openIfClosed(log: ManagedLog): LogState {
   if (!isClosed(current)) return current
   const origin = logOriginOf(current.logDir, log, current.config)
   const state = current.hasDir ? reopen(origin, current) : createLog(origin)
-  state.damage = current.damage
-  state.checkpointedRecoveryPoint = recoveryPointToCheckpoint(current)
+  damageFound(state, current.damage)
+  recoveryPointCheckpointed(state, recoveryPointToCheckpoint(current))
   restoreNewestEpoch(state, current)
   log.state = state
   return state

@@ -9,11 +9,10 @@ import { KafkaError, reject } from '../../../transport/protocol/errors.ts'
 import { invariant } from '../../../util/invariant.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
-import { abortCleaning } from '../log/cleaning.ts'
 import { compareCopy, cutCopy, extendCopy } from '../log/copy.ts'
+import { abortCleaning, damageAccepted, mayHaveGaps } from '../log/integrity.ts'
 import { latestEpoch } from '../log/leader-epochs.ts'
 import { makePartitionDir } from '../log/partition-dir.ts'
-import { mayHaveGaps } from '../log/state.ts'
 import { isClosed, logOriginOf, openIfClosed } from './closed-log.ts'
 import { createLog } from './load-log.ts'
 import { uniqueName } from './partition-dirs.ts'
@@ -52,7 +51,7 @@ export function attachFuture(logs: StoredLogs, log: StoredLog, copy: StoredLog):
   /** How far a copy found at startup was compared with the log; undefined once that is done. */
   let comparedTo = state.endOffset > 0 ? 0 : undefined
   // The copy is not suspect: it can get lost records from the log again.
-  state.damage = undefined
+  damageAccepted(state)
   if (!isClosed(log.state)) abortCleaning(log.state)
 
   /** A failure of the copy must not fail the append or the truncation of the log. */

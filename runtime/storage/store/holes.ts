@@ -8,11 +8,12 @@ import { nextOffset } from '../../../transport/records/batch.ts'
 import type { Pause } from '../../../util/slices.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import type { EpochEntry } from '../files/checkpoints.ts'
-import { expectGaps } from '../log/append.ts'
 import { showsCompaction } from '../log/gaps.ts'
+import { damageFound, expectGaps, gapsFound, mayHaveGaps } from '../log/integrity.ts'
 import { epochAt } from '../log/leader-epochs.ts'
+import { firstSegment, segmentAt } from '../log/local-log.ts'
 import { logSize } from '../log/retention.ts'
-import { firstSegment, type LogState, mayHaveGaps, segmentAt } from '../log/state.ts'
+import type { LogState } from '../log/state.ts'
 import {
   formatListed,
   hasHoleFlag,
@@ -47,7 +48,7 @@ export async function hasHole(
   // Kafka's cleaner checkpoint omits logs that are no longer compacted, and logs whose gaps came from the
   // leader.
   if (!isForeign && !(await showsCompaction(log, log.segments, pause))) return true
-  log.cleanedTo = log.startOffset
+  gapsFound(log)
   return false
 }
 
@@ -114,7 +115,7 @@ export function replaceByEmpty(logs: StoredLogs, log: StoredLog) {
 export async function expectEnd(log: StoredLog | undefined, endOffset: number) {
   const damage = log?.state.damage
   if (!log?.isSuspect() || damage === undefined || damage.recoveryPoint >= endOffset) return
-  log.state.damage = { ...damage, recoveryPoint: endOffset }
+  damageFound(log.state, { ...damage, recoveryPoint: endOffset })
   await log.logDir.checkpoints.recoveryPoints.writeLater().catch(ignoreOffline)
 }
 

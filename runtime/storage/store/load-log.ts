@@ -1,6 +1,5 @@
 /** Creates a log, or loads one from its partition directory (Kafka's LogLoader). */
 
-import type { LogConfig, TopicPartition } from '../../../actors/ports/partition-log.ts'
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import {
   baseOffset,
@@ -16,9 +15,22 @@ import { type EpochEntry, LEADER_EPOCHS, readEpochs } from '../files/checkpoints
 import { DELETED_SUFFIX } from '../files/deletions.ts'
 import { keepUnreadable, MalformedFileError, TEMPORARY } from '../files/small-files.ts'
 import { dropSegments } from '../log/drop-segments.ts'
-import { flushLog } from '../log/flush.ts'
+import {
+  filesChanged,
+  flushLog,
+  foundFlushed,
+  foundUnsynced,
+  oldestDropped,
+  recoveryPointCheckpointed,
+} from '../log/durability.ts'
 import { isLeftByKilledKafka } from '../log/gaps.ts'
 import { INDEX_CHECKSUMS, readChecksums, writeChecksums } from '../log/index-checksums.ts'
+import {
+  cleanedUpTo,
+  damageFound,
+  distrustCleanerOffset,
+  type LogDamage,
+} from '../log/integrity.ts'
 import {
   assignEpoch,
   epochAt,
@@ -28,25 +40,29 @@ import {
   truncateEpochsFromStart,
 } from '../log/leader-epochs.ts'
 import { loadIndexes } from '../log/load-indexes.ts'
-import { recoverLog } from '../log/recovery.ts'
-import { dropProducerSnapshots, loadProducers } from '../log/reload-producers.ts'
-import { rollJitter } from '../log/roll.ts'
 import {
   activeSegment,
-  checkEpochs,
-  checkOrder,
   closeFiles,
+  endFound,
+  epochsFound,
   firstSegment,
-  type LogDamage,
-  type LogState,
-  type SharedLogParts,
-  type StorageDirectory,
+  logOpened,
   segmentAt,
   segmentIndexAt,
-} from '../log/state.ts'
-import { syncTruncation, syncTruncationNow, TRUNCATION_MARKER } from '../log/sync-truncation.ts'
-import { emptyTail } from '../log/tail-cache.ts'
-import { restoreTransactions } from '../log/transactions.ts'
+  segmentsFound,
+  truncationBegins,
+} from '../log/local-log.ts'
+import type { LogOrigin } from '../log/origin.ts'
+import { dropProducerSnapshots } from '../log/producer-snapshots.ts'
+import { loadProducers } from '../log/producer-state.ts'
+import { recoverLog } from '../log/recovery.ts'
+import { blankLog, type LogState } from '../log/state.ts'
+import {
+  syncTruncation,
+  syncTruncationNow,
+  TRUNCATION_MARKER,
+  truncationFound,
+} from '../log/sync-truncation.ts'
 import { cutOverlap, truncateFullyAndStartAt } from '../log/truncate.ts'
 import { findPosition, ownBatchCheck } from '../log/walk.ts'
 import { lastIndexedOffset } from '../segment/offset-index.ts'
@@ -65,15 +81,6 @@ import {
 } from '../segment/segment.ts'
 import { walkBatches } from '../segment/walk.ts'
 
-export type LogOrigin = TopicPartition & {
-  shared: SharedLogParts
-  directory: StorageDirectory
-  path: string
-  topicId: string
-  config: LogConfig
-  checkpoints: LogState['checkpoints']
-}
-
 export type CheckpointedLog = {
   /** From the checkpoints; 0 if they do not name the log. */
   startOffset: number
@@ -86,16 +93,15 @@ export type CheckpointedLog = {
   hasOwnMarker?: boolean
   /** The log is never compacted. */
   isDense?: boolean
-  /** The leader epochs of a closed log. A tiny log has no file for them. */
+  /** Set for a log that this run has closed: its leader epochs. A tiny log has no file for them. */
   epochs?: readonly EpochEntry[]
 }
 
 /** An empty log that begins at 0, and has no partition directory yet. */
 export function createLog(origin: LogOrigin): LogState {
-  const log = blankLog(origin)
-  log.hasDir = false
-  log.segments.push(emptySegment(log.directory.disk, log.path, 0, log.shared.clock.now()))
-  log.rollJitterMs = rollJitter(log, log)
+  const { directory, path, shared } = origin
+  const log = blankLog(origin, emptySegment(directory.disk, path, 0, shared.clock.now()))
+  logOpened(log)
   return log
 }
 
@@ -119,25 +125,19 @@ export async function loadLog(
 /** Loads a log that was closed. @returns undefined if its files are damaged */
 export function reopenLog(origin: LogOrigin, stored: CheckpointedLog): LogState | undefined {
   const log = loadAfterCleanShutdown(origin, stored)
-  if (log === undefined) return undefined
-  // The removal of segments was synced before the log was closed.
-  log.dropsUnsynced = false
-  log.namesChanged = false
-  return finishLoad(log)
+  return log && finishLoad(log)
 }
 
 function finishLoad(log: LogState, readFrom?: number): LogState {
   truncateEpochsFromEnd(log.epochs, log.endOffset)
   completeEpochs(log)
   truncateEpochsFromStart(log.epochs, firstSegment(log).baseOffset)
-  checkEpochs(log)
-  log.producers = loadProducers(log, readFrom)
-  restoreTransactions(log)
+  logOpened(log)
+  loadProducers(log, readFrom)
   const unknown = log.segments.slice(0, -1).filter(({ checksum }) => checksum === undefined)
   writeChecksums(log, unknown)
   // A rebuild may have created a `.txnindex`.
-  log.namesChanged ||= unknown.length > 0
-  log.rollJitterMs = rollJitter(log, log)
+  if (unknown.length > 0) filesChanged(log)
   return log
 }
 
@@ -151,7 +151,7 @@ function loadAfterCleanShutdown(origin: LogOrigin, stored: CheckpointedLog): Log
   const log = blankLog(origin)
   const epochsKnown = findFiles(log, stored)
   // The log should end at its recovery point. A batch above it may be stale, so it is read again.
-  log.endOffset = stored.recoveryPoint
+  endFound(log, stored.recoveryPoint)
   try {
     const active = activeSegment(log)
     // The partition directory may be a copy from a running node, whose last index entries were only
@@ -161,9 +161,9 @@ function loadAfterCleanShutdown(origin: LogOrigin, stored: CheckpointedLog): Log
     if (isTableOld) return closeFiles(log)
     const { endOffset, position } = findEnd(log)
     if (position < active.sizeBytes || stored.recoveryPoint > endOffset) return closeFiles(log)
-    log.endOffset = endOffset
+    endFound(log, endOffset)
     // As in Kafka: a clean stop has synced everything, whatever the checkpoint says.
-    log.recoveryPoint = endOffset
+    foundFlushed(log, endOffset)
     checkLogEnd(log, stored.recoveryPoint, endOffset)
     if (!epochsKnown) rebuildEpochs(log)
     return log
@@ -200,9 +200,7 @@ async function loadAfterCrash(origin: LogOrigin, stored: CheckpointedLog, pause:
 
 async function recoverFrom(log: LogState, stored: CheckpointedLog, from: number, pause: Pause) {
   const epochsKnown = findFiles(log, stored)
-  log.recoveryPoint = Math.max(from, firstSegment(log).baseOffset)
-  log.namesChanged = true
-  log.isDirNew = stored.recoveryPoint === 0
+  foundFlushed(log, Math.max(from, firstSegment(log).baseOffset))
   const firstUnflushed = Math.max(0, segmentIndexAt(log, log.recoveryPoint))
   const trusted = log.segments.slice(0, firstUnflushed)
   const [before, next] = [trusted.at(-1), segmentAt(log, firstUnflushed)]
@@ -217,7 +215,7 @@ async function recoverFrom(log: LogState, stored: CheckpointedLog, from: number,
   const isKafkas = isLeftByKilledKafka(log)
   const how = { recoveryPoint, isDense, isKafkas, pause }
   const { heldEnd, hasForeignGap, readFrom } = await recoverLog(log, how)
-  log.unsyncedSnapshots = new Set(dropStaleSnapshots(log))
+  foundUnsynced(log, dropStaleSnapshots(log), stored.recoveryPoint === 0)
   checkLogEnd(log, stored.recoveryPoint, heldEnd)
   // A recovery that begins at the first segment finds all epochs itself.
   if (firstUnflushed > 0 && (!epochsKnown || lacksEpochs(log, trusted))) rebuildEpochs(log)
@@ -232,67 +230,18 @@ function findFiles(log: LogState, stored: CheckpointedLog): boolean {
   // Reading a missing file costs an exception, and thousands of new logs may lack this one.
   const epochsKnown =
     (names.includes(LEADER_EPOCHS) && restoreEpochs(log)) || copyClosedEpochs(log, stored)
-  findSegments(log, names)
-  dropBelow(log, stored.startOffset)
-  log.cleanedTo = stored.cleanedTo
-  if (log.segments.length === 0) {
-    log.segments.push(newSegment(log, stored.startOffset))
-    log.namesChanged = true
+  const segments = dropBelow(log, findSegments(log, names), stored.startOffset)
+  if (segments.length === 0) {
+    segments.push(newSegment(log, stored.startOffset))
+    filesChanged(log)
   }
-  log.startOffset = Math.max(stored.startOffset, firstSegment(log).baseOffset)
-  log.recoveryPoint = Math.max(stored.recoveryPoint, firstSegment(log).baseOffset)
-  // The last run may have removed files without syncing their names, even if it stopped cleanly.
-  log.dropsUnsynced = log.startOffset > 0
-  log.namesChanged ||= log.dropsUnsynced
+  segmentsFound(log, segments, stored.startOffset)
+  cleanedUpTo(log, stored.cleanedTo)
+  foundFlushed(log, Math.max(stored.recoveryPoint, firstSegment(log).baseOffset))
+  // The last run may have removed files without syncing their names, even if it stopped cleanly. This run
+  // closes a log only after that sync.
+  if (log.startOffset > 0 && stored.epochs === undefined) oldestDropped(log)
   return epochsKnown
-}
-
-function blankLog(origin: LogOrigin): LogState {
-  const { topic, partition, topicId, shared, directory, path, config, checkpoints } = origin
-  // Write out each property: V8 would add the properties of a copied object one by one, which takes
-  // ten times as long.
-  return {
-    topic,
-    partition,
-    topicId,
-    shared,
-    directory,
-    path,
-    hasDir: true,
-    isDirNew: false,
-    config,
-    checkpoints,
-    segments: [],
-    startOffset: 0,
-    endOffset: 0,
-    recoveryPoint: 0,
-    checkpointedRecoveryPoint: 0,
-    damage: undefined,
-    cleanedTo: undefined,
-    cleaning: undefined,
-    epochs: { entries: [], changed: false },
-    producers: new Map(),
-    producerChanges: [],
-    transactions: undefined,
-    verifications: undefined,
-    tail: emptyTail(),
-    cursors: [],
-    namesChanged: false,
-    unsyncedSnapshots: new Set(),
-    syncingSnapshot: undefined,
-    deleting: [],
-    formerStart: undefined,
-    startWrite: undefined,
-    dropsUnsynced: false,
-    truncation: undefined,
-    lowestEnd: 0,
-    flushing: undefined,
-    flushingNext: undefined,
-    sharedSync: undefined,
-    lastFlushMs: shared.clock.now(),
-    rollJitterMs: 0,
-    isGone: false,
-  }
 }
 
 const newSegment = ({ shared, directory, path }: LogState, offset: number) =>
@@ -302,7 +251,7 @@ const newSegment = ({ shared, directory, path }: LogState, offset: number) =>
 function restoreEpochs(log: LogState): boolean {
   try {
     const entries = readEpochs(log.directory.disk, log.path)
-    log.epochs.entries = entries ?? []
+    epochsFound(log, { entries: entries ?? [], changed: false })
     return entries !== undefined
   } catch (error) {
     if (!(error instanceof MalformedFileError)) throw error
@@ -312,20 +261,21 @@ function restoreEpochs(log: LogState): boolean {
 }
 
 function copyClosedEpochs(log: LogState, { epochs }: CheckpointedLog): boolean {
-  if (epochs !== undefined) log.epochs = { entries: [...epochs], changed: true }
+  if (epochs !== undefined) epochsFound(log, { entries: [...epochs], changed: true })
   return epochs !== undefined
 }
 
 /** The prefixes of the files that Samsa or Kafka create. All other files are left alone (S16). */
 const OWN_FILE = /^(\d{20}[.-]|set-aside-|([a-z-]+-checkpoint|quorum-state|partition\.metadata)\.)/
 
-function findSegments(log: LogState, names: readonly string[]) {
+function findSegments(log: LogState, names: readonly string[]): Segment[] {
   const { disk } = log.directory
+  const segments: Segment[] = []
   const leftovers: string[] = []
   for (const name of names) {
-    if (name === TRUNCATION_MARKER) log.truncation = { syncing: undefined }
+    if (name === TRUNCATION_MARKER) truncationFound(log)
     if (!OWN_FILE.test(name)) continue
-    if (/^\d{20}\.log$/.test(name)) log.segments.push(loadSegment(log, name))
+    if (/^\d{20}\.log$/.test(name)) segments.push(loadSegment(log, name))
     const path = joinPath(log.path, name)
     // Remove the names at once: this run writes files of the same names.
     if (name.endsWith(TEMPORARY)) disk.unlink(path)
@@ -335,16 +285,16 @@ function findSegments(log: LogState, names: readonly string[]) {
     } else if (name.endsWith(DELETED_SUFFIX)) leftovers.push(path)
   }
   log.shared.deletions.later(disk, leftovers, 0)
-  if (names.includes(INDEX_CHECKSUMS)) readChecksums(log)
+  if (names.includes(INDEX_CHECKSUMS)) readChecksums(log, segments)
+  return segments
 }
 
 /** Drops whole segments below the log start. After a power cut, some of them may be back (P15). */
-function dropBelow(log: LogState, startOffset: number) {
-  const first = segmentIndexAt(log, startOffset)
-  if (first <= 0) return
-  dropSegments(log, log.segments.splice(0, first), 0)
-  log.namesChanged = true
-  log.dropsUnsynced = true
+function dropBelow(log: LogState, segments: Segment[], startOffset: number): Segment[] {
+  const first = segments.findLastIndex(({ baseOffset }) => baseOffset <= startOffset)
+  if (first <= 0) return segments
+  dropSegments(log, segments.slice(0, first), 0)
+  return segments.slice(first)
 }
 
 function loadSegment(log: LogState, name: string): Segment {
@@ -375,20 +325,19 @@ const damageOf = (found: LogDamage): LogDamage | undefined =>
 /** @param heldEnd - where the log once ended, as far as its bytes still show it */
 function checkLogEnd(log: LogState, recoveryPoint: number, heldEnd: number) {
   const { endOffset, startOffset } = log
-  log.damage = damageOf({ endOffset, recoveryPoint, heldEnd })
+  damageFound(log, damageOf({ endOffset, recoveryPoint, heldEnd }))
   // The log may be a copy from before the cleaning, so all of it counts as dirty (L8).
-  if ((log.cleanedTo ?? 0) > endOffset) log.cleanedTo = Math.min(startOffset, endOffset)
+  if ((log.cleanedTo ?? 0) > endOffset) distrustCleanerOffset(log)
   if (endOffset < startOffset) {
     // Otherwise the truncation would write the log start checkpoint, without the logs that are not
     // loaded yet.
-    log.startOffset = endOffset
+    truncationBegins(log, endOffset)
     truncateFullyAndStartAt(log, startOffset)
     // Otherwise a power cut might bring back old segments and remove the new one.
     syncTruncationNow(log)
   }
-  log.recoveryPoint = Math.min(log.recoveryPoint, log.endOffset)
-  log.checkpointedRecoveryPoint = Math.max(recoveryPoint, log.recoveryPoint)
-  checkOrder(log)
+  foundFlushed(log, Math.min(log.recoveryPoint, log.endOffset))
+  recoveryPointCheckpointed(log, Math.max(recoveryPoint, log.recoveryPoint))
 }
 
 /**
@@ -448,5 +397,5 @@ function rebuildEpochs(log: LogState, upTo = log.endOffset) {
       return true
     })
   }
-  log.epochs = epochs
+  epochsFound(log, epochs)
 }

@@ -18,9 +18,10 @@ import { readCleanedOffset } from '../cleaner/cleaned-offset.ts'
 import { LOG_LIST, partitionDirName } from '../files/checkpoints.ts'
 import { NO_BROKER_EPOCH } from '../files/clean-shutdown-file.ts'
 import { PARTITION_METADATA, readTopicId } from '../files/partition-metadata.ts'
-import { flushLog } from '../log/flush.ts'
+import { flushLog } from '../log/durability.ts'
+import { distrustCleanerOffset, type LogDamage } from '../log/integrity.ts'
 import { epochAt } from '../log/leader-epochs.ts'
-import { firstSegment, type LogDamage, type LogState } from '../log/state.ts'
+import { firstSegment } from '../log/local-log.ts'
 import { fitsFiles, hasHoleFlag, parseListed, withHoleFlag } from '../log/summary.ts'
 import { closedLog, describeFiles, isClosed, logOriginOf } from './closed-log.ts'
 import { endsInOtherEpoch, futureHasHole, hasHole } from './holes.ts'
@@ -309,14 +310,6 @@ function missesCleaning(
   if (cleanedTo <= startOffset || former.directory.previousBrokerEpoch !== NO_BROKER_EPOCH)
     return false
   return readCleanedOffset(directory.disk, joinPath(directory.path, name)) < cleanedTo
-}
-
-/**
- * Resets the cleaner offset, which is too high if somebody has restored an old partition directory. The cleaner
- * would otherwise remove tombstones below it but keep their old values, and deleted keys would come back (L8).
- */
-function distrustCleanerOffset(log: LogState) {
-  if (log.cleanedTo !== undefined) log.cleanedTo = log.startOffset
 }
 
 /** @returns undefined if the partition directory has no topic id, and was set aside */

@@ -18,7 +18,7 @@ import {
   type MetaProperties,
   readMetaProperties,
 } from '../files/meta-properties.ts'
-import type { StorageDirectory } from '../log/state.ts'
+import type { StorageDirectory } from '../log/origin.ts'
 import { ignoresCase, withSafeDirNames } from './partition-dir-names.ts'
 
 const LOCK = '.lock'

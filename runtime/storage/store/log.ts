@@ -12,10 +12,9 @@ import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import { cleanableRange } from '../cleaner/cleanable.ts'
 import { cleanLog } from '../cleaner/cleaner.ts'
 import { appendAsFollower, appendAsLeader, flushIfDue } from '../log/append.ts'
-import { abortCleaning } from '../log/cleaning.ts'
 import { reportIfDamaged } from '../log/damaged-batch.ts'
-import { flushLog } from '../log/flush.ts'
-import { followStartOffset } from '../log/follow-start.ts'
+import { flushLog } from '../log/durability.ts'
+import { abortCleaning, damageAccepted, isSuspect } from '../log/integrity.ts'
 import {
   assignEpoch,
   endOffsetFor,
@@ -23,9 +22,10 @@ import {
   latestEpoch,
   truncateEpochsFromEnd,
 } from '../log/leader-epochs.ts'
+import { firstSegment } from '../log/local-log.ts'
 import { makePartitionDir } from '../log/partition-dir.ts'
 import { prefetchLog } from '../log/prefetch.ts'
-import { syncProducerSnapshot } from '../log/producer-snapshot.ts'
+import { abortedTransactions, lastStableOffset } from '../log/producer-state.ts'
 import {
   batchBytesAt,
   bytesBetween,
@@ -38,15 +38,16 @@ import { readLog } from '../log/read.ts'
 import {
   advanceStartOffset,
   applyRetention,
+  followStartOffset,
   logSize,
   warnOfFutureSegment,
 } from '../log/retention.ts'
 import { rollSegment } from '../log/roll.ts'
-import { firstSegment, isSuspect, type LogState, segmentAt, segmentIndexAt } from '../log/state.ts'
+import type { LogState } from '../log/state.ts'
+import { storeStartOffset } from '../log/stored-start.ts'
 import { isRetentionDue, mayNeedCleaning } from '../log/summary.ts'
 import { syncTruncation } from '../log/sync-truncation.ts'
 import { isInTail } from '../log/tail-cache.ts'
-import { abortedTransactions, lastStableOffset } from '../log/transactions.ts'
 import { prefetchTruncation, truncateFullyAndStartAt, truncateTo } from '../log/truncate.ts'
 import { lastBatch } from '../producers/batches.ts'
 import { expireProducers, type ProducerEntry } from '../producers/state.ts'
@@ -106,7 +107,7 @@ const methods: Methods & ThisType<ManagedLog & Log> = {
     // Otherwise the next startup would again report the lost partition directory, or the old recovery
     // point.
     if (!log.hasDir) makePartitionDir(log)
-    log.damage = undefined
+    damageAccepted(log)
     log.checkpoints.recoveryPoints.writeLater().catch(ignoreOffline).catch(log.shared.halt)
   },
   config() {
@@ -289,20 +290,6 @@ const methods: Methods & ThisType<ManagedLog & Log> = {
     if (isClosed(state) && !state.hasDir) return []
     return [...(isClosed(state) ? openIfClosed(this) : state).producers.values()].map(describe)
   },
-}
-
-/**
- * Checkpoints a log start offset that DeleteRecords has raised (P23; KIP-107). Kafka writes this file once a
- * minute, so deleted records may come back after a crash.
- */
-function storeStartOffset(log: LogState) {
-  // The producers of the records before the log start must be durable first (I1).
-  if (log.deleting.length > 0) syncProducerSnapshot(log, firstSegment(log).baseOffset)
-  // During a cleaning, segments below the log start stay. But the next start of the node drops them.
-  const first = segmentIndexAt(log, log.startOffset)
-  if (first > 0) syncProducerSnapshot(log, segmentAt(log, first).baseOffset)
-  log.checkpoints.logStarts.writeSoon()
-  log.formerStart = undefined
 }
 
 const storedStartOf = (state: ManagedLog['state']): number =>

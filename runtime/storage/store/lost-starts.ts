@@ -3,14 +3,16 @@
  * that only at the first startup, so the former log start offsets go into a separate file. It stays
  * until the broker or its operator accepts the loss.
  */
+
 import type { LostStart } from '../../../actors/ports/log-store.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import { formatLines, readTexts } from '../files/checkpoints.ts'
 import { addOffset, NO_BROKER_EPOCH } from '../files/clean-shutdown-file.ts'
 import { MalformedFileError, removeFile, replaceFile } from '../files/small-files.ts'
+import { firstSegment } from '../log/local-log.ts'
 import { logSize } from '../log/retention.ts'
-import { firstSegment, type LogState } from '../log/state.ts'
+import type { LogState } from '../log/state.ts'
 import { hasHoleFlag, parseListed } from '../log/summary.ts'
 import { parseDirName } from './partition-dirs.ts'
 import { type DirectoryLogs, isLogDirOnline, type StoredLogs } from './stored-logs.ts'

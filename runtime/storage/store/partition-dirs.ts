@@ -8,7 +8,7 @@ import type { TopicPartition } from '../../../actors/ports/partition-log.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { partitionDirName } from '../files/checkpoints.ts'
 import { PARTITION_METADATA } from '../files/partition-metadata.ts'
-import type { StorageDirectory } from '../log/state.ts'
+import type { StorageDirectory } from '../log/origin.ts'
 import { kafkaNameOf } from './partition-dir-names.ts'
 
 export const METADATA_PARTITION = { topic: METADATA_TOPIC, partition: 0 }

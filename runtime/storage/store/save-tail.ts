@@ -1,10 +1,11 @@
 /** Sets a copy of the last records of a log aside, before its replica truncates them (P28). */
+
 import type { Log } from '../../../actors/ports/partition-log.ts'
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { batchSize, nextOffset } from '../../../transport/records/batch.ts'
 import { partitionDirName } from '../files/checkpoints.ts'
+import type { StorageDirectory } from '../log/origin.ts'
 import { finishSetAside, newSetAsidePath } from '../log/set-aside.ts'
-import type { StorageDirectory } from '../log/state.ts'
 import { type ManagedLog, openIfClosed } from './closed-log.ts'
 
 const SLICE_BYTES = 1024 * 1024

@@ -6,8 +6,8 @@ import { createFileDeletions } from '../files/deletions.ts'
 import { createOpenFiles } from '../files/open-files.ts'
 import { createPrefetchQueue } from '../files/prefetch-queue.ts'
 import { createSyncQueue } from '../files/sync-queue.ts'
+import type { SharedLogParts } from '../log/origin.ts'
 import { createQuickReads } from '../log/quick-reads.ts'
-import type { SharedLogParts } from '../log/state.ts'
 import { createTailCache } from '../log/tail-cache.ts'
 
 type SharedOptions = {

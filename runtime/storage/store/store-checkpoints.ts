@@ -32,14 +32,11 @@ import {
   replaceFile,
   replaceFileLater,
 } from '../files/small-files.ts'
-import { isSnapshotDurable } from '../log/producer-snapshot.ts'
-import type { SharedLogParts } from '../log/state.ts'
-import {
-  firstSegment,
-  type LogState,
-  recoveryPointToCheckpoint,
-  type StorageDirectory,
-} from '../log/state.ts'
+import { recoveryPointCheckpointed } from '../log/durability.ts'
+import { recoveryPointToCheckpoint } from '../log/integrity.ts'
+import type { SharedLogParts, StorageDirectory } from '../log/origin.ts'
+import type { LogState } from '../log/state.ts'
+import { startToCheckpoint } from '../log/stored-start.ts'
 import { isClosed, type ManagedLog } from './closed-log.ts'
 import type { StoredLog } from './stored-logs.ts'
 
@@ -186,8 +183,7 @@ export function checkpointFiles(
       const { state } = log
       checkInLog(log, state.recoveryPoint)
       const offset = recoveryPointToCheckpoint(state)
-      if (isClosed(state)) return offset
-      state.checkpointedRecoveryPoint = Math.max(state.checkpointedRecoveryPoint, offset)
+      if (!isClosed(state)) recoveryPointCheckpointed(state, offset)
       return offset
     }),
     logStarts: checkpointFile(source, LOG_STARTS, atStart.logStarts, ({ state }) => {
@@ -221,28 +217,4 @@ function checkInLog({ topic, partition, state: { endOffset } }: ManagedLog, offs
   if (offset <= endOffset) return
   const details = { topic, partition, offset, endOffset }
   throw new InvariantError('a checkpoint names no offset above the log end', details)
-}
-
-/**
- * As in Kafka, the checkpoint lists only logs whose log start offset is above the base offset of their
- * first segment. It also lists a log while a power cut may bring deleted segments back.
- */
-function startToCheckpoint(log: LogState) {
-  const { startOffset, deleting: leaving, dropsUnsynced, formerStart = 0 } = log
-  // The former log start offset may lie inside a segment that is being deleted. Do not go below it (P23).
-  if (leaving.length > 0) return Math.min(startOffset, Math.max(formerStart, highestSafeStart(log)))
-  return dropsUnsynced || startOffset > firstSegment(log).baseOffset ? startOffset : undefined
-}
-
-/**
- * The highest log start offset that may be checkpointed. The next startup drops the segments below it,
- * so the producer snapshot after them must be durable (I1).
- */
-function highestSafeStart(log: LogState): number {
-  const remaining = firstSegment(log)
-  const begins = [...log.deleting.flatMap((dropped) => dropped.slice(0, 1)), remaining]
-  const known = begins.findLast(({ baseOffset }) => isSnapshotDurable(log, baseOffset))
-  if (known === remaining) return Number.MAX_SAFE_INTEGER
-  const [oldest = remaining] = begins
-  return (known ?? oldest).baseOffset
 }

@@ -11,7 +11,10 @@ import {
   type DirectoryCheckpoints,
   partitionDirName,
 } from '../files/checkpoints.ts'
-import { closeFiles, type LogDamage, type LogState, type SharedLogParts } from '../log/state.ts'
+import type { LogDamage } from '../log/integrity.ts'
+import { closeFiles } from '../log/local-log.ts'
+import type { SharedLogParts } from '../log/origin.ts'
+import type { LogState } from '../log/state.ts'
 import { dropTail } from '../log/tail-cache.ts'
 import { closedLog, isClosed, type LogDirParts, type ManagedLog } from './closed-log.ts'
 import { logPortOf } from './log.ts'
@@ -94,9 +97,7 @@ export function addEmptyLog(
   config: LogConfig,
   damage: LogDamage,
 ) {
-  const state = closedLog(logDir, config)
-  state.damage = damage
-  addLog(logs, logDir, of, state).listed = of.topicId
+  addLog(logs, logDir, of, { ...closedLog(logDir, config), damage }).listed = of.topicId
 }
 
 export const addFutureLog = (logDir: DirectoryLogs, of: LogIdentity, state: LogState): StoredLog =>

@@ -4,21 +4,22 @@
  *
  * Source: Kafka's LogManager.replaceCurrentWithFutureLog.
  */
+
+import { invariant } from '../../../util/invariant.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
-import { formatEpochs, LEADER_EPOCHS } from '../files/checkpoints.ts'
-import { closedFile } from '../files/open-files.ts'
-import { PARTITION_METADATA } from '../files/partition-metadata.ts'
-import { replaceFile } from '../files/small-files.ts'
+import { flushNow, oldestDropped } from '../log/durability.ts'
 import { writeChecksums } from '../log/index-checksums.ts'
-import { replaceProducerSnapshot, syncProducerSnapshot } from '../log/producer-snapshot.ts'
-import { producerSnapshotOffsets } from '../log/reload-producers.ts'
+import { cleanedUpTo, damageFound, mayHaveGaps } from '../log/integrity.ts'
+import { activeSegment, epochsFound } from '../log/local-log.ts'
+import { replaceProducers } from '../log/producer-state.ts'
 import { rollSegment } from '../log/roll.ts'
 import { rescueSetAside } from '../log/set-aside.ts'
-import { activeSegment, type LogState, mayHaveGaps, segmentIndexAt } from '../log/state.ts'
+import type { LogState } from '../log/state.ts'
 import { logSummaryOf } from '../log/summary.ts'
 import { endsInGap } from '../log/truncate.ts'
-import { closeIndexes, segmentFiles } from '../segment/segment.ts'
+import { encodeSnapshot } from '../producers/snapshot-file.ts'
+import { closeIndexes } from '../segment/segment.ts'
 import { type ClosedLog, closedLog, openIfClosed } from './closed-log.ts'
 import { uniqueName } from './partition-dirs.ts'
 import {
@@ -37,9 +38,18 @@ import {
  */
 export function replaceLog(logs: StoredLogs, log: StoredLog, copy: StoredLog) {
   const [old, next, source] = [openIfClosed(log), openIfClosed(copy), log.logDir]
+  const { startOffset, endOffset } = old
+  invariant(
+    copy.isFuture && copy.logDir !== source,
+    'S19: a copy in another directory replaces a log',
+  )
+  invariant(next.endOffset === endOffset, 'S19: the copy has all records', { endOffset })
+  invariant(next.startOffset === startOffset, 'S19: the copy has no deleted records', {
+    startOffset,
+  })
   transferState(old, next)
   // Compaction may have removed the first records of an epoch, or all of them.
-  next.epochs = old.epochs
+  epochsFound(next, old.epochs)
   seal(next)
   if (old.hasDir) rescueSetAside(old, () => uniqueName(log, logs.random.uuid(), 'stray'))
   // The copy may have its new name even if the renaming fails. So the old log must not grow any more.
@@ -49,6 +59,10 @@ export function replaceLog(logs: StoredLogs, log: StoredLog, copy: StoredLog) {
   log.state = rename(copy)
   log.logDir.logs.add(log)
   const state = reopen(log)
+  invariant(
+    state.recoveryPoint === endOffset,
+    'S19: a moved log is durable before the old one goes',
+  )
   transferState(old, state)
   if (!old.hasDir) return
   // The high watermark may have risen since the copy last checkpointed it.
@@ -71,42 +85,24 @@ export function promoteFutureLog(logs: StoredLogs, copy: StoredLog) {
 
 /** Transfers the state that the copy's batches lack, such as producers of deleted records. */
 function transferState(old: LogState, next: LogState) {
-  next.producers = old.producers
-  next.producerChanges = old.producerChanges
-  next.transactions = old.transactions
-  next.verifications = old.verifications
-  next.damage = old.damage
-  next.cleanedTo = old.cleanedTo ?? next.cleanedTo
+  replaceProducers(next, old)
+  damageFound(next, old.damage)
+  cleanedUpTo(next, old.cleanedTo)
   activeSegment(next).createdMs = activeSegment(old).createdMs
 }
 
 /** Leaves the files as a clean stop does. Most records were synced before, off the event loop. */
 function seal(log: LogState) {
   if (!log.hasDir) return
-  const { directory, path, shared, checkpoints } = log
+  const { shared, checkpoints } = log
   if (endsInGap(log)) rollSegment(log, shared.clock.now())
   closeIndexes(activeSegment(log), shared.files)
   writeChecksums(log, [activeSegment(log)])
-  syncRest(log)
-  replaceProducerSnapshot(log, log.endOffset, log.producers)
-  replaceFile(directory.disk, path, LEADER_EPOCHS, formatEpochs(log.epochs.entries))
-  log.recoveryPoint = log.endOffset
+  flushNow(log, encodeSnapshot(log.producers))
   if (log.startOffset > 0) checkpoints.logStarts.write()
   // Without this checkpoint, a recovery would drop that snapshot, truncate at gaps, and trust a
   // suspect log.
   if (log.startOffset > 0 || mayHaveGaps(log) || log.damage) checkpoints.recoveryPoints.write()
-}
-
-/** Syncs everything above the recovery point now. A running flush would finish too late. */
-function syncRest(log: LogState) {
-  const { directory, path, shared } = log
-  const first = Math.max(0, segmentIndexAt(log, log.recoveryPoint - 1))
-  const metadata = closedFile(directory.disk, joinPath(path, PARTITION_METADATA))
-  for (const file of [metadata, ...log.segments.slice(first).flatMap(segmentFiles)]) {
-    directory.disk.sync(shared.files.fd(file))
-  }
-  shared.files.close(metadata)
-  for (const offset of producerSnapshotOffsets(log)) syncProducerSnapshot(log, offset)
 }
 
 /** Gives the sealed copy the name of its partition. */
@@ -127,7 +123,6 @@ function rename(copy: StoredLog): ClosedLog {
 function reopen(log: StoredLog): LogState {
   const state = openIfClosed(log)
   // The load has removed the segments below the log start that the copy still had.
-  state.dropsUnsynced = state.startOffset > 0
-  state.namesChanged ||= state.dropsUnsynced
+  if (state.startOffset > 0) oldestDropped(state)
   return state
 }

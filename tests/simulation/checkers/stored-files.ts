@@ -9,8 +9,8 @@
 
 import { LEADER_EPOCHS, readEpochs } from '../../../runtime/storage/files/checkpoints.ts'
 import { MalformedFileError } from '../../../runtime/storage/files/small-files.ts'
-import { readProducerSnapshot } from '../../../runtime/storage/log/producer-snapshot.ts'
 import { unpackBatches } from '../../../runtime/storage/producers/batches.ts'
+import { readProducerSnapshot } from '../../../runtime/storage/producers/snapshot-file.ts'
 import { maxTimestamp, recordCount } from '../../../transport/records/batch.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
 import type { Entry, Logs, LogView } from './logs.ts'

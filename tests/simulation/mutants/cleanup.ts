@@ -103,7 +103,7 @@ export const cleanupMutants: Mutant[] = [
   {
     name: "an old copy of a log keeps the cleaner's offset",
     rules: ['L8'],
-    patches: instead('runtime/storage/store/load-logs.ts', 'distrustCleanerOffset', '() => {}'),
+    patches: instead('runtime/storage/log/integrity.ts', 'distrustCleanerOffset', '() => {}'),
     run: { scenario: 'old-copy-was-not-compacted' },
   },
   {
@@ -134,7 +134,7 @@ export const cleanupMutants: Mutant[] = [
   {
     name: 'the log start of deleted records is only in memory',
     rules: ['P23'],
-    patches: instead('runtime/storage/store/log.ts', 'storeStartOffset', '() => {}'),
+    patches: instead('runtime/storage/log/stored-start.ts', 'storeStartOffset', '() => {}'),
     run: { scenario: 'deleted-records-stay-gone' },
   },
   {

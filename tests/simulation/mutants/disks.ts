@@ -91,14 +91,14 @@ export const diskMutants: Mutant[] = [
   {
     name: 'the leader epoch table is not stored',
     rules: ['S7', 'P14'],
-    patches: instead('runtime/storage/log/flush.ts', 'syncEpochs', 'async () => {}'),
+    patches: instead('runtime/storage/log/durability.ts', 'syncEpochs', 'async () => {}'),
     run: { ...settled, faultyMs: 15_000, mix: restless({ kill: 5_000 }) },
   },
   {
     name: 'a producer snapshot has only one batch of each producer',
     rules: ['S7', 'I1'],
     patches: instead(
-      'runtime/storage/log/producer-snapshot.ts',
+      'runtime/storage/producers/snapshot-file.ts',
       'encodeSnapshot',
       `(producers) => {
           const last = ([id, entry]) => [id, { ...entry, batches: entry.batches.slice(-1) }]

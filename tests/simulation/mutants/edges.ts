@@ -69,7 +69,7 @@ export const edgeMutants: Mutant[] = [
   {
     name: 'the directory entry of a new segment is not synced',
     rules: ['S5', 'scenario: the directory entry of each segment is durable'],
-    patches: instead('runtime/storage/log/flush.ts', 'syncNames', 'async () => {}'),
+    patches: instead('runtime/storage/log/durability.ts', 'syncNames', 'async () => {}'),
     run: { scenario: 'segment-directory-entry-lost' },
   },
   {
@@ -114,7 +114,7 @@ export const edgeMutants: Mutant[] = [
   {
     name: 'a restarted leader keeps the state of producers after a truncation',
     rules: ['I4', 'I1', 'I2'],
-    patches: instead('runtime/storage/log/truncate.ts', 'restoreProducers', '() => {}'),
+    patches: instead('runtime/storage/log/producer-state.ts', 'restoreProducers', '() => {}'),
     run: { scenario: 'sequence-after-truncation' },
   },
   {

@@ -6,7 +6,7 @@ export const hangingSyncMutants: Mutant[] = [
     name: 'the log start of its leader stops a follower while a sync hangs',
     rules: ['L9'],
     patches: instead(
-      'runtime/storage/log/follow-start.ts',
+      'runtime/storage/log/stored-start.ts',
       'checkpointStart',
       '(log, write) => (log.checkpoints.logStarts.writeSoon(), original(log, write))',
     ),
@@ -16,7 +16,7 @@ export const hangingSyncMutants: Mutant[] = [
     name: 'a follower confirms its log start while a sync hangs',
     rules: ['P23'],
     patches: instead(
-      'runtime/storage/log/follow-start.ts',
+      'runtime/storage/log/stored-start.ts',
       'checkpointStart',
       '(log, write) => ((log.formerStart = undefined), original(log, write))',
     ),

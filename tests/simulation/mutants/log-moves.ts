@@ -56,7 +56,7 @@ export const logMoveMutants: Mutant[] = [
   {
     name: 'a future log replaces its log before its last records are synced',
     rules: ['S19'],
-    patches: instead('runtime/storage/store/swap-future.ts', 'syncRest', '() => {}'),
+    patches: instead('runtime/storage/log/durability.ts', 'syncRest', '() => {}'),
     run: { scenario: 'log-moves-through-crashes' },
   },
   {

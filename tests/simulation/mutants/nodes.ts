@@ -64,7 +64,7 @@ export const nodeMutants: Mutant[] = [
   {
     name: 'a sync counts for records that were appended after it began',
     rules: ['S4'],
-    patches: instead('runtime/storage/log/flush.ts', 'durableEnd', '(log) => log.endOffset'),
+    patches: instead('runtime/storage/log/durability.ts', 'durableEnd', '(log) => log.endOffset'),
     run: { ...kills, mix: restless({ slowSync: 1_500, isolate: 3_000 }) },
   },
   {
@@ -116,7 +116,7 @@ export const nodeMutants: Mutant[] = [
     rules: ['S14', 'S4'],
     patches: [
       ...instead(
-        'runtime/storage/log/flush.ts',
+        'runtime/storage/log/durability.ts',
         'durableEnd',
         '(log, endAtBegin) => Math.min(endAtBegin, log.endOffset)',
       ),

@@ -322,7 +322,7 @@ export const replicaMutants: Mutant[] = [
   {
     name: 'truncation leaves the state of producers unchanged',
     rules: ['I4', 'I1', 'I2'],
-    patches: instead('runtime/storage/log/truncate.ts', 'restoreProducers', '() => {}'),
+    patches: instead('runtime/storage/log/producer-state.ts', 'restoreProducers', '() => {}'),
     run: failovers,
   },
   {

@@ -111,7 +111,7 @@ export const transactionMutants: Mutant[] = [
     name: 'the last stable offset does not wait for the marker',
     rules: ['T3', 'T2'],
     patches: instead(
-      'runtime/storage/log/transactions.ts',
+      'runtime/storage/log/producer-state.ts',
       'lastStableOffset',
       '(log, highWatermark) => highWatermark',
     ),
@@ -121,7 +121,7 @@ export const transactionMutants: Mutant[] = [
     name: 'the last stable offset passes a marker that is not committed',
     rules: ['T3'],
     patches: instead(
-      'runtime/storage/log/transactions.ts',
+      'runtime/storage/log/producer-state.ts',
       'dropCommittedMarkers',
       '(log) => original(log, Infinity)',
     ),

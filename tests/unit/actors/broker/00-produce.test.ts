@@ -1,7 +1,9 @@
 /** Produce: batches that a leader accepts, and its errors for the others. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { handleProduce } from '../../../../actors/apis/00-produce.ts'
+import { truncateReplica } from '../../../../actors/replica/state/replica.ts'
 import { createBudgets, openBudget, requestLimits } from '../../../../actors/requests/budget.ts'
 import { Produce } from '../../../../transport/messages/00-produce.ts'
 import { errorCodes } from '../../../../transport/protocol/errors.ts'
@@ -195,8 +197,7 @@ test('a batch does not overtake the first one of its producer that the budget ha
   }
   assert.equal(errors, ['OUT_OF_ORDER_SEQUENCE_NUMBER', 'NONE', 'NONE'])
   const replica = rig.node(1).broker.host.replicas.findByName({ topic: 'orders', partition: 1 })!
-  replica.log!.truncateTo(0)
-  replica.highWatermark = 0
+  truncateReplica(replica, replica.log!, 0)
   const next = produceTo(rig, 1, 'orders', batch(2), { index: 1 })
   assert.is(await producedError(next), 'NONE', 'a forgotten producer may continue')
 })

@@ -1,6 +1,8 @@
 /** Common steps of replication tests with one topic, `orders`. */
+
 import { handleFetch } from '../../../../actors/apis/01-fetch.ts'
 import { handleDeleteRecords } from '../../../../actors/apis/21-delete-records.ts'
+import type { Replica } from '../../../../actors/replica/state/replica.ts'
 import { Fetch } from '../../../../transport/messages/01-fetch.ts'
 import { DeleteRecords } from '../../../../transport/messages/21-delete-records.ts'
 import { errorName } from '../../../../transport/protocol/errors.ts'
@@ -12,7 +14,8 @@ export const directoriesOf = (replicas: number[]) => replicas.map(() => ZERO_UUI
 
 export const of = { topic: 'orders', partition: 0 }
 export const logAt = (rig: Rig, id: number) => rig.node(id).store.get(of)!
-export const replicaAt = (rig: Rig, id: number) => rig.node(id).broker.host.replicas.findByName(of)!
+export const replicaAt = (rig: Rig, id: number): Replica =>
+  rig.node(id).broker.host.replicas.findByName(of)!
 export const endsAt = (rig: Rig, ids: number[]) => ids.map((id) => logAt(rig, id).endOffset())
 export const bytesAt = (rig: Rig, id: number, from = 0) => {
   const log = logAt(rig, id)

@@ -103,11 +103,10 @@ test('a waiting consumer keeps the leader loaded, and gets the first record', as
 test('a share partition keeps its replica loaded', async () => {
   const scenario = async (rig: Rig) => {
     rig.createTopic('orders')
-    const shares = new Set([{ waiting: new Set(), wake() {} }])
-    replicaAt(rig, 1).sharePartitions = shares
+    replicaAt(rig, 1).sharePartitions = [{ waiting: new Set(), wake() {} }]
     await rig.clock.advance(20_000)
     assert.equal(loaded(rig), [1])
-    shares.clear()
+    replicaAt(rig, 1).sharePartitions = []
     await rig.clock.advance(20_000)
     assert.equal(loaded(rig), [0])
   }

@@ -208,7 +208,7 @@ async function play(seed: number): Promise<void> {
     await work
     await on.clock.settled()
     if (on.failures.length > 0) throw on.failures[0]
-    if (!on.replica.sharePartitions?.size) noteUnloaded(world)
+    if (!on.replica.sharePartitions?.length) noteUnloaded(world)
   }
   steps['append']!(world, 0)
   for (let count = 0; count < 300; count++) {
@@ -229,7 +229,7 @@ async function play(seed: number): Promise<void> {
       assert.is(on.letters.includes(offset), end === REJECT, `the letter of ${offset}`)
   })
   await step(world.sessions.map(on.close))
-  assert.is(on.replica.sharePartitions?.size, 0, 'an unused share partition is unloaded')
+  assert.is(on.replica.sharePartitions?.length, 0, 'an unused share partition is unloaded')
   assert.is(on.clock.pendingTimers(), 0)
 }
 

@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert'
 import type { Log } from '../../../../actors/ports/partition-log.ts'
 import { entryFile } from '../../../../runtime/storage/files/entry-file.ts'
 import { createOpenFiles } from '../../../../runtime/storage/files/open-files.ts'
+import { foundFlushed } from '../../../../runtime/storage/log/durability.ts'
 import { createTailCache, emptyTail } from '../../../../runtime/storage/log/tail-cache.ts'
 import {
   indexOffset,
@@ -65,9 +66,9 @@ test('a checkpoint in the background does not hide a broken rule', async () => {
   const log = store.create(of, topicId, logConfig)
   append(log, batchOf(['a']))
   const state = openIfClosed(log as Log & ManagedLog)
-  state.recoveryPoint = 9
+  foundFlushed(state, 9)
   assert.instance(await store.checkpointRecoveryPoints().catch((why) => why), InvariantError)
-  state.recoveryPoint = 0
+  foundFlushed(state, 0)
 })
 
 test.run()

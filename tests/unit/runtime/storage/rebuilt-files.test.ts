@@ -3,7 +3,10 @@ import { readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSyn
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { encodeSnapshot, snapshotName } from '../../../../runtime/storage/log/producer-snapshot.ts'
+import {
+  encodeSnapshot,
+  snapshotName,
+} from '../../../../runtime/storage/producers/snapshot-file.ts'
 import {
   append,
   batchOf,

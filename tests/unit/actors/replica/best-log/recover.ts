@@ -23,7 +23,7 @@ function epochsOf({ log, latestEpoch, start }: Disk) {
   return epochs
 }
 
-export function logOf(disk: Disk): BestLog.LocalLog {
+export function logOf(disk: Disk): BestLog.InspectedLog {
   const epochs = epochsOf(disk)
   const epochAt = (offset: number) => table.epochAt(epochs, offset) ?? -1
   return {

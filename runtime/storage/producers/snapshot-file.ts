@@ -8,11 +8,10 @@
  */
 import { crc32c } from '../../../transport/records/crc32c.ts'
 import { type Disk, joinPath } from '../../system/disk/disk.ts'
-import { MalformedFileError, replaceFile } from '../files/small-files.ts'
-import { lastBatch, unpackBatches, withStored } from '../producers/batches.ts'
-import type { ProducerEntry, Producers } from '../producers/state.ts'
+import { MalformedFileError } from '../files/small-files.ts'
 import { offsetName } from '../segment/segment.ts'
-import type { LogState } from './state.ts'
+import { lastBatch, unpackBatches, withStored } from './batches.ts'
+import type { ProducerEntry, Producers } from './state.ts'
 
 export const SNAPSHOT_SUFFIX = '.snapshot'
 
@@ -23,36 +22,6 @@ const ENTRY_BYTES = 46
 const NONE = -1
 
 export const snapshotName = (offset: number) => offsetName(offset) + SNAPSHOT_SUFFIX
-
-/**
- * Writes a snapshot, which the next flush syncs. If a power cut damages the snapshot before that, the producer state is
- * rebuilt from the batches. Retention keeps those batches until the snapshot is durable.
- */
-export function writeProducerSnapshot(log: LogState, offset: number, producers: Producers) {
-  const path = joinPath(log.path, snapshotName(offset))
-  log.directory.disk.writeFile(path, encodeSnapshot(producers))
-  log.unsyncedSnapshots.add(offset)
-  log.namesChanged = true
-}
-
-/** Writes a snapshot that is durable when the function returns. */
-export function replaceProducerSnapshot(log: LogState, offset: number, producers: Producers) {
-  replaceFile(log.directory.disk, log.path, snapshotName(offset), encodeSnapshot(producers))
-}
-
-export const isSnapshotDurable = (log: LogState, offset: number): boolean =>
-  !log.unsyncedSnapshots.has(offset) && log.syncingSnapshot !== offset
-
-/** Syncs a snapshot now, unless a flush has done so. */
-export function syncProducerSnapshot(log: LogState, offset: number) {
-  if (isSnapshotDurable(log, offset)) return
-  const { directory, path } = log
-  const content = directory.disk.readFile(joinPath(path, snapshotName(offset)))
-  if (content === undefined) return
-  replaceFile(directory.disk, path, snapshotName(offset), content)
-  log.unsyncedSnapshots.delete(offset)
-  if (log.syncingSnapshot === offset) log.syncingSnapshot = undefined
-}
 
 export function encodeSnapshot(producers: Producers): Buffer {
   const entries = [...producers.values()].flatMap((entry) => {
