@@ -54,7 +54,7 @@ export type ReplicaEvent =
   | { type: 'leaderLacksRecords' }
   /** These followers outside the ISR have caught up. Sent only if no proposal is open. */
   | { type: 'caughtUp'; replicas: number[] }
-  /** These members of the ISR have fallen behind. Sent only if no proposal is open. */
+  /** These members of the ISR have fallen behind. With a slow disk, the leader may be one. Sent only if no proposal is open. */
   | { type: 'fellBehind'; replicas: number[] }
   | {
       type: 'AlterPartition'

@@ -95,6 +95,8 @@ function optionsOf(request: FetchRequest, caller: Caller, host: BrokerHost): Fet
         lastFetchedEpoch: each.lastFetchedEpoch,
         logStartOffset: each.logStartOffset,
         highWatermark: each.highWatermark,
+        syncedOffset: each.syncedOffset,
+        isSyncSlow: each.isSyncSlow,
         partitionMaxBytes: each.partitionMaxBytes,
       })
     }

@@ -139,6 +139,7 @@ export function effectiveTopicConfig(config: Config, overrides: Overrides): LogC
     fileDeleteDelayMs: int('file.delete.delay.ms'),
     flushMessages: int('flush.messages'),
     flushMs: int('flush.ms'),
+    flushesBeforeCommit: config.bool('log.flush.before.commit'),
     deleteRetentionMs: int('delete.retention.ms'),
     minCompactionLagMs: int('min.compaction.lag.ms'),
     maxCompactionLagMs: int('max.compaction.lag.ms'),

@@ -62,8 +62,7 @@ export function alterPartitions(
         if (record === undefined) return accepted(request, before)
         records.push(record)
         const next = changedPartition(before, record)
-        // The change completed a reassignment in which the leader leaves, so another broker leads
-        // now.
+        // The leader has resigned, or the change has completed a reassignment in which it leaves.
         if (next.leader !== before.leader) return rejected(request, 'NEW_LEADER_ELECTED')
         return accepted(request, next)
       }),
@@ -109,7 +108,9 @@ function validate(
   if (caller !== before.leader) return 'INVALID_REQUEST'
   if (partitionEpoch < before.partitionEpoch) return 'INVALID_UPDATE_VERSION'
   const isValid = ids.every((id, at) => before.replicas.includes(id) && ids.indexOf(id) === at)
-  if (!isValid || !ids.includes(caller)) return 'INVALID_REQUEST'
+  const hasSuccessor =
+    request.resigns && ids.length > 0 && ids.every((id) => before.isr.includes(id))
+  if (!isValid || !(ids.includes(caller) || hasSuccessor)) return 'INVALID_REQUEST'
   const known = leaderRecoveryState === RECOVERED || leaderRecoveryState === RECOVERING
   const isRecovering = leaderRecoveryState === RECOVERING
   if (!known || (isRecovering && ids.length > 1)) return 'INVALID_REQUEST'

@@ -24,6 +24,9 @@ export function allDirectoriesFailed(paths: string[], last: StorageError): Stora
   return new StorageError(last.directory, `${all}; the last one: ${last.message}`, last)
 }
 
+/** A healthy disk syncs the records of one write much sooner, and a dead broker is noticed much later. */
+export const SLOW_SYNC_MS = 2_000
+
 export type TopicPartition = { topic: string; partition: number }
 
 /** Kafka's LogConfig: the topic configs in camelCase, in bytes and ms. */
@@ -46,6 +49,7 @@ export type LogConfig = {
   fileDeleteDelayMs: number
   flushMessages: number
   flushMs: number
+  flushesBeforeCommit?: boolean // the broker's log.flush.before.commit
   deleteRetentionMs: number
   minCompactionLagMs: number
   maxCompactionLagMs: number
@@ -332,6 +336,8 @@ export type Log = TopicPartition & {
    * does not count (S14)
    */
   flush(): Promise<number>
+  /** The log directory in which a sync of this broker has been running for `SLOW_SYNC_MS`, if any. */
+  slowDirectory(): string | undefined
   /** Starts a flush if `flush.ms` or `flush.messages` demands it. Call it for idle logs, too. */
   flushIfDue(nowMs: number): void
   /**

@@ -7,6 +7,7 @@
 import { Fetch } from '../../transport/messages/01-fetch.ts'
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import { type ErrorName, errorCodes } from '../../transport/protocol/errors.ts'
+import { LONG_MAX } from '../../transport/protocol/schema.ts'
 import { type RaftReplica, TOPIC_ID } from './replica.ts'
 
 export const MetadataFetch = { ...Fetch, name: 'Fetch.metadata' }
@@ -49,6 +50,8 @@ export function fetchRequest(
             partitionMaxBytes: config.fetchMaxBytes,
             replicaDirectoryId: self.directoryId,
             highWatermark: of.from?.offset ?? highWatermark(),
+            syncedOffset: LONG_MAX,
+            isSyncSlow: false,
           },
         ],
       },

@@ -236,7 +236,7 @@ function connectParts(broker: ManagerPorts, isStopped: () => boolean) {
       .catch(broker.halt)
   }
 
-  const running = [lifecycle, scheduled, alterPartitions, fetchStarts, unusedIsrs, logDirs]
+  const running = [lifecycle, scheduled, leaders, alterPartitions, fetchStarts, unusedIsrs, logDirs]
   return { ...roles, lifecycle, appends, alterPartitions, throttles, scheduled, running }
 }
 

@@ -29,6 +29,7 @@ export async function openBroker(
       logger: loggers.of('storage'),
       halt,
       nodesInProcess: base.nodesInProcess,
+      flushesBeforeCommit: config.bool('log.flush.before.commit'),
       configOf: (topic) =>
         effectiveTopicConfig(config, loader.image().configs({ type: 'topic', name: topic })),
       isCordoned: isCordonedIn(config),

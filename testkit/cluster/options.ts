@@ -138,8 +138,10 @@ export function embeddedConfigOf(part: Part, dataDir: string, options: ClusterOp
       `${own}: each node of the cluster has its own; leave it out, and name a directory as dataDir`,
     )
   }
+  const isKept = options.dataDir !== undefined || own !== undefined
   const properties = new Map<string, string>([
     ...Object.entries(defaults(brokers)),
+    ...(isKept ? [] : [['log.flush.before.commit', 'false'] as const]),
     ...(options.acls === undefined ? [] : Object.entries(withAcls)),
     ...['consumer', 'share', 'streams'].flatMap((kind) =>
       Object.entries(quickRebalances(config, kind)),

@@ -271,6 +271,8 @@ export async function world({ leader, isr, fails }: Start): Promise<BrokerWorld>
             lastFetchedEpoch: -1,
             logStartOffset: 0,
             highWatermark: log.endOffset(),
+            syncedOffset: log.endOffset(),
+            isSyncSlow: false,
             partitionMaxBytes: 1_000,
           },
         ],

@@ -1,6 +1,7 @@
 import { api, BOTH_ROLES } from '../protocol/api.ts'
 import {
   array,
+  boolean,
   ignorable,
   int8,
   int16,
@@ -45,6 +46,9 @@ export const Fetch = api(
         partitionMaxBytes: int32,
         replicaDirectoryId: ignorable(since(17, tagged(0, uuid))),
         highWatermark: ignorable(since(18, tagged(1, int64), LONG_MAX)),
+        // Samsa's own tags, which Kafka ignores. A follower sends them while it syncs the fetched records.
+        syncedOffset: ignorable(since(18, tagged(10_000, int64), LONG_MAX)),
+        isSyncSlow: ignorable(since(18, tagged(10_001, boolean))),
       }),
     }),
     forgottenTopicsData: since(

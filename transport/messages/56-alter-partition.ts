@@ -1,5 +1,17 @@
 import { api } from '../protocol/api.ts'
-import { array, int8, int16, int32, int64, since, until, uuid } from '../protocol/schema.ts'
+import {
+  array,
+  boolean,
+  ignorable,
+  int8,
+  int16,
+  int32,
+  int64,
+  since,
+  tagged,
+  until,
+  uuid,
+} from '../protocol/schema.ts'
 
 /** A partition leader asks the controller to change the ISR (KIP-497, KIP-903). */
 export const AlterPartition = api(
@@ -16,6 +28,8 @@ export const AlterPartition = api(
         newIsrWithEpochs: since(3, array({ brokerId: int32, brokerEpoch: int64 })),
         leaderRecoveryState: int8,
         partitionEpoch: int32,
+        // Samsa's own tag: the new ISR lacks the leader on purpose.
+        resigns: ignorable(tagged(10_000, boolean)),
       }),
     }),
   },

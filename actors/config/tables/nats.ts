@@ -1,5 +1,5 @@
 /**
- * The configurations that Samsa adds to Kafka's: how a node reaches the others and is reached, and NATS.
+ * The configurations that Samsa adds to Kafka's: how a node reaches the others and is reached, when it syncs, and NATS.
  *
  * Columns: name, type, how it is updated, default, valid values; `-` for an empty cell.
  */
@@ -7,6 +7,7 @@ export const NATS_TABLE = `
 inter.node.link           list      read-only  nats                   [nats, tcp]
 subnet.listener.name      string    read-only  null
 cut.off.broker.rejects.clients  boolean  cluster-wide  true
+log.flush.before.commit   boolean   read-only  true
 nats.servers              list      read-only  nats://127.0.0.1:4222
 nats.user                 string    read-only  null
 nats.password             password  read-only  null

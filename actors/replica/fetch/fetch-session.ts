@@ -284,6 +284,8 @@ function updatePartition(session: FetchSession, requested: FetchPartition): void
     entry.lastFetchedEpoch = requested.lastFetchedEpoch
     entry.logStartOffset = requested.logStartOffset
     entry.highWatermark = requested.highWatermark
+    entry.syncedOffset = requested.syncedOffset
+    entry.isSyncSlow = requested.isSyncSlow
     entry.partitionMaxBytes = requested.partitionMaxBytes
   }
   session.dirty.add(entry)

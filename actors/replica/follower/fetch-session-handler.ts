@@ -15,7 +15,7 @@ import type { FailureStreak } from '../../../util/warnings.ts'
 import type { Log } from '../../ports/partition-log.ts'
 import { INITIAL_EPOCH, nextEpoch } from '../fetch/fetch-session.ts'
 import type { PortsOf } from '../state/ports.ts'
-import type { FetchSession, Replica } from '../state/replica.ts'
+import { type FetchSession, isSynced, type Replica } from '../state/replica.ts'
 
 export type FetchRequest = Request<typeof Fetch>
 export type FetchResponse = Response<typeof Fetch>
@@ -48,6 +48,8 @@ export type FetchState = {
    * because a gap that appears twice really is in the leader's log.
    */
   isRejected: boolean
+  /** The pending sync of this partition waits for a slow disk. */
+  isSyncSlow: boolean
 }
 
 export const notNamed = {
@@ -108,9 +110,10 @@ export function createSessionHandler(
     return true
   }
 
-  function build(round: number, maxBytes: number): FetchRequest {
+  /** @param isSyncing - the next fetch must report the end of a sync, so the leader must not delay this one */
+  function build(round: number, maxBytes: number, isSyncing = false): FetchRequest {
     const { waitMsMax, minBytes } = settings
-    const maxWaitMs = mayWait() ? waitMsMax : 0
+    const maxWaitMs = !isSyncing && mayWait() ? waitMsMax : 0
     const topics = partitions.toFetch(!session.isOpen, round)
     const forgottenTopicsData = partitions.toForget()
     const { id: sessionId, epoch: sessionEpoch } = session
@@ -278,7 +281,12 @@ const fetchOf = (state: FetchState, own: Log, partitionMaxBytes: number) => ({
   partitionMaxBytes,
   replicaDirectoryId: ZERO_UUID,
   highWatermark: highWatermarkToSend(state.replica, own),
+  syncedOffset: syncedOffsetToSend(own),
+  isSyncSlow: state.isSyncSlow,
 })
+
+/** `LONG_MAX` omits the field. */
+const syncedOffsetToSend = (own: Log): number => (isSynced(own) ? LONG_MAX : own.recoveryPoint())
 
 const partitionKey = ({ topicId, partition }: Replica): string => `${topicId} ${partition}`
 

@@ -3,10 +3,9 @@
  * while after an error, or if it lags while the follower's replication throttle is exceeded (KIP-73).
  */
 
-import { rethrowIfBroken } from '../../../util/invariant.ts'
 import type { Timer } from '../../../util/timers.ts'
 import type { PortsOf } from '../state/ports.ts'
-import { isSynced, type Replica } from '../state/replica.ts'
+import type { Replica } from '../state/replica.ts'
 import type { ReplicationThrottle } from '../state/throttles.ts'
 import {
   type FetchState,
@@ -38,21 +37,6 @@ export function createFollowed(ports: FollowedPorts, session: SessionPartitions)
     session.join(state)
   }
 
-  async function syncOne(state: FetchState): Promise<void> {
-    const { replica } = state
-    const { log } = replica
-    if (log === undefined) return
-    const before = log.recoveryPoint()
-    try {
-      await log.flush()
-      if (log.recoveryPoint() <= before) retries.add(state)
-    } catch (error) {
-      rethrowIfBroken(error)
-      // The failure listener of the log directory reports the error.
-      session.remove(replica)
-    }
-  }
-
   return {
     retryLater: retries.add,
     applyThrottle: throttled.apply,
@@ -69,6 +53,7 @@ export function createFollowed(ports: FollowedPorts, session: SessionPartitions)
         failures: 0,
         errors: undefined,
         isRejected: false,
+        isSyncSlow: false,
       }
       const synced = replica.log?.truncating()
       if (synced === undefined) session.join(fresh)
@@ -81,18 +66,6 @@ export function createFollowed(ports: FollowedPorts, session: SessionPartitions)
       throttled.delete(replica)
       truncating.delete(replica)
       session.remove(replica)
-    },
-
-    /**
-     * Syncs the records that the next fetch acknowledges, if their topic has flush.messages=1.
-     *
-     * @returns undefined if everything is synced
-     */
-    sync(isFull: boolean): Promise<unknown> | undefined {
-      const behind = [...session.named(isFull)].filter(
-        ({ replica: { log } }) => log && !isSynced(log),
-      )
-      return behind.length === 0 ? undefined : Promise.all(behind.map(syncOne))
     },
 
     clear(): void {

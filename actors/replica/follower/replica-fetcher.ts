@@ -2,8 +2,7 @@
  * The fetcher for one leader broker (Kafka's ReplicaFetcherThread). It decides when to send the next fetch for
  * all partitions that this broker follows there.
  *
- * If a partition is added while a fetch waits at the leader, the fetcher sends a second fetch at once. With
- * flush.messages=1, it syncs the log before each fetch.
+ * If a partition is added while a fetch waits at the leader, the fetcher sends a second fetch at once.
  *
  * Source: KIP-227 (session), KIP-595 (truncation on fetch), KIP-903 (broker epoch).
  */
@@ -23,6 +22,7 @@ import {
   type FetchResponse,
 } from './fetch-session-handler.ts'
 import { createFollowed, type FollowedPorts, RETRY_MS } from './followed-partitions.ts'
+import { createFollowerSyncs } from './follower-syncs.ts'
 import { createResponseSize } from './response-size.ts'
 
 export type FetcherSettings = {
@@ -54,6 +54,7 @@ export function createReplicaFetcher(ports: FetcherPorts) {
   const { leaderId, clock, log, settings, brokerEpoch, send, idle, halt } = ports
   const partitions = createSessionPartitions(settings.partitionBytesMax, schedule)
   const followed = createFollowed(ports, partitions)
+  const syncs = createFollowerSyncs(ports, partitions, followed.retryLater)
   const responses = createResponseHandler(ports, partitions, followed.retryLater)
   const session = createSessionHandler(ports, partitions, responses.process)
   const responseSize = createResponseSize(settings.responseBytesMax)
@@ -83,7 +84,7 @@ export function createReplicaFetcher(ports: FetcherPorts) {
     if (stopped || state === 'due' || state === 'backingOff') return
     if (state === 'fetching' && !mayOvertake()) return
     state = 'due'
-    Promise.resolve().then(fetch).catch(halt)
+    Promise.resolve(false).then(fetch).catch(halt)
   }
 
   function backOff(ms: number) {
@@ -102,7 +103,7 @@ export function createReplicaFetcher(ports: FetcherPorts) {
     schedule()
   }
 
-  async function fetch(): Promise<void> {
+  async function fetch(hasWaitedForSyncs = false): Promise<void> {
     if (stopped || state !== 'due') return
     if (responses.hasRest()) return void clock.setTimeout(continueResponse, 0)
     followed.applyThrottle()
@@ -114,11 +115,11 @@ export function createReplicaFetcher(ports: FetcherPorts) {
     // Wait until this broker has its broker epoch. The leader could otherwise count the fetch for a
     // former incarnation of this broker (KIP-903).
     if (brokerEpoch() < 0) return backOff(RETRY_MS)
-    const syncing = followed.sync(!session.isOpen())
-    if (syncing !== undefined) return syncing.then(fetch, halt)
+    const syncing = syncs.beforeFetch(!session.isOpen(), hasWaitedForSyncs)
+    if (syncing !== undefined) return syncing.then(() => fetch(true))
     const round = ++rounds
     state = 'fetching'
-    const request = session.build(round, responseSize.max())
+    const request = session.build(round, responseSize.max(), syncs.arePending())
     const sentAt = clock.monotonic()
     isWaiting = request.maxWaitMs > 0
     inFlight++
@@ -190,6 +191,7 @@ export function createReplicaFetcher(ports: FetcherPorts) {
     stop(): void {
       stopped = true
       followed.clear()
+      syncs.stop()
     },
   }
 }

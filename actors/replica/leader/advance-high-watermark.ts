@@ -21,13 +21,14 @@ import {
 } from '../state/replica.ts'
 import { wakeConsumerFetches } from '../state/wake-fetches.ts'
 import { highWatermark } from './compute-high-watermark.ts'
+import type { LeaderSyncs } from './leader-syncs.ts'
 
-type Ports = PortsOf<'clock' | 'config' | 'image' | 'halt' | 'progress'>
+type Ports = PortsOf<'clock' | 'config' | 'image' | 'progress'>
 
 export const lagMsMax = (config: Config): number => config.int('replica.lag.time.max.ms')
 
-export function createHighWatermarkAdvancer({ clock, config, image, halt, progress }: Ports) {
-  const syncing = new Set<Replica>()
+export function createHighWatermarkAdvancer(ports: Ports, syncs: LeaderSyncs) {
+  const { clock, config, image, progress } = ports
   const completing: Replica[] = []
 
   /**
@@ -52,6 +53,7 @@ export function createHighWatermarkAdvancer({ clock, config, image, halt, progre
   function isAboutToJoin(replica: Replica, follower: Follower, end: number, now: number) {
     return (
       (follower.keepsUp || isOutrun(follower, now)) &&
+      now >= follower.slowUntilMs &&
       isIsrEligible(follower, image().brokers().get(follower.id)) &&
       hasOnlineLogDir(image(), replica, follower) &&
       isFollowerCaughtUp(follower, end, now, lagMsMax(config))
@@ -62,7 +64,7 @@ export function createHighWatermarkAdvancer({ clock, config, image, halt, progre
   function advance(replica: Replica): void {
     const own = leaderLog(replica)
     if (own === undefined || !hasMinIsr(replica)) return
-    if (!isSynced(own)) syncOwn(replica, own)
+    if (!isSynced(own)) syncs.begin(replica, own)
     const from = replica.highWatermark
     const to = highWatermark(countedEnd(own), counted(replica, own), from)
     invariant(to <= own.endOffset(), 'P15: the high watermark is within the log')
@@ -87,24 +89,6 @@ export function createHighWatermarkAdvancer({ clock, config, image, halt, progre
     } finally {
       completing.pop()
     }
-  }
-
-  /** Runs one sync at a time. Records that are appended during a sync share the next sync. */
-  function syncOwn(replica: Replica, own: Log): void {
-    if (syncing.has(replica)) return
-    syncing.add(replica)
-    own.flush().then(
-      () => {
-        syncing.delete(replica)
-        try {
-          advance(replica)
-        } catch (why) {
-          halt(why)
-        }
-      },
-      // The failure listener of the log directory reports the error.
-      () => syncing.delete(replica),
-    )
   }
 
   return advance

@@ -35,6 +35,8 @@ export type IsrProposal = TopicIdPartition & {
   partitionEpoch: number
   isr: { brokerId: number; brokerEpoch: number }[]
   kind: keyof IsrChanges
+  /** The leader leaves the ISR, because its disk is slow. */
+  resigns?: boolean
 }
 
 type Proposal = IsrProposal & { replica: Replica }
@@ -250,7 +252,8 @@ function proposalOf(ports: Ports, replica: Replica): Proposal {
   }
   const isr = proposedIsr.map((id) => ({ brokerId: id, brokerEpoch: known(id) }))
   const kind = isr.length < replica.context.isr.length ? 'shrinks' : 'expands'
-  return { replica, topicId, partition, leaderEpoch, partitionEpoch, isr, kind }
+  const resigns = !proposedIsr.includes(ports.nodeId)
+  return { replica, topicId, partition, leaderEpoch, partitionEpoch, isr, kind, resigns }
 }
 
 /** Whether a queued proposal is still valid: this broker still leads, with the same epochs. */
@@ -260,7 +263,13 @@ const isStillWanted = ({ replica, leaderEpoch, partitionEpoch }: Proposal): bool
   replica.context.leaderEpoch === leaderEpoch &&
   replica.context.partitionEpoch === partitionEpoch
 
-const requestedChange = ({ partition, leaderEpoch, partitionEpoch, isr }: IsrProposal) => ({
+const requestedChange = ({
+  partition,
+  leaderEpoch,
+  partitionEpoch,
+  isr,
+  resigns = false,
+}: IsrProposal) => ({
   partitionIndex: partition,
   leaderEpoch,
   newIsr: [],
@@ -269,6 +278,7 @@ const requestedChange = ({ partition, leaderEpoch, partitionEpoch, isr }: IsrPro
   // reports 0.
   leaderRecoveryState: 0,
   partitionEpoch,
+  resigns,
 })
 
 /** @param missing - the error if the controller has not responded for this partition */
@@ -279,6 +289,8 @@ function responseTo(
 ): Reply {
   const error = result === undefined ? missing : errorName(result.errorCode)
   const isOvertaken = error === 'NONE' && result?.leaderEpoch !== proposal.leaderEpoch
-  const outcome = isOvertaken ? 'superseded' : alterPartitionOutcome(error)
+  // The controllers of Kafka and of Samsa 0.7 let no leader resign.
+  const isDenied = proposal.resigns === true && error === 'INVALID_REQUEST'
+  const outcome = isOvertaken ? 'superseded' : isDenied ? 'refused' : alterPartitionOutcome(error)
   return { outcome, error, isr: result?.isr ?? [], partitionEpoch: result?.partitionEpoch ?? -1 }
 }

@@ -1,10 +1,10 @@
 /** Computes the high watermark. Source: Kafka's Partition (maybeIncrementLeaderHW); KIP-497, 966. */
 import { invariant } from '../../../util/invariant.ts'
 
-/** The log end offset of a follower, from its last fetch. */
+/** The end of the records that count at a follower, from its last fetch. */
 type EndOffset = {
   /** Exclusive; -1 until it has fetched in this leader epoch. */
-  logEndOffset: number
+  syncedOffset: number
 }
 
 /**
@@ -22,9 +22,9 @@ export function highWatermark(
   current: number,
 ): number {
   let next = leaderEnd
-  for (const { logEndOffset } of counted) {
-    if (logEndOffset < 0) return current
-    if (logEndOffset < next) next = logEndOffset
+  for (const { syncedOffset } of counted) {
+    if (syncedOffset < 0) return current
+    if (syncedOffset < next) next = syncedOffset
   }
   invariant(next <= leaderEnd, 'P15: the high watermark is at most the log end', {
     next,

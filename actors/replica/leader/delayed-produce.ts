@@ -13,6 +13,7 @@ import {
   dropGoneWaiters,
   isSynced,
   type Replica,
+  syncsEachWrite,
   waitForCommit,
 } from '../state/replica.ts'
 import { type AppendOptions, type AppendResult, failedAppend } from '../state/types.ts'
@@ -90,7 +91,7 @@ export function whenSynced(written: readonly LogAppendResult[]): MaybePromise<Ap
   const results = written.map(({ result }) => result)
   const syncs = written.flatMap(({ replica }, index) => {
     const log = replica?.log
-    if (log === undefined || isSynced(log)) return []
+    if (log === undefined || !syncsEachWrite(log) || isSynced(log)) return []
     return log.flush().catch((error: unknown) => {
       rethrowIfBroken(error)
       results[index] = failedAppend('KAFKA_STORAGE_ERROR')

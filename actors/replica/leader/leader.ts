@@ -27,6 +27,7 @@ import { type FetchEntry, leaderLog, type Replica, takeWaiters } from '../state/
 import { wakeAllFetches } from '../state/wake-fetches.ts'
 import { createHighWatermarkAdvancer, lagMsMax } from './advance-high-watermark.ts'
 import { effectiveMinIsr } from './compute-high-watermark.ts'
+import { createLeaderSyncs, type LeaderSyncs } from './leader-syncs.ts'
 import { type FetchStarts, isFetchedBy } from './start-fetching.ts'
 
 type Ports = ReplicaPorts & { fetchStarts: FetchStarts }
@@ -39,10 +40,11 @@ export const LOG_IS_AHEAD =
 export type PartitionLeader = ReturnType<typeof createPartitionLeader>
 
 export function createPartitionLeader(ports: Ports) {
-  const advance = createHighWatermarkAdvancer(ports)
+  const syncs = createLeaderSyncs(ports, (replica): void => advance(replica))
+  const advance = createHighWatermarkAdvancer(ports, syncs)
   const isr = isrProposals(ports, advance)
-  const progress = followersProgress(ports, advance, isr.maybeExpandIsr)
-  return { advance, ...leadership(ports, advance), ...progress, ...isr }
+  const progress = followersProgress(ports, advance, isr.maybeExpandIsr, syncs)
+  return { advance, stop: syncs.stop, ...leadership(ports, advance), ...progress, ...isr }
 }
 
 /** The steps to become leader (Kafka's makeLeader), to resign, and to apply new replicas or a new ISR. */
@@ -114,7 +116,7 @@ function leadership({ nodeId, clock, log, fetchStarts }: Ports, advance: Step) {
 }
 
 /** Records the progress of each follower. */
-function followersProgress(ports: Ports, advance: Step, maybeExpandIsr: Step) {
+function followersProgress(ports: Ports, advance: Step, maybeExpandIsr: Step, syncs: LeaderSyncs) {
   const { clock, image, progress, fetchStarts } = ports
 
   /**
@@ -168,11 +170,11 @@ function followersProgress(ports: Ports, advance: Step, maybeExpandIsr: Step) {
       const isStale =
         replicaEpoch >= 0 && (replicaEpoch < registered || replicaEpoch < follower.brokerEpoch)
       if (isStale) return 'NOT_LEADER_OR_FOLLOWER'
-      const { logEndOffset: before, lastFetchMs: previousMs } = follower
-      const { fetchOffset: offset, logStartOffset } = entry
+      const { logEndOffset: before, syncedOffset: syncedBefore, lastFetchMs: previousMs } = follower
+      const { fetchOffset: offset, syncedOffset, logStartOffset } = entry
       updateFetchState(
         follower,
-        { offset, logStartOffset, brokerEpoch: replicaEpoch },
+        { offset, syncedOffset, logStartOffset, brokerEpoch: replicaEpoch },
         own.endOffset(),
         clock.monotonic(),
       )
@@ -180,11 +182,13 @@ function followersProgress(ports: Ports, advance: Step, maybeExpandIsr: Step) {
       updatePace(follower, { sessionBytes: entry.session.sentBytes, copiedBytes, previousMs })
       if (copiedBytes > 0 && offset < replica.highWatermark) advanceOnceSlow(replica, follower)
       follower.session = entry.session
+      if (entry.isSyncSlow) syncs.followerIsSlow(replica, follower)
       if (progress.hasListeners)
         progress.report({ step: 'confirmed', replica, from: before, to: offset, replicaId })
       for (const look of replica.startWaiters) look()
       maybeExpandIsr(replica)
-      if (before !== offset) advance(replica)
+      if (before !== offset || syncedBefore !== follower.syncedOffset || entry.isSyncSlow)
+        advance(replica)
       return 'NONE'
     },
   }
@@ -208,7 +212,10 @@ function isrProposals({ clock, config, image, send }: Ports, advance: Step) {
     if (replica.context.proposedIsr !== replica.context.isr) return
     invariant(replica.epochStart <= own.endOffset(), 'P10: a leader epoch starts within the log')
     const ready = isrCandidates(isrView(replica, own), image().brokers()).filter(
-      (follower) => hasOnlineLogDir(image(), replica, follower) && isFetching(replica, follower),
+      (follower) =>
+        clock.monotonic() >= follower.slowUntilMs &&
+        hasOnlineLogDir(image(), replica, follower) &&
+        isFetching(replica, follower),
     )
     if (ready.length === 0) return
     replica.joining = ready.map(({ id, brokerEpoch }) => ({ id, brokerEpoch }))

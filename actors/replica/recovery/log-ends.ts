@@ -94,7 +94,13 @@ async function offsetOf(
 async function endOfEpoch(send: SendRequest, of: LeaderlessPartition, epoch: number) {
   const { topic, topicId, partition, leaderEpoch: currentLeaderEpoch } = of
   const position = { partition, fetchOffset: LONG_MAX, lastFetchedEpoch: epoch }
-  const rest = { currentLeaderEpoch, logStartOffset: -1, highWatermark: LONG_MAX }
+  const rest = {
+    currentLeaderEpoch,
+    logStartOffset: -1,
+    highWatermark: LONG_MAX,
+    syncedOffset: LONG_MAX,
+    isSyncSlow: false,
+  }
   const partitions = [{ ...position, ...rest, partitionMaxBytes: 1, replicaDirectoryId: ZERO_UUID }]
   const { errorCode, responses } = await send(Fetch, {
     ...{ clusterId: null, replicaId: -1, replicaState: { replicaId: -1, replicaEpoch: -1 } },

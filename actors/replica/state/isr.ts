@@ -15,13 +15,17 @@ import type { TopicIdPartition } from './partition-map.ts'
  * The leader's view of one follower in the current leader epoch (Kafka's Replica). Times are monotonic ms.
  *
  * - Until its first fetch, the offsets, `brokerEpoch` and `lastFetchMs` are -1.
- * - `logEndOffset` <= `lastFetchLeaderEnd` <= the leader's log end offset.
+ * - `syncedOffset` <= `logEndOffset` <= `lastFetchLeaderEnd` <= the leader's log end offset.
  * - `lastCaughtUpMs` never decreases. `logEndOffset` may, after the follower has truncated.
  */
 export type Follower = FollowerPace & {
   readonly id: number
   /** The fetch offset of its last fetch: it has all records before it. */
   logEndOffset: number
+  /** The records before it count for the high watermark. It is below `logEndOffset` while the follower syncs. */
+  syncedOffset: number
+  /** Until this time the follower stays out of the ISR, because it has reported a slow sync. */
+  slowUntilMs: number
   logStartOffset: number
   /** The broker epoch of its last fetch; -1 if its fetches have none (KIP-903). */
   brokerEpoch: number
@@ -46,6 +50,8 @@ export type Follower = FollowerPace & {
 export const newFollower = (id: number, inIsr: boolean, nowMs: number): Follower => ({
   id,
   logEndOffset: -1,
+  syncedOffset: -1,
+  slowUntilMs: Number.NEGATIVE_INFINITY,
   logStartOffset: -1,
   brokerEpoch: -1,
   lastFetchMs: -1,
@@ -62,7 +68,7 @@ export const newFollower = (id: number, inIsr: boolean, nowMs: number): Follower
 /** Records a follower's fetch. The fetch offset must be within the leader's log. */
 export function updateFetchState(
   follower: Follower,
-  fetch: { offset: number; logStartOffset: number; brokerEpoch: number },
+  fetch: { offset: number; syncedOffset?: number; logStartOffset: number; brokerEpoch: number },
   leaderEnd: number,
   nowMs: number,
 ): void {
@@ -74,6 +80,7 @@ export function updateFetchState(
     follower.lastCaughtUpMs = Math.max(follower.lastCaughtUpMs, follower.lastFetchMs)
   }
   follower.logEndOffset = fetch.offset
+  follower.syncedOffset = Math.min(fetch.offset, fetch.syncedOffset ?? fetch.offset)
   follower.logStartOffset = fetch.logStartOffset
   follower.brokerEpoch = fetch.brokerEpoch
   follower.lastFetchMs = nowMs
@@ -135,8 +142,8 @@ export type IsrView = {
 type Brokers = ReadonlyMap<number, BrokerState>
 
 /** The follower has reached the high watermark and the start of this leader epoch (P10). */
-const hasReachedCommitted = ({ logEndOffset }: Follower, view: IsrView): boolean =>
-  logEndOffset >= view.highWatermark && logEndOffset >= view.epochStart
+const hasReachedCommitted = ({ syncedOffset }: Follower, view: IsrView): boolean =>
+  syncedOffset >= view.highWatermark && syncedOffset >= view.epochStart
 
 /** The replicas outside the ISR that may join it. */
 export const isrCandidates = (view: IsrView, brokers: Brokers): Follower[] =>

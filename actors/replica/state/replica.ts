@@ -45,6 +45,10 @@ export type FetchPartition = {
   logStartOffset: number
   /** The follower's own high watermark. It is the largest possible offset if the fetch has none. */
   highWatermark: number
+  /** The follower has not yet synced its records from this offset on. The largest possible offset if it has, or need not. */
+  syncedOffset: number
+  /** The follower's disk has kept that sync waiting for `SLOW_SYNC_MS`. */
+  isSyncSlow: boolean
   partitionMaxBytes: number
 }
 
@@ -263,11 +267,15 @@ export const hasMinIsr = ({ context, minIsr }: Replica): boolean => context.isr.
 export const leaderLog = ({ role, removed, log }: Replica): Log | undefined =>
   role === 'leader' && !removed ? log : undefined
 
+/** With flush.messages=1, even acks=1 waits for the sync, and a follower fetches only after it, as in Kafka. */
+export const syncsEachWrite = (log: Log): boolean => log.config().flushMessages === 1
+
 /**
- * With flush.messages=1, only the synced records of a replica count for the high watermark. Records
- * that acks=all acknowledges are then on the disks of the whole ISR, as in Kafka.
+ * Whether only the synced records of a replica count for the high watermark. Records that acks=all
+ * acknowledges are then on the disks of the whole ISR (P29).
  */
-export const countsSynced = (log: Log): boolean => log.config().flushMessages === 1
+export const countsSynced = (log: Log): boolean =>
+  log.config().flushesBeforeCommit === true || syncsEachWrite(log)
 
 /** Whether all records of this log count for the high watermark. */
 export const isSynced = (log: Log): boolean =>

@@ -78,7 +78,7 @@ function renameAll(log: LogState, segment: Segment, from: string, to: string) {
 }
 
 async function syncNames(log: LogState) {
-  await log.shared.syncs.run(async () => {
+  await log.shared.syncs.run(log.directory, async () => {
     if (!log.isGone) await log.directory.disk.datasyncDirectory(log.path)
   })
 }

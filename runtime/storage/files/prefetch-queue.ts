@@ -74,14 +74,14 @@ export function createPrefetchQueue(
   clock: Pick<Clock, 'monotonic'>,
   rangesMax: () => number,
 ): PrefetchQueue {
-  const threads = createSyncQueue(2)
+  const threads = createSyncQueue(2, clock)
   const busy = new Map<string, { readers: Readers; beganMs: number }>()
 
   async function work(directory: Directory, readers: Readers): Promise<void> {
     try {
       while (readers.size > 0) {
         busy.set(directory.path, { readers, beganMs: clock.monotonic() })
-        await threads.run(() => readSome(directory, readers, rangesMax()))
+        await threads.run(directory, () => readSome(directory, readers, rangesMax()))
       }
     } catch (why) {
       // A file could not be opened, so the whole directory has failed.

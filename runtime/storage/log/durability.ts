@@ -3,7 +3,7 @@
  *
  * - `recoveryPoint <= endOffset`. It rises only when all below it is durable, with the names of the files.
  * - One flush runs at a time, and callers that arrive meanwhile share the next one (group commit).
- * - A flush covers the records that were there when it began, except those that were truncated since
+ * - A flush covers the records that were there when its sync began, except those that were truncated since
  *   (S14; etcd #1690).
  * - The checkpoint file never has a recovery point above a truncation.
  */
@@ -139,7 +139,7 @@ function startFlush(log: Own): Promise<number> {
 }
 
 async function syncAll(log: Own): Promise<number> {
-  const { endOffset } = log
+  let { endOffset } = log
   // Include segments that are being removed: a power cut may still bring them back.
   const segments = [...log.deleting.flat(), ...log.segments.slice(firstUnsynced(log))]
   log.lowestEnd = endOffset
@@ -155,7 +155,15 @@ async function syncAll(log: Own): Promise<number> {
   // Write the leader epoch checkpoint before the recovery point rises. A recovery does not read the
   // batches below that point, so it needs their epochs from the file.
   if (log.epochs.changed && log.hasDir) await syncEpochs(log)
-  for (const segment of segments) await syncSegment(log, segment)
+  // A busy log grows while its sync waits for a thread. Writes that wait for those records need no further sync.
+  function coverLaterRecords(segment: Segment) {
+    if (!log.config.flushesBeforeCommit || segment !== activeSegment(log)) return
+    if (!areOnlyRecordsUnsynced(log, endOffset)) return
+    segment.dirty = false
+    endOffset = log.endOffset
+    log.lowestEnd = endOffset
+  }
+  for (const segment of segments) await syncSegment(log, segment, coverLaterRecords)
   if (log.isGone) return log.recoveryPoint
   // Check for an earlier disk failure. The steps above may have had nothing to sync, but data whose
   // sync failed before is not durable (S6).
@@ -183,6 +191,13 @@ function firstUnsynced(log: Own): number {
   return log.segments.findIndex((segment, at) => at === first || isUnsynced(segment))
 }
 
+/** Whether the log has only grown since the running flush began at this log end. */
+const areOnlyRecordsUnsynced = (log: Own, endAtBegin: number): boolean =>
+  log.lowestEnd === endAtBegin &&
+  log.truncation === undefined &&
+  !log.namesChanged &&
+  !log.epochs.changed
+
 const isUnsynced = ({ dirty, indexesDirty }: Segment) => dirty || indexesDirty
 
 async function syncNames(log: Own) {
@@ -198,7 +213,7 @@ export async function syncPartitionDir(log: Own) {
     const metadata = closedFile(log.directory.disk, joinPath(log.path, PARTITION_METADATA))
     await syncFile(log, metadata, () => !log.isGone)
     log.shared.files.close(metadata)
-    await log.shared.syncs.run(async () => {
+    await log.shared.syncs.run(log.directory, async () => {
       if (!log.isGone) await log.directory.disk.datasyncDirectory(log.path)
     })
     await log.directory.syncNames()
@@ -235,17 +250,20 @@ async function syncEpochs(log: Own) {
     if (await replaceFileBy(sharedSync, disk, joinPath(path, LEADER_EPOCHS), ...nextContent()))
       return
   }
-  await shared.syncs.run(async () => {
+  await shared.syncs.run(log.directory, async () => {
     if (!log.isGone) await replaceFileLater(disk, path, LEADER_EPOCHS, ...nextContent())
   })
 }
 
 /** The indexes of the active segment need no sync, because recovery rebuilds them. */
-async function syncSegment(log: Own, segment: Segment) {
+async function syncSegment(log: Own, segment: Segment, onBegin: (segment: Segment) => void) {
   const isWanted = () => !log.isGone && !segment.isDropped
   if (segment.dirty) {
     segment.dirty = false
-    await syncFile(log, segment.log, isWanted)
+    await syncFile(log, segment.log, () => {
+      if (isWanted()) onBegin(segment)
+      return isWanted()
+    })
   }
   if (!segment.indexesDirty || segment === activeSegment(log) || !isWanted()) return
   segment.indexesDirty = false
@@ -264,7 +282,7 @@ export async function syncIndexes(log: DurableLog, segment: Segment, isWanted: (
 export async function syncFile(log: DurableLog, file: OpenFile, isWanted: () => boolean) {
   const { files, syncs } = log.shared
   if (log.sharedSync !== undefined && (await log.sharedSync())) return
-  await syncs.run(async () => {
+  await syncs.run(log.directory, async () => {
     if (isWanted()) await files.whilePinned(file, (fd) => log.directory.disk.datasync(fd))
   })
 }

@@ -53,7 +53,7 @@ async function syncLater(log: Own, truncation: UnsyncedTruncation): Promise<void
   const isWanted = () => !log.isGone && log.truncation === truncation
   await Promise.all([
     syncFile(log, activeSegment(log).log, isWanted),
-    log.shared.syncs.run(async () => {
+    log.shared.syncs.run(log.directory, async () => {
       if (isWanted()) await log.directory.disk.datasyncDirectory(log.path)
     }),
   ])

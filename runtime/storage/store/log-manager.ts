@@ -55,6 +55,8 @@ const OPEN_FILES_SHARE = 1 / 4
 const TAIL_BYTES_MAX = 4 * 1024 * 1024
 /** With the one sync of the metadata log, this is as many as the disk runs without a worker thread. */
 const SYNCS_MAX = 2
+/** If each write waits for its sync, a node in its own process uses nearly all its threads for disks. */
+const COMMIT_SYNCS_MAX = 14
 
 export type LogManagerOptions = {
   directories: Directories
@@ -68,6 +70,7 @@ export type LogManagerOptions = {
   isCordoned?: (path: string) => boolean
   /** How many nodes run in this process and share the files that it may open. */
   nodesInProcess?: number
+  flushesBeforeCommit?: boolean
   openFilesMax?: number
   tailBytesMax?: number
 }
@@ -208,7 +211,10 @@ async function createState(options: LogManagerOptions): Promise<StoredLogs> {
     openFilesMax: options.openFilesMax ?? (() => openFilesMax(options)),
     tailBytesMax: options.tailBytesMax ?? TAIL_BYTES_MAX,
     keepsFollowed: false,
-    syncsMax: SYNCS_MAX,
+    syncsMax:
+      options.flushesBeforeCommit && (options.nodesInProcess ?? 1) === 1
+        ? COMMIT_SYNCS_MAX
+        : SYNCS_MAX,
   })
   for (const { disk } of new Set([...directories.logs, directories.metadata])) {
     disk.onTooManyOpenFiles(shared.files.closeSome)

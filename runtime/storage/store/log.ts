@@ -238,6 +238,9 @@ const methods: Methods & ThisType<ManagedLog & Log> = {
     const log = ifOpen(this)
     return log === undefined ? Promise.resolve(this.endOffset()) : flushLog(log)
   },
+  slowDirectory() {
+    return (isClosed(this.state) ? this.state.logDir : this.state).shared.syncs.slowDirectory()
+  },
   flushIfDue(nowMs) {
     const log = ifOpen(this)
     if (log !== undefined) flushIfDue(log, nowMs)

@@ -30,7 +30,7 @@ export function createShared(options: SharedOptions): SharedLogParts {
     logger: options.logger,
     halt: options.halt,
     files,
-    syncs: createSyncQueue(options.syncsMax),
+    syncs: createSyncQueue(options.syncsMax, options.clock),
     prefetches: createPrefetchQueue(options.clock, files.usableAtOnce),
     quickReads: createQuickReads(options.tailBytesMax),
     tail: createTailCache(options.tailBytesMax),

@@ -7,8 +7,8 @@
 import { availableParallelism } from 'node:os'
 
 const USUAL_THREADS = 4
-/** A busy node makes about seven calls at a time, and DNS lookups that hang can take half of the pool. */
-const THREADS_OF_A_NODE = 16
+/** A busy node makes 15 syncs at a time, and DNS lookups that hang can take half of the pool. */
+const THREADS_OF_A_NODE = 32
 
 /** It is global, because the launcher and the node are separate bundles. */
 const IS_SIZE_CERTAIN = Symbol.for('samsa.isThreadPoolSizeCertain')

@@ -54,6 +54,8 @@ const request = (topic: string): Request<typeof Fetch> => ({
           partitionMaxBytes: bytesMax,
           replicaDirectoryId: noId,
           highWatermark: Number.MAX_SAFE_INTEGER,
+          syncedOffset: Number.MAX_SAFE_INTEGER,
+          isSyncSlow: false,
         },
       ],
     },

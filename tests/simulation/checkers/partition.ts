@@ -1,5 +1,5 @@
 /**
- * The rules of partitions and of what clients see: P1 to P7, P17, P21, P26, O5 to O11. A
+ * The rules of partitions and of what clients see: P1 to P7, P17, P21, P26, P29, O5 to O11. A
  * partition is identified by its topic id, since a deleted topic has nothing in common with a later
  * one of the same name. Clients tell what was acknowledged, and the disks show what is stored.
  */
@@ -196,6 +196,12 @@ export function checkPartitions(
             state.elr.includes(id) ? 'P26' : id === state.leader ? 'P2' : 'P1',
             'each member of the ISR or the ELR holds the acknowledged records',
             () => ({ node: id, partition: partitionDirName(partition), base, count, state, entry }),
+          )
+          must(
+            !cluster.syncsCommits || logs.isDurable(id, entry),
+            'P29',
+            'each member of the ISR or the ELR has synced the acknowledged records',
+            () => ({ node: id, partition: partitionDirName(partition), state, entry }),
           )
         }
       }

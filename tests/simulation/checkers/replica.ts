@@ -218,6 +218,7 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
         logEndOffset >= 0 &&
         brokerEpoch === broker.epoch &&
         follower.keepsUp &&
+        now >= follower.slowUntilMs &&
         now - lastCaughtUpMs < lagMsMax - 1_000 &&
         broker.logDirs.includes(state?.directories[state.replicas.indexOf(id)] ?? '')
       must(

@@ -10,6 +10,7 @@ import { withAuthorizer } from '../clients/acls.ts'
 import { demandingWorkers, shareConfig, workers } from '../clients/share-group.ts'
 import { streamsConfig } from '../clients/streams-groups.ts'
 import type { MessageFault } from '../world/paths.ts'
+import { syncedCommits } from '../world/quiet-script.ts'
 import {
   type Action,
   GROWING,
@@ -97,7 +98,24 @@ export function drawScript(options: DrawOptions): Script {
   const isAimed =
     options.migration || script.bulk || options.mix || options.rates || options.workload
   if (isAimed) return script
-  return withLoyalClients(withMixedReleases(withBusyNodes(withThreads(withSlowDisks(script)))))
+  const busy = withBusyNodes(withThreads(withSlowDisks(script)))
+  return withSyncedCommits(withLoyalClients(withMixedReleases(busy)))
+}
+
+/** Half of the seeds above 100 have the default of a kept directory, and so survive power cuts of all nodes (P29). */
+function withSyncedCommits(script: Script): Script {
+  const { seed, shape, faultyMs } = script
+  const random = seededRandom(seed).fork('synced commits')
+  if (seed <= 100 || random.chance(0.5)) return script
+  const cuts = Array.from({ length: 4 }, () => {
+    const [at, forMs] = [random.below(faultyMs), 200 + random.below(3_000)]
+    return { at, do: 'sitePowerCut', forMs } as const
+  })
+  return {
+    ...script,
+    shape: { ...shape, config: { ...shape.config, ...syncedCommits } },
+    actions: [...script.actions, ...cuts].sort((a, b) => a.at - b.at),
+  }
 }
 
 /** In half of the seeds above 100. Half of those also have a cut that lasts until a broker has noticed it (L10). */

@@ -111,7 +111,7 @@ export const coverage: readonly Entry[] = [
     id: 'FD6',
     what: 'a power cut loses unsynced data',
     names: ['powerCut', 'lastReplicaLoses'],
-    note: 'on all nodes: scenario all-brokers-power-loss',
+    note: 'on all nodes: in the seeds above 100 that sync before they commit, and in scenario site-loses-power',
   },
   { id: 'FD7', what: 'a disk is read-only', names: ['diskError'] },
   {

@@ -153,6 +153,18 @@ export function createFaults(ports: FaultPorts): Faults {
       checker.lost(node.id)
       return startLater(node, forMs)
     },
+    sitePowerCut({ forMs }) {
+      // A replica that has just lost its disk may still be in an ISR, and could be its last member afterwards.
+      const isWhole = ({ parts, isSuspect, offline }: SimNode) =>
+        parts !== undefined && !isSuspect && offline.size === 0
+      if (!nodes.every(isWhole) || files.isRunning()) return false
+      for (const node of nodes) cluster.powerCut(node)
+      for (const node of nodes) {
+        checker.lost(node.id)
+        startLater(node, forMs)
+      }
+      return true
+    },
     ...createDiskFaults({
       ...ports,
       find,

@@ -81,7 +81,7 @@ export function createLastReplicaFault(ports: Ports) {
   function forbids(fault: Fault): boolean {
     const waiting = cannotCopy ? partitionsOf(cannotCopy).filter(({ leader }) => leader < 0) : []
     if (waiting.length === 0) cannotCopy = undefined
-    if (fault.do === 'stopAll' || fault.do === 'changeFiles') return waiting.length > 0
+    if (['stopAll', 'sitePowerCut', 'changeFiles'].includes(fault.do)) return waiting.length > 0
     return waiting.some(({ elr }) => 'node' in fault && elr.includes(find(fault.node)?.id ?? -1))
   }
 

@@ -14,6 +14,7 @@ const wordsOf = (fault: Fault, id: number, named: (targets: Target[]) => string)
     // The node's own line has the mark.
     .with({ do: 'kill' }, { do: 'stop' }, () => undefined)
     .with({ do: 'stopAll' }, () => 'All nodes stop without a hand-over')
+    .with({ do: 'sitePowerCut' }, () => 'All nodes lose power and their unsynced data')
     .with({ do: 'powerCut' }, () => `Node ${id} loses power and its unsynced data`)
     .with({ do: 'lastReplicaLoses' }, { do: 'changeFiles' }, () => undefined)
     .with({ do: 'wipe' }, () => `Node ${id} gets an empty disk`)

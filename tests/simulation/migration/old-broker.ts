@@ -121,7 +121,9 @@ async function expandIsrs(old: OldCluster, { id }: SimNode, replicas: Replicas, 
       (each) => !role.isr.includes(each) && follows(each, name, log),
     )
     if (joiner === undefined) continue
-    const partitions = [{ ...role, newIsr: [...role.isr, joiner], newIsrWithEpochs: [] }]
+    const partitions = [
+      { ...role, newIsr: [...role.isr, joiner], newIsrWithEpochs: [], resigns: false },
+    ]
     const sender = { brokerId: id, brokerEpoch: replicas.brokerEpoch }
     await ask(AlterPartition, 2, { ...sender, topics: [{ topicId, partitions }] })
   }

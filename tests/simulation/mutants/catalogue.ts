@@ -32,6 +32,7 @@ import { shareMutants } from './share-groups.ts'
 import { singleRuleMutants } from './single-rules.ts'
 import { slowDiskMutants } from './slow-disks.ts'
 import { streamsMutants } from './streams.ts'
+import { syncedCommitMutants } from './synced-commits.ts'
 import { tcpMutants } from './tcp.ts'
 import { threadMutants } from './threads.ts'
 import { transactionMutants } from './transactions.ts'
@@ -45,6 +46,7 @@ const bugs: readonly Mutant[] = [
   ...quorumMutants,
   ...voterMutants,
   ...replicaMutants,
+  ...syncedCommitMutants,
   ...nodeMutants,
   ...tcpMutants,
   ...versionMutants,

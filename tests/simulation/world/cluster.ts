@@ -49,6 +49,8 @@ export type SimCluster = {
   /** The nodes use the production link, over a simulated NATS server. */
   readonly isOverNats: boolean
   readonly isOverTcp: boolean
+  /** `log.flush.before.commit` */
+  readonly syncsCommits: boolean
   /** `broker.session.timeout.ms` */
   readonly sessionMs: number
   node(id: number): SimNode
@@ -365,6 +367,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
     clusterId,
     isOverNats: shape.nats !== undefined,
     isOverTcp: tcp !== undefined,
+    syncsCommits: shape.config['log.flush.before.commit'] === 'true',
     sessionMs: Number(shape.config['broker.session.timeout.ms'] ?? 9_000),
     node: (id) => nodes[id - 1]!,
     start,

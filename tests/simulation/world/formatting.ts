@@ -95,7 +95,7 @@ export function createFormatting(shape: ClusterShape, nodes: SimNode[], clusterI
         ...('replica.selector.class' in shape.config ? [['broker.rack', rackOf(id)] as const] : []),
         ...(joins ? [['controller.quorum.auto.join.enable', 'true'] as const] : []),
         ...(shape.areVotersStatic ? [['controller.quorum.voters', statics] as const] : []),
-        ...Object.entries({ ...shape.config, ...config }),
+        ...Object.entries({ 'log.flush.before.commit': 'false', ...shape.config, ...config }),
       ]),
     )
   }

@@ -25,6 +25,9 @@ export const cutMetadata = {
 /** A broker that is cut off then serves its clients for as long as the cut lasts, and not only for 10 s. */
 export const lastingZombies = { 'cut.off.broker.rejects.clients': 'false' }
 
+/** The default of a kept directory. Other scripts have Kafka's behaviour, in which a power cut loses more. */
+export const syncedCommits = { 'log.flush.before.commit': 'true' }
+
 /** A script without faults. It has one topic, `first`, and one producer, `producer`. */
 export function quietScript(seed: number, shaped: Shaped = {}): Script {
   const { brokers = 3, controllers = 0, config = {}, nats, partitions = 1, replicas } = shaped

@@ -32,6 +32,8 @@ export type Fault = { as?: string } & (
   | { do: 'lastReplicaLoses'; node: Target; forMs: number }
   /** All nodes stop cleanly and hand nothing over, as those of a large embedded cluster do. */
   | { do: 'stopAll'; forMs: number }
+  /** All nodes lose power at once. It needs `log.flush.before.commit`. */
+  | { do: 'sitePowerCut'; forMs: number }
   /** No message gets from the nodes in `from` to those in `to`. */
   | { do: 'oneWay'; from: Target[]; to: Target[]; forMs: number }
   /** Messages of this kind from this node arrive only when the time is over; with `most`, only the first ones do. */

@@ -35,12 +35,12 @@ test('the high watermark never falls, and never passes a replica that counts', (
       ends,
       fc.double({ min: 0, max: 1, noNaN: true }),
       (leaderEnd, all, part) => {
-        const counted = all.map((logEndOffset) => ({ logEndOffset }))
+        const counted = all.map((syncedOffset) => ({ syncedOffset }))
         const current = Math.floor(part * leaderEnd)
         const next = highWatermark(leaderEnd, counted, current)
         assert.ok(next >= current)
         assert.ok(next <= leaderEnd)
-        if (next > current) for (const { logEndOffset } of counted) assert.ok(next <= logEndOffset)
+        if (next > current) for (const { syncedOffset } of counted) assert.ok(next <= syncedOffset)
         // It moves as far as possible.
         if (all.every((end) => end >= 0)) {
           assert.is(next, Math.max(current, Math.min(leaderEnd, ...all)))
@@ -53,9 +53,9 @@ test('the high watermark never falls, and never passes a replica that counts', (
 test('additional replicas never move the high watermark further', () => {
   fc.assert(
     fc.property(offsets, ends, fc.integer({ min: -1, max: 1_000 }), (leaderEnd, all, one) => {
-      const counted = all.map((logEndOffset) => ({ logEndOffset }))
+      const counted = all.map((syncedOffset) => ({ syncedOffset }))
       const fewer = highWatermark(leaderEnd, counted, 0)
-      assert.ok(highWatermark(leaderEnd, [...counted, { logEndOffset: one }], 0) <= fewer)
+      assert.ok(highWatermark(leaderEnd, [...counted, { syncedOffset: one }], 0) <= fewer)
     }),
   )
 })
@@ -95,6 +95,7 @@ const broker = (id: number, epoch: number, more: Partial<BrokerState> = {}): Bro
 const fetched = (id: number, logEndOffset: number, brokerEpoch = 5): Follower => ({
   ...newFollower(id, false, 0),
   logEndOffset,
+  syncedOffset: logEndOffset,
   brokerEpoch,
 })
 

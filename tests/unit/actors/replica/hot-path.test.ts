@@ -23,6 +23,8 @@ import { fetchFrom, produceTo } from './clients.ts'
 import { soFar } from './orders.ts'
 import { batchOf, type Rig, startBrokers } from './rig.ts'
 
+const synced = { syncedOffset: Number.MAX_SAFE_INTEGER, isSyncSlow: false }
+
 const test = suite('hot path')
 const PARTITIONS = 6
 const everywhere = Array.from({ length: PARTITIONS }, () => [1, 2, 3])
@@ -105,7 +107,7 @@ test('an append checks one partition of a waiting reader, not all of them', asyn
     }
     const position = { fetchOffset: 0, currentLeaderEpoch: -1, lastFetchedEpoch: -1 }
     const named = { topic: 'orders', topicId: ZERO_UUID, partition, ...position }
-    return { ...named, logStartOffset: -1, highWatermark: -1, partitionMaxBytes: 1e6 }
+    return { ...named, logStartOffset: -1, highWatermark: -1, ...synced, partitionMaxBytes: 1e6 }
   })
   const reading = replicas.fetch({
     sessionId: 0,
@@ -184,6 +186,7 @@ test('V8 gives all entries of a fetch session one hidden class', () => {
     lastFetchedEpoch: -1,
     logStartOffset: -1,
     highWatermark: -1,
+    ...synced,
     partitionMaxBytes: 1e6,
   }))
   const { session } = sessions.of({

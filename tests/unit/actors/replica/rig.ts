@@ -258,7 +258,9 @@ export async function startBrokers(
     const disk = failingDisk(failing)
     const directories = openDirectories({ disk, logDirs: logDirs[where], nodeId: id, clusterId })
     opened.push(directories)
-    const config = layeredConfig(new Map(Object.entries(own)))
+    // Real syncs do not follow the clock of the rig, so writes wait for them only if a test asks for that.
+    const given = { 'log.flush.before.commit': 'false', ...own }
+    const config = layeredConfig(new Map(Object.entries(given)))
     const store = await openLogManager({
       directories,
       clock,

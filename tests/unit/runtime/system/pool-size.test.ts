@@ -22,9 +22,9 @@ const threadsOf = (start: string, env = {}, options: string[] = []) =>
   Number(execFileSync(process.execPath, [...options, program, start], { env }))
 
 if (unlessWindows('a pool that the process enlarges itself')) {
-  test('a node of its own uses seven threads, so its syncs of metadata wait for no others', () => {
-    assert.is(threadsOf('main'), 7)
-    assert.is(threadsOf('main', { NODE_OPTIONS: '--max-semi-space-size=16' }), 7)
+  test('a node of its own uses 15 threads, so its syncs of metadata wait for no others', () => {
+    assert.is(threadsOf('main'), 15)
+    assert.is(threadsOf('main', { NODE_OPTIONS: '--max-semi-space-size=16' }), 15)
   })
 
   test('a size that the operator has set holds', () => {

@@ -24,8 +24,18 @@ const kafkaTypes: Partial<Record<FieldNode['type'], string>> = {
   hash64: 'int64',
 }
 
+/** Samsa's own tagged fields, which Kafka skips. Their tags are far above Kafka's. */
+const ownTags: Record<string, number> = {
+  syncedOffset: 10_000,
+  isSyncSlow: 10_001,
+  resigns: 10_000,
+}
+
+const kafkaFields = (of: StructNode) =>
+  Object.entries(of.fields).filter(([name, schema]) => nodeOf(schema).tag !== (ownTags[name] ?? -1))
+
 const linesOfDeclaration = (of: StructNode, version: number): Line[] =>
-  Object.entries(of.fields).map(([name, schema]) => {
+  kafkaFields(of).map(([name, schema]) => {
     const field = nodeOf(schema)
     const place = placementOf(field, version)
     const absent = plain(absentOf(field))

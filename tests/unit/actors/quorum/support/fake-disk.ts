@@ -204,6 +204,7 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
       return durableEnd
     },
     flushIfDue() {},
+    slowDirectory: () => undefined,
     expireProducers() {},
     applyRetention: () => ({ deletedSegments: 0, startOffset: start }),
     roll() {},

@@ -1,0 +1,82 @@
+/**
+ * Syncs the records that a follower has fetched, and decides how long its next fetch waits for that (P29).
+ *
+ * A fetch says how far each partition is synced. It waits a moment, so that on a quick disk one fetch reports both the
+ * append and the sync. Then the follower goes on fetching, and the leader must not delay these fetches.
+ */
+import type { Timer } from '../../../util/timers.ts'
+import type { WarningPorts } from '../../../util/warnings.ts'
+import { createPendingSyncs } from '../state/pending-syncs.ts'
+import type { PortsOf } from '../state/ports.ts'
+import { isSynced, syncsEachWrite } from '../state/replica.ts'
+import type { FetchState, SessionPartitions } from './fetch-session-handler.ts'
+
+/** A fetch waits for this share of the longest pending sync, so that a disk that hangs causes few fetches. */
+const [WAIT_SHARE, WAIT_MS_MIN, WAIT_MS_MAX] = [1 / 8, 2, 100]
+
+export function createFollowerSyncs(
+  ports: WarningPorts & PortsOf<'nodeId' | 'clock' | 'halt'>,
+  session: SessionPartitions,
+  retryLater: (state: FetchState) => void,
+) {
+  const { clock, nodeId } = ports
+  let waiting: { timer: Timer; end(): void } | undefined
+
+  const pending = createPendingSyncs(ports, (replica, own, hasProgressed) => {
+    const state = replica.log === own ? session.get(replica) : undefined
+    if (state !== undefined && !hasProgressed && !isSynced(own)) retryLater(state)
+    else if (state !== undefined) {
+      state.isSyncSlow = false
+      session.nameNext(state)
+      if (!isSynced(own)) pending.begin(replica, own)
+    }
+    if (pending.isEmpty()) endWait()
+  })
+
+  function endWait(): void {
+    if (waiting !== undefined) clock.clearTimeout(waiting.timer)
+    waiting?.end()
+    waiting = undefined
+  }
+
+  function reportSlowSyncs(): void {
+    for (const replica of pending.slow()) {
+      const state = session.get(replica)
+      if (state === undefined || state.isSyncSlow) continue
+      state.isSyncSlow = true
+      session.nameNext(state)
+    }
+  }
+
+  return {
+    arePending: (): boolean => !pending.isEmpty(),
+    stop: endWait,
+    /**
+     * Begins to sync the partitions of the next fetch.
+     *
+     * @param hasWaited - this fetch has waited once already
+     * @returns undefined if the fetch can be sent
+     */
+    beforeFetch(isFull: boolean, hasWaited: boolean): Promise<void> | undefined {
+      let mustWait = false
+      for (const state of session.named(isFull)) {
+        const { replica } = state
+        const { log, context } = replica
+        if (log === undefined || isSynced(log)) continue
+        pending.begin(replica, log)
+        // A leader that has just taken over would otherwise wait for this replica, because it seems about to join.
+        if (!context.isr.includes(nodeId)) state.isSyncSlow ||= log.slowDirectory() !== undefined
+        // Kafka's leaders take the fetch offset as the synced one.
+        mustWait ||= syncsEachWrite(log)
+      }
+      if (pending.isEmpty()) return undefined
+      reportSlowSyncs()
+      if (hasWaited && !mustWait) return undefined
+      endWait()
+      const ms = Math.min(WAIT_MS_MAX, Math.max(WAIT_MS_MIN, pending.longestMs() * WAIT_SHARE))
+      return new Promise((end) => {
+        waiting = { end, timer: clock.setTimeout(endWait, ms) }
+      })
+    },
+  }
+}

@@ -1,0 +1,60 @@
+/** The syncs that the high watermarks of replicas wait for. A replica has one at a time, and later records share the next. */
+import { rethrowIfBroken } from '../../../util/invariant.ts'
+import { type WarningPorts, warnLimited } from '../../../util/warnings.ts'
+import { type Log, SLOW_SYNC_MS } from '../../ports/partition-log.ts'
+import type { PortsOf } from './ports.ts'
+import type { Replica } from './replica.ts'
+
+const SLOW_DISK = `a sync in this log directory has not ended for ${SLOW_SYNC_MS / 1_000} s, so writes with acks=all wait, or go on without its replicas; check its disk`
+
+export type PendingSyncs = ReturnType<typeof createPendingSyncs>
+
+/** @param onSynced - not called if the sync fails. The failure listener of the log directory reports that. */
+export function createPendingSyncs(
+  ports: WarningPorts & PortsOf<'halt'>,
+  onSynced: (replica: Replica, own: Log, hasProgressed: boolean) => void,
+) {
+  const { clock, halt } = ports
+  /** When each sync was asked for. The oldest comes first. */
+  const sinceMs = new Map<Replica, number>()
+
+  async function sync(replica: Replica, own: Log): Promise<void> {
+    const before = own.recoveryPoint()
+    try {
+      await own.flush()
+    } catch (error) {
+      return rethrowIfBroken(error)
+    } finally {
+      sinceMs.delete(replica)
+    }
+    onSynced(replica, own, own.recoveryPoint() > before)
+  }
+
+  return {
+    begin(replica: Replica, own: Log): void {
+      if (sinceMs.has(replica)) return
+      sinceMs.set(replica, clock.monotonic())
+      sync(replica, own).catch(halt)
+    },
+    isEmpty: (): boolean => sinceMs.size === 0,
+    /** How long the oldest sync has been pending; 0 if there is none. */
+    longestMs(): number {
+      const [oldest] = sinceMs.values()
+      return oldest === undefined ? 0 : clock.monotonic() - oldest
+    },
+    /**
+     * The replicas that a slow disk has kept waiting. A long wait alone may come from many partitions, and a long
+     * sync alone from a large file of the cleaner.
+     */
+    *slow(): Iterable<Replica> {
+      const slowBefore = clock.monotonic() - SLOW_SYNC_MS
+      for (const [replica, since] of sinceMs) {
+        if (since > slowBefore) return
+        const directory = replica.log?.slowDirectory()
+        if (directory === undefined) continue
+        warnLimited(ports, { directory }, SLOW_DISK, directory)
+        yield replica
+      }
+    },
+  }
+}

@@ -1,0 +1,40 @@
+/** A cluster whose directory is kept syncs what it acknowledges (P29). A temporary one does not. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { type ClusterOptions, startCluster } from '../../../../packages/npm/index.ts'
+import { kitOfCluster } from '../../../../testkit/cluster/running.ts'
+import { temporaryFolder } from '../../../support/folders.ts'
+import { kafkaOf } from './support/clients.ts'
+
+/** Writes a record and commits an offset. @returns for each replica of them, whether it is synced */
+async function syncedAfterWrites(options: ClusterOptions): Promise<boolean[]> {
+  await using cluster = await startCluster({ topics: { orders: {} }, ...options })
+  const kafka = kafkaOf(cluster.bootstrapServers)
+  const producer = kafka.producer()
+  await producer.connect()
+  await producer.send({ topic: 'orders', acks: -1, messages: [{ value: 'paid' }] })
+  await producer.disconnect()
+  await using admin = await kafka.connectedAdmin()
+  const partitions = [{ partition: 0, offset: '1' }]
+  await admin.setOffsets({ groupId: 'billing', topic: 'orders', partitions })
+  const replicas = kitOfCluster(cluster)
+    .brokers()
+    .flatMap((host) => [...host.replicas.loaded()])
+  return replicas
+    .filter(({ highWatermark }) => highWatermark > 0)
+    .map(({ log, highWatermark }) => log!.recoveryPoint() >= highWatermark)
+}
+
+test('in a kept directory, committed records and offsets are synced', async () => {
+  const synced = await syncedAfterWrites({ dataDir: temporaryFolder() })
+  assert.ok(synced.length >= 2)
+  assert.not(synced.includes(false))
+})
+
+test('log.flush.before.commit=false and a temporary directory leave them in the page cache', async () => {
+  const asKafka = { dataDir: temporaryFolder(), config: { 'log.flush.before.commit': false } }
+  for (const options of [asKafka, {}])
+    assert.equal([...new Set(await syncedAfterWrites(options))], [false])
+})
+
+test.run()
