@@ -11,6 +11,7 @@
 import { Vote } from '../../transport/messages/52-vote.ts'
 import type { Request, Response } from '../../transport/protocol/api.ts'
 import type { MetadataLog } from '../quorum/metadata-log.ts'
+import { isAtLeast } from '../quorum/positions.ts'
 import type { QuorumHost, QuorumRpc } from '../quorum/rpc.ts'
 import { checkRequest, isAddressee, quorumFailure, quorumResponse } from '../quorum/rpc.ts'
 import { handler } from '../requests/handler.ts'
@@ -56,9 +57,11 @@ const isValid = (requested: Partition): boolean =>
 const epochOf = (requested: Partition): number => (isValid(requested) ? requested.replicaEpoch : -1)
 
 function decide(rpc: QuorumRpc, requested: Partition): boolean {
-  const { log } = rpc.replica
+  const { replica } = rpc
   const { replicaId: id, replicaDirectoryId: directoryId, replicaEpoch: epoch, preVote } = requested
-  const upToDate = hasAllRecords(requested, log)
+  replica.newVoter?.requested(requested)
+  const isSupported = replica.newVoter?.supports(requested) ?? true
+  const upToDate = isSupported && hasAllRecords(requested, replica.log)
   return rpc.vote({ type: 'Vote', candidate: { id, directoryId }, epoch, preVote, upToDate })
 }
 
@@ -70,6 +73,4 @@ const hasAllRecords = (requested: Partition, log: MetadataLog): boolean =>
   !log.isSuspect() && isUpToDate(requested, log)
 
 const isUpToDate = (requested: Partition, log: MetadataLog): boolean =>
-  requested.lastOffsetEpoch === log.lastEpoch()
-    ? requested.lastOffset >= log.endOffset()
-    : requested.lastOffsetEpoch > log.lastEpoch()
+  isAtLeast(requested, { lastOffsetEpoch: log.lastEpoch(), lastOffset: log.endOffset() })

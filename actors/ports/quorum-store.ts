@@ -36,6 +36,9 @@ export type QuorumStore = {
   writeState(state: QuorumState, staticVoters?: readonly number[]): void
   /** Syncs in the background, one call at a time. A later `writeState` supersedes it. */
   writeStateLater(state: QuorumState, staticVoters?: readonly number[]): Promise<void>
+  /** Whether this disk may have replaced that of a voter, and has not caught up yet (R23). */
+  isNewVoter(): boolean
+  setNewVoter(isNew: boolean): void
   /** Complete snapshots, oldest first. */
   snapshots(): SnapshotId[]
   openSnapshot(id: SnapshotId): SnapshotReader | undefined

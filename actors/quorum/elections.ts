@@ -166,6 +166,15 @@ const voteRequest = (
   }),
 })
 
+const supportsItself = ({ newVoter, self, log }: RaftReplica, epoch: number): boolean =>
+  newVoter?.supports({
+    replicaId: self.id,
+    replicaEpoch: epoch,
+    lastOffsetEpoch: log.lastEpoch(),
+    lastOffset: log.endOffset(),
+    preVote: true,
+  }) ?? true
+
 const beginRequest = (
   { clusterId, self, endpoints }: RaftReplica,
   voter: ReplicaKey,
@@ -246,12 +255,15 @@ export function createElections(replica: RaftReplica): QuorumElections {
         tooOld: () => (isTooOld = true),
       },
     )
-    if (isTooOld && preVote && replica.running()) await inferPreVote(replica, voter, epoch)
+    // An inferred pre-vote says nothing about that voter's log, which a new voter must know.
+    if (isTooOld && preVote && replica.running() && !replica.newVoter)
+      await inferPreVote(replica, voter, epoch)
     if (response === undefined || !replica.running()) return false
     const { error, partition } = observeResponse(replica, voter.id, response)
     rejected('Vote', voter.id, error)
     if (partition === undefined || error !== 'NONE') return error === 'FENCED_LEADER_EPOCH'
-    const granted = partition.voteGranted
+    // A candidate counts its own vote, so a new voter accepts pre-votes only if it would support itself.
+    const granted = partition.voteGranted && (!preVote || supportsItself(replica, epoch))
     replica.send({ type: 'VoteResponse', from: voter, epoch, preVote, granted })
     return true
   }
@@ -322,6 +334,8 @@ export function createElections(replica: RaftReplica): QuorumElections {
       }
     },
     sendVoteRequests({ epoch }) {
+      // It has passed the pre-vote, so no voter has a better log.
+      replica.newVoter?.release()
       for (const voter of others()) {
         once(`vote ${keyOf(voter)}@${epoch}`, () => requestVote(voter, epoch))
       }

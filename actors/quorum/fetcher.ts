@@ -47,6 +47,8 @@ type Following = {
   isCurrent(): boolean
   /** The error code of the last response, so that a repeated error is logged only once. */
   errorCode?: number
+  /** The log has reached a high watermark that does not rely on a former disk of this voter. */
+  hasCaughtUp?: boolean
 }
 
 type Listeners = {
@@ -123,14 +125,16 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
     if (!isSame || !isCurrent()) return 'failed'
     replica.changedVoters = undefined
   }
+  const mayCount = replica.newVoter === undefined || (await replica.newVoter.confirmsEpoch(epoch))
   const isDurable = await becomesDurable(following)
   if (!isCurrent()) return 'failed'
+  if (following.hasCaughtUp) replica.newVoter?.release()
   if (isDurable && replica.role().context.isSuspect && !log.isSuspect())
     replica.send({ type: 'refetched' })
   // Keep the long poll short, so that a leader without new records does not look like a silent one.
   const maxWaitMs = Math.min(FETCH_MAX_WAIT_MS, Math.floor(config.fetchTimeoutMs / 2))
   const own = fetchRequest(replica, { epoch, maxWaitMs })
-  const request = isDurable ? own : withoutReplicaId(own)
+  const request = isDurable && mayCount ? own : withoutReplicaId(own)
   // Give up on a response well before the fetch timeout, so that one lost response does not cause an
   // election.
   const attemptTimeoutMs = Math.min(config.requestTimeoutMs, Math.ceil(config.fetchTimeoutMs / 4))
@@ -165,14 +169,16 @@ async function fetchOnce(following: Following, listeners: Listeners): Promise<Ou
     listeners.readAhead.start()
     return 'failed'
   }
-  return applyResponse(following, partition, listeners)
+  return applyResponse(following, partition, listeners, request === own)
 }
 
 async function applyResponse(
-  { replica, leaderId, epoch, isCurrent }: Following,
+  following: Following,
   partition: RaftFetchPartition,
   { updateVoter, readAhead }: Listeners,
+  wasCounted: boolean,
 ): Promise<Outcome> {
+  const { replica, leaderId, epoch, isCurrent } = following
   const { log, logger } = replica
   const { divergingEpoch, snapshotId, records, highWatermark } = partition
   if (divergingEpoch.epoch >= 0) {
@@ -208,6 +214,7 @@ async function applyResponse(
   }
   replica.send({ type: 'fetched', epoch })
   readAhead.stop()
+  following.hasCaughtUp = wasCounted && highWatermark >= 0 && highWatermark <= log.endOffset()
   replica.raiseHighWatermark(committedHere(replica, highWatermark))
   updateVoter({ leaderId, epoch, highWatermark })
   return 'again'

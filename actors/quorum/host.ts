@@ -24,6 +24,7 @@ import { createRaftFetcher } from './fetcher.ts'
 import { createLeaderRole } from './leader-role.ts'
 import { watchLeader } from './leader-watch.ts'
 import { createMetadataLog, type MetadataLog } from './metadata-log.ts'
+import { restrictNewVoter } from './new-voter.ts'
 import { createPersistedState, type PersistedState } from './persisted-state.ts'
 import { createReadAhead } from './read-ahead.ts'
 import {
@@ -304,6 +305,7 @@ export function hostQuorum(options: QuorumOptions): HostedQuorum {
       if (status.phase !== 'new') return
       const snapshot = log.latestSnapshot()
       if (snapshot !== undefined && snapshot.offset > 0) status.highWatermark = snapshot.offset
+      replica.newVoter = restrictNewVoter(replica, options.store)
       const input = restoredInput(replica, parts.persisted, options.random)
       status.phase = 'running'
       chart.start(input)

@@ -12,6 +12,7 @@ import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { QuorumStore } from '../ports/quorum-store.ts'
 import type { MetadataLog } from './metadata-log.ts'
+import type { LogEnd } from './positions.ts'
 import type { QuorumEndpoint, ReplicaKey, Voter } from './types.ts'
 import type { VoterSets } from './voter-sets.ts'
 
@@ -55,6 +56,20 @@ export type ChangedVoters = {
   rejection: Error
 }
 
+export type VoteRequest = LogEnd & { replicaId: number; replicaEpoch: number; preVote: boolean }
+
+/** The restrictions of a voter that may have replaced a lost disk (`new-voter.ts`). */
+export type NewVoter = {
+  /** Notes the request of another voter. */
+  requested(request: VoteRequest): void
+  /** Whether the candidate has all that the lost disk may have acknowledged. */
+  supports(candidate: VoteRequest): boolean
+  /** Whether the lost disk cannot have helped to elect a leader after this epoch. */
+  confirmsEpoch(epoch: number): Promise<boolean>
+  /** The log has all committed records. This ends the restrictions if it is synced. */
+  release(): void
+}
+
 export type RaftReplica = {
   readonly clusterId: string
   readonly self: ReplicaKey
@@ -72,6 +87,7 @@ export type RaftReplica = {
    * cluster.
    */
   changedVoters?: ChangedVoters | undefined
+  newVoter?: NewVoter | undefined
   /** Ids of nodes other than the voters that may know the leader. */
   bootstrapIds(): readonly number[]
   /** State and context of the chart after its last transition. */

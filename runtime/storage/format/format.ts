@@ -31,6 +31,7 @@ import {
   writeMetaProperties,
 } from '../files/meta-properties.ts'
 import { replaceFile } from '../files/small-files.ts'
+import { newVoterFile } from '../quorum/new-voter.ts'
 import { listSnapshots, snapshotFileName } from '../quorum/snapshots.ts'
 import {
   BOOTSTRAP_CHECKPOINT,
@@ -250,7 +251,7 @@ function firstRecords(
   return [...features, ...(options.addScram ?? []).map(scramUserRecord)]
 }
 
-type Content = { bootstrap: Buffer; voters: Buffer | undefined }
+type Content = { bootstrap: Buffer; voters: Buffer | undefined; areVotersTyped: boolean }
 
 function writeCheckpoints({ disk, node, metadataDirectory }: Target, content: Content): void {
   disk.mkdir(node.metadataLogDir)
@@ -258,6 +259,9 @@ function writeCheckpoints({ disk, node, metadataDirectory }: Target, content: Co
   if (content.voters === undefined) return
   disk.mkdir(metadataDirectory)
   replaceFile(disk, metadataDirectory, VOTERS_CHECKPOINT, content.voters)
+  // A typed directory id may be that of a lost disk (R23).
+  if (content.areVotersTyped && node.roles.controller)
+    newVoterFile(disk, metadataDirectory).setNewVoter(true)
 }
 
 /**
@@ -299,6 +303,7 @@ export function formatNodes(
   const content: Content = {
     bootstrap: encodeBootstrap(firstRecords(nodes, options, voters), nowMs),
     voters: voters.length === 0 ? undefined : encodeVoters(voters, nowMs),
+    areVotersTyped: typeof options.initialControllers === 'string',
   }
   for (const { target, directory } of fresh) {
     const { path } = directory

@@ -40,6 +40,7 @@ import type { Directories } from '../store/log-dirs.ts'
 import { METADATA_PARTITION } from '../store/partition-dirs.ts'
 import { closeShared, createShared } from '../store/shared.ts'
 import { REWRITE_VOTE } from './lost-votes.ts'
+import { newVoterFile } from './new-voter.ts'
 import { QUORUM_STATE, quorumStateWriter, readQuorumState } from './quorum-state.ts'
 import {
   createSnapshot,
@@ -125,6 +126,7 @@ export async function openQuorumStore(options: QuorumStoreOptions): Promise<Open
     readState: () => readState(state),
     writeState: votes.write,
     writeStateLater: votes.writeLater,
+    ...newVoterFile(disk, path),
     ...snapshotsOf(state),
     async closeCleanly() {
       await votes.written()

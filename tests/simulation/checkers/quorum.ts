@@ -8,13 +8,14 @@ import type { CommittedBatch } from '../../../actors/metadata/committed.ts'
 import type { MutableImage } from '../../../actors/metadata/create-image.ts'
 import type { LeaderState } from '../../../actors/quorum/leader-state.ts'
 import type { Voter } from '../../../actors/quorum/types.ts'
+import { unknownDirectory } from '../../../machines/quorum/votes.ts'
 import type { NodeParts } from '../../../runtime/observe/sources/node-parts.ts'
 import { QUORUM_STATE } from '../../../runtime/storage/quorum/quorum-state.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
 import { imageDigest } from './image-digest.ts'
 import type { Entry, Logs, LogView } from './logs.ts'
 import { must } from './violation.ts'
-import { checkVoters, disksOf, keyOfVoter } from './voters.ts'
+import { checkVoters, keyOfVoter } from './voters.ts'
 
 export const METADATA = '__cluster_metadata-0'
 
@@ -285,10 +286,17 @@ export function checkQuorum(
     while (from > 0 && entries[from - 1]!.base >= committedEnd) from--
     for (const entry of entries.slice(from)) {
       if (entry.last >= highWatermark) continue
-      const holders = disksOf(voters, cluster.founders).filter(({ id, directoryId }) => {
-        const once = heldOnce.get(keyOfVoter({ id, directoryId }))?.get(entry.base)
-        if (once !== undefined && isSame(once, entry)) return true
-        if (cluster.node(id).directoryId !== directoryId) return false
+      const holders = voters.filter(({ id, directoryId }) => {
+        // Each disk of a static voter counts.
+        const isStatic = directoryId === unknownDirectory
+        for (const [key, entries] of heldOnce) {
+          const isOwn = isStatic
+            ? key.startsWith(`${id}/`)
+            : key === keyOfVoter({ id, directoryId })
+          const once = isOwn ? entries.get(entry.base) : undefined
+          if (once !== undefined && isSame(once, entry)) return true
+        }
+        if (!isStatic && cluster.node(id).directoryId !== directoryId) return false
         const held = logs.entryAt(id, METADATA, entry.base)
         if (held === undefined) return (logs.view(id, METADATA)?.entries[0]?.base ?? 0) > entry.base
         return isSame(held, entry) && logs.isDurable(id, held)

@@ -15,7 +15,7 @@ type Seen = { set: VoterSet; endOffset: number; led: LeaderState | undefined }
 export const keyOfVoter = ({ id, directoryId }: ReplicaKey): string => `${id}/${directoryId}`
 
 /** A static voter has no directory id, and stands for the disk that it was formatted with. */
-export const disksOf = (voters: readonly ReplicaKey[], founders: readonly ReplicaKey[]) =>
+const disksOf = (voters: readonly ReplicaKey[], founders: readonly ReplicaKey[]) =>
   voters.map((voter) => founders.find((founder) => isSame(founder, voter)) ?? voter)
 
 /** @returns a function to call after each step that may have changed a node */
@@ -92,9 +92,15 @@ export function checkVoters(
     if (before?.set !== set || now.endOffset < before.endOffset) checkInForce(node, now)
     if (led === undefined) return
     if (before?.led !== led) {
-      must(everVoted.has(keyOfVoter(node)), 'R12', 'only the disk of a voter leads', () => ({
-        node: keyOfVoter(node),
-      }))
+      const isStatic = quorum.rpc.replica.voterSets.kraftVersion() === 0
+      must(
+        isStatic || everVoted.has(keyOfVoter(node)),
+        'R12',
+        'only the disk of a voter leads',
+        () => ({
+          node: keyOfVoter(node),
+        }),
+      )
     } else if (before.set !== set) checkChange(node, led, before.set, set)
     must(
       set.offset >= led.highWatermark() || set.voters.some(({ id }) => id === node.id),

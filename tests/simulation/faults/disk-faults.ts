@@ -139,7 +139,8 @@ export function createDiskFaults(ports: DiskFaultPorts): Pick<Performed, DiskFau
   }
 
   return {
-    // A voter with an empty disk is an observer until it replaces its old disk (KIP-853).
+    // A voter with an empty disk is an observer until it replaces its old disk (KIP-853). A static one
+    // keeps its vote, with restrictions (R23).
     wipe({ node: target, forMs }) {
       const node = find(target)
       if (node?.end === undefined || !mayLose(node) || !operator.canSpare(node)) return false

@@ -3,6 +3,7 @@
  * a majority is left, so the operator does: it counts voters that are down, but no lost disks.
  */
 import type { Voter } from '../../../actors/quorum/types.ts'
+import { isSame, unknownDirectory } from '../../../machines/quorum/votes.ts'
 import { AddRaftVoter } from '../../../transport/messages/80-add-raft-voter.ts'
 import { RemoveRaftVoter } from '../../../transport/messages/81-remove-raft-voter.ts'
 import { errorName } from '../../../transport/protocol/errors.ts'
@@ -44,12 +45,16 @@ export function createOperator(ports: {
   const damaged = new Set<SimNode>()
   let client: Client | undefined
 
-  function isIntact({ id, directoryId }: Voter): boolean {
-    const node = cluster.node(id)
+  function isIntact(voter: Voter): boolean {
+    const node = cluster.node(voter.id)
     if (node.running && node.parts?.quorum.rpc.replica.log.isSuspect() === false) {
       damaged.delete(node)
     }
-    return node.directoryId === directoryId && !damaged.has(node)
+    // A static voter counts as an empty disk until it has joined the cluster (R23).
+    const { quorum } = node.parts ?? {}
+    const isEmpty = quorum?.rpc.replica.newVoter !== undefined || quorum?.endOffset() === 0
+    const isStatic = voter.directoryId === unknownDirectory
+    return isSame(voter, node) && !damaged.has(node) && !(isStatic && isEmpty)
   }
 
   return {

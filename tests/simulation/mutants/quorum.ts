@@ -17,6 +17,28 @@ const slowDisks: MutantRun = {
 
 export const quorumMutants: Mutant[] = [
   {
+    name: 'a static voter with a new disk supports any candidate',
+    rules: ['R23'],
+    patches: instead('actors/quorum/new-voter.ts', 'supports', '() => true'),
+    run: { scenario: 'static-voter-on-a-new-disk' },
+  },
+  {
+    name: 'a static voter forgets at a restart that its disk is new',
+    rules: ['R23'],
+    patches: instead(
+      'runtime/storage/quorum/new-voter.ts',
+      'newVoterFile',
+      '() => { let isNew = false; return { isNewVoter: () => isNew, setNewVoter(to) { isNew = to } } }',
+    ),
+    run: { scenario: 'static-voter-on-a-new-disk' },
+  },
+  {
+    name: 'the fetches of a static voter with a new disk count at once',
+    rules: ['R23', 'R9'],
+    patches: instead('actors/quorum/new-voter.ts', 'confirmsEpoch', 'async () => true'),
+    run: { scenario: 'new-disk-meets-a-deposed-leader' },
+  },
+  {
     name: 'a vote is not durable',
     rules: ['R2', 'R3'],
     patches: instead(

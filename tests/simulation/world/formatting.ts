@@ -25,7 +25,7 @@ export type ClusterShape = {
   controllers: number
   /** So many controllers are voters at first. If absent, all are. */
   founders?: number
-  /** `controller.quorum.voters` names the founders, so kraft.version is 0. No disk may be wiped. */
+  /** `controller.quorum.voters` names the founders, so kraft.version is 0. */
   areVotersStatic?: boolean
   /** Controllers have `controller.quorum.auto.join.enable`. */
   autoJoin?: boolean

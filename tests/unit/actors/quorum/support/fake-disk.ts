@@ -52,6 +52,7 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
   let assigned: { epoch: number; start: number }[] = []
   let durableEnd = 0
   let broken = false
+  let isNewVoter = false
   let quorumState: QuorumState | undefined
   const snapshots = new Map<string, { id: SnapshotId; bytes: Buffer }>()
   const keyOf = ({ offset, epoch }: SnapshotId) => `${offset}-${epoch}`
@@ -222,6 +223,10 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
     writeState(next) {
       disk.onVote(next)
       quorumState = { ...next }
+    },
+    isNewVoter: () => isNewVoter,
+    setNewVoter(isNew) {
+      isNewVoter = isNew
     },
     writeStateLater: async (next) => store.writeState(next),
     snapshots: () =>
