@@ -74,7 +74,7 @@ const MISSING_VOTERS =
 
 function adviceFor(parts: Omit<Parts, 'clock'>): string {
   const { node, quorum } = parts
-  const usual = `check that a majority of the controllers runs, and ${checks(node)}${storedAddresses(parts)}`
+  const usual = `check that a majority of the controllers runs (all of them, if one has a new disk), and ${checks(node)}${storedAddresses(parts)}`
   if (!lacksVoters(parts)) return usual
   // A log with records would list dynamic voters. A broker finds static voters without the setting.
   if (node.roles.controller && quorum.endOffset() > 0) return MISSING_VOTERS

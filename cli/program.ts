@@ -263,7 +263,7 @@ One node after the other, as with Kafka's tool:
   $ samsa format -t ID -c 1.properties -I 1@a:9093:DIR1,2@b:9093:DIR2,3@c:9093:DIR3
 
 A new disk or a further node, in an existing cluster. Never repeat -I or -s there: the node could
-vote twice.
+found another cluster.
   $ samsa format -t ID -c 1.properties --no-initial-controllers --ignore-formatted
 
 A controller that takes over from ZooKeeper. Give the id of that cluster, and the

@@ -53,7 +53,7 @@ spec:
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
             - { name: DOMAIN, value: samsa.$(NAMESPACE).svc }
             - { name: KAFKA_PROCESS_ROLES, value: 'broker,controller' }
-            # Static voters keep their vote on an empty volume. Replace a volume only while the other pods run.
+            # Replace one volume at a time. Its node needs both other pods until it has caught up.
             - name: KAFKA_CONTROLLER_QUORUM_VOTERS
               value: 0@samsa-0.$(DOMAIN):9093,1@samsa-1.$(DOMAIN):9093,2@samsa-2.$(DOMAIN):9093
             - { name: KAFKA_LISTENERS, value: 'PLAINTEXT://:9092,CONTROLLER://:9093' }

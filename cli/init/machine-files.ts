@@ -6,7 +6,7 @@ import { type Edits, propertiesInFile, splitWords, withEdits } from './edits.ts'
 import type { Machine, Site } from './site.ts'
 import { NATS_UNIT, nodeUnit } from './units.ts'
 
-/** The units never format: on an empty disk, a node with its first directory id could vote twice. */
+/** The units never format: with their first directory ids, empty disks could found another cluster. */
 const INSTALL_SCRIPT = `#!/bin/sh
 # Installs this directory on its machine. Run it there as root; --help lists the options.
 if grep -q "$(printf '\\r')" "$0"; then echo 'install.sh: the files have line ends of Windows; run dos2unix on all of them' >&2; exit 1; fi # This comment takes the CR.

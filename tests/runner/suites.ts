@@ -111,6 +111,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/cluster/cli/completion.test.ts': { seconds: 5, node24: 'no' },
   'tests/cluster/cli/confirmations.test.ts': { seconds: 10, node24: 'no' },
   'tests/cluster/cli/container/hashed-id.test.ts': { needs: 'waits', seconds: 15, node24: 'no' },
+  'tests/cluster/cli/container/lost-volume.test.ts': { needs: 'waits', seconds: 60, node24: 'no' },
   'tests/cluster/cli/container/zookeeper-brokers.test.ts': {
     needs: 'waits',
     seconds: 30,

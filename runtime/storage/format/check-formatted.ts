@@ -28,7 +28,7 @@ export type FormatInfo = {
 }
 
 /**
- * The advice is to join: with the options for a new cluster, a replaced disk would vote twice or start a
+ * The advice is to join: with the options for a new cluster, a replaced disk could start a
  * second cluster.
  */
 const FORMAT =

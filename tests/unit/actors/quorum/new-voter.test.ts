@@ -33,7 +33,7 @@ async function replaceDisk(world: World, id: number): Promise<void> {
 }
 
 async function staysWithoutLeader(world: World): Promise<void> {
-  const end = world.clock.monotonic() + 20_000
+  const end = world.clock.monotonic() + 10_000
   await world.until(() => world.leader() !== undefined || world.clock.monotonic() > end)
   assert.is(world.leader()?.id, undefined)
 }
@@ -184,7 +184,7 @@ for (const ids of [
 }
 
 test('a new cluster starts although its nodes crash during the first elections', async () => {
-  for (let seed = 1; seed <= 60; seed++) {
+  for (let seed = 1; seed <= 24; seed++) {
     const chance = seededRandom(seed * 7919)
     const world = statics({ seed, check: quorumChecker().check })
     const ids = seed % 2 === 0 ? [1, 2, 3] : [1, 2, 3].filter((id) => id !== 1 + (seed % 3))

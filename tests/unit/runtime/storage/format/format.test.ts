@@ -153,6 +153,17 @@ test('a node takes its directory id from --initial-controllers', () => {
   assert.is(votersSeenBy(own).length, 2)
 })
 
+test('a voter with a typed directory id is restricted, since a lost disk may have had that id', () => {
+  const isRestricted = (of: NodeConfig) =>
+    readdirSync(checkFormatted(of).metadataPath).includes('samsa-new-voter')
+  const initialControllers =
+    '1@127.0.0.1:19001:MnYamM7dQU-DsMFlQAMMnA,2@127.0.0.1:19002:eN7WHV8qQu-3qoSlyz9aLA'
+  const nodes = [node(1), node(3, 'broker'), node(4), node(5)]
+  for (const each of nodes.slice(0, 2)) format([each], { initialControllers })
+  format(nodes.slice(2))
+  assert.equal(nodes.map(isRestricted), [true, false, false, false])
+})
+
 test('a node that joins, or that has static voters, gets no voters’ checkpoint', () => {
   const joining = node(1)
   format([joining], { initialControllers: false })
