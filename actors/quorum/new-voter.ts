@@ -16,7 +16,12 @@ import { warnLimited } from '../../util/warnings.ts'
 import type { QuorumStore } from '../ports/quorum-store.ts'
 import { findLeaderAt } from './elections.ts'
 import { isAtLeast } from './positions.ts'
-import { currentVoters, type NewVoter, type RaftReplica, type VoteRequest } from './replica.ts'
+import {
+  currentVoters,
+  type RaftReplica,
+  type VoteRequest,
+  type VoterRestrictions,
+} from './replica.ts'
 
 /** An ordinary election is over well within this time. */
 const QUIET_MS = 5_000
@@ -27,7 +32,10 @@ const WAITING =
   'samsa-new-voter from __cluster_metadata-0 of this node, and restart it'
 
 /** Call it before the first `quorum-state` is written. @returns undefined if the voter is not restricted */
-export function restrictNewVoter(replica: RaftReplica, store: QuorumStore): NewVoter | undefined {
+export function restrictNewVoter(
+  replica: RaftReplica,
+  store: QuorumStore,
+): VoterRestrictions | undefined {
   const { self, log, clock, logger, voterSets } = replica
   const others = () => currentVoters(replica).filter((voter) => !isSame(voter, self))
   const isStatic = voterSets.kraftVersion() === 0 && includes(currentVoters(replica), self)

@@ -12,7 +12,7 @@ import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { QuorumStore } from '../ports/quorum-store.ts'
 import type { MetadataLog } from './metadata-log.ts'
-import type { LogEnd } from './positions.ts'
+import type { CandidateLog } from './positions.ts'
 import type { QuorumEndpoint, ReplicaKey, Voter } from './types.ts'
 import type { VoterSets } from './voter-sets.ts'
 
@@ -56,10 +56,14 @@ export type ChangedVoters = {
   rejection: Error
 }
 
-export type VoteRequest = LogEnd & { replicaId: number; replicaEpoch: number; preVote: boolean }
+export type VoteRequest = CandidateLog & {
+  replicaId: number
+  replicaEpoch: number
+  preVote: boolean
+}
 
 /** The restrictions of a voter that may have replaced a lost disk (`new-voter.ts`). */
-export type NewVoter = {
+export type VoterRestrictions = {
   /** Notes the request of another voter. */
   requested(request: VoteRequest): void
   /** Whether the candidate has all that the lost disk may have acknowledged. */
@@ -87,7 +91,7 @@ export type RaftReplica = {
    * cluster.
    */
   changedVoters?: ChangedVoters | undefined
-  newVoter?: NewVoter | undefined
+  newVoter?: VoterRestrictions | undefined
   /** Ids of nodes other than the voters that may know the leader. */
   bootstrapIds(): readonly number[]
   /** State and context of the chart after its last transition. */

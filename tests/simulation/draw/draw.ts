@@ -228,7 +228,8 @@ function drawHistory(options: DrawOptions): Script {
   if (meanMs.changeVoters !== undefined) {
     if (voters.chance(0.3)) shape.founders = 1 + voters.below(2)
     if (voters.chance(0.4)) shape.autoJoin = true
-  } else if (seed > 100 && options.mix === undefined && voters.chance(0.5)) {
+  } else if (seed > 100 && !options.mix && !options.without && voters.chance(0.5)) {
+    // Suites and mutants rely on the histories of the other seeds.
     shape.areVotersStatic = true
   }
   const faults = random.fork('faults')
