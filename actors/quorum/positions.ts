@@ -70,11 +70,11 @@ function endOf({ log, snapshots }: Stored, epoch: number): { epoch: number; endO
   return { epoch: epochBefore(snapshots, start), endOffset: start }
 }
 
-/** The end of a candidate's log, as its Vote request names it. */
-export type CandidateLog = { lastOffsetEpoch: number; lastOffset: number }
+/** The end of a voter's log, as its Vote request names it. */
+export type VoterLogEnd = { lastOffsetEpoch: number; lastOffset: number }
 
 /** Whether the first log is at least as up to date as the second (Raft §5.4.1). */
-export const isAtLeast = (a: CandidateLog, b: CandidateLog): boolean =>
+export const isAtLeast = (a: VoterLogEnd, b: VoterLogEnd): boolean =>
   (a.lastOffsetEpoch - b.lastOffsetEpoch || a.lastOffset - b.lastOffset) >= 0
 
 /** The last epoch in the snapshot that ends at this offset. */

@@ -12,7 +12,7 @@ import type { Clock } from '../ports/clock.ts'
 import type { Logger } from '../ports/logger.ts'
 import type { QuorumStore } from '../ports/quorum-store.ts'
 import type { MetadataLog } from './metadata-log.ts'
-import type { CandidateLog } from './positions.ts'
+import type { VoterLogEnd } from './positions.ts'
 import type { QuorumEndpoint, ReplicaKey, Voter } from './types.ts'
 import type { VoterSets } from './voter-sets.ts'
 
@@ -56,7 +56,7 @@ export type ChangedVoters = {
   rejection: Error
 }
 
-export type VoteRequest = CandidateLog & {
+export type VoteRequest = VoterLogEnd & {
   replicaId: number
   replicaEpoch: number
   preVote: boolean
