@@ -118,14 +118,15 @@ test('the old voter ends if the added ones elect their leader while it runs', as
   assert.equal(await files.orders(1), ['acknowledged'])
 })
 
-test('two voters may be added at once if the first of them elects the old one', async () => {
+test('two voters may be added at once if the first of them has heard of the old one', async () => {
   const { files, old } = await oneVoter([1])
   await old[0]!.stop()
   files.write([1, 2, 3], files.voters([1, 2, 3]))
   await files.format([2, 3])
   const [first, second] = [1, 2].map(files.start)
-  await ready([first!, second!])
-  await ready([files.start(3)])
+  // The second voter cannot tell this from the loss of its disk, so it waits for the third (R23).
+  await until(() => second!.errors.some((line) => /"waitsFor":\[3\].*has a new disk/.test(line)))
+  await ready([first!, second!, files.start(3)])
   // It now follows one of the added voters, which have its log.
   await first!.stop()
   await ready([files.start(1)])
