@@ -361,6 +361,7 @@ export type Log = TopicPartition & {
    * segment and records from `lastStableOffset` on as they are (S9). It stops if the log is
    * truncated, removed or no longer compacted.
    *
+   * @param stampMs - the time from which new delete horizons count, if `nowMs` is behind (S31)
    * @returns undefined if there was nothing to do, or if it was stopped
    * @throws KafkaError CORRUPT_MESSAGE, INVALID_RECORD if a batch cannot be read
    */
@@ -368,6 +369,7 @@ export type Log = TopicPartition & {
     lastStableOffset: number,
     nowMs: number,
     limits: CleanerLimits,
+    stampMs?: number,
   ): Promise<CleanerStats | undefined>
 
   /**

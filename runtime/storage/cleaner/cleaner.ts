@@ -95,6 +95,7 @@ type CleanerRun = {
   /** The leader epoch of the last batch that was copied or removed. */
   epoch: number
   nowMs: number
+  stampMs: number
 }
 
 /** Thrown if the cleaning was aborted. The log stays intact. */
@@ -110,6 +111,7 @@ export async function cleanLog(
   upTo: number,
   nowMs: number,
   limits: CleanerLimits,
+  stampMs = nowMs,
 ): Promise<CleanerStats | undefined> {
   const range = cleanRange(log, upTo, nowMs)
   if (range === undefined || log.cleaning !== undefined) return undefined
@@ -118,7 +120,7 @@ export async function cleanLog(
   invariant(range.segments < log.segments.length, 'S9: the active segment is not compacted')
   return whileCleaning(log, endOffset, (cleaning) => {
     const nothingRead = { transactions: noTransactions(), producers: new Map(), epoch: 0 }
-    return cleanAll({ log, cleaning, limits, range, nowMs, ...nothingRead })
+    return cleanAll({ log, cleaning, limits, range, nowMs, stampMs, ...nothingRead })
   }).catch((error: unknown) => {
     if (error instanceof CleaningAborted) return undefined
     throw error
@@ -375,8 +377,8 @@ function cleanBatch(
  * The delete horizon for tombstones that do not have one yet. Consumers can read them until this
  * time (S15).
  */
-const deleteHorizonFrom = ({ log, nowMs }: CleanerRun): number =>
-  nowMs + log.config.deleteRetentionMs
+const deleteHorizonFrom = ({ log, stampMs }: CleanerRun): number =>
+  stampMs + log.config.deleteRetentionMs
 
 /**
  * Whether this batch is the first of its leader epoch. Call this for every batch, in order.

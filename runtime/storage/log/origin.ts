@@ -18,6 +18,8 @@ import type { TailCache } from './tail-cache.ts'
 /** The parts that all logs of a LogManager share. */
 export type SharedLogParts = {
   clock: Clock
+  /** The time by which producers may expire (S31). */
+  expiryNow(): number
   logger: Logger
   /**
    * Halts the node after a bug in background work. If it is not set, such a bug crashes the process.

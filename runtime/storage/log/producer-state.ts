@@ -80,7 +80,7 @@ export function loadProducers(log: Own, readFrom?: number) {
   if (!isReadAtEnd && producerSnapshotOffsets(log).includes(endOffset)) {
     writeProducerSnapshot(log, endOffset, log.producers)
   }
-  expireProducers(log.producers, shared.clock.now(), config.producerIdExpirationMs)
+  expireProducers(log.producers, shared.expiryNow(), config.producerIdExpirationMs)
   restoreTransactions(log)
 }
 

@@ -61,6 +61,8 @@ const COMMIT_SYNCS_MAX = 14
 export type LogManagerOptions = {
   directories: Directories
   clock: Clock
+  /** The time by which producers may expire when a log is loaded. If absent: that of `clock`. */
+  expiryNow?: () => number
   random: Random
   logger: Logger
   halt?: (why: unknown) => void
@@ -207,6 +209,7 @@ async function createState(options: LogManagerOptions): Promise<StoredLogs> {
   const shared = createShared({
     halt: options.halt,
     clock,
+    expiryNow: options.expiryNow,
     logger,
     openFilesMax: options.openFilesMax ?? (() => openFilesMax(options)),
     tailBytesMax: options.tailBytesMax ?? TAIL_BYTES_MAX,

@@ -250,7 +250,11 @@ const methods: Methods & ThisType<ManagedLog & Log> = {
     const { topic, partition } = this
     const { shared } = isClosed(state) ? state.logDir : state
     const oldestMs = isClosed(state) ? state.summary.firstMs : largestTimestamp(firstSegment(state))
-    warnOfFutureSegment({ topic, partition, shared, config: state.config }, oldestMs, nowMs)
+    warnOfFutureSegment(
+      { topic, partition, shared, config: state.config },
+      oldestMs,
+      Math.max(nowMs, shared.clock.now()),
+    )
     if (!isClosed(state)) return applyRetention(state, highWatermark, nowMs, isFollower)
     return isRetentionDue(state.summary, state.config, nowMs, isFollower)
       ? applyRetention(openIfClosed(this), highWatermark, nowMs, isFollower)
@@ -275,8 +279,8 @@ const methods: Methods & ThisType<ManagedLog & Log> = {
     if (!mayNeedCleaning(state.summary, state.config, nowMs)) return undefined
     return cleanableRange(openIfClosed(this), lastStableOffset, nowMs)
   },
-  clean(lastStableOffset, nowMs, limits) {
-    return cleanLog(openIfClosed(this), lastStableOffset, nowMs, limits)
+  clean(lastStableOffset, nowMs, limits, stampMs) {
+    return cleanLog(openIfClosed(this), lastStableOffset, nowMs, limits, stampMs)
   },
   lastStableOffset(highWatermark) {
     return isClosed(this.state) ? highWatermark : lastStableOffset(this.state, highWatermark)

@@ -12,6 +12,7 @@ import { createTailCache } from '../log/tail-cache.ts'
 
 type SharedOptions = {
   clock: Clock
+  expiryNow?: (() => number) | undefined
   logger: Logger
   halt: SharedLogParts['halt']
   /** How many files may be open at a time. */
@@ -27,6 +28,7 @@ export function createShared(options: SharedOptions): SharedLogParts {
   const files = createOpenFiles(options.openFilesMax)
   return {
     clock: options.clock,
+    expiryNow: options.expiryNow ?? options.clock.now,
     logger: options.logger,
     halt: options.halt,
     files,
