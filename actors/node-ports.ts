@@ -10,6 +10,8 @@ type Ports = {
   readonly clusterId: string
   readonly config: Config
   readonly clock: Clock
+  /** The time by which data may expire. It is behind `clock.now()` while the clocks are in doubt (S31). */
+  expiryNow(): number
   readonly random: Random
   readonly log: Logger
   image(): MetadataImage

@@ -1,21 +1,24 @@
 /**
- * DescribeVersion v0, Samsa's own: a node's version and its state at NATS, for `samsa nodes`.
+ * DescribeVersion v0, Samsa's own: a node's version and its state at NATS, for `samsa nodes`. Other
+ * nodes ask for its time.
  *
  * Clients often cannot reach a dedicated controller, so a broker forwards the request to it.
  */
 
 import { DescribeVersion, NO_REPORT } from '../../transport/messages/describe-version.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
+import type { NodePorts } from '../node-ports.ts'
 import { type Handler, handler } from '../requests/handler.ts'
 import type { NodeVersions } from './hosts/versions.ts'
 
-export const describeVersion = <Host extends NodeVersions>(): Handler<Host> =>
+export const describeVersion = <Host extends NodeVersions & NodePorts<'clock'>>(): Handler<Host> =>
   handler<typeof DescribeVersion, Host>(
     DescribeVersion,
     { versions: [0, 0], needs: { 'Cluster:Describe': true } },
-    async ({ controllerId }, _, { versionOf }) => ({
+    async ({ controllerId }, _, { versionOf, clock }) => ({
       errorCode: errorCodes.NONE,
       ...((await versionOf?.(controllerId)) ?? NO_REPORT),
+      timeMs: clock.now(),
     }),
-    (_, error) => ({ errorCode: errorCodes[error], ...NO_REPORT }),
+    (_, error) => ({ errorCode: errorCodes[error], ...NO_REPORT, timeMs: -1 }),
   )

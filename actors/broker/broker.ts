@@ -46,7 +46,7 @@ import { createNewLeaderWait } from './wait-for-new-leader.ts'
 import { createReplayWait } from './wait-for-replay.ts'
 
 export type BrokerPorts = NodePorts<
-  'nodeId' | 'clusterId' | 'clock' | 'random' | 'log' | 'giveUp' | 'transitions'
+  'nodeId' | 'clusterId' | 'clock' | 'expiryNow' | 'random' | 'log' | 'giveUp' | 'transitions'
 > & {
   /** The clock for retention, compaction and the other scheduled tasks. If absent: `clock`. */
   dataClock?: Clock

@@ -44,7 +44,7 @@ import { type CopyTransaction, hostZkMigration } from './zk-migration.ts'
 import { checkStorable } from './zk-storable.ts'
 
 export type ControllerPorts = NodePorts<
-  'nodeId' | 'clock' | 'random' | 'log' | 'halt' | 'transitions'
+  'nodeId' | 'clock' | 'expiryNow' | 'random' | 'log' | 'halt' | 'transitions'
 > & {
   quorum: Quorum
   /** The incarnation of this process. Any other one with this node id is dead. */
@@ -248,7 +248,7 @@ function hostControllerChart(ports: ControllerPorts, parts: Parts): ControllerAc
         noteOffline(writer.image().census().offline)
         periodic.elect(electMissingLeaders)
       },
-      removeExpiredTokens: () => periodic.write(expiredTokenRecords),
+      removeExpiredTokens: () => periodic.write((of) => expiredTokenRecords(of, ports.expiryNow())),
       unexpected: ({ event }) => invariant(false, 'X1: a controller knows its events', event),
     },
   })

@@ -51,9 +51,9 @@ export function expireToken(cluster: ClusterState, request: NewExpiry): Decision
   return { records: [removal(token)], response: cluster.now() }
 }
 
-export const expiredTokenRecords = ({ image, now }: ClusterState): MetadataRecord[] =>
+export const expiredTokenRecords = ({ image }: ClusterState, nowMs: number): MetadataRecord[] =>
   [...image.credentials().tokens.values()]
-    .filter((token) => isTokenExpired(token, now()))
+    .filter((token) => isTokenExpired(token, nowMs))
     .map(removal)
 
 function secretOf({ config, image }: ClusterState): string {

@@ -6,7 +6,7 @@
 import type { Timers } from '../../util/timers.ts'
 
 export type Clock = Timers & {
-  /** Wall clock, ms since the epoch. It can jump, so use it only for timestamps. */
+  /** Wall clock, ms since the epoch. It can jump, so use it only for timestamps. Data expires by `expiryNow`. */
   now(): number
   /** Ms since some fixed moment. It never goes back, so use it for durations and deadlines. */
   monotonic(): number

@@ -9,6 +9,7 @@ import type { NodeConfig } from '../config/types.ts'
 import { checkFormatted } from '../storage/format/check-formatted.ts'
 import { openDirectories } from '../storage/store/log-dirs.ts'
 import type { Renewals } from '../system/certificate-renewal.ts'
+import { createExpiryClock } from './expiry-clock.ts'
 import { warnOfHangingSyncs } from './hanging-syncs.ts'
 import { killableClock, killableDisk } from './killable.ts'
 import { createNodeLifecycle } from './lifecycle.ts'
@@ -27,6 +28,8 @@ export type BaseOptions = {
   /** If absent: the real world. */
   world?: World
   inspect?: Transitions['inspect']
+  /** Whether the node compares its clock with those of the others. If absent: if it has a process of its own. */
+  comparesClocks?: boolean
 }
 
 export type NodeBase = Awaited<ReturnType<typeof openBase>>
@@ -43,6 +46,8 @@ export async function openBase(options: BaseOptions) {
     killableClock(shared, lifecycle, world.isEmbedded ? lifecycle.halt : undefined)
   const clock = own(world.clock)
   const dataClock = world.dataClock === undefined ? clock : own(world.dataClock)
+  const { comparesClocks = options.link === undefined && !world.isEmbedded } = options
+  const expiry = createExpiryClock({ clock: dataClock, log }, comparesClocks)
   const disk = warnOfHangingSyncs(killableDisk(world.disk, lifecycle), { clock, log })
   const directories = openDirectories({
     disk,
@@ -82,6 +87,8 @@ export async function openBase(options: BaseOptions) {
     lifecycle,
     clock,
     dataClock,
+    expiry,
+    comparesClocks,
     disk,
     random,
     openListener,

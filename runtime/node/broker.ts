@@ -19,12 +19,15 @@ export async function openBroker(
   listeners: () => BoundListener[],
   onEviction: (eviction: Eviction) => void,
 ): Promise<Broker> {
-  const { lifecycle, loggers, clock, dataClock, random, halt, transitions } = base
+  const { lifecycle, loggers, clock, random, halt, transitions } = base
+  const { expiryNow, stampNow } = base.expiry
+  const dataClock = { ...base.dataClock, now: stampNow }
   const { nodeId } = base.node
   const store = await lifecycle.unlessHalted(
     openLogManager({
       directories: base.directories,
-      clock: dataClock,
+      clock: base.dataClock,
+      expiryNow,
       random,
       logger: loggers.of('storage'),
       halt,
@@ -35,7 +38,7 @@ export async function openBroker(
       isCordoned: isCordonedIn(config),
     }),
   )
-  const shared = { nodeId, config, clock, random, halt, transitions }
+  const shared = { nodeId, config, clock, expiryNow, random, halt, transitions }
   const broker = hostBroker({
     ...shared,
     dataClock,

@@ -1,98 +1,104 @@
 /**
- * Warns if the clock of this node differs from that of the active controller.
+ * Compares the clock of this node with those of the other nodes, for the expiry clock and for a warning.
  *
- * DescribeQuorum tells the controller's time in every release, and in Kafka. The controller reads its
- * clock after the request is sent and before the response arrives. Only a time outside that span
- * counts, so a slow link or a stalled process causes no warning.
+ * A node reads its clock after the request is sent and before the response arrives. Only a time outside
+ * that span counts, so a slow link or a stalled process does not look like a wrong clock.
  */
-import { METADATA_TOPIC } from '../../actors/metadata/topic-names.ts'
 import type { NodePorts } from '../../actors/node-ports.ts'
-import type { ControllerChannel } from '../../actors/requests/controller-channel.ts'
-import { ownCaller } from '../../actors/requests/node-caller.ts'
-import { DescribeQuorum } from '../../transport/messages/55-describe-quorum.ts'
-import { errorName } from '../../transport/protocol/errors.ts'
+import { KafkaError } from '../../transport/protocol/errors.ts'
 import { rethrowIfBroken } from '../../util/invariant.ts'
 import type { Timer } from '../../util/timers.ts'
+import { type ClockOffset, DIFFERENCE_MS_MAX, type ExpiryClock } from './expiry-clock.ts'
 
-type Ports = NodePorts<'nodeId' | 'clock' | 'log' | 'halt'> & {
-  controller: Pick<ControllerChannel, 'forward'>
-  /** The leader of the metadata quorum; -1 if unknown. */
-  leaderId(): number
+export type OtherClocks = {
+  /** The other nodes that should be running. Undefined while this node knows no active controller. */
+  ids(): number[] | undefined
+  /** @returns -1 if the node does not tell its time. @throws LinkError, KafkaError */
+  timeOf(id: number): Promise<number>
 }
 
-const FIRST_MS = 5_000
-const EVERY_MS = 30_000
-const TIMEOUT_MS = 5_000
-/** Synchronized clocks differ by far less. */
-const DIFFERENCE_MS_MAX = 5_000
-/** The first version with timestamps. */
-const VERSION = 1
-const request = { topics: [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }] }
+type Ports = NodePorts<'clock' | 'log' | 'halt'> &
+  Pick<ExpiryClock, 'compared'> & { others: OtherClocks }
+
+/** The pause doubles, because most nodes join soon after a start. */
+const PAUSE_MS = { first: 1_000, most: 30_000 }
+/** A warning follows if this many attempts fail after a start. */
+const SILENCES_MAX = 60
+
+type Measured = ClockOffset | 'untold' | 'silent'
+
+const isOffset = (measured: Measured): measured is ClockOffset => typeof measured === 'object'
 
 /** @returns a function that stops it */
-export function watchClock({ nodeId, clock, log, halt, controller, leaderId }: Ports): () => void {
-  let isDifferent = false
+export function watchClock({ clock, log, halt, others, compared }: Ports): () => void {
+  const different = new Set<number>()
+  /** Each further request would only add a denial to the logs of these nodes. */
+  const denying = new Set<number>()
+  let pauseMs = PAUSE_MS.first
+  let silences = 0
   let isStopped = false
   let timer: Timer | undefined
 
-  /** This node's clock is ahead of the controller's by an amount between these two. */
-  function compare(controllerId: number, leastMs: number, mostMs: number): void {
-    const aheadMs = leastMs > 0 ? leastMs : Math.min(mostMs, 0)
-    if (!isDifferent && Math.abs(aheadMs) > DIFFERENCE_MS_MAX) {
-      isDifferent = true
+  function warnIfDifferent(peerId: number, { leastMs, mostMs }: ClockOffset): void {
+    const ownMs = clock.now() - clock.monotonic()
+    const [least, most] = [ownMs - mostMs, ownMs - leastMs]
+    const aheadMs = Math.round(least > 0 ? least : Math.min(most, 0))
+    if (!different.has(peerId) && Math.abs(aheadMs) > DIFFERENCE_MS_MAX) {
+      different.add(peerId)
       log.warn(
-        { controllerId, aheadMs },
-        'the clocks of this node and of the active controller differ, so records, offsets and transactions can expire too early or too late; synchronize the clocks of both machines, for example with NTP',
+        { peerId, aheadMs },
+        'the clocks of this node and of another node differ, so records and offsets expire by the earlier one, until 10 minutes after they agree again; synchronize the clocks of both machines, for example with NTP',
       )
-    } else if (isDifferent && Math.max(-leastMs, mostMs) < DIFFERENCE_MS_MAX / 2) {
-      isDifferent = false
-      log.info({ controllerId }, 'the clocks of this node and of the active controller agree again')
+    } else if (Math.max(-least, most) < DIFFERENCE_MS_MAX / 2 && different.delete(peerId)) {
+      log.info({ peerId }, 'the clocks of this node and of another node agree again')
     }
   }
 
-  async function ask(): Promise<void> {
-    const sentAt = clock.now()
-    const caller = ownCaller(nodeId, VERSION)
-    const { errorCode, topics } = await controller.forward(
-      DescribeQuorum,
-      request,
-      caller,
-      TIMEOUT_MS,
-    )
-    const receivedAt = clock.now()
-    if (errorName(errorCode) === 'CLUSTER_AUTHORIZATION_FAILED') {
-      // Each further request would only add a denial to the controller's log.
-      isStopped = true
+  async function measure(peerId: number): Promise<Measured> {
+    if (denying.has(peerId)) return 'untold'
+    const sentAt = clock.monotonic()
+    try {
+      const timeMs = await others.timeOf(peerId)
+      if (isStopped || timeMs < 0) return 'untold'
+      const offset = { leastMs: timeMs - clock.monotonic(), mostMs: timeMs - sentAt }
+      // After a stall, the span is too wide to show that the clocks agree.
+      if (offset.mostMs - offset.leastMs > DIFFERENCE_MS_MAX) return 'silent'
+      warnIfDifferent(peerId, offset)
+      return offset
+    } catch (why) {
+      rethrowIfBroken(why)
+      // Other warnings cover a node that does not respond.
+      if (!(why instanceof KafkaError && why.code === 'CLUSTER_AUTHORIZATION_FAILED'))
+        return 'silent'
+      denying.add(peerId)
       log.info(
-        {},
-        'the controller does not tell its time, so this node does not compare the clocks',
+        { peerId },
+        'a node does not tell its time, so this node does not compare the clocks',
       )
+      return 'untold'
     }
-    const quorum = topics[0]?.partitions[0]
-    const leader = quorum?.currentVoters.find(({ replicaId }) => replicaId === quorum.leaderId)
-    if (isStopped || leader === undefined || leader.lastFetchTimestamp < 0) return
-    // If this node's clock was set back meanwhile, the span is unknown.
-    if (receivedAt < sentAt) return
-    const theirs = leader.lastFetchTimestamp
-    compare(leader.replicaId, sentAt - theirs, receivedAt - theirs)
   }
 
   async function check(): Promise<void> {
-    const controllerId = leaderId()
-    if (controllerId === nodeId && isDifferent) {
-      isDifferent = false
-      log.info({}, 'this node is now the active controller; the others warn if their clocks differ')
+    const all: Measured[] = await Promise.all(others.ids()?.map(measure) ?? ['silent' as const])
+    if (isStopped) return
+    if (all.length === 0 || all.some((each) => each !== 'silent')) {
+      compared(all.filter(isOffset))
+      pauseMs = Math.min(2 * pauseMs, PAUSE_MS.most)
+    } else if (pauseMs === PAUSE_MS.first && ++silences === SILENCES_MAX) {
+      log.warn(
+        {},
+        'nothing expires by time until this node has compared its clock with that of another node; check that it reaches the controllers and the brokers',
+      )
     }
-    // Other warnings cover a controller that does not respond.
-    if (controllerId >= 0 && controllerId !== nodeId) await ask().catch(rethrowIfBroken)
-    checkIn(EVERY_MS)
+    checkLater()
   }
 
-  function checkIn(ms: number): void {
-    if (!isStopped) timer = clock.setTimeout(() => void check().catch(halt), ms)
+  function checkLater(): void {
+    timer = clock.setTimeout(() => void check().catch(halt), pauseMs)
   }
 
-  checkIn(FIRST_MS)
+  checkLater()
   return () => {
     isStopped = true
     if (timer !== undefined) clock.clearTimeout(timer)

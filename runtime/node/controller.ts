@@ -40,6 +40,7 @@ export function openController(
   const controller = hostController({
     quorum,
     clock,
+    expiryNow: base.expiry.expiryNow,
     random: base.random,
     config,
     log,

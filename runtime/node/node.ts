@@ -4,7 +4,6 @@ import type { BrokerHost } from '../../actors/apis/hosts/broker.ts'
 import { brokerTable } from '../../actors/apis/tables/broker.ts'
 import { controllerTable } from '../../actors/apis/tables/controller.ts'
 import type { Broker } from '../../actors/broker/broker.ts'
-import { createControllerChannel } from '../../actors/broker/controller-channel.ts'
 import type { Intercept } from '../../actors/connection/intercept.ts'
 import type { MetadataLoader } from '../../actors/metadata/loader.ts'
 import type { HandlerTable } from '../../actors/requests/dispatch.ts'
@@ -31,7 +30,8 @@ import { createIpLimits, type IpLimits } from './ip-limits.ts'
 import { type BoundListener, openListeners } from './listeners.ts'
 import { type NodeMetadata, openMetadata } from './metadata.ts'
 import { raiseMinIsr, shouldRaiseMinIsr } from './min-isr.ts'
-import { versionOf } from './versions.ts'
+import { otherClocks } from './other-clocks.ts'
+import { serveVersion, versionOf } from './versions.ts'
 
 export type NodeOptions = BaseOptions & {
   /** Gets the parts of the node after they are created and before they start. */
@@ -156,6 +156,7 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
   observe?.(parts)
   for (const role of [broker, controller])
     if (role) role.host.versionOf = (id) => versionOf(parts, id)
+  if (controller === undefined) serveVersion(parts)
   if (options.link === undefined) serveOthers(parts)
   if (broker)
     broker.host.tlsProblem = (changed, named) =>
@@ -217,7 +218,7 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
   await lifecycle.unlessHalted(link.connect())
   await lifecycle.unlessHalted(quorum.start())
   const isInOwnProcess = options.link === undefined && !base.isEmbedded
-  if (isInOwnProcess) compareClocks(base, metadata)
+  if (base.comparesClocks) compareClocks(base, metadata)
   // The nodes of one process share their configuration.
   async function beforeServing(): Promise<void> {
     if (authorizer) await checkControllerAuthorizers(base, metadata, authorizer)
@@ -238,14 +239,9 @@ function serveOthers(parts: NodeParts): void {
   }
 }
 
-/** Only a node in its own process has a clock of its own. */
-function compareClocks(
-  { node, link, clock, log, halt, lifecycle }: NodeBase,
-  { leader }: NodeMetadata,
-) {
-  const controller = createControllerChannel({ link, clock, leader })
-  const leaderId = () => leader.current().leaderId
-  lifecycle.onEnd(watchClock({ nodeId: node.nodeId, clock, log, halt, controller, leaderId }))
+function compareClocks(base: NodeBase, metadata: NodeMetadata): void {
+  const others = otherClocks(base, metadata)
+  base.lifecycle.onEnd(watchClock({ ...base, others, compared: base.expiry.compared }))
 }
 
 /** The host names in the node's file are looked up before clients connect, and others as they come. */

@@ -7,10 +7,19 @@ import {
   NO_REPORT,
   type VersionReport,
 } from '../../transport/messages/describe-version.ts'
-import { KafkaError } from '../../transport/protocol/errors.ts'
+import { errorCodes, KafkaError } from '../../transport/protocol/errors.ts'
 import type { NodeParts } from '../observe/sources/node-parts.ts'
 
 const CALL = { timeoutMs: 2_000, lane: 'control', mayLackInbox: true } as const
+
+/** For a node without the controller role, whose table would serve it. Call it before the link connects. */
+export function serveVersion(parts: NodeParts): void {
+  parts.link.serve(DescribeVersion, DescribeVersion.versions, async () => ({
+    ...(await versionOf(parts, -1)),
+    errorCode: errorCodes.NONE,
+    timeMs: parts.clock.now(),
+  }))
+}
 
 export async function versionOf(
   { link, quorum, loader }: NodeParts,

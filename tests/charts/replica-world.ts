@@ -210,6 +210,7 @@ export async function world({ leader, isr, fails }: Start): Promise<BrokerWorld>
     nodeId,
     clock,
     dataClock: clock,
+    expiryNow: clock.now,
     random: countingRandom(),
     config: layeredConfig(new Map()),
     link: linkOver(link),

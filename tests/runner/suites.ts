@@ -185,6 +185,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/cluster/testkit/security/kept-users.test.ts': { seconds: 6 },
   'tests/cluster/testkit/until/patience.test.ts': { needs: 'waits', seconds: 5 },
   'tests/cluster/transport/links/link.test.ts': { needs: 'waits', seconds: 10 },
+  'tests/cluster/runtime/node/wrong-clocks.test.ts': { needs: 'waits', seconds: 15, node24: 'no' },
   'tests/cluster/runtime/node/min-isr.test.ts': { needs: 'waits', seconds: 5, node24: 'no' },
   'tests/cluster/transport/links/nats-access.test.ts': { needs: 'waits', seconds: 15 },
   'tests/cluster/transport/links/nats-creds.test.ts': { run: 'ci' },

@@ -270,9 +270,7 @@ export async function comeRight(world: World, clients: Clients): Promise<void> {
   await until('O11', 'all acknowledged records are read', bounds.readMs, clients.isRead, () => ({
     positions: clients.positions(),
   }))
-  // As in Kafka, a transaction times out by the wall clock, so steps of the clocks can delay that.
-  const endMs = bounds.readMs + faults.steppedMs()
-  await until('T6', 'every transaction ends, and is read', endMs, clients.areOver, () => ({
+  await until('T6', 'every transaction ends, and is read', bounds.readMs, clients.areOver, () => ({
     open: clients.openTransactions(),
     positions: clients.positions(),
   }))
@@ -299,18 +297,14 @@ export async function comeRight(world: World, clients: Clients): Promise<void> {
 
 /** Stops the clients. Then the partitions must become idle. */
 export async function comeToRest(
-  { checker, cluster, faults, until }: World,
+  { checker, cluster, until }: World,
   clients: Clients,
 ): Promise<void> {
   clients.stop()
-  // A producer that has ended may have left a transaction open, which times out by the wall clock.
-  const delayMs = checker.restless().some(({ stable, highWatermark }) => stable < highWatermark)
-    ? faults.steppedMs()
-    : 0
   await until(
     'L4',
     'idle partitions reach last stable = high watermark = log end',
-    bounds.restMs + delayMs,
+    bounds.restMs,
     () => checker.restless().length === 0,
     () => ({ restless: checker.restless() }),
   )

@@ -159,7 +159,7 @@ function deletable(env: GroupEnv, shard: GroupShard, groupId: string): Group {
  * removes offsets of deleted topics that `removeTopics` has missed.
  */
 export function* removeExpiredOffsets(env: GroupEnv, shard: GroupShard): SlicedTask {
-  const now = env.clock.now()
+  const now = env.expiryNow()
   const retentionMs = env.config.int('offsets.retention.minutes') * 60_000
   let slice = 0
   for (const group of [...shard.groups.values()]) {

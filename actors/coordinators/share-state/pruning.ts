@@ -92,7 +92,8 @@ function snapshotCold({ config, clock, image }: Ports, shard: ShareStateShard): 
   const hasOnlySnapshots = shard.logEndOffset() - firstNeededOffset(shard) <= shard.entries.size
   return rewrite(shard, ({ key, state }) => {
     const now = clock.now()
-    if (now - state.writeTimestamp < config.int(COLD_INTERVAL)) return undefined
+    // A timestamp from the future must not keep the log from being pruned. A snapshot loses nothing.
+    if (Math.abs(now - state.writeTimestamp) < config.int(COLD_INTERVAL)) return undefined
     // The topic was deleted while no coordinator had loaded this partition.
     if (image().topicById(key.topicId) === undefined) return null
     if (hasOnlySnapshots) return undefined

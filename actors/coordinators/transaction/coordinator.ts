@@ -19,7 +19,7 @@ import { newTxnMetadata, type TxnMetadata, type TxnShard } from './transaction-m
 import type { TransactionCoordinator } from './types.ts'
 
 export type TransactionPorts = NodePorts<
-  'nodeId' | 'config' | 'clock' | 'log' | 'image' | 'halt' | 'transitions'
+  'nodeId' | 'config' | 'clock' | 'expiryNow' | 'log' | 'image' | 'halt' | 'transitions'
 > & { replicas: ReplicaManager; producerIds: ProducerIds; writeMarkers: MarkerPorts['write'] }
 
 /** @param host - returns the host. It is a function because the host does not exist yet when this is called. */
@@ -76,6 +76,7 @@ export function createTransactionCoordinator(ports: TransactionPorts): Transacti
   const env: TxnEnv = {
     config,
     clock,
+    expiryNow: ports.expiryNow,
     log,
     producerIds,
     topic,

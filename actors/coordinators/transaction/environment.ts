@@ -7,7 +7,7 @@ import type { TxnHost } from './host.ts'
 import type { ProducerIds } from './producer-ids.ts'
 import { isStoring, type TxnScope, type TxnShard, waitWhileBusy } from './transaction-metadata.ts'
 
-export type TxnEnv = NodePorts<'config' | 'clock' | 'log'> & {
+export type TxnEnv = NodePorts<'config' | 'clock' | 'expiryNow' | 'log'> & {
   producerIds: ProducerIds
   topic: CoordinatedTopic<TxnShard>
   host: TxnHost

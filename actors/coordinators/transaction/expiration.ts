@@ -24,8 +24,23 @@ function nextBatch(expired: TxnMetadata[]): TxnMetadata[] {
 }
 
 export function createExpiration(env: TxnEnv, halt: (why: unknown) => void) {
-  const { config, clock, log, topic, host } = env
+  const { config, clock, expiryNow, log, topic, host } = env
   const timers = new Map<string, Timer>()
+  /** When a check first saw each open transaction, in monotonic ms. */
+  const seen = new WeakMap<TxnMetadata, { startMs: number; atMs: number }>()
+
+  /**
+   * An open transaction holds up consumers, so it must not wait for a wall clock that is in doubt or was set
+   * back. It is at least as old as the time for which this coordinator has seen it.
+   */
+  function hasTimedOut(txn: TxnMetadata): boolean {
+    const { state, startMs } = txn.transaction
+    if (state !== 'Ongoing') return false
+    const known = seen.get(txn)
+    const atMs = known?.startMs === startMs ? known.atMs : clock.monotonic()
+    seen.set(txn, { startMs, atMs })
+    return isTimedOut(txn.transaction, Math.max(expiryNow(), startMs + clock.monotonic() - atMs))
+  }
 
   function every(name: NodeConfigName<'int'>, task: (shard: TxnShard) => SlicedTask): void {
     const timer = clock.setTimeout(() => {
@@ -42,11 +57,11 @@ export function createExpiration(env: TxnEnv, halt: (why: unknown) => void) {
 
   function* abortTimedOut(shard: TxnShard): SlicedTask {
     for (const txn of [...shard.entries.values()]) {
-      const { transactionalId, transaction } = txn
-      if (!isTimedOut(transaction, clock.now()) || isStoring(txn)) continue
+      const { transactionalId } = txn
+      if (!hasTimedOut(txn) || isStoring(txn)) continue
       withProducerId(env, transactionalId, async (scope, newProducerId) => {
         // The producer may have ended the transaction in the meantime.
-        if (!isTimedOut(scope.txn.transaction, clock.now())) return
+        if (!hasTimedOut(scope.txn)) return
         log.info(
           { transactionalId },
           'transaction aborted: it was open for longer than its timeout',
@@ -59,8 +74,9 @@ export function createExpiration(env: TxnEnv, halt: (why: unknown) => void) {
 
   function* removeExpired(shard: TxnShard): SlicedTask {
     const expirationMs = config.int('transactional.id.expiration.ms')
+    const nowMs = expiryNow()
     const isUnused = (txn: TxnMetadata) =>
-      isExpired(txn.transaction, clock.now(), expirationMs) &&
+      isExpired(txn.transaction, nowMs, expirationMs) &&
       !isStoring(txn) &&
       // Check that this is still the same entry. Another cleanup may have removed the id meanwhile,
       // and a producer may have created it again.

@@ -14,7 +14,7 @@ import type { PortsOf } from '../state/ports.ts'
 import { replicaLastStableOffset } from '../state/readable.ts'
 import type { Replica } from '../state/replica.ts'
 
-type Ports = PortsOf<'clock' | 'config' | 'log' | 'table' | 'halt' | 'isStopped'> & {
+type Ports = PortsOf<'clock' | 'expiryNow' | 'config' | 'log' | 'table' | 'halt' | 'isStopped'> & {
   /** Deletes old segments. */
   retain(replica: Replica): void
 }
@@ -85,7 +85,7 @@ export function createLogCleaner(ports: Ports) {
 }
 
 /** Compacts one log at a time, and gives up on those that fail. */
-function createCleaner({ clock, config, log, table, retain, isStopped, halt }: Ports) {
+function createCleaner({ clock, expiryNow, config, log, table, retain, isStopped, halt }: Ports) {
   /** How many cleanings of a log have failed in a row. */
   const failures = new WeakMap<Log, number>()
   let hasFailed = false
@@ -96,7 +96,7 @@ function createCleaner({ clock, config, log, table, retain, isStopped, halt }: P
     const { log: own } = replica
     if (isStopped() || own === undefined || !mayClean(replica) || isUncleanable(own)) return -1
     try {
-      const found = own.cleanable(compactableEnd(replica), clock.now())
+      const found = own.cleanable(compactableEnd(replica), expiryNow())
       return found?.isDue ? found.dirtyRatio : -1
     } catch (error) {
       return failed(replica, own, error)
@@ -111,7 +111,12 @@ function createCleaner({ clock, config, log, table, retain, isStopped, halt }: P
       // Apply retention first. Retention cannot delete segments during a cleaning, so it might never run on a log
       // that is cleaned without a pause.
       retain(replica)
-      const done = await own.clean(compactableEnd(replica), clock.now(), limitsIn(config))
+      const done = await own.clean(
+        compactableEnd(replica),
+        expiryNow(),
+        limitsIn(config),
+        clock.now(),
+      )
       if (done === undefined) return false
       failures.delete(own)
       log.info({ topic, partition, ...done }, 'log compacted')

@@ -16,7 +16,16 @@ import { wakeAllFetches } from '../state/wake-fetches.ts'
 import { createLogCleaner } from './log-cleaner.ts'
 
 type Ports = PortsOf<
-  'nodeId' | 'image' | 'clock' | 'config' | 'store' | 'log' | 'table' | 'halt' | 'isStopped'
+  | 'nodeId'
+  | 'image'
+  | 'clock'
+  | 'expiryNow'
+  | 'config'
+  | 'store'
+  | 'log'
+  | 'table'
+  | 'halt'
+  | 'isStopped'
 > & {
   leaders: PartitionLeader
 }
@@ -30,7 +39,7 @@ const apartMs = ({ nodeId, image }: Ports): number =>
   image().partitionCount() > 10_000 ? (nodeId % 10) * 50 : 0
 
 export function createScheduledTasks(ports: Ports) {
-  const { clock, config, store, log, leaders, table, halt } = ports
+  const { clock, expiryNow, config, store, log, leaders, table, halt } = ports
   const { everyReplica, every, stop } = createScheduler(ports)
   const cleaning = createLogCleaner({ ...ports, retain })
 
@@ -39,7 +48,7 @@ export function createScheduledTasks(ports: Ports) {
     if (own === undefined || replica.role === 'assigned') return
     const { deletedSegments, startOffset } = own.applyRetention(
       replica.highWatermark,
-      clock.now(),
+      expiryNow(),
       replica.role !== 'leader',
     )
     if (deletedSegments === 0) return
@@ -62,7 +71,7 @@ export function createScheduledTasks(ports: Ports) {
       everyReplica(Math.min(30_000, retentionMs()), retentionMs, retain)
       const expirationMs = () => config.int('producer.id.expiration.check.interval.ms')
       everyReplica(expirationMs(), expirationMs, ({ log: own }) =>
-        own?.expireProducers(clock.now()),
+        own?.expireProducers(expiryNow()),
       )
       every('replica.high.watermark.checkpoint.interval.ms', () => {
         store.checkpointHighWatermarks(table.highWatermarks()).catch(halt)

@@ -14,7 +14,16 @@ import type { ReplicaTable } from './table.ts'
 import type { TopicSettings } from './topic-settings.ts'
 
 export type ManagerPorts = NodePorts<
-  'nodeId' | 'clock' | 'random' | 'config' | 'log' | 'image' | 'halt' | 'giveUp' | 'transitions'
+  | 'nodeId'
+  | 'clock'
+  | 'expiryNow'
+  | 'random'
+  | 'config'
+  | 'log'
+  | 'image'
+  | 'halt'
+  | 'giveUp'
+  | 'transitions'
 > & {
   /** The clock for retention, compaction and the other scheduled tasks. */
   dataClock: Clock

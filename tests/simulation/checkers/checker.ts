@@ -8,6 +8,7 @@ import type { SimCluster, SimNode } from '../world/cluster.ts'
 import { checkApplied } from './apply.ts'
 import type { Cleanup } from './cleanup.ts'
 import { checkDeletions, type DeletionChecker } from './deletion.ts'
+import { checkExpiry } from './expiry.ts'
 import { checkHandOvers } from './handover.ts'
 import { checkIdle } from './idle.ts'
 import { checkLogMoves } from './log-moves.ts'
@@ -76,6 +77,7 @@ export type CheckerOptions = {
   intervalBytes: number
   nowMs(): number
   cleanupOf(topic: string): Cleanup
+  comparesClocks?: boolean
 }
 
 /** A batch as it was in the first log that had it. */
@@ -213,6 +215,7 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
   const partitions = checkPartitions(cluster, logs, cleanupOf)
   const logMoves = checkLogMoves(cluster, logs)
   const deletions = checkDeletions(cluster, nowMs)
+  const expiry = options.comparesClocks ? checkExpiry(cluster, logs, partitions) : undefined
   const producers = checkProducers(cluster, logs, isCompacted)
   const transactions = checkTransactions(cluster, logs)
   const transactionLogs = checkTransactionLogs(cluster, logs)
@@ -292,6 +295,7 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
       applied.starting(parts)
       handOvers.starting(node, parts)
       sessions.starting(node, parts)
+      expiry?.starting(node)
     },
     restored(node) {
       quorum.restored(node)
@@ -313,6 +317,7 @@ export function createChecker(cluster: SimCluster, options: CheckerOptions): Che
       partitions.step()
       replicas.step()
       logMoves.step(touched)
+      expiry?.step(touched)
       producers.step()
       transactionLogs.step(touched)
       messages.step(nowMs())

@@ -54,6 +54,8 @@ export type PartitionChecker = {
   dropped(view: LogView, gone: Entry[]): void
   /** A client asks to delete the records below an offset. */
   deleting(partition: PartitionOf, before: number): void
+  /** Clients have asked to delete the records below this offset. */
+  deletable(partition: PartitionOf): number
   /** A reader learned that its offset no longer exists, and continues here. */
   reset(partition: PartitionOf, to: number): void
   /** A disk lost data that was not durable. */
@@ -335,6 +337,7 @@ export function checkPartitions(
       const found = known(partition)
       found.deletable = Math.max(found.deletable, before)
     },
+    deletable: (partition) => known(partition).deletable,
     reset(partition, to) {
       const found = known(partition)
       // The leader that gave this response may be dead by now.

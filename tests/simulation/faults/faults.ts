@@ -43,8 +43,6 @@ export type Faults = {
   /** Counts a fault that was performed elsewhere. */
   happened(name: string): void
   injected(): ReadonlyMap<string, number>
-  /** The sum of all steps of wall clocks, forwards or backwards. */
-  steppedMs(): number
 }
 
 export type FaultPorts = {
@@ -80,7 +78,6 @@ export function createFaults(ports: FaultPorts): Faults {
   const counts = new Map<string, number>()
   const endings = new Set<() => void>()
   let isHealed = false
-  let steppedMs = 0
 
   const happened = (name: string) => void counts.set(name, (counts.get(name) ?? 0) + 1)
 
@@ -258,7 +255,6 @@ export function createFaults(ports: FaultPorts): Faults {
     },
     clockStep({ node: target, byMs }) {
       find(target)?.machine.stepClock(byMs)
-      steppedMs += Math.abs(byMs)
       return true
     },
     clockDrift({ node: target, rate, forMs }) {
@@ -315,6 +311,5 @@ export function createFaults(ports: FaultPorts): Faults {
     isLasting: () => endings.size > 0,
     happened,
     injected: () => counts,
-    steppedMs: () => steppedMs,
   }
 }

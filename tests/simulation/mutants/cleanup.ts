@@ -57,12 +57,54 @@ export const cleanupMutants: Mutant[] = [
   {
     name: 'a follower expires records by its own clock',
     rules: ['S30'],
-    patches: instead(
-      'runtime/storage/log/retention.ts',
-      'expiryLimit',
-      '(_, highWatermark) => highWatermark',
-    ),
+    patches: [
+      ...instead(
+        'runtime/storage/log/retention.ts',
+        'expiryLimit',
+        '(_, highWatermark) => highWatermark',
+      ),
+      // S31 would protect the follower, too.
+      ...instead('runtime/node/expiry-clock.ts', 'expiryNow', '() => clock.now()'),
+    ],
     run: { scenario: 'follower-clock-jumps-ahead' },
+  },
+  {
+    name: 'a node expires records by a clock that has just jumped',
+    rules: ['S31'],
+    patches: instead('runtime/node/expiry-clock.ts', 'remember', '() => {}'),
+    run: { scenario: 'all-clocks-jump-ahead' },
+  },
+  {
+    name: 'a node expires records without regard to the other clocks',
+    rules: ['S31'],
+    patches: instead('runtime/node/expiry-clock.ts', 'compared', '() => original([])'),
+    run: { scenario: 'leader-starts-with-a-wrong-clock' },
+  },
+  {
+    name: 'a node expires records before it has compared its clock',
+    rules: ['S31'],
+    patches: instead(
+      'runtime/node/expiry-clock.ts',
+      'createExpiryClock',
+      '(ports) => original(ports, false)',
+    ),
+    run: { scenario: 'leader-starts-with-a-wrong-clock' },
+  },
+  {
+    name: 'a coordinator stamps offsets with a clock that is behind',
+    rules: ['S31'],
+    patches: instead('runtime/node/expiry-clock.ts', 'stampNow', '() => clock.now()'),
+    run: { scenario: 'coordinator-clock-is-behind' },
+  },
+  {
+    name: 'a transaction times out only by the wall clock',
+    rules: ['T7'],
+    patches: instead(
+      'actors/coordinators/transaction/expiration.ts',
+      'hasTimedOut',
+      '({ transaction }) => isTimedOut(transaction, expiryNow())',
+    ),
+    run: { scenario: 'open-transaction-meets-a-clock-step' },
   },
   {
     name: 'DeleteRecords deletes all committed records',

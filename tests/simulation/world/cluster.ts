@@ -260,6 +260,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
       linkOver: linksOf[node.release ?? 'current'],
       tcpCode: overTcp?.code,
       migrationCode,
+      comparesClocks: shape.comparesClocks === true,
       node: configOf(node, node.isController && shape.autoJoin),
       link(self, onHandlerError, onOlderProcess, charts) {
         const link = network.link({

@@ -38,6 +38,8 @@ export type ClusterShape = {
   nats?: NatsShape
   /** At each start, a node gets the link of a release that is drawn (`releases.ts`). */
   mixesReleases?: boolean
+  /** The nodes ask each other for their time. If absent: only in a script with faults of the clocks. */
+  comparesClocks?: boolean
   /** The nodes are at two sites. Only the production links use the line between them. */
   line?: LineShape
   /**

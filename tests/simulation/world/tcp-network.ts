@@ -16,6 +16,7 @@ import { StopReplica } from '../../../transport/messages/05-stop-replica.ts'
 import { UpdateMetadata } from '../../../transport/messages/06-update-metadata.ts'
 import { ApiVersions } from '../../../transport/messages/18-api-versions.ts'
 import { apisByKey } from '../../../transport/messages/all.ts'
+import { DescribeVersion } from '../../../transport/messages/describe-version.ts'
 import { peekRequestHeader } from '../../../transport/protocol/api.ts'
 import { encoder, isFlexible } from '../../../transport/protocol/codec.ts'
 import type { ClientSocket, ClientSocketEvents, Dial } from '../../../transport/tcp/dial.ts'
@@ -106,14 +107,14 @@ const RETRANSMIT_MS = 200
 /** The share of lost packets that break their connection. */
 const BREAKING = 0.1
 
-/** Only ZooKeeper-mode brokers serve these, so the list of all APIs lacks them. */
-const ofOldBrokers = [LeaderAndIsr, StopReplica, UpdateMetadata]
+/** The list of all APIs lacks those of ZooKeeper-mode brokers, and Samsa's own. */
+const unlisted = [LeaderAndIsr, StopReplica, UpdateMetadata, DescribeVersion]
 
 const failure = (code: string) => Object.assign(new Error(code), { code })
 
 function askedIn(frame: Buffer, port: number): Asked {
   const { apiKey, apiVersion, end } = peekRequestHeader(frame)
-  const api = apisByKey.get(apiKey) ?? ofOldBrokers.find(({ key }) => key === apiKey)!
+  const api = apisByKey.get(apiKey) ?? unlisted.find(({ key }) => key === apiKey)!
   const tags = isFlexible(api, apiVersion) ? 1 : 0
   const isOfQuorum = apiKey === MetadataFetch.key && port === NODE_PORTS.controller
   return {

@@ -59,21 +59,25 @@ export function createWorld(
     failure ??= why
   }
   const listeners: ClusterPorts['onStarting'][] = []
-  const cluster = createCluster(script.shape, {
-    scheduler,
-    random,
-    trace,
-    onStarting(node, parts) {
-      checker.starting(node, parts)
-      film?.add(parts)
-      if (script.shape.costs) chargeWork(node.machine, parts, script.shape.costs)
-      for (const listener of listeners) listener(node, parts)
+  const { comparesClocks = script.actions.some(isOfClock) } = script.shape
+  const cluster = createCluster(
+    { ...script.shape, comparesClocks },
+    {
+      scheduler,
+      random,
+      trace,
+      onStarting(node, parts) {
+        checker.starting(node, parts)
+        film?.add(parts)
+        if (script.shape.costs) chargeWork(node.machine, parts, script.shape.costs)
+        for (const listener of listeners) listener(node, parts)
+      },
+      onFailure(node, why) {
+        trace.note('node failed', { node: node.id, why: String(why) })
+        fail(why)
+      },
     },
-    onFailure(node, why) {
-      trace.note('node failed', { node: node.id, why: String(why) })
-      fail(why)
-    },
-  })
+  )
   const film: Film | undefined =
     trace.detail && createFilm(script.seed, { scheduler, cluster, tell: trace.detail })
   const checker: Checker = createChecker(cluster, {
@@ -86,6 +90,7 @@ export function createWorld(
     lagMsMax: Number(script.shape.config['replica.lag.time.max.ms'] ?? 30_000),
     intervalBytes: Number(script.shape.config['log.index.interval.bytes'] ?? 4_096),
     nowMs: scheduler.now,
+    comparesClocks,
   })
   const addresses = cluster.nodes.filter(({ isBroker }) => isBroker).map(({ address }) => address)
   const machine = createMachine(scheduler, trace.detail)
@@ -144,6 +149,9 @@ function cleanups({ topics }: Workload): (topic: string) => Cleanup {
   known.set(SCHEMAS_TOPIC, 'compacts')
   return (topic) => known.get(topic) ?? 'keeps'
 }
+
+const isOfClock = (action: Script['actions'][number]): boolean =>
+  action.do === 'clockStep' || action.do === 'clockDrift'
 
 function minIsrOf({ shape, workload }: Script, topic: string): number {
   const name = 'min.insync.replicas'

@@ -301,6 +301,7 @@ export function broker(on: World, nodeId = 1, settings: Settings = {}, log = sil
   const ports = {
     config,
     clock: on.clock,
+    expiryNow: () => on.clock.now(),
     random: seeded(++on.started * 7_919),
     log,
     replicas,

@@ -1,102 +1,167 @@
-/** A node warns once if its clock differs from the controller's, and never because of a delay. */
+/** Data expires by the earliest clock that a node has lately seen, and the node says when clocks differ (S31). */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { ControllerChannel } from '../../../actors/requests/controller-channel.ts'
 import { watchClock } from '../../../runtime/node/clock-watch.ts'
-import { type ErrorName, errorCodes, reject } from '../../../transport/protocol/errors.ts'
+import { createExpiryClock } from '../../../runtime/node/expiry-clock.ts'
+import { type ErrorName, reject } from '../../../transport/protocol/errors.ts'
 import { sleep } from '../../../util/timers.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { type LogLine, loggedTo } from '../../support/logger.ts'
 
-const HOUR_MS = 3_600_000
+const MINUTE_MS = 60_000
+const HOUR_MS = 60 * MINUTE_MS
 
-/** Node 1 watches, and node 2 is the controller. */
-function watching() {
+/** How far the clock of a node is ahead of the true time, or why it does not tell its time. */
+type Peer = number | 'untold' | ErrorName
+
+/** Node 1 watches. `peers` are the nodes from 2 on. */
+function watching(aheadMs: number, peers: Peer[] | undefined) {
   const clock = fakeClock(1_700_000_000_000)
   const lines: LogLine[] = []
-  const world = {
-    aheadMs: 0,
-    thereMs: 0,
-    backMs: 0,
-    leaderId: 2,
-    error: 'NONE' as ErrorName,
-    hasTime: true,
-    requests: 0,
-  }
-  async function forward() {
+  const world = { aheadMs, peers, thereMs: 0, backMs: 0, requests: 0 }
+  async function timeOf(id: number) {
     world.requests++
+    const peer = world.peers![id - 2]!
     await sleep(clock, world.thereMs)
-    const voter = { replicaId: 2, lastFetchTimestamp: world.hasTime ? clock.now() : -1 }
+    const nowMs = clock.now()
     await sleep(clock, world.backMs)
-    if (world.error === 'REQUEST_TIMED_OUT') reject(world.error, 'no response')
-    const partitions = [
-      { leaderId: 2, currentVoters: [{ replicaId: 1, lastFetchTimestamp: 1 }, voter] },
-    ]
-    return {
-      errorCode: errorCodes[world.error],
-      topics: world.error === 'NONE' ? [{ partitions }] : [],
-    }
+    if (typeof peer === 'number') return nowMs + peer
+    return peer === 'untold' ? -1 : reject(peer, 'no time')
   }
-  const stop = watchClock({
-    nodeId: 1,
+  const ports = {
     clock: { ...clock, now: () => clock.now() + world.aheadMs },
     log: loggedTo(lines),
+  }
+  const { expiryNow, stampNow, compared } = createExpiryClock(ports, true)
+  const stop = watchClock({
+    ...ports,
+    compared,
     halt: (why) => assert.unreachable(String(why)),
-    controller: { forward: forward as ControllerChannel['forward'] },
-    leaderId: () => world.leaderId,
+    others: { ids: () => world.peers?.map((_, index) => index + 2), timeOf },
   })
-  /** @returns the lines of the next five minutes */
-  async function after(changes: Partial<typeof world>) {
+  /** @returns the lines that the node logs in these minutes */
+  async function after(changes: Partial<typeof world>, minutes = 5) {
     Object.assign(world, changes)
-    await clock.advance(300_000)
+    await clock.advance(minutes * MINUTE_MS)
     return lines.splice(0).map(({ level, fields }) => ({ level, ...fields }))
   }
-  return { after, world, clock, stop }
+  /** Both count from the true time. */
+  const expiresAhead = () => expiryNow() - clock.now()
+  const stampsAhead = () => stampNow() - clock.now()
+  return { after, world, clock, stop, expiryNow, expiresAhead, stampsAhead }
 }
+
+test('a single node follows a jump ahead after ten minutes, and a jump back at once', async () => {
+  const { after, expiresAhead } = watching(0, [])
+  await after({})
+  assert.equal(await after({ aheadMs: HOUR_MS }, 9), [{ level: 'warn', jumpMs: HOUR_MS }])
+  assert.is(expiresAhead(), 0)
+  assert.equal(await after({}, 2), [])
+  assert.is(expiresAhead(), HOUR_MS)
+  await after({ aheadMs: -HOUR_MS }, 0)
+  assert.is(expiresAhead(), -HOUR_MS)
+})
+
+test('a laptop that sleeps every five minutes still expires', async () => {
+  const { after, expiresAhead } = watching(0, [])
+  for (let sleeps = 0; sleeps <= 6; sleeps++) await after({ aheadMs: sleeps * HOUR_MS })
+  assert.ok(expiresAhead() >= 4 * HOUR_MS)
+})
+
+test('small steps count together', async () => {
+  const { after, expiresAhead } = watching(0, [])
+  await after({ aheadMs: 4_000 }, 1)
+  assert.is(expiresAhead(), 4_000)
+  await after({ aheadMs: 8_000 }, 1)
+  assert.is(expiresAhead(), 0)
+})
+
+test('nothing expires before another node has responded, and the node says so once', async () => {
+  const { after, expiryNow, expiresAhead } = watching(HOUR_MS, undefined)
+  assert.equal(await after({}, 20), [{ level: 'warn' }])
+  assert.equal(await after({ peers: ['REQUEST_TIMED_OUT'] }), [])
+  assert.is(expiryNow(), 0)
+  await after({ peers: [0] }, 0.1)
+  assert.is(expiresAhead(), 0)
+})
+
+test('one right clock holds back two that are ahead, for as long as they differ', async () => {
+  const { after, expiresAhead } = watching(HOUR_MS, [HOUR_MS, 0])
+  await after({}, 60)
+  assert.is(expiresAhead(), 0)
+})
+
+test('expiry resumes ten minutes after a clock that was behind is corrected', async () => {
+  const { after, expiresAhead } = watching(0, [-HOUR_MS])
+  await after({})
+  await after({ peers: [0] }, 9)
+  assert.is(expiresAhead(), -HOUR_MS)
+  await after({}, 2)
+  assert.is(expiresAhead(), 0)
+})
+
+for (const peers of [['REQUEST_TIMED_OUT', 0], []] satisfies Peer[][]) {
+  test(`the clock of a dead node is forgotten, with ${peers.length} nodes left to ask`, async () => {
+    const { after, expiresAhead } = watching(0, [-HOUR_MS, 0])
+    await after({})
+    await after({ peers }, 11)
+    assert.is(expiresAhead(), 0)
+  })
+}
+
+test('a node that is cut off keeps the clocks that it saw last', async () => {
+  const { after, expiresAhead } = watching(HOUR_MS, [0])
+  await after({})
+  await after({ peers: undefined }, 60)
+  assert.is(expiresAhead(), 0)
+})
+
+test('nodes that do not tell their time hold nothing back', async () => {
+  const { after, expiresAhead, world } = watching(0, ['CLUSTER_AUTHORIZATION_FAILED'])
+  assert.equal(await after({}), [{ level: 'info', peerId: 2 }])
+  assert.is(world.requests, 1, 'a denied request is not repeated')
+  assert.is(expiresAhead(), 0)
+  assert.equal(await after({ peers: [0, 'untold'] }), [])
+  assert.is(expiresAhead(), 0)
+})
+
+test('a node stamps with the time of the others only if its clock is behind most of them', async () => {
+  const { after, stampsAhead } = watching(-HOUR_MS, [0, 0])
+  await after({})
+  assert.is(stampsAhead(), 0)
+  await after({ peers: [0] })
+  assert.is(stampsAhead(), 0)
+  await after({ aheadMs: 0, peers: [HOUR_MS, 0] })
+  assert.is(stampsAhead(), 0)
+  await after({ peers: [-HOUR_MS, -HOUR_MS] })
+  assert.is(stampsAhead(), 0)
+})
 
 for (const aheadMs of [HOUR_MS, -HOUR_MS]) {
   test(`a clock that is ${aheadMs} ms ahead causes one warning, and one line when it is right`, async () => {
-    const { after } = watching()
-    assert.equal(await after({ aheadMs: 4_000 }), [])
-    assert.equal(await after({ aheadMs }), [{ level: 'warn', controllerId: 2, aheadMs }])
-    assert.equal(await after({ aheadMs: 4_000 }), [], 'a clock near the limit does not flap')
-    assert.equal(await after({ aheadMs: 0 }), [{ level: 'info', controllerId: 2 }])
+    const { after } = watching(0, [4_000])
+    assert.equal(await after({}), [])
+    assert.equal(await after({ peers: [-aheadMs] }), [{ level: 'warn', peerId: 2, aheadMs }])
+    assert.equal(await after({ peers: [4_000] }), [], 'a clock near the limit does not flap')
+    assert.equal(await after({ peers: [0] }), [{ level: 'info', peerId: 2 }])
   })
 }
 
 test('a delay in either direction neither causes a warning nor ends one', async () => {
-  const { after } = watching()
-  assert.equal(await after({ thereMs: 60_000 }), [])
-  assert.equal(await after({ thereMs: 0, backMs: 60_000 }), [])
-  await after({ backMs: 0 })
-  assert.is((await after({ aheadMs: 10_000 })).length, 1)
+  const { after, expiresAhead } = watching(0, [0])
+  await after({})
+  for (const delayMs of [4_900, 60_000]) {
+    assert.equal(await after({ thereMs: delayMs, backMs: 0 }), [])
+    assert.equal(await after({ thereMs: 0, backMs: delayMs }), [])
+    assert.is(expiresAhead(), 0)
+  }
+  assert.is((await after({ backMs: 0, peers: [-10_000] })).length, 1)
   assert.equal(await after({ thereMs: 10_000 }), [])
 })
 
-test('without the time of the controller, the node stays silent and asks again', async () => {
-  const { after } = watching()
-  assert.equal(await after({ aheadMs: HOUR_MS, leaderId: -1 }), [])
-  assert.equal(await after({ leaderId: 2, error: 'REQUEST_TIMED_OUT' }), [])
-  assert.equal(await after({ error: 'NONE', hasTime: false }), [])
-  assert.is((await after({ hasTime: true }))[0]?.level, 'warn')
-})
-
-test('a node that becomes the controller leaves the comparison to the others', async () => {
-  const { after, world } = watching()
-  await after({ aheadMs: HOUR_MS })
-  assert.equal(await after({ leaderId: 1, requests: 0 }), [{ level: 'info' }])
-  assert.is(world.requests, 0)
-})
-
-test('a node that is denied the request does not repeat it', async () => {
-  const { after, world } = watching()
-  assert.equal(await after({ error: 'CLUSTER_AUTHORIZATION_FAILED' }), [{ level: 'info' }])
-  assert.is(world.requests, 1)
-})
-
 test('a stop during a request leaves no timer', async () => {
-  const { after, clock, stop } = watching()
-  await after({ aheadMs: HOUR_MS, backMs: 400_000 })
+  const { after, clock, stop } = watching(HOUR_MS, [0])
+  await after({ backMs: 400_000 })
   stop()
   assert.equal(await after({}), [])
   assert.is(clock.pendingTimers(), 0)

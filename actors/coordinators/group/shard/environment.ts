@@ -17,7 +17,7 @@ export type Eviction = {
 }
 
 export type CoordinatorPorts = NodePorts<
-  'nodeId' | 'config' | 'clock' | 'random' | 'log' | 'image' | 'halt' | 'transitions'
+  'nodeId' | 'config' | 'clock' | 'expiryNow' | 'random' | 'log' | 'image' | 'halt' | 'transitions'
 > & {
   replicas: ReplicaManager
   /** The client of the share coordinators. */

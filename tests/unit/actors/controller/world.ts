@@ -169,6 +169,7 @@ export function world(properties: Record<string, string> = {}) {
     quorum,
     nodeId: selfId,
     clock,
+    expiryNow: clock.now,
     random: countingRandom(),
     config,
     log: silentLogger,

@@ -287,6 +287,7 @@ export async function startBrokers(
       nodeId: id,
       clusterId,
       clock,
+      expiryNow: clock.now,
       random,
       config,
       log: process.env['LOUD'] ? loud(id) : silentLogger,

@@ -148,6 +148,7 @@ export function coordinatorOn(on: World, nodeId = 1, settings: Settings = {}) {
     nodeId,
     config: layeredConfig(new Map(Object.entries(settings).map(([k, v]) => [k, String(v)]))),
     clock: on.clock,
+    expiryNow: () => on.clock.now(),
     log: silentLogger,
     replicas: replicasOf(on, nodeId),
     producerIds: {

@@ -1,0 +1,36 @@
+import { clockScript, DAY_MS, logStarts, stepClocks } from '../world/clock-setup.ts'
+import type { Scenario } from '../world/harness.ts'
+import { restarts } from '../world/restart-setup.ts'
+
+const script = clockScript(443)
+script.shape.config['log.retention.check.interval.ms'] = '100'
+
+export const scenario: Scenario = {
+  lesson:
+    'S31: all nodes start with clocks that are 8 days ahead, except for one, so no node sees a jump. At ' +
+    'first, no node tells its time. The one right clock must keep the records on all replicas, ' +
+    'whichever nodes lead the partition and the quorum.',
+  script,
+  async play(harness) {
+    const { write, stopAll, start, untilWhole } = restarts(harness)
+    await write('a', 'b')
+    for (const wrong of [
+      [1, 2],
+      [1, 3],
+      [2, 3],
+    ]) {
+      await stopAll()
+      stepClocks(harness, wrong, 8 * DAY_MS)
+      harness.intercept(
+        ({ what }) => what.startsWith('DescribeVersion') || what.startsWith('Envelope'),
+      )
+      start(1, 2, 3)
+      await untilWhole()
+      await harness.pass(2_000)
+      harness.intercept(() => false)
+      await harness.pass(20_000)
+      harness.require(logStarts(harness) === '0,0,0', 'S31: the records stay', { wrong })
+      stepClocks(harness, wrong, -8 * DAY_MS)
+    }
+  },
+}
