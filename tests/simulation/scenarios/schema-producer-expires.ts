@@ -2,6 +2,7 @@ import { Produce } from '../../../transport/messages/00-produce.ts'
 import { DescribeProducers } from '../../../transport/messages/61-describe-producers.ts'
 import { expirationMs } from '../checkers/producer.ts'
 import { startSchemaClient } from '../clients/schemas.ts'
+import { DOUBT_MS } from '../world/clock-setup.ts'
 import { quietScript, type Scenario } from '../world/harness.ts'
 
 export const scenario: Scenario = {
@@ -21,7 +22,8 @@ export const scenario: Scenario = {
     await done(schemas.register(quick, 'orders', 'first'))
     await harness.pass(500)
     for (const { machine } of harness.cluster.nodes) machine.stepClock(expirationMs)
-    await harness.pass(1_000)
+    // The nodes follow a jump of their clocks only after a while (S31).
+    await harness.pass(DOUBT_MS)
     const body = { topics: [{ name: '_schemas', partitionIndexes: [0] }] }
     const { address } = harness.node('leader of _schemas-0')
     const { topics } = await done(
