@@ -24,9 +24,6 @@ export function allDirectoriesFailed(paths: string[], last: StorageError): Stora
   return new StorageError(last.directory, `${all}; the last one: ${last.message}`, last)
 }
 
-/** A healthy disk syncs the records of one write much sooner, and a dead broker is noticed much later. */
-export const SLOW_SYNC_MS = 2_000
-
 export type TopicPartition = { topic: string; partition: number }
 
 /** Kafka's LogConfig: the topic configs in camelCase, in bytes and ms. */
@@ -336,8 +333,8 @@ export type Log = TopicPartition & {
    * does not count (S14)
    */
   flush(): Promise<number>
-  /** The log directory in which a sync of this broker has been running for `SLOW_SYNC_MS`, if any. */
-  slowDirectory(): string | undefined
+  /** The log directory in which a sync of this broker has been running for `ms`, if any. */
+  slowDirectory(ms: number): string | undefined
   /** Starts a flush if `flush.ms` or `flush.messages` demands it. Call it for idle logs, too. */
   flushIfDue(nowMs: number): void
   /**

@@ -116,7 +116,8 @@ export function createCutOff(ports: NodePorts<'clock' | 'config'>, isEnabled: ()
       isActive() && rejected.has(keyOf(client)) && !hasFoundNobody(client.connectionId),
     /**
      * Java's client asks for metadata over an idle connection, so it would never learn the new leader epoch from
-     * another broker. It avoids a broker that throttles it, so each search begins with a throttle.
+     * another broker. It avoids a broker that throttles it, so each search begins with a throttle. Once this
+     * broker is known to be replaced, no search ends here, and each redirect has the throttle.
      */
     throttleMs: ({ connectionId }: Client): number =>
       Math.max(0, Math.ceil(THROTTLE_MS - searches.sinceFirstMs(connectionId))),

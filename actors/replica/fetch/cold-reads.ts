@@ -34,14 +34,23 @@ export const isCold = ({ replica: at, fetchOffset, prefetchedOffset }: FetchEntr
   at.log.isCold(fetchOffset) &&
   (fetchOffset < at.highWatermark || isFarFromEnd(at.log, fetchOffset))
 
+/** A follower's next fetch will report the end of a sync, for which producers wait. So this one waits for no read. */
+export function isFollowerSyncing({ entries }: FetchSession): boolean {
+  for (const partitions of entries.values())
+    for (const { syncedOffset, fetchOffset } of partitions.values())
+      if (syncedOffset < fetchOffset) return true
+  return false
+}
+
 /**
  * Returns how long a fetch may be delayed. A fetch that needs a hanging disk is delayed even if `maxWaitMs`
  * is 0, so that its client does not retry in a busy loop.
  */
-export function waitMsOf({ dirty }: FetchSession, maxWaitMs: number): number {
+export function waitMsOf(session: FetchSession, maxWaitMs: number): number {
   if (maxWaitMs > 0) return maxWaitMs
-  for (const entry of dirty) {
-    if (isCold(entry) && entry.replica?.log?.areReadsHanging?.()) return PREFETCH_MS
+  for (const entry of session.dirty) {
+    if (isCold(entry) && entry.replica?.log?.areReadsHanging?.())
+      return isFollowerSyncing(session) ? 0 : PREFETCH_MS
   }
   return 0
 }

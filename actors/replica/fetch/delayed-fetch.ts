@@ -12,7 +12,7 @@ import { invariant } from '../../../util/invariant.ts'
 import { plainTransitionTable } from '../../hosting/table.ts'
 import { isGathered, shouldGather } from '../../overload/gathering.ts'
 import type { DelayedFetch, FetchEntry, FetchSession } from '../state/replica.ts'
-import { isCold, prefetchResponse } from './cold-reads.ts'
+import { isCold, isFollowerSyncing, prefetchResponse } from './cold-reads.ts'
 import { passDirectly } from './direct-fetch.ts'
 import { isHeldBack } from './read-partition.ts'
 import {
@@ -134,7 +134,7 @@ export function awaitsDisk(
   // A follower's fetch does not wait for the prefetch, because producers wait for the replication of
   // its other partitions. A later response carries the cold partitions. The exception is a fetch with
   // `maxWaitMs` 0 that is a full fetch, or has too few other records.
-  return options.maxWaitMs <= 0 && (isFull || !isEnough(changed))
+  return options.maxWaitMs <= 0 && (isFull || !isEnough(changed)) && !isFollowerSyncing(session)
 }
 
 function prefetchIfCold(

@@ -57,6 +57,7 @@ export const notNamed = {
   sentStart: 0,
   namedIn: Number.POSITIVE_INFINITY,
   sentIn: 0,
+  isSyncSlow: false,
 }
 
 /**

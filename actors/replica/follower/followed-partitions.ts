@@ -53,7 +53,6 @@ export function createFollowed(ports: FollowedPorts, session: SessionPartitions)
         failures: 0,
         errors: undefined,
         isRejected: false,
-        isSyncSlow: false,
       }
       const synced = replica.log?.truncating()
       if (synced === undefined) session.join(fresh)

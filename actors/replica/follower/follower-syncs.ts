@@ -6,7 +6,7 @@
  */
 import type { Timer } from '../../../util/timers.ts'
 import type { WarningPorts } from '../../../util/warnings.ts'
-import { createPendingSyncs } from '../state/pending-syncs.ts'
+import { createPendingSyncs, SLOW_SYNC_MS } from '../state/pending-syncs.ts'
 import type { PortsOf } from '../state/ports.ts'
 import { isSynced, syncsEachWrite } from '../state/replica.ts'
 import type { FetchState, SessionPartitions } from './fetch-session-handler.ts'
@@ -20,7 +20,7 @@ export function createFollowerSyncs(
   retryLater: (state: FetchState) => void,
 ) {
   const { clock, nodeId } = ports
-  let waiting: { timer: Timer; end(): void } | undefined
+  let waiting: { timer: Timer; ended: Promise<void>; end(): void } | undefined
 
   const pending = createPendingSyncs(ports, (replica, own, hasProgressed) => {
     const state = replica.log === own ? session.get(replica) : undefined
@@ -32,6 +32,15 @@ export function createFollowerSyncs(
     }
     if (pending.isEmpty()) endWait()
   })
+
+  function beginWait() {
+    const ms = Math.min(WAIT_MS_MAX, Math.max(WAIT_MS_MIN, pending.longestMs() * WAIT_SHARE))
+    let end = (): void => {}
+    const ended = new Promise<void>((resolve) => {
+      end = resolve
+    })
+    return { timer: clock.setTimeout(endWait, ms), ended, end }
+  }
 
   function endWait(): void {
     if (waiting !== undefined) clock.clearTimeout(waiting.timer)
@@ -65,18 +74,17 @@ export function createFollowerSyncs(
         if (log === undefined || isSynced(log)) continue
         pending.begin(replica, log)
         // A leader that has just taken over would otherwise wait for this replica, because it seems about to join.
-        if (!context.isr.includes(nodeId)) state.isSyncSlow ||= log.slowDirectory() !== undefined
+        if (!context.isr.includes(nodeId))
+          state.isSyncSlow ||= log.slowDirectory(SLOW_SYNC_MS) !== undefined
         // Kafka's leaders take the fetch offset as the synced one.
         mustWait ||= syncsEachWrite(log)
       }
       if (pending.isEmpty()) return undefined
       reportSlowSyncs()
       if (hasWaited && !mustWait) return undefined
-      endWait()
-      const ms = Math.min(WAIT_MS_MAX, Math.max(WAIT_MS_MIN, pending.longestMs() * WAIT_SHARE))
-      return new Promise((end) => {
-        waiting = { end, timer: clock.setTimeout(endWait, ms) }
-      })
+      // After a failed fetch, two can be due. They share the wait, or they would wake each other without end.
+      waiting ??= beginWait()
+      return waiting.ended
     },
   }
 }

@@ -9,7 +9,13 @@ import { invariant } from '../../../util/invariant.ts'
 import type { Config } from '../../config/config.ts'
 import { isOutrun } from '../../overload/fast-followers.ts'
 import type { Log } from '../../ports/partition-log.ts'
-import { type Follower, hasOnlineLogDir, isFollowerCaughtUp, isIsrEligible } from '../state/isr.ts'
+import {
+  type Follower,
+  hasOnlineLogDir,
+  isFollowerCaughtUp,
+  isIsrEligible,
+  staysOutOfIsr,
+} from '../state/isr.ts'
 import type { PortsOf } from '../state/ports.ts'
 import {
   countedEnd,
@@ -53,7 +59,7 @@ export function createHighWatermarkAdvancer(ports: Ports, syncs: LeaderSyncs) {
   function isAboutToJoin(replica: Replica, follower: Follower, end: number, now: number) {
     return (
       (follower.keepsUp || isOutrun(follower, now)) &&
-      now >= follower.slowUntilMs &&
+      !staysOutOfIsr(follower, now) &&
       isIsrEligible(follower, image().brokers().get(follower.id)) &&
       hasOnlineLogDir(image(), replica, follower) &&
       isFollowerCaughtUp(follower, end, now, lagMsMax(config))

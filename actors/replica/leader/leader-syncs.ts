@@ -2,21 +2,21 @@
  * Syncs the records of a leader, and takes a replica with a slow disk out of the ISR, so that writes need not wait
  * for it (L11). If that is the leader, the controller elects another one.
  *
- * A replica leaves only if `min.insync.replicas` others have synced the records that wait. So nothing changes if all
- * disks are slow, and no write is rejected that could have waited.
+ * A replica leaves only if `min.insync.replicas` others have synced the records that wait, and were not slow themselves.
+ * So nothing changes if all disks are slow, and no write is rejected that could have waited.
  */
 import type { Timer } from '../../../util/timers.ts'
-import { type Log, SLOW_SYNC_MS } from '../../ports/partition-log.ts'
+import type { Log } from '../../ports/partition-log.ts'
 import type { Follower } from '../state/isr.ts'
-import { createPendingSyncs } from '../state/pending-syncs.ts'
+import { createPendingSyncs, SLOW_SYNC_MS } from '../state/pending-syncs.ts'
 import type { PortsOf } from '../state/ports.ts'
 import { countedEnd, leaderLog, type Replica } from '../state/replica.ts'
 
 type Ports = PortsOf<'nodeId' | 'clock' | 'log' | 'send' | 'halt' | 'isStopped'>
 
-const CHECK_MS = SLOW_SYNC_MS / 4
-/** A disk that stays slow would otherwise rejoin in each pause between writes, and delay the next one. */
-const STAYS_OUT_MS = 30_000
+const CHECK_MS = 100
+/** A disk that stays slow is found so again within this time. */
+const STILL_SLOW_MS = 2 * SLOW_SYNC_MS
 
 export type LeaderSyncs = ReturnType<typeof createLeaderSyncs>
 
@@ -25,6 +25,7 @@ export function createLeaderSyncs(ports: Ports, advance: (replica: Replica) => v
   const pending = createPendingSyncs(ports, advance)
   /** The partitions whose ISR has a follower that has reported a slow sync. */
   const reported = new Set<Replica>()
+  let ownSlowAtMs = Number.NEGATIVE_INFINITY
   let timer: Timer | undefined
 
   function checkSoon(): void {
@@ -40,6 +41,7 @@ export function createLeaderSyncs(ports: Ports, advance: (replica: Replica) => v
 
   function check(): void {
     const slowHere = new Set(pending.slow())
+    if (slowHere.size > 0) ownSlowAtMs = clock.monotonic()
     for (const replica of new Set([...slowHere, ...reported])) {
       if (!removeSlowMembers(replica, slowHere.has(replica))) reported.delete(replica)
     }
@@ -53,12 +55,14 @@ export function createLeaderSyncs(ports: Ports, advance: (replica: Replica) => v
     if (!own?.config().flushesBeforeCommit) return false
     const now = clock.monotonic()
     const members = [
-      { id: nodeId, syncedOffset: countedEnd(own), slowUntilMs: isOwnSlow ? Infinity : now },
+      { id: nodeId, syncedOffset: countedEnd(own), isSyncSlow: isOwnSlow, slowAtMs: ownSlowAtMs },
       ...followers.filter(({ id }) => context.isr.includes(id)),
     ]
-    const slow = members.filter(({ slowUntilMs }) => now < slowUntilMs)
+    const slow = members.filter(({ isSyncSlow }) => isSyncSlow)
     const late = slow.filter(({ syncedOffset }) => syncedOffset <= highWatermark)
-    const ahead = members.filter(({ syncedOffset }) => syncedOffset > highWatermark)
+    const ahead = members.filter(
+      (member) => member.syncedOffset > highWatermark && isQuick(member, now),
+    )
     if (late.length > 0 && canSpare(ahead.length, minIsr) && context.proposedIsr === context.isr)
       send(replica, { type: 'fellBehind', replicas: late.map(({ id }) => id) })
     return slow.length > 0
@@ -69,8 +73,10 @@ export function createLeaderSyncs(ports: Ports, advance: (replica: Replica) => v
       pending.begin(replica, own)
       checkSoon()
     },
-    followerIsSlow(replica: Replica, follower: Follower): void {
-      follower.slowUntilMs = clock.monotonic() + STAYS_OUT_MS
+    followerReports(replica: Replica, follower: Follower, isSyncSlow: boolean): void {
+      if (isSyncSlow || follower.isSyncSlow) follower.slowAtMs = clock.monotonic()
+      follower.isSyncSlow = isSyncSlow
+      if (!isSyncSlow) return
       reported.add(replica)
       checkSoon()
     },
@@ -81,3 +87,6 @@ export function createLeaderSyncs(ports: Ports, advance: (replica: Replica) => v
 }
 
 const canSpare = (othersSynced: number, minIsr: number): boolean => othersSynced >= minIsr
+
+const isQuick = (member: Pick<Follower, 'isSyncSlow' | 'slowAtMs'>, nowMs: number): boolean =>
+  !member.isSyncSlow && nowMs - member.slowAtMs >= STILL_SLOW_MS

@@ -19,11 +19,18 @@ import {
   isrCandidates,
   newFollower,
   outOfSyncReplicas,
+  staysOutOfIsr,
   updateBeforeAppend,
   updateFetchState,
 } from '../state/isr.ts'
 import type { ReplicaPorts } from '../state/ports.ts'
-import { type FetchEntry, leaderLog, type Replica, takeWaiters } from '../state/replica.ts'
+import {
+  type FetchEntry,
+  hasMinIsr,
+  leaderLog,
+  type Replica,
+  takeWaiters,
+} from '../state/replica.ts'
 import { wakeAllFetches } from '../state/wake-fetches.ts'
 import { createHighWatermarkAdvancer, lagMsMax } from './advance-high-watermark.ts'
 import { effectiveMinIsr } from './compute-high-watermark.ts'
@@ -182,7 +189,7 @@ function followersProgress(ports: Ports, advance: Step, maybeExpandIsr: Step, sy
       updatePace(follower, { sessionBytes: entry.session.sentBytes, copiedBytes, previousMs })
       if (copiedBytes > 0 && offset < replica.highWatermark) advanceOnceSlow(replica, follower)
       follower.session = entry.session
-      if (entry.isSyncSlow) syncs.followerIsSlow(replica, follower)
+      syncs.followerReports(replica, follower, entry.isSyncSlow)
       if (progress.hasListeners)
         progress.report({ step: 'confirmed', replica, from: before, to: offset, replicaId })
       for (const look of replica.startWaiters) look()
@@ -213,7 +220,7 @@ function isrProposals({ clock, config, image, send }: Ports, advance: Step) {
     invariant(replica.epochStart <= own.endOffset(), 'P10: a leader epoch starts within the log')
     const ready = isrCandidates(isrView(replica, own), image().brokers()).filter(
       (follower) =>
-        clock.monotonic() >= follower.slowUntilMs &&
+        !(hasMinIsr(replica) && staysOutOfIsr(follower, clock.monotonic())) &&
         hasOnlineLogDir(image(), replica, follower) &&
         isFetching(replica, follower),
     )

@@ -24,8 +24,10 @@ export type Follower = FollowerPace & {
   logEndOffset: number
   /** The records before it count for the high watermark. It is below `logEndOffset` while the follower syncs. */
   syncedOffset: number
-  /** Until this time the follower stays out of the ISR, because it has reported a slow sync. */
-  slowUntilMs: number
+  /** Its last fetch said that the pending sync waits for a slow disk. */
+  isSyncSlow: boolean
+  /** When that was last true. */
+  slowAtMs: number
   logStartOffset: number
   /** The broker epoch of its last fetch; -1 if its fetches have none (KIP-903). */
   brokerEpoch: number
@@ -51,7 +53,8 @@ export const newFollower = (id: number, inIsr: boolean, nowMs: number): Follower
   id,
   logEndOffset: -1,
   syncedOffset: -1,
-  slowUntilMs: Number.NEGATIVE_INFINITY,
+  isSyncSlow: false,
+  slowAtMs: Number.NEGATIVE_INFINITY,
   logStartOffset: -1,
   brokerEpoch: -1,
   lastFetchMs: -1,
@@ -64,6 +67,12 @@ export const newFollower = (id: number, inIsr: boolean, nowMs: number): Follower
   fastUntilMs: 0,
   session: undefined,
 })
+
+/** A disk that stays slow would otherwise rejoin the ISR in each pause between writes, and delay the next one. */
+const STAYS_OUT_MS = 30_000
+
+export const staysOutOfIsr = ({ slowAtMs }: Pick<Follower, 'slowAtMs'>, nowMs: number): boolean =>
+  nowMs - slowAtMs < STAYS_OUT_MS
 
 /** Records a follower's fetch. The fetch offset must be within the leader's log. */
 export function updateFetchState(

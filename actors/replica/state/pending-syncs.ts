@@ -1,11 +1,16 @@
 /** The syncs that the high watermarks of replicas wait for. A replica has one at a time, and later records share the next. */
 import { rethrowIfBroken } from '../../../util/invariant.ts'
 import { type WarningPorts, warnLimited } from '../../../util/warnings.ts'
-import { type Log, SLOW_SYNC_MS } from '../../ports/partition-log.ts'
+import type { Log } from '../../ports/partition-log.ts'
 import type { PortsOf } from './ports.ts'
 import type { Replica } from './replica.ts'
 
-const SLOW_DISK = `a sync in this log directory has not ended for ${SLOW_SYNC_MS / 1_000} s, so writes with acks=all wait, or go on without its replicas; check its disk`
+/** A healthy disk syncs the records of one write much sooner, and a dead broker is noticed much later. */
+export const SLOW_SYNC_MS = 2_000
+/** A replica can wait for many syncs in a row: those of its own files, and those of other replicas. */
+const SLOW_CALL_MS = SLOW_SYNC_MS / 10
+
+const SLOW_DISK = `a replica has waited ${SLOW_SYNC_MS / 1_000} s for the syncs of this log directory, so writes with acks=all wait, or go on without its replicas; check its disk`
 
 export type PendingSyncs = ReturnType<typeof createPendingSyncs>
 
@@ -44,16 +49,22 @@ export function createPendingSyncs(
     },
     /**
      * The replicas that a slow disk has kept waiting. A long wait alone may come from many partitions, and a long
-     * sync alone from a large file of the cleaner.
+     * sync alone from a large file of the cleaner. Once one has waited, the others on its disk need not, or a
+     * producer would stall anew at each partition.
      */
     *slow(): Iterable<Replica> {
       const slowBefore = clock.monotonic() - SLOW_SYNC_MS
+      const slowDirectoryIds = new Set<string>()
       for (const [replica, since] of sinceMs) {
-        if (since > slowBefore) return
-        const directory = replica.log?.slowDirectory()
-        if (directory === undefined) continue
-        warnLimited(ports, { directory }, SLOW_DISK, directory)
-        yield replica
+        const { log } = replica
+        if (since > slowBefore && slowDirectoryIds.size === 0) return
+        const directory = log?.slowDirectory(SLOW_CALL_MS)
+        if (log === undefined || directory === undefined) continue
+        if (since <= slowBefore && !slowDirectoryIds.has(log.directoryId)) {
+          slowDirectoryIds.add(log.directoryId)
+          warnLimited(ports, { directory }, SLOW_DISK, directory)
+        }
+        if (slowDirectoryIds.has(log.directoryId)) yield replica
       }
     },
   }

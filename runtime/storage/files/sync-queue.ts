@@ -1,11 +1,10 @@
 /** Limits how many syncs run at a time, since each takes a thread and keeps a file open. */
 import type { Clock } from '../../../actors/ports/clock.ts'
-import { SLOW_SYNC_MS } from '../../../actors/ports/partition-log.ts'
 
 export type SyncQueue = {
   run(directory: { path: string }, sync: () => Promise<void>): Promise<void>
-  /** The log directory of the oldest running sync, if that is slow. Waiting in this queue does not count. */
-  slowDirectory(): string | undefined
+  /** The log directory of the oldest running sync, if that has run for `ms`. Waiting in this queue does not count. */
+  slowDirectory(ms: number): string | undefined
 }
 
 export function createSyncQueue(inFlightMax: number, clock: Pick<Clock, 'monotonic'>): SyncQueue {
@@ -40,9 +39,9 @@ export function createSyncQueue(inFlightMax: number, clock: Pick<Clock, 'monoton
         leave()
       }
     },
-    slowDirectory() {
+    slowDirectory(ms) {
       const [oldest] = running
-      return oldest && clock.monotonic() - oldest.sinceMs >= SLOW_SYNC_MS ? oldest.path : undefined
+      return oldest && clock.monotonic() - oldest.sinceMs >= ms ? oldest.path : undefined
     },
   }
 }

@@ -238,8 +238,8 @@ const methods: Methods & ThisType<ManagedLog & Log> = {
     const log = ifOpen(this)
     return log === undefined ? Promise.resolve(this.endOffset()) : flushLog(log)
   },
-  slowDirectory() {
-    return (isClosed(this.state) ? this.state.logDir : this.state).shared.syncs.slowDirectory()
+  slowDirectory(ms) {
+    return (isClosed(this.state) ? this.state.logDir : this.state).shared.syncs.slowDirectory(ms)
   },
   flushIfDue(nowMs) {
     const log = ifOpen(this)

@@ -3,6 +3,7 @@
  * P17, S9, S10. It only reads the replicas, and checks those that changed since the last step.
  */
 
+import { staysOutOfIsr } from '../../../actors/replica/state/isr.ts'
 import { partitionViewOf, type Replica } from '../../../actors/replica/state/replica.ts'
 import { partitionDirName } from '../../../runtime/storage/files/checkpoints.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
@@ -218,7 +219,7 @@ export function checkReplicas(ports: ReplicaPorts): ReplicaChecker {
         logEndOffset >= 0 &&
         brokerEpoch === broker.epoch &&
         follower.keepsUp &&
-        now >= follower.slowUntilMs &&
+        !staysOutOfIsr(follower, now) &&
         now - lastCaughtUpMs < lagMsMax - 1_000 &&
         broker.logDirs.includes(state?.directories[state.replicas.indexOf(id)] ?? '')
       must(

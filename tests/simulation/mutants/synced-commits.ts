@@ -39,4 +39,10 @@ export const syncedCommitMutants: Mutant[] = [
     patches: instead(leaderSyncs, 'canSpare', '(othersSynced) => othersSynced > 0'),
     run: { scenario: 'two-of-three-disks-are-slow' },
   },
+  {
+    name: 'a replica with a slow disk gives way to others that are just as slow',
+    rules: ['L11'],
+    patches: instead(leaderSyncs, 'isQuick', '() => true'),
+    run: { scenario: 'all-disks-are-slow' },
+  },
 ]

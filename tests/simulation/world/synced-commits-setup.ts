@@ -8,6 +8,11 @@ import { syncedCommits } from './quiet-script.ts'
 export const syncedScript = (seed: number, controllers = 0) =>
   quietScript(seed, { controllers, replicas: [1, 2, 3], config: syncedCommits })
 
+export const PARTITIONS = Array.from({ length: 30 }, (_, partition) => partition)
+
+export const widelySyncedScript = (seed: number) =>
+  quietScript(seed, { controllers: 1, partitions: PARTITIONS.length, config: syncedCommits })
+
 /** A dead broker stalls writes for 9 s. */
 const STALL_MS_MAX = 4_000
 const USUAL_MS_MAX = 200
@@ -43,6 +48,15 @@ export async function writePastSlowDisk(
 
 export const hangSyncsOf = (harness: Harness, id: number) => (ms: number) =>
   void hangSyncs(harness, [harness.node(id)], ms)
+
+/** The fault `slowSync` draws the time of each sync, and this one does not. @returns ends the fault */
+export function delayEachSync(harness: Harness, id: number, ms: number) {
+  const { faults } = harness.node(id).disk
+  faults.syncMsMin = ms
+  return () => {
+    faults.syncMsMin = 0
+  }
+}
 
 /** Writes with acks=1 at broker 1. */
 export async function mustTakeOneAck(harness: Harness, value: string) {
