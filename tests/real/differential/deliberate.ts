@@ -30,6 +30,11 @@ export const deliberate: Deliberate[] = [
     'each node has its own value',
   ),
   of(
+    /^DescribeConfigs of brokers$/,
+    /\[log\.flush\.before\.commit\]/,
+    'a temporary cluster turns off the syncs that Samsa adds',
+  ),
+  of(
     /^Produce of packed batches$/,
     /a varint without end, .*: -1 \| 87$/,
     'Kafka has no error code for an invalid varint length in uncompressed records',

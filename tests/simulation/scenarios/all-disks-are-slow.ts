@@ -10,8 +10,13 @@ export const scenario: Scenario = {
     await harness.write(5_000, ['before'])
     const { partitionEpoch } = harness.partition()
     const heals = [1, 2, 3].map((id) => delayEachSync(harness, id, id === 1 ? 3_800 : 3_000))
-    for (const value of ['one', 'two', 'three']) await harness.write(9_000, [value])
-    harness.require(harness.partition().partitionEpoch === partitionEpoch, 'L11: the ISR stays')
+    for (const value of ['one', 'two', 'three']) {
+      const writing = harness.send([value])
+      await harness.pass(4_500)
+      harness.require(harness.partition().partitionEpoch === partitionEpoch, 'L11: the ISR stays')
+      const { acked } = await harness.within(5_000, 'the write is answered', writing)
+      harness.require(acked, 'the write is acknowledged')
+    }
     for (const heal of heals) heal()
   },
 }

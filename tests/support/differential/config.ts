@@ -12,8 +12,6 @@ export const config = {
   'share.coordinator.state.topic.min.isr': '1',
   'group.share.assignment.interval.ms': '0',
   'min.insync.replicas': '1',
-  // A temporary cluster sets this by itself, and DescribeConfigs lists whatever is set.
-  'log.flush.before.commit': 'false',
   // Some scenarios write old records, which must not be deleted by retention before they are read.
   'log.retention.ms': '-1',
   'group.consumer.min.heartbeat.interval.ms': '5000',
