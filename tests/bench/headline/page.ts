@@ -207,7 +207,7 @@ const besideKafka = (results: Results): string => `## Beside Apache Kafka
 Samsa runs as \`samsa start\`, with its console and a data directory. Its three nodes share one process, so they replicate without sockets.
 *Over NATS*, it has [one process for each node](../operate/setup.md#links-between-nodes), as Kafka has.
 Kafka runs as three JVMs with the options of its start script (a fixed heap of 1 GB each, G1), and logs only errors.
-All use three replicas, \`min.insync.replicas=2\` and \`acks=all\`, and do not sync partition data, which is Kafka's default.
+All use three replicas, \`min.insync.replicas=2\` and \`acks=all\`, and do not sync partition data. That is Kafka's default, but Samsa needs \`log.flush.before.commit=false\` for it.
 
 ${kafkaTable(results)}
 

@@ -37,7 +37,8 @@ ${GENERATED}
 
 ${tableOf(results)}
 
-Samsa runs three nodes in one process here. For the comparison with the mock, it uses a temporary directory (\`--ephemeral\`). A mock keeps one copy of each record, while Samsa has three replicas and elections.
+Samsa runs three nodes in one process here. Like Kafka, it does not sync in these figures. Its [default](docs/operate/guarantees.md#power-cuts) does, and is slower with many partitions.
+For the comparison with the mock, it uses a temporary directory (\`--ephemeral\`). A mock keeps one copy of each record, while Samsa has three replicas and elections.
 The [benchmark](docs/benchmark/README.md) has the method, a process for each node, and all figures [where a mock is ahead](docs/benchmark/README.md#where-a-mock-is-ahead) (${results.machine}).
 
 `
