@@ -1,5 +1,5 @@
 /**
- * What a power cut could still undo in one log, and the flush that ends that. Only this file changes these fields.
+ * Tracks the unsynced changes of one log, and flushes them. Only this file changes these fields.
  *
  * - `recoveryPoint <= endOffset`. It rises only when all below it is durable, with the names of the files.
  * - One flush runs at a time, and callers that arrive meanwhile share the next one (group commit).

@@ -58,7 +58,7 @@ export function damageFound(log: Pick<Fields, 'damage'>, damage: LogDamage | und
   log.damage = damage
 }
 
-/** Nobody relies on the missing records, or the log can get them again. */
+/** Clears the damage, because the missing records are back or are no longer needed. */
 export function damageAccepted(log: Own) {
   log.damage = undefined
 }

@@ -1,5 +1,5 @@
 /**
- * What a log gets from its LogManager.
+ * The ports, files and settings that the LogManager passes to each log.
  *
  * In storage, `dir` is a partition directory. `logDir` and `directory` are a log directory.
  */
