@@ -201,8 +201,10 @@ export type Log = TopicPartition & {
   startOffset(): number
   /** The offset after the last record. */
   endOffset(): number
-  /** All records below this offset are on disk. */
+  /** All records below this offset are flushed to the log's own files. */
   recoveryPoint(): number
+  /** All records below this offset survive a power cut. It is at least the recovery point. */
+  syncedEnd(): number
   sizeBytes(): number
   /**
    * Set if the log ended below its recovery point at the start, or if intact batches (up to
@@ -333,10 +335,12 @@ export type Log = TopicPartition & {
    * does not count (S14)
    */
   flush(): Promise<number>
+  /** Raises `syncedEnd` like a flush. It is cheaper, because the logs of a log directory may share one sync (S32). */
+  sync(): Promise<unknown>
   /** The log directory in which a sync of this broker has been running for `ms`, if any. */
   slowDirectory(ms: number): string | undefined
   /** Starts a flush if `flush.ms` or `flush.messages` demands it. Call it for idle logs, too. */
-  flushIfDue(nowMs: number): void
+  flushIfDue(): void
   /**
    * Rolls and deletes segments as configured, but deletes none that reaches `highWatermark`.
    *

@@ -287,7 +287,7 @@ const fetchOf = (state: FetchState, own: Log, partitionMaxBytes: number) => ({
 })
 
 /** `LONG_MAX` omits the field. */
-const syncedOffsetToSend = (own: Log): number => (isSynced(own) ? LONG_MAX : own.recoveryPoint())
+const syncedOffsetToSend = (own: Log): number => (isSynced(own) ? LONG_MAX : own.syncedEnd())
 
 const partitionKey = ({ topicId, partition }: Replica): string => `${topicId} ${partition}`
 

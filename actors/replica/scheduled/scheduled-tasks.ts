@@ -39,7 +39,7 @@ const apartMs = ({ nodeId, image }: Ports): number =>
   image().partitionCount() > 10_000 ? (nodeId % 10) * 50 : 0
 
 export function createScheduledTasks(ports: Ports) {
-  const { clock, expiryNow, config, store, log, leaders, table, halt } = ports
+  const { expiryNow, config, store, log, leaders, table, halt } = ports
   const { everyReplica, every, stop } = createScheduler(ports)
   const cleaning = createLogCleaner({ ...ports, retain })
 
@@ -58,7 +58,7 @@ export function createScheduledTasks(ports: Ports) {
   }
 
   const flushIdle = () => {
-    for (const { log: own, removed } of table.all()) if (!removed) own?.flushIfDue(clock.now())
+    for (const { log: own, removed } of table.all()) if (!removed) own?.flushIfDue()
   }
 
   return {

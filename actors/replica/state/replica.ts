@@ -279,11 +279,11 @@ export const countsSynced = (log: Log): boolean =>
 
 /** Whether all records of this log count for the high watermark. */
 export const isSynced = (log: Log): boolean =>
-  !countsSynced(log) || log.recoveryPoint() >= log.endOffset()
+  !countsSynced(log) || log.syncedEnd() >= log.endOffset()
 
 /** The exclusive end of the records that count for the high watermark. */
 export const countedEnd = (log: Log): number =>
-  countsSynced(log) ? Math.min(log.recoveryPoint(), log.endOffset()) : log.endOffset()
+  countsSynced(log) ? Math.min(log.syncedEnd(), log.endOffset()) : log.endOffset()
 
 export function watchReplica(replica: Replica, entry: FetchEntry): void {
   invariant(!entry.isWatching, 'W12: an entry watches its replica only once')

@@ -32,6 +32,7 @@ import {
 } from '../validation/validation.ts'
 import { flushInBackground } from './durability.ts'
 import { expectGaps, mayHaveGaps } from './integrity.ts'
+import { journalBatches } from './journaled.ts'
 import { assignEpoch, latestEpoch } from './leader-epochs.ts'
 import { activeSegment, batchesAppended } from './local-log.ts'
 import { makePartitionDir } from './partition-dir.ts'
@@ -201,8 +202,9 @@ function writeBatches(log: LogState, records: Buffer, nowMs: number, isKept: boo
     if (epoch >= 0) assignEpoch(log.epochs, epoch, baseOffset(records, at))
     applyBatch(log, records, at, segment)
   }
+  journalBatches(log, records)
   batchesAppended(log, first, next, isKept ? records : undefined)
-  flushIfDue(log, nowMs)
+  flushIfDue(log)
 }
 
 function scanBatches(records: Buffer): { next: number; latestTime: number } {
@@ -216,10 +218,11 @@ function scanBatches(records: Buffer): { next: number; latestTime: number } {
 }
 
 /** Flushes if `flush.messages` or `flush.ms` demands it. */
-export function flushIfDue(log: LogState, nowMs: number) {
+export function flushIfDue(log: LogState) {
   if (log.endOffset === log.recoveryPoint) return
   const { flushMessages, flushMs } = log.config
   const isDue =
-    log.endOffset - log.recoveryPoint >= flushMessages || nowMs - log.lastFlushMs >= flushMs
+    log.endOffset - log.recoveryPoint >= flushMessages ||
+    log.shared.clock.monotonic() - log.lastFlushMs >= flushMs
   if (isDue) flushInBackground(log)
 }

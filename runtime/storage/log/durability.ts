@@ -40,6 +40,7 @@ type Fields = {
   flushingNext: Promise<number> | undefined
   /** Syncs the whole volume instead of single files, and resolves with false if it could not. */
   sharedSync: (() => Promise<boolean>) | undefined
+  /** By the monotonic clock. */
   lastFlushMs: number
 }
 
@@ -143,7 +144,7 @@ async function syncAll(log: Own): Promise<number> {
   // Include segments that are being removed: a power cut may still bring them back.
   const segments = [...log.deleting.flat(), ...log.segments.slice(firstUnsynced(log))]
   log.lowestEnd = endOffset
-  log.lastFlushMs = log.shared.clock.now()
+  log.lastFlushMs = log.shared.clock.monotonic()
   // Wait for a truncation to be synced. Otherwise the log could be closed while the file
   // `truncation.unsynced` still exists.
   if (log.truncation !== undefined) await log.truncation.syncing

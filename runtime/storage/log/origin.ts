@@ -10,9 +10,11 @@ import type { LogConfig, TopicPartition } from '../../../actors/ports/partition-
 import type { GuardedDisk } from '../../system/disk/guarded-disk.ts'
 import type { CheckpointFiles } from '../files/checkpoints.ts'
 import type { FileDeletions } from '../files/deletions.ts'
+import type { Journal } from '../files/journal.ts'
 import type { OpenFiles } from '../files/open-files.ts'
 import type { PrefetchQueue } from '../files/prefetch-queue.ts'
 import type { SyncQueue } from '../files/sync-queue.ts'
+import type { DurableLog } from './durability.ts'
 import type { TailCache } from './tail-cache.ts'
 
 /** The parts that all logs of a LogManager share. */
@@ -70,6 +72,8 @@ export type LogOrigin = Readonly<TopicPartition> & {
   /** The path of the partition directory. */
   readonly path: string
   config: LogConfig
+  /** The metadata log and future logs use none. */
+  readonly journal?: Journal<DurableLog> | undefined
   /** The checkpoint files of the log directory. */
   readonly checkpoints: Omit<CheckpointFiles, 'highWatermarks' | 'list'> & {
     /** Removes an earlier log of this name from the checkpoints. */

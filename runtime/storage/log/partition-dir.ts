@@ -3,6 +3,7 @@
 import { partitionDirName } from '../files/checkpoints.ts'
 import { writePartitionMetadata } from '../files/partition-metadata.ts'
 import { dirCreated } from './durability.ts'
+import { cancelEarlierEntries } from './journaled.ts'
 import { activeSegment, dirMade } from './local-log.ts'
 import type { LogState } from './state.ts'
 
@@ -15,6 +16,7 @@ export function makePartitionDir(log: LogState) {
   // The checkpoint files may still have entries of an earlier log of this name, so remove them. Keep them if this log
   // has lost its directory: the entries are then its own, and show that records are missing.
   if (log.damage === undefined) log.checkpoints.forget(partitionDirName(log))
+  cancelEarlierEntries(log)
   directory.disk.mkdir(path)
   writePartitionMetadata(directory.disk, path, log.topicId)
   const segment = activeSegment(log)

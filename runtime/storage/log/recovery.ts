@@ -4,13 +4,14 @@
  * KIP-966, Kafka's LogLoader). The epochs of compacted batches come from the checkpoint file, which was
  * synced before the cleaning.
  *
- * Normally only an unfinished last write is lost, and it is discarded. If the log ends below its recovery
+ * Batches that were synced only in the journal are restored first. Normally only an unfinished last write is lost, and it is discarded. If the log ends below its recovery
  * point, or if an intact batch follows a damaged one, more was lost. The truncated bytes are then set
  * aside (S16).
  */
 
 import {
   batchSize,
+  crc,
   lastOffset,
   NONE,
   nextOffset,
@@ -18,6 +19,7 @@ import {
 } from '../../../transport/records/batch.ts'
 import type { Pause } from '../../../util/slices.ts'
 import { clearEntries } from '../files/entry-file.ts'
+import type { JournalEntry } from '../files/journal-format.ts'
 import { isWhole } from '../segment/read-batches.ts'
 import {
   clearIndexes,
@@ -36,6 +38,7 @@ import { assignEpoch, epochAt, latestEpoch, truncateEpochsFromEnd } from './lead
 import { endFound, segmentAt, segmentIndexAt, takeSegmentsAfter } from './local-log.ts'
 import { producerSnapshotOffsets } from './producer-snapshots.ts'
 import { applyBatch, continueFromSnapshot, seekProducers } from './producer-state.ts'
+import { restoreFromJournal } from './restore-from-journal.ts'
 import { isUnfinishedBatch, type SegmentRest, setAside, usedBytes } from './set-aside.ts'
 import type { LogState } from './state.ts'
 import { beginTruncation } from './sync-truncation.ts'
@@ -50,6 +53,7 @@ type Recovery = {
   isDense: boolean
   /** Kafka was killed while it had the log open. */
   isKafkas: boolean
+  journaled: readonly JournalEntry[]
   pause: Pause
 }
 
@@ -192,6 +196,10 @@ async function recoverSegment(
   let end = segment.baseOffset
   let epoch = epochBefore
   let position = 0
+  let lastCrc: number | undefined
+  let restoredAt = -1
+  // The cleaner checkpoints the recovery point before it removes batches, and its own offset afterwards.
+  const cleanedBelow = mayHaveGaps(log) ? Math.max(how.recoveryPoint, log.cleanedTo ?? 0) : 0
   for (;;) {
     const sliceEnd = position + SLICE_BYTES
     let isSliceDone = false
@@ -217,9 +225,16 @@ async function recoverSegment(
       if (epoch > (latestEpoch(log.epochs) ?? -1)) assignEpoch(log.epochs, epoch, first)
       indexBatch(segment, files, bytes, at, where, log.config.indexIntervalBytes)
       end = nextOffset(bytes, at)
+      lastCrc = crc(bytes, at)
       return true
     })
-    if (!isSliceDone) return { end, epoch, position }
+    if (!isSliceDone) {
+      const isRestored =
+        position > restoredAt &&
+        restoreFromJournal(log, how.journaled, { segment, position, lastCrc }, cleanedBelow)
+      if (!isRestored) return { end, epoch, position }
+      restoredAt = position
+    }
     await how.pause()
   }
 }

@@ -7,19 +7,21 @@
  * | ---------------------------- | ---------------------------------------------- |
  * | segments, offsets and caches | local-log.ts                                   |
  * | what a power cut could undo  | durability.ts, sync-truncation.ts, stored-start.ts |
+ * | records in the journal       | journaled.ts                                   |
  * | damage and cleaning          | integrity.ts                                   |
  * | producers and transactions   | producer-state.ts                              |
  * | guesses about the page cache | quick-reads.ts                                 |
  */
 
 import type { Segment } from '../segment/segment.ts'
+import type { JournaledLog } from './journaled.ts'
 import type { LogOrigin } from './origin.ts'
 import type { LogWithProducers } from './producer-state.ts'
 import type { LogWithGuesses } from './quick-reads.ts'
 import type { LogWithStoredStart } from './stored-start.ts'
 import { emptyTail } from './tail-cache.ts'
 
-export type LogState = LogWithProducers & LogWithStoredStart & LogWithGuesses
+export type LogState = LogWithProducers & LogWithStoredStart & LogWithGuesses & JournaledLog
 
 /** @param unwritten - the segment of a log without a partition directory. If it is absent, the caller loads the log. */
 export function blankLog(origin: LogOrigin, unwritten?: Segment): LogState {
@@ -37,6 +39,7 @@ export function blankLog(origin: LogOrigin, unwritten?: Segment): LogState {
     isDirNew: false,
     config,
     checkpoints,
+    journal: origin.journal,
     segments: unwritten === undefined ? [] : [unwritten],
     startOffset: 0,
     endOffset: 0,
@@ -64,7 +67,13 @@ export function blankLog(origin: LogOrigin, unwritten?: Segment): LogState {
     flushing: undefined,
     flushingNext: undefined,
     sharedSync: undefined,
-    lastFlushMs: shared.clock.now(),
+    lastFlushMs: shared.clock.monotonic(),
+    journaledFrom: Number.POSITIVE_INFINITY,
+    journalSyncedEnd: 0,
+    lastCrc: undefined,
+    bytesOfRound: 0,
+    bytesOfLastRound: 0,
+    truncations: 0,
     rollJitterMs: 0,
     isGone: false,
   }

@@ -49,9 +49,18 @@ export function syncTruncation(log: Own): Promise<void> | undefined {
   return truncation.syncing
 }
 
+/** @returns the journal, if it needs a sync. A recovery would otherwise restore the truncated batches from it. */
+function truncateJournal(log: Own) {
+  if (!log.journal?.holds(log)) return undefined
+  const { baseOffset, sizeBytes } = activeSegment(log)
+  log.journal.truncate(log, baseOffset, sizeBytes)
+  return log.journal
+}
+
 async function syncLater(log: Own, truncation: UnsyncedTruncation): Promise<void> {
   const isWanted = () => !log.isGone && log.truncation === truncation
   await Promise.all([
+    truncateJournal(log)?.sync(),
     syncFile(log, activeSegment(log).log, isWanted),
     log.shared.syncs.run(log.directory, async () => {
       if (isWanted()) await log.directory.disk.datasyncDirectory(log.path)
@@ -68,6 +77,7 @@ export function syncTruncationNow(log: Own) {
   const { disk } = log.directory
   disk.sync(log.shared.files.fd(activeSegment(log).log))
   disk.syncDirectory(log.path)
+  truncateJournal(log)?.syncNow()
   endTruncation(log)
 }
 

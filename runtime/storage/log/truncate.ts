@@ -17,6 +17,7 @@ import {
   lowerCleanerOffset,
   mayHaveGaps,
 } from './integrity.ts'
+import { journaledRecordsTruncated } from './journaled.ts'
 import { truncateEpochsFromEnd } from './leader-epochs.ts'
 import { rebuildIndexes } from './load-indexes.ts'
 import {
@@ -223,6 +224,7 @@ function prepareTruncation(log: LogState, end: number) {
   // The lost records were fetched again. The log must not become suspect again with its lower recovery point.
   if (!isSuspect(log)) damageAccepted(log)
   lowerRecoveryPoint(log, end)
+  journaledRecordsTruncated(log, end)
   truncationBegins(log, end)
   if (isBelowStart) startLowered(log)
   lowerCleanerOffset(log, end)

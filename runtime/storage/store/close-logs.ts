@@ -58,6 +58,11 @@ export async function checkpointRolledSegments(logDir: DirectoryLogs) {
   await logDir.checkpoints.recoveryPoints.writeLater()
 }
 
+export async function flushLogs(logDir: DirectoryLogs, logs: ReadonlySet<StoredLog>) {
+  const chosen = openLogs(logDir, (log) => logs.has(log))
+  await forEachLog(logDir, chosen, async ({ state }) => void (await flushLog(state)))
+}
+
 /** Closes the logs that were not used since the last call. */
 export async function closeIdleLogs(logDir: DirectoryLogs) {
   const idle = openLogs(logDir, (log, state) => {

@@ -20,7 +20,7 @@ import { LOG_SUFFIX } from '../segment/segment.ts'
 import { createLog, reopenLog } from './load-log.ts'
 
 /** The parts that all logs of one log directory share. */
-export type LogDirParts = Pick<LogState, 'shared' | 'directory' | 'checkpoints'>
+export type LogDirParts = Pick<LogState, 'shared' | 'directory' | 'checkpoints' | 'journal'>
 
 /** Fields that `LogState` also has mean the same here. */
 export type ClosedLog = {
@@ -71,7 +71,7 @@ export const closedLog = (
 })
 
 export const logOriginOf = (
-  { shared, directory, checkpoints }: LogDirParts,
+  { shared, directory, checkpoints, journal }: LogDirParts,
   { topic, partition, topicId }: TopicPartition & { topicId: string },
   config: LogConfig,
 ): LogOrigin => ({
@@ -83,6 +83,14 @@ export const logOriginOf = (
   path: joinPath(directory.path, partitionDirName({ topic, partition })),
   config,
   checkpoints,
+  journal,
+})
+
+/** A future log has a path of its own, and no entries in the journal. */
+export const futureOriginOf = (origin: LogOrigin, path: string): LogOrigin => ({
+  ...origin,
+  path,
+  journal: undefined,
 })
 
 /** The state of a log, with a check that the log was not removed. */

@@ -13,7 +13,7 @@ import { compareCopy, cutCopy, extendCopy } from '../log/copy.ts'
 import { abortCleaning, damageAccepted, mayHaveGaps } from '../log/integrity.ts'
 import { latestEpoch } from '../log/leader-epochs.ts'
 import { makePartitionDir } from '../log/partition-dir.ts'
-import { isClosed, logOriginOf, openIfClosed } from './closed-log.ts'
+import { futureOriginOf, isClosed, logOriginOf, openIfClosed } from './closed-log.ts'
 import { createLog } from './load-log.ts'
 import { uniqueName } from './partition-dirs.ts'
 import {
@@ -36,7 +36,7 @@ export function createFuture(
   needsDir: boolean,
 ): FutureLog {
   const path = joinPath(logDir.directory.path, uniqueName(log, logs.random.uuid(), 'future'))
-  const state = createLog({ ...logOriginOf(logDir, log, log.config()), path })
+  const state = createLog(futureOriginOf(logOriginOf(logDir, log, log.config()), path))
   // The partition directory makes the move survive a restart.
   if (needsDir || log.hasDir()) makePartitionDir(state)
   return attachFuture(logs, log, addFutureLog(logDir, log, state))

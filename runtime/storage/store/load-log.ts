@@ -13,6 +13,7 @@ import { joinPath } from '../../system/disk/disk.ts'
 import { CLEANED, finishSwaps, SWAP } from '../cleaner/swap.ts'
 import { type EpochEntry, LEADER_EPOCHS, readEpochs } from '../files/checkpoints.ts'
 import { DELETED_SUFFIX } from '../files/deletions.ts'
+import type { JournalEntry } from '../files/journal-format.ts'
 import { keepUnreadable, MalformedFileError, TEMPORARY } from '../files/small-files.ts'
 import { dropSegments } from '../log/drop-segments.ts'
 import {
@@ -95,6 +96,8 @@ export type CheckpointedLog = {
   isDense?: boolean
   /** Set for a log that this run has closed: its leader epochs. A tiny log has no file for them. */
   epochs?: readonly EpochEntry[]
+  /** Its batches in the journal of the last run. */
+  journaled?: readonly JournalEntry[] | undefined
 }
 
 /** An empty log that begins at 0, and has no partition directory yet. */
@@ -211,9 +214,9 @@ async function recoverFrom(log: LogState, stored: CheckpointedLog, from: number,
     before.dirty = true
     before.indexesDirty = true
   }
-  const { recoveryPoint, isDense = false } = stored
+  const { recoveryPoint, isDense = false, journaled = [] } = stored
   const isKafkas = isLeftByKilledKafka(log)
-  const how = { recoveryPoint, isDense, isKafkas, pause }
+  const how = { recoveryPoint, isDense, isKafkas, journaled, pause }
   const { heldEnd, hasForeignGap, readFrom } = await recoverLog(log, how)
   foundUnsynced(log, dropStaleSnapshots(log), stored.recoveryPoint === 0)
   checkLogEnd(log, stored.recoveryPoint, heldEnd)

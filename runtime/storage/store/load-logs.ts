@@ -17,13 +17,15 @@ import { joinPath } from '../../system/disk/disk.ts'
 import { readCleanedOffset } from '../cleaner/cleaned-offset.ts'
 import { LOG_LIST, partitionDirName } from '../files/checkpoints.ts'
 import { NO_BROKER_EPOCH } from '../files/clean-shutdown-file.ts'
+import { deleteJournal, journalKey, readJournal } from '../files/journal-format.ts'
 import { PARTITION_METADATA, readTopicId } from '../files/partition-metadata.ts'
 import { flushLog } from '../log/durability.ts'
 import { distrustCleanerOffset, type LogDamage } from '../log/integrity.ts'
 import { epochAt } from '../log/leader-epochs.ts'
 import { firstSegment } from '../log/local-log.ts'
 import { fitsFiles, hasHoleFlag, parseListed, withHoleFlag } from '../log/summary.ts'
-import { closedLog, describeFiles, isClosed, logOriginOf } from './closed-log.ts'
+import { flushLogs } from './close-logs.ts'
+import { closedLog, describeFiles, futureOriginOf, isClosed, logOriginOf } from './closed-log.ts'
 import { endsInOtherEpoch, futureHasHole, hasHole } from './holes.ts'
 import { type CheckpointedLog, loadLog } from './load-log.ts'
 import { forgetMoved } from './log-copies.ts'
@@ -58,6 +60,8 @@ type Loading = {
   missing: Map<string, string>
   /** A partition directory was moved here from another log directory. */
   hasMoved: boolean
+  /** The logs that had entries in a journal. */
+  journaled: Set<StoredLog>
 }
 
 /** @throws StorageError if no directory is left */
@@ -70,7 +74,7 @@ export async function loadLogs(logs: StoredLogs, directories: Directories, confi
     return config
   }
   let working = logs.logDirs.map(
-    (logDir): Loading => ({ logDir, missing: new Map(), hasMoved: false }),
+    (logDir): Loading => ({ logDir, missing: new Map(), hasMoved: false, journaled: new Set() }),
   )
   async function inEach(step: (loading: Loading) => unknown) {
     for (const loading of working) {
@@ -83,11 +87,18 @@ export async function loadLogs(logs: StoredLogs, directories: Directories, confi
       }
     }
   }
+  await inEach(({ logDir }) => {
+    logDir.leftJournal = readJournal(logDir.directory.disk, logDir.directory.path)
+  })
   await inEach((loading) => loadDirectory(logs, loading, sharedConfigOf))
   await inEach(({ logDir }) => storeFormerStarts(logs, logDir))
   await inEach(({ logDir, hasMoved }) => hasMoved && storeMoved(logDir))
   await inEach((loading) => addLostLogs(logs, loading, sharedConfigOf))
   forgetMoved(logs)
+  await inEach(({ logDir, journaled }) => flushLogs(logDir, journaled))
+  await inEach(({ logDir: { directory, leftJournal } }) =>
+    deleteJournal(directory.disk, directory.path, leftJournal),
+  )
   await inEach(updateCheckpoints)
   for (const { atStart } of logs.logDirs)
     for (const values of Object.values(atStart)) values.clear()
@@ -267,13 +278,16 @@ async function load(logs: StoredLogs, loading: Loading, of: TopicPartition, conf
   const origin = logOriginOf(logDir, { ...of, topicId }, config)
   const former = formerLogDir(logs, logDir, name, topicId)
   loading.hasMoved ||= former !== logDir
-  const loaded = await loadLog(origin, checkpointedLog(former, name), pauseOf(logs.shared.clock))
+  const journaled = former.leftJournal.content.get(journalKey(origin))
+  const stored = { ...checkpointedLog(former, name), journaled }
+  const loaded = await loadLog(origin, stored, pauseOf(logs.shared.clock))
   const state = loaded.log
   if (state.damage !== undefined) {
     const what = 'log damaged: records at its end are lost here, other replicas may have them'
     logs.logger.error({ log: name, ...state.damage }, what)
   }
   const log = addLog(logs, logDir, origin, state)
+  if (journaled !== undefined) loading.journaled.add(log)
   log.highWatermark = former.atStart.highWatermarks.get(name)
   const from = loaded.isForeign ? undefined : formerStartOf(state, name, former)
   if (from !== undefined) logs.formerStarts.push({ log, from, provedIn: logDir })
@@ -325,7 +339,7 @@ async function loadFuture(
     renamePartitionDir(logDir, path, uniqueName(of, logs.random.uuid(), 'stray'))
     return undefined
   }
-  const origin = { ...logOriginOf(logDir, { ...of, topicId }, config), path }
+  const origin = futureOriginOf(logOriginOf(logDir, { ...of, topicId }, config), path)
   const loaded = await loadLog(
     origin,
     checkpointedLog(logDir, partitionDirName(of)),

@@ -16,6 +16,8 @@ import { pauseOf } from '../../../util/slices.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import type { CheckpointFiles, OffsetEntry } from '../files/checkpoints.ts'
 import { writeCleanMarker } from '../files/clean-shutdown-file.ts'
+import { JOURNAL_FILE_BYTES, Journal } from '../files/journal.ts'
+import { type DurableLog, flushLog } from '../log/durability.ts'
 import {
   checkpointRolledSegments,
   closeAllLogs,
@@ -75,6 +77,7 @@ export type LogManagerOptions = {
   flushesBeforeCommit?: boolean
   openFilesMax?: number
   tailBytesMax?: number
+  journalFileBytes?: number
 }
 
 export async function openLogManager(options: LogManagerOptions): Promise<LogManager> {
@@ -159,7 +162,13 @@ export async function openLogManager(options: LogManagerOptions): Promise<LogMan
       setHighWatermarks(given)
       return checkpointAll(logDirs, 'highWatermarks')
     },
-    checkpointRecoveryPoints: () => checkpointAll(logDirs, 'recoveryPoints'),
+    async checkpointRecoveryPoints() {
+      // This raises the recovery points, and the records of a deleted topic do not stay in a journal.
+      const online = logDirs.filter(isLogDirOnline)
+      await Promise.all(online.map(({ journal }) => journal.empty().catch(ignoreOffline)))
+      const open = logDirs.filter(({ isClosed }) => !isClosed)
+      await checkpointAll(open, 'recoveryPoints')
+    },
     checkpointLogStarts: () => checkpointAll(logDirs, 'logStarts'),
     checkpointDirs: inBackground(logs, async (logDir) => {
       await listNewPartitionDirs(logDir)
@@ -178,7 +187,10 @@ export async function openLogManager(options: LogManagerOptions): Promise<LogMan
       closeShared(shared, statesIn(logDirs))
     },
     abandon() {
-      for (const logDir of logDirs) logDir.isClosed = true
+      for (const logDir of logDirs) {
+        logDir.isClosed = true
+        logDir.journal.abandon()
+      }
       closeShared(shared, statesIn(logDirs))
     },
   }
@@ -229,7 +241,11 @@ async function createState(options: LogManagerOptions): Promise<StoredLogs> {
     const atStart = await readCheckpoints(directory, logger, pause)
     const checkpoints = checkpointFiles({ directory, logs, pause, halt: shared.halt }, atStart)
     const jobs = { isListChanged: false, isClosed: false, lastJob: Promise.resolve() }
-    logDirs.push({ shared, directory, atStart, checkpoints, logs, ...jobs })
+    const fileBytes = options.journalFileBytes ?? JOURNAL_FILE_BYTES
+    const journal = new Journal({ directory, shared, fileBytes, flush: flushIfOpen })
+    const parts = { shared, directory, checkpoints, journal }
+    const leftJournal = { paths: [], content: new Map() }
+    logDirs.push({ ...parts, atStart, leftJournal, logs, ...jobs })
   }
   return {
     shared,
@@ -241,6 +257,11 @@ async function createState(options: LogManagerOptions): Promise<StoredLogs> {
     futures: [],
     formerStarts: [],
   }
+}
+
+/** A log that is gone was flushed when it was closed, or it was removed. */
+async function flushIfOpen(log: DurableLog) {
+  if (!log.isGone && log.recoveryPoint < log.endOffset) await flushLog(log)
 }
 
 /** Skips logs that were deleted just before a crash, and are still in the log list. */
@@ -318,6 +339,7 @@ async function closeDirectory(logDir: DirectoryLogs, brokerEpoch: number) {
   if (!isLogDirOnline(logDir)) return
   try {
     await closeAllLogs(logDir)
+    await logDir.journal.empty()
     for (const name of CHECKPOINTS) await checkpoints[name].writeLater()
     writeCleanMarker(directory.disk, directory.path, {
       brokerEpoch,

@@ -15,6 +15,7 @@ import { appendAsFollower, appendAsLeader, flushIfDue } from '../log/append.ts'
 import { reportIfDamaged } from '../log/damaged-batch.ts'
 import { flushLog } from '../log/durability.ts'
 import { abortCleaning, damageAccepted, isSuspect } from '../log/integrity.ts'
+import { syncedEnd, syncLog } from '../log/journaled.ts'
 import {
   assignEpoch,
   endOffsetFor,
@@ -91,6 +92,9 @@ const methods: Methods & ThisType<ManagedLog & Log> = {
   },
   recoveryPoint() {
     return this.state.recoveryPoint
+  },
+  syncedEnd() {
+    return isClosed(this.state) ? this.state.endOffset : syncedEnd(this.state)
   },
   sizeBytes() {
     return isClosed(this.state) ? this.state.summary.sizeBytes : logSize(this.state)
@@ -238,12 +242,18 @@ const methods: Methods & ThisType<ManagedLog & Log> = {
     const log = ifOpen(this)
     return log === undefined ? Promise.resolve(this.endOffset()) : flushLog(log)
   },
+  sync() {
+    const log = ifOpen(this)
+    if (log === undefined) return Promise.resolve()
+    // Only its recovery point shows that a suspect log has its lost records again.
+    return isSuspect(log) ? flushLog(log) : syncLog(log)
+  },
   slowDirectory(ms) {
     return (isClosed(this.state) ? this.state.logDir : this.state).shared.syncs.slowDirectory(ms)
   },
-  flushIfDue(nowMs) {
+  flushIfDue() {
     const log = ifOpen(this)
-    if (log !== undefined) flushIfDue(log, nowMs)
+    if (log !== undefined) flushIfDue(log)
   },
   applyRetention(highWatermark, nowMs, isFollower) {
     const state = usableState(this)

@@ -11,6 +11,7 @@ import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import { flushNow, oldestDropped } from '../log/durability.ts'
 import { writeChecksums } from '../log/index-checksums.ts'
 import { cleanedUpTo, damageFound, mayHaveGaps } from '../log/integrity.ts'
+import { cancelEarlierEntries } from '../log/journaled.ts'
 import { activeSegment, epochsFound } from '../log/local-log.ts'
 import { replaceProducers } from '../log/producer-state.ts'
 import { rollSegment } from '../log/roll.ts'
@@ -113,6 +114,7 @@ function rename(copy: StoredLog): ClosedLog {
   abandonLog(copy)
   if (hasDir) {
     const { disk, path } = logDir.directory
+    cancelEarlierEntries({ ...state, path: joinPath(path, name), journal: logDir.journal })
     disk.rename(state.path, joinPath(path, name))
     disk.syncDirectory(path)
   }

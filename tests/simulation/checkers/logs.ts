@@ -27,6 +27,7 @@ import { crc32c } from '../../../transport/records/crc32c.ts'
 import { batchRecords } from '../../../transport/records/records.ts'
 import type { SimNode } from '../world/cluster.ts'
 import { type SimDisk, withKafkaPaths } from '../world/disk.ts'
+import { isInSyncedJournal, withJournal } from './journal.ts'
 import {
   baseOf,
   basesIn,
@@ -316,7 +317,10 @@ export function createLogs(
 
   function reread(nodeId: number, path: string, from: number): void {
     const view = viewAt(nodeId, path)
-    const content = disks.get(nodeId)!.file(path)?.data ?? Buffer.alloc(0)
+    const disk = disks.get(nodeId)!
+    const content = fresh.has(view)
+      ? withJournal(disk, path, (bytes, at) => typeof parse(bytes, path, at) === 'object')
+      : (disk.file(path)?.data ?? Buffer.alloc(0))
     const isShortened = from === content.length && from > 0 && unread.get(view)?.has(path)
     if (spoiled.has(view)) unread.set(view, (unread.get(view) ?? new Set<string>()).add(path))
     if (spoiled.has(view) || isShortened) return
@@ -417,11 +421,15 @@ export function createLogs(
       const found = logs.view(nodeId, name)
       return found && entryIn(found, base)
     },
-    isDurable(nodeId, { file, position, size }) {
-      const found = disks.get(nodeId)!.file(file)
-      if (found?.durable === undefined || found.durable.length < position + size) return false
+    isDurable(nodeId, entry) {
+      const { file, position, size } = entry
+      const disk = disks.get(nodeId)!
+      const found = disk.file(file)
+      if (found?.durable === undefined) return false
       const cached = found.data.subarray(position, position + size)
-      return cached.equals(found.durable.subarray(position, position + size))
+      const synced = found.durable.subarray(position, position + size)
+      const isInSegment = synced.length === size && cached.equals(synced)
+      return isInSegment || isInSyncedJournal(disk, entry)
     },
   }
   return logs

@@ -22,6 +22,16 @@ export const syncedCommitMutants: Mutant[] = [
     run: powerCut,
   },
   {
+    name: 'a recovery ignores the journal',
+    rules: ['S32', 'I1'],
+    patches: instead(
+      'runtime/storage/log/restore-from-journal.ts',
+      'restoreFromJournal',
+      '() => false',
+    ),
+    run: powerCut,
+  },
+  {
     name: 'a follower does not report that its disk is slow',
     rules: ['L11'],
     patches: instead('actors/replica/follower/follower-syncs.ts', 'reportSlowSyncs', '() => {}'),

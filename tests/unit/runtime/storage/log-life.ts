@@ -40,9 +40,10 @@ export type LogLife = {
 export async function beginLogLife(
   chance: SeededRandom,
   cleanupPolicy: LogConfig['cleanupPolicy'],
+  flushesBeforeCommit = false,
 ): Promise<LogLife> {
   const storage = simulatedStorage(chance, small)
-  const config: LogConfig = { ...small, cleanupPolicy }
+  const config: LogConfig = { ...small, cleanupPolicy, flushesBeforeCommit }
   const store = await storage.start()
   const log = store.create(of, topicId, config)
   await storage.until(log.flush())
@@ -95,7 +96,13 @@ export const steps = {
 
   roll: ({ log }: LogLife) => log.roll(),
 
-  flush: (life: LogLife) => mayWaitFor(life, flush(life)),
+  flush: (life: LogLife) => mayWaitFor(life, makeDurable(life, life.log.flush())),
+
+  sync(life: LogLife) {
+    const { log } = life
+    const synced = log.sync().then(() => log.syncedEnd())
+    return mayWaitFor(life, makeDurable(life, synced))
+  },
 
   checkpointRecoveryPoints: (life: LogLife) =>
     mayWaitFor(life, life.store.checkpointRecoveryPoints()),
@@ -187,9 +194,9 @@ function drawPairs(life: LogLife): Pairs {
   return Object.fromEntries(keys.map((key) => [key, drawValue()]))
 }
 
-async function flush(life: LogLife) {
+async function makeDurable(life: LogLife, durableEnd: Promise<number>) {
   const begun = now(life)
-  const offset = await life.log.flush()
+  const offset = await durableEnd
   const at = life.moments.indexOf(begun)
   // The log was emptied meanwhile.
   if (at < 0) return

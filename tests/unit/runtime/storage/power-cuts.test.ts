@@ -17,11 +17,14 @@ const startsDuringCleaning = [120, 183, 384, 453, 637]
 const cutsAfterRoll = [155, 534]
 /** From this seed on, idle logs are closed, too. */
 const firstClosingSeed = 2_000
+/** From this seed on, most syncs go to the journal (S32). */
+const firstJournalSeed = 10_000
 const seeds = process.env['SEED']
   ? [Number(process.env['SEED'])]
   : [
       ...Array.from({ length: 38 }, (_, index) => index + 1),
       ...Array.from({ length: 12 }, (_, index) => firstClosingSeed + index),
+      ...Array.from({ length: 20 }, (_, index) => firstJournalSeed + index),
       ...foundBugs,
       ...cutsAfterRoll,
       ...startsDuringCleaning,
@@ -50,11 +53,15 @@ const weights: Partial<Record<Step, number>> = {
 const deckOf = (of: typeof weights) =>
   Object.entries(of).flatMap(([step, count]) => Array<Step>(count).fill(step as Step))
 const closingWeights = { ...weights, closeIdle: 15, checkpointDirs: 3 }
+const journalWeights = { ...closingWeights, closeIdle: 3, roll: 3, flush: 2, sync: 30, cutPower: 7 }
 
 async function runSteps(seed: number, policy: 'delete' | 'compact') {
   const chance = seededRandom(seed)
-  const deck = deckOf(seed < firstClosingSeed ? weights : closingWeights)
-  const life = await beginLogLife(chance, [policy])
+  const hasJournal = seed >= firstJournalSeed
+  const deck = deckOf(
+    hasJournal ? journalWeights : seed < firstClosingSeed ? weights : closingWeights,
+  )
+  const life = await beginLogLife(chance, [policy], hasJournal)
   // The histories that once found a bug stay as they were.
   life.cleansUnsynced = !foundBugs.includes(seed)
   const history: string[] = []

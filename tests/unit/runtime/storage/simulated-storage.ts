@@ -86,6 +86,7 @@ export function simulatedStorage(
           configOf: () => config,
           openFilesMax: 50,
           tailBytesMax: 2000,
+          journalFileBytes: 2000,
         }),
       )
     },

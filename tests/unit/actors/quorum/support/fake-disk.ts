@@ -204,6 +204,8 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
       durableEnd = Math.max(durableEnd, good)
       return durableEnd
     },
+    sync: () => log.flush(),
+    syncedEnd: () => durableEnd,
     flushIfDue() {},
     slowDirectory: () => undefined,
     expireProducers() {},

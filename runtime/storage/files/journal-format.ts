@@ -1,0 +1,108 @@
+/**
+ * The files of a journal, `samsa-<number>.journal`. Kafka ignores them.
+ *
+ * A file is a series of frames: the size of the entries (int32), their CRC-32C (uint32), and the entries.
+ *
+ * | an entry       | type      |                                                                  |
+ * | -------------- | --------- | ---------------------------------------------------------------- |
+ * | topic id       | 22 bytes  | in ASCII, as in `partition.metadata`                             |
+ * | partition      | int32     |                                                                  |
+ * | segment        | float64   | its base offset                                                  |
+ * | position       | uint32    | in the segment's file                                            |
+ * | CRC before     | uint32    | that of the batch which ends at this position                    |
+ * | size           | uint32    | of the batch; 0 if the log was truncated at this position        |
+ * | batch          | bytes     | as in the segment                                                |
+ */
+
+import { crc32c } from '../../../transport/records/crc32c.ts'
+import { type Disk, joinPath } from '../../system/disk/disk.ts'
+
+export const FRAME_HEADER_BYTES = 8
+export const ENTRY_HEADER_BYTES = 46
+const layout = { partition: 22, segment: 26, position: 34, crcBefore: 38, size: 42 }
+
+export type LogIdentity = { readonly topicId: string; readonly partition: number }
+export type JournalEntry = { segment: number; position: number; crcBefore: number; batch: Buffer }
+/** The batches of each log, by `journalKey`, in the order of the log. Truncated ones are left out. */
+export type JournalContent = Map<string, JournalEntry[]>
+
+export const journalKey = ({ topicId, partition }: LogIdentity) => `${topicId}-${partition}`
+
+export const journalName = (number: number) => `samsa-${String(number).padStart(10, '0')}.journal`
+export const isJournalName = (name: string) => /^samsa-\d{10}\.journal$/.test(name)
+
+/** @returns where the entry ends */
+export function writeEntry(frame: Buffer, at: number, log: LogIdentity, entry: JournalEntry) {
+  frame.write(log.topicId, at, layout.partition, 'latin1')
+  frame.writeInt32BE(log.partition, at + layout.partition)
+  frame.writeDoubleBE(entry.segment, at + layout.segment)
+  frame.writeUInt32BE(entry.position, at + layout.position)
+  frame.writeUInt32BE(entry.crcBefore, at + layout.crcBefore)
+  frame.writeUInt32BE(entry.batch.length, at + layout.size)
+  frame.set(entry.batch, at + ENTRY_HEADER_BYTES)
+  return at + ENTRY_HEADER_BYTES + entry.batch.length
+}
+
+/** Completes a frame whose entries end at `end`. */
+export function sealFrame(frame: Buffer, end: number): Buffer {
+  frame.writeInt32BE(end - FRAME_HEADER_BYTES, 0)
+  frame.writeUInt32BE(crc32c(frame, FRAME_HEADER_BYTES, end), 4)
+  return frame.subarray(0, end)
+}
+
+/** The journal that a crash has left in a log directory. */
+export type LeftJournal = { paths: string[]; content: JournalContent }
+
+export function readJournal(disk: Disk, directory: string): LeftJournal {
+  const names = disk.readdir(directory).filter(isJournalName)
+  const paths = names.map((name) => joinPath(directory, name))
+  return { paths, content: parseJournal(paths.flatMap((path) => disk.readFile(path) ?? [])) }
+}
+
+/** The oldest file goes first, because a later one may cancel its entries. */
+export function deleteJournal(disk: Disk, directory: string, { paths, content }: LeftJournal) {
+  content.clear()
+  for (const path of paths) {
+    disk.unlink(path)
+    disk.syncDirectory(directory)
+  }
+}
+
+/** @param files - the oldest first. Each counts up to its first damaged frame, which was never synced. */
+export function parseJournal(files: Iterable<Buffer>): JournalContent {
+  const content: JournalContent = new Map()
+  for (const file of files) {
+    for (let at = 0; at + FRAME_HEADER_BYTES < file.length; ) {
+      const start = at + FRAME_HEADER_BYTES
+      const end = start + file.readInt32BE(at)
+      if (end <= start || end > file.length) break
+      if (crc32c(file, start, end) !== file.readUInt32BE(at + 4)) break
+      for (at = start; at < end; ) at = readEntry(file, at, content)
+    }
+  }
+  return content
+}
+
+function readEntry(file: Buffer, at: number, content: JournalContent): number {
+  const topicId = file.toString('latin1', at, at + layout.partition)
+  const key = journalKey({ topicId, partition: file.readInt32BE(at + layout.partition) })
+  const start = at + ENTRY_HEADER_BYTES
+  const end = start + file.readUInt32BE(at + layout.size)
+  const entry = {
+    segment: file.readDoubleBE(at + layout.segment),
+    position: file.readUInt32BE(at + layout.position),
+    crcBefore: file.readUInt32BE(at + layout.crcBefore),
+    batch: file.subarray(start, end),
+  }
+  const entries = content.get(key) ?? []
+  content.set(key, entries)
+  dropFrom(entries, entry)
+  if (end > start) entries.push(entry)
+  return end
+}
+
+function dropFrom(entries: JournalEntry[], { segment, position }: JournalEntry) {
+  const isBefore = (each: JournalEntry) =>
+    each.segment < segment || (each.segment === segment && each.position < position)
+  entries.length = entries.findLastIndex(isBefore) + 1
+}
