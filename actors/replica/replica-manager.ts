@@ -204,7 +204,8 @@ function connectParts(broker: ManagerPorts, isStopped: () => boolean) {
   const { send } = charts
   const progress = createTap<ReplicationStep>(broker.log)
   const settingsOf = topicSettings(broker.config, broker.image)
-  const ports = { ...broker, table, charts, send, progress, settingsOf, isStopped }
+  const slowDisks = new Map<string, number>()
+  const ports = { ...broker, table, charts, send, progress, slowDisks, settingsOf, isStopped }
 
   const fetchStarts = createFetchStarts(ports)
   const leaders = createPartitionLeader({ ...ports, fetchStarts })

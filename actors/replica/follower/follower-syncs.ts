@@ -15,7 +15,7 @@ import type { FetchState, SessionPartitions } from './fetch-session-handler.ts'
 const [WAIT_SHARE, WAIT_MS_MIN, WAIT_MS_MAX] = [1 / 8, 2, 100]
 
 export function createFollowerSyncs(
-  ports: WarningPorts & PortsOf<'nodeId' | 'clock' | 'halt'>,
+  ports: WarningPorts & PortsOf<'nodeId' | 'clock' | 'halt' | 'slowDisks'>,
   session: SessionPartitions,
   retryLater: (state: FetchState) => void,
 ) {
@@ -48,13 +48,17 @@ export function createFollowerSyncs(
     waiting = undefined
   }
 
-  function reportSlowSyncs(): void {
+  /** @returns whether the next fetch has a new report */
+  function reportSlowSyncs(): boolean {
+    let isNew = false
     for (const replica of pending.slow()) {
       const state = session.get(replica)
       if (state === undefined || state.isSyncSlow) continue
       state.isSyncSlow = true
       session.nameNext(state)
+      isNew = true
     }
+    return isNew
   }
 
   return {
@@ -80,8 +84,8 @@ export function createFollowerSyncs(
         mustWait ||= syncsEachWrite(log)
       }
       if (pending.isEmpty()) return undefined
-      reportSlowSyncs()
-      if (hasWaited && !mustWait) return undefined
+      const hasReport = reportSlowSyncs()
+      if ((hasWaited || hasReport) && !mustWait) return undefined
       // After a failed fetch, two can be due. They share the wait, or they would wake each other without end.
       waiting ??= beginWait()
       return waiting.ended

@@ -34,7 +34,7 @@ export type FetcherSettings = {
   timeoutMs: number
 }
 
-export type FetcherPorts = PortsOf<'log' | 'brokerEpoch' | 'halt'> &
+export type FetcherPorts = PortsOf<'log' | 'brokerEpoch' | 'halt' | 'slowDisks'> &
   FetchResponsePorts &
   FollowedPorts & {
     leaderId: number

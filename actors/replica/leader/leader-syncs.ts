@@ -12,9 +12,11 @@ import { createPendingSyncs, SLOW_SYNC_MS } from '../state/pending-syncs.ts'
 import type { PortsOf } from '../state/ports.ts'
 import { countedEnd, leaderLog, type Replica } from '../state/replica.ts'
 
-type Ports = PortsOf<'nodeId' | 'clock' | 'log' | 'send' | 'halt' | 'isStopped'>
+type Ports = PortsOf<'nodeId' | 'clock' | 'log' | 'send' | 'halt' | 'isStopped' | 'slowDisks'>
 
 const CHECK_MS = 100
+/** Once a disk is slow, the first write to each further partition waits for the next check. */
+const QUICK_CHECK_MS = 10
 /** A disk that stays slow is found so again within this time. */
 const STILL_SLOW_MS = 2 * SLOW_SYNC_MS
 
@@ -26,24 +28,29 @@ export function createLeaderSyncs(ports: Ports, advance: (replica: Replica) => v
   /** The partitions whose ISR has a follower that has reported a slow sync. */
   const reported = new Set<Replica>()
   let ownSlowAtMs = Number.NEGATIVE_INFINITY
+  let anySlowAtMs = Number.NEGATIVE_INFINITY
   let timer: Timer | undefined
 
   function checkSoon(): void {
-    timer ??= clock.setTimeout(() => {
-      timer = undefined
-      try {
-        if (!isStopped()) check()
-      } catch (why) {
-        halt(why)
-      }
-    }, CHECK_MS)
+    timer ??= clock.setTimeout(
+      () => {
+        timer = undefined
+        try {
+          if (!isStopped()) check()
+        } catch (why) {
+          halt(why)
+        }
+      },
+      clock.monotonic() - anySlowAtMs < SLOW_SYNC_MS ? QUICK_CHECK_MS : CHECK_MS,
+    )
   }
 
   function check(): void {
     const slowHere = new Set(pending.slow())
     if (slowHere.size > 0) ownSlowAtMs = clock.monotonic()
     for (const replica of new Set([...slowHere, ...reported])) {
-      if (!removeSlowMembers(replica, slowHere.has(replica))) reported.delete(replica)
+      if (removeSlowMembers(replica, slowHere.has(replica))) anySlowAtMs = clock.monotonic()
+      else reported.delete(replica)
     }
     if (!pending.isEmpty() || reported.size > 0) checkSoon()
   }

@@ -9,6 +9,8 @@ import type { Replica } from './replica.ts'
 export const SLOW_SYNC_MS = 2_000
 /** A replica can wait for many syncs in a row: those of its own files, and those of other replicas. */
 const SLOW_CALL_MS = SLOW_SYNC_MS / 10
+/** While a replica waits, its disk is found slow again more often than this. */
+const FOUND_SLOW_MS = SLOW_SYNC_MS / 4
 
 const SLOW_DISK = `a replica has waited ${SLOW_SYNC_MS / 1_000} s for the syncs of this log directory, so writes with acks=all wait, or go on without its replicas; check its disk`
 
@@ -16,23 +18,23 @@ export type PendingSyncs = ReturnType<typeof createPendingSyncs>
 
 /** @param onSynced - not called if the sync fails. The failure listener of the log directory reports that. */
 export function createPendingSyncs(
-  ports: WarningPorts & PortsOf<'halt'>,
+  ports: WarningPorts & PortsOf<'halt' | 'slowDisks'>,
   onSynced: (replica: Replica, own: Log, hasProgressed: boolean) => void,
 ) {
-  const { clock, halt } = ports
+  const { clock, halt, slowDisks } = ports
   /** When each sync was asked for. The oldest comes first. */
   const sinceMs = new Map<Replica, number>()
 
   async function sync(replica: Replica, own: Log): Promise<void> {
-    const before = own.recoveryPoint()
+    const before = own.syncedEnd()
     try {
-      await own.flush()
+      await own.sync()
     } catch (error) {
       return rethrowIfBroken(error)
     } finally {
       sinceMs.delete(replica)
     }
-    onSynced(replica, own, own.recoveryPoint() > before)
+    onSynced(replica, own, own.syncedEnd() > before)
   }
 
   return {
@@ -53,18 +55,20 @@ export function createPendingSyncs(
      * producer would stall anew at each partition.
      */
     *slow(): Iterable<Replica> {
-      const slowBefore = clock.monotonic() - SLOW_SYNC_MS
-      const slowDirectoryIds = new Set<string>()
+      const now = clock.monotonic()
+      const isFoundSlow = (atMs: number | undefined) =>
+        atMs !== undefined && now - atMs < FOUND_SLOW_MS
       for (const [replica, since] of sinceMs) {
         const { log } = replica
-        if (since > slowBefore && slowDirectoryIds.size === 0) return
+        const hasWaited = now - since >= SLOW_SYNC_MS
+        if (!hasWaited && ![...slowDisks.values()].some(isFoundSlow)) return
         const directory = log?.slowDirectory(SLOW_CALL_MS)
         if (log === undefined || directory === undefined) continue
-        if (since <= slowBefore && !slowDirectoryIds.has(log.directoryId)) {
-          slowDirectoryIds.add(log.directoryId)
+        if (hasWaited && slowDisks.get(log.directoryId) !== now) {
+          slowDisks.set(log.directoryId, now)
           warnLimited(ports, { directory }, SLOW_DISK, directory)
         }
-        if (slowDirectoryIds.has(log.directoryId)) yield replica
+        if (isFoundSlow(slowDisks.get(log.directoryId))) yield replica
       }
     },
   }

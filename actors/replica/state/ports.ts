@@ -46,6 +46,8 @@ export type ReplicaPorts = ManagerPorts & {
   charts: ReplicaCharts
   send: SendToReplica
   progress: Tap<ReplicationStep>
+  /** When a replica was last found to wait for a slow disk, by the id of its log directory (L11). */
+  slowDisks: Map<string, number>
   settingsOf(topic: string): TopicSettings
   /** True once the replica manager has begun to stop. */
   isStopped(): boolean

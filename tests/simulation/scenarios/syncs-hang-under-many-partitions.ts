@@ -5,7 +5,7 @@ import { PARTITIONS, widelySyncedScript } from '../world/synced-commits-setup.ts
 export const scenario: Scenario = {
   lesson:
     'L11: a producer writes to one partition after the other while the syncs of one broker hang. Only the ' +
-    'first write at each leader waits for seconds.',
+    'first write waits for seconds, and all together take less time than with a dead broker.',
   script: widelySyncedScript(1137),
   async play(harness) {
     async function writeInTurn(value: string) {
@@ -17,6 +17,6 @@ export const scenario: Scenario = {
     const startMs = harness.scheduler.now()
     await writeInTurn('meanwhile')
     const tookMs = harness.scheduler.now() - startMs
-    harness.require(tookMs < 15_000, 'L11: not each partition waits for the disk', { tookMs })
+    harness.require(tookMs < 6_000, 'L11: not each partition waits for the disk', { tookMs })
   },
 }

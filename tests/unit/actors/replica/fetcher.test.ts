@@ -78,6 +78,7 @@ function fetcherOf(...replicas: Replica[]) {
   const fetcher = createReplicaFetcher({
     leaderId: 1,
     nodeId: 2,
+    slowDisks: new Map(),
     clock,
     log: silentLogger,
     settings: {
