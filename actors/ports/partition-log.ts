@@ -47,6 +47,7 @@ export type LogConfig = {
   flushMessages: number
   flushMs: number
   flushesBeforeCommit?: boolean // the broker's log.flush.before.commit
+  rollsOnlyWhenFlushed?: boolean // R24: the metadata log
   deleteRetentionMs: number
   minCompactionLagMs: number
   maxCompactionLagMs: number

@@ -27,6 +27,7 @@ export function shouldRoll(
 ): boolean {
   const segment = activeSegment(log)
   const { segmentBytes, segmentIndexBytes } = log.config
+  if (awaitsFlush(log, segment.sizeBytes + bytes)) return false
   if (segment.sizeBytes > 0 && segment.sizeBytes + bytes > segmentBytes) return true
   if (!fitsSegment(segment, lastOffset)) return true
   if (segment.sizeBytes === 0) return false
@@ -36,6 +37,10 @@ export function shouldRoll(
     age > segmentMsOf(log.config) - log.rollJitterMs || areIndexesFull(segment, segmentIndexBytes)
   )
 }
+
+/** Delays a roll until the segment is durable (R24), as long as its positions fit into an int32. */
+const awaitsFlush = (log: LogState, sizeBytes: number) =>
+  log.config.rollsOnlyWhenFlushed && log.recoveryPoint < log.endOffset && sizeBytes < 2 ** 31
 
 /** Records of a compacted topic must not stay in the active segment for too long (KIP-354). */
 const segmentMsOf = (config: LogConfig) =>
