@@ -57,7 +57,7 @@ export type MetadataLog = {
   /**
    * Starts a new segment if the log is large. Call this for each snapshot, so that the older
    * segments can be deleted. Otherwise startup might check a gigabyte of records that snapshots have
-   * replaced.
+   * replaced. If records are not synced yet, a later append rolls (R24).
    */
   rollIfLarge(): void
   bytesBetween(from: number, to: number): number
@@ -85,6 +85,7 @@ type Stored = Ports & {
   durableEndOffset: number
   /** Counts the truncations, so that a flush can detect a truncation that happened while it ran. */
   truncations: number
+  wantsRoll: boolean
 }
 
 export function createMetadataLog(ports: Ports): MetadataLog {
@@ -94,6 +95,7 @@ export function createMetadataLog(ports: Ports): MetadataLog {
     snapshots: store.snapshots(),
     durableEndOffset: 0,
     truncations: 0,
+    wantsRoll: false,
   }
 
   /** After a truncation, the records that a sync covered may have been replaced (S14). */
@@ -116,6 +118,7 @@ export function createMetadataLog(ports: Ports): MetadataLog {
     position: (offset, epoch) => validateOffsetAndEpoch(stored, { offset, epoch }),
     read: (from, maxBytes, upTo) => log.read(from, maxBytes, upTo, true),
     appendAsLeader(batch, leaderEpoch, nowMs) {
+      rollIfFlushed(stored)
       const before = log.endOffset()
       const appended = log.appendAsLeader(batch, { leaderEpoch, nowMs, origin: 'raft' })
       const isAtEnd = appended.baseOffset === before
@@ -125,6 +128,7 @@ export function createMetadataLog(ports: Ports): MetadataLog {
       return { lastOffset: appended.lastOffset }
     },
     appendAsFollower(records, epoch) {
+      rollIfFlushed(stored)
       const before = log.endOffset()
       const appended = log.appendAsFollower(records, epoch)
       if (appended === undefined) return
@@ -139,7 +143,8 @@ export function createMetadataLog(ports: Ports): MetadataLog {
     installSnapshot: (id, highWatermark) => installSnapshot(stored, id, highWatermark),
     clean: (limits) => deleteOldSnapshots(stored, limits),
     rollIfLarge() {
-      if (log.sizeBytes() >= LARGE_LOG_BYTES) log.roll()
+      stored.wantsRoll = log.sizeBytes() >= LARGE_LOG_BYTES
+      rollIfFlushed(stored)
     },
     bytesBetween: (from, to) => log.bytesBetween(from, to),
     async flush() {
@@ -149,6 +154,12 @@ export function createMetadataLog(ports: Ports): MetadataLog {
       stored.durableEndOffset = Math.max(stored.durableEndOffset, end)
     },
   }
+}
+
+function rollIfFlushed(stored: Stored): void {
+  if (!stored.wantsRoll || stored.durableEndOffset < stored.log.endOffset()) return
+  stored.wantsRoll = false
+  stored.log.roll()
 }
 
 /** @returns whether the records contain a voter set */

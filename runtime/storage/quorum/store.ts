@@ -263,6 +263,9 @@ const metadataLogConfig: LogConfig = {
   fileDeleteDelayMs: 60_000,
   flushMessages: Number.MAX_SAFE_INTEGER,
   flushMs: Number.MAX_SAFE_INTEGER,
+  // A power cut may keep a new segment and lose the end of the one before it. That would look like a loss of
+  // synced records (R24).
+  rollsOnlyWhenFlushed: true,
   deleteRetentionMs: DAY_MS,
   minCompactionLagMs: 0,
   maxCompactionLagMs: Number.MAX_SAFE_INTEGER,

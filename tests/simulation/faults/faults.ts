@@ -24,6 +24,7 @@ import { createDiskFaults } from './disk-faults.ts'
 import { createLastReplicaFault } from './last-replica.ts'
 import { createLinkFaults } from './link-faults.ts'
 import { HEALED, markOfFault } from './marks.ts'
+import { expectReorderedWrites } from './reordered-writes.ts'
 import { endDuplicates } from './second-process.ts'
 import { createOperator } from './voter-faults.ts'
 import { createZombieFaults } from './zombie-faults.ts'
@@ -127,6 +128,11 @@ export function createFaults(ports: FaultPorts): Faults {
     return true
   }
 
+  function cutPower(node: SimNode): void {
+    expectReorderedWrites(ports, node)
+    cluster.powerCut(node)
+  }
+
   const lastReplica = createLastReplicaFault({
     ...ports,
     find,
@@ -146,7 +152,7 @@ export function createFaults(ports: FaultPorts): Faults {
     powerCut({ node: target, forMs }) {
       const node = find(target)
       if (node?.end === undefined || !mayLose(node)) return false
-      cluster.powerCut(node)
+      cutPower(node)
       checker.lost(node.id)
       return startLater(node, forMs)
     },
@@ -155,7 +161,7 @@ export function createFaults(ports: FaultPorts): Faults {
       const isWhole = ({ parts, isSuspect, offline }: SimNode) =>
         parts !== undefined && !isSuspect && offline.size === 0
       if (!nodes.every(isWhole) || files.isRunning()) return false
-      for (const node of nodes) cluster.powerCut(node)
+      for (const node of nodes) cutPower(node)
       for (const node of nodes) {
         checker.lost(node.id)
         startLater(node, forMs)

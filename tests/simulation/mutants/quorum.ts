@@ -39,6 +39,12 @@ export const quorumMutants: Mutant[] = [
     run: { scenario: 'new-disk-meets-a-deposed-leader' },
   },
   {
+    name: 'the metadata log rolls before it is flushed',
+    rules: ['R24'],
+    patches: instead('runtime/storage/log/roll.ts', 'awaitsFlush', '() => false'),
+    run: { scenario: 'only-voter-loses-power-at-a-roll' },
+  },
+  {
     name: 'a vote is not durable',
     rules: ['R2', 'R3'],
     patches: instead(

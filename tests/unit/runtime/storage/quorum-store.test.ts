@@ -294,6 +294,29 @@ test('the store does not open if the log begins with a snapshot that is missing'
   )
 })
 
+test('the log rolls only when it is flushed, so a later segment still proves a loss (R24)', async () => {
+  await using bench = temporaryStorage()
+  const { clock, crash, directories, folder, start } = bench
+  const path = join(folder, '__cluster_metadata-0')
+  const segments = () => readdirSync(path).filter((name) => name.endsWith('.log'))
+  await start()
+  const config = { segmentBytes: 200 }
+  const store = await openQuorumStore({ directories: directories(), clock, config })
+  for (let i = 0; i < 6; i++) store.log.appendAsLeader(batchOf([`record ${i}`]), raft)
+  assert.is(segments().length, 1)
+  await store.log.flush()
+  store.log.appendAsLeader(batchOf(['next']), raft)
+  assert.is(segments().length, 2)
+  await store.log.flush()
+  store.abandon()
+  crash()
+  const first = join(path, segments().sort()[0]!)
+  writeFileSync(first, readFileSync(first).subarray(0, -1))
+  const again = await startStore(bench)
+  assert.equal([again.log.endOffset(), again.log.isSuspect()], [5, true])
+  again.abandon()
+})
+
 test('old segments that partly come back after a power cut do not harm the later ones', async () => {
   await using bench = temporaryStorage()
   const { clock, crash, directories, folder, start } = bench
@@ -301,8 +324,10 @@ test('old segments that partly come back after a power cut do not harm the later
   const open = () =>
     openQuorumStore({ directories: directories(), clock, config: { segmentBytes: 200 } })
   const store = await open()
-  for (let i = 0; i < 12; i++) store.log.appendAsLeader(batchOf([`record ${i}`]), raft)
-  await store.log.flush()
+  for (let i = 0; i < 12; i++) {
+    store.log.appendAsLeader(batchOf([`record ${i}`]), raft)
+    await store.log.flush()
+  }
   const first = `${'0'.repeat(20)}.log`
   const file = join(folder, '__cluster_metadata-0', first)
   const kept = readFileSync(file)
