@@ -28,8 +28,13 @@ const QUIET_MS = 5_000
 
 const WAITING =
   'this controller has a new disk, so it votes only when all other controllers run: one of them may have the only ' +
-  'copy of some metadata. Start them. Only if they are lost for good, accept the loss of that metadata: remove ' +
-  'samsa-new-voter from __cluster_metadata-0 of this node, and restart it'
+  'copy of some metadata. Start them. To vote without them, remove samsa-new-voter from __cluster_metadata-0 of ' +
+  'this node, and restart it. That is safe if this controller has never had another disk. Otherwise it gives up ' +
+  'that metadata, so do it only if the others are lost for good'
+
+const FOUNDING =
+  'a majority of the controllers have empty disks, and begin a new cluster. If this cluster has run before, stop ' +
+  'them before you start a node that has its data, and follow the runbook "A lost majority"'
 
 /** Call it before the first `quorum-state` is written. @returns undefined if the voter is not restricted */
 export function restrictNewVoter(
@@ -88,7 +93,9 @@ export function restrictNewVoter(
     requested(request) {
       requests.set(request.replicaId, request)
       // This candidate has the pre-votes of a majority, so the logs of a majority are empty.
-      if (!request.preVote && seemsNewCluster()) release()
+      if (request.preVote || !seemsNewCluster()) return
+      logger.info({ candidateId: request.replicaId }, FOUNDING)
+      release()
     },
   }
 }

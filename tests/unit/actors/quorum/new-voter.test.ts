@@ -80,6 +80,25 @@ test('the operator can accept the loss', async () => {
   await allHave(world, 'first')
 })
 
+test('a voter that starts late waits like a new disk, until the operator says that it is none', async () => {
+  const lines: LogLine[] = []
+  const told = (words: string) => lines.filter(({ message }) => message.includes(words)).length
+  const world = statics({ logger: loggedTo(lines) })
+  for (const id of [1, 2]) await world.start(id)
+  await commit(world, 'kept')
+  world.kill(2)
+  await world.until(() => world.leader() === undefined)
+  await world.start(3)
+  await staysWithoutLeader(world)
+  assert.is(told('safe if this controller has never had another disk'), 1)
+  world.node(3).disk.store.setNewVoter(false)
+  world.kill(3)
+  await world.start(3)
+  await commit(world, 'next')
+  await allHave(world, 'kept')
+  assert.is(told('begin a new cluster'), 1)
+})
+
 test('a new disk with a part of the log neither votes nor leads after a restart', async () => {
   const world = statics({ config: { fetchMaxBytes: 2 } })
   await world.startAll()
