@@ -27,7 +27,7 @@ export const JOURNALED_BYTES_MAX = 64 * 1024
 const FRAME_BYTES = 4 * JOURNALED_BYTES_MAX
 /** Each file costs one sync for each of its logs, and a recovery reads it into memory. */
 export const JOURNAL_FILE_BYTES = 32 * 1024 * 1024
-/** Few, so that the journal's own sync never waits long for a thread. */
+/** Few, so that the syncs of large writes find free threads. */
 const FLUSHES_AT_ONCE = 4
 
 type Member = LogIdentity & { readonly path: string }
@@ -156,7 +156,7 @@ export class Journal<Log extends Member> {
     const unlessAbandoned = (sync: () => Promise<void>) => async () => {
       if (!this.#isAbandoned) await sync()
     }
-    await Promise.all(syncs.map((sync) => shared.syncs.run(directory, unlessAbandoned(sync))))
+    await Promise.all(syncs.map((sync) => shared.syncs.run(directory, unlessAbandoned(sync), true)))
     // There may have been nothing to sync, because the sync that failed took it (S6).
     const failure = directory.disk.failure()
     if (failure !== undefined) throw failure

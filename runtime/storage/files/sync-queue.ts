@@ -2,7 +2,8 @@
 import type { Clock } from '../../../actors/ports/clock.ts'
 
 export type SyncQueue = {
-  run(directory: { path: string }, sync: () => Promise<void>): Promise<void>
+  /** @param isFirst - many logs wait for this sync, so it takes the next free place */
+  run(directory: { path: string }, sync: () => Promise<void>, isFirst?: boolean): Promise<void>
   /** The log directory of the oldest running sync, if that has run for `ms`. Waiting in this queue does not count. */
   slowDirectory(ms: number): string | undefined
 }
@@ -16,11 +17,11 @@ export function createSyncQueue(inFlightMax: number, clock: Pick<Clock, 'monoton
     inFlight--
     waiting.shift()?.()
   }
-  function enter(): Promise<void> | undefined {
+  function enter(isFirst: boolean): Promise<void> | undefined {
     if (inFlight++ < inFlightMax) return undefined
     inFlight--
     return new Promise((resolve) => {
-      waiting.push(() => {
+      waiting[isFirst ? 'unshift' : 'push'](() => {
         inFlight++
         resolve()
       })
@@ -28,8 +29,8 @@ export function createSyncQueue(inFlightMax: number, clock: Pick<Clock, 'monoton
   }
 
   return {
-    async run({ path }, sync) {
-      await enter()
+    async run({ path }, sync, isFirst = false) {
+      await enter(isFirst)
       const call = { path, sinceMs: clock.monotonic() }
       running.add(call)
       try {

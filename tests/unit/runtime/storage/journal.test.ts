@@ -61,6 +61,19 @@ test('one sync covers a write to many partitions', async () => {
   for (const log of logs) assert.is(log.syncedEnd(), 3)
 })
 
+test('a write does not wait for the first syncs of many new partitions', async () => {
+  const { storage, store, write } = await startedLog()
+  let syncedLogs = 0
+  for (let partition = 0; partition < 50; partition++) {
+    const log = store.create({ topic: 'new', partition }, topicId, synced)
+    put(log, { key: 'value' })
+    void log.sync().then(() => syncedLogs++)
+  }
+  const syncs = watchSyncs(storage)
+  await write('one')
+  assert.ok(syncs.length < 20 && syncedLogs === 0, `${syncs.length} syncs came first`)
+})
+
 test('large writes are not written twice, and small ones return to the journal', async () => {
   const { storage, write } = await startedLog()
   await write('x'.repeat(100_000))
