@@ -44,7 +44,8 @@ export function runnerOn(cluster: Cluster): Runner {
 
 async function prepared(workload: OnCluster, cluster: Cluster, size: Size): Promise<Bench> {
   const topic = `${workload.name}-${names++}`
-  await load(cluster.bootstrap, 'create', { t: topic, p: workload.partitions })
+  const { partitions: p, replicas: r = 3 } = workload
+  await load(cluster.bootstrap, 'create', { t: topic, p, r })
   const bench: Bench = {
     ...size,
     cluster,

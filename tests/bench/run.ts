@@ -1,11 +1,13 @@
 /** `npm run bench`: Samsa and Apache Kafka side by side on this machine. `--help` tells more. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Command, InvalidArgumentError, Option } from 'commander'
 import pc from 'picocolors'
 import { isBuildCurrent } from '../../build/sources.js'
 import { countOption } from '../../cli/arguments/options.ts'
+import { isOnFileSystem } from '../../runtime/system/disk/file-systems.ts'
 import { hasChanges } from '../support/commit.ts'
 import { hasHosts } from '../support/hosts.ts'
 import { kafkaLibs, kafkaVersion } from '../support/peers.ts'
@@ -26,6 +28,7 @@ import { sizedWorkloads } from './scale/catalogue.ts'
 import { measureSizes } from './scale/sizes.ts'
 import { samsaEmbedded } from './systems/samsa-embedded.ts'
 import { samsaOverTcp, samsaProcesses } from './systems/samsa-processes.ts'
+import { WITHOUT_SYNCS } from './systems/system.ts'
 import { measureThinLinks, THIN_LINK } from './thin-link/catch-up.ts'
 import { workloads } from './workloads/catalogue.ts'
 import { type Heat, isOf, type Workload } from './workloads/workload.ts'
@@ -58,6 +61,7 @@ type Options = {
   systems?: SystemName[]
   rounds?: number
   seconds?: number
+  unsynced?: true
 }
 
 const positive = (text: string): number => {
@@ -79,7 +83,7 @@ const program = new Command('npm run bench --')
   )
   .option(
     '--headline',
-    'measure all figures of the README, also beside two mocks, and write it and docs/benchmark: up to 75 minutes',
+    'measure all figures of the README, also beside two mocks, and write it and docs/benchmark: up to 85 minutes',
   )
   .option('--add', 'with --headline --workload: put these trials into the stored results and pages')
   .option(
@@ -119,7 +123,12 @@ const program = new Command('npm run bench --')
     'thin-link: only this rate; default: 2, 20 and 100. neighbour: default 20',
     positive,
   )
-  .addOption(new Option('--only <system>', 'scale: measure one system').choices(['samsa', 'kafka']))
+  .addOption(
+    new Option('--only <system>', 'scale and --headline: measure one system').choices([
+      'samsa',
+      'kafka',
+    ]),
+  )
   .option(
     '--limit <seconds>',
     'scale, thin-link and neighbour: a size that takes longer is given up',
@@ -154,15 +163,21 @@ const program = new Command('npm run bench --')
   )
   .option(
     '--rounds <n>',
-    'day: exactly this many runs of each phase and build',
+    'day and --headline: exactly this many runs of each load and system',
     countOption(1, 100),
   )
-  .option('--seconds <n>', 'day: how long each phase measures', positive)
+  .option(
+    '--seconds <n>',
+    'day and --headline: how long a phase or a keyed load measures',
+    positive,
+  )
+  .option('--unsynced', 'day: log.flush.before.commit=false, to compare with builds that lack it')
   .addHelpText(
     'after',
     `
 Needs Java 17 and Maven (Kafka's jars are fetched once) and Go (the load generator and a NATS server
-are built once): tests/support/peers/install.sh brings what is missing.
+are built once): tests/support/peers/install.sh brings what is missing. The clusters keep their
+data below TMPDIR, and Samsa syncs it as it does by default.
 
 --headline also needs a C compiler, librdkafka, a commit without changes, and its build. With --quick or
 --workload, it writes its pages to a temporary directory, unless --add is given. Its workloads are:
@@ -170,7 +185,8 @@ ${trialNames.join(', ')}
 
   npm run build && npm run bench -- --headline
   npm run bench -- --headline --workload mock-test mock-bulk
-  npm run bench -- --headline --workload busy --add
+  npm run bench -- --headline --workload busy busy-60 busy-6 slow-syncs compaction --add
+  npm run bench -- --headline --workload busy --only samsa --rounds 2
   npm run bench -- --embedded --quick
   npm run bench -- --workload produce-100 kill-leader --heat warm
   npm run bench -- --both --tcp
@@ -292,12 +308,17 @@ if (options.pages !== undefined) {
   process.exit(0)
 }
 
-if (options.add && (!options.headline || !options.workload || options.quick))
-  reject('--add needs --headline and --workload, without --quick')
+if (options.add && (!options.headline || !options.workload || options.quick || options.only))
+  reject('--add needs --headline and --workload, without --quick and --only')
 
 if (options.headline) {
-  rejectOthers('headline', ['quick', 'workload', 'json', 'add'])
-  const { quick, workload: names, add: isAdded = false } = options
+  rejectOthers('headline', ['quick', 'workload', 'json', 'add', 'only', 'rounds', 'seconds'])
+  const { quick, workload: names, add: isAdded = false, only, rounds, seconds } = options
+  if (only && !names) reject('--only needs --workload, since the pages show all systems')
+  if (!quick && isOnFileSystem(tmpdir(), ['tmpfs']))
+    reject(
+      `${tmpdir()} is in memory, where syncs cost nothing: set TMPDIR to a directory on a disk`,
+    )
   const unknown = names?.find((name) => !trialNames.includes(name))
   if (unknown) reject(`--headline has no workload ${unknown}: it has ${trialNames.join(', ')}`)
   if (isAdded || (!quick && names === undefined)) {
@@ -307,7 +328,9 @@ if (options.headline) {
   need('cc', ['--version'], 'A C compiler')
   if (!existsSync(librdkafkaFolder)) rejectWithout('librdkafka')
   await prepare({ kafka: true, nats: true, mocks: true })
-  await exitAfter(measureHeadline({ isQuick: quick === true, names, isAdded, ...output }))
+  await exitAfter(
+    measureHeadline({ isQuick: quick === true, names, isAdded, only, rounds, seconds, ...output }),
+  )
 }
 
 /** Prepares a workload that has a schedule of its own. @returns whether it was chosen */
@@ -334,6 +357,7 @@ const OF_DAY = [
   'systems',
   'rounds',
   'seconds',
+  'unsynced',
 ] as const
 if (await preparesAlone(DAY, [...OF_DAY])) {
   const { against = [], build, systems = ['embedded', 'nats'], rounds, seconds } = options
@@ -350,10 +374,11 @@ if (await preparesAlone(DAY, [...OF_DAY])) {
     reject('this phase needs a process for each node: use --systems nats')
   const built = (name: string) => buildOf(name, say).catch((why: Error) => reject(why.message))
   const ours = build === undefined ? { name: 'this build', folder: root } : await built(build)
+  const config = options.unsynced ? WITHOUT_SYNCS : {}
   const others = []
   for (const name of against) others.push(await built(name))
   await exitAfter(
-    playDay({ ours, others, phases: played, visits, systems, rounds, seconds, ...output }),
+    playDay({ ours, others, phases: played, visits, systems, rounds, seconds, config, ...output }),
   )
 }
 for (const name of OF_DAY)

@@ -11,14 +11,19 @@ export const CONTENDERS = {
   samsa: 'Samsa',
   oneReplica: 'Samsa with one replica',
   nats: 'Samsa over NATS',
+  unsynced: 'Samsa over NATS without syncs',
   tcp: 'Samsa over TCP',
   library: 'Samsa’s library',
   node: 'Node alone',
   kafka: 'Kafka',
+  syncingKafka: 'Kafka that syncs',
   kfake: 'kfake',
   librdkafka: 'librdkafka’s mock',
 }
 export type Contender = keyof typeof CONTENDERS
+
+export const isKafka = (contender: Contender): boolean =>
+  contender === 'kafka' || contender === 'syncingKafka'
 
 /** Runs with the same index belong to one round. A run that failed is null. */
 type Runs = Partial<Record<Contender, (Measures | null)[]>>

@@ -57,7 +57,7 @@ if (skipUnless('java', 'kafka-jars', 'go', 'nats-server')) {
     'produce-1k-tls': fast,
     'consume-6-tls': read,
     'produce-1000-partitions': fast,
-    'produce-100-fsync': fast,
+    compaction: ['cpuSeconds'],
     'end-to-end': paced,
     'java-end-to-end': paced,
     'kill-leader': ['gap'],

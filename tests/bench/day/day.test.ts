@@ -194,17 +194,20 @@ test('a cluster ends after a failed run, and after a client that leaves state', 
 
 function warmed(rateAt: (step: number) => number) {
   let step = 0
-  return warmUntilLevel(async () => ({ throughput: rateAt(step++) }), { isJvm: true, tell() {} })
+  return warmUntilLevel(
+    async () => ({ throughput: rateAt(step++) }),
+    () => {},
+  )
 }
 
 test('a JVM that stays slow for two minutes is warmed until its rate is level', async () => {
   const rates = await warmed((step) => Math.min(8, Math.max(2, step - 8)))
   assert.equal(rates.slice(-5), [8, 8, 8, 8, 8])
-  assert.ok(isLevel(rates, true))
+  assert.ok(isLevel(rates))
 })
 
 test('a warm-up also ends if the rate keeps rising, and does not count as level', async () => {
-  assert.not.ok(isLevel(await warmed((step) => step), true))
+  assert.not.ok(isLevel(await warmed((step) => step)))
 })
 
 test.run()

@@ -65,6 +65,7 @@ those of the metadata quorum. Kafka plays last, after a warm-up, and is not judg
 
   npm run bench -- --workload day --against main
   npm run bench -- --workload day --against main --phases backlog --systems nats --rounds 1
+  npm run bench -- --workload day --against ../release-0.7 --unsynced
   npm run bench -- --workload day --phases overload --systems nats --seconds 300
   npm run bench -- --workload day --build 2c16bc59 --against bf294933 ../other-checkout
 ${NEIGHBOURS_HELP}`
@@ -77,32 +78,36 @@ type Plan = {
   systems: readonly SystemName[]
   rounds: number | undefined
   seconds: number | undefined
+  /** For each cluster of Samsa. */
+  config: Record<string, string>
   isJson: boolean
   told(line: string): void
 }
 
 type Running = Stage & { folder: string }
 
+type Needs = Pick<Phase, 'roundTripMs' | 'properties'>
+
 const DISTANT_MBIT = 1_000
 
-async function startDistant(scope: Scope, setup: Setup, build: Build, roundTripMs: number) {
-  const site = await startSite(scope.folder, setup, build.folder)
+async function startDistant(scope: Scope, setup: Setup, build: Build, phase: Needs) {
+  const site = await startSite(scope.folder, setup, build.folder, phase.properties)
   scope.defer(site.close)
   const bootstrap = site.bootstrapServers.join()
   await load(bootstrap, 'first', { t: 'first' })
-  site.lines.narrow(DISTANT_MBIT, roundTripMs)
+  site.lines.narrow(DISTANT_MBIT, phase.roundTripMs ?? 0)
   const { pids, stop, start } = site.nodes
   return { folder: scope.folder, bootstrap, pids, stop, restart: async (id: number) => start(id) }
 }
 
 async function startFor(
-  phase: Pick<Phase, 'roundTripMs' | 'properties'>,
+  phase: Needs,
   name: SystemName,
   build: Build,
   scope: Scope,
 ): Promise<Running> {
   if (phase.roundTripMs && name !== 'embedded')
-    return startDistant(scope, name === 'nats' ? { natsServer } : name, build, phase.roundTripMs)
+    return startDistant(scope, name === 'nats' ? { natsServer } : name, build, phase)
   const system = {
     embedded: embeddedOf(build.folder),
     nats: processesOf(cliOf(build.folder)),
@@ -130,10 +135,11 @@ async function play(phase: Phase, stage: Running, seconds = phase.seconds): Prom
 }
 
 /** A new cluster has no memory of earlier phases, and V8 optimizes each process a little differently. */
-const playAnew = (phase: Phase, system: SystemName, build: Build, { seconds }: Plan) =>
+const playAnew = (phase: Phase, system: SystemName, build: Build, { seconds, config }: Plan) =>
   inScope(async (scope) => {
     if (phase.writesGigabytes) touchMemory(0.5)
-    return play(phase, await startFor(phase, system, build, scope), seconds)
+    const properties = { ...phase.properties, ...(system !== 'kafka' && config) }
+    return play(phase, await startFor({ ...phase, properties }, system, build, scope), seconds)
   })
 
 const sideOf = (name: string, play: Side['play']): Side => ({ name, runs: [], failures: [], play })
@@ -175,10 +181,9 @@ async function playNeighbours(plan: Plan, rounds: Rounds): Promise<Match[]> {
     const side = (build: Build) => {
       const isLast = visit.client.leavesState === true
       const run = { system, build: build.name, name: nameOf(visit), isLast }
+      const properties = { ...NEIGHBOURS_PROPERTIES, ...plan.config }
       const start = async (scope: Scope) =>
-        warmQuietClients(
-          await startFor({ properties: NEIGHBOURS_PROPERTIES }, system, build, scope),
-        )
+        warmQuietClients(await startFor({ properties }, system, build, scope))
       return sideOf(build.name, () =>
         clusters.play(run, start, (stage) => playVisit(stage, visit, plan.seconds)),
       )
@@ -200,7 +205,7 @@ function matchesOfKafka(plan: Plan, session: Scope): Match[] {
     const stage = await startFor({ properties }, 'kafka', plan.ours, session)
     await usedTopic(stage, LIVE, BUSY_PARTITIONS)
     const step = () => steady(stage, KEYED, WARM_STEP_SECONDS)
-    await warmUntilLevel(step, { isJvm: true, tell: (what) => plan.told(`Kafka ${what}`) })
+    await warmUntilLevel(step, (what) => plan.told(`Kafka ${what}`))
     return stage
   }
   async function emptied() {

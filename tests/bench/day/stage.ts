@@ -22,7 +22,7 @@ export async function usedTopic({ bootstrap }: Stage, t: string, p: number): Pro
   await load(bootstrap, 'fill', { t, p, n: p })
 }
 
-/** Measures a load at full speed for as long as `meanwhile` takes. */
+/** Measures a load for as long as `meanwhile` takes. Without a rate, it runs at full speed. */
 export async function underLoad(
   { bootstrap, pids }: Stage,
   flags: Flags,

@@ -1,4 +1,4 @@
-/** Repeats a load on many busy partitions until its rate is level. */
+/** Repeats a load on many busy partitions until the rate of Kafka is level. */
 import { median } from '../statistics.ts'
 import { short } from '../table.ts'
 import type { Measures } from '../workloads/workload.ts'
@@ -10,14 +10,13 @@ const WARM_UP_MS_MAX = 9 * 60_000
 
 /**
  * Busy brokers leave the compilers of three JVMs little time, so Kafka's rate rises slowly and with
- * pauses. It gets more steps, and more of them are compared.
+ * pauses. So it gets many steps, and groups of them are compared.
  */
-export const stepsOf = (isJvm: boolean) =>
-  isJvm ? { compared: 5, min: 15, max: 28 } : { compared: 2, min: 4, max: 8 }
+export const STEPS = { compared: 5, min: 15, max: 28 }
 
 /** Whether the last rates are no longer above those before them. */
-export function isLevel(rates: readonly number[], isJvm: boolean): boolean {
-  const { compared, min } = stepsOf(isJvm)
+export function isLevel(rates: readonly number[]): boolean {
+  const { compared, min } = STEPS
   const [earlier, last] = [rates.slice(-2 * compared, -compared), rates.slice(-compared)]
   return rates.length >= min && median(last) <= median(earlier) * (1 + RISE_PERCENT / 100)
 }
@@ -25,15 +24,15 @@ export function isLevel(rates: readonly number[], isJvm: boolean): boolean {
 /** @returns the rate of each step, in thousands a second */
 export async function warmUntilLevel(
   step: () => Promise<Measures>,
-  { isJvm, tell }: { isJvm: boolean; tell(what: string): void },
+  tell: (what: string) => void,
 ): Promise<number[]> {
   const rates: number[] = []
   const end = performance.now() + WARM_UP_MS_MAX
-  while (rates.length < stepsOf(isJvm).max && performance.now() < end && !isLevel(rates, isJvm)) {
+  while (rates.length < STEPS.max && performance.now() < end && !isLevel(rates)) {
     const { throughput = 0 } = await step()
     rates.push(throughput)
     tell(`warms up, step ${rates.length}: ${short(throughput)} thousand records a second`)
   }
-  if (!isLevel(rates, isJvm)) tell('has reached the limit of its warm-up before its rate was level')
+  if (!isLevel(rates)) tell('has reached the limit of its warm-up before its rate was level')
   return rates
 }

@@ -1,21 +1,19 @@
 /** The trials beside Apache Kafka. Most are workloads that `--workload` also runs. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { FULL_SIZE, runnerOn, started, warmClusters } from '../clusters.ts'
-import { BUSY_PARTITIONS, KEYED, LIVE, steady } from '../day/phases.ts'
-import { usedTopic } from '../day/stage.ts'
-import { WARM_STEP_SECONDS, warmUntilLevel } from '../day/warm-up.ts'
 import { residentMb, secondsOf, writeBack } from '../gauge.ts'
 import { natsServer } from '../go-programs.ts'
 import { load } from '../load.ts'
 import { TOPIC_PARTITIONS } from '../scale/sized.ts'
 import { quiet } from '../scale/steps.ts'
-import { CONTENDERS, type Contender, type Trial } from '../schedule.ts'
+import type { Contender, Trial } from '../schedule.ts'
 import type { Scope } from '../scope.ts'
 import { kafka } from '../systems/kafka.ts'
 import { samsaCommand } from '../systems/samsa-command.ts'
 import { samsaProcesses } from '../systems/samsa-processes.ts'
 import type { System } from '../systems/system.ts'
 import { catchUp } from '../thin-link/catch-up.ts'
+import { compaction } from '../workloads/compaction.ts'
 import { readSmall } from '../workloads/consume.ts'
 import { killLeader } from '../workloads/control.ts'
 import { javaProduce } from '../workloads/java-clients.ts'
@@ -23,8 +21,10 @@ import { memoryUnderLoad } from '../workloads/mixed.ts'
 import { atRate, produceLz4, produceOverTls, produceSmall } from '../workloads/produce.ts'
 import type { OnCluster } from '../workloads/workload.ts'
 import { SINGLE_RATE } from './beside-mocks.ts'
+import { keyedTrials } from './keyed.ts'
 import { needCodeCache } from './programs.ts'
 import { type Sizes, THIN_MBIT, type WarmUps } from './results.ts'
+import { slowSyncs } from './slow-syncs.ts'
 
 const ALL = ['kafka', 'samsa', 'nats'] as const
 
@@ -94,23 +94,13 @@ function tlsWrites({ scale }: Sizes): Trial {
   return ofAll('tls-writes', 3, { prepare: 220, round: 20 }, warm(firstLoad, 0))
 }
 
-/** Tiny batches run other code than large ones, so this load warms clusters of its own. */
-const busy = ({ scale }: Sizes, warmUps: WarmUps): Trial =>
-  ofAll('busy', 3, { prepare: 700, round: 55 }, async (contender, session, tell) => {
-    const cluster = await started(systemOf(contender), session)
-    await usedTopic(cluster, LIVE, Math.ceil(BUSY_PARTITIONS * scale))
-    const step = () => steady(cluster, KEYED, Math.max(1, WARM_STEP_SECONDS * scale))
-    if (scale >= 1) {
-      warmUps[contender] = await warmUntilLevel(step, {
-        isJvm: contender === 'kafka',
-        tell: (what) => tell(`${CONTENDERS[contender]} ${what}`),
-      })
-    }
-    return () => {
-      writeBack()
-      return step()
-    }
-  })
+function compacting({ scale }: Sizes): Trial {
+  const warm = warmClusters({ systemOf, size: { scale, isHour: false }, firstLoad: compaction })
+  return {
+    ...ofAll('compaction', 3, { prepare: 70, round: 20 }, warm(compaction, 0)),
+    contenders: ['kafka', 'nats'],
+  }
+}
 
 const CATCH_UP_SECONDS_MAX = 180
 
@@ -197,8 +187,9 @@ const mostPartitions = (sizes: Sizes): Trial => ({
 export const sessionsBesideKafka = (sizes: Sizes, warmUps: WarmUps): Trial[][] => [
   [start],
   warmTrials(sizes),
-  [busy(sizes, warmUps)],
-  ...[tlsWrites, failover, thinLink, memory, partitions, mostPartitions].map((trialOf) => [
-    trialOf(sizes),
-  ]),
+  // Tiny batches run other code than large ones, so these loads warm clusters of their own.
+  keyedTrials(sizes, warmUps),
+  ...[slowSyncs, compacting, tlsWrites, failover, thinLink, memory, partitions, mostPartitions].map(
+    (trialOf) => [trialOf(sizes)],
+  ),
 ]

@@ -11,7 +11,7 @@ import { BUDGET_SECONDS, trials } from './headline.ts'
 import { pageOf } from './page.ts'
 import { pagesOf, publish, RESULTS_FILE, readResults } from './publish.ts'
 import { type Results, withAdded } from './results.ts'
-import { kafkaRows, mockRows, startRows } from './rows.ts'
+import { kafkaRows, mockRows, startRows, syncRows } from './rows.ts'
 import { withSpeed } from './speed.ts'
 
 const resultsOf = (runs: Results['runs'], failures: Results['failures'] = []): Results => ({
@@ -24,6 +24,7 @@ const resultsOf = (runs: Results['runs'], failures: Results['failures'] = []): R
     bulkRecords: 3_000,
     singleRecords: 100,
     loadSeconds: 60,
+    keyedSeconds: 6,
     partitions: 2_000,
     mostPartitions: 9_000,
   },
@@ -127,18 +128,39 @@ test('busy partitions replace the plain writes in the README, once they are meas
 })
 
 test('an added trial names its commit, shows its warm-up, and keeps the other figures', () => {
-  const warmUps = { kafka: [1, 2, 3], samsa: [9, 9, 9, 9] }
+  const warmUps = { kafka: [1, 2, 3] }
   const later = { ...resultsOf({ busy: rates(3, 9) }), commit: 'ef567890', machine: 'another' }
   const page = pageOf(withAdded(results, { ...later, warmUps }))
   assert.match(page, '| Samsa | commit abcd1234 |')
   assert.match(page, '| later run of `busy` | commit ef567890, 2000-01-01, another |')
-  assert.match(
-    page,
-    '| Kafka | 1, 2, 3 | **no**, it may get faster |\n| Samsa | 9, 9, 9, 9 | yes |',
-  )
+  assert.match(page, 'reached 1, 2, 3 thousand records a second, which is **not level**')
   assert.match(page, 'is killed | 8 s | 2 s |')
   assert.match(page, '- Kafka in `memory`')
   assert.not.match(pageOf(results), /busy|later run/)
+})
+
+test('a figure without syncs has a mark until its trial is measured again', () => {
+  const stored = {
+    ...resultsOf({ ...results.runs, busy: rates(30, 90) }),
+    withoutSyncs: ['busy', 'failover'],
+  }
+  const busy = {
+    ...rates(30, 60),
+    syncingKafka: each('throughput', 5),
+    nats: each('throughput', 75),
+    unsynced: each('throughput', 100),
+  }
+  const readmeOf = (all: Results) => withSpeed('## Speed\n## Next\n', all)
+  assert.match(readmeOf(stored), 'groups read † | 90 thousand/s | 30 thousand/s |  | Samsa |')
+  assert.not.match(pageOf(stored), 'The cost of syncs')
+
+  const later = withAdded(stored, resultsOf({ busy }))
+  assert.match(readmeOf(later), 'groups read | 60 thousand/s | 30 thousand/s | 5 thousand/s |  |')
+  assert.match(readmeOf(later), /is killed † \|.*† Samsa did not sync/s)
+  assert.match(pageOf(later), '| 100 thousand/s | 2.5 (1 pair) | 15 (1 pair) | 0.75 (1 pair) |')
+
+  const all = withAdded(later, resultsOf({ failover: results.runs['failover'] }))
+  assert.not.match(readmeOf(all) + pageOf(all), '†')
 })
 
 test('by their estimates, all trials fit into the budget with all their rounds', () => {
@@ -146,7 +168,8 @@ test('by their estimates, all trials fit into the budget with all their rounds',
 })
 
 test('each row shows a figure of a trial', () => {
-  const rows = [...mockRows(results.sizes), ...startRows, ...kafkaRows(results.sizes)]
+  const { sizes } = results
+  const rows = [...mockRows(sizes), ...startRows, ...kafkaRows(sizes), ...syncRows(sizes)]
   const unknown = rows.filter(({ source }) => !trials.some(({ name }) => name === source[0]))
   assert.equal(unknown, [])
 })

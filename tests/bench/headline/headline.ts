@@ -3,7 +3,7 @@ import { mkdtempSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { root } from '../../support/processes.ts'
-import { runSchedule, type Trial } from '../schedule.ts'
+import { isKafka, runSchedule, type Trial } from '../schedule.ts'
 import { sessionsBesideKafka } from './beside-kafka.ts'
 import { trialsBesideMocks } from './beside-mocks.ts'
 import { pageOf } from './page.ts'
@@ -16,6 +16,7 @@ const FULL: Sizes = {
   bulkRecords: 3_000_000,
   singleRecords: 10_000,
   loadSeconds: 60,
+  keyedSeconds: 6,
   // Kafka needs minutes for 10,000.
   partitions: 2_000,
   mostPartitions: 1_000_000,
@@ -26,11 +27,12 @@ const QUICK: Sizes = {
   bulkRecords: 30_000,
   singleRecords: 500,
   loadSeconds: 6,
+  keyedSeconds: 1,
   partitions: 100,
   mostPartitions: 5_000,
 }
 
-export const BUDGET_SECONDS = 70 * 60
+export const BUDGET_SECONDS = 80 * 60
 const LIMIT_SECONDS = 6 * 60
 
 const sessionsOf = (sizes: Sizes, warmUps: WarmUps = {}): Trial[][] => [
@@ -46,6 +48,11 @@ type Plan = {
   names: readonly string[] | undefined
   /** They join the stored results. */
   isAdded: boolean
+  /** Leaves out the forms of the other one. */
+  only: 'samsa' | 'kafka' | undefined
+  /** These replace the rounds of each trial, and the duration of the keyed loads. */
+  rounds: number | undefined
+  seconds: number | undefined
   isJson: boolean
   told(line: string): void
 }
@@ -56,22 +63,23 @@ const once = (trial: Trial): Trial => ({
   seconds: { prepare: trial.seconds.prepare / 10, round: trial.seconds.round / 2 },
 })
 
+const narrowed = (trial: Trial, { only, rounds = trial.rounds }: Plan): Trial => ({
+  ...trial,
+  rounds,
+  contenders: trial.contenders.filter((each) => !only || isKafka(each) === (only === 'kafka')),
+})
+
 const builtAt = () => statSync(join(root, 'dist/sources.txt'), { throwIfNoEntry: false })?.mtimeMs
 
 /** @returns whether every run succeeded */
-export async function measureHeadline({
-  isQuick,
-  names,
-  isAdded,
-  isJson,
-  told,
-}: Plan): Promise<boolean> {
-  const sizes = isQuick ? QUICK : FULL
+export async function measureHeadline(plan: Plan): Promise<boolean> {
+  const { isQuick, names, isAdded, isJson, seconds, told } = plan
+  const sizes = { ...(isQuick ? QUICK : FULL), ...(seconds && { keyedSeconds: seconds }) }
   const warmUps: WarmUps = {}
   const sessions = sessionsOf(sizes, warmUps).map((session) =>
     session
       .filter(({ name }) => names?.includes(name) ?? true)
-      .map((trial) => (isQuick ? once(trial) : trial)),
+      .map((trial) => narrowed(isQuick ? once(trial) : trial, plan)),
   )
   const results: Results = { ...describeSetUp(sizes), minutes: 0, runs: {}, failures: [], warmUps }
   const [beganAt, build] = [performance.now(), builtAt()]

@@ -1,10 +1,13 @@
 /** Writes the benchmark's page. Every figure and every verdict in it follows from the results. */
-import { isLevel, RISE_PERCENT, stepsOf, WARM_STEP_SECONDS } from '../day/warm-up.ts'
+import { BUSY_PARTITIONS } from '../day/phases.ts'
+import { isLevel, RISE_PERCENT, STEPS, WARM_STEP_SECONDS } from '../day/warm-up.ts'
 import { CONTENDERS, type Contender } from '../schedule.ts'
 import { BACKLOG_SECONDS, ROUND_TRIP_MS } from '../thin-link/catch-up.ts'
 import { MOCKS, medianOf, pairsOf, type Results } from './results.ts'
 import {
   count,
+  fewerPartitionsRows,
+  footnoteOf,
   kafkaRows,
   LEVEL_PERCENT,
   leadOf,
@@ -12,6 +15,8 @@ import {
   type Row,
   rounded,
   startRows,
+  syncRows,
+  titleOf,
 } from './rows.ts'
 
 export const GENERATED =
@@ -66,11 +71,32 @@ const kafkaTable = (results: Results): string =>
     kafkaRows(results.sizes)
       .filter(({ source }) => source[0] in results.runs)
       .map((row) => [
-        row.title,
+        titleOf(results, row),
         ...(['kafka', 'samsa', 'nats'] as const).map((each) => figure(results, row, each)),
         ...(['samsa', 'nats'] as const).map((form) => ratio(results, row, form, 'kafka')),
       ]),
   )
+
+function costOfSyncs(results: Results): string {
+  const rows = syncRows(results.sizes).filter(({ source }) => results.runs[source[0]]?.unsynced)
+  if (rows.length === 0) return ''
+  const others = ['kafka', 'syncingKafka', 'unsynced'] as const
+  const names = ['Kafka', CONTENDERS.syncingKafka, 'Samsa without syncs']
+  const lines = rows.map((row) => [
+    row.title,
+    ...(['nats', ...others] as const).map((each) => figure(results, row, each)),
+    ...others.map((other) => ratio(results, row, 'nats', other)),
+  ])
+  return `
+
+### The cost of syncs
+
+Samsa runs over NATS here, with its default and with \`log.flush.before.commit=false\`. The Kafka that syncs is the same warm cluster, with \`flush.messages=1\` on the topic.
+
+${table(['', 'Samsa', ...names, ...names.map((name) => `÷ ${name}`)], lines)}
+
+All rows but the single write use the clients of the trial \`busy\`. For slow syncs, a preloaded library holds each thread that syncs, and the keyed records go to ${BUSY_PARTITIONS} partitions.`
+}
 
 /** Counts the figures in which the other one is ahead of a form of Samsa. Names them, or the rest if that is shorter. */
 function leads(results: Results, rows: readonly Row[], form: Contender, other: Contender): string {
@@ -88,18 +114,20 @@ function leads(results: Results, rows: readonly Row[], form: Contender, other: C
 }
 
 function mostPartitions(results: Results): string {
-  const of = (title: string, name: string, unit: Row['unit']) => [
-    title,
-    figure(results, { title, source: ['most-partitions', name], unit }, 'samsa'),
+  const rows: Row[] = [
+    { title: 'creation', source: ['most-partitions', 'create'], unit: 's' },
+    { title: 'memory', source: ['most-partitions', 'memory'], unit: 'MB' },
+    {
+      title: 'start after `kill -9`, until the first write',
+      source: ['most-partitions', 'recovery'],
+      unit: 's',
+    },
   ]
-  return table(
+  const figures = table(
     [`Samsa with ${count(results.sizes.mostPartitions)} partitions, of which 1 % hold records`, ''],
-    [
-      of('creation', 'create', 's'),
-      of('memory', 'memory', 'MB'),
-      of('start after `kill -9`, until the first write', 'recovery', 's'),
-    ],
+    rows.map((row) => [titleOf(results, row), figure(results, row, 'samsa')]),
   )
+  return figures + footnoteOf(results, rows)
 }
 
 function setUp({ commit, day, minutes, machine, versions, sizes, added = {} }: Results): string {
@@ -173,6 +201,7 @@ const NOTES = {
   A delay counts from the producer's call, so it includes the wait among that producer's 2,000 open writes.`,
   'lz4-writes': `With lz4, franz-go writes 250,000 varied JSON records of 1 KiB to the warm clusters.`,
   'tls-writes': `Over TLS, it writes 250,000 such records uncompressed, to clusters that this load has warmed. All use AES-128-GCM, and only for clients.`,
+  compaction: `The compacted partition has one replica, segments of 20 MB, and nine records for each of 100,000 keys. Only its broker's CPU time counts, and each cluster has compacted twice before.`,
   'thin-link': `For the catch-up, proxies limit what each node receives from the others, with a round trip of ${ROUND_TRIP_MS} ms. Over NATS, each node has its own server.
   A broker of a new cluster returns to 600 idle partitions and a backlog for which the link needs ${BACKLOG_SECONDS} s. The time counts once 1 % of that has crossed the link.
   Ten writes a second to the other brokers must succeed meanwhile.`,
@@ -183,23 +212,15 @@ const notesOf = ({ runs }: Results): string =>
     .map(([trial, note]) => (trial in runs ? `\n- ${note}` : ''))
     .join('')
 
-function warmUpsOf({ warmUps = {} }: Results): string {
-  const lines = (['kafka', 'samsa', 'nats'] as const).flatMap((contender) => {
-    const rates = warmUps[contender]
-    if (rates === undefined) return []
-    const level = isLevel(rates, contender === 'kafka') ? 'yes' : '**no**, it may get faster'
-    return [[CONTENDERS[contender], rates.map((rate) => rounded(rate, 3)).join(', '), level]]
-  })
-  if (lines.length === 0) return ''
-  const [jvm, node] = [stepsOf(true), stepsOf(false)]
+function warmUpOf({ warmUps = {} }: Results): string {
+  if (warmUps.kafka === undefined) return ''
+  const rates = warmUps.kafka.map((rate) => rounded(rate, 3)).join(', ')
   return `
 
 ### The warm-up for busy partitions
 
-Each cluster repeats this load in steps of ${WARM_STEP_SECONDS} s until its rate is *level*: the median of the last steps is at most ${RISE_PERCENT} % above that of the steps before them.
-Kafka gets up to ${jvm.max} steps, in groups of ${jvm.compared}, and Samsa up to ${node.max}, in groups of ${node.compared}.
-
-${table(['', 'thousand records/s in each step', 'level'], lines)}`
+Kafka repeats this load in up to ${STEPS.max} steps of ${WARM_STEP_SECONDS} s until its rate is *level*: the median of the last ${STEPS.compared} steps is at most ${RISE_PERCENT} % above that of the ${STEPS.compared} before them.
+Its steps reached ${rates} thousand records a second, which is ${isLevel(warmUps.kafka) ? 'level' : '**not level**, so it may get faster'}.`
 }
 
 const besideKafka = (results: Results): string => `## Beside Apache Kafka
@@ -207,9 +228,9 @@ const besideKafka = (results: Results): string => `## Beside Apache Kafka
 Samsa runs as \`samsa start\`, with its console and a data directory. Its three nodes share one process, so they replicate without sockets.
 *Over NATS*, it has [one process for each node](../operate/setup.md#links-between-nodes), as Kafka has.
 Kafka runs as three JVMs with the options of its start script (a fixed heap of 1 GB each, G1), and logs only errors.
-All use three replicas, \`min.insync.replicas=2\` and \`acks=all\`, and do not sync partition data. That is Kafka's default, but Samsa needs \`log.flush.before.commit=false\` for it.
+All use three replicas, \`min.insync.replicas=2\` and \`acks=all\`. By default, Samsa [syncs a record](../operate/guarantees.md#power-cuts) before it acknowledges it, and Kafka does not.
 
-${kafkaTable(results)}
+${kafkaTable(results)}${footnoteOf(results, kafkaRows(results.sizes))}
 
 - A start includes formatting the directories.
 - Writes, reads and single records use warm clusters: each has repeated the writes from franz-go until its rate stopped rising (at most 24 times), and has run each other load before.
@@ -218,11 +239,11 @@ ${kafkaTable(results)}
 - Both systems detect a killed leader with their defaults. Kafka waits for a timeout, while Samsa notices that the node has ended. If a machine goes silent, Samsa waits for the same timeout.
   In one process, the [control port](../reference/control-api.md) kills the node.
 - The 40 clients are 20 producers with 4,000 records a second together, and 20 consumers in four groups. Each run has a new cluster, and the figure is the mean of the last third of the load.
-- Partitions come in topics of 1,000 on a new cluster, and 1 % of them get a record. Their creation lasts until the nodes use less than half a core.${notesOf(results)}${warmUpsOf(results)}
+- Partitions come in topics of 1,000 on a new cluster, and 1 % of them get a record. Their creation lasts until the nodes use less than half a core.${notesOf(results)}${warmUpOf(results)}${costOfSyncs(results)}
 
 ### Where Kafka is ahead
 
-${(['samsa', 'nats'] as const).map((form) => leads(results, kafkaRows(results.sizes), form, 'kafka')).join('\n')}
+${(['samsa', 'nats'] as const).map((form) => leads(results, [...kafkaRows(results.sizes), ...fewerPartitionsRows(results.sizes)], form, 'kafka')).join('\n')}
 
 ### Many partitions
 
@@ -234,7 +255,7 @@ export const pageOf = (results: Results): string => `# Benchmark
 
 ${GENERATED}
 
-All figures come from one run of \`npm run bench -- --headline\`, which takes up to 75 minutes.${results.added ? ' The exceptions are the later runs in the table below.' : ''}
+All figures come from one run of \`npm run bench -- --headline\`, which takes up to 85 minutes.${results.added ? ' The exceptions are the later runs in the table below.' : ''}
 It needs Linux, Java 17, Maven, Go, a C compiler and librdkafka, which \`tests/support/peers/install.sh\` installs. [results.json](results.json) has every single measurement.
 
 ${setUp(results)}

@@ -7,12 +7,20 @@ export const MOCKS = ['kfake', 'librdkafka'] as const
 /** The rate of the thin link. */
 export const THIN_MBIT = 20
 
+/** The keyed load also runs on these numbers of partitions. */
+export const FEWER_PARTITIONS = [60, 6]
+
+/** The trial `slow-syncs` adds this time to each sync, and writes this many records a second. */
+export const SYNC_DELAY_MS = 4
+export const PACED_RATE = 2_000
+
 export type Sizes = {
   /** The part of its full size that each load has. */
   scale: number
   bulkRecords: number
   singleRecords: number
   loadSeconds: number
+  keyedSeconds: number
   /** Both systems get this many. */
   partitions: number
   /** Only Samsa gets this many. */
@@ -28,12 +36,14 @@ export type SetUp = {
 }
 
 /** The rate of each step before the trial `busy`, in thousands a second. */
-export type WarmUps = Partial<Record<Contender, number[]>>
+export type WarmUps = { kafka?: number[] }
 
 export type Results = SetUp &
   Outcome & {
     minutes: number
     warmUps?: WarmUps
+    /** The trials that were measured with a Samsa that did not sync by default. */
+    withoutSyncs?: string[]
     /** The trials that a later run has measured. */
     added?: Record<string, SetUp>
   }
@@ -47,6 +57,7 @@ export function withAdded(stored: Results, later: Results): Results {
     runs: { ...stored.runs, ...runs },
     failures: [...stored.failures.filter(({ trial }) => !(trial in runs)), ...failures],
     ...('busy' in runs && warmUps && { warmUps }),
+    withoutSyncs: (stored.withoutSyncs ?? []).filter((trial) => !(trial in runs)),
     added: { ...stored.added, ...added },
   }
 }

@@ -1,7 +1,16 @@
 /** The figures that the page shows, and how it writes them. */
 import { BUSY_PARTITIONS } from '../day/phases.ts'
 import type { Contender } from '../schedule.ts'
-import { pairsOf, type Results, type Sizes, type Source, THIN_MBIT } from './results.ts'
+import {
+  FEWER_PARTITIONS,
+  PACED_RATE,
+  pairsOf,
+  type Results,
+  type Sizes,
+  type Source,
+  SYNC_DELAY_MS,
+  THIN_MBIT,
+} from './results.ts'
 
 export type Row = {
   title: string
@@ -62,6 +71,29 @@ export const startRows: Row[] = [
   row('memory after the start', ['mock-start', 'memory'], 'MB'),
 ]
 
+const keyedRate = (trial: string, partitions: number, scale: number): Row =>
+  row(
+    `rate of writes to ${Math.ceil(partitions * scale)} partitions, while 3 groups read`,
+    [trial, 'throughput'],
+    'thousand/s',
+  )
+
+export const fewerPartitionsRows = ({ scale }: Sizes): Row[] =>
+  FEWER_PARTITIONS.map((partitions) => keyedRate(`busy-${partitions}`, partitions, scale))
+
+const DELAYED = `with ${SYNC_DELAY_MS} ms more for each sync`
+
+export const syncRows = (sizes: Sizes): Row[] => [
+  keyedRate('busy', BUSY_PARTITIONS, sizes.scale),
+  ...fewerPartitionsRows(sizes),
+  row(`median latency of a single write, ${DELAYED}`, ['slow-syncs', 'single'], 'ms'),
+  row(
+    `median delay from producer to group at ${count(PACED_RATE)} records a second, ${DELAYED}`,
+    ['slow-syncs', 'p50'],
+    'ms',
+  ),
+]
+
 export const kafkaRows = ({ scale, loadSeconds, partitions }: Sizes): Row[] => [
   row('start, until the first write', ['start', 'time'], 's', inReadme),
   row('rate of writes from franz-go', ['writes', 'throughput'], 'thousand/s', {
@@ -69,12 +101,7 @@ export const kafkaRows = ({ scale, loadSeconds, partitions }: Sizes): Row[] => [
     yieldsTo: ['busy', 'throughput'],
   }),
   row('CPU time for each of these writes', ['writes', 'cpu'], 'µs'),
-  row(
-    `rate of writes to ${Math.ceil(BUSY_PARTITIONS * scale)} partitions, while 3 groups read`,
-    ['busy', 'throughput'],
-    'thousand/s',
-    inReadme,
-  ),
+  { ...keyedRate('busy', BUSY_PARTITIONS, scale), ...inReadme },
   row('CPU time for each of these records', ['busy', 'cpu'], 'µs'),
   row('their median delay from producer to group', ['busy', 'p50'], 'ms'),
   row('their p99 delay from producer to group', ['busy', 'p99'], 'ms'),
@@ -87,6 +114,7 @@ export const kafkaRows = ({ scale, loadSeconds, partitions }: Sizes): Row[] => [
   row('CPU time for each of these reads', ['reads', 'cpu'], 'µs'),
   row('CPU time for a single record', ['single', 'cpu'], 'µs'),
   row('median latency of a single record', ['single', 'p50'], 'ms'),
+  row('CPU time for compacting 250 MB', ['compaction', 'cpuSeconds'], 's'),
   row('pause in writes after a leader is killed', ['failover', 'gap'], 's', inReadme),
   row(`catch-up of a broker at ${THIN_MBIT} Mbit/s`, ['thin-link', 'time'], 's', {
     absent: { samsa: 'has no links' },
@@ -95,6 +123,20 @@ export const kafkaRows = ({ scale, loadSeconds, partitions }: Sizes): Row[] => [
   row(`creation of ${count(partitions)} partitions`, ['partitions', 'create'], 's'),
   row(`memory with ${count(partitions)} partitions`, ['partitions', 'memory'], 'MB'),
 ]
+
+const UNSYNCED_MARK = '†'
+
+const isUnsynced = ({ withoutSyncs = [] }: Results, { source }: Row) =>
+  withoutSyncs.includes(source[0])
+
+export const titleOf = (results: Results, row: Row): string =>
+  isUnsynced(results, row) ? `${row.title} ${UNSYNCED_MARK}` : row.title
+
+/** The paragraph below a table, if one of its titles has the mark. */
+export const footnoteOf = (results: Results, rows: readonly Row[]): string =>
+  rows.some((row) => isUnsynced(results, row))
+    ? `\n\n${UNSYNCED_MARK} Samsa did not sync for this figure, as with \`log.flush.before.commit=false\`.`
+    : ''
 
 export const LEVEL_PERCENT = 10
 

@@ -3,33 +3,38 @@
 import { CONTENDERS } from '../schedule.ts'
 import { figure, GENERATED, table } from './page.ts'
 import { pairsOf, type Results } from './results.ts'
-import { kafkaRows, leadOf, mockRows, type Row } from './rows.ts'
+import { footnoteOf, kafkaRows, leadOf, mockRows, type Row, titleOf } from './rows.ts'
 
-const OTHERS = ['kafka', 'kfake'] as const
+type Other = 'kafka' | 'syncingKafka' | 'kfake'
 
 /** A row whose figures are missing is left out. */
-const linesOf = (results: Results, rows: Row[], other: (typeof OTHERS)[number]): string[][] =>
+const shown = (results: Results, rows: Row[], other: Other): Row[] =>
   rows
     .filter(({ isInReadme, source }) => isInReadme && pairsOf(results, source, 'samsa', other))
     .filter(({ yieldsTo }) => !(yieldsTo && pairsOf(results, yieldsTo, 'samsa', other)))
-    .map((row) => {
-      const unlessBehind = leadOf(results, row, other, 'samsa') ? CONTENDERS.samsa : 'neither'
-      return [
-        row.title,
-        figure(results, row, 'samsa'),
-        ...OTHERS.map((each) => (each === other ? figure(results, row, other) : '')),
-        leadOf(results, row, 'samsa', other) ? CONTENDERS[other] : unlessBehind,
-      ]
-    })
 
-const tableOf = (results: Results): string =>
-  table(
-    ['', 'Samsa', `Kafka ${results.versions['Apache Kafka']}`, 'kfake, a mock', 'ahead'],
-    [
-      ...linesOf(results, kafkaRows(results.sizes), 'kafka'),
-      ...linesOf(results, mockRows(results.sizes), 'kfake'),
-    ],
-  )
+function tableOf(results: Results): string {
+  const besideKafka = shown(results, kafkaRows(results.sizes), 'kafka')
+  const besideMock = shown(results, mockRows(results.sizes), 'kfake')
+  const has = (other: Other) => (row: Row) => pairsOf(results, row.source, 'samsa', other)
+  const heads = new Map<Other, string>([
+    ['kafka', `Kafka ${results.versions['Apache Kafka']}`],
+    ['syncingKafka', 'Kafka with `flush.messages=1`'],
+    ['kfake', 'kfake, a mock'],
+  ])
+  if (!besideKafka.some(has('syncingKafka'))) heads.delete('syncingKafka')
+  const lineOf = (other: Other) => (row: Row) => {
+    const unlessBehind = leadOf(results, row, other, 'samsa') ? CONTENDERS.samsa : 'neither'
+    return [
+      titleOf(results, row),
+      figure(results, row, 'samsa'),
+      ...[...heads.keys()].map((each) => (has(each)(row) ? figure(results, row, each) : '')),
+      leadOf(results, row, 'samsa', other) ? CONTENDERS[other] : unlessBehind,
+    ]
+  }
+  const lines = [...besideKafka.map(lineOf('kafka')), ...besideMock.map(lineOf('kfake'))]
+  return table(['', 'Samsa', ...heads.values(), 'ahead'], lines) + footnoteOf(results, besideKafka)
+}
 
 const speedOf = (results: Results): string => `## Speed
 
@@ -37,8 +42,8 @@ ${GENERATED}
 
 ${tableOf(results)}
 
-Samsa runs three nodes in one process here. Like Kafka, it does not sync in these figures. Its [default](docs/operate/guarantees.md#power-cuts) does, and is slower with many partitions.
-For the comparison with the mock, it uses a temporary directory (\`--ephemeral\`). A mock keeps one copy of each record, while Samsa has three replicas and elections.
+Samsa runs three nodes in one process here. By default, it [syncs a record](docs/operate/guarantees.md#power-cuts) before it acknowledges it, and Kafka does not.
+For the comparison with the mock, it uses a temporary directory (\`--ephemeral\`), which it never syncs. A mock keeps one copy of each record, while Samsa has three replicas and elections.
 The [benchmark](docs/benchmark/README.md) has the method, a process for each node, and all figures [where a mock is ahead](docs/benchmark/README.md#where-a-mock-is-ahead) (${results.machine}).
 
 `

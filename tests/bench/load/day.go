@@ -1,7 +1,7 @@
 // The loads of a site's day. The first three print "ready", and go on when their standard input
 // ends, so that the caller can measure the servers or restart one meanwhile.
 //
-//	load busy    -t TOPIC -s SIZE -producers P -groups G [-keys K] [-buffered N] [-commit N]   at full speed
+//	load busy    -t TOPIC -s SIZE -producers P -groups G [-keys K] [-buffered N] [-commit N] [-rate R]
 //	load burst   -t TOPIC -s SIZE -n RECORDS -groups G   900 kB in one record, and then the records
 //	load pile    -t TOPIC -s SIZE -producers P           five requests each, to the bootstrap server
 //	load fill    -t TOPIC -n RECORDS -p PARTITIONS       equally many records for each partition
@@ -55,7 +55,13 @@ func busy(ctx context.Context) answer {
 			step, options = l.transact, append(options, kgo.TransactionalID(fmt.Sprintf("%x-%d", l.id, p)))
 		}
 		go func() {
-			for writes := siteWriter(options...); !isOver.Load(); {
+			for writes, next := siteWriter(options...), time.Now(); !isOver.Load(); {
+				if *rate > 0 {
+					// The records of independent users arrive at random times.
+					meanPause := float64(time.Second) * float64(*producers) / float64(*rate)
+					next = next.Add(time.Duration(rand.ExpFloat64() * meanPause))
+					time.Sleep(time.Until(next))
+				}
 				step(ctx, writes)
 			}
 		}()

@@ -1,6 +1,6 @@
 // The load of the benchmark, on franz-go: one command, one run, one line of JSON.
 //
-//	load produce  -t TOPIC -n RECORDS -s SIZE [-rate R] [-producers P] [-batch B] [-linger MS] [-codec C]
+//	load produce  -t TOPIC -n RECORDS -s SIZE [-rate R] [-producers P] [-batch B] [-linger MS] [-codec C] [-keys K]
 //	load consume  -t TOPIC -n RECORDS [-consumers C]
 //	load share    -t TOPIC -n RECORDS [-consumers C]   as a share group
 //	load transact -t TOPIC -n RECORDS -s SIZE [-producers P]   transactions of 100 records each
@@ -18,7 +18,7 @@
 //	load another  -t PREFIX -n TOPICS                  the time to create one small topic
 //	load overview -t PREFIX -n TOPICS                  the time for Metadata of all topics, after each new one
 //
-// day.go, quiet.go, noisy.go and steady.go have further commands.
+// configure.go, day.go, quiet.go, noisy.go and steady.go have further commands.
 // Times are milliseconds, CPU is seconds of this process, by getrusage.
 package main
 
@@ -83,6 +83,7 @@ func main() {
 		"spread": spread, "scatter": scatter, "another": another, "overview": overview,
 		"busy": busy, "burst": burst, "pile": pile, "fill": fill, "backlog": backlog, "insync": insync,
 		"groups": readInGroups, "quiet": quiet, "noisy": noisy, "spin": spin, "steady": steady,
+		"configure": configure, "cleaned": cleaned,
 	}
 	run, known := commands[command]
 	if !known {
@@ -247,8 +248,13 @@ func produce(ctx context.Context) answer {
 				if *rate > 0 {
 					time.Sleep(time.Until(began.Add(time.Duration(float64(i) / float64(*rate) * 1e9))))
 				}
+				record := kgo.SliceRecord(contents[i%len(contents)])
+				if *keys > 0 {
+					// The keys take turns, and are as long as a UUID.
+					record.Key = fmt.Appendf(nil, "%036d", uint64(i)%*keys)
+				}
 				sent := time.Now()
-				writes.Produce(ctx, kgo.SliceRecord(contents[i%len(contents)]), func(_ *kgo.Record, err error) {
+				writes.Produce(ctx, record, func(_ *kgo.Record, err error) {
 					if err != nil {
 						failed.add(err)
 					} else if isTimed {

@@ -17,8 +17,15 @@ export function startTunedNats(from: number | string[], logFile: string, name = 
   return last(startNats(from, { env, logFile, cwd: process.cwd() }, name))
 }
 
-/** @param cli the file of the command */
-export const processesOf = (cli: string, form: 'processes' | 'tcp' = 'processes'): System => ({
+/**
+ * @param cli the file of the command
+ * @param wrapper a command that replaces itself with the node, such as `env`
+ */
+export const processesOf = (
+  cli: string,
+  form: 'processes' | 'tcp' = 'processes',
+  wrapper: readonly string[] = [],
+): System => ({
   name: 'Samsa',
   form,
   async create(dir, extra = {}): Promise<Cluster> {
@@ -31,7 +38,8 @@ export const processesOf = (cli: string, form: 'processes' | 'tcp' = 'processes'
     let nats = beginNats()
     const samsa = samsaLauncher(cli)
     await samsa.format(files)
-    const members = createMembers(nodeIds, (id) => samsa.nodeCommand(files[id - 1]!), dir)
+    const commandOf = (id: number) => [...wrapper, ...samsa.nodeCommand(files[id - 1]!)]
+    const members = createMembers(nodeIds, commandOf, dir)
     async function killAll() {
       await members.killAll()
       await nats?.kill()

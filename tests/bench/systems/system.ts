@@ -56,4 +56,7 @@ export const properties: Record<string, string> = {
   'group.initial.rebalance.delay.ms': '0',
 }
 
+/** Samsa then acknowledges records from the page cache, as Kafka does. Without it, all its clusters here sync. */
+export const WITHOUT_SYNCS = { 'log.flush.before.commit': 'false' }
+
 export const nodeIds = [1, 2, 3]

@@ -47,7 +47,7 @@ const serverFile = (id: number, at: At): string => `
     routes: [${othersOf(id).map((other) => `"nats-route://${at('route proxy', other)}"`)}]
   }`
 
-export async function startSite(dir: string, setup: Setup, build = root) {
+export async function startSite(dir: string, setup: Setup, build = root, config = {}) {
   const natsServer = typeof setup === 'object' && setup.natsServer
   const ports = await freePorts(uses.length * nodeIds.length)
   const port = (...[use, id]: Parameters<At>) => ports[uses.indexOf(use) * nodeIds.length + id - 1]!
@@ -59,7 +59,7 @@ export async function startSite(dir: string, setup: Setup, build = root) {
       : setup === 'tcp' && { 'inter.node.link': 'tcp' }
     writeFileSync(path(`${id}.conf`), serverFile(id, at))
     const addresses = { broker: at('client', id), controller: at('controller', id) }
-    return writeNodeFile(dir, id, addresses, { ...configOf(id, at), ...link })
+    return writeNodeFile(dir, id, addresses, { ...configOf(id, at), ...link, ...config })
   })
   const controllers = nodeIds.map((id) => at('controller proxy', id))
   const launcher = setup === 'kafka' ? kafkaNodes : samsaLauncher(cliOf(build))

@@ -1,4 +1,5 @@
 /** All workloads, in the order in which they run and are shown. */
+import { compaction } from './compaction.ts'
 import { consumeWorkloads } from './consume.ts'
 import { controlWorkloads } from './control.ts'
 import { firstTest } from './first-test.ts'
@@ -14,6 +15,7 @@ export const workloads: readonly Workload[] = [
   ...produceWorkloads,
   ...consumeWorkloads,
   shareWorkload,
+  compaction,
   ...transactionWorkloads,
   ...mixedWorkloads,
   ...controlWorkloads,

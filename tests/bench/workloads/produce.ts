@@ -121,16 +121,6 @@ export const produceWorkloads: OnCluster[] = [
     flags: { s: 100, producers: 20, batch: 4_096 },
     partitions: 1_000,
   }),
-  asFast({
-    name: 'produce-100-fsync',
-    title:
-      'produce 100 B, batches of 64 KiB: Samsa with flush.messages=1, synced by each of the ISR ' +
-      'before it is acknowledged; Kafka by its default, which is not',
-    records: 3_000_000,
-    flags: { s: 100 },
-    heats: ['warm'],
-    properties: { Samsa: { 'log.flush.interval.messages': '1' } },
-  }),
   atRate(1_000),
   atRate(4_000),
   atRate(10_000),

@@ -56,6 +56,8 @@ export type OnCluster = Common & {
   kind: 'cluster'
   heats: Heat[]
   partitions: number
+  /** If absent: three. */
+  replicas?: number
   /** Properties of only one system. The title names them. */
   properties?: Partial<Record<System['name'], Record<string, string>>>
   /** The work takes so long, or is so rare, that rounds before it would change nothing. */
