@@ -11,8 +11,7 @@ import { processesOf, samsaCli } from '../systems/samsa-processes.ts'
 import { WITHOUT_SYNCS } from '../systems/system.ts'
 import { PACED_RATE, type Sizes, SYNC_DELAY_MS } from './results.ts'
 
-/** At this rate, a write is acknowledged before the next one begins. */
-const SINGLE = { t: 'single', n: 100, s: 100, rate: 50, linger: 0 }
+const SINGLE = { t: 'single', n: 200, s: 100, linger: 0 }
 
 const TIME_A_SYNC = `const fd = fs.openSync(process.argv[1], 'w')
 const began = performance.now()
@@ -22,7 +21,7 @@ fs.fdatasync(fd, () => console.log(performance.now() - began))`
 async function buildDelay(dir: string): Promise<string[]> {
   const library = join(dir, 'slow-syncs.so')
   const source = join(root, 'tests/bench/headline/slow-syncs.c')
-  await run('cc', ['-shared', '-fPIC', '-O2', `-DDELAY_MS=${SYNC_DELAY_MS}`, '-o', library, source])
+  await run('cc', ['-shared', '-fPIC', '-O', `-DDELAY_MS=${SYNC_DELAY_MS}`, '-o', library, source])
   // With io_uring, Node would sync without the C library.
   const variables = [`LD_PRELOAD=${library}`, 'UV_USE_IO_URING=0']
   const [ms] = await run('env', [...variables, process.execPath, '-e', TIME_A_SYNC, `${dir}/probe`])
@@ -48,7 +47,7 @@ export function slowSyncs({ scale, keyedSeconds }: Sizes): Trial {
       await paced()
       return async () => {
         writeBack()
-        const { p50: single = Number.NaN } = await load(cluster.bootstrap, 'produce', SINGLE)
+        const { writeP50: single = Number.NaN } = await load(cluster.bootstrap, 'echo', SINGLE)
         return { single, ...(await paced()) }
       }
     },

@@ -348,7 +348,7 @@ func echo(ctx context.Context) answer {
 		quiet = reads.PollFetches(soon).NumRecords() > 0
 		cancel()
 	}
-	var seen latencies
+	var seen, acked latencies
 	began := time.Now()
 	for range *records {
 		sent := time.Now()
@@ -356,6 +356,7 @@ func echo(ctx context.Context) answer {
 			if err != nil {
 				fail(err)
 			}
+			acked.add(sent)
 		})
 		await()
 		seen.add(sent)
@@ -365,7 +366,10 @@ func echo(ctx context.Context) answer {
 	if err := writes.Flush(ctx); err != nil {
 		fail(err)
 	}
-	return seen.into(answer{"records": *records, "seconds": took, "perSecond": float64(*records) / took, "failed": 0})
+	return seen.into(answer{
+		"records": *records, "seconds": took, "perSecond": float64(*records) / took, "failed": 0,
+		"writeP50": acked.into(answer{})["p50"],
+	})
 }
 
 func mixed(ctx context.Context) answer {
