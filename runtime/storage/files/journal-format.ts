@@ -14,12 +14,17 @@
  * | batch          | bytes     | as in the segment                                                |
  */
 
+import type { Logger } from '../../../actors/ports/logger.ts'
 import { crc32c } from '../../../transport/records/crc32c.ts'
 import { type Disk, joinPath } from '../../system/disk/disk.ts'
 
+export const FRAME_BYTES = 256 * 1024
 export const FRAME_HEADER_BYTES = 8
 export const ENTRY_HEADER_BYTES = 46
 const layout = { partition: 22, segment: 26, position: 34, crcBefore: 38, size: 42 }
+
+const DAMAGED =
+  'the journal is damaged: the newest records of this log directory may be lost here, other replicas may have them'
 
 export type LogIdentity = { readonly topicId: string; readonly partition: number }
 export type JournalEntry = { segment: number; position: number; crcBefore: number; batch: Buffer }
@@ -53,10 +58,19 @@ export function sealFrame(frame: Buffer, end: number): Buffer {
 /** The journal that a crash has left in a log directory. */
 export type LeftJournal = { paths: string[]; content: JournalContent }
 
-export function readJournal(disk: Disk, directory: string): LeftJournal {
+export function readJournal(disk: Disk, directory: string, logger: Logger): LeftJournal {
   const names = disk.readdir(directory).filter(isJournalName)
   const paths = names.map((name) => joinPath(directory, name))
-  return { paths, content: parseJournal(paths.flatMap((path) => disk.readFile(path) ?? [])) }
+  const content: JournalContent = new Map()
+  for (const path of paths) {
+    const file = disk.readFile(path) ?? Buffer.alloc(0)
+    if (parseJournal(file, content)) continue
+    disk.writeFile(`${path}.damaged`, file)
+    logger.error({ keptAs: `${path}.damaged` }, DAMAGED)
+  }
+  if (content.size > 0)
+    logger.info({ directory, logs: content.size }, 'recovering from the journal')
+  return { paths, content }
 }
 
 /** The oldest file goes first, because a later one may cancel its entries. */
@@ -68,19 +82,25 @@ export function deleteJournal(disk: Disk, directory: string, { paths, content }:
   }
 }
 
-/** @param files - the oldest first. Each counts up to its first damaged frame, which was never synced. */
-export function parseJournal(files: Iterable<Buffer>): JournalContent {
-  const content: JournalContent = new Map()
-  for (const file of files) {
-    for (let at = 0; at + FRAME_HEADER_BYTES < file.length; ) {
-      const start = at + FRAME_HEADER_BYTES
-      const end = start + file.readInt32BE(at)
-      if (end <= start || end > file.length) break
-      if (crc32c(file, start, end) !== file.readUInt32BE(at + 4)) break
+/**
+ * Adds the entries of a file to those of the older files. It finds frames only by their sizes, because the value of a
+ * record could look like a frame.
+ *
+ * @returns false if more than the last write is damaged
+ */
+export function parseJournal(file: Buffer, content: JournalContent): boolean {
+  let isSound = true
+  for (let at = 0; at + FRAME_HEADER_BYTES < file.length; ) {
+    const start = at + FRAME_HEADER_BYTES
+    const end = start + file.readInt32BE(at)
+    if (end <= start || end > at + FRAME_BYTES)
+      return isSound && file.subarray(at).every((byte) => byte === 0)
+    if (end <= file.length && crc32c(file, start, end) === file.readUInt32BE(at + 4)) {
       for (at = start; at < end; ) at = readEntry(file, at, content)
-    }
+    } else if (end < file.length) isSound = false
+    at = end
   }
-  return content
+  return isSound
 }
 
 function readEntry(file: Buffer, at: number, content: JournalContent): number {

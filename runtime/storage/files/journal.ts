@@ -6,13 +6,16 @@
  * - Entries go to the newest file. There is at most one older file, which is complete, and is being removed.
  */
 
+import type { TopicPartition } from '../../../actors/ports/partition-log.ts'
 import { invariant } from '../../../util/invariant.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import type { SharedLogParts, StorageDirectory } from '../log/origin.ts'
+import { partitionDirName } from './checkpoints.ts'
 import { groupCommit } from './group-commit.ts'
 import {
   ENTRY_HEADER_BYTES,
+  FRAME_BYTES,
   FRAME_HEADER_BYTES,
   type JournalEntry,
   journalName,
@@ -24,7 +27,6 @@ import { closedFile, type OpenFile } from './open-files.ts'
 
 /** Writing more than this twice costs more than a sync of the log's own file. */
 export const JOURNALED_BYTES_MAX = 64 * 1024
-const FRAME_BYTES = 4 * JOURNALED_BYTES_MAX
 /** Each file costs one sync for each of its logs, and a recovery reads it into memory. */
 export const JOURNAL_FILE_BYTES = 32 * 1024 * 1024
 /** Few, so that the syncs of large writes find free threads. */
@@ -74,9 +76,19 @@ export class Journal<Log extends Member> {
     return (this.#newest?.sizeBytes ?? 0) < 2 * this.#options.fileBytes
   }
 
-  /** Whether a recovery could find entries of this log, or of an earlier replica of its partition. */
-  holds({ path, topicId }: Member): boolean {
-    return [this.#newest, this.#older].some((of) => of?.logs.get(path)?.topicId === topicId)
+  /** The log whose entries a recovery could find for this partition. It may be an earlier replica. */
+  heldOf(log: LogIdentity & TopicPartition): Log | undefined {
+    const path = joinPath(this.#options.directory.path, partitionDirName(log))
+    const held = [this.#newest, this.#older].map((file) => file?.logs.get(path))
+    return held.find((each) => each?.topicId === log.topicId)
+  }
+
+  /** A new replica of this partition begins. A recovery must not give it the records of an earlier one. */
+  cancel(log: LogIdentity & TopicPartition): void {
+    const held = this.heldOf(log)
+    if (held === undefined) return
+    this.truncate(held, 0, 0)
+    this.syncNow()
   }
 
   /** The entry is durable after the next `sync`. */
@@ -141,7 +153,7 @@ export class Journal<Log extends Member> {
 
   async #syncFiles(): Promise<void> {
     if (this.#isAbandoned) return
-    const { directory, shared, fileBytes } = this.#options
+    const { directory, shared } = this.#options
     this.#write()
     const syncs: (() => Promise<void>)[] = []
     for (const file of [this.#older, this.#newest]) {
@@ -151,8 +163,7 @@ export class Journal<Log extends Member> {
       file.isDirty = false
       file.isNameSynced = true
     }
-    if (this.#older === undefined && (this.#newest?.sizeBytes ?? 0) >= fileBytes)
-      this.empty().catch(ignoreOffline).catch(shared.halt)
+    this.#emptyIfFull()
     const unlessAbandoned = (sync: () => Promise<void>) => async () => {
       if (!this.#isAbandoned) await sync()
     }
@@ -160,6 +171,12 @@ export class Journal<Log extends Member> {
     // There may have been nothing to sync, because the sync that failed took it (S6).
     const failure = directory.disk.failure()
     if (failure !== undefined) throw failure
+  }
+
+  #emptyIfFull(): void {
+    const { fileBytes, shared } = this.#options
+    if (this.#older === undefined && (this.#newest?.sizeBytes ?? 0) >= fileBytes)
+      this.empty().catch(ignoreOffline).catch(shared.halt)
   }
 
   async #removeNewest(): Promise<void> {
@@ -181,5 +198,7 @@ export class Journal<Log extends Member> {
     // If a power cut brought the file back, later files might no longer have the truncations of its entries.
     await directory.syncNames()
     this.#older = undefined
+    // Without room, no log asks for a sync of the journal.
+    this.#emptyIfFull()
   }
 }

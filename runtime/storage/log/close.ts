@@ -33,7 +33,6 @@ export async function closeLogCleanly(
   if (!isWanted()) return
   const segment = activeSegment(log)
   if (segment.indexesDirty) {
-    segment.indexesDirty = false
     closeIndexes(segment, log.shared.files)
     await syncIndexes(log, segment, () => !log.isGone && !segment.isDropped)
     // The `.txnindex` may be a new file, so sync the directory. The next load rebuilds a lost offset index or time

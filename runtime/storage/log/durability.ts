@@ -15,7 +15,7 @@ import { closedFile, type OpenFile } from '../files/open-files.ts'
 import { PARTITION_METADATA } from '../files/partition-metadata.ts'
 import { replaceFile, replaceFileBy, replaceFileLater } from '../files/small-files.ts'
 import { snapshotName } from '../producers/snapshot-file.ts'
-import { type Segment, segmentFiles, writeIndexes } from '../segment/segment.ts'
+import { type Segment, segmentFiles, syncBegins, writeIndexes } from '../segment/segment.ts'
 import { activeSegment, firstSegment, type LocalLog, segmentIndexAt } from './local-log.ts'
 
 type Fields = {
@@ -160,7 +160,7 @@ async function syncAll(log: Own): Promise<number> {
   function coverLaterRecords(segment: Segment) {
     if (!log.config.flushesBeforeCommit || segment !== activeSegment(log)) return
     if (!areOnlyRecordsUnsynced(log, endOffset)) return
-    segment.dirty = false
+    syncBegins(segment, 'records')
     endOffset = log.endOffset
     log.lowestEnd = endOffset
   }
@@ -260,19 +260,19 @@ async function syncEpochs(log: Own) {
 async function syncSegment(log: Own, segment: Segment, onBegin: (segment: Segment) => void) {
   const isWanted = () => !log.isGone && !segment.isDropped
   if (segment.dirty) {
-    segment.dirty = false
+    syncBegins(segment, 'records')
     await syncFile(log, segment.log, () => {
       if (isWanted()) onBegin(segment)
       return isWanted()
     })
   }
   if (!segment.indexesDirty || segment === activeSegment(log) || !isWanted()) return
-  segment.indexesDirty = false
   await syncIndexes(log, segment, isWanted)
 }
 
 /** Syncs the segment's indexes. An index that never held entries is skipped, because a load can rebuild it. */
 export async function syncIndexes(log: DurableLog, segment: Segment, isWanted: () => boolean) {
+  syncBegins(segment, 'indexes')
   writeIndexes(segment, log.shared.files)
   for (const index of [segment.offsets, segment.times, segment.aborted]) {
     if (index?.mayHold) await syncFile(log, index.file, isWanted)
@@ -313,13 +313,14 @@ export function syncSnapshotNow(log: Own, offset: number) {
 /** A flush on the event loop, for a caller that lets no append come in between. It also syncs the active indexes. */
 export function flushNow(log: Own, lastSnapshot: Buffer) {
   const { directory, path, endOffset, epochs } = log
-  syncRest(log)
+  syncNow(log)
   replaceFile(directory.disk, path, snapshotName(endOffset), lastSnapshot)
   replaceFile(directory.disk, path, LEADER_EPOCHS, formatEpochs(epochs.entries))
   log.recoveryPoint = endOffset
 }
 
-function syncRest(log: Own) {
+/** Syncs the segments and producer snapshots on the event loop. */
+export function syncNow(log: Own) {
   const { directory, path, shared, syncingSnapshot, unsyncedSnapshots } = log
   const first = Math.max(0, segmentIndexAt(log, log.recoveryPoint - 1))
   const metadata = closedFile(directory.disk, joinPath(path, PARTITION_METADATA))

@@ -9,6 +9,7 @@
 
 import { batchSize, crc } from '../../../transport/records/batch.ts'
 import { invariant } from '../../../util/invariant.ts'
+import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import { JOURNALED_BYTES_MAX } from '../files/journal.ts'
 import { type DurableLog, flushLog } from './durability.ts'
 import { activeSegment } from './local-log.ts'
@@ -71,7 +72,9 @@ export async function syncLog(log: Own): Promise<void> {
   const { journal, endOffset, truncations } = log
   log.bytesOfLastRound = log.bytesOfRound
   log.bytesOfRound = 0
-  if (journal === undefined || log.journaledFrom > log.recoveryPoint) {
+  // A recovery begins at the checkpoint, which stays above the log end for a moment after a loss was accepted.
+  const isCheckpointAhead = log.checkpointedRecoveryPoint > log.recoveryPoint
+  if (journal === undefined || log.journaledFrom > log.recoveryPoint || isCheckpointAhead) {
     await flushLog(log)
     return
   }
@@ -89,9 +92,14 @@ export function journaledRecordsTruncated(log: Own, end: number) {
   endEntries(log)
 }
 
-/** A new replica takes this path. A recovery must not give it the records of an earlier one. */
+/** A new replica begins. The earlier one may have been in any log directory, and its directory may have failed. */
 export function cancelEarlierEntries(log: DurableLog) {
-  if (!log.journal?.holds(log)) return
-  log.journal.truncate(log, 0, 0)
-  log.journal.syncNow()
+  if (log.journal === undefined) return
+  for (const journal of log.shared.journals) {
+    try {
+      journal.cancel(log)
+    } catch (error) {
+      ignoreOffline(error)
+    }
+  }
 }

@@ -29,6 +29,8 @@ export type SharedLogParts = {
   halt?: ((why: unknown) => void) | undefined
   files: OpenFiles
   syncs: SyncQueue
+  /** One for each log directory. */
+  journals: Journal<DurableLog>[]
   prefetches: PrefetchQueue
   quickReads: QuickReads
   tail: TailCache

@@ -11,7 +11,6 @@
 
 import {
   batchSize,
-  crc,
   lastOffset,
   NONE,
   nextOffset,
@@ -25,6 +24,7 @@ import {
   clearIndexes,
   closeIndexes,
   fitsSegment,
+  foundUnsyncedSegment,
   indexBatch,
   type Segment,
   segmentFiles,
@@ -38,7 +38,7 @@ import { assignEpoch, epochAt, latestEpoch, truncateEpochsFromEnd } from './lead
 import { endFound, segmentAt, segmentIndexAt, takeSegmentsAfter } from './local-log.ts'
 import { producerSnapshotOffsets } from './producer-snapshots.ts'
 import { applyBatch, continueFromSnapshot, seekProducers } from './producer-state.ts'
-import { restoreFromJournal } from './restore-from-journal.ts'
+import { createRestorer } from './restore-from-journal.ts'
 import { isUnfinishedBatch, type SegmentRest, setAside, usedBytes } from './set-aside.ts'
 import type { LogState } from './state.ts'
 import { beginTruncation } from './sync-truncation.ts'
@@ -192,14 +192,13 @@ async function recoverSegment(
   // Rebuild the `.txnindex`. The old one may list transactions whose records were lost in the
   // crash.
   if (segment.aborted !== undefined) clearEntries(segment.aborted)
-  segment.dirty = true // sync it again: its bytes may be only in the page cache
+  foundUnsyncedSegment(segment)
   let end = segment.baseOffset
   let epoch = epochBefore
   let position = 0
-  let lastCrc: number | undefined
-  let restoredAt = -1
   // The cleaner checkpoints the recovery point before it removes batches, and its own offset afterwards.
   const cleanedBelow = mayHaveGaps(log) ? Math.max(how.recoveryPoint, log.cleanedTo ?? 0) : 0
+  const restorer = createRestorer(log, segment, how.journaled, cleanedBelow)
   for (;;) {
     const sliceEnd = position + SLICE_BYTES
     let isSliceDone = false
@@ -225,16 +224,10 @@ async function recoverSegment(
       if (epoch > (latestEpoch(log.epochs) ?? -1)) assignEpoch(log.epochs, epoch, first)
       indexBatch(segment, files, bytes, at, where, log.config.indexIntervalBytes)
       end = nextOffset(bytes, at)
-      lastCrc = crc(bytes, at)
+      restorer.accepted(bytes, at, where)
       return true
     })
-    if (!isSliceDone) {
-      const isRestored =
-        position > restoredAt &&
-        restoreFromJournal(log, how.journaled, { segment, position, lastCrc }, cleanedBelow)
-      if (!isRestored) return { end, epoch, position }
-      restoredAt = position
-    }
+    if (!isSliceDone && !restorer.restore(position)) return { end, epoch, position }
     await how.pause()
   }
 }

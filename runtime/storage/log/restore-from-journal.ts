@@ -1,37 +1,77 @@
-/** During a recovery, writes the batches that a power cut has left only in the journal back to their segment (S32). */
+/** During a recovery, writes the batches of the journal back to their segment (S32). */
 
-import { baseOffset, crc } from '../../../transport/records/batch.ts'
+import { baseOffset, batchSize, crc } from '../../../transport/records/batch.ts'
 import type { JournalEntry } from '../files/journal-format.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { LogState } from './state.ts'
 
-/** Where the intact batches of a segment end, and the CRC of the last one. */
-export type IntactEnd = { segment: Segment; position: number; lastCrc: number | undefined }
+type Run = { position: number; end: number; batches: Buffer[] }
 
-/**
- * It never overwrites a batch that the recovery has accepted. It restores nothing to other batches than those which
- * the entries followed, as in a partition directory from a backup.
- *
- * @param fromOffset - batches below it may have been removed by the cleaner, and must not come back
- * @returns whether it has written batches
- */
-export function restoreFromJournal(
+const emptyRun = (): Run => ({ position: 0, end: 0, batches: [] })
+
+/** @param fromOffset - batches below it may have been removed by the cleaner, and must not come back */
+export function createRestorer(
   log: LogState,
-  entries: readonly JournalEntry[],
-  { segment, position, lastCrc }: IntactEnd,
+  segment: Segment,
+  journaled: readonly JournalEntry[],
   fromOffset: number,
-): boolean {
-  const batches: Buffer[] = []
-  let [end, crcBefore] = [position, lastCrc]
-  for (const entry of entries) {
-    if (entry.segment !== segment.baseOffset || entry.position !== end) continue
-    if (entry.crcBefore !== crcBefore || baseOffset(entry.batch, 0) < fromOffset) break
-    batches.push(entry.batch)
-    end += entry.batch.length
-    crcBefore = crc(entry.batch, 0)
+) {
+  /** By their positions. An entry leaves when it is written. */
+  const entries = new Map(
+    journaled
+      .filter((each) => each.segment === segment.baseOffset)
+      .filter(({ batch }) => baseOffset(batch, 0) >= fromOffset)
+      .map((each) => [each.position, each]),
+  )
+  let lastCrc: number | undefined
+  /** Adjacent batches that wait to be written. */
+  let run = emptyRun()
+
+  function writeRun() {
+    const { position, end, batches } = run
+    if (batches.length === 0) return
+    segment.log.disk.write(log.shared.files.fd(segment.log), Buffer.concat(batches), position)
+    segment.sizeBytes = Math.max(segment.sizeBytes, end)
+    run = emptyRun()
   }
-  if (batches.length === 0) return false
-  segment.log.disk.write(log.shared.files.fd(segment.log), Buffer.concat(batches), position)
-  segment.sizeBytes = Math.max(segment.sizeBytes, end)
-  return true
+
+  function take({ position, batch }: JournalEntry) {
+    if (position !== run.end) {
+      writeRun()
+      run.position = position
+    }
+    entries.delete(position)
+    run.batches.push(batch)
+    run.end = position + batch.length
+  }
+
+  return {
+    /**
+     * The recovery has found this batch intact. It is written again nevertheless: after a failed sync, Linux keeps
+     * such bytes in the page cache, but never stores them (S6).
+     */
+    accepted(bytes: Buffer, at: number, position: number) {
+      lastCrc = crc(bytes, at)
+      const entry = entries.get(position)
+      if (entry?.batch.equals(bytes.subarray(at, at + batchSize(bytes, at)))) take(entry)
+    },
+    /**
+     * The intact batches end at this position. Entries continue only the batch that they once followed, and not the
+     * records of a backup, for example.
+     *
+     * @returns whether the segment has more batches now
+     */
+    restore(position: number): boolean {
+      let [end, crcBefore] = [position, lastCrc]
+      for (;;) {
+        const entry = entries.get(end)
+        if (entry === undefined || entry.crcBefore !== crcBefore) break
+        take(entry)
+        end = run.end
+        crcBefore = crc(entry.batch, 0)
+      }
+      writeRun()
+      return end > position
+    },
+  }
 }

@@ -51,7 +51,7 @@ export function syncTruncation(log: Own): Promise<void> | undefined {
 
 /** @returns the journal, if it needs a sync. A recovery would otherwise restore the truncated batches from it. */
 function truncateJournal(log: Own) {
-  if (!log.journal?.holds(log)) return undefined
+  if (log.journal?.heldOf(log) === undefined) return undefined
   const { baseOffset, sizeBytes } = activeSegment(log)
   log.journal.truncate(log, baseOffset, sizeBytes)
   return log.journal

@@ -170,6 +170,18 @@ export function openSegment(
   }
 }
 
+/** The last run has crashed, so the bytes of these files may be only in the page cache. */
+export function foundUnsyncedSegment(segment: Segment) {
+  segment.dirty = true
+  segment.indexesDirty = true
+}
+
+/** A sync begins. It covers what was written before it, and later writes set the flag again. */
+export function syncBegins(segment: Segment, of: 'records' | 'indexes') {
+  if (of === 'records') segment.dirty = false
+  else segment.indexesDirty = false
+}
+
 /** Appends checked batches to the segment, as one write. */
 export function appendToSegment(
   segment: Segment,

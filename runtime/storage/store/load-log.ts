@@ -72,6 +72,7 @@ import {
   ABORTED_INDEX_SUFFIX,
   createSegment,
   emptySegment,
+  foundUnsyncedSegment,
   LOG_SUFFIX,
   OFFSET_INDEX_SUFFIX,
   offsetName,
@@ -211,8 +212,7 @@ async function recoverFrom(log: LogState, stored: CheckpointedLog, from: number,
   if (before !== undefined) {
     await cutOverlap(log, before, next, pause)
     // A truncation of this segment may not be durable either.
-    before.dirty = true
-    before.indexesDirty = true
+    foundUnsyncedSegment(before)
   }
   const { recoveryPoint, isDense = false, journaled = [] } = stored
   const isKafkas = isLeftByKilledKafka(log)

@@ -88,14 +88,15 @@ export async function loadLogs(logs: StoredLogs, directories: Directories, confi
     }
   }
   await inEach(({ logDir }) => {
-    logDir.leftJournal = readJournal(logDir.directory.disk, logDir.directory.path)
+    logDir.leftJournal = readJournal(logDir.directory.disk, logDir.directory.path, logs.logger)
   })
   await inEach((loading) => loadDirectory(logs, loading, sharedConfigOf))
+  // This comes first: once a move is stored, the next start no longer reads the former directory's journal.
+  await inEach(({ logDir, journaled }) => flushLogs(logDir, journaled))
   await inEach(({ logDir }) => storeFormerStarts(logs, logDir))
   await inEach(({ logDir, hasMoved }) => hasMoved && storeMoved(logDir))
   await inEach((loading) => addLostLogs(logs, loading, sharedConfigOf))
   forgetMoved(logs)
-  await inEach(({ logDir, journaled }) => flushLogs(logDir, journaled))
   await inEach(({ logDir: { directory, leftJournal } }) =>
     deleteJournal(directory.disk, directory.path, leftJournal),
   )
@@ -278,7 +279,8 @@ async function load(logs: StoredLogs, loading: Loading, of: TopicPartition, conf
   const origin = logOriginOf(logDir, { ...of, topicId }, config)
   const former = formerLogDir(logs, logDir, name, topicId)
   loading.hasMoved ||= former !== logDir
-  const journaled = former.leftJournal.content.get(journalKey(origin))
+  const key = journalKey(origin)
+  const journaled = logDir.leftJournal.content.get(key) ?? former.leftJournal.content.get(key)
   const stored = { ...checkpointedLog(former, name), journaled }
   const loaded = await loadLog(origin, stored, pauseOf(logs.shared.clock))
   const state = loaded.log

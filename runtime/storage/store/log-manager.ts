@@ -163,11 +163,7 @@ export async function openLogManager(options: LogManagerOptions): Promise<LogMan
       return checkpointAll(logDirs, 'highWatermarks')
     },
     async checkpointRecoveryPoints() {
-      // This raises the recovery points, and the records of a deleted topic do not stay in a journal.
-      const online = logDirs.filter(isLogDirOnline)
-      await Promise.all(online.map(({ journal }) => journal.empty().catch(ignoreOffline)))
-      const open = logDirs.filter(({ isClosed }) => !isClosed)
-      await checkpointAll(open, 'recoveryPoints')
+      await Promise.all(logDirs.filter(isLogDirOnline).map(checkpointRecoveryPoints))
     },
     checkpointLogStarts: () => checkpointAll(logDirs, 'logStarts'),
     checkpointDirs: inBackground(logs, async (logDir) => {
@@ -243,6 +239,7 @@ async function createState(options: LogManagerOptions): Promise<StoredLogs> {
     const jobs = { isListChanged: false, isClosed: false, lastJob: Promise.resolve() }
     const fileBytes = options.journalFileBytes ?? JOURNAL_FILE_BYTES
     const journal = new Journal({ directory, shared, fileBytes, flush: flushIfOpen })
+    shared.journals.push(journal)
     const parts = { shared, directory, checkpoints, journal }
     const leftJournal = { paths: [], content: new Map() }
     logDirs.push({ ...parts, atStart, leftJournal, logs, ...jobs })
@@ -259,7 +256,7 @@ async function createState(options: LogManagerOptions): Promise<StoredLogs> {
   }
 }
 
-/** A log that is gone was flushed when it was closed, or it was removed. */
+/** A log that is gone was flushed when it was closed or moved, or it is no replica any more. */
 async function flushIfOpen(log: DurableLog) {
   if (!log.isGone && log.recoveryPoint < log.endOffset) await flushLog(log)
 }
@@ -306,6 +303,12 @@ async function checkpointAll(logDirs: readonly DirectoryLogs[], what: keyof Chec
   const online = logDirs.filter(isLogDirOnline)
   const writes = online.map(({ checkpoints }) => checkpoints[what].writeLater())
   await Promise.all(writes.map((write) => write.catch(ignoreOffline)))
+}
+
+/** Emptying the journal raises the recovery points. It also removes the records of deleted topics. */
+async function checkpointRecoveryPoints(logDir: DirectoryLogs) {
+  await logDir.journal.empty().catch(ignoreOffline)
+  if (!logDir.isClosed) await checkpointAll([logDir], 'recoveryPoints')
 }
 
 /** Runs a job in each log directory, and then writes the log list if it has changed. */

@@ -33,6 +33,7 @@ export function createShared(options: SharedOptions): SharedLogParts {
     halt: options.halt,
     files,
     syncs: createSyncQueue(options.syncsMax, options.clock),
+    journals: [],
     prefetches: createPrefetchQueue(options.clock, files.usableAtOnce),
     quickReads: createQuickReads(options.tailBytesMax),
     tail: createTailCache(options.tailBytesMax),

@@ -8,10 +8,10 @@
 import { invariant } from '../../../util/invariant.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
-import { flushNow, oldestDropped } from '../log/durability.ts'
+import { flushNow, oldestDropped, syncNow } from '../log/durability.ts'
 import { writeChecksums } from '../log/index-checksums.ts'
 import { cleanedUpTo, damageFound, mayHaveGaps } from '../log/integrity.ts'
-import { cancelEarlierEntries } from '../log/journaled.ts'
+import { syncedEnd } from '../log/journaled.ts'
 import { activeSegment, epochsFound } from '../log/local-log.ts'
 import { replaceProducers } from '../log/producer-state.ts'
 import { rollSegment } from '../log/roll.ts'
@@ -53,6 +53,8 @@ export function replaceLog(logs: StoredLogs, log: StoredLog, copy: StoredLog) {
   epochsFound(next, old.epochs)
   seal(next)
   if (old.hasDir) rescueSetAside(old, () => uniqueName(log, logs.random.uuid(), 'stray'))
+  // If the renaming fails, the old log stays, but the journal no longer keeps its records.
+  if (syncedEnd(old) > old.recoveryPoint) syncNow(old)
   // The copy may have its new name even if the renaming fails. So the old log must not grow any more.
   abandonLog(log)
   Object.assign(log, { logDir: copy.logDir, directoryId: copy.directoryId })
@@ -114,7 +116,7 @@ function rename(copy: StoredLog): ClosedLog {
   abandonLog(copy)
   if (hasDir) {
     const { disk, path } = logDir.directory
-    cancelEarlierEntries({ ...state, path: joinPath(path, name), journal: logDir.journal })
+    logDir.journal.cancel(copy)
     disk.rename(state.path, joinPath(path, name))
     disk.syncDirectory(path)
   }

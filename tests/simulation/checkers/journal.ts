@@ -1,6 +1,7 @@
 /** The batches that a log directory has only in its journal (S32). */
 import {
   isJournalName,
+  type JournalContent,
   journalKey,
   parseJournal,
 } from '../../../runtime/storage/files/journal-format.ts'
@@ -52,7 +53,9 @@ export function withJournal(
   const topicId = files.length === 0 ? undefined : topicIdAt(disk, dir)
   if (topicId === undefined) return content
   const partition = Number(dir.slice(dir.lastIndexOf('-') + 1))
-  const entries = parseJournal(files).get(journalKey({ topicId, partition })) ?? []
+  const journal: JournalContent = new Map()
+  for (const file of files) parseJournal(file, journal)
+  const entries = journal.get(journalKey({ topicId, partition })) ?? []
   for (let at = 0, before = -1; ; at += batchSize(content, at)) {
     if (!holdsHeader(content, at) || !isIntact(content, at)) {
       const batch = entries.find(

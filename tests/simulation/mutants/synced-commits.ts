@@ -26,8 +26,8 @@ export const syncedCommitMutants: Mutant[] = [
     rules: ['S32', 'I1'],
     patches: instead(
       'runtime/storage/log/restore-from-journal.ts',
-      'restoreFromJournal',
-      '() => false',
+      'createRestorer',
+      '(log, segment) => original(log, segment, [], 0)',
     ),
     run: powerCut,
   },

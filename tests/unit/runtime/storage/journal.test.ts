@@ -4,12 +4,14 @@ import * as assert from 'uvu/assert'
 import type { Log } from '../../../../actors/ports/partition-log.ts'
 import { RECOVERY_POINTS } from '../../../../runtime/storage/files/checkpoints.ts'
 import { isJournalName } from '../../../../runtime/storage/files/journal-format.ts'
+import { silentLogger } from '../../../../runtime/system/logging.ts'
 import { seededRandom } from '../../../support/random.ts'
 import { logConfig, logIn, of, topicId } from '../../../support/storage.ts'
 import { compacted, limits, put, rowsOf } from './compacted.ts'
 import { type SimulatedStorage, simulatedStorage } from './simulated-storage.ts'
 
 const synced = { ...logConfig, flushesBeforeCommit: true }
+const JOURNAL = '/data/samsa-0000000000.journal'
 const SEGMENT = `/data/${of.topic}-${of.partition}/00000000000000000000.log`
 
 const valuesOf = (log: Log) => rowsOf(log).map(({ value }) => value)
@@ -23,15 +25,16 @@ function watchSyncs({ disk }: SimulatedStorage) {
 
 /** A log whose first record is flushed. The next ones go to the journal. */
 async function startedLog(seed = 1, config = synced) {
-  const storage = simulatedStorage(seededRandom(seed), config)
+  const storage = simulatedStorage(seededRandom(seed), config, ['/data', '/other'])
   const store = await storage.start()
-  const log = store.create(of, topicId, config)
+  const [own, other] = store.directories().map(({ id }) => id)
+  const log = store.create(of, topicId, config, own)
   async function write(value: string, to = log, leaderEpoch = 0) {
     put(to, { key: value }, { leaderEpoch })
     await storage.until(to.sync())
   }
   await write('was')
-  return { storage, store, log, write }
+  return { storage, store, log, write, own, other: other! }
 }
 
 /** Each power cut keeps other unsynced writes. */
@@ -45,9 +48,9 @@ async function afterPowerCut(storage: SimulatedStorage) {
 }
 
 test('one sync covers a write to many partitions', async () => {
-  const { storage, store } = await startedLog()
+  const { storage, store, own } = await startedLog()
   const logs = [1, 2, 3, 4, 5].map((at) =>
-    store.create({ topic: 'wide', partition: at }, topicId, synced),
+    store.create({ topic: 'wide', partition: at }, topicId, synced, own),
   )
   async function writeToAll() {
     for (const log of logs) put(log, { key: 'value' })
@@ -57,7 +60,7 @@ test('one sync covers a write to many partitions', async () => {
   await writeToAll()
   const syncs = watchSyncs(storage)
   await writeToAll()
-  assert.equal(syncs, ['/data/samsa-0000000000.journal'])
+  assert.equal(syncs, [JOURNAL])
   for (const log of logs) assert.is(log.syncedEnd(), 3)
 })
 
@@ -117,12 +120,124 @@ test(
   }),
 )
 
-test('a replica that returns to the broker does not get the records of the earlier one', async () => {
+for (const where of ['own', 'other'] as const) {
+  /** The replica leaves the broker, and returns before the next checkpoint. */
+  async function returnedLog(seed: number) {
+    const started = await startedLog(seed)
+    const { storage, store, write } = started
+    await storage.until(store.checkpointDirs())
+    await write('old')
+    store.remove(of)
+    const log = store.create(of, topicId, synced, started[where])
+    await write('was', log)
+    return { ...started, log }
+  }
+
+  test(
+    `a replica that returns to the ${where} directory does not get the records of the earlier one`,
+    eachPowerCut(async (seed) => {
+      const { storage } = await returnedLog(seed)
+      assert.equal(valuesOf(await afterPowerCut(storage)), ['was'])
+    }),
+  )
+
+  test(
+    `a replica that returns to the ${where} directory keeps its new records`,
+    eachPowerCut(async (seed) => {
+      const { storage, log, write } = await returnedLog(seed)
+      await write('new', log)
+      assert.equal(valuesOf(await afterPowerCut(storage)), ['was', 'new'])
+    }),
+  )
+}
+
+test(
+  'the operator moves a partition directory after a power cut, and the power fails again during the start',
+  eachPowerCut(async (seed) => {
+    const { storage, store, write } = await startedLog(seed)
+    const { disk } = storage
+    await storage.until(store.checkpointDirs())
+    await write('one')
+    await storage.cutPower()
+    disk.rename('/data/orders-0', '/other/orders-0')
+    disk.syncAll()
+    const isMoveStored = () => disk.file(`/other/${RECOVERY_POINTS}`)?.data.includes('orders')
+    disk.faults.check = () => {
+      if (isMoveStored()) throw new Error('EIO')
+    }
+    await storage.start().catch(() => {})
+    disk.faults.check = () => {}
+    assert.equal(valuesOf(await afterPowerCut(storage)), ['was', 'one'])
+  }),
+)
+
+test(
+  'a log keeps its records if its move fails at the last step',
+  eachPowerCut(async (seed) => {
+    const { storage, store, write, other } = await startedLog(seed)
+    const future = store.createFuture(of, other, true)
+    future.copy(1e6)
+    await storage.until(future.sync())
+    await write('one')
+    storage.disk.faults.check = (operation, path) => {
+      if (operation === 'write' && path.endsWith('-future')) throw new Error('EIO')
+    }
+    future.replace()
+    assert.ok(store.hasOfflineDirectory())
+    await storage.until(store.checkpointRecoveryPoints())
+    storage.disk.faults.check = (_, path) => {
+      if (path.startsWith('/other/')) throw new Error('EIO')
+    }
+    assert.equal(valuesOf(await afterPowerCut(storage)), ['was', 'one'])
+  }),
+)
+
+test('after a failed sync, the start writes the records again, although the page cache has them', async () => {
   const { storage, store, write } = await startedLog()
-  await write('old')
-  store.remove(of)
-  await write('was', store.create(of, topicId, synced))
-  assert.equal(valuesOf(await afterPowerCut(storage)), ['was'])
+  await write('one')
+  storage.disk.faults.check = (operation, path) => {
+    if (operation === 'sync' && path === SEGMENT) throw new Error('EIO')
+  }
+  await storage.until(store.checkpointRecoveryPoints())
+  await storage.kill()
+  const written: string[] = []
+  storage.disk.faults.check = (operation, path) =>
+    void (operation === 'write' && written.push(path))
+  assert.equal(valuesOf(logIn(await storage.start())), ['was', 'one'])
+  assert.ok(written.includes(SEGMENT))
+})
+
+test('a log whose loss was accepted is flushed while its checkpoint may be ahead', async () => {
+  const { storage, store, write } = await startedLog()
+  for (const value of ['one', 'two', 'six']) await write(value)
+  await storage.until(store.closeCleanly(7, []))
+  await storage.kill()
+  storage.disk.writeFile(SEGMENT, Buffer.alloc(0))
+  const log = logIn(await storage.start())
+  log.trust()
+  for (const value of ['new', 'new']) await write(value, log)
+  assert.is(log.recoveryPoint(), 2)
+})
+
+test('a damaged journal is reported and kept, and a torn last write is not', async () => {
+  async function errorsAfter(damage: (storage: SimulatedStorage, size: number) => void) {
+    const { storage, write } = await startedLog()
+    for (const value of ['one', 'two']) await write(value)
+    await storage.cutPower()
+    damage(storage, storage.disk.stat(JOURNAL)!.sizeBytes)
+    const errors: string[] = []
+    await storage.start({
+      ...silentLogger,
+      error: (_: unknown, text?: string) => void errors.push(text!),
+    })
+    assert.is(storage.disk.stat(`${JOURNAL}.damaged`) !== undefined, errors.length > 0)
+    return errors.join()
+  }
+  assert.match(await errorsAfter(({ disk }) => disk.flip(JOURNAL, 70, 1)), 'journal is damaged')
+  assert.match(await errorsAfter(({ disk }) => disk.flip(JOURNAL, 0, 1)), 'journal is damaged')
+  const tear = ({ disk }: SimulatedStorage, size: number) =>
+    disk.truncate(disk.open(JOURNAL, 'write'), size - 5)
+  assert.is(await errorsAfter(tear), '')
 })
 
 test('a partition directory from a backup is not continued with other records', async () => {
@@ -158,6 +273,25 @@ test('the journal does not grow without end', async () => {
   const sizes = journalsIn(storage).map((name) => storage.disk.stat(`/data/${name}`)!.sizeBytes)
   assert.ok(sizes.length <= 2 && sizes.every((size) => size < 5_000), `${sizes}`)
   assert.is((await afterPowerCut(storage)).endOffset(), 201)
+})
+
+test('a journal that has filled up during slow syncs is used again afterwards', async () => {
+  const { storage, store, write, own } = await startedLog()
+  await write('one')
+  storage.disk.faults.hangsUntil = storage.clock.monotonic() + 1_000
+  const checkpoint = store.checkpointRecoveryPoints()
+  await storage.pass(1)
+  // A frame is written when it is full, and each log may add 64 KiB.
+  for (let partition = 1; partition <= 6; partition++) {
+    const wide = store.create({ topic: 'wide', partition }, topicId, synced, own)
+    for (const value of ['first', 'x'.repeat(60_000)]) put(wide, { key: value })
+  }
+  await storage.until(checkpoint)
+  await storage.pass(1_000)
+  for (const value of ['one', 'two']) await write(value)
+  const syncs = watchSyncs(storage)
+  await write('last')
+  assert.ok(syncs.length > 0 && !syncs.includes(SEGMENT), `${syncs}`)
 })
 
 test('a checkpoint and a clean stop leave all records in the segments, and no journal', async () => {

@@ -74,7 +74,7 @@ export function simulatedStorage(
     disk,
     until,
     pass: (ms: number) => scheduler.run(() => false, ms),
-    start(): Promise<LogManager> {
+    start(logger = silentLogger): Promise<LogManager> {
       life = createKillSwitch()
       const killable = killableDisk(diskOn(platform, disk, ports), life)
       return until(
@@ -82,7 +82,7 @@ export function simulatedStorage(
           directories: openDirectories({ disk: killable, logDirs, nodeId: 1, clusterId }),
           clock: killableClock(machine, life),
           random,
-          logger: silentLogger,
+          logger,
           configOf: () => config,
           openFilesMax: 50,
           tailBytesMax: 2000,
