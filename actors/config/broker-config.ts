@@ -7,10 +7,12 @@
 import { KafkaError, reject } from '../../transport/protocol/errors.ts'
 import { checkBrokerRules, withValues } from './broker-rules.ts'
 import type { Config } from './config.ts'
-import { brokerConfigDefinition, overriddenBy } from './definitions.ts'
+import { brokerConfigDefinition, overriddenBy, samsaDefinitions } from './definitions.ts'
 import { layeredConfig } from './layered-config.ts'
 import type { ConfigDefinition } from './types.ts'
 import { checkedValue, holdsPrivateKey } from './validation.ts'
+
+const definitionOf = (name: string) => brokerConfigDefinition(name) ?? samsaDefinitions.get(name)
 
 /** Nodes read these only at startup. Kafka can change most of them at run time. */
 const boundAtStart =
@@ -23,7 +25,7 @@ const isBound = (name: string): boolean => boundAtStart.test(name) || ofAuthenti
 
 /** Kafka may have stored such a configuration for a broker, but Samsa takes it only from the file. */
 export function isOnlyForFile(name: string): boolean {
-  const mode = brokerConfigDefinition(name)?.mode
+  const mode = definitionOf(name)?.mode
   return mode === 'read-only' || mode === 'internal' || isBound(name)
 }
 
@@ -67,7 +69,7 @@ export function validateBrokerConfigs(
   clusterWide: boolean,
   config: Config,
 ): void {
-  const definitions = [...values.keys()].flatMap((name) => brokerConfigDefinition(name) ?? [])
+  const definitions = [...values.keys()].flatMap((name) => definitionOf(name) ?? [])
   const names = (modes: ConfigDefinition['mode'][]) =>
     definitions.filter(({ mode }) => modes.includes(mode)).map(({ name }) => name)
   const fixed = names(['read-only', 'internal'])
@@ -106,7 +108,7 @@ export function validateBrokerConfigs(
   }
   asInvalidRequest(() => {
     for (const [name, value] of values) {
-      const definition = brokerConfigDefinition(overriddenBy(name) ?? name)
+      const definition = definitionOf(overriddenBy(name) ?? name)
       if (definition === undefined) continue
       if (definition.type !== 'password' && holdsPrivateKey(value)) {
         reject(

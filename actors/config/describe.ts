@@ -15,6 +15,7 @@ import {
   clientMetricsDefinitions,
   groupDefinitions,
   overriddenBy,
+  samsaDefinitions,
   topicDefinitions,
 } from './definitions.ts'
 import type { NodeConfigName } from './names.ts'
@@ -124,7 +125,11 @@ export function topicConfigDescriber(
     })
 }
 
-const typeOf = (name: string) => brokerConfigDefinition(overriddenBy(name) ?? name)?.type
+/** Of Samsa's own configurations, only booleans are shown. Others may hold secrets, as in the address of a server. */
+const ownBooleans = new Map([...samsaDefinitions].filter(([, { type }]) => type === 'boolean'))
+
+const typeOf = (name: string) =>
+  (brokerConfigDefinition(overriddenBy(name) ?? name) ?? ownBooleans.get(name))?.type
 
 /**
  * Passwords and unknown names are never shown. Neither is a private key that an earlier release accepted
@@ -174,9 +179,13 @@ export const describeBrokerConfigs = (config: LayeredConfig): DescribedConfig[] 
     .filter((definition) => described(definition))
     .filter(({ name }) => !isThrottle(name) || config.raw(name).source !== 'default')
     .map((definition) => describeBrokerConfig(config, definition)),
-  ...[...config.names()]
+  // An operator must be able to see whether a broker syncs, also if its file does not say so.
+  ...[...new Set(['log.flush.before.commit', ...config.names()])]
     .filter((name) => !brokerDefinitions.has(name))
-    .map((name) => describeForeignConfig(config, name)),
+    .map((name) => {
+      const own = ownBooleans.get(name)
+      return own ? describeBrokerConfig(config, own) : describeForeignConfig(config, name)
+    }),
 ]
 
 /** Replication throttles are not in the node's file. They are shown only if they are set. */

@@ -32,7 +32,7 @@ export const deliberate: Deliberate[] = [
   of(
     /^DescribeConfigs of brokers$/,
     /\[log\.flush\.before\.commit\]/,
-    'a temporary cluster turns off the syncs that Samsa adds',
+    'Samsa shows whether a broker syncs before it commits',
   ),
   of(
     /^Produce of packed batches$/,

@@ -6,6 +6,9 @@ import { kitOfCluster } from '../../../../testkit/cluster/running.ts'
 import { temporaryFolder } from '../../../support/folders.ts'
 import { kafkaOf } from './support/clients.ts'
 
+const KEY = 'log.flush.before.commit'
+const BROKER = 4
+
 /** Writes a record and commits an offset. @returns for each replica of them, whether it is synced */
 async function syncedAfterWrites(options: ClusterOptions): Promise<boolean[]> {
   await using cluster = await startCluster({ topics: { orders: {} }, ...options })
@@ -22,7 +25,7 @@ async function syncedAfterWrites(options: ClusterOptions): Promise<boolean[]> {
     .flatMap((host) => [...host.replicas.loaded()])
   return replicas
     .filter(({ highWatermark }) => highWatermark > 0)
-    .map(({ log, highWatermark }) => log!.recoveryPoint() >= highWatermark)
+    .map(({ log, highWatermark }) => log!.syncedEnd() >= highWatermark)
 }
 
 test('in a kept directory, committed records and offsets are synced', async () => {
@@ -35,6 +38,30 @@ test('log.flush.before.commit=false and a temporary directory leave them in the 
   const asKafka = { dataDir: temporaryFolder(), config: { 'log.flush.before.commit': false } }
   for (const options of [asKafka, {}])
     assert.equal([...new Set(await syncedAfterWrites(options))], [false])
+})
+
+test('a running broker shows whether it syncs, and rejects a change of that', async () => {
+  for (const [options, value] of [
+    [{ dataDir: temporaryFolder() }, 'true'],
+    [{}, 'false'],
+  ] as const) {
+    await using cluster = await startCluster({ brokers: 1, ...options })
+    await using admin = await kafkaOf(cluster.bootstrapServers).connectedAdmin()
+    const broker = { type: BROKER, name: '1' }
+    const { resources } = await admin.describeConfigs({
+      resources: [broker],
+      includeSynonyms: false,
+    })
+    const shown = resources[0]!.configEntries.find(({ configName }) => configName === KEY)
+    assert.equal([shown?.configValue, shown?.readOnly], [value, true])
+    for (const name of [KEY, 'nats.servers']) {
+      const changed = { ...broker, configEntries: [{ name, value: 'true' }] }
+      const error = await admin
+        .alterConfigs({ validateOnly: false, resources: [changed] })
+        .catch((e) => e)
+      assert.is(error.type, 'INVALID_REQUEST', name)
+    }
+  }
 })
 
 test.run()
