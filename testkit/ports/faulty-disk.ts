@@ -22,7 +22,7 @@ export type DiskFaults = {
   fail(operation: DiskOperation): void
   /**
    * Each sync takes longer. The controllers wait for it before they respond, for example to a client that
-   * creates a topic. Produced records do not, as in Kafka: they are safe because they are replicated.
+   * creates a topic. Writes with `acks=all` wait for it only if the cluster has a `dataDir`.
    */
   slow(by: OptionsOf<typeof slowFields>): void
   /** The disk works again. Kafka's brokers do not use a failed log directory again before they are restarted. */

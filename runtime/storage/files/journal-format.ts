@@ -26,6 +26,9 @@ const layout = { partition: 22, segment: 26, position: 34, crcBefore: 38, size: 
 const DAMAGED =
   'the journal is damaged: the newest records of this log directory may be lost here, other replicas may have them'
 
+const OUTDATED =
+  'the journal is outdated: Kafka or an earlier release has used this log directory since a crash. If that was a power cut, the newest records before it are lost here, other replicas may have them'
+
 export type LogIdentity = { readonly topicId: string; readonly partition: number }
 export type JournalEntry = { segment: number; position: number; crcBefore: number; batch: Buffer }
 /** The batches of each log, by `journalKey`, in the order of the log. Truncated ones are left out. */
@@ -58,15 +61,22 @@ export function sealFrame(frame: Buffer, end: number): Buffer {
 /** The journal that a crash has left in a log directory. */
 export type LeftJournal = { paths: string[]; content: JournalContent }
 
-export function readJournal(disk: Disk, directory: string, logger: Logger): LeftJournal {
+/** @param isOutdated - another program has stopped cleanly since the crash, so no recovery will use the journal */
+export function readJournal(
+  { disk, path: directory }: { disk: Disk; path: string },
+  isOutdated: boolean,
+  logger: Logger,
+): LeftJournal {
   const names = disk.readdir(directory).filter(isJournalName)
   const paths = names.map((name) => joinPath(directory, name))
   const content: JournalContent = new Map()
   for (const path of paths) {
     const file = disk.readFile(path) ?? Buffer.alloc(0)
-    if (parseJournal(file, content)) continue
-    disk.writeFile(`${path}.damaged`, file)
-    logger.error({ keptAs: `${path}.damaged` }, DAMAGED)
+    if (isOutdated ? file.length === 0 : parseJournal(file, content)) continue
+    const keptAs = `${path}.damaged`
+    disk.writeFile(keptAs, file)
+    if (isOutdated) logger.warn({ keptAs }, OUTDATED)
+    else logger.error({ keptAs }, DAMAGED)
   }
   if (content.size > 0)
     logger.info({ directory, logs: content.size }, 'recovering from the journal')

@@ -88,7 +88,8 @@ export async function loadLogs(logs: StoredLogs, directories: Directories, confi
     }
   }
   await inEach(({ logDir }) => {
-    logDir.leftJournal = readJournal(logDir.directory.disk, logDir.directory.path, logs.logger)
+    const isOutdated = logDir.directory.previousBrokerEpoch !== NO_BROKER_EPOCH
+    logDir.leftJournal = readJournal(logDir.directory, isOutdated, logs.logger)
   })
   await inEach((loading) => loadDirectory(logs, loading, sharedConfigOf))
   // This comes first: once a move is stored, the next start no longer reads the former directory's journal.

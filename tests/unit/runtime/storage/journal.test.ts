@@ -240,6 +240,22 @@ test('a damaged journal is reported and kept, and a torn last write is not', asy
   assert.is(await errorsAfter(tear), '')
 })
 
+test('a journal that an earlier release has ignored is reported and kept', async () => {
+  const { storage, store, write } = await startedLog()
+  await write('one')
+  const journal = Buffer.from(storage.disk.file(JOURNAL)!.data)
+  await storage.until(store.closeCleanly(7, []))
+  await storage.kill()
+  storage.disk.writeFile(JOURNAL, journal)
+  const warnings: string[] = []
+  await storage.start({
+    ...silentLogger,
+    warn: (_: unknown, text?: string) => void warnings.push(text!),
+  })
+  assert.match(warnings.join(), 'the journal is outdated')
+  assert.equal(storage.disk.file(`${JOURNAL}.damaged`)?.data, journal)
+})
+
 test('a partition directory from a backup is not continued with other records', async () => {
   const { storage, write } = await startedLog()
   await write('one')
