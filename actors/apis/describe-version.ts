@@ -7,18 +7,15 @@
 
 import { DescribeVersion, NO_REPORT } from '../../transport/messages/describe-version.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
-import type { NodePorts } from '../node-ports.ts'
 import { type Handler, handler } from '../requests/handler.ts'
 import type { NodeVersions } from './hosts/versions.ts'
 
-export const describeVersion = <Host extends NodeVersions & NodePorts<'clock'>>(): Handler<Host> =>
+const UNTOLD = { errorCode: errorCodes.NONE, ...NO_REPORT, timeMs: -1 }
+
+export const describeVersion = <Host extends NodeVersions>(): Handler<Host> =>
   handler<typeof DescribeVersion, Host>(
     DescribeVersion,
     { versions: [0, 0], needs: { 'Cluster:Describe': true } },
-    async ({ controllerId }, _, { versionOf, clock }) => ({
-      errorCode: errorCodes.NONE,
-      ...((await versionOf?.(controllerId)) ?? NO_REPORT),
-      timeMs: clock.now(),
-    }),
-    (_, error) => ({ errorCode: errorCodes[error], ...NO_REPORT, timeMs: -1 }),
+    async ({ controllerId }, _, host) => host.describeVersion?.(controllerId) ?? UNTOLD,
+    (_, error) => ({ ...UNTOLD, errorCode: errorCodes[error] }),
   )

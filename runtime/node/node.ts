@@ -31,7 +31,7 @@ import { type BoundListener, openListeners } from './listeners.ts'
 import { type NodeMetadata, openMetadata } from './metadata.ts'
 import { raiseMinIsr, shouldRaiseMinIsr } from './min-isr.ts'
 import { otherClocks } from './other-clocks.ts'
-import { serveVersion, versionOf } from './versions.ts'
+import { serveVersion, versionResponse } from './versions.ts'
 
 export type NodeOptions = BaseOptions & {
   /** Gets the parts of the node after they are created and before they start. */
@@ -155,7 +155,7 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
   }
   observe?.(parts)
   for (const role of [broker, controller])
-    if (role) role.host.versionOf = (id) => versionOf(parts, id)
+    if (role) role.host.describeVersion = (id) => versionResponse(parts, id)
   if (controller === undefined) serveVersion(parts)
   if (options.link === undefined) serveOthers(parts)
   if (broker)

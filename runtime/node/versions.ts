@@ -14,17 +14,17 @@ const CALL = { timeoutMs: 2_000, lane: 'control', mayLackInbox: true } as const
 
 /** For a node without the controller role, whose table would serve it. Call it before the link connects. */
 export function serveVersion(parts: NodeParts): void {
-  parts.link.serve(DescribeVersion, DescribeVersion.versions, async () => ({
-    ...(await versionOf(parts, -1)),
-    errorCode: errorCodes.NONE,
-    timeMs: parts.clock.now(),
-  }))
+  parts.link.serve(DescribeVersion, DescribeVersion.versions, () => versionResponse(parts, -1))
 }
 
-export async function versionOf(
-  { link, quorum, loader }: NodeParts,
-  id: number,
-): Promise<VersionReport> {
+/** It has the time of the machine, because a corrected time would count as a further clock that agrees (S31). */
+export const versionResponse = async (parts: NodeParts, controllerId: number) => ({
+  ...(await versionOf(parts, controllerId)),
+  errorCode: errorCodes.NONE,
+  timeMs: parts.clock.now(),
+})
+
+async function versionOf({ link, quorum, loader }: NodeParts, id: number): Promise<VersionReport> {
   if (id === -1) return { version: manifest.version, natsState: link.natsStatus?.().state ?? null }
   // The id comes from a client, and the link keeps state for each peer.
   const isKnown = quorum.voters().some((voter) => voter.id === id)

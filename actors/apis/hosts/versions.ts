@@ -1,6 +1,7 @@
-import type { VersionReport } from '../../../transport/messages/describe-version.ts'
+import type { DescribeVersion } from '../../../transport/messages/describe-version.ts'
+import type { Response } from '../../../transport/protocol/api.ts'
 
 export type NodeVersions = {
   /** Describes a controller, or this node for -1. It is set by the code that connects the nodes. */
-  versionOf?: (controllerId: number) => Promise<VersionReport>
+  describeVersion?: (controllerId: number) => Promise<Response<typeof DescribeVersion>>
 }
