@@ -68,7 +68,7 @@ function described(replica: RaftReplica, led: LeaderState): Reply {
       ...named(key),
       logEndOffset: known?.endOffset ?? -1,
       lastFetchTimestamp: known?.lastFetchWallMs ?? -1,
-      lastCaughtUpTimestamp: known?.lastCaughtUpWallMs ?? -1,
+      lastCaughtUpTimestamp: known?.lastCaughtUp?.wallMs ?? -1,
     }
   }
   const observers = states.map((each) => each.replica).filter((key) => !includes(set, key))

@@ -57,6 +57,8 @@ export type QuorumOptions = {
   log: Log
   link: Link
   clock: Clock
+  /** If absent: the wall clock. */
+  expiryNow?: () => number
   random: Random
   logger: Logger
   /** Called once, when this replica cannot go on. */
@@ -168,6 +170,7 @@ function createReplica(options: QuorumOptions, status: Status, steps: Tap<LogSte
     endpoints,
     link,
     clock,
+    expiryNow: options.expiryNow ?? clock.now,
     config,
     logger,
     log,

@@ -49,11 +49,9 @@ export type ReplicaState = {
   endOffset: number
   lastFetchMs: number
   lastFetchWallMs: number
-  /**
-   * When the replica last had the leader's whole log; -1 if that has not happened in this epoch.
-   */
-  lastCaughtUpWallMs: number
-  /** The leader's log end offset at the replica's last fetch, for `lastCaughtUpWallMs`. */
+  /** When the replica last had the leader's whole log, if that has happened in this epoch. */
+  lastCaughtUp: Pick<ObservedFetch, 'nowMs' | 'wallMs'> | undefined
+  /** The leader's log end offset at the replica's last fetch, for `lastCaughtUp`. */
   leaderEndAtFetch: number
 }
 
@@ -150,11 +148,11 @@ export function createReplicaStates(self: ReplicaKey, epochStartOffset: number):
         endOffset: Math.max(acknowledged, before?.endOffset ?? 0),
         lastFetchMs: nowMs,
         lastFetchWallMs: wallMs,
-        lastCaughtUpWallMs: caughtUpNow
-          ? wallMs
+        lastCaughtUp: caughtUpNow
+          ? { nowMs, wallMs }
           : caughtUpThen
-            ? Math.max(before.lastCaughtUpWallMs, before.lastFetchWallMs)
-            : (before?.lastCaughtUpWallMs ?? -1),
+            ? { nowMs: before.lastFetchMs, wallMs: before.lastFetchWallMs }
+            : before?.lastCaughtUp,
         leaderEndAtFetch: leaderEndOffset,
       })
       if (!hasFetched(replica)) fetchedReplicas.push(replica)

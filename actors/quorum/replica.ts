@@ -80,6 +80,8 @@ export type RaftReplica = {
   readonly endpoints: QuorumEndpoint[]
   readonly link: Link
   readonly clock: Clock
+  /** The time by which old snapshots and segments may expire (S31). */
+  expiryNow(): number
   readonly config: QuorumConfig
   readonly logger: Logger
   readonly log: MetadataLog

@@ -146,8 +146,8 @@ function isCaughtUp(
   { progress }: Leadership,
   newcomer: ReplicaKey,
 ): boolean {
-  const caughtUpMs = progress.stateOf(newcomer)?.lastCaughtUpWallMs ?? -1
-  return caughtUpMs >= 0 && clock.now() - caughtUpMs <= config.fetchTimeoutMs
+  const caughtUpMs = progress.stateOf(newcomer)?.lastCaughtUp?.nowMs
+  return caughtUpMs !== undefined && clock.monotonic() - caughtUpMs <= config.fetchTimeoutMs
 }
 
 export function hostVoterChanges(replica: RaftReplica, leadership: Leadership): VoterChanges {

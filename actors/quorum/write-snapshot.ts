@@ -68,7 +68,7 @@ async function writeSnapshot(
     const sizeBytes = writer.sizeBytes()
     writer.freeze()
     const { retentionBytes, retentionMs } = config
-    log.clean({ retentionBytes, retentionMs, nowMs: clock.now() })
+    log.clean({ retentionBytes, retentionMs, nowMs: replica.expiryNow() })
     const tookMs = Math.round(clock.monotonic() - startedMs)
     logger.info({ ...id, sizeBytes, tookMs }, 'metadata snapshot written')
     return sizeBytes

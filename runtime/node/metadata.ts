@@ -140,6 +140,7 @@ async function joinQuorum(
     log: store.log,
     link,
     clock,
+    expiryNow: base.expiry.expiryNow,
     random: base.random,
     halt,
     ...more,

@@ -55,7 +55,8 @@ async function open(voters: Voter[], kraftVersion: number) {
   const changes = hostVoterChanges(replica as unknown as RaftReplica, {
     epoch: 1,
     progress: {
-      stateOf: () => ({ lastCaughtUpWallMs: newcomer.isCaughtUp ? clock.now() : -1 }) as never,
+      stateOf: () =>
+        ({ lastCaughtUp: newcomer.isCaughtUp ? { nowMs: clock.monotonic() } : undefined }) as never,
     },
     append: (records) => void lines.push(records.map(({ type }) => type).join()),
   })

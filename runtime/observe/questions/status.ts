@@ -25,7 +25,7 @@ export function replicasOf({ quorum, clock }: ObservedNode): QuorumReplica[] {
     .map(({ replica }) => replica)
     .filter((key) => !includes(voters, key))
   const now = clock.now()
-  const own = { endOffset: quorum.endOffset(), lastFetchWallMs: now, lastCaughtUpWallMs: now }
+  const own = { endOffset: quorum.endOffset(), lastFetchWallMs: now, lastCaughtUp: { wallMs: now } }
   return [...voters, ...observers].map((key, place) => {
     const state = isSame(key, quorum.self) ? own : progress.stateOf(key)
     return {
@@ -33,7 +33,7 @@ export function replicasOf({ quorum, clock }: ObservedNode): QuorumReplica[] {
       isVoter: place < voters.length,
       logEndOffset: state?.endOffset ?? -1,
       lastFetchMs: state?.lastFetchWallMs ?? -1,
-      lastCaughtUpMs: state?.lastCaughtUpWallMs ?? -1,
+      lastCaughtUpMs: state?.lastCaughtUp?.wallMs ?? -1,
     }
   })
 }

@@ -139,7 +139,9 @@ test('a follower behind the log start downloads the snapshot and then fetches on
 })
 
 test('an old snapshot is deleted with its log once a younger one exists', async () => {
-  const world = await started({ voters: [1], config: { retentionMs: 60_000 } })
+  let aheadMs = 0
+  const config = { retentionMs: 60_000 }
+  const world = await started({ voters: [1], config, aheadMs: () => aheadMs })
   const { disk } = world.node(1)
   const cut = async (name: string) => {
     const last = world.append(name)
@@ -148,9 +150,11 @@ test('an old snapshot is deleted with its log once a younger one exists', async 
     return last + 1
   }
   const first = await cut('a')
+  aheadMs = 3_600_000
   const second = await cut('b')
+  aheadMs = 0
   const offsets = () => disk.store.snapshots().map(({ offset }) => offset)
-  assert.equal(offsets(), [first, second], 'both are young')
+  assert.equal(offsets(), [first, second], 'both are young, although the clock has jumped')
   await world.clock.advance(61_000)
   const third = await cut('c')
   assert.equal(offsets(), [third])

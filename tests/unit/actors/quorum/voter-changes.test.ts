@@ -94,6 +94,13 @@ test('a quorum grows from one voter to five, and shrinks to another one', async 
   assert.is(await add(world, 1), 'NONE', 'a removed voter can be added again')
 })
 
+test('a jump of the clock does not change whether a new voter is caught up', async () => {
+  let aheadMs = 0
+  const world = await started({ voters: [1], observers: [2], aheadMs: () => aheadMs })
+  aheadMs = 3_600_000
+  assert.is(await add(world, 2), 'NONE')
+})
+
 test('a request that Kafka rejects gets the same error, and changes nothing', async () => {
   const world = await started({ voters: [1, 2], observers: [3, 4], kraftVersionsMax: { 4: 0 } })
   const endOffset = world.leader()!.quorum!.endOffset()

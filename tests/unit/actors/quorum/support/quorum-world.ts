@@ -93,6 +93,8 @@ export const config: QuorumConfig = {
 }
 
 export type WorldOptions = {
+  /** How far the wall clocks are ahead of the time by which data expires. */
+  aheadMs?: () => number
   voters: number[]
   observers?: number[]
   seed?: number
@@ -189,7 +191,8 @@ export function quorumWorld(options: WorldOptions): World {
           withOlderAddVoter(linkOver(link), options.addVoterVersionMax),
           options.withoutPreVotes,
         ),
-        clock,
+        clock: { ...clock, now: () => clock.now() + (options.aheadMs?.() ?? 0) },
+        expiryNow: clock.now,
         random,
         logger: options.logger ?? silentLogger,
         halt: (why) => {
