@@ -19,14 +19,16 @@ export async function openBroker(
   listeners: () => BoundListener[],
   onEviction: (eviction: Eviction) => void,
 ): Promise<Broker> {
-  const { lifecycle, loggers, clock, random, halt, transitions } = base
+  const { lifecycle, loggers, random, halt, transitions } = base
   const { expiryNow, stampNow } = base.expiry
+  // Records, markers and offsets must not look old because this machine's clock is behind (S31).
+  const clock = { ...base.clock, now: stampNow }
   const dataClock = { ...base.dataClock, now: stampNow }
   const { nodeId } = base.node
   const store = await lifecycle.unlessHalted(
     openLogManager({
       directories: base.directories,
-      clock: base.dataClock,
+      clock: dataClock,
       expiryNow,
       random,
       logger: loggers.of('storage'),

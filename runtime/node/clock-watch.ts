@@ -47,7 +47,7 @@ export function watchClock({ clock, log, halt, others, compared }: Ports): () =>
       different.add(peerId)
       log.warn(
         { peerId, aheadMs },
-        'the clocks of this node and of another node differ, so records and offsets expire by the earlier one, until 10 minutes after they agree again; synchronize the clocks of both machines, for example with NTP',
+        'the clocks of this node and of another node differ, so records and offsets may expire late; synchronize the clocks of both machines, for example with NTP',
       )
     } else if (Math.max(-least, most) < DIFFERENCE_MS_MAX / 2 && different.delete(peerId)) {
       log.info({ peerId }, 'the clocks of this node and of another node agree again')

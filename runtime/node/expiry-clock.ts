@@ -1,10 +1,12 @@
 /**
  * The time by which records, offsets, producers and other data may expire on this node (S31).
  *
- * A deletion cannot be undone, and a node cannot know which of two clocks is right. So it goes by the
- * earliest clock that it has seen in the last ten minutes: its own before a jump, or that of another
- * node. The monotonic clock carries each reading forward, so data that is old by all of them still
- * expires. Readings are forgotten, so neither a dead node nor a laptop's sleep delays expiry for long.
+ * A deletion cannot be undone, so data must be too old by the node's own clock and by the cluster's time,
+ * as the node has seen both in the last ten minutes. The monotonic clock carries each reading forward.
+ * Readings are forgotten, so neither a corrected clock nor a laptop's sleep delays expiry for long.
+ *
+ * The cluster's time is the one on which most nodes last agreed. Without such a time, any clock may be
+ * the right one. The node then expires by the earliest clock, and stamps new data with the latest.
  */
 import type { NodePorts } from '../../actors/node-ports.ts'
 
@@ -26,10 +28,11 @@ export function createExpiryClock(
   /** Both fields rise from one reading to the next, so the first is the earliest clock. */
   const readings: { offsetMs: number; untilMs: number }[] = []
   let ownOffsetMs = Math.round(clock.now() - clock.monotonic())
-  /** At least half of the other nodes have this offset, or a higher one. */
-  let usualOffsetMs: number | undefined
-  /** The lowest offset of the last comparison. It stays until the next, since a cut-off node learns nothing new. */
-  let lowestOffsetMs = awaitsOthers ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY
+  /** It outlasts a tie, so that one of two nodes can restart with a wrong clock. */
+  let agreed: ClockOffset | undefined
+  /** The cluster's time for each purpose. It stays until the next comparison, since a cut-off node learns nothing new. */
+  let expiryOffsetMs = awaitsOthers ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY
+  let stampOffsetMs = Number.NEGATIVE_INFINITY
 
   function remember(offsetMs: number): void {
     while ((readings.at(-1)?.offsetMs ?? Number.NEGATIVE_INFINITY) >= offsetMs) readings.pop()
@@ -49,7 +52,7 @@ export function createExpiryClock(
         'the clock of this node has jumped ahead, or its machine has slept; for the next 10 minutes, records and offsets expire as if that had not happened',
       )
     }
-    const offsetMs = Math.min(readings[0]?.offsetMs ?? ownOffsetMs, lowestOffsetMs)
+    const offsetMs = Math.min(readings[0]?.offsetMs ?? ownOffsetMs, expiryOffsetMs)
     const earliestMs = Math.max(0, Math.floor(monotonicMs + offsetMs))
     return nowMs - earliestMs > DIFFERENCE_MS_MAX ? earliestMs : nowMs
   }
@@ -57,20 +60,32 @@ export function createExpiryClock(
   /** The time for timestamps from which an expiry counts. A clock that is behind would make new data look old. */
   function stampNow(): number {
     const nowMs = clock.now()
-    if (usualOffsetMs === undefined) return nowMs
-    const usualMs = Math.floor(clock.monotonic() + usualOffsetMs)
-    return usualMs - nowMs > DIFFERENCE_MS_MAX ? usualMs : nowMs
+    const clusterMs = Math.floor(clock.monotonic() + stampOffsetMs)
+    return clusterMs - nowMs > DIFFERENCE_MS_MAX ? clusterMs : nowMs
   }
 
   /** Takes the clocks of all nodes that have just told their time. */
   function compared(others: ClockOffset[]): void {
     // Even a node that expires nothing now must notice a jump, and forget old readings.
     expiryNow()
-    lowestOffsetMs = Math.min(...others.map(({ mostMs }) => mostMs))
-    remember(lowestOffsetMs)
-    const sorted = others.map(({ leastMs }) => leastMs).sort((a, b) => a - b)
-    usualOffsetMs = sorted[Math.floor((sorted.length - 1) / 2)]
+    agreed = clockOfMajority([{ leastMs: ownOffsetMs, mostMs: ownOffsetMs }, ...others]) ?? agreed
+    const earliestMs = Math.min(...others.map(({ mostMs }) => mostMs))
+    const latestMs = Math.max(...others.map(({ leastMs }) => leastMs))
+    // An outdated agreement, as after a sleep, must not delay expiry more than the present clocks do.
+    expiryOffsetMs = Math.max(earliestMs, agreed?.mostMs ?? earliestMs)
+    stampOffsetMs = Math.min(latestMs, agreed?.leastMs ?? latestMs)
+    remember(expiryOffsetMs)
   }
 
   return { expiryNow, stampNow, compared }
+}
+
+/** The earliest of the clocks that agree, if these are more than half of all, and at least two. */
+function clockOfMajority(clocks: ClockOffset[]): ClockOffset | undefined {
+  const sorted = clocks.toSorted((a, b) => a.mostMs - b.mostMs)
+  const furtherClocks = Math.max(1, Math.floor(clocks.length / 2))
+  return sorted.find(({ mostMs }, index) => {
+    const last = sorted[index + furtherClocks]
+    return last !== undefined && last.leastMs - mostMs <= DIFFERENCE_MS_MAX
+  })
 }

@@ -91,6 +91,12 @@ export const cleanupMutants: Mutant[] = [
     run: { scenario: 'leader-starts-with-a-wrong-clock' },
   },
   {
+    name: 'one clock that is behind stops expiry on all nodes',
+    rules: ['S31'],
+    patches: instead('runtime/node/expiry-clock.ts', 'clockOfMajority', '() => undefined'),
+    run: { scenario: 'one-clock-is-far-behind' },
+  },
+  {
     name: 'a coordinator stamps offsets with a clock that is behind',
     rules: ['S31'],
     patches: instead('runtime/node/expiry-clock.ts', 'stampNow', '() => clock.now()'),

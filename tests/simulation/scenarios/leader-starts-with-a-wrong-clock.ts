@@ -7,18 +7,14 @@ script.shape.config['log.retention.check.interval.ms'] = '100'
 
 export const scenario: Scenario = {
   lesson:
-    'S31: all nodes start with clocks that are 8 days ahead, except for one, so no node sees a jump. At ' +
-    'first, no node tells its time. The one right clock must keep the records on all replicas, ' +
+    'S31: a node starts with a clock that is 8 days ahead, so it sees no jump. At ' +
+    'first, no node tells its time. The other clocks must keep the records on all replicas, ' +
     'whichever nodes lead the partition and the quorum.',
   script,
   async play(harness) {
     const { write, stopAll, start, untilWhole } = restarts(harness)
     await write('a', 'b')
-    for (const wrong of [
-      [1, 2],
-      [1, 3],
-      [2, 3],
-    ]) {
+    for (const wrong of [[1], [2], [3]]) {
       await stopAll()
       stepClocks(harness, wrong, 8 * DAY_MS)
       harness.intercept(

@@ -1,4 +1,4 @@
-/** Data expires by the earliest clock that a node has lately seen, and the node says when clocks differ (S31). */
+/** Data expires by a node's own clock and the cluster's time, and the node says when clocks differ (S31). */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { watchClock } from '../../../runtime/node/clock-watch.ts'
@@ -85,10 +85,51 @@ test('nothing expires before another node has responded, and the node says so on
   assert.is(expiresAhead(), 0)
 })
 
-test('one right clock holds back two that are ahead, for as long as they differ', async () => {
-  const { after, expiresAhead } = watching(HOUR_MS, [HOUR_MS, 0])
-  await after({}, 60)
+/** The first clock is that of the node. All count in hours from the true time. */
+const starts: [what: string, clocks: number[], expires: number, stamps: number][] = [
+  ['another node of three is behind', [0, 0, -1], 0, 0],
+  ['another node of three is ahead', [0, 0, 1], 0, 0],
+  ['this node of three is ahead', [1, 0, 0], 0, 1],
+  ['this node of three is behind', [-1, 0, 0], -1, 0],
+  ['two nodes of five are wrong', [0, -1, 0, -1, 0], 0, 0],
+  ['a wrong majority does not make this node delete', [0, 1, 1], 0, 1],
+  ['a wrong majority delays expiry', [0, -1, -1], -1, 0],
+  ['half of the nodes are no majority', [1, 1, 0, 0], 0, 1],
+  ['no two of three clocks agree', [0, 1, -1], -1, 1],
+  ['this node of two is behind', [-1, 0], -1, 0],
+  ['this node of two is ahead', [1, 0], 0, 1],
+]
+for (const [what, clocks, expires, stamps] of starts) {
+  test(`from the start, ${what}`, async () => {
+    const [ownMs, ...peers] = clocks.map((hours) => hours * HOUR_MS)
+    const { after, expiresAhead, stampsAhead } = watching(ownMs!, peers)
+    await after({}, 12)
+    assert.equal([expiresAhead(), stampsAhead()], [expires * HOUR_MS, stamps * HOUR_MS])
+  })
+}
+
+for (const wrongMs of [-HOUR_MS, HOUR_MS]) {
+  test(`one of two nodes returns ${wrongMs} ms ahead, and the other keeps the time on which they agreed`, async () => {
+    const { after, expiresAhead, stampsAhead } = watching(0, [0])
+    await after({})
+    await after({ peers: [] })
+    await after({ peers: [wrongMs] }, 12)
+    assert.equal([expiresAhead(), stampsAhead()], [0, 0])
+  })
+}
+
+test('a node that was alone does not take its own clock for an agreement', async () => {
+  const { after, expiresAhead } = watching(HOUR_MS, [])
+  await after({})
+  await after({ peers: [0] }, 12)
   assert.is(expiresAhead(), 0)
+})
+
+test('an agreement from before a sleep does not hold back two clocks that differ', async () => {
+  const { after, expiresAhead } = watching(0, [0])
+  await after({})
+  await after({ aheadMs: 3 * HOUR_MS, peers: [2 * HOUR_MS] }, 12)
+  assert.is(expiresAhead(), 2 * HOUR_MS)
 })
 
 test('expiry resumes ten minutes after a clock that was behind is corrected', async () => {
@@ -102,7 +143,7 @@ test('expiry resumes ten minutes after a clock that was behind is corrected', as
 
 for (const peers of [['REQUEST_TIMED_OUT', 0], []] satisfies Peer[][]) {
   test(`the clock of a dead node is forgotten, with ${peers.length} nodes left to ask`, async () => {
-    const { after, expiresAhead } = watching(0, [-HOUR_MS, 0])
+    const { after, expiresAhead } = watching(0, [-HOUR_MS, -HOUR_MS])
     await after({})
     await after({ peers }, 11)
     assert.is(expiresAhead(), 0)
@@ -123,18 +164,6 @@ test('nodes that do not tell their time hold nothing back', async () => {
   assert.is(expiresAhead(), 0)
   assert.equal(await after({ peers: [0, 'untold'] }), [])
   assert.is(expiresAhead(), 0)
-})
-
-test('a node stamps with the time of the others only if its clock is behind most of them', async () => {
-  const { after, stampsAhead } = watching(-HOUR_MS, [0, 0])
-  await after({})
-  assert.is(stampsAhead(), 0)
-  await after({ peers: [0] })
-  assert.is(stampsAhead(), 0)
-  await after({ aheadMs: 0, peers: [HOUR_MS, 0] })
-  assert.is(stampsAhead(), 0)
-  await after({ peers: [-HOUR_MS, -HOUR_MS] })
-  assert.is(stampsAhead(), 0)
 })
 
 for (const aheadMs of [HOUR_MS, -HOUR_MS]) {
