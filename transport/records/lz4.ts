@@ -73,6 +73,7 @@ export function compressLz4(plain: Buffer, level = FAST_LEVEL): Buffer {
  */
 function packBlock(plain: Buffer, triesMax: number): Buffer | undefined {
   const out = Buffer.allocUnsafe(plain.length)
+  const view = new DataView(plain.buffer, plain.byteOffset, plain.length)
   // The last position + 1 for each hash of four bytes; 0 if there is none.
   const seen = new Uint32Array(1 << HASH_BITS)
   /** For each position, the previous one with the same hash. */
@@ -82,12 +83,12 @@ function packBlock(plain: Buffer, triesMax: number): Buffer | undefined {
   let to = 0
   let anchor = 0
   for (let at = 0; at <= lastStart; ) {
-    const four = plain.readUInt32LE(at)
+    const four = view.getInt32(at, true)
     let from = remember(seen, earlier, four, at) - 1
     let length = 0
     let distance = 0
     for (let tries = triesMax; from >= 0 && tries > 0; tries--) {
-      if (plain[at + length] === plain[from + length] && plain.readUInt32LE(from) === four) {
+      if (plain[at + length] === plain[from + length] && view.getInt32(from, true) === four) {
         const found = matchLength(plain, from, at, matchEnd)
         if (found > length) {
           length = found
@@ -105,7 +106,7 @@ function packBlock(plain: Buffer, triesMax: number): Buffer | undefined {
     anchor = at + length
     if (earlier !== undefined) {
       const end = Math.min(anchor - 1, lastStart)
-      while (at < end) remember(seen, earlier, plain.readUInt32LE(++at), at)
+      while (at < end) remember(seen, earlier, view.getInt32(++at, true), at)
     }
     at = anchor
   }
@@ -158,7 +159,9 @@ function putSequence(
   let to = at
   out[to++] = (Math.min(literals, LENGTH_GOES_ON) << 4) | Math.min(more, LENGTH_GOES_ON)
   to = putLength(out, to, literals)
-  plain.copy(out, to, from, until)
+  // Most runs of literals are so short that a call of `copy` would cost more than a loop.
+  if (literals > 64) plain.copy(out, to, from, until)
+  else for (let i = 0; i < literals; i++) out[to + i] = plain[from + i]!
   to += literals
   if (length === 0) return to
   out[to++] = distance & 0xff

@@ -18,8 +18,14 @@ export function readByte(cursor: ByteCursor): number {
 /** @throws KafkaError INVALID_RECORD past the end, wider than 64 bits or beyond 2^52 */
 export function readVarlong(cursor: ByteCursor): number {
   let value = 0
-  let unit = 1
-  for (let count = 1; ; count++) {
+  // Nearly all values fit into four bytes, for which integer operations are exact and quicker.
+  for (let shift = 0; shift < 28; shift += 7) {
+    const byte = readByte(cursor)
+    value |= (byte & 0x7f) << shift
+    if (byte < 0x80) return (value >>> 1) ^ -(value & 1)
+  }
+  let unit = 2 ** 28
+  for (let count = 5; ; count++) {
     const byte = readByte(cursor)
     value += (byte & 0x7f) * unit
     if (byte < 0x80) break
