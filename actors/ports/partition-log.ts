@@ -140,6 +140,8 @@ export type CleanableRange = {
 export type CleanerLimits = {
   mapBytesMax: number
   mapLoadFactor: number
+  /** 16 random bytes for the hash of the keys, so that no client can choose keys that collide. */
+  mapSecret: Buffer
   bytesPerSecondMax: number
 }
 

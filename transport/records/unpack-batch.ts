@@ -24,7 +24,7 @@ export function upConverted(b: Buffer, at: number, codec: Compression): Buffer {
 }
 
 /**
- * @returns the bytes for `rawRecords`; for a message of format 0 or 1 they are a whole batch
+ * @returns the bytes for `eachRawRecord`; for a message of format 0 or 1 they are a whole batch
  * @throws KafkaError INVALID_RECORD, CORRUPT_MESSAGE
  */
 export function unpackBatch(b: Buffer, at: number): Buffer {

@@ -8,13 +8,14 @@
  */
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { sleep, type Timer } from '../../../util/timers.ts'
-import type { Config } from '../../config/config.ts'
 import { type CleanerLimits, type Log, StorageError } from '../../ports/partition-log.ts'
 import type { PortsOf } from '../state/ports.ts'
 import { replicaLastStableOffset } from '../state/readable.ts'
 import type { Replica } from '../state/replica.ts'
 
-type Ports = PortsOf<'clock' | 'expiryNow' | 'config' | 'log' | 'table' | 'halt' | 'isStopped'> & {
+type Ports = PortsOf<
+  'clock' | 'expiryNow' | 'random' | 'config' | 'log' | 'table' | 'halt' | 'isStopped'
+> & {
   /** Deletes old segments. */
   retain(replica: Replica): void
 }
@@ -85,7 +86,8 @@ export function createLogCleaner(ports: Ports) {
 }
 
 /** Compacts one log at a time, and gives up on those that fail. */
-function createCleaner({ clock, expiryNow, config, log, table, retain, isStopped, halt }: Ports) {
+function createCleaner(ports: Ports) {
+  const { clock, expiryNow, log, table, retain, isStopped, halt } = ports
   /** How many cleanings of a log have failed in a row. */
   const failures = new WeakMap<Log, number>()
   let hasFailed = false
@@ -114,7 +116,7 @@ function createCleaner({ clock, expiryNow, config, log, table, retain, isStopped
       const done = await own.clean(
         compactableEnd(replica),
         expiryNow(),
-        limitsIn(config),
+        limitsOf(ports),
         clock.now(),
       )
       if (done === undefined) return false
@@ -155,9 +157,10 @@ function createCleaner({ clock, expiryNow, config, log, table, retain, isStopped
   return { dirtyRatio: dirtyRatioIfDue, clean, uncleanable }
 }
 
-const limitsIn = (config: Config): CleanerLimits => ({
+const limitsOf = ({ config, random }: Ports): CleanerLimits => ({
   mapBytesMax: config.int('log.cleaner.dedupe.buffer.size'),
   mapLoadFactor: config.double('log.cleaner.io.buffer.load.factor'),
+  mapSecret: Buffer.from(random.uuid(), 'base64url'),
   bytesPerSecondMax: config.double('log.cleaner.io.max.bytes.per.second'),
 })
 

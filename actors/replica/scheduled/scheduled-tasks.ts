@@ -20,6 +20,7 @@ type Ports = PortsOf<
   | 'image'
   | 'clock'
   | 'expiryNow'
+  | 'random'
   | 'config'
   | 'store'
   | 'log'

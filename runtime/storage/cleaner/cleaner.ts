@@ -25,7 +25,6 @@ import {
   producerEpoch,
   producerId,
 } from '../../../transport/records/batch.ts'
-import { unpackBatch } from '../../../transport/records/unpack-batch.ts'
 import { invariant } from '../../../util/invariant.ts'
 import { sleep } from '../../../util/timers.ts'
 import { warnLimited } from '../../../util/warnings.ts'
@@ -42,12 +41,13 @@ import {
 import { segmentAt } from '../log/local-log.ts'
 import { prefetchBytes } from '../log/prefetch.ts'
 import type { LogState } from '../log/state.ts'
-import { walkLog } from '../log/walk.ts'
+import { ownBatchCheck } from '../log/walk.ts'
 import { lastBatch } from '../producers/batches.ts'
 import { type Producers, updateProducers } from '../producers/state.ts'
 import { OFFSET_ENTRY_BYTES } from '../segment/offset-index.ts'
 import { appendToSegment, closeIndexes, fitsSegment, type Segment } from '../segment/segment.ts'
 import { TIME_ENTRY_BYTES } from '../segment/time-index.ts'
+import { startWalk } from '../segment/walk.ts'
 import { type CleanRange, cleanRange, isDirty } from './cleanable.ts'
 import { writeCleanedOffset } from './cleaned-offset.ts'
 import {
@@ -58,7 +58,13 @@ import {
   noTransactions,
   trackTransaction,
 } from './decided-transactions.ts'
-import { type BatchRule, filterBatch, type RawRecord, rawRecords } from './filter-batch.ts'
+import {
+  type BatchRule,
+  eachRawRecord,
+  filterBatch,
+  type RawRecord,
+  withUnpacked,
+} from './filter-batch.ts'
 import { createOffsetMap, type OffsetMap } from './offset-map.ts'
 import { createDraft, replaceSegments, type SegmentGroup } from './swap.ts'
 
@@ -219,23 +225,24 @@ async function readLaterMarkers(run: CleanerRun) {
 async function buildOffsetMap(run: CleanerRun): Promise<OffsetMap> {
   const { limits, log, range, transactions } = run
   const from = range.firstDirtyOffset
-  const map = createOffsetMap(limits.mapBytesMax, limits.mapLoadFactor, range.endOffset - from)
+  const map = createOffsetMap(limits, range.endOffset - from)
   map.latestOffset = from - 1
   let isFull = false
   let keyless = 0
+  function add(record: RawRecord): void {
+    if (record.offset < from || isFull) return
+    if (record.keyBytes < 0) keyless++
+    else isFull = !map.put(record)
+  }
   for (let index = 0; index < range.segments && !isFull; index++) {
     if (!isDirty(log, index, range)) continue
     await eachBatch(run, segmentAt(log, index), 'whole', (b, at) => {
       if (isFull || nextOffset(b, at) <= from) return HEADER_COST
-      checkBatch(b, at)
       if (isControl(b, at) || isAborted(transactions, b, at)) return HEADER_COST
-      const plain = unpackBatch(b, at)
-      for (const { key, offset } of rawRecords(b, at, plain)) {
-        if (offset < from || isFull) continue
-        if (key === null) keyless++
-        else isFull = !map.put(key, offset)
-      }
-      return plain.length + callCost(b, at)
+      return withUnpacked(b, at, (plain) => {
+        eachRawRecord(b, at, plain, add)
+        return plain.length + callCost(b, at)
+      })
     })
     if (!isFull) map.latestOffset = segmentAt(log, index + 1).baseOffset - 1
   }
@@ -296,14 +303,12 @@ async function cleanGroup(run: CleanerRun, map: OffsetMap, group: SegmentGroup):
   for (const segment of group) {
     let kept: Buffer[] = []
     const writeKept = () => {
-      if (kept.length > 0) {
-        appendToSegment(draft, files, Buffer.concat(kept), log.config.indexIntervalBytes)
-      }
+      const bytes = kept.length > 1 ? Buffer.concat(kept) : kept[0]
+      if (bytes !== undefined) appendToSegment(draft, files, bytes, log.config.indexIntervalBytes)
       kept = []
       return false
     }
     const copy = (b: Buffer, at: number) => {
-      checkBatch(b, at)
       let cost = batchSize(b, at)
       const batch = cleanBatch(run, map, b, at, {
         isTight: draft.sizeBytes > growthBytesMax,
@@ -361,10 +366,12 @@ function cleanBatch(
   const isDiscarded = isControl(b, at) ? isMarker && isPast : isAborted(transactions, b, at)
   // A record is removed if its key has a later value. A tombstone is also removed after its delete
   // horizon.
-  const shouldRetainRecord = ({ key, offset, isTombstone }: RawRecord) =>
-    offset > map.latestOffset || !(key === null || map.get(key) > offset || (isTombstone && isPast))
+  const shouldRetainRecord = (record: RawRecord) =>
+    record.offset > map.latestOffset ||
+    !(record.keyBytes < 0 || map.isSuperseded(record) || (record.isTombstone && isPast))
+  const hasData = !isControl(b, at)
   return filterBatch(b, at, {
-    keeps: (record) => !isDiscarded && (isControl(b, at) || shouldRetainRecord(record)),
+    keeps: (record) => !isDiscarded && (!hasData || shouldRetainRecord(record)),
     keepsHeader: nextOffset(b, at) === range.endOffset || isLastOfProducer(run, b, at),
     beginsEpoch: beginsEpoch(run, b, at) && !run.log.config.dropsEpochHeaders,
     isMarkerWithoutData: isMarker,
@@ -411,6 +418,7 @@ async function awaitDisk(run: CleanerRun, segment: Segment, from: number, to: nu
 }
 
 /**
+ * @param want - with 'whole', each batch has passed its CRC check
  * @param visit - returns the cost of the batch, in bytes
  * @param afterSlice - returns true if the rest of the segment is not needed
  */
@@ -421,6 +429,9 @@ async function eachBatch(
   visit: (b: Buffer, at: number) => number,
   afterSlice: () => boolean = () => false,
 ) {
+  const { log } = run
+  // One walk serves all slices, because it reads and checks more bytes at a time than a slice uses.
+  const walk = startWalk(segment, log.shared.files, 0, want, ownBatchCheck(log, segment))
   let position = 0
   let cachedTo = segment.log.disk.prefetch === undefined ? Number.POSITIVE_INFINITY : 0
   for (;;) {
@@ -430,10 +441,11 @@ async function eachBatch(
       await awaitDisk(run, segment, from, cachedTo)
     }
     let spent = 0
-    const beganMs = run.log.shared.clock.monotonic()
-    const end = walkLog(run.log, segment, position, want, (b, at, where) => {
+    const beganMs = log.shared.clock.monotonic()
+    const end = walk((b, at, where, isChecked) => {
       if (where + PREFETCH_BYTES > cachedTo) spent = SLICE_BYTES
       if (spent >= SLICE_BYTES) return false
+      if (want === 'whole' && !isChecked) checkBatch(b, at)
       spent += visit(b, at)
       return true
     })

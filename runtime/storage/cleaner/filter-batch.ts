@@ -9,6 +9,7 @@
  * always get a delete horizon. Second, a batch that is made from a compressed message keeps that message's first and
  * last offset, so that batches begin at the same offsets on all replicas.
  */
+import { allocatePooled, releaseBuffer } from '../../../transport/buffer-pool.ts'
 import { reject } from '../../../transport/protocol/errors.ts'
 import {
   BATCH_HEADER_BYTES,
@@ -47,8 +48,12 @@ import {
 
 /** A record and its position in the decompressed bytes. */
 export type RawRecord = {
+  /** It rises within the range of the batch, even if a client has written wrong offset deltas. */
   offset: number
-  key: Buffer | null
+  bytes: Buffer
+  keyAt: number
+  /** Negative if the record has no key. */
+  keyBytes: number
   isTombstone: boolean
   start: number
   /**
@@ -81,10 +86,24 @@ export type BatchRule = {
   onUnpacked?: (bytes: number) => void
 }
 
-/** @throws KafkaError INVALID_RECORD. The records that were yielded before are valid. */
-export function* rawRecords(b: Buffer, at: number, plain: Buffer): Generator<RawRecord, void> {
-  if (isLegacy(b, at)) return yield* rawRecords(plain, 0, unpackBatch(plain, 0))
+/**
+ * It takes a callback and gives positions, because a generator and a Buffer for each key would double the time.
+ *
+ * @throws KafkaError INVALID_RECORD. The records that were visited before are valid.
+ */
+export function eachRawRecord(
+  b: Buffer,
+  at: number,
+  plain: Buffer,
+  visit: (record: RawRecord) => void,
+): void {
+  if (isLegacy(b, at)) {
+    eachRawRecord(plain, 0, unpackBatch(plain, 0), visit)
+    return
+  }
   const base = baseOffset(b, at)
+  const lastDelta = lastOffsetDelta(b, at)
+  let delta = -1
   const cursor: ByteCursor = { bytes: plain, at: 0, end: plain.length }
   for (let left = recordCount(b, at); left > 0; left--) {
     const start = cursor.at
@@ -97,14 +116,16 @@ export function* rawRecords(b: Buffer, at: number, plain: Buffer): Generator<Raw
     readByte(cursor)
     const timestampDelta = readVarlong(cursor)
     const rest = cursor.at
-    const offset = base + readVarint(cursor)
+    delta = Math.min(Math.max(readVarint(cursor), delta + 1), lastDelta - left + 1)
+    const offset = base + delta
     const keyBytes = readVarint(cursor)
     if (keyBytes > cursor.end - cursor.at) reject('INVALID_RECORD', `a key of ${keyBytes} bytes`)
-    const key = keyBytes < 0 ? null : plain.subarray(cursor.at, cursor.at + keyBytes)
+    const keyAt = cursor.at
     cursor.at += Math.max(0, keyBytes)
     const isTombstone = readVarint(cursor) < 0
-    cursor.at = cursor.end
-    yield { offset, key, isTombstone, start, rest, end: cursor.at, timestampDelta }
+    const { end } = cursor
+    cursor.at = end
+    visit({ offset, bytes: plain, keyAt, keyBytes, isTombstone, start, rest, end, timestampDelta })
   }
   if (cursor.at !== plain.length) {
     reject('INVALID_RECORD', `${plain.length - cursor.at} bytes behind the last record`)
@@ -118,7 +139,18 @@ export function* rawRecords(b: Buffer, at: number, plain: Buffer): Generator<Raw
 export function filterBatch(b: Buffer, at: number, rule: BatchRule): Buffer | undefined {
   if (isLegacy(b, at)) return filterMessage(b, at, rule)
   if (isOtherControl(b, at)) return b.subarray(at, at + batchSize(b, at))
+  return withUnpacked(b, at, (plain) => filterRecords(b, at, plain, rule))
+}
+
+/** Gives the memory of decompressed records back afterwards, so `use` must keep no part of it. */
+export function withUnpacked<T>(b: Buffer, at: number, use: (plain: Buffer) => T): T {
   const plain = unpackBatch(b, at)
+  const result = use(plain)
+  if (plain.buffer !== b.buffer) releaseBuffer(plain)
+  return result
+}
+
+function filterRecords(b: Buffer, at: number, plain: Buffer, rule: BatchRule): Buffer | undefined {
   rule.onUnpacked?.(plain.length)
   const kept = select(b, at, plain, rule)
   if (kept.count === 0 && rule.keepsHeader) return headerOnly(b, at)
@@ -140,14 +172,14 @@ function select(b: Buffer, at: number, plain: Buffer, { keeps }: BatchRule): Kep
   const flags = new Uint8Array(Math.min(recordCount(b, at), plain.length))
   const kept = { flags, count: 0, hasTombstone: false }
   let index = 0
-  for (const record of rawRecords(b, at, plain)) {
+  eachRawRecord(b, at, plain, (record) => {
     if (keeps(record)) {
       flags[index] = 1
       kept.count++
       kept.hasTombstone ||= record.isTombstone
     }
     index++
-  }
+  })
   return kept
 }
 
@@ -168,19 +200,20 @@ function rewritten(
   const base = horizonMs ?? before
   const codec = compression(b, at)
   const by = before - base
-  const records = Buffer.allocUnsafe(plain.length + (by === 0 ? 0 : kept.count * GROWTH_BYTES_MAX))
+  const records = allocatePooled(plain.length + (by === 0 ? 0 : kept.count * GROWTH_BYTES_MAX))
   let end = 0
   let index = 0
   let latest = NONE
-  for (const record of rawRecords(b, at, plain)) {
-    if (kept.flags[index++] === 0) continue
+  eachRawRecord(b, at, plain, (record) => {
+    if (kept.flags[index++] === 0) return
     end = writeMoved(records, end, plain, record, by)
     latest = Math.max(latest, before + record.timestampDelta)
-  }
+  })
   const body = compress(codec, records.subarray(0, end))
   const type = timestampType(b, at)
   const out = Buffer.allocUnsafeSlow(BATCH_HEADER_BYTES + body.length)
   body.copy(out, BATCH_HEADER_BYTES)
+  releaseBuffer(records)
   writeHeader(out, 0, out.length, {
     ...unchanged(b, at),
     attributes: encodeAttributes({

@@ -6,71 +6,93 @@
  * Source: Kafka's SkimpyOffsetMap.
  *
  * If two keys had the same hash, one of them would lose its value. Kafka uses MD5, for which such keys can be
- * constructed. So this map uses 128 bits of SHA-256.
+ * constructed. So this map uses 128 bits of SipHash, with a new secret for each cleaning.
+ *
+ * Unlike Kafka's, the map also has one bit for each offset, which it sets when a later record has the same key. So
+ * the key of a dirty record is hashed and looked up only once.
  */
-import { digestOf } from '../../../util/platform/hashes.ts'
+import type { CleanerLimits } from '../../../actors/ports/partition-log.ts'
+import { reject } from '../../../transport/protocol/errors.ts'
+import type { RawRecord } from './filter-batch.ts'
+import { sipHash } from './siphash.ts'
 
+const HASH_WORDS = 4
+/** A slot has the hash, and then the offset's distance from the first offset + 1. There, 0 marks a free slot. */
+const SLOT_WORDS = HASH_WORDS + 1
+/** A sixth word for each slot holds the bits of 32 offsets. */
 const SLOT_BYTES = 24
-const WORDS = 4
+/** Distances must fit into an int32. */
+const SLOTS_MAX = 2 ** 26 - 1
 
 export type OffsetMap = {
   /** The last offset that the map covers. All keys up to there are in it. */
   latestOffset: number
-  size(): number
-  /** Offsets must rise. @returns false if the map is full and the key was not added */
-  put(key: Buffer, offset: number): boolean
-  /** -1 if the key is not in the map. */
-  get(key: Buffer): number
+  /**
+   * @returns false if the map is full and the key was not added
+   * @throws KafkaError CORRUPT_MESSAGE if the offsets do not rise. No CRC covers the base offset of a batch.
+   */
+  put(record: RawRecord): boolean
+  /** Whether a later record has the same key. Call it for records that were put, and for those before them. */
+  isSuperseded(record: RawRecord): boolean
 }
 
-/**
- * @param bytesMax - the limit for the memory of the map
- * @param keysExpected - an upper bound for the number of keys, so that a small log gets a small map
- */
+/** @param keysExpected - an upper bound for the number of keys, so that a small log gets a small map */
 export function createOffsetMap(
-  bytesMax: number,
-  loadFactor: number,
+  { mapBytesMax, mapLoadFactor, mapSecret }: CleanerLimits,
   keysExpected: number,
 ): OffsetMap {
-  const affordable = Math.floor(bytesMax / SLOT_BYTES)
-  const slots = Math.max(2, Math.min(affordable, Math.ceil(keysExpected / loadFactor) + 1))
-  const keysMax = Math.max(1, Math.min(slots - 1, Math.floor(slots * loadFactor)))
-  const hashes = new Uint32Array(slots * WORDS)
-  /** The offset + 1; 0 marks a free slot. */
-  const offsets = new Float64Array(slots)
-  const wanted = new Uint32Array(WORDS)
+  const affordable = Math.min(SLOTS_MAX, Math.floor(mapBytesMax / SLOT_BYTES))
+  const slots = Math.max(2, Math.min(affordable, Math.ceil(keysExpected / mapLoadFactor) + 1))
+  const keysMax = Math.max(1, Math.min(slots - 1, Math.floor(slots * mapLoadFactor)))
+  // All indexes are valid, so `!` is safe. A check would cost time for each record.
+  const table = new Int32Array(slots * SLOT_WORDS)
+  const superseded = new Int32Array(slots)
+  const wanted = new Int32Array(HASH_WORDS)
+  const hash = sipHash(mapSecret)
   let size = 0
+  let firstOffset = Number.POSITIVE_INFINITY
 
-  /** The slot that holds the key, or the free slot for it. */
-  function slotOf(key: Buffer): number {
-    const digest = digestOf('sha256', [key])
-    for (let i = 0; i < WORDS; i++) wanted[i] = digest.readUInt32LE(i * 4)
-    let slot = digest.readUInt32LE(0) % slots
-    while (offsets[slot] !== 0 && !isAt(slot)) slot = slot + 1 === slots ? 0 : slot + 1
-    return slot
+  /** The index of the slot that holds the key, or of the free slot for it. */
+  function slotOf({ bytes, keyAt, keyBytes }: RawRecord): number {
+    hash(bytes, keyAt, keyBytes, wanted)
+    let at = ((wanted[0]! >>> 1) % slots) * SLOT_WORDS
+    while (table[at + HASH_WORDS] !== 0 && !isAt(at)) {
+      at += SLOT_WORDS
+      if (at === table.length) at = 0
+    }
+    return at
   }
-  function isAt(slot: number): boolean {
-    for (let i = 0; i < WORDS; i++) if (hashes[slot * WORDS + i] !== wanted[i]) return false
+  function isAt(at: number): boolean {
+    for (let i = 0; i < HASH_WORDS; i++) if (table[at + i] !== wanted[i]) return false
     return true
   }
 
   const map: OffsetMap = {
     latestOffset: -1,
-    size: () => size,
-    put(key, offset) {
-      const slot = slotOf(key)
-      if (offsets[slot] === 0) {
-        if (size === keysMax) return false
-        size++
-        hashes.set(wanted, slot * WORDS)
+    put(record) {
+      if (record.offset <= map.latestOffset) {
+        reject('CORRUPT_MESSAGE', `offset ${record.offset} follows ${map.latestOffset}`)
       }
-      offsets[slot] = offset + 1
-      map.latestOffset = offset
+      if (size === 0) firstOffset = record.offset
+      const distance = record.offset - firstOffset
+      if (distance >= 32 * slots) return false
+      const at = slotOf(record)
+      const former = table[at + HASH_WORDS]! - 1
+      if (former >= 0) superseded[former >>> 5]! |= 1 << (former & 31)
+      else if (size === keysMax) return false
+      else {
+        size++
+        for (let i = 0; i < HASH_WORDS; i++) table[at + i] = wanted[i]!
+      }
+      table[at + HASH_WORDS] = distance + 1
+      map.latestOffset = record.offset
       return true
     },
-    // The `!` is safe, because `slotOf` returns a valid index. A check would cost time for each
-    // record.
-    get: (key) => offsets[slotOf(key)]! - 1,
+    isSuperseded(record) {
+      const distance = record.offset - firstOffset
+      if (distance < 0) return table[slotOf(record) + HASH_WORDS] !== 0
+      return (superseded[distance >>> 5]! & (1 << (distance & 31))) !== 0
+    },
   }
   return map
 }

@@ -5,6 +5,7 @@
  * the two, compare the returned position with the size.
  */
 import {
+  BATCH_HEADER_BYTES,
   batchLayout,
   batchSize,
   headerBytes,
@@ -48,9 +49,19 @@ export function walkBatches(
   visit: BatchVisitor,
   isOwn?: IsOwn,
 ): number {
-  const { sizeBytes } = segment
+  return startWalk(segment, files, from, want, isOwn)(visit)
+}
+
+/** Like `walkBatches`, in parts: each call continues where the last one ended, with the bytes that it has read. */
+export function startWalk(
+  segment: BatchFile,
+  files: OpenFiles,
+  from: number,
+  want: 'headers' | 'whole',
+  isOwn?: IsOwn,
+): (visit: BatchVisitor) => number {
   const readBytes = want === 'whole' ? WHOLE_READ_BYTES : HEADER_READ_BYTES
-  let bytes = Buffer.allocUnsafeSlow(Math.max(0, Math.min(readBytes, sizeBytes - from)))
+  let bytes = Buffer.allocUnsafeSlow(Math.max(0, Math.min(readBytes, segment.sizeBytes - from)))
   let start = from // the file position of `bytes[0]`
   let held = 0 // how many bytes of `bytes` are filled
   let isChecked = false
@@ -59,8 +70,10 @@ export function walkBatches(
   /** Reads until the `needed` bytes from `position` on are in memory. Returns false if the file is too short. */
   function reach(needed: number): boolean {
     if (position + needed <= start + held) return true
-    if (position + needed > sizeBytes) return false
-    const ahead = Math.min(Math.max(needed, readBytes), sizeBytes - position)
+    if (position + needed > segment.sizeBytes) return false
+    // With the next header, a further large batch is read only once.
+    const wanted = Math.max(needed + BATCH_HEADER_BYTES, readBytes)
+    const ahead = Math.min(wanted, segment.sizeBytes - position)
     if (ahead > bytes.length) bytes = Buffer.allocUnsafeSlow(ahead)
     const read = readBatches(segment, files, bytes, ahead, position, isOwn)
     held = read.held
@@ -69,15 +82,17 @@ export function walkBatches(
     return held >= needed
   }
 
-  while (reach(MESSAGE_BYTES_MIN) && reach(headerBytes(bytes, position - start))) {
-    const at = position - start
-    const size = batchSize(bytes, at)
-    if (bytes.readUInt8(at + batchLayout.magic) > MAGIC) return position
-    if (size < headerBytes(bytes, at) || position + size > sizeBytes) return position
-    const isReadWhole = want === 'whole' || size <= readBytes || isWrapper(bytes, at)
-    if (isReadWhole && !reach(size)) return position
-    if (!visit(bytes, position - start, position, isChecked)) return position
-    position += size
+  return (visit) => {
+    while (reach(MESSAGE_BYTES_MIN) && reach(headerBytes(bytes, position - start))) {
+      const at = position - start
+      const size = batchSize(bytes, at)
+      if (bytes.readUInt8(at + batchLayout.magic) > MAGIC) return position
+      if (size < headerBytes(bytes, at) || position + size > segment.sizeBytes) return position
+      const isReadWhole = want === 'whole' || size <= readBytes || isWrapper(bytes, at)
+      if (isReadWhole && !reach(size)) return position
+      if (!visit(bytes, position - start, position, isChecked)) return position
+      position += size
+    }
+    return position
   }
-  return position
 }

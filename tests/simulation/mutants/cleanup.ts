@@ -138,7 +138,7 @@ export const cleanupMutants: Mutant[] = [
     patches: instead(
       'runtime/storage/cleaner/cleaner.ts',
       'shouldRetainRecord',
-      '(record) => original(record) && map.get(record.key) !== record.offset',
+      '(record) => original(record) && record.offset > map.latestOffset',
     ),
     run: { ...settled, faultyMs: 12_000, mix: calm, workload: ['compaction'] },
   },

@@ -41,7 +41,12 @@ test('a hole in a compacted log is found after a clean stop, and again after the
 })
 
 const compacted: LogConfig = { ...logConfig, cleanupPolicy: ['compact'] }
-const limits = { mapBytesMax: 100_000, mapLoadFactor: 0.9, bytesPerSecondMax: 1e12 }
+const limits = {
+  mapBytesMax: 100_000,
+  mapLoadFactor: 0.9,
+  mapSecret: Buffer.alloc(16),
+  bytesPerSecondMax: 1e12,
+}
 const timestamp = 1_700_000_000_000
 const keyed = (key: string, more = {}) =>
   batchOf([], { records: [{ key: Buffer.from(key), value: Buffer.from(key), timestamp }], ...more })

@@ -222,6 +222,7 @@ test('random steps', async () => {
         const limits = {
           mapBytesMax: step.keysMax * 24 + 24,
           mapLoadFactor: 0.9,
+          mapSecret: Buffer.alloc(16),
           bytesPerSecondMax: Number.MAX_SAFE_INTEGER,
         }
         if (step.dieAfter !== undefined) {

@@ -15,7 +15,10 @@ import {
   producerId,
 } from '../../../../transport/records/batch.ts'
 import type { Compression } from '../../../../transport/records/compression.ts'
+import { crc32c } from '../../../../transport/records/crc32c.ts'
 import { batchRecords } from '../../../../transport/records/records.ts'
+import { writeVarint } from '../../../../transport/records/varint.ts'
+import { producedBatch } from '../../../support/bytes.ts'
 import { batchOf, of, readAll, temporaryStorage } from '../../../support/storage.ts'
 import {
   compact,
@@ -26,6 +29,7 @@ import {
   mark,
   named,
   put,
+  rowsOf,
   show,
 } from './compacted.ts'
 
@@ -367,6 +371,44 @@ test('more keys than the map holds take several cleanings', async () => {
     Object.keys(keys('')).map((key, i) => `${20 + i} ${key}=new`),
   )
 })
+
+test('more offsets than the map has bits for take several cleanings', async () => {
+  await using bench = temporaryStorage()
+  const log = await compactedLog(bench)
+  put(log, { first: 'stays' })
+  for (let value = 1; value <= 200; value++) put(log, { key: `${value}` })
+  const small = { mapBytesMax: 4 * 24 }
+  assert.is((await compact(log, bench, small))?.cleanedTo, 128)
+  await compact(log, bench, small)
+  assert.equal(show(log), ['0 first=stays', '200 key=200'])
+})
+
+for (const deltas of [
+  [0, 0, 0],
+  [63, -5, 1],
+]) {
+  test(`a batch with the offset deltas ${deltas} loses no key, and delays no other`, async () => {
+    await using bench = temporaryStorage()
+    const log = await compactedLog(bench)
+    put(log, { x: 'old' })
+    const records = ['a', 'b', 'c'].map((key) => ({
+      key: Buffer.from(key),
+      value: Buffer.from('1'),
+    }))
+    const bytes = producedBatch({ records: records.map((each) => ({ ...each, timestamp: 1 })) })
+    // Each record has nine bytes, and the fourth is its offset delta.
+    for (const [i, delta] of deltas.entries())
+      writeVarint(bytes, BATCH_HEADER_BYTES + 9 * i + 3, delta)
+    bytes.writeUInt32BE(crc32c(bytes, 21), 17)
+    log.appendAsLeader(bytes, { leaderEpoch: 0, nowMs: 1, origin: 'client' })
+    put(log, { a: '2', x: 'new' })
+    await compact(log, bench)
+    assert.equal(
+      rowsOf(log).map(({ key, value }) => `${key}=${value}`),
+      ['b=1', 'c=1', 'a=2', 'x=new'],
+    )
+  })
+}
 
 test('with compact,delete, old segments are removed as well', async () => {
   await using bench = temporaryStorage()

@@ -18,6 +18,7 @@ export const compacted: LogConfig = {
 export const limits: CleanerLimits = {
   mapBytesMax: 1e6,
   mapLoadFactor: 0.9,
+  mapSecret: Buffer.alloc(16),
   bytesPerSecondMax: Number.MAX_VALUE,
 }
 

@@ -92,7 +92,12 @@ if (skipUnless('java', 'kafka-jars')) {
     }
     log.roll()
     await log.flush()
-    const limits = { mapBytesMax: 1e6, mapLoadFactor: 0.9, bytesPerSecondMax: Number.MAX_VALUE }
+    const limits = {
+      mapBytesMax: 1e6,
+      mapLoadFactor: 0.9,
+      mapSecret: Buffer.alloc(16),
+      bytesPerSecondMax: Number.MAX_VALUE,
+    }
     await log.clean(2000, bench.clock.now(), limits)
     await bench.stop()
     const path = join(bench.folder, 'orders-0')

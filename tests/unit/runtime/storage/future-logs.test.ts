@@ -11,7 +11,12 @@ import { bytesOf, oldLog } from './old-log.ts'
 import { simulatedStorage } from './simulated-storage.ts'
 
 const dirs = ['/old', '/new']
-const limits = { mapBytesMax: 100_000, mapLoadFactor: 0.9, bytesPerSecondMax: 1e12 }
+const limits = {
+  mapBytesMax: 100_000,
+  mapLoadFactor: 0.9,
+  mapSecret: Buffer.alloc(16),
+  bytesPerSecondMax: 1e12,
+}
 
 /** A log in `/old` with twelve batches in several segments. */
 async function begin(more: Partial<LogConfig> = {}, seed = 1) {

@@ -33,7 +33,12 @@ const written = oldLog()
 const all = recordsOf(written)
 const segments = [written.slice(0, 4), written.slice(4, 9), written.slice(9)]
 const indexed = { indexIntervalBytes: 100 }
-const limits = { mapBytesMax: 1e6, mapLoadFactor: 0.9, bytesPerSecondMax: Number.MAX_VALUE }
+const limits = {
+  mapBytesMax: 1e6,
+  mapLoadFactor: 0.9,
+  mapSecret: Buffer.alloc(16),
+  bytesPerSecondMax: Number.MAX_VALUE,
+}
 
 async function open({ folder, start }: Bench, config = {}): Promise<Log> {
   writeSegments(folder, segments)

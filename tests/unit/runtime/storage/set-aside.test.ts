@@ -38,7 +38,12 @@ import { decoded, writeSegments } from './old-log.ts'
 const at = (baseOffset: number, value = `value ${baseOffset}`) =>
   batchOf([value], { baseOffset, leaderEpoch: 0 })
 const run = (...offsets: number[]) => Buffer.concat(offsets.map((offset) => at(offset)))
-const limits = { mapBytesMax: 1e6, mapLoadFactor: 0.9, bytesPerSecondMax: Number.MAX_VALUE }
+const limits = {
+  mapBytesMax: 1e6,
+  mapLoadFactor: 0.9,
+  mapSecret: Buffer.alloc(16),
+  bytesPerSecondMax: Number.MAX_VALUE,
+}
 const segment = (offset: number) => `${offsetName(offset)}.log`
 
 function changed(bytes: Buffer, position: number, byte: number): Buffer {

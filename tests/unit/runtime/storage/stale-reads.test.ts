@@ -272,7 +272,12 @@ test('older batches that end just before the end of the file do not stop a clean
   storage.disk.faults.alter = (bytes, path) => {
     if (path.endsWith('.log') && reads++ % 2 === 0) older.copy(bytes.fill(0))
   }
-  const limits = { mapBytesMax: 1_000, mapLoadFactor: 0.9, bytesPerSecondMax: 1e12 }
+  const limits = {
+    mapBytesMax: 1_000,
+    mapLoadFactor: 0.9,
+    mapSecret: Buffer.alloc(16),
+    bytesPerSecondMax: 1e12,
+  }
   assert.is((await storage.until(log.clean(1, 2_000, limits)))?.cleanedTo, 1)
 })
 
