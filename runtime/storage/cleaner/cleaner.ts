@@ -45,7 +45,13 @@ import { ownBatchCheck } from '../log/walk.ts'
 import { lastBatch } from '../producers/batches.ts'
 import { type Producers, updateProducers } from '../producers/state.ts'
 import { OFFSET_ENTRY_BYTES } from '../segment/offset-index.ts'
-import { appendToSegment, closeIndexes, fitsSegment, type Segment } from '../segment/segment.ts'
+import {
+  appendToSegment,
+  closeIndexes,
+  fitsSegment,
+  type Segment,
+  syncBegins,
+} from '../segment/segment.ts'
 import { TIME_ENTRY_BYTES } from '../segment/time-index.ts'
 import { startWalk } from '../segment/walk.ts'
 import { type CleanRange, cleanRange, isDirty } from './cleanable.ts'
@@ -329,11 +335,10 @@ async function cleanGroup(run: CleanerRun, map: OffsetMap, group: SegmentGroup):
   closeIndexes(draft, files)
   keepAge(log, draft, group.at(-1) ?? group[0])
   const isWanted = () => !isCleaningStopped(log, cleaning)
+  syncBegins(draft, 'records')
   await syncFile(log, draft.log, isWanted)
   if (isWanted()) await syncIndexes(log, draft, isWanted)
   throwIfStopped(run)
-  draft.dirty = false
-  draft.indexesDirty = false
   if (!(await replaceSegments(log, cleaning, group, draft))) throw new CleaningAborted()
   return draft.sizeBytes
 }

@@ -75,7 +75,7 @@ export type LogOrigin = Readonly<TopicPartition> & {
   readonly path: string
   config: LogConfig
   /** The metadata log and future logs use none. */
-  readonly journal?: Journal<DurableLog> | undefined
+  readonly journal: Journal<DurableLog> | undefined
   /** The checkpoint files of the log directory. */
   readonly checkpoints: Omit<CheckpointFiles, 'highWatermarks' | 'list'> & {
     /** Removes an earlier log of this name from the checkpoints. */

@@ -96,6 +96,7 @@ export async function openQuorumStore(options: QuorumStoreOptions): Promise<Open
     topicId: METADATA_TOPIC_ID,
     config: { ...metadataLogConfig, ...options.config },
     checkpoints: ownCheckpoints(() => state),
+    journal: undefined,
   }
   const startOffset = readOffset(disk, path, LOG_STARTS)
   const stored = {

@@ -49,6 +49,13 @@ test('each field of a new log has an owner, unless the LogManager gives it', () 
   )
 })
 
+test('only the segment says which of its files are unsynced', () => {
+  for (const field of ['dirty', 'indexesDirty']) {
+    const writers = filesWith(assignmentTo(field, '\\w+'), 'runtime/storage/')
+    assert.equal(writers, ['runtime/storage/segment/segment.ts'], field)
+  }
+})
+
 test('the role of a replica and the state of its chart have one source', () => {
   for (const field of ['role', 'context', 'maximalIsr', 'value']) {
     const writers = filesWith(assignmentTo(field, 'replica'), 'actors/replica/')
