@@ -56,7 +56,7 @@ export const logMoveMutants: Mutant[] = [
   {
     name: 'a future log replaces its log before its last records are synced',
     rules: ['S19'],
-    patches: instead('runtime/storage/log/durability.ts', 'syncRest', '() => {}'),
+    patches: instead('runtime/storage/log/durability.ts', 'syncNow', '() => {}'),
     run: { scenario: 'log-moves-through-crashes' },
   },
   {
