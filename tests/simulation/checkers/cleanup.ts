@@ -8,7 +8,7 @@ import { batches } from '../../../transport/records/batch.ts'
 import { batchRecords } from '../../../transport/records/records.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
 import type { TopicSpec } from '../world/script.ts'
-import { type Logs, type LogView, viewUsed } from './logs.ts'
+import { bytesOf, type Logs, type LogView, viewUsed } from './logs.ts'
 import { must } from './violation.ts'
 
 /**
@@ -60,9 +60,7 @@ export function checkLastValues(
     }
   }
   if (view !== undefined) for (const bytes of promisedIn(node, view.folder)) note(bytes)
-  for (const { file, position, size } of view?.entries ?? []) {
-    note(node.disk.file(file)!.data.subarray(position, position + size))
-  }
+  for (const entry of view?.entries ?? []) note(bytesOf(node.disk, entry))
   for (const { base, values } of acked) {
     for (const [index, value] of values.entries()) {
       const key = keyOfValue(value)

@@ -55,6 +55,8 @@ export type Entry = {
   isTransactional: boolean
   /** Set if the batch ends a transaction. */
   marker: Marker | undefined
+  /** The batch, while a power cut has left it only in the journal. */
+  journaled?: Buffer
 }
 
 export type Marker = { type: 'commit' | 'abort'; coordinatorEpoch: number }
@@ -123,6 +125,9 @@ export type Logs = {
   /** Whether this batch would certainly survive a power cut now. */
   isDurable(nodeId: number, entry: Entry): boolean
 }
+
+export const bytesOf = (disk: SimDisk, { file, position, size, journaled }: Entry): Buffer =>
+  journaled ?? disk.file(file)!.data.subarray(position, position + size)
 
 export const topicOf = (name: string) => name.slice(0, name.lastIndexOf('-'))
 
@@ -354,6 +359,8 @@ export function createLogs(
         events.damaged(view, path, at)
         break
       }
+      const batch = fresh.has(view) ? content.subarray(at, at + entry.size) : undefined
+      if (batch?.equals(bytesOf(disk, entry)) === false) entry.journaled = batch
       entries.push(entry)
       if (!known.delete(keyOfEntry(entry)) && !isKnown) {
         events.appended(view, entry, previous, arrived.has(view))

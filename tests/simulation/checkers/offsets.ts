@@ -15,7 +15,7 @@ import { batchRecords } from '../../../transport/records/records.ts'
 import { pushTo } from '../../../util/lists.ts'
 import type { Identity } from '../clients/group-requests.ts'
 import type { SimCluster } from '../world/cluster.ts'
-import type { Entry, Logs, LogView } from './logs.ts'
+import { bytesOf, type Entry, type Logs, type LogView } from './logs.ts'
 import type { MetadataChecker } from './metadata.ts'
 import { must } from './violation.ts'
 
@@ -139,7 +139,8 @@ export function checkOffsets(
           ),
       ),
     wrongOffset: () => wrongFrom + wrongOffsets++,
-    appended({ nodeId, name }, { file, position, size, base, epoch, marker }) {
+    appended({ nodeId, name }, entry) {
+      const { base, epoch, marker } = entry
       if (!name.startsWith(`${OFFSETS_TOPIC}-`)) return
       checkWrong()
       const key = `${name}|${base}@${epoch}`
@@ -163,8 +164,7 @@ export function checkOffsets(
         }),
       )
       if (marker !== undefined) return
-      const content = cluster.node(nodeId).disk.file(file)!.data
-      const bytes = content.subarray(position, position + size)
+      const bytes = bytesOf(cluster.node(nodeId).disk, entry)
       for (const { key: recordKey, value } of batchRecords(bytes, 0)) {
         if (recordKey === null) continue
         noteEpoch(recordKey, value, where)

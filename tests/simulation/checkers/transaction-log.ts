@@ -13,7 +13,7 @@ import { replicaLastStableOffset } from '../../../actors/replica/state/readable.
 import type { TransactionState } from '../../../machines/transaction-rules.ts'
 import { batchRecords } from '../../../transport/records/records.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
-import { type Entry, type Logs, type LogView, type PartitionOf, viewUsed } from './logs.ts'
+import { bytesOf, type Entry, type Logs, type LogView, type PartitionOf, viewUsed } from './logs.ts'
 import { stableEnd, trackBegins } from './stable-end.ts'
 import { must } from './violation.ts'
 
@@ -52,11 +52,7 @@ export function checkTransactionLogs(cluster: SimCluster, logs: Logs): Transacti
   let hasNewPartition = false
 
   function* statesIn({ nodeId }: LogView, entry: Entry): Generator<[string, StoredTxn | null]> {
-    const { file, position, size } = entry
-    const bytes = cluster
-      .node(nodeId)
-      .disk.file(file)!
-      .data.subarray(position, position + size)
+    const bytes = bytesOf(cluster.node(nodeId).disk, entry)
     for (const { key, value } of batchRecords(bytes, 0)) {
       const read = key === null ? undefined : readTransactionRecord(key, value)
       if (read !== undefined) yield [read.transactionalId, read.stored]

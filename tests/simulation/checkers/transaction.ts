@@ -10,7 +10,7 @@ import type { ProducerName } from '../clients/transaction-requests.ts'
 import type { TransactionEvents, TransactionOutcome } from '../clients/transactional-producer.ts'
 import { lastEpoch } from '../clients/worn-ids.ts'
 import type { SimCluster } from '../world/cluster.ts'
-import type { Entry, Logs, PartitionOf } from './logs.ts'
+import { bytesOf, type Entry, type Logs, type PartitionOf } from './logs.ts'
 import { must } from './violation.ts'
 
 type Known = {
@@ -130,11 +130,8 @@ export function checkTransactions(cluster: SimCluster, logs: Logs): TransactionC
     return view && { node: view.nodeId, entries: view.entries }
   }
 
-  function* recordsIn(node: number, { file, position, size }: Entry): Generator<Read> {
-    const bytes = cluster
-      .node(node)
-      .disk.file(file)!
-      .data.subarray(position, position + size)
+  function* recordsIn(node: number, entry: Entry): Generator<Read> {
+    const bytes = bytesOf(cluster.node(node).disk, entry)
     for (const { offset, value } of batchRecords(bytes, 0)) yield { offset, value: String(value) }
   }
 

@@ -119,7 +119,9 @@ function unsure({ id, disk, directories }: SimNode, { logs }: Checker): Candidat
     .filter(({ nodeId, name }) => nodeId === id && name !== METADATA)
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .flatMap(({ name, folder, entries }) =>
-      candidates(name, entries).filter(({ entry }) => entry.base >= (points.get(folder) ?? 0)),
+      candidates(name, entries).filter(
+        ({ entry }) => entry.journaled === undefined && entry.base >= (points.get(folder) ?? 0),
+      ),
     )
 }
 
