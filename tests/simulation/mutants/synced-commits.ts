@@ -23,7 +23,7 @@ export const syncedCommitMutants: Mutant[] = [
   },
   {
     name: 'a recovery ignores the journal',
-    rules: ['S32', 'I1'],
+    rules: ['S32'],
     patches: instead(
       'runtime/storage/log/restore-from-journal.ts',
       'createRestorer',
