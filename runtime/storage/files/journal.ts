@@ -1,6 +1,6 @@
 /**
  * The journal of a log directory: a second copy of recent small batches of all its logs, so that one sync makes them
- * all durable (S32). Kafka has none. With 600 busy partitions, it more than doubles the rate of synced writes.
+ * all durable (S32). Kafka has none. The benchmark's trial `busy` shows its gain.
  *
  * - Only a recovery reads it. A file is removed after its logs are flushed, and a clean stop leaves none.
  * - Entries go to the newest file. There is at most one older file, which is complete, and is being removed.
