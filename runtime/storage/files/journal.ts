@@ -9,8 +9,7 @@
 import type { TopicPartition } from '../../../actors/ports/partition-log.ts'
 import { invariant } from '../../../util/invariant.ts'
 import { joinPath } from '../../system/disk/disk.ts'
-import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
-import type { SharedLogParts, StorageDirectory } from '../log/origin.ts'
+import { type GuardedDisk, ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import { partitionDirName } from './checkpoints.ts'
 import { groupCommit } from './group-commit.ts'
 import {
@@ -23,7 +22,8 @@ import {
   sealFrame,
   writeEntry,
 } from './journal-format.ts'
-import { closedFile, type OpenFile } from './open-files.ts'
+import { closedFile, type OpenFile, type OpenFiles } from './open-files.ts'
+import type { SyncQueue } from './sync-queue.ts'
 
 /** Writing more than this twice costs more than a sync of the log's own file. */
 export const JOURNALED_BYTES_MAX = 64 * 1024
@@ -32,9 +32,9 @@ export const JOURNAL_FILE_BYTES = 32 * 1024 * 1024
 /** Few, so that the syncs of large writes find free threads. */
 const FLUSHES_AT_ONCE = 4
 
-type Member = LogIdentity & { readonly path: string }
+type Log = LogIdentity & TopicPartition & { readonly path: string }
 
-type JournalFile<Log> = {
+type JournalFile = {
   handle: OpenFile
   sizeBytes: number
   /** It was written since its last sync began. */
@@ -45,18 +45,18 @@ type JournalFile<Log> = {
   logs: Map<string, Log>
 }
 
-export type JournalOptions<Log> = {
-  directory: StorageDirectory
-  shared: Pick<SharedLogParts, 'files' | 'syncs' | 'halt'>
+export type JournalOptions = {
+  directory: { path: string; disk: GuardedDisk; syncNames(): Promise<void> }
+  shared: { files: OpenFiles; syncs: SyncQueue; halt?: ((why: unknown) => void) | undefined }
   fileBytes: number
   /** Makes the records of a log durable in its own files. */
   flush(log: Log): Promise<unknown>
 }
 
-export class Journal<Log extends Member> {
-  readonly #options: JournalOptions<Log>
-  #newest: JournalFile<Log> | undefined
-  #older: JournalFile<Log> | undefined
+export class Journal {
+  readonly #options: JournalOptions
+  #newest: JournalFile | undefined
+  #older: JournalFile | undefined
   #files = 0
   /** The entries that are not written yet. */
   #frame: Buffer | undefined
@@ -67,7 +67,7 @@ export class Journal<Log extends Member> {
   /** Flushes the logs that have entries now, and removes these entries. */
   readonly empty = groupCommit(() => this.#removeNewest())
 
-  constructor(options: JournalOptions<Log>) {
+  constructor(options: JournalOptions) {
     this.#options = options
   }
 
@@ -133,7 +133,7 @@ export class Journal<Log extends Member> {
     this.#isAbandoned = true
   }
 
-  #createFile(): JournalFile<Log> {
+  #createFile(): JournalFile {
     const { directory, shared } = this.#options
     const handle = closedFile(directory.disk, joinPath(directory.path, journalName(this.#files++)))
     shared.files.make(handle)

@@ -14,7 +14,6 @@ import type { Journal } from '../files/journal.ts'
 import type { OpenFiles } from '../files/open-files.ts'
 import type { PrefetchQueue } from '../files/prefetch-queue.ts'
 import type { SyncQueue } from '../files/sync-queue.ts'
-import type { DurableLog } from './durability.ts'
 import type { TailCache } from './tail-cache.ts'
 
 /** The parts that all logs of a LogManager share. */
@@ -30,7 +29,7 @@ export type SharedLogParts = {
   files: OpenFiles
   syncs: SyncQueue
   /** One for each log directory. */
-  journals: Journal<DurableLog>[]
+  journals: Journal[]
   prefetches: PrefetchQueue
   quickReads: QuickReads
   tail: TailCache
@@ -75,7 +74,7 @@ export type LogOrigin = Readonly<TopicPartition> & {
   readonly path: string
   config: LogConfig
   /** The metadata log and future logs use none. */
-  readonly journal: Journal<DurableLog> | undefined
+  readonly journal: Journal | undefined
   /** The checkpoint files of the log directory. */
   readonly checkpoints: Omit<CheckpointFiles, 'highWatermarks' | 'list'> & {
     /** Removes an earlier log of this name from the checkpoints. */

@@ -17,7 +17,6 @@ import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
 import type { CheckpointFiles, OffsetEntry } from '../files/checkpoints.ts'
 import { writeCleanMarker } from '../files/clean-shutdown-file.ts'
 import { JOURNAL_FILE_BYTES, Journal } from '../files/journal.ts'
-import { type DurableLog, flushLog } from '../log/durability.ts'
 import {
   checkpointRolledSegments,
   closeAllLogs,
@@ -232,13 +231,15 @@ async function createState(options: LogManagerOptions): Promise<StoredLogs> {
   }
   const pause = pauseOf(clock)
   const logDirs: DirectoryLogs[] = []
+  const byName = createLogLookup<StoredLog>()
   for (const directory of directories.logs) {
     const logs = new Set<StoredLog>()
     const atStart = await readCheckpoints(directory, logger, pause)
     const checkpoints = checkpointFiles({ directory, logs, pause, halt: shared.halt }, atStart)
     const jobs = { isListChanged: false, isClosed: false, lastJob: Promise.resolve() }
+    const flush = (of: TopicPartition) => flushIfIn(logs, byName.get(of))
     const fileBytes = options.journalFileBytes ?? JOURNAL_FILE_BYTES
-    const journal = new Journal({ directory, shared, fileBytes, flush: flushIfOpen })
+    const journal = new Journal({ directory, shared, fileBytes, flush })
     shared.journals.push(journal)
     const parts = { shared, directory, checkpoints, journal }
     const leftJournal = { paths: [], content: new Map() }
@@ -249,16 +250,17 @@ async function createState(options: LogManagerOptions): Promise<StoredLogs> {
     random,
     logger,
     logDirs,
-    byName: createLogLookup(),
+    byName,
     copies: new Map(),
     futures: [],
     formerStarts: [],
   }
 }
 
-/** A log that is gone was flushed when it was closed or moved, or it is no replica any more. */
-async function flushIfOpen(log: DurableLog) {
-  if (!log.isGone && log.recoveryPoint < log.endOffset) await flushLog(log)
+/** A log that has left this log directory was flushed by its move, or is no replica any more. */
+async function flushIfIn(logs: ReadonlySet<StoredLog>, log: StoredLog | undefined) {
+  if (log === undefined || !logs.has(log) || log.state.isGone) return
+  if (log.recoveryPoint() < log.endOffset()) await log.flush()
 }
 
 /** Skips logs that were deleted just before a crash, and are still in the log list. */

@@ -13,7 +13,6 @@ import {
 } from '../files/checkpoints.ts'
 import type { Journal } from '../files/journal.ts'
 import type { LeftJournal } from '../files/journal-format.ts'
-import type { DurableLog } from '../log/durability.ts'
 import type { LogDamage } from '../log/integrity.ts'
 import { closeFiles } from '../log/local-log.ts'
 import type { SharedLogParts } from '../log/origin.ts'
@@ -30,7 +29,7 @@ export type DirectoryLogs = LogDirParts & {
   readonly directory: OpenDirectory
   /** The content of the checkpoint files at startup. It is cleared when the logs are loaded. */
   readonly atStart: DirectoryCheckpoints
-  readonly journal: Journal<DurableLog>
+  readonly journal: Journal
   /** Its content is cleared when the logs are loaded. */
   leftJournal: LeftJournal
   /** Whether the last clean stop wrote `left.list`. Checked once, when a log seems to lack segments. */

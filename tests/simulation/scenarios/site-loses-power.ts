@@ -3,7 +3,7 @@ import { syncedScript } from '../world/synced-commits-setup.ts'
 
 export const scenario: Scenario = {
   lesson:
-    'P29: all nodes lose power while records arrive, and one disk syncs more slowly than the others. ' +
+    'P29, S32: all nodes lose power while records arrive, and one disk syncs more slowly than the others. ' +
     'Whichever it is, each acknowledged record survives.',
   script: syncedScript(1135),
   async play(harness) {
