@@ -59,7 +59,11 @@ export function sealFrame(frame: Buffer, end: number): Buffer {
 }
 
 /** The journal that a crash has left in a log directory. */
-export type LeftJournal = { paths: string[]; content: JournalContent }
+export type LeftJournal = {
+  /** `keptAs` is set for a file that the operator may still need. */
+  files: { path: string; keptAs?: string }[]
+  content: JournalContent
+}
 
 /** @param isOutdated - another program has stopped cleanly since the crash, so no recovery will use the journal */
 export function readJournal(
@@ -68,26 +72,27 @@ export function readJournal(
   logger: Logger,
 ): LeftJournal {
   const names = disk.readdir(directory).filter(isJournalName)
-  const paths = names.map((name) => joinPath(directory, name))
   const content: JournalContent = new Map()
-  for (const path of paths) {
-    const file = disk.readFile(path) ?? Buffer.alloc(0)
-    if (isOutdated ? file.length === 0 : parseJournal(file, content)) continue
+  const files = names.map((name) => {
+    const path = joinPath(directory, name)
+    const bytes = disk.readFile(path) ?? Buffer.alloc(0)
+    if (isOutdated ? bytes.length === 0 : parseJournal(bytes, content)) return { path }
     const keptAs = `${path}.damaged`
-    disk.writeFile(keptAs, file)
     if (isOutdated) logger.warn({ keptAs }, OUTDATED)
     else logger.error({ keptAs }, DAMAGED)
-  }
+    return { path, keptAs }
+  })
   if (content.size > 0)
     logger.info({ directory, logs: content.size }, 'recovering from the journal')
-  return { paths, content }
+  return { files, content }
 }
 
 /** The oldest file goes first, because a later one may cancel its entries. */
-export function deleteJournal(disk: Disk, directory: string, { paths, content }: LeftJournal) {
+export function deleteJournal(disk: Disk, directory: string, { files, content }: LeftJournal) {
   content.clear()
-  for (const path of paths) {
-    disk.unlink(path)
+  for (const { path, keptAs } of files) {
+    if (keptAs === undefined) disk.unlink(path)
+    else disk.rename(path, keptAs)
     disk.syncDirectory(directory)
   }
 }

@@ -242,7 +242,7 @@ async function createState(options: LogManagerOptions): Promise<StoredLogs> {
     const journal = new Journal({ directory, shared, fileBytes, flush })
     shared.journals.push(journal)
     const parts = { shared, directory, checkpoints, journal }
-    const leftJournal = { paths: [], content: new Map() }
+    const leftJournal = { files: [], content: new Map() }
     logDirs.push({ ...parts, atStart, leftJournal, logs, ...jobs })
   }
   return {

@@ -247,6 +247,7 @@ test('a journal that an earlier release has ignored is reported and kept', async
   await storage.until(store.closeCleanly(7, []))
   await storage.kill()
   storage.disk.writeFile(JOURNAL, journal)
+  storage.disk.syncAll()
   const warnings: string[] = []
   await storage.start({
     ...silentLogger,
@@ -254,6 +255,7 @@ test('a journal that an earlier release has ignored is reported and kept', async
   })
   assert.match(warnings.join(), 'the journal is outdated')
   assert.equal(storage.disk.file(`${JOURNAL}.damaged`)?.data, journal)
+  assert.equal(storage.disk.file(`${JOURNAL}.damaged`)?.durable, journal)
 })
 
 test('a partition directory from a backup is not continued with other records', async () => {
