@@ -125,7 +125,7 @@ export function topicConfigDescriber(
     })
 }
 
-/** Of Samsa's own configurations, only booleans are shown. Others may hold secrets, as in the address of a server. */
+/** DescribeConfigs shows the values of Samsa's own booleans. It hides the others, because a URL can hold a password. */
 const ownBooleans = new Map([...samsaDefinitions].filter(([, { type }]) => type === 'boolean'))
 
 const typeOf = (name: string) =>

@@ -4,9 +4,9 @@
  * KIP-966, Kafka's LogLoader). The epochs of compacted batches come from the checkpoint file, which was
  * synced before the cleaning.
  *
- * Batches that were synced only in the journal are restored first. Normally only an unfinished last write is lost, and it is discarded. If the log ends below its recovery
- * point, or if an intact batch follows a damaged one, more was lost. The truncated bytes are then set
- * aside (S16).
+ * Batches that were synced only in the journal are restored (S32). Normally only an unfinished last write is
+ * lost, and it is discarded. If the log ends below its recovery point, or if an intact batch follows a damaged
+ * one, more was lost. The truncated bytes are then set aside (S16).
  */
 
 import {
