@@ -177,6 +177,12 @@ export type FutureLog = {
   drop(): void
 }
 
+/** A healthy disk ends most syncs within this time, even while it is busy. */
+export const QUICK_SYNC_MS = 200
+
+/** `msSinceQuick` counts from the last quick sync in the same log directory. */
+export type RunningSync = { directory: string; ms: number; msSinceQuick: number }
+
 export type Log = TopicPartition & {
   readonly topicId: string
   /** The uuid of the log directory that contains the log. It changes at the end of a move. */
@@ -340,8 +346,8 @@ export type Log = TopicPartition & {
   flush(): Promise<number>
   /** Raises `syncedEnd` like a flush. It is cheaper, because the logs of a log directory may share one sync (S32). */
   sync(): Promise<unknown>
-  /** The log directory in which a sync of this broker has been running for `ms`, if any. */
-  slowDirectory(ms: number): string | undefined
+  /** The sync of this broker that has been running longest, in any log directory. */
+  longestSync(): RunningSync | undefined
   /** Starts a flush if `flush.ms` or `flush.messages` demands it. Call it for idle logs, too. */
   flushIfDue(): void
   /**

@@ -79,7 +79,7 @@ export function createFollowerSyncs(
         pending.begin(replica, log)
         // A leader that has just taken over would otherwise wait for this replica, because it seems about to join.
         if (!context.isr.includes(nodeId))
-          state.isSyncSlow ||= log.slowDirectory(SLOW_SYNC_MS) !== undefined
+          state.isSyncSlow ||= (log.longestSync()?.ms ?? 0) >= SLOW_SYNC_MS
         // Kafka's leaders take the fetch offset as the synced one.
         mustWait ||= syncsEachWrite(log)
       }

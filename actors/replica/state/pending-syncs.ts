@@ -1,18 +1,23 @@
 /** The syncs that the high watermarks of replicas wait for. A replica has one at a time, and later records share the next. */
 import { rethrowIfBroken } from '../../../util/invariant.ts'
 import { type WarningPorts, warnLimited } from '../../../util/warnings.ts'
-import type { Log } from '../../ports/partition-log.ts'
+import { type Log, QUICK_SYNC_MS, type RunningSync } from '../../ports/partition-log.ts'
 import type { PortsOf } from './ports.ts'
 import type { Replica } from './replica.ts'
 
 /** A healthy disk syncs the records of one write much sooner, and a dead broker is noticed much later. */
 export const SLOW_SYNC_MS = 2_000
-/** A replica can wait for many syncs in a row: those of its own files, and those of other replicas. */
-const SLOW_CALL_MS = SLOW_SYNC_MS / 10
 /** While a replica waits, its disk is found slow again more often than this. */
 const FOUND_SLOW_MS = SLOW_SYNC_MS / 4
 
 const SLOW_DISK = `a replica has waited ${SLOW_SYNC_MS / 1_000} s for the syncs of this log directory, so writes with acks=all wait, or go on without its replicas; check its disk`
+
+/**
+ * One sync hangs, or all are slow. A replica can wait for many in a row: those of its own files, and those of other
+ * replicas. But a disk that still ends some syncs quickly is only busy.
+ */
+export const isDiskSlow = ({ ms, msSinceQuick }: RunningSync): boolean =>
+  ms >= SLOW_SYNC_MS || (ms >= QUICK_SYNC_MS && msSinceQuick >= SLOW_SYNC_MS / 2)
 
 export type PendingSyncs = ReturnType<typeof createPendingSyncs>
 
@@ -62,8 +67,9 @@ export function createPendingSyncs(
         const { log } = replica
         const hasWaited = now - since >= SLOW_SYNC_MS
         if (!hasWaited && ![...slowDisks.values()].some(isFoundSlow)) return
-        const directory = log?.slowDirectory(SLOW_CALL_MS)
-        if (log === undefined || directory === undefined) continue
+        const running = log?.longestSync()
+        if (log === undefined || running === undefined || !isDiskSlow(running)) continue
+        const { directory } = running
         if (hasWaited && slowDisks.get(log.directoryId) !== now) {
           slowDisks.set(log.directoryId, now)
           warnLimited(ports, { directory }, SLOW_DISK, directory)

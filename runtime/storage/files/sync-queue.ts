@@ -1,16 +1,18 @@
 /** Limits how many syncs run at a time, since each takes a thread and keeps a file open. */
 import type { Clock } from '../../../actors/ports/clock.ts'
+import { QUICK_SYNC_MS, type RunningSync } from '../../../actors/ports/partition-log.ts'
 
 export type SyncQueue = {
   /** @param isFirst - many logs wait for this sync, so it takes the next free place */
   run(directory: { path: string }, sync: () => Promise<void>, isFirst?: boolean): Promise<void>
-  /** The log directory of the oldest running sync, if that has run for `ms`. Waiting in this queue does not count. */
-  slowDirectory(ms: number): string | undefined
+  /** Waiting in this queue does not count. */
+  longest(): RunningSync | undefined
 }
 
 export function createSyncQueue(inFlightMax: number, clock: Pick<Clock, 'monotonic'>): SyncQueue {
   const running = new Set<{ path: string; sinceMs: number }>()
   const waiting: (() => void)[] = []
+  const quickAtMs = new Map<string, number>()
   let inFlight = 0
 
   function leave() {
@@ -36,13 +38,18 @@ export function createSyncQueue(inFlightMax: number, clock: Pick<Clock, 'monoton
       try {
         await sync()
       } finally {
+        const nowMs = clock.monotonic()
+        if (nowMs - call.sinceMs < QUICK_SYNC_MS) quickAtMs.set(path, nowMs)
         running.delete(call)
         leave()
       }
     },
-    slowDirectory(ms) {
+    longest() {
       const [oldest] = running
-      return oldest && clock.monotonic() - oldest.sinceMs >= ms ? oldest.path : undefined
+      if (oldest === undefined) return undefined
+      const nowMs = clock.monotonic()
+      const msSinceQuick = nowMs - (quickAtMs.get(oldest.path) ?? Number.NEGATIVE_INFINITY)
+      return { directory: oldest.path, ms: nowMs - oldest.sinceMs, msSinceQuick }
     },
   }
 }

@@ -248,8 +248,8 @@ const methods: Methods & ThisType<ManagedLog & Log> = {
     // Only its recovery point shows that a suspect log has its lost records again.
     return isSuspect(log) ? flushLog(log) : syncLog(log)
   },
-  slowDirectory(ms) {
-    return (isClosed(this.state) ? this.state.logDir : this.state).shared.syncs.slowDirectory(ms)
+  longestSync() {
+    return (isClosed(this.state) ? this.state.logDir : this.state).shared.syncs.longest()
   },
   flushIfDue() {
     const log = ifOpen(this)

@@ -207,7 +207,7 @@ export function fakeDisk(clock: FakeClock, directoryId: string): FakeDisk {
     sync: () => log.flush(),
     syncedEnd: () => durableEnd,
     flushIfDue() {},
-    slowDirectory: () => undefined,
+    longestSync: () => undefined,
     expireProducers() {},
     applyRetention: () => ({ deletedSegments: 0, startOffset: start }),
     roll() {},
