@@ -29,7 +29,8 @@ import { invariant } from '../../../util/invariant.ts'
 import { sleep } from '../../../util/timers.ts'
 import { warnLimited } from '../../../util/warnings.ts'
 import { entryCount } from '../files/entry-file.ts'
-import { flushLog, syncFile, syncIndexes } from '../log/durability.ts'
+import { flushLog } from '../log/durability.ts'
+import { syncFile, syncIndexes } from '../log/file-syncs.ts'
 import {
   type Cleaning,
   cleanedUpTo,

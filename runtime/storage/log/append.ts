@@ -223,6 +223,6 @@ export function flushIfDue(log: LogState) {
   const { flushMessages, flushMs } = log.config
   const isDue =
     log.endOffset - log.recoveryPoint >= flushMessages ||
-    log.shared.clock.monotonic() - log.lastFlushMs >= flushMs
+    (flushMs < Number.MAX_SAFE_INTEGER && log.shared.clock.monotonic() - log.lastFlushMs >= flushMs)
   if (isDue) flushInBackground(log)
 }

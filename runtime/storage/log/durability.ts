@@ -11,12 +11,19 @@
 import { invariant, rethrowIfBroken } from '../../../util/invariant.ts'
 import { joinPath } from '../../system/disk/disk.ts'
 import { formatEpochs, LEADER_EPOCHS } from '../files/checkpoints.ts'
-import { closedFile, type OpenFile } from '../files/open-files.ts'
+import { closedFile } from '../files/open-files.ts'
 import { PARTITION_METADATA } from '../files/partition-metadata.ts'
 import { replaceFile, replaceFileBy, replaceFileLater } from '../files/small-files.ts'
 import { snapshotName } from '../producers/snapshot-file.ts'
-import { type Segment, segmentFiles, syncBegins, writeIndexes } from '../segment/segment.ts'
-import { activeSegment, firstSegment, type LocalLog, segmentIndexAt } from './local-log.ts'
+import { type Segment, segmentFiles, syncBegins } from '../segment/segment.ts'
+import { syncFile, syncIndexes } from './file-syncs.ts'
+import { activeSegment, firstSegment, segmentIndexAt } from './local-log.ts'
+import {
+  type LogWithSnapshots,
+  snapshotUnsynced,
+  syncSnapshotNow,
+  syncSnapshots,
+} from './unsynced-snapshots.ts'
 
 type Fields = {
   /** All records below it are flushed. Recovery after a crash begins at its segment. */
@@ -29,17 +36,11 @@ type Fields = {
   namesChanged: boolean
   /** Segments were removed at the start of the log, and a power cut may bring back some of them. */
   dropsUnsynced: boolean
-  /** Offsets of producer snapshots that a power cut may damage, since they are not synced. */
-  unsyncedSnapshots: readonly number[]
-  /** The producer snapshot whose sync is running. It is no longer in `unsyncedSnapshots`. */
-  syncingSnapshot: number | undefined
   /** The lowest log end offset since the running flush began. */
   lowestEnd: number
   /** The running flush, and the next one, which all later callers share. */
   flushing: Promise<number> | undefined
   flushingNext: Promise<number> | undefined
-  /** Syncs the whole volume instead of single files, and resolves with false if it could not. */
-  sharedSync: (() => Promise<boolean>) | undefined
   /** By the monotonic clock. */
   lastFlushMs: number
 }
@@ -47,7 +48,7 @@ type Fields = {
 /** `sync-truncation.ts` owns it. `syncing` is set while its sync runs. */
 export type UnsyncedTruncation = { syncing: Promise<void> | undefined }
 
-type Base = LocalLog & { readonly truncation: UnsyncedTruncation | undefined }
+type Base = LogWithSnapshots & { readonly truncation: UnsyncedTruncation | undefined }
 export type DurableLog = Base & Readonly<Fields>
 type Own = Base & Fields
 
@@ -63,7 +64,7 @@ export function foundFlushed(log: Own, offset: number) {
 
 /** The last run has crashed, so the names of all files, and these snapshots, may be only in the page cache. */
 export function foundUnsynced(log: Own, snapshots: readonly number[], isDirNew: boolean) {
-  log.unsyncedSnapshots = snapshots
+  for (const offset of snapshots) snapshotUnsynced(log, offset)
   log.isDirNew = isDirNew
   log.namesChanged = true
 }
@@ -87,17 +88,9 @@ export function oldestDropped(log: Own, end = 0) {
 }
 
 export function snapshotWritten(log: Own, offset: number) {
-  if (!log.unsyncedSnapshots.includes(offset))
-    log.unsyncedSnapshots = [...log.unsyncedSnapshots, offset]
+  snapshotUnsynced(log, offset)
   log.namesChanged = true
 }
-
-export function snapshotDeleted(log: Own, offset: number) {
-  log.unsyncedSnapshots = log.unsyncedSnapshots.filter((each) => each !== offset)
-}
-
-export const isSnapshotDurable = (log: DurableLog, offset: number): boolean =>
-  !log.unsyncedSnapshots.includes(offset) && log.syncingSnapshot !== offset
 
 /** Call this before the files change. After a crash, a recovery point above the log end would look like damage. */
 export function lowerRecoveryPoint(log: Own, end: number) {
@@ -222,20 +215,6 @@ export async function syncPartitionDir(log: Own) {
   log.isDirNew = false
 }
 
-async function syncSnapshots(log: Own, offsets: readonly number[]) {
-  for (const offset of offsets) {
-    const file = closedFile(log.directory.disk, joinPath(log.path, snapshotName(offset)))
-    if (!log.unsyncedSnapshots.includes(offset)) continue
-    snapshotDeleted(log, offset)
-    // If the snapshot is rewritten during this sync, it returns to `unsyncedSnapshots` for the next
-    // flush.
-    log.syncingSnapshot = offset
-    await syncFile(log, file, () => !log.isGone && log.directory.disk.stat(file.path) !== undefined)
-    log.syncingSnapshot = undefined
-    log.shared.files.close(file)
-  }
-}
-
 async function syncEpochs(log: Own) {
   const { directory, path, sharedSync, shared } = log
   const { disk } = directory
@@ -268,46 +247,6 @@ async function syncSegment(log: Own, segment: Segment, onBegin: (segment: Segmen
   }
   if (!segment.indexesDirty || segment === activeSegment(log) || !isWanted()) return
   await syncIndexes(log, segment, isWanted)
-}
-
-/** Syncs the segment's indexes. An index that never held entries is skipped, because a load can rebuild it. */
-export async function syncIndexes(log: DurableLog, segment: Segment, isWanted: () => boolean) {
-  syncBegins(segment, 'indexes')
-  writeIndexes(segment, log.shared.files)
-  for (const index of [segment.offsets, segment.times, segment.aborted]) {
-    if (index?.mayHold) await syncFile(log, index.file, isWanted)
-  }
-}
-
-/** @param isWanted - called just before the sync, since the segment may be gone by then */
-export async function syncFile(log: DurableLog, file: OpenFile, isWanted: () => boolean) {
-  const { files, syncs } = log.shared
-  if (log.sharedSync !== undefined && (await log.sharedSync())) return
-  await syncs.run(log.directory, async () => {
-    if (isWanted()) await files.whilePinned(file, (fd) => log.directory.disk.datasync(fd))
-  })
-}
-
-/** The flushes of `work` share syncs of the whole volume with other logs. */
-export async function withSharedSync(
-  log: Own,
-  sync: () => Promise<boolean>,
-  work: () => Promise<void>,
-) {
-  log.sharedSync = sync
-  await work()
-  log.sharedSync = undefined
-}
-
-/** Syncs a snapshot on the event loop, unless a flush has done so. */
-export function syncSnapshotNow(log: Own, offset: number) {
-  if (isSnapshotDurable(log, offset)) return
-  const { directory, path } = log
-  const content = directory.disk.readFile(joinPath(path, snapshotName(offset)))
-  if (content === undefined) return
-  replaceFile(directory.disk, path, snapshotName(offset), content)
-  snapshotDeleted(log, offset)
-  if (log.syncingSnapshot === offset) log.syncingSnapshot = undefined
 }
 
 /** A flush on the event loop, for a caller that lets no append come in between. It also syncs the active indexes. */

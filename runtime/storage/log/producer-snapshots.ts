@@ -17,10 +17,11 @@ import {
   snapshotName,
 } from '../producers/snapshot-file.ts'
 import { type ProducerChange, type Producers, updateProducers } from '../producers/state.ts'
-import { type DurableLog, snapshotDeleted, snapshotWritten } from './durability.ts'
+import { type DurableLog, snapshotWritten } from './durability.ts'
 import type { CheckedLog } from './integrity.ts'
 import { epochAt } from './leader-epochs.ts'
 import { firstSegment, type LocalLog, segmentIndexAt } from './local-log.ts'
+import { snapshotDeleted } from './unsynced-snapshots.ts'
 import { findPosition, walkLog } from './walk.ts'
 
 /**

@@ -6,7 +6,8 @@
  * | part                         | its owner                                      |
  * | ---------------------------- | ---------------------------------------------- |
  * | segments, offsets and caches | local-log.ts                                   |
- * | what a power cut could undo  | durability.ts, sync-truncation.ts, stored-start.ts |
+ * | what a power cut could undo  | durability.ts, with file-syncs.ts              |
+ * | the same, for special files  | unsynced-snapshots.ts, sync-truncation.ts, stored-start.ts |
  * | records in the journal       | journaled.ts                                   |
  * | damage and cleaning          | integrity.ts                                   |
  * | producers and transactions   | producer-state.ts                              |

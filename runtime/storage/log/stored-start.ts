@@ -11,8 +11,9 @@
 
 import { invariant } from '../../../util/invariant.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
-import { type DurableLog, flushLog, isSnapshotDurable, syncSnapshotNow } from './durability.ts'
+import { type DurableLog, flushLog } from './durability.ts'
 import { firstSegment, segmentAt, segmentIndexAt } from './local-log.ts'
+import { isSnapshotDurable, syncSnapshotNow } from './unsynced-snapshots.ts'
 
 /**
  * A follower's background write of the log start checkpoint. `offset` is the value being written. A

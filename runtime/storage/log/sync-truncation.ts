@@ -9,7 +9,8 @@
 
 import { joinPath } from '../../system/disk/disk.ts'
 import { ignoreOffline } from '../../system/disk/guarded-disk.ts'
-import { type DurableLog, syncFile, type UnsyncedTruncation } from './durability.ts'
+import type { DurableLog, UnsyncedTruncation } from './durability.ts'
+import { syncFile } from './file-syncs.ts'
 import { activeSegment } from './local-log.ts'
 
 type Fields = {
