@@ -11,15 +11,9 @@ import { checkDeletions, type DeletionChecker } from './deletion.ts'
 import { checkExpiry } from './expiry.ts'
 import { checkHandOvers } from './handover.ts'
 import { checkIdle } from './idle.ts'
+import type { Entry } from './log-entries.ts'
 import { checkLogMoves } from './log-moves.ts'
-import {
-  createLogs,
-  type Entry,
-  type Logs,
-  type LogView,
-  type PartitionOf,
-  topicOf,
-} from './logs.ts'
+import { createLogs, type Logs, type LogView, type PartitionOf, topicOf } from './logs.ts'
 import { checkMessages } from './message.ts'
 import { checkMetadata, type MetadataChecker } from './metadata.ts'
 import { checkOffsets, type OffsetsChecker } from './offsets.ts'

@@ -8,7 +8,8 @@ import { batches } from '../../../transport/records/batch.ts'
 import { batchRecords } from '../../../transport/records/records.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
 import type { TopicSpec } from '../world/script.ts'
-import { bytesOf, type Logs, type LogView, viewUsed } from './logs.ts'
+import { bytesOf } from './log-entries.ts'
+import { type Logs, type LogView, viewUsed } from './logs.ts'
 import { must } from './violation.ts'
 
 /**

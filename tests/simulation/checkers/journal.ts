@@ -13,8 +13,8 @@ import {
   MAGIC,
 } from '../../../transport/records/batch.ts'
 import type { SimDisk } from '../world/disk.ts'
+import type { Entry } from './log-entries.ts'
 import { baseOf, folderOf, topicIdAt } from './log-files.ts'
-import type { Entry } from './logs.ts'
 
 const journalOf = (disk: SimDisk, segment: string) => {
   const directory = folderOf(folderOf(segment))

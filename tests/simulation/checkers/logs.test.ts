@@ -5,7 +5,8 @@ import { seededRandom } from '../../support/random.ts'
 import { batchOf } from '../../support/storage.ts'
 import { createDisk } from '../world/disk.ts'
 import { createMachine, createScheduler } from '../world/scheduler.ts'
-import { createLogs, type Entry, type LogView } from './logs.ts'
+import type { Entry } from './log-entries.ts'
+import { createLogs, type LogView } from './logs.ts'
 
 const dir = '/data/orders-0'
 const segment = (base: number) => `${dir}/${String(base).padStart(20, '0')}.log`

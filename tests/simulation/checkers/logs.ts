@@ -4,30 +4,10 @@
  * events.
  */
 import type { Replica } from '../../../actors/replica/state/replica.ts'
-import { isWhole } from '../../../runtime/storage/segment/read-batches.ts'
-import {
-  baseOffset,
-  baseSequence,
-  batchLayout,
-  batchSize,
-  crc,
-  headerBytes,
-  holdsHeader,
-  isControl,
-  isLegacy,
-  isTransactional,
-  lastOffset,
-  maxTimestamp,
-  partitionLeaderEpoch,
-  producerEpoch,
-  producerId,
-} from '../../../transport/records/batch.ts'
-import { decodeControlRecord } from '../../../transport/records/control.ts'
-import { crc32c } from '../../../transport/records/crc32c.ts'
-import { batchRecords } from '../../../transport/records/records.ts'
 import type { SimNode } from '../world/cluster.ts'
 import { type SimDisk, withKafkaPaths } from '../world/disk.ts'
 import { isInSyncedJournal, withJournal } from './journal.ts'
+import { bytesOf, type Entry, isBehind, keyOfEntry, parse } from './log-entries.ts'
 import {
   baseOf,
   basesIn,
@@ -38,28 +18,6 @@ import {
   logFolderName,
   topicIdAt,
 } from './log-files.ts'
-
-export type Entry = {
-  base: number
-  last: number
-  epoch: number
-  crc: number
-  file: string
-  position: number
-  size: number
-  /** -1 if the producer is not idempotent. */
-  producerId: number
-  producerEpoch: number
-  sequence: number
-  timestamp: number
-  isTransactional: boolean
-  /** Set if the batch ends a transaction. */
-  marker: Marker | undefined
-  /** The batch, while a power cut has left it only in the journal. */
-  journaled?: Buffer
-}
-
-export type Marker = { type: 'commit' | 'abort'; coordinatorEpoch: number }
 
 export type LogView = {
   nodeId: number
@@ -125,9 +83,6 @@ export type Logs = {
   /** Whether this batch would certainly survive a power cut now. */
   isDurable(nodeId: number, entry: Entry): boolean
 }
-
-export const bytesOf = (disk: SimDisk, { file, position, size, journaled }: Entry): Buffer =>
-  journaled ?? disk.file(file)!.data.subarray(position, position + size)
 
 export const topicOf = (name: string) => name.slice(0, name.lastIndexOf('-'))
 
@@ -474,46 +429,3 @@ export function entryIn({ entries }: LogView, base: number): Entry | undefined {
 
 const keyOfPartition = (topicId: string, name: string) =>
   topicId + name.slice(name.lastIndexOf('-'))
-
-/** Whether the entry is in a later file, or in this file and ends after this position. */
-const isBehind = ({ file, position, size }: Entry, path: string, from: number): boolean =>
-  file > path || (file === path && position + size > from)
-
-const keyOfEntry = ({ base, epoch, crc: sum, position }: Entry) =>
-  `${base}@${epoch}/${sum}/${position}`
-
-function parse(content: Buffer, file: string, at: number): Entry | 'damaged' | undefined {
-  if (!holdsHeader(content, at)) return undefined
-  const size = batchSize(content, at)
-  if (size < headerBytes(content, at) || at + size > content.length) return undefined
-  const sum = crc(content, at)
-  const isIntact = isLegacy(content, at)
-    ? isWhole(content, at)
-    : sum === crc32c(content, at + batchLayout.attributes, at + size)
-  if (!isIntact) return 'damaged'
-  return {
-    base: baseOffset(content, at),
-    last: lastOffset(content, at),
-    epoch: partitionLeaderEpoch(content, at),
-    crc: sum,
-    file,
-    position: at,
-    size,
-    producerId: producerId(content, at),
-    producerEpoch: producerEpoch(content, at),
-    sequence: baseSequence(content, at),
-    timestamp: maxTimestamp(content, at),
-    isTransactional: isTransactional(content, at),
-    marker: markerIn(content, at),
-  }
-}
-
-/** Control batches with other records are only in the metadata log. */
-function markerIn(content: Buffer, at: number): Marker | undefined {
-  if (!isControl(content, at) || !isTransactional(content, at)) return undefined
-  for (const { key, value } of batchRecords(content, at)) {
-    const found = decodeControlRecord(key, value)
-    if (found?.type === 'commit' || found?.type === 'abort') return found
-  }
-  return undefined
-}

@@ -11,7 +11,8 @@ import type { Consumed } from '../clients/consumer.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
 import { type Cleanup, checkLastValues } from './cleanup.ts'
 import { createImageChecker } from './image.ts'
-import { type Entry, entryIn, type Logs, type LogView, type PartitionOf } from './logs.ts'
+import type { Entry } from './log-entries.ts'
+import { entryIn, type Logs, type LogView, type PartitionOf } from './logs.ts'
 import { must } from './violation.ts'
 
 export type Send = {

@@ -2,7 +2,8 @@
  * The size limit of batches: M10. A batch that is too large for fetches, snapshots or a link could
  * be appended, but nobody could read it.
  */
-import type { Entry, LogView } from './logs.ts'
+import type { Entry } from './log-entries.ts'
+import type { LogView } from './logs.ts'
 import { METADATA } from './quorum.ts'
 import { must } from './violation.ts'
 

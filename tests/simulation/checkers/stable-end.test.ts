@@ -1,7 +1,7 @@
 /** T3 must know where a transaction began, also after compaction has removed its first batch. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Entry } from './logs.ts'
+import type { Entry } from './log-entries.ts'
 import { trackBegins } from './stable-end.ts'
 
 const batch = (base: number, marker?: object) =>

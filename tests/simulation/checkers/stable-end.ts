@@ -1,5 +1,6 @@
 /** Where the last stable offset of a log on a disk may lie (T3). */
-import type { Entry, LogView } from './logs.ts'
+import type { Entry } from './log-entries.ts'
+import type { LogView } from './logs.ts'
 
 type Log = Pick<LogView, 'key' | 'entries'>
 

@@ -13,7 +13,8 @@ import { replicaLastStableOffset } from '../../../actors/replica/state/readable.
 import type { TransactionState } from '../../../machines/transaction-rules.ts'
 import { batchRecords } from '../../../transport/records/records.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
-import { bytesOf, type Entry, type Logs, type LogView, type PartitionOf, viewUsed } from './logs.ts'
+import { bytesOf, type Entry } from './log-entries.ts'
+import { type Logs, type LogView, type PartitionOf, viewUsed } from './logs.ts'
 import { stableEnd, trackBegins } from './stable-end.ts'
 import { must } from './violation.ts'
 

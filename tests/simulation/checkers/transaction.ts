@@ -10,7 +10,8 @@ import type { ProducerName } from '../clients/transaction-requests.ts'
 import type { TransactionEvents, TransactionOutcome } from '../clients/transactional-producer.ts'
 import { lastEpoch } from '../clients/worn-ids.ts'
 import type { SimCluster } from '../world/cluster.ts'
-import { bytesOf, type Entry, type Logs, type PartitionOf } from './logs.ts'
+import { bytesOf, type Entry } from './log-entries.ts'
+import type { Logs, PartitionOf } from './logs.ts'
 import { must } from './violation.ts'
 
 type Known = {

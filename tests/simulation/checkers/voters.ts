@@ -5,7 +5,7 @@ import type { VoterSet } from '../../../actors/quorum/voter-sets.ts'
 import { isSame } from '../../../machines/quorum/votes.ts'
 import type { NodeParts } from '../../../runtime/observe/sources/node-parts.ts'
 import type { SimCluster, SimNode } from '../world/cluster.ts'
-import type { Entry } from './logs.ts'
+import type { Entry } from './log-entries.ts'
 import { must } from './violation.ts'
 
 /** A voter set in the log of some node, and the entry that holds it. */

@@ -10,7 +10,7 @@
 import { RECOVERY_POINTS } from '../../../runtime/storage/files/checkpoints.ts'
 import { type SeededRandom, seededRandom } from '../../support/random.ts'
 import type { Checker } from '../checkers/checker.ts'
-import type { Entry } from '../checkers/logs.ts'
+import type { Entry } from '../checkers/log-entries.ts'
 import { METADATA } from '../checkers/quorum.ts'
 import type { SimNode } from '../world/cluster.ts'
 

@@ -1,7 +1,8 @@
 /** Compares the logs of a partition's replicas on all disks. */
 import type { PartitionState } from '../../../actors/metadata/image.ts'
 import { HIGH_WATERMARKS, LEADER_EPOCHS } from '../../../runtime/storage/files/checkpoints.ts'
-import { type Entry, entryIn, type LogView, type PartitionOf } from '../checkers/logs.ts'
+import type { Entry } from '../checkers/log-entries.ts'
+import { entryIn, type LogView, type PartitionOf } from '../checkers/logs.ts'
 import type { SimNode } from '../world/cluster.ts'
 import type { FaultPorts } from './faults.ts'
 import { linesOf, parentOf } from './file-changes.ts'
