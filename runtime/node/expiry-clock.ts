@@ -30,6 +30,8 @@ export function createExpiryClock(
   let ownOffsetMs = Math.round(clock.now() - clock.monotonic())
   /** It outlasts a tie, so that one of two nodes can restart with a wrong clock. */
   let agreed: ClockOffset | undefined
+  /** The node's own clock has differed from `agreed` since the last comparison with other nodes. */
+  let isOutvoted = false
   /** The cluster's time for each purpose. It stays until the next comparison, since a cut-off node learns nothing new. */
   let expiryOffsetMs = awaitsOthers ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY
   let stampOffsetMs = Number.NEGATIVE_INFINITY
@@ -69,6 +71,9 @@ export function createExpiryClock(
     // Even a node that expires nothing now must notice a jump, and forget old readings.
     expiryNow()
     agreed = clockOfMajority([{ leastMs: ownOffsetMs, mostMs: ownOffsetMs }, ...others]) ?? agreed
+    isOutvoted = (others.length > 0 || isOutvoted) && differs(ownOffsetMs, agreed)
+    // Being alone does not make a wrong clock right.
+    if (others.length === 0 && isOutvoted) return
     const earliestMs = Math.min(...others.map(({ mostMs }) => mostMs))
     const latestMs = Math.max(...others.map(({ leastMs }) => leastMs))
     // An outdated agreement, as after a sleep, must not delay expiry more than the present clocks do.
@@ -79,6 +84,10 @@ export function createExpiryClock(
 
   return { expiryNow, stampNow, compared }
 }
+
+const differs = (offsetMs: number, other: ClockOffset | undefined): boolean =>
+  other !== undefined &&
+  Math.max(other.leastMs - offsetMs, offsetMs - other.mostMs) > DIFFERENCE_MS_MAX
 
 /** The earliest of the clocks that agree, if these are more than half of all, and at least two. */
 function clockOfMajority(clocks: ClockOffset[]): ClockOffset | undefined {

@@ -62,6 +62,23 @@ test('a single node follows a jump ahead after ten minutes, and a jump back at o
   assert.is(expiresAhead(), -HOUR_MS)
 })
 
+test('a node whose clock was outvoted still knows the time when all others are gone', async () => {
+  for (const aheadMs of [HOUR_MS, -HOUR_MS]) {
+    const { after, expiresAhead, stampsAhead } = watching(aheadMs, [0, 0])
+    await after({})
+    await after({ peers: [] }, 60)
+    assert.equal([expiresAhead(), stampsAhead()], [Math.min(0, aheadMs), Math.max(0, aheadMs)])
+  }
+})
+
+test('a node whose clock is corrected after that follows it again', async () => {
+  const { after, expiresAhead } = watching(HOUR_MS, [0, 0])
+  await after({})
+  await after({ peers: [], aheadMs: 0 }, 15)
+  await after({ aheadMs: 2 * HOUR_MS }, 15)
+  assert.is(expiresAhead(), 2 * HOUR_MS)
+})
+
 test('a laptop that sleeps every five minutes still expires', async () => {
   const { after, expiresAhead } = watching(0, [])
   for (let sleeps = 0; sleeps <= 6; sleeps++) await after({ aheadMs: sleeps * HOUR_MS })
@@ -141,9 +158,15 @@ test('expiry resumes ten minutes after a clock that was behind is corrected', as
   assert.is(expiresAhead(), 0)
 })
 
-for (const peers of [['REQUEST_TIMED_OUT', 0], []] satisfies Peer[][]) {
+for (const [before, peers] of [
+  [
+    [-HOUR_MS, -HOUR_MS],
+    ['REQUEST_TIMED_OUT', 0],
+  ],
+  [[-HOUR_MS], []],
+] satisfies Peer[][][]) {
   test(`the clock of a dead node is forgotten, with ${peers.length} nodes left to ask`, async () => {
-    const { after, expiresAhead } = watching(0, [-HOUR_MS, -HOUR_MS])
+    const { after, expiresAhead } = watching(0, before)
     await after({})
     await after({ peers }, 11)
     assert.is(expiresAhead(), 0)
