@@ -143,11 +143,12 @@ function callCoordinator(share: SharePartition, request: () => Promise<SharePart
 
 async function reset(share: SharePartition, stateEpoch: number): Promise<SharePartitionEvent> {
   const { key, replica, leaderEpoch } = share
-  const { dataClock, persister } = share.ports
+  const { dataClock, expiryNow, persister } = share.ports
   const startOffset = firstStartOffset(share.settings(), {
     log: present(leaderLog(replica), 'only a leader loads a share partition'),
     replica,
-    nowMs: dataClock.now(),
+    // A clock that is ahead would skip records for good. The result is 0 until the node has compared clocks.
+    nowMs: expiryNow() || dataClock.now(),
   })
   share.flight = restoreInFlight(startOffset, [])
   share.resetTo = startOffset

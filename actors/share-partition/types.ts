@@ -12,7 +12,9 @@ import type { InFlight, InFlightBatch } from './in-flight.ts'
 import type { TypicalBatch } from './read.ts'
 import type { ShareSettings } from './settings.ts'
 
-export type SharePorts = NodePorts<'config' | 'log' | 'image' | 'halt' | 'transitions'> & {
+export type SharePorts = NodePorts<
+  'config' | 'expiryNow' | 'log' | 'image' | 'halt' | 'transitions'
+> & {
   /** The clock for delayed fetches. */
   clock: Clock
   /** The clock for acquisition locks. In the test kit, it follows `clock.advance`. */

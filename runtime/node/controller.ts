@@ -39,7 +39,7 @@ export function openController(
   if (isEnabled && isLogEmpty) checkMigrationBootstrap(node, bootstrapRecords)
   const controller = hostController({
     quorum,
-    clock,
+    clock: { ...clock, now: base.expiry.stampNow },
     expiryNow: base.expiry.expiryNow,
     random: base.random,
     config,

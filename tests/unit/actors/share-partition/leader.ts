@@ -83,6 +83,7 @@ export function leader(configs: Record<string, string>, onAsked = (_: StateReque
     transitions,
     clock,
     dataClock: clock,
+    expiryNow: clock.now,
     config: layeredConfig(new Map()),
     log: silentLogger,
     image: () => image,
