@@ -22,6 +22,7 @@ const SLOT_WORDS = HASH_WORDS + 1
 /** A sixth word for each slot holds the bits of 32 offsets. */
 const SLOT_BYTES = 24
 /** Distances must fit into an int32. */
+const DISTANCE_MAX = 2 ** 31 - 2
 const SLOTS_MAX = 2 ** 26 - 1
 
 export type OffsetMap = {
@@ -47,6 +48,7 @@ export function createOffsetMap(
   // All indexes are valid, so `!` is safe. A check would cost time for each record.
   const table = new Int32Array(slots * SLOT_WORDS)
   const superseded = new Int32Array(slots)
+  const bits = 32 * slots
   const wanted = new Int32Array(HASH_WORDS)
   const hash = sipHash(mapSecret)
   let size = 0
@@ -75,12 +77,12 @@ export function createOffsetMap(
       }
       if (size === 0) firstOffset = record.offset
       const distance = record.offset - firstOffset
-      if (distance >= 32 * slots) return false
+      if (distance > DISTANCE_MAX) return false
       const at = slotOf(record)
       const former = table[at + HASH_WORDS]! - 1
-      if (former >= 0) superseded[former >>> 5]! |= 1 << (former & 31)
-      else if (size === keysMax) return false
-      else {
+      if (former >= 0 && former < bits) superseded[former >>> 5]! |= 1 << (former & 31)
+      if (former < 0) {
+        if (size === keysMax) return false
         size++
         for (let i = 0; i < HASH_WORDS; i++) table[at + i] = wanted[i]!
       }
@@ -91,6 +93,8 @@ export function createOffsetMap(
     isSuperseded(record) {
       const distance = record.offset - firstOffset
       if (distance < 0) return table[slotOf(record) + HASH_WORDS] !== 0
+      // Only a log with large gaps has offsets beyond the bits.
+      if (distance >= bits) return table[slotOf(record) + HASH_WORDS]! - 1 > distance
       return (superseded[distance >>> 5]! & (1 << (distance & 31))) !== 0
     },
   }

@@ -372,14 +372,13 @@ test('more keys than the map holds take several cleanings', async () => {
   )
 })
 
-test('more offsets than the map has bits for take several cleanings', async () => {
+test('more offsets than the map has bits for need only one cleaning', async () => {
   await using bench = temporaryStorage()
   const log = await compactedLog(bench)
   put(log, { first: 'stays' })
   for (let value = 1; value <= 200; value++) put(log, { key: `${value}` })
   const small = { mapBytesMax: 4 * 24 }
-  assert.is((await compact(log, bench, small))?.cleanedTo, 128)
-  await compact(log, bench, small)
+  assert.is((await compact(log, bench, small))?.cleanedTo, 201)
   assert.equal(show(log), ['0 first=stays', '200 key=200'])
 })
 
