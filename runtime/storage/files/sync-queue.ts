@@ -4,7 +4,7 @@ import { QUICK_SYNC_MS, type RunningSync } from '../../../actors/ports/partition
 
 export type SyncQueue = {
   /** @param isFirst - many logs wait for this sync, so it takes the next free place */
-  run(directory: { path: string }, sync: () => Promise<void>, isFirst?: boolean): Promise<void>
+  run<T>(directory: { path: string }, sync: () => Promise<T>, isFirst?: boolean): Promise<T>
   /** Waiting in this queue does not count. */
   longest(): RunningSync | undefined
 }
@@ -36,7 +36,7 @@ export function createSyncQueue(inFlightMax: number, clock: Pick<Clock, 'monoton
       const call = { path, sinceMs: clock.monotonic() }
       running.add(call)
       try {
-        await sync()
+        return await sync()
       } finally {
         const nowMs = clock.monotonic()
         if (nowMs - call.sinceMs < QUICK_SYNC_MS) quickAtMs.set(path, nowMs)

@@ -141,7 +141,8 @@ async function forEachLog(
   // Let the other logs finish their writes first, so that the sync covers them, too.
   const syncVolume = groupCommit(async () => {
     await nextSlice()
-    return directory.disk.syncVolume(directory.path)
+    // A write may wait for this sync, so the queue must know if it hangs (L11).
+    return shared.syncs.run(directory, () => directory.disk.syncVolume(directory.path), true)
   })
   if (all.length < MANY_LOGS || !(await syncVolume())) {
     for (let at = 0; at < all.length; at += SLICE) {
