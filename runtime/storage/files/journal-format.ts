@@ -77,7 +77,10 @@ export function readJournal(
     const path = joinPath(directory, name)
     const bytes = disk.readFile(path) ?? Buffer.alloc(0)
     if (isOutdated ? bytes.length === 0 : parseJournal(bytes, content)) return { path }
-    const keptAs = `${path}.damaged`
+    let keptAs = `${path}.damaged`
+    // Each run numbers its files from 0.
+    for (let count = 2; disk.stat(keptAs); count++)
+      keptAs = path.replace(/journal$/, `${count}.journal.damaged`)
     if (isOutdated) logger.warn({ keptAs }, OUTDATED)
     else logger.error({ keptAs }, DAMAGED)
     return { path, keptAs }

@@ -240,6 +240,20 @@ test('a damaged journal is reported and kept, and a torn last write is not', asy
   assert.is(await errorsAfter(tear), '')
 })
 
+test('a second damaged journal does not replace the first', async () => {
+  const { storage, write } = await startedLog()
+  storage.disk.writeFile(`${JOURNAL}.damaged`, Buffer.from('first'))
+  for (const value of ['one', 'two']) await write(value)
+  await storage.kill()
+  storage.disk.flip(JOURNAL, 70, 1)
+  await storage.start()
+  assert.is(storage.disk.readFile(`${JOURNAL}.damaged`)?.toString(), 'first')
+  assert.is(
+    storage.disk.names('/data').filter((name) => name.endsWith('.journal.damaged')).length,
+    2,
+  )
+})
+
 test('a journal that an earlier release has ignored is reported and kept', async () => {
   const { storage, store, write } = await startedLog()
   await write('one')
