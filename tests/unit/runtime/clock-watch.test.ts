@@ -164,7 +164,7 @@ for (const [before, peers] of [
     ['REQUEST_TIMED_OUT', 0],
   ],
   [[-HOUR_MS], []],
-] satisfies Peer[][][]) {
+] satisfies [Peer[], Peer[]][]) {
   test(`the clock of a dead node is forgotten, with ${peers.length} nodes left to ask`, async () => {
     const { after, expiresAhead } = watching(0, before)
     await after({})
