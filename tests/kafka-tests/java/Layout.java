@@ -107,9 +107,11 @@ final class Layout {
     });
     secure(config, ofBrokers, test.brokerSecurityProtocol());
     secure(config, ofControllers, test.controllerSecurityProtocol());
-    if (node.isBroker && usesSasl(test.brokerSecurityProtocol()) || node.isController && usesSasl(test.controllerSecurityProtocol())) {
+    boolean hasOwnSasl = node.isBroker && usesSasl(test.brokerSecurityProtocol()) || node.isController && usesSasl(test.controllerSecurityProtocol());
+    // Kafka's kit leaves a controller without SASL open. Samsa's brokers refuse that, so it gets their authorizer.
+    if (hasOwnSasl || usesSasl(test.brokerSecurityProtocol())) {
       config.put("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
-      config.put("super.users", "User:" + KAFKA_PLAIN_ADMIN);
+      config.put("super.users", "User:" + KAFKA_PLAIN_ADMIN + (hasOwnSasl ? "" : ";User:ANONYMOUS"));
     }
     config.putAll(test.serverProperties());
 
