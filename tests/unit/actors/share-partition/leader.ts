@@ -60,7 +60,12 @@ const imageWith = (configs: Record<string, string>): MetadataImage => ({
   topicById: (id) => ({ id, name: of.topic, partitionCount: () => 1, partition: () => undefined }),
 })
 
-export function leader(configs: Record<string, string>, onAsked = (_: StateRequest) => {}) {
+/** @param aheadMs - how far the node's clock is ahead of the cluster's time */
+export function leader(
+  configs: Record<string, string>,
+  onAsked = (_: StateRequest) => {},
+  aheadMs = 0,
+) {
   const clock = fakeClock()
   const { content, log } = looseLog()
   const replica = newReplica(of, topicId, log, 0)
@@ -83,7 +88,7 @@ export function leader(configs: Record<string, string>, onAsked = (_: StateReque
     transitions,
     clock,
     dataClock: clock,
-    expiryNow: clock.now,
+    expiryNow: () => clock.now() - aheadMs,
     config: layeredConfig(new Map()),
     log: silentLogger,
     image: () => image,
