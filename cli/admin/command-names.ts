@@ -4,6 +4,7 @@ export const adminCommands = {
     'topics',
     'produce',
     'consume',
+    'copy',
     'groups',
     'lag',
     'schemas',

@@ -4,6 +4,7 @@ import { collect, countOption, repeatable } from '../arguments/options.ts'
 import { addAclCommands } from './acl-commands.ts'
 import { type AdminCommand, adminCommands, isAdminCommand } from './command-names.ts'
 import { addCompletion } from './completion-commands.ts'
+import { addCopy } from './copy-command.ts'
 import { addHealth } from './health-command.ts'
 import { addElect, addNodes } from './node-commands.ts'
 import { POSITIONS } from './position-help.ts'
@@ -16,18 +17,19 @@ import {
   confirming,
   connecting,
   connectingToRegistry,
+  filtering,
+  PARTITIONS_MAX,
   runnerOf,
 } from './shared.ts'
 import { addTransactions } from './transaction-commands.ts'
 import { addUsers } from './user-commands.ts'
 import type { CommonOptions } from './with-client.ts'
 
-const PARTITIONS_MAX = 1_000_000
-
 const declarations: Record<AdminCommand, (program: Command, shared: CommandHooks) => void> = {
   topics: addTopics,
   produce: addProduce,
   consume: addConsume,
+  copy: addCopy,
   groups: addGroups,
   lag: addLag,
   schemas: addSchemas,
@@ -54,7 +56,7 @@ export function addAdminCommands(program: Command, shared: CommandHooks, called 
 
 function addTopics(program: Command, shared: CommandHooks): void {
   const command = connecting(program.command('topics'))
-    .description('list, describe, create and delete topics, and add partitions')
+    .description('list, describe, create, empty and delete topics, and add partitions')
     .argument('[names...]', 'topics to describe, also as patterns such as "order*"; none: a list')
     .option('--internal', "let the list and patterns include Kafka's internal topics")
     .addHelpText(
@@ -66,6 +68,7 @@ Examples:
   $ samsa topics create orders --partitions 6
   $ samsa topics create users --config cleanup.policy=compact
   $ samsa topics alter orders --partitions 12
+  $ samsa topics empty orders                       delete its records
   $ samsa topics delete "test-*"`,
     )
   const run = runnerOf(shared, () => import('./topics.ts'))
@@ -93,6 +96,10 @@ Examples:
     .argument('<names...>')
     .requiredOption('-p, --partitions <n>', 'the new number', countOption(1, PARTITIONS_MAX))
     .action((names, _, self) => run((of) => of.alter(names, self.optsWithGlobals())))
+  confirming(connecting(command.command('empty')))
+    .description('delete all records of topics, and keep the topics')
+    .argument('<names...>', 'also as patterns, which match no internal topic')
+    .action((names, _, self) => run((of) => of.empty(names, self.optsWithGlobals())))
   confirming(connecting(command.command('delete')))
     .description('delete topics with all their records')
     .argument('<names...>', 'also as patterns, which match no internal topic')
@@ -138,6 +145,7 @@ function addProduce(program: Command, { running }: CommandHooks): void {
         'partition',
       ),
     )
+    .option('--new-timestamps', 'ignore the timestamps of those lines')
     .addOption(
       new Option('--tombstone', 'delete the key from a compacted topic').conflicts([
         'file',
@@ -166,7 +174,6 @@ Examples:
   $ samsa produce orders --subject orders-value '{"total":5}'
   $ samsa produce orders --key-separator : < orders.txt
   $ samsa produce orders --from-json '{"key":"a","value":{"total":5}}'
-  $ samsa consume orders --json | samsa produce copy --from-json
   $ samsa produce images --whole --file a.png --file b.png`,
     )
     .action((topic, values, options) =>
@@ -175,7 +182,7 @@ Examples:
 }
 
 function addConsume(program: Command, { running }: CommandHooks): void {
-  connectingToRegistry(program.command('consume'))
+  filtering(connectingToRegistry(program.command('consume')))
     .description('print the records of topics')
     .argument('<topics...>', 'also as patterns such as "order*"')
     .option('-f, --follow', 'wait for new records, until Ctrl-C')
@@ -223,6 +230,9 @@ function addConsume(program: Command, { running }: CommandHooks): void {
 Letters of --format: %s value, %k key, %S and %K their sizes, %t topic, %p partition, %o offset,
 %T timestamp in ms, %h headers; \\n, \\t and \\x1f as usual.
 
+A filter names key, value, key.FIELD, value.FIELD, header.NAME or any. Its operators are is, is not,
+contains, lacks, matches, >=, <=, is null and is not null.
+
 Avro, Protobuf and JSON Schema records are printed as JSON, if the Schema Registry is known.
 A terminal shows the control characters of other records as escapes. Pipes and files get the exact bytes.
 
@@ -231,6 +241,7 @@ Examples:
   $ samsa consume orders --from -10 --follow       the last ten of each partition, and new ones
   $ samsa consume orders --from 2h --json          since two hours ago, one JSON object a line
   $ samsa consume orders --from 2h --to 1h         the hour before the last
+  $ samsa consume orders --where 'key is ada'      only these records
   $ samsa consume orders invoices --follow --json  several topics
   $ samsa consume orders --group billing --follow  as a member of the group billing
   $ samsa consume orders --format '%p %o %k: %s\\n'`,
@@ -246,7 +257,7 @@ function addGroups(program: Command, shared: CommandHooks): void {
     .argument('[names...]', 'groups to describe, also as patterns such as "bill*"; none: a list')
     .option(
       '--watch <seconds>',
-      'how long to watch a group whose offsets do not advance; default: 12, with --json 0',
+      'how long to watch a group that may be stuck or fall behind; default: 12, with --json 0',
       countOption(0, 3_600),
     )
     .addHelpText(
@@ -257,6 +268,7 @@ Examples:
   $ samsa groups billing                            members, lag, and why it is stuck
   $ samsa groups reset billing --to beginning
   $ samsa groups reset billing --to 2h --topic orders --dry-run
+  $ samsa groups skip billing --topic orders --partition 2
   $ samsa groups delete billing`,
     )
   const run = runnerOf(shared, () => import('./groups.ts'))
@@ -276,6 +288,17 @@ Examples:
     .option('--dry-run', 'only show the new offsets')
     .option('--new', 'create the group although its name is nearly that of another')
     .action((group, _, self) => run((of) => of.reset(group, self.optsWithGlobals())))
+  confirming(connecting(command.command('skip')))
+    .description('skip the next record of a partition; the group must have no members')
+    .argument('<group>')
+    .option('-t, --topic <name>', 'needed if records are left in several topics')
+    .option(
+      '-p, --partition <n>',
+      'needed if records are left in several partitions',
+      countOption(0, PARTITIONS_MAX),
+    )
+    .option('--dry-run', 'only show the record and the new offset')
+    .action((group, _, self) => run((of) => of.skip(group, self.optsWithGlobals())))
   confirming(connecting(command.command('delete')))
     .description('delete groups with their offsets')
     .argument('<names...>')

@@ -1,10 +1,10 @@
 /** `samsa consume`: prints the records of topics. */
 
-import { constants } from 'node:os'
 import type { Client } from '../../runtime/client/client.ts'
 import { committedOffsets } from '../../runtime/client/committed.ts'
 import { readAsMember } from '../../runtime/client/group-reading.ts'
-import { asJson } from '../../runtime/client/json.ts'
+import { jsonLine } from '../../runtime/client/json.ts'
+import { leadersOf } from '../../runtime/client/leaders.ts'
 import { merged } from '../../runtime/client/merged.ts'
 import type { Isolation } from '../../runtime/client/offsets.ts'
 import { arrivals, type ReceivedRecord } from '../../runtime/client/records.ts'
@@ -16,8 +16,9 @@ import { progress } from '../output/progress.ts'
 import type { DecodeRecords } from './decoding.ts'
 import { unescaped } from './escapes.ts'
 import { hasWildcard, shellWord } from './names.ts'
-import { checkReached, fromOf } from './position.ts'
+import { checkReached, placesOf } from './position.ts'
 import { formatter } from './record-format.ts'
+import { stopping } from './stopping.ts'
 import type { TargetCluster } from './target.ts'
 import { type CommonOptions, warn, withAnyBroker } from './with-client.ts'
 
@@ -33,9 +34,12 @@ type ConsumeCommand = CommonOptions & {
   format?: string
   keySeparator?: string
   isolationLevel?: Isolation
+  where?: string[]
 }
 
 type Print = (topic: string, record: ReceivedRecord) => readonly Buffer[]
+
+const FEW = 1_000
 
 const newline = Buffer.from('\n')
 const nothing = Buffer.alloc(0)
@@ -43,12 +47,16 @@ const nothing = Buffer.alloc(0)
 const escaped = (bytes: Buffer): Buffer => Buffer.from(printable(bytes.toString()))
 const exact = (bytes: Buffer): Buffer => bytes
 
-function printerOf({ json, format, keySeparator }: ConsumeCommand): Print {
+/** @param counts - the number of partitions of each topic */
+function printerOf(
+  { json, format, keySeparator }: ConsumeCommand,
+  counts: ReadonlyMap<string, number>,
+): Print {
   // A terminal would obey the escape sequences in a record.
   const shown = process.stdout.isTTY ? escaped : exact
   if (json) {
     return (topic, record) => [
-      shown(Buffer.from(JSON.stringify({ topic, ...asJson(record) }))),
+      shown(Buffer.from(jsonLine(record, { topic, partitionCount: counts.get(topic) ?? 1 }))),
       newline,
     ]
   }
@@ -64,18 +72,6 @@ function printerOf({ json, format, keySeparator }: ConsumeCommand): Print {
 const written = (chunk: Buffer): Promise<boolean> =>
   new Promise((resolve) => process.stdout.write(chunk, (error) => resolve(!error)))
 
-/** Ctrl-C ends a member of a group cleanly, so that the others take over its partitions at once. */
-function stopping(): () => boolean {
-  let isStopped = false
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    process.once(signal, () => {
-      isStopped = true
-      process.exitCode = 128 + constants.signals[signal]
-    })
-  }
-  return () => isStopped
-}
-
 /** Like `auto.offset.reset`, the start position applies only where the group has no offset. */
 async function warnIfCommitted(client: Client, topic: string, command: ConsumeCommand) {
   const { group, from = command.fromBeginning && 'beginning' } = command
@@ -83,18 +79,6 @@ async function warnIfCommitted(client: Client, topic: string, command: ConsumeCo
   if (!(await committedOffsets(client, group)).has(topic)) return
   const reset = `samsa groups reset ${shellWord(group)} --topic ${topic} --to ${shellWord(from)}`
   warn(`group ${group} continues at its committed offsets, not at ${from}; ${reset} moves it`)
-}
-
-/** @throws UserError if the range between start and end is empty */
-function rangeOf(command: ConsumeCommand) {
-  const now = Date.now()
-  const from = fromOf(command.from ?? 'beginning', now)
-  const to = command.to === undefined ? undefined : fromOf(command.to, now)
-  const isAlike = typeof from === typeof to && Number(from) < 0 === Number(to) < 0
-  if (isAlike && Number(to) < Number(from)) {
-    throw new UserError(`--to ${command.to} is before --from ${command.from}; exchange them`)
-  }
-  return { from, to }
 }
 
 type Piece = { topic: string; records: ReceivedRecord[] }
@@ -105,12 +89,27 @@ async function* arriving(client: Client, topics: string[], command: ConsumeComma
   if (group !== undefined && topics.length > 1) {
     throw new UserError('--group reads one topic; run a command for each of them')
   }
-  const { from, to } = rangeOf(command)
+  if (group !== undefined && max !== undefined && command.where !== undefined) {
+    throw new UserError(
+      '--where with --group cannot stop after --max-messages; leave out one of them',
+    )
+  }
+  const { from, to } = placesOf(command)
   for (const topic of topics) {
     await checkReached(client, topic, { from, partition })
     await warnIfCommitted(client, topic, command)
   }
-  const options = { from, to, isolation: command.isolationLevel, follow }
+  // With many partitions, a usual fetch has far more than a few records.
+  const partitionBytes =
+    command.where === undefined && (max ?? FEW + 1) <= FEW ? 32 * 1024 : undefined
+  const options = {
+    from,
+    to,
+    isolation: command.isolationLevel,
+    follow,
+    partitionBytes,
+    marksUncommitted: command.json,
+  }
   let isOver = false
   async function* piecesOf(topic: string): AsyncGenerator<Piece> {
     const pieces =
@@ -163,17 +162,22 @@ function withProperties(command: ConsumeCommand, properties?: Properties): Consu
 export const runConsume = (names: string[], given: ConsumeCommand): Promise<void> =>
   withAnyBroker(given, async (client, properties, target) => {
     const command = withProperties(given, properties)
-    const print = printerOf(command)
+    const counts = new Map<string, number>()
+    const print = printerOf(command, counts)
+    const where = command.where && (await import('./where.ts')).whereWithWarnings(command.where)
     const decode = command.raw ? undefined : await decodingOnDemand(client, target)
     const topics = await topicsOf(client, names)
+    for (const topic of command.json ? topics : [])
+      counts.set(topic, (await leadersOf(client, topic)).size)
     const shown = progress('read')
     let left = command.maxMessages ?? Number.POSITIVE_INFINITY
     try {
       for await (const { topic, records } of arriving(client, topics, command)) {
-        const some = records.slice(0, left)
+        const read = where === undefined ? records.slice(0, left) : records
+        shown.add(read.length)
+        await decode?.(topic, read)
+        const some = where === undefined ? read : read.filter(where).slice(0, left)
         left -= some.length
-        shown.add(some.length)
-        await decode?.(topic, some)
         const output = Buffer.concat(some.flatMap((record) => print(topic, record)))
         if (!(await written(output))) return
         // A group member stops by itself, after it has committed the printed records.

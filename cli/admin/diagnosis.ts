@@ -3,6 +3,7 @@
 import type { Client } from '../../runtime/client/client.ts'
 import { ignoreKafkaError } from '../../runtime/client/failures.ts'
 import { examining, type ReceivedDiagnosis } from '../../runtime/diagnosis/ask.ts'
+import { watchingLag } from '../../runtime/diagnosis/growing-lag.ts'
 import { isStall } from '../../runtime/observe/model/diagnosis.ts'
 import { chunksOf } from '../../util/lists.ts'
 import { printable } from '../../util/printable.ts'
@@ -33,7 +34,17 @@ export async function diagnoseAll(
   const { clock } = client
   const endMs = clock.monotonic() + watchMs
   const all = new Map<string, ReceivedDiagnosis | undefined>()
-  const watched = groups.map((group) => ({ group, look: examining(client, group) }))
+  const undecided = new Set<string>()
+  const watched = groups.map((group) => {
+    const [examine, withLag] = [examining(client, group), watchingLag(client, group)]
+    async function look(): Promise<ReceivedDiagnosis> {
+      if (watchMs === 0) return examine()
+      const { isUndecided, ...diagnosis } = await withLag(await examine())
+      undecided[isUndecided ? 'add' : 'delete'](group)
+      return diagnosis
+    }
+    return { group, look }
+  })
   async function lookAt(these: typeof watched): Promise<void> {
     for (const some of chunksOf(these, GROUPS_AT_ONCE)) {
       const responses = await Promise.all(some.map(({ look }) => look().catch(ignoreKafkaError)))
@@ -44,7 +55,7 @@ export async function diagnoseAll(
   for (let round = 0; ; round++) {
     await lookAt(open)
     const fresh = new Set(open)
-    open = open.filter(({ group }) => isOpen(all.get(group)))
+    open = open.filter(({ group }) => undecided.has(group) || isOpen(all.get(group)))
     if (open.length === 0 || clock.monotonic() >= endMs) {
       // An older diagnosis would contradict the offsets that are printed beside it.
       await lookAt(watched.filter((one) => !fresh.has(one)))

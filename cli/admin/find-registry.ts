@@ -79,13 +79,18 @@ export async function namedRegistry(target: TargetCluster): Promise<RegistryClie
 
 /** @throws UserError that tells how to name one */
 export async function registryOfBrokers(client: Client): Promise<RegistryClient> {
+  const found = await registryOfBrokersIfAny(client)
+  if (found !== undefined) return found
+  throw new UserError(
+    `the brokers know no Schema Registry; start Samsa with --schema-registry, or ${NAME_IT}`,
+  )
+}
+
+async function registryOfBrokersIfAny(client: Client): Promise<RegistryClient | undefined> {
   const found = await ofBrokers(client).catch((why: unknown) => {
     throw why instanceof UserError ? new UserError(`${why.message}; or ${NAME_IT}`) : why
   })
-  if (found === undefined)
-    throw new UserError(
-      `the brokers know no Schema Registry; start Samsa with --schema-registry, or ${NAME_IT}`,
-    )
+  if (found === undefined) return undefined
   if (!found.needsLogin) return clientOf({ urls: [found.url], isDirect: true })
   const withLogin = found.url.replace('//', '//USER:PASSWORD@')
   throw new UserError(`the Schema Registry needs credentials; add --schema-registry ${withLogin}`)
@@ -95,3 +100,9 @@ export const findRegistry = async (
   target: TargetCluster,
   client: Client,
 ): Promise<RegistryClient> => (await namedRegistry(target)) ?? registryOfBrokers(client)
+
+export const registryIfAny = async (
+  target: TargetCluster,
+  client: Client,
+): Promise<RegistryClient | undefined> =>
+  (await namedRegistry(target)) ?? registryOfBrokersIfAny(client)

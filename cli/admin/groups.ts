@@ -11,16 +11,18 @@ import {
 import { deleteGroup, type GroupListing, listGroups } from '../../runtime/client/groups.ts'
 import { type GroupLag, groupLag } from '../../runtime/client/lag.ts'
 import { type OffsetMove, offsetsAfter, planMoves } from '../../runtime/client/offset-reset.ts'
+import { streamRecords } from '../../runtime/client/records.ts'
+import { cutText } from '../../util/cut-text.ts'
 import { printable } from '../../util/printable.ts'
 import { UserError } from '../../util/user-error.ts'
 import { lines, plainCounted, table } from '../output/table.ts'
 import { type Confirming, confirm, questionAbout } from './confirm.ts'
 import { lagSummary, lagTable } from './lag-table.ts'
-import { chosenItems, hasWildcard, rejectMisspelt } from './names.ts'
+import { chosenItems, hasWildcard, rejectMisspelt, shellWord } from './names.ts'
 import { checkReached, fromOf } from './position.ts'
 import { type CommonOptions, printResult, withClient } from './with-client.ts'
 
-const kind = { what: 'group', verbs: ['reset', 'delete'] }
+const kind = { what: 'group', verbs: ['reset', 'skip', 'delete'] }
 
 /** The groups that the user names, with their types. */
 export const namedGroups = async (client: Client, names: string[]): Promise<GroupListing[]> =>
@@ -133,17 +135,20 @@ type ResetOptions = CommonOptions &
   }
 
 /** @throws UserError if the group has members, which would commit their own offsets again */
+function checkInactive({ group, state, members }: GroupLag): void {
+  if (members.length === 0) return
+  throw new UserError(
+    `group ${group}: offsets can only be reset if the group is inactive, but the current state is ${state}; stop its ${plainCounted(members.length, 'member')} first`,
+  )
+}
+
 async function movesOf(
   client: Client,
   lag: GroupLag,
   options: ResetOptions,
 ): Promise<OffsetMove[]> {
-  const { group, state, members, partitions } = lag
-  if (members.length > 0) {
-    throw new UserError(
-      `group ${group}: offsets can only be reset if the group is inactive, but the current state is ${state}; stop its ${plainCounted(members.length, 'member')} first`,
-    )
-  }
+  const { group, partitions } = lag
+  checkInactive(lag)
   const topics = [...new Set(options.topic ?? partitions.map(({ topic }) => topic))]
   if (topics.length === 0) throw new UserError(`group ${group} has read nothing; name a --topic`)
   const from = fromOf(options.to, Date.now())
@@ -183,6 +188,63 @@ export const reset = (group: string, options: ResetOptions): Promise<void> =>
       await moveGroup(client, lag, offsetsAfter(moves))
     }
     printResult(options, { group, dryRun: options.dryRun ?? false, moves }, () => plan)
+  })
+
+type SkipOptions = CommonOptions &
+  Confirming & { topic?: string; partition?: number; dryRun?: boolean }
+
+/** The offset after the committed one may be a marker or a gap, so this reads the record that comes next. */
+async function nextRecordsOf(client: Client, { partitions }: GroupLag, options: SkipOptions) {
+  const found = []
+  for (const { topic, partition, committed, lag } of partitions) {
+    if (
+      lag === 0 ||
+      (options.topic ?? topic) !== topic ||
+      (options.partition ?? partition) !== partition
+    )
+      continue
+    const place = {
+      partition,
+      from: committed ?? 'earliest',
+      isolation: 'read_committed',
+      partitionBytes: 1,
+    } as const
+    for await (const { offset, key } of streamRecords(client, topic, place)) {
+      found.push({ topic, partition, offset, key: key?.toString() ?? null })
+      break
+    }
+    if (found.length > 1) break
+  }
+  return found
+}
+
+export const skip = (group: string, options: SkipOptions): Promise<void> =>
+  withClient(options, async (client) => {
+    const [listing, ...others] = await namedGroups(client, [group])
+    if (listing === undefined || others.length > 0)
+      throw new UserError(`${group} matches several groups; name one`)
+    const lag = await groupLag(client, await describeGroup(client, listing.group, listing.type))
+    checkInactive(lag)
+    const [next, second] = await nextRecordsOf(client, lag, options)
+    if (next === undefined)
+      throw new UserError(
+        `group ${lag.group} has no record left there; samsa lag ${shellWord(lag.group)} shows its partitions`,
+      )
+    if (second !== undefined) {
+      throw new UserError(
+        `records are left in ${next.topic}-${next.partition} and in ${second.topic}-${second.partition}; choose with --topic and --partition`,
+      )
+    }
+    const { topic, partition, offset, key } = next
+    const record = printable(
+      `offset ${offset} of ${topic}-${partition}${key === null ? '' : `, with the key ${cutText(key, 60)}`}`,
+    )
+    if (!options.dryRun) {
+      await confirm(options, `Skip ${record}?`)
+      await moveGroup(client, lag, offsetsAfter([{ topic, partition, to: offset + 1 }]))
+    }
+    const result = { group: lag.group, dryRun: options.dryRun ?? false, ...next }
+    printResult(options, result, () => `${options.dryRun ? 'would skip' : 'skipped'} ${record}`)
   })
 
 export const removeGroups = (names: string[], options: CommonOptions & Confirming): Promise<void> =>

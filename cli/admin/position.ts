@@ -31,6 +31,18 @@ export function fromOf(text: string, now: number): From {
   return time < 0 ? 'earliest' : new Date(Math.floor(time))
 }
 
+/** @throws UserError if the range between start and end is empty */
+export function placesOf(command: { from?: string; to?: string }) {
+  const now = Date.now()
+  const from = fromOf(command.from ?? 'beginning', now)
+  const to = command.to === undefined ? undefined : fromOf(command.to, now)
+  const isAlike = typeof from === typeof to && Number(from) < 0 === Number(to) < 0
+  if (isAlike && Number(to) < Number(from)) {
+    throw new UserError(`--to ${command.to} is before --from ${command.from}; exchange them`)
+  }
+  return { from, to }
+}
+
 /**
  * Rejects a position beyond the end of all chosen partitions. It would count as the end: a reader would
  * print nothing, and a group would skip all its records.

@@ -7,13 +7,10 @@ import { headerNamesIn } from '../../runtime/client/content.ts'
 import { withJsonOnOneLine } from '../../runtime/client/input/indented-json.ts'
 import { linesOf } from '../../runtime/client/input/lines.ts'
 import type { EncodingOptions } from '../../runtime/client/input/record-options.ts'
-import {
-  flush,
-  type ProducerRecord,
-  produce,
-  type SendRecordsOptions,
-} from '../../runtime/client/produce.ts'
+import { type ImportedRecord, withOrigin } from '../../runtime/client/json.ts'
+import type { ProducerRecord } from '../../runtime/client/produce.ts'
 import type { Written } from '../../runtime/client/sender.ts'
+import { writeAll } from '../../runtime/client/writer.ts'
 import type { Compression } from '../../transport/records/compression.ts'
 import { grouped } from '../../util/lists.ts'
 import { printable } from '../../util/printable.ts'
@@ -23,6 +20,7 @@ import { progress } from '../output/progress.ts'
 import { plainCounted } from '../output/table.ts'
 import type { InputEncoder } from './encoding.ts'
 import { unescaped } from './escapes.ts'
+import type { TargetCluster } from './target.ts'
 import { type CommonOptions, warn, withAnyBroker } from './with-client.ts'
 
 type ProduceCommand = CommonOptions &
@@ -35,13 +33,11 @@ type ProduceCommand = CommonOptions &
     whole?: boolean
     fromJson?: boolean
     keepPartitions?: boolean
+    newTimestamps?: boolean
     tombstone?: boolean
     acks?: 'all' | '1' | '0'
     compression?: Compression
   }
-
-/** The limit of produce calls in flight while more input is read. */
-const CALLS_MAX = 8
 
 type Sources = AsyncIterable<ProducerRecord[]> | Iterable<ProducerRecord[]>
 
@@ -70,7 +66,8 @@ async function plainParserOf(topic: string, command: ProduceCommand): Promise<Pa
   const target = { topic, isPartitionDecided, subject, keySubject }
   return (line, number) => {
     try {
-      return recordFromLine(line, target)
+      const record = recordFromLine(line, target)
+      return record && withOrigin(record, { line: number })
     } catch (why) {
       throw prefixed(`line ${number}`, why)
     }
@@ -176,7 +173,12 @@ async function* recordsOfFiles(files: readonly string[], command: ProduceCommand
   for (const path of files) {
     try {
       if (command.whole) yield* recordsIn([[readFileSync(path)]], parse)
-      else yield* recordsOfStream(createReadStream(path), command, parse)
+      else
+        yield* recordsOfStream(
+          createReadStream(path, { highWaterMark: 1024 * 1024 }),
+          command,
+          parse,
+        )
     } catch (why) {
       throw prefixed(path, why)
     }
@@ -205,6 +207,8 @@ function checkCommand(values: readonly string[], command: ProduceCommand): void 
   if (keepPartitions && !fromJson) {
     throw new UserError('--keep-partitions needs --from-json, whose lines name partitions')
   }
+  if (command.newTimestamps && !fromJson)
+    throw new UserError('--new-timestamps needs --from-json, whose lines have timestamps')
   const { subject, schemaVersion, message, keySubject, keySchemaVersion, keyMessage } = command
   if (subject === undefined && (schemaVersion ?? message) !== undefined) {
     throw new UserError('--schema-version and --message need --subject')
@@ -215,7 +219,7 @@ function checkCommand(values: readonly string[], command: ProduceCommand): void 
   if (keySubject !== undefined && (key ?? command.keySeparator ?? fromJson) === undefined) {
     throw new UserError('--key-subject needs keys; add --key, --key-separator or --from-json')
   }
-  if (command.schemaRegistry !== undefined && !isEncoded(command)) {
+  if (command.schemaRegistry !== undefined && !isEncoded(command) && !fromJson) {
     throw new UserError('--schema-registry needs a subject to encode by; add --subject')
   }
   // Node has already replaced the bytes of an argument that are not UTF-8.
@@ -237,8 +241,8 @@ function sourcesOf(values: readonly string[], command: ProduceCommand, parse: Pa
 function completed(
   command: ProduceCommand,
   encoding?: InputEncoder,
-): (record: ProducerRecord) => ProducerRecord {
-  const { partition, header, keepPartitions } = command
+): (record: ImportedRecord) => ImportedRecord {
+  const { partition, header, newTimestamps } = command
   const key = encoding && command.key !== undefined ? encoding.key(command.key) : command.key
   const usage = { option: '--header', form: 'name=value, such as source=test' }
   const given = header?.map((text) => pairOf(text, usage)) ?? []
@@ -249,6 +253,7 @@ function completed(
   )
   return (record) => {
     if (key !== undefined) record.key = key
+    if (newTimestamps) delete record.timestamp
     if (header !== undefined) {
       record.headerOrder = [
         ...(record.headerOrder ?? headerNamesIn(record.headers ?? {})),
@@ -256,42 +261,30 @@ function completed(
       ]
       record.headers = { ...record.headers, ...headers }
     }
-    if (!keepPartitions) record.partition = partition
+    // Another key belongs to another partition.
+    if (partition !== undefined || (key !== undefined && !command.keepPartitions))
+      record.partition = partition
     return record
   }
 }
 
-async function sendAll(
+/** Lines of JSON may have been read from a topic, and a tombstone must find its key. */
+async function importerOf(
   client: Client,
   topic: string,
-  { sources, options }: { sources: Sources; options: SendRecordsOptions },
-  written: (places: Written[]) => void,
-): Promise<void> {
-  const waiting = new Set<Promise<void>>()
-  let failure: { why: unknown } | undefined
-  let mustFlush = false
-  try {
-    for await (const batch of sources) {
-      mustFlush ||= options.acks === 0 && batch.length > 0
-      const sent: Promise<void> = produce(client, topic, batch, {
-        ...options,
-        stopsAtFailure: true,
-      })
-        .then(written)
-        .catch((why: unknown) => {
-          failure ??= { why }
-        })
-        .finally(() => waiting.delete(sent))
-      waiting.add(sent)
-      if (waiting.size >= CALLS_MAX) await Promise.race(waiting)
-      if (failure !== undefined) break
-    }
-  } finally {
-    // Wait after an invalid line too, so that the count of written records is right.
-    await Promise.all(waiting)
-    if (mustFlush && failure === undefined) await flush(client, topic)
-  }
-  if (failure !== undefined) throw failure.why
+  command: ProduceCommand,
+  target: TargetCluster,
+) {
+  if (!command.fromJson && !command.tombstone) return undefined
+  const { createImporter } = await import('../../runtime/client/import/importer.ts')
+  return createImporter(client, {
+    topic,
+    keepsPartitions: command.keepPartitions === true || command.partition !== undefined,
+    isCompressed: (command.compression ?? 'none') !== 'none',
+    registry: async () => (await import('./find-registry.ts')).registryIfAny(target, client),
+    toRenew: 'add --new-timestamps',
+    toEncode: 'add --subject to encode it anew',
+  })
 }
 
 export const runProduce = (
@@ -307,22 +300,25 @@ export const runProduce = (
       : undefined
     const complete = completed(command, encoding)
     const sources = sourcesOf(values, command, await parserOf(topic, command, encoding))
+    const importer = await importerOf(client, topic, command, target)
     async function* records() {
-      for await (const batch of sources) yield batch.map(complete)
+      for await (const batch of sources) {
+        const all = batch.map(complete)
+        yield importer === undefined ? all : await importer.prepare(all)
+      }
     }
     const options = { acks: acks === 'all' ? acks : acks === '1' ? 1 : 0, compression } as const
     const shown = progress('written')
     let count = 0
     let last: Written | undefined
+    function onWritten(places: readonly Written[]): void {
+      count += places.length
+      last = places.at(-1) ?? last
+      shown.add(places.length)
+      if (command.json) for (const place of places) console.log(JSON.stringify({ topic, ...place }))
+    }
     try {
-      await sendAll(client, topic, { sources: records(), options }, (places) => {
-        count += places.length
-        last = places.at(-1) ?? last
-        shown.add(places.length)
-        if (command.json) {
-          for (const place of places) console.log(JSON.stringify({ topic, ...place }))
-        }
-      })
+      await writeAll(client, topic, records(), { ...options, onWritten })
     } catch (why) {
       throw count === 0
         ? why

@@ -62,7 +62,7 @@ export async function registryOf(target: TargetCluster): Promise<RegistryAccess 
   const { options, file, profile } = target
   const written = file?.properties.get(`${PREFIX}url`)
   const ofFile = written ? registryUrlsOf(written, `${PREFIX}url`) : undefined
-  const variable = profile === undefined && process.env['SCHEMA_REGISTRY_URL']
+  const variable = profile === undefined && !target.isSource && process.env['SCHEMA_REGISTRY_URL']
   if (options.schemaRegistry === undefined) {
     rejectSecondCluster(target, 'SCHEMA_REGISTRY_URL', written)
   }

@@ -1,4 +1,7 @@
 import type { Command } from 'commander'
+import { collect } from '../arguments/options.ts'
+
+export const PARTITIONS_MAX = 1_000_000
 
 /** The parts of the command line that `samsa.ts` shares. */
 export type CommandHooks = {
@@ -31,6 +34,13 @@ export const connectingToRegistry = (command: Command): Command =>
   connecting(command).option(
     '--schema-registry <url>',
     "default: schema.registry.url of the profile or the client file, $SCHEMA_REGISTRY_URL, or that of Samsa's brokers",
+  )
+
+export const filtering = (command: Command): Command =>
+  command.option(
+    '-w, --where <filter>',
+    "only records that match, such as 'value.customer.id is 7'; repeatable",
+    collect,
   )
 
 /** Also accepts the verbs of Kafka's tools, although they are not needed. */

@@ -19,6 +19,8 @@ export type TargetCluster = {
   /** The file of `--command-config`, or that of the profile. */
   file?: ClientFile
   profile?: { name: string; isFromVariable: boolean }
+  /** The source of a copy. The variables of the environment belong to the other cluster. */
+  isSource?: true
 }
 
 const DEFAULT_SERVER = '127.0.0.1:9092'

@@ -5,6 +5,7 @@ import type { Client } from '../../runtime/client/client.ts'
 import { describeConfigs } from '../../runtime/client/configs.ts'
 import type { PartitionDescription } from '../../runtime/client/descriptions.ts'
 import { type Eligible, withEligible } from '../../runtime/client/eligible.ts'
+import { emptyTopic } from '../../runtime/client/emptying.ts'
 import {
   createTopics,
   deleteTopics,
@@ -13,6 +14,7 @@ import {
   type TopicDescription,
   type TopicResult,
 } from '../../runtime/client/topics.ts'
+import { KafkaError } from '../../transport/protocol/errors.ts'
 import { totalOf } from '../../util/lists.ts'
 import { printable } from '../../util/printable.ts'
 import { pairsOf } from '../arguments/pairs.ts'
@@ -21,7 +23,7 @@ import { type Confirming, confirmTopics } from './confirm.ts'
 import { chosen, hasWildcard } from './names.ts'
 import { type CommonOptions, printResult, withClient } from './with-client.ts'
 
-const topicKind = { what: 'topic', verbs: ['create', 'alter', 'delete'] }
+const topicKind = { what: 'topic', verbs: ['create', 'alter', 'empty', 'delete'] }
 
 /** @param spared - no pattern matches these */
 export async function namedTopics(
@@ -176,6 +178,18 @@ export const alter = (names: string[], options: AlterOptions): Promise<void> =>
       (topic) => `${topic} has ${plainCounted(partitions, 'partition')} now`,
     )
     printResult(options, changed, () => lines(messages))
+  })
+
+export const empty = (names: string[], options: CommonOptions & Confirming): Promise<void> =>
+  withClient(options, async (client) => {
+    const outcomes: TopicResult<{ topic: string }>[] = []
+    for (const topic of await confirmedTopics(client, names, 'Delete all records of', options)) {
+      const failure = await emptyTopic(client, topic).catch((why: unknown) =>
+        why instanceof KafkaError ? why : Promise.reject(why),
+      )
+      outcomes.push({ topic, failure: failure ?? undefined })
+    }
+    showOutcomes(options, outcomes, ({ topic }) => `emptied ${topic}`)
   })
 
 export const deleteNamedTopics = (

@@ -1,58 +1,9 @@
 /** The calls that search, read and write records. Their contents travel as text or as base64. */
+import type { DecoderName, Decoders } from '../../runtime/client/filter/decoders.ts'
+import type { RecordFilter } from '../../runtime/client/filter/filters.ts'
 import type { SubjectRef } from './schemas.ts'
 
-export const textOperators = [
-  'contains',
-  'lacks',
-  'is',
-  'isNot',
-  'matches',
-  'atLeast',
-  'atMost',
-  'isNull',
-  'isNotNull',
-] as const
-export type Operator = (typeof textOperators)[number]
-
-/** The fields of a filter, each with its operators. `any` stands for key, value and headers. */
-export const operatorsOf = {
-  value: textOperators,
-  key: textOperators,
-  header: textOperators,
-  any: ['contains', 'lacks', 'matches'],
-  partition: ['is', 'isNot'],
-  offset: ['atLeast', 'atMost', 'is'],
-  time: ['atLeast', 'atMost'],
-} as const satisfies Record<string, readonly Operator[]>
-export type FilterField = keyof typeof operatorsOf
-
-export type RecordFilter = {
-  field: FilterField
-  /** The name of a header, or a path such as `customer.id` into a key or value in JSON. */
-  name?: string | undefined
-  operator: Operator
-  /** A text, so that long numbers keep their digits. A time is in ms since the epoch. */
-  value: string
-}
-
 export const FILTERS_MAX = 20
-
-export type DecoderName =
-  | 'auto'
-  | 'text'
-  | 'json'
-  | 'short'
-  | 'integer'
-  | 'long'
-  | 'float'
-  | 'double'
-  | 'uuid'
-  | 'binaryUuid'
-  | 'hex'
-  | 'base64'
-  | 'schema'
-
-export type Decoders = { key: DecoderName; value: DecoderName }
 
 /** A field of keys or values in JSON, by its path as in a filter. */
 export type FieldColumn = { part: 'key' | 'value'; path: string }
@@ -104,7 +55,13 @@ export type SearchInput = RecordSearch & {
 export type TxnOutcome = 'committed' | 'aborted' | 'open' | 'ended'
 
 /** The schema that a key or value names. `place` is null if the user sees no subject that has it. */
-export type SchemaTag = { format: string; id: number | null; place: SubjectRef | null }
+export type SchemaTag = {
+  format: string
+  id: number | null
+  place: SubjectRef | null
+  /** The name of a Protobuf message other than the first. */
+  message?: string
+}
 
 type Encoded =
   | { mark: SchemaTag; json: string; problem?: undefined }
@@ -191,6 +148,3 @@ export type RecordCalls = {
   }
   writeRecords: { input: WriteInput; answer: { last: RecordPosition | null } }
 }
-
-/** Valid UTF-8 with such a character is probably binary data, such as a number or Avro. */
-export const hasControlCharacter = (text: string): boolean => /[^\P{Cc}\t\n\r]/u.test(text)

@@ -1,4 +1,3 @@
-import { internalContentOf } from '../../actors/metadata/topic-names.ts'
 import type { PartitionDescription } from '../../runtime/client/descriptions.ts'
 import type { RecordCalls } from './records.ts'
 
@@ -28,7 +27,8 @@ export type PartitionDetail = PartitionDescription & {
   bytes: number | null
 }
 
-export type TopicDetail = { isInternal: boolean; partitions: PartitionDetail[] }
+/** A replay knows no `topicId`. */
+export type TopicDetail = { topicId?: string; isInternal: boolean; partitions: PartitionDetail[] }
 
 export type TopicConfig = { name: string; value: string | null; source: string }
 
@@ -66,11 +66,6 @@ export type TopicCalls = RecordCalls & {
   emptyTopic: { input: OfTopic; answer: Nothing }
   deleteTopic: { input: OfTopic & { evenIfInternal?: boolean | undefined }; answer: Nothing }
 }
-
-export const whyCompactedStays = (topic: string): string =>
-  internalContentOf(topic)
-    ? `${topic} is an internal topic, so the console does not empty it`
-    : `${topic} is compacted, so Kafka does not empty it. Set its cleanup.policy to compact,delete first, and back afterwards; retention.ms applies meanwhile`
 
 type Placement = Pick<PartitionDetail, 'leader' | 'replicas' | 'isr'>
 

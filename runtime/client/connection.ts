@@ -59,10 +59,11 @@ export function openConnection(address: Address, options: ConnectionOptions): Br
   async function loggedIn(offered: ApiVersionMap): Promise<ApiVersionMap> {
     if (credentials === undefined) return offered
     const { saslClientOf } = await import('./sasl.ts')
+    const password = (await credentials.fetchToken?.()) ?? credentials.password
     const usableMs = await authenticate(
       wire,
       offered,
-      saslClientOf(credentials, random),
+      saslClientOf({ ...credentials, password }, random),
       requestTimeoutMs,
     )
     renewAt = clock.monotonic() + usableMs

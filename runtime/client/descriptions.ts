@@ -1,4 +1,5 @@
 /** Members and partitions as the client describes them. The console's page uses these types, too. */
+import { internalContentOf } from '../../actors/metadata/topic-names.ts'
 
 export type AssignedPartitions = { topic: string; partitions: number[] }
 
@@ -28,3 +29,8 @@ export type PartitionDescription = {
   begin: number | null
   end: number | null
 }
+
+export const whyCompactedStays = (topic: string): string =>
+  internalContentOf(topic)
+    ? `${topic} is an internal topic, so it cannot be emptied`
+    : `${topic} is compacted, so Kafka does not empty it. Set its cleanup.policy to compact,delete first, and back afterwards; retention.ms applies meanwhile`

@@ -3,28 +3,45 @@
 import { Fetch } from '../../transport/messages/01-fetch.ts'
 import type { Response } from '../../transport/protocol/api.ts'
 import { isRetriable, KafkaError } from '../../transport/protocol/errors.ts'
+import { batches, isTransactional, nextOffset } from '../../transport/records/batch.ts'
 import { grouped } from '../../util/lists.ts'
 import { sleep } from '../../util/timers.ts'
 import type { Client } from './client.ts'
 import { kafkaErrorOf, noLeaderError } from './failures.ts'
 import { type Leaders, leadersOf } from './leaders.ts'
 import { type Isolation, isolationLevels, offsetsOf } from './offsets.ts'
-import { type VisibleRecord, visibleRecords } from './visible-records.ts'
+import {
+  type VisibleBatch,
+  type VisibleRecord,
+  visibleBatches,
+  visibleRecords,
+} from './visible-records.ts'
 
-/** Records of one partition, in offset order. */
-export type RecordChunk = { partition: number; entries: VisibleRecord[] }
+/** Records of one partition, in offset order. A reader that has them continues at `next`. */
+export type RecordChunk = { partition: number; entries: VisibleRecord[]; next: number }
 
-type Reading = {
+/** Batches of one partition, as fetched. Only their records from `from` up to `next` count. */
+export type BatchChunk = {
+  partition: number
+  bytes: Buffer
+  found: VisibleBatch[]
+  from: number
+  next: number
+}
+
+export type Reading = {
   topic: string
   /** The next offset to read, by partition. It moves while reading. */
   positions: Map<number, number>
   /** Where to stop, by partition. Absent: never, and new records are waited for. */
   ends?: ReadonlyMap<number, number> | undefined
   isolation: Isolation
+  /** With `read_uncommitted`: tells which records are aborted or open. Transactions then cost a second fetch. */
+  marksUncommitted?: boolean | undefined
   /** As far as they are known already. */
   leaders?: Leaders
   /** How much one fetch gets of a partition, but one batch at least. @default 1 MiB */
-  partitionBytes?: number
+  partitionBytes?: number | undefined
   /** Called at least twice a second. */
   isStopped?: (() => boolean) | undefined
 }
@@ -45,6 +62,8 @@ const MAX_WAIT_MS = 500
 const PARTITION_BYTES = 1024 * 1024
 const FETCH_BYTES = 50 * 1024 * 1024
 const RETRY_MS = 50
+/** A chunk of records ends with the batch that reaches one of these. */
+const [CHUNK_RECORDS, CHUNK_BYTES] = [2_000, 1024 * 1024]
 
 /** Returns a failure as part of the result, since the caller may have stopped waiting. */
 async function fetchFrom(
@@ -79,6 +98,31 @@ async function fetchFrom(
   }
 }
 
+function hasTransactions({ records }: FetchResponse): boolean {
+  if (records) for (const at of batches(records)) if (isTransactional(records, at)) return true
+  return false
+}
+
+/** Brokers list aborted transactions only for `read_committed`, so such partitions are fetched again. */
+async function fetchWithOutcomes(
+  client: Client,
+  node: number,
+  asked: FetchPosition[],
+  reading: Reading,
+): Promise<Fetched> {
+  const fetched = await fetchFrom(client, node, asked, reading)
+  if (!reading.marksUncommitted || reading.isolation === 'read_committed') return fetched
+  const responses = new Map(fetched.responses.map((each) => [each.partitionIndex, each]))
+  const decided = asked.filter(({ partition, offset }) => {
+    const response = responses.get(partition)
+    return response && offset < response.lastStableOffset && hasTransactions(response)
+  })
+  if (decided.length === 0) return fetched
+  for (const { partition } of decided) responses.delete(partition)
+  const again = await fetchFrom(client, node, decided, { ...reading, isolation: 'read_committed' })
+  return { ...again, asked, responses: [...responses.values(), ...again.responses] }
+}
+
 function unread({ positions, ends }: Reading, leaders: Leaders): Map<number, FetchPosition[]> {
   const left = [...positions].map(([partition, offset]) => ({ partition, offset }))
   const isUnread = ({ partition, offset }: FetchPosition) =>
@@ -86,16 +130,40 @@ function unread({ positions, ends }: Reading, leaders: Leaders): Map<number, Fet
   return grouped(left.filter(isUnread), ({ partition }) => leaders.get(partition) ?? -1)
 }
 
-/**
- * Yields records as they arrive, and ends when each partition is read up to its end, or when the
- * reader stops.
- *
- * @throws KafkaError if nothing arrives for `apiTimeoutMs` though there is something to read
- */
+/** Decodes a little at a time, because a compressed fetch can hold millions of records. */
+export function* recordChunksOf(chunk: BatchChunk): Generator<RecordChunk, void> {
+  const { partition, bytes, found, next } = chunk
+  let [entries, size]: [VisibleRecord[], number] = [[], 0]
+  for (const batch of found) {
+    for (const entry of visibleRecords(bytes, batch, chunk)) {
+      entries.push(entry)
+      size += entry.value?.length ?? 0
+    }
+    if (batch === found.at(-1) || (entries.length < CHUNK_RECORDS && size < CHUNK_BYTES)) continue
+    yield { partition, entries, next: Math.min(next, nextOffset(bytes, batch.at)) }
+    ;[entries, size] = [[], 0]
+  }
+  if (entries.length > 0) yield { partition, entries, next }
+}
+
+/** As `readBatches`, with decoded records. */
 export async function* readChunks(
   client: Client,
   reading: Reading,
 ): AsyncGenerator<RecordChunk, void> {
+  for await (const chunk of readBatches(client, reading)) yield* recordChunksOf(chunk)
+}
+
+/**
+ * Yields batches as they arrive, and ends when each partition is read up to its end, or when the
+ * reader stops.
+ *
+ * @throws KafkaError if nothing arrives for `apiTimeoutMs` though there is something to read
+ */
+export async function* readBatches(
+  client: Client,
+  reading: Reading,
+): AsyncGenerator<BatchChunk, void> {
   const { clock, apiTimeoutMs } = client
   const fetching = new Map<number, Promise<Fetched>>()
   let leaders = reading.leaders ?? (await leadersOf(client, reading.topic))
@@ -104,7 +172,7 @@ export async function* readChunks(
     const groups = unread(reading, leaders)
     if (groups.size === 0) return
     for (const [node, asked] of groups) {
-      if (!fetching.has(node)) fetching.set(node, fetchFrom(client, node, asked, reading))
+      if (!fetching.has(node)) fetching.set(node, fetchWithOutcomes(client, node, asked, reading))
     }
     const fetched = await Promise.race(fetching.values())
     fetching.delete(fetched.node)
@@ -126,8 +194,9 @@ export async function* readChunks(
 
 /** If the position is out of range, as after retention, continue at the log start offset. */
 async function returnIntoRange(client: Client, { topic, positions }: Reading): Promise<void> {
-  const first = await offsetsOf(client, topic, { at: 'earliest' })
-  const end = await offsetsOf(client, topic, { at: 'latest' })
+  const partitions = [...positions.keys()]
+  const first = await offsetsOf(client, topic, { at: 'earliest', partitions })
+  const end = await offsetsOf(client, topic, { at: 'latest', partitions })
   for (const [partition, offset] of positions) {
     const from = first.get(partition) ?? 0
     if (offset < from || offset > (end.get(partition) ?? 0)) positions.set(partition, from)
@@ -138,9 +207,9 @@ const nothingArrived = ({ topic }: Reading) =>
   new KafkaError('REQUEST_TIMED_OUT', `${topic}: its leader sends no records`)
 
 /** Advances the positions past the fetched records. */
-function taken({ asked, responses, why }: Fetched, { topic, positions, ends }: Reading) {
-  const chunks: RecordChunk[] = []
-  let hasMoved = false
+function taken({ asked, responses, why }: Fetched, reading: Reading) {
+  const { topic, positions, ends } = reading
+  const chunks: BatchChunk[] = []
   let failure = why
   const byPartition = new Map(responses.map((response) => [response.partitionIndex, response]))
   for (const { partition, offset } of asked) {
@@ -151,14 +220,23 @@ function taken({ asked, responses, why }: Fetched, { topic, positions, ends }: R
       failure = kafkaErrorOf(response.errorCode, `${topic}-${partition} at offset ${offset}`)
       continue
     }
-    const bytes = response.records ?? Buffer.alloc(0)
-    const { entries, next } = visibleRecords(bytes, offset, response.abortedTransactions)
-    const end = ends?.get(partition) ?? Number.POSITIVE_INFINITY
-    const within = entries.filter((entry) => entry.offset < end)
-    if (within.length > 0) chunks.push({ partition, entries: within })
-    // The records beyond the end were not given out, so a group must not commit them.
-    positions.set(partition, Math.min(next, end))
-    hasMoved ||= next > offset
+    const chunk = chunkOf(response, offset, reading)
+    if (chunk.next <= offset) continue
+    // The records beyond the end are not given out, so a group must not commit them.
+    chunk.next = Math.min(chunk.next, ends?.get(partition) ?? chunk.next)
+    chunks.push(chunk)
+    positions.set(partition, chunk.next)
   }
-  return { chunks, hasMoved, failure }
+  return { chunks, hasMoved: chunks.length > 0, failure }
+}
+
+function chunkOf(response: FetchResponse, from: number, reading: Reading): BatchChunk {
+  const { partitionIndex: partition, lastStableOffset, abortedTransactions } = response
+  const bytes = response.records ?? Buffer.alloc(0)
+  const { found, next } = visibleBatches(bytes, from, abortedTransactions)
+  if (reading.isolation === 'read_committed')
+    return { partition, bytes, found: found.filter((each) => !each.transaction), from, next }
+  if (reading.marksUncommitted && from >= lastStableOffset)
+    for (const batch of found) if (isTransactional(bytes, batch.at)) batch.transaction = 'open'
+  return { partition, bytes, found, from, next }
 }

@@ -101,13 +101,13 @@ export async function* chunksAsMember(
         const isOver = () => heartbeats.isOver() || isStopped?.() === true
         const { positions, ends } = await startOf(client, topic, member, options, isOver)
         const until = follow ? undefined : ends
-        const reading = { topic, positions, ends: until, isolation, isStopped: isOver }
-        for await (const { partition, entries } of readChunks(client, reading)) {
+        const reading = { ...options, topic, positions, ends: until, isolation, isStopped: isOver }
+        for await (const chunk of readChunks(client, reading)) {
+          const { partition, entries } = chunk
           const some = entries.slice(0, left)
           left -= some.length
-          yield { partition, entries: some }
-          const last = some.length < entries.length ? some.at(-1)?.offset : undefined
-          const next = last === undefined ? (positions.get(partition) ?? 0) : last + 1
+          const next = entries[some.length]?.offset ?? chunk.next
+          yield { partition, entries: some, next }
           await commitOffsets(client, member, new Map([[topic, new Map([[partition, next]])]]))
           if (left <= 0) return
         }

@@ -1,4 +1,5 @@
 /** Records as JSON. Bytes that are not text go into separate base64 fields, so nothing is lost. */
+import { compacted, hasRewrittenNumber } from '../../util/json-tokens.ts'
 import { isUtf8 } from '../../util/platform/values.ts'
 import { UserError } from '../../util/user-error.ts'
 import {
@@ -9,7 +10,14 @@ import {
 } from './content.ts'
 import type { ProducerRecord } from './produce.ts'
 import type { ReceivedRecord } from './records.ts'
-import { type Decoded, parts, type RecordPart } from './wire-format.ts'
+import type { Uncommitted } from './visible-records.ts'
+import {
+  type Decoded,
+  type DecodedParts,
+  parts,
+  type RecordPart,
+  schemaIdIn,
+} from './wire-format.ts'
 
 type Encoding = 'utf8' | 'base64'
 type HeaderValue = ReceivedHeaders[string]
@@ -46,6 +54,7 @@ export type JsonRecord = DecodedFields & {
   partition?: number
   offset?: number
   timestamp?: number
+  transaction?: Uncommitted
   key?: string | null
   keyBase64?: string
   value?: string | null
@@ -58,6 +67,7 @@ export type JsonRecord = DecodedFields & {
 export function asJson(record: ReceivedRecord): JsonRecord {
   const { partition, offset, timestamp, key, value } = record
   const json: JsonRecord = { partition, offset, timestamp }
+  if (record.transaction) json.transaction = record.transaction
   if (isText(key)) json.key = key?.toString() ?? null
   else json.keyBase64 = key?.toString('base64') ?? ''
   if (isText(value)) json.value = value?.toString() ?? null
@@ -72,9 +82,70 @@ export function asJson(record: ReceivedRecord): JsonRecord {
   return Object.assign(json, headerParts(record))
 }
 
+/** The topic from which a record was read. With its count of partitions, an import can keep the record's partition. */
+export type SourceTopic = { topic: string; partitionCount: number }
+
+/** The line that `samsa consume --json` prints. */
+export function jsonLine(record: ReceivedRecord, { topic, partitionCount }: SourceTopic): string {
+  const json = { topic, ...asJson(record), partitionCount }
+  let exact = ''
+  for (const part of record.decoded ? parts : []) {
+    // The decoded content of a JSON Schema has its long numbers as strings, and its decimals rounded.
+    const read = record.decoded?.[part]
+    const isJson = read?.error === undefined && read?.schema.type === 'JSON'
+    const payload = isJson ? schemaIdIn(record, part)?.payload.toString() : undefined
+    if (payload === undefined || !hasRewrittenNumber(payload) || !isStrictJson(payload)) continue
+    delete json[`${part}Json`]
+    exact += `,"${part}Json":${compacted(payload)}`
+  }
+  return exact === '' ? JSON.stringify(json) : `${JSON.stringify(json).slice(0, -1)}${exact}}`
+}
+
+function isStrictJson(text: string): boolean {
+  try {
+    return JSON.parse(text) !== undefined
+  } catch {
+    return false
+  }
+}
+
+/** These fields are not enumerable, so that a record with them is still a plain `ProducerRecord`. */
+type Origin = {
+  readonly partitionCount?: number | undefined
+  readonly transaction?: Uncommitted | undefined
+  readonly decoded?: DecodedParts | undefined
+  /** Its line in a file or in the input. */
+  readonly line?: number | undefined
+}
+
+/** A record to write. If it was read from a topic, it has an offset, and may say more about its origin. */
+export type ImportedRecord = ProducerRecord & Origin & { offset?: number | undefined }
+
+export const originOf = ({ partitionCount, transaction, decoded, line }: Origin): Origin => ({
+  partitionCount,
+  transaction,
+  decoded,
+  line,
+})
+
+export function withOrigin(record: ImportedRecord, origin: Origin): ImportedRecord {
+  for (const [name, value] of Object.entries(origin))
+    if (value !== undefined) Object.defineProperty(record, name, { value, configurable: true })
+  return record
+}
+
 /** People also write values that are no text, such as objects. */
-type GivenRecord = ProducerRecord &
-  Pick<JsonRecord, `${RecordPart}${'Base64' | 'Json'}` | 'headersBase64'>
+type GivenRecord = ImportedRecord &
+  DecodedFields &
+  Pick<JsonRecord, `${RecordPart}Base64` | 'headersBase64'>
+
+function decodedIn(given: GivenRecord, part: RecordPart): Decoded | undefined {
+  const [schema, json] = [given[`${part}Schema`], given[`${part}Json`]]
+  if (typeof schema !== 'object' || schema === null) return undefined
+  return 'type' in schema && json !== undefined
+    ? { schema, json }
+    : { schema, error: given[`${part}Error`] ?? '' }
+}
 
 const bytesOf = (base64: string | null): Buffer | null =>
   base64 === null ? null : Buffer.from(String(base64), 'base64')
@@ -86,13 +157,13 @@ const bytesIn = (header: JsonHeader): HeadersToSend[string] =>
 export type Subjects = { subject?: string | undefined; keySubject?: string | undefined }
 
 /** The inverse of `asJson`. A part with a subject uses its decoded content instead of its bytes. */
-export function fromJson(parsed: unknown, { subject, keySubject }: Subjects = {}): ProducerRecord {
+export function fromJson(parsed: unknown, { subject, keySubject }: Subjects = {}): ImportedRecord {
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
     throw new UserError(`${JSON.stringify(parsed)} is no record such as {"key":"a","value":"1"}`)
   }
   const given: GivenRecord = parsed
   const { key, keyBase64, value, valueBase64, headers, headersBase64, timestamp, partition } = given
-  const record: ProducerRecord = {
+  const record: ImportedRecord = {
     key: keyBase64 === undefined ? key : bytesOf(keyBase64),
     value: valueBase64 === undefined ? value : bytesOf(valueBase64),
     headers: headers ?? undefined,
@@ -106,5 +177,14 @@ export function fromJson(parsed: unknown, { subject, keySubject }: Subjects = {}
     const binary = Object.entries(headersBase64).map(([name, each]) => [name, bytesIn(each)])
     record.headers = { ...headers, ...Object.fromEntries(binary) }
   }
-  return record
+  const { offset, partitionCount, transaction, keySchema, valueSchema } = given
+  if (typeof offset === 'number' && partition !== undefined && timestamp !== undefined)
+    record.offset = offset
+  const decoded = (keySchema ?? valueSchema) && {
+    key: decodedIn(given, 'key'),
+    value: decodedIn(given, 'value'),
+  }
+  return (partitionCount ?? transaction ?? decoded)
+    ? withOrigin(record, { partitionCount, transaction, decoded })
+    : record
 }

@@ -93,15 +93,19 @@ export const listBothEnds = (client: Client, topics: readonly TopicPart[]) =>
     listOffsets(client, topics, { at: 'latest' }),
   ])
 
-/** Retries until all leaders respond. A time after the last record gives the offset -1. */
+/** Retries until the leaders of these partitions respond. A time after the last record gives the offset -1. */
 export function offsetsOf(
   client: Client,
   topic: string,
-  point: { at: OffsetAt; isolation?: Isolation },
+  point: { at: OffsetAt; isolation?: Isolation; partitions?: readonly number[] },
 ): Promise<Map<number, number>> {
+  const chosen = point.partitions && new Set(point.partitions)
   return client.retrying(
     async () => {
-      const { topics } = await client.metadata([topic])
+      const topics = (await client.metadata([topic])).topics.map((each) => ({
+        ...each,
+        partitions: each.partitions.filter((one) => chosen?.has(one.partitionIndex) ?? true),
+      }))
       const { offsets, failure } = await listOffsets(client, topics, point)
       if (failure !== undefined) throw failure
       return offsets.get(topic) ?? new Map()

@@ -39,6 +39,8 @@ export type SendRecordsOptions = {
   compression?: Compression | undefined
   /** After a failure in a partition, later calls of this client fail there too, and so leave no gap. */
   stopsAtFailure?: boolean
+  /** Gets the results of a call that fails. The list has gaps where records were not written. */
+  onFailure?(written: readonly (Written | undefined)[]): void
 }
 
 /** A batch may have `max.message.bytes`, which is 1,048,588 unless it is configured. */
@@ -49,7 +51,7 @@ type Batch = { entries: IndexedRecord[]; bytes: number }
 
 export type PlainRecord = NewRecord & Pick<ProducerRecord, 'partition'>
 
-function recordOf(record: ProducerRecord, now: number): PlainRecord {
+export function recordOf(record: ProducerRecord, now: number): PlainRecord {
   const { key, value, timestamp, partition } = record
   const time = timestamp === undefined ? now : (zonedTimeOf(timestamp) ?? Number(timestamp))
   if (!Number.isSafeInteger(time)) throw new UserError(`timestamp: ${timestamp} is no time`)
@@ -62,7 +64,8 @@ function recordOf(record: ProducerRecord, now: number): PlainRecord {
   }
 }
 
-const sizeOf = ({ key, value, headers = [] }: NewRecord): number =>
+/** An upper bound for its size in a batch. */
+export const sizeOf = ({ key, value, headers = [] }: NewRecord): number =>
   headers.reduce(
     (sum, header) => sum + header.key.length * 3 + (header.value?.length ?? 0) + 10,
     RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0),
@@ -126,8 +129,22 @@ export async function producePlain(
     const entries = queue.map((batch) => batch.entries)
     return sendInOrder(client, partition, entries, sending)
   })
+  // The other partitions go on after a failure, and the caller must learn what they have got.
+  const outcomes = await Promise.allSettled(sent)
+  if (outcomes.some(({ status }) => status === 'rejected')) options.onFailure?.(written)
   await Promise.all(sent)
   return written
+}
+
+/** Writes a fetched batch without decoding it, after the records of earlier calls. It must have no gaps. */
+export async function produceBatch(
+  client: Client,
+  { topic, partition }: { topic: string; partition: number },
+  batch: Buffer,
+): Promise<void> {
+  const leaders = await leadersToWrite(client, topic)
+  const sending = { topic, leaders, written: [], onRejected: undefined, stopsAtFailure: true }
+  await sendInOrder(client, partition, [batch], { ...sending, acks: -1, compression: 'none' })
 }
 
 /** With `acks: 0`, closing could drop records. A response proves that they were read. */

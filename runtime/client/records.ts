@@ -3,9 +3,10 @@ import type { RecordEntry } from '../../transport/records/entry.ts'
 import { UserError } from '../../util/user-error.ts'
 import type { Client } from './client.ts'
 import { headersByName, orderUnlessKept, type ReceivedHeaders } from './content.ts'
-import { readChunks } from './fetcher.ts'
+import { type Reading, readChunks } from './fetcher.ts'
 import { type Leaders, leadersOf } from './leaders.ts'
 import { type Isolation, offsetsOf } from './offsets.ts'
+import type { Uncommitted, VisibleRecord } from './visible-records.ts'
 import type { DecodedParts, RecordPart } from './wire-format.ts'
 
 export type ReceivedRecord = {
@@ -34,6 +35,8 @@ export type ReceivedRecord = {
   textHeaders(): Record<string, string>
   /** If key or value is in Confluent's wire format: its schema, and its content or why it has none. */
   readonly decoded?: DecodedParts
+  /** Present if its transaction is aborted or still open. */
+  readonly transaction?: Uncommitted
 }
 
 /**
@@ -58,7 +61,7 @@ export type StreamOptions = ReadRecordsOptions & {
   follow?: boolean
   /** Ends soon after this has become true. */
   isStopped?: (() => boolean) | undefined
-}
+} & Pick<Reading, 'marksUncommitted' | 'partitionBytes'>
 
 function jsonIn(record: ReceivedRecord, part: RecordPart) {
   const decoded = record.decoded?.[part]
@@ -100,10 +103,12 @@ const methods: Pick<ReceivedRecord, Methods> & ThisType<ReceivedRecord> = {
   },
 }
 
-export function received(partition: number, entry: RecordEntry): ReceivedRecord {
+export function received(partition: number, entry: VisibleRecord): ReceivedRecord {
   const { offset, timestamp, key, value } = entry
   const headers = headersByName(entry.headers)
   const record = { __proto__: methods, partition, offset, timestamp, key, value, headers }
+  // It is not enumerable, like `decoded`.
+  if (entry.transaction) Object.defineProperty(record, 'transaction', { value: entry.transaction })
   const headerOrder = mayChangeOrder(entry, headers) && orderUnlessKept(namesOf(entry), headers)
   return (headerOrder
     ? Object.assign(record, { headerOrder })
@@ -150,10 +155,12 @@ export async function rangeOf(
   const leaders = await leadersOf(client, topic)
   const chosen = chosenOf(topic, partition, leaders)
   const timesOf = (place?: From) =>
-    place instanceof Date ? offsetsOf(client, topic, { at: place.getTime() }) : undefined
+    place instanceof Date
+      ? offsetsOf(client, topic, { at: place.getTime(), partitions: chosen })
+      : undefined
   const [begins, ends, fromTimes, toTimes] = await Promise.all([
-    offsetsOf(client, topic, { at: 'earliest' }),
-    offsetsOf(client, topic, { at: 'latest', isolation }),
+    offsetsOf(client, topic, { at: 'earliest', partitions: chosen }),
+    offsetsOf(client, topic, { at: 'latest', isolation, partitions: chosen }),
     timesOf(from),
     timesOf(to),
   ])
@@ -178,14 +185,21 @@ export async function rangeOf(
 export async function* arrivals(
   client: Client,
   topic: string,
-  { follow = false, isStopped, ...options }: StreamOptions = {},
+  { follow = false, ...options }: StreamOptions = {},
 ): AsyncGenerator<ReceivedRecord[], void> {
   const { isolation = 'read_uncommitted' } = options
   const { positions, ends, leaders } = await rangeOf(client, topic, options)
-  const reading = { topic, positions, ends: follow ? undefined : ends, leaders, isolation }
+  const reading = {
+    ...options,
+    topic,
+    positions,
+    ends: follow ? undefined : ends,
+    leaders,
+    isolation,
+  }
   const reader = follow ? client.fork() : client
   try {
-    for await (const { partition, entries } of readChunks(reader, { ...reading, isStopped })) {
+    for await (const { partition, entries } of readChunks(reader, reading)) {
       yield entries.map((entry) => received(partition, entry))
     }
   } finally {
@@ -213,7 +227,7 @@ export async function readAllRecords(
   options: ReadRecordsOptions = {},
 ): Promise<ReceivedRecord[]> {
   const found: ReceivedRecord[] = []
-  for await (const some of arrivals(client, topic, options)) {
+  for await (const some of arrivals(client, topic, { ...options, marksUncommitted: true })) {
     for (const record of some) found.push(record)
   }
   // The records of each partition are in order, and stay so.

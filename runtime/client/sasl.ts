@@ -22,9 +22,13 @@ export type SaslCredentials = {
   password: string
   /** Name and password are id and HMAC of a delegation token. */
   isToken?: boolean
+  /** With OAUTHBEARER: gives the token for each login, in place of `password`. */
+  fetchToken?(): Promise<string>
+  /** With OAUTHBEARER: SASL extensions as `name=value` (KIP-342). */
+  extensions?: readonly string[]
 }
 
-/** The mechanisms that a client's properties can name. */
+/** The mechanisms with a user name and a password. */
 export const mechanisms: readonly string[] = ['PLAIN', ...scramMechanisms.map(({ name }) => name)]
 
 /** A broker must not keep the client busy for a long time. */
@@ -49,7 +53,8 @@ export const saslClientOf = (credentials: SaslCredentials, random: Random): Sasl
 export function* dialogue(credentials: SaslCredentials, nonce: string): SaslDialogue {
   const { mechanism, username, password } = credentials
   if (mechanism === 'OAUTHBEARER') {
-    const rejection = yield Buffer.from(`n,,\x01auth=Bearer ${password}\x01\x01`)
+    const pairs = [`auth=Bearer ${password}`, ...(credentials.extensions ?? [])]
+    const rejection = yield Buffer.from(`n,,\x01${pairs.join('\x01')}\x01\x01`)
     // The broker reports the failure only after the client has confirmed the rejection.
     if (rejection.length > 0) yield Buffer.from('\x01')
     return

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { type ConnectionOptions, createSecureContext, type SecureContextOptions } from 'node:tls'
 import { tlsOptionsOf } from '../../transport/tcp/tls.ts'
+import { onFirstUse } from '../../util/format.ts'
 import { UserError } from '../../util/user-error.ts'
 import { loginModuleOf } from '../config/jaas.ts'
 import { type KeyStore, privateKeyIn, storeFormatOf, trustedIn } from '../config/key-store.ts'
@@ -114,14 +115,52 @@ export function tlsOf(properties: Properties): ConnectionOptions {
   }
 }
 
+/** Java has the client's id and secret in `sasl.jaas.config` or in properties, and librdkafka has its own names. */
+function oauthCredentialsOf(properties: Properties, jaas: Properties): SaslCredentials {
+  const own = (...names: string[]) =>
+    setting(properties, ...names.map((name) => `sasl.oauthbearer.${name}`))
+  const endpoint = own('token.endpoint.url') ?? ''
+  if (!/^(https?|file):/.test(endpoint) || !URL.canParse(endpoint)) {
+    throw new UserError(
+      'sasl.oauthbearer.token.endpoint.url: OAUTHBEARER needs the URL of an identity provider, or the file: URL of a token',
+    )
+  }
+  const url = new URL(endpoint)
+  const id = own('client.credentials.client.id', 'client.id') ?? jaas.get('clientId') ?? ''
+  const secret =
+    own('client.credentials.client.secret', 'client.secret') ?? jaas.get('clientSecret') ?? ''
+  if (url.protocol !== 'file:' && (id === '' || secret === '')) {
+    throw new UserError('sasl.jaas.config names no clientId="..." clientSecret="..."')
+  }
+  const ofJaas = [...jaas].flatMap(([name, value]) =>
+    name.startsWith('extension_') ? `${name.slice('extension_'.length)}=${value}` : [],
+  )
+  const extensions =
+    own('extensions')
+      ?.split(',')
+      .map((each) => each.trim()) ?? ofJaas
+  const wanted = { url, id, secret, scope: own('scope') ?? jaas.get('scope') }
+  const source = onFirstUse(async () => (await import('./oauth.ts')).tokenSource(wanted))
+  return {
+    mechanism: 'OAUTHBEARER',
+    username: id,
+    password: '',
+    extensions,
+    fetchToken: async () => (await source())(),
+  }
+}
+
 function credentialsOf(properties: Properties): SaslCredentials {
   const mechanism = setting(properties, 'sasl.mechanism', 'sasl.mechanisms')?.toUpperCase()
-  if (mechanism === undefined || !mechanisms.includes(mechanism)) {
+  if (mechanism === undefined || ![...mechanisms, 'OAUTHBEARER'].includes(mechanism)) {
     const given = mechanism ?? 'GSSAPI, the default,'
-    throw new UserError(`sasl.mechanism: ${given} is not supported; use ${mechanisms.join(', ')}`)
+    throw new UserError(
+      `sasl.mechanism: ${given} is not supported; use ${mechanisms.join(', ')}, OAUTHBEARER`,
+    )
   }
   const jaas = setting(properties, 'sasl.jaas.config')
   const options = jaas ? loginModuleOf('sasl.jaas.config', jaas).options : new Map<string, string>()
+  if (mechanism === 'OAUTHBEARER') return oauthCredentialsOf(properties, options)
   const username = options.get('username') ?? setting(properties, 'sasl.username')
   const password = options.get('password') ?? setting(properties, 'sasl.password')
   if (username === undefined || password === undefined) {

@@ -6,6 +6,7 @@
 import { Produce } from '../../transport/messages/00-produce.ts'
 import { InitProducerId } from '../../transport/messages/22-init-producer-id.ts'
 import { errorName, isRetriable, KafkaError, reject } from '../../transport/protocol/errors.ts'
+import { asProduced, recordCount } from '../../transport/records/batch.ts'
 import type { Compression } from '../../transport/records/compression.ts'
 import { encodeBatch, type NewRecord } from '../../transport/records/records.ts'
 import type { Client } from './client.ts'
@@ -13,6 +14,9 @@ import { checkErrorCode, noLeaderError } from './failures.ts'
 import { type Leaders, leadersOf } from './leaders.ts'
 
 export type IndexedRecord = { index: number; record: NewRecord }
+
+/** Records, or a batch that another producer has encoded. */
+type Entries = IndexedRecord[] | Buffer
 
 /** The position of a written record. With `acks: 0`, the offset is -1. */
 export type Written = { partition: number; offset: number; timestamp: number }
@@ -117,7 +121,7 @@ function producerOf(client: Client): Promise<Producer> {
 export async function sendInOrder(
   client: Client,
   partition: number,
-  batches: IndexedRecord[][],
+  batches: Entries[],
   sending: Sending,
 ): Promise<void> {
   const { lanes } = producerStateOf(client)
@@ -138,7 +142,7 @@ export async function sendInOrder(
 async function deliver(
   client: Client,
   partition: number,
-  entries: IndexedRecord[],
+  entries: Entries,
   sending: Sending,
 ): Promise<void> {
   const state = producerStateOf(client)
@@ -150,11 +154,12 @@ async function deliver(
   try {
     await sendBatch(client, partition, entries, { ...sending, producer, sequence })
     if (producer.id !== NONE) {
-      producer.sequences.set(lane, (sequence + entries.length) % SEQUENCES)
+      const count = Array.isArray(entries) ? entries.length : recordCount(entries, 0)
+      producer.sequences.set(lane, (sequence + count) % SEQUENCES)
     }
   } catch (why) {
     const code = why instanceof KafkaError ? why.code : undefined
-    if (code === 'MESSAGE_TOO_LARGE' && entries.length > 1) {
+    if (code === 'MESSAGE_TOO_LARGE' && Array.isArray(entries) && entries.length > 1) {
       const half = entries.length >> 1
       await deliver(client, partition, entries.slice(0, half), sending)
       return deliver(client, partition, entries.slice(half), sending)
@@ -176,19 +181,24 @@ type Batch = Sending & { producer: Producer; sequence: number }
 async function sendBatch(
   client: Client,
   partition: number,
-  entries: IndexedRecord[],
+  entries: Entries,
   batch: Batch,
 ): Promise<void> {
   const { topic, acks, compression, producer, written } = batch
-  const bytes = encodeBatch({
-    baseOffset: 0,
-    leaderEpoch: NONE,
-    records: entries.map(({ record }) => record),
-    compression,
+  const header = {
     producerId: producer.id,
     producerEpoch: producer.epoch,
     baseSequence: producer.id === NONE ? NONE : batch.sequence,
-  })
+  }
+  const bytes = Array.isArray(entries)
+    ? encodeBatch({
+        ...header,
+        baseOffset: 0,
+        leaderEpoch: NONE,
+        records: entries.map(({ record }) => record),
+        compression,
+      })
+    : asProduced(entries, header)
   const body = {
     transactionalId: null,
     acks,
@@ -217,6 +227,7 @@ async function sendBatch(
     { newTopic: true },
   )
   const { baseOffset, logAppendTimeMs } = response
+  if (!Array.isArray(entries)) return
   for (const [at, { index, record }] of entries.entries()) {
     const offset = baseOffset === NONE ? NONE : baseOffset + at
     const timestamp = logAppendTimeMs === NONE ? record.timestamp : logAppendTimeMs

@@ -15,24 +15,30 @@ import { decodeControlRecord } from '../../transport/records/control.ts'
 import type { RecordEntry } from '../../transport/records/entry.ts'
 import { batchRecords } from '../../transport/records/records.ts'
 
+/** A record of such a transaction is hidden from consumers with `read_committed`. */
+export type Uncommitted = 'aborted' | 'open'
+
 /** `isLogAppendTime`: the broker has set the timestamp, not the producer. */
-export type VisibleRecord = RecordEntry & { isLogAppendTime?: true }
+export type VisibleRecord = RecordEntry & { isLogAppendTime?: true; transaction?: Uncommitted }
+
+/** A batch with records of clients, by its position in the fetched bytes. */
+export type VisibleBatch = { at: number; transaction?: Uncommitted }
 
 type Aborted = { producerId: number; firstOffset: number }
 
 /**
- * @param from - records before this offset are left out: a batch may begin before it
- * @returns the records, and the offset after the last complete batch
+ * @param from - the offset of the fetch. The first batch may begin before it
+ * @returns the batches, also the aborted ones, and the offset after the last complete batch
  * @throws KafkaError CORRUPT_MESSAGE or INVALID_RECORD
  */
-export function visibleRecords(
+export function visibleBatches(
   bytes: Buffer,
   from: number,
   aborted: readonly Aborted[] | null,
-): { entries: VisibleRecord[]; next: number } {
+): { found: VisibleBatch[]; next: number } {
   const ahead = [...(aborted ?? [])].sort((a, b) => a.firstOffset - b.firstOffset)
   const aborting = new Set<number>()
-  const entries: VisibleRecord[] = []
+  const found: VisibleBatch[] = []
   let next = from
   for (const at of batches(bytes)) {
     while (ahead[0] !== undefined && ahead[0].firstOffset <= lastOffset(bytes, at)) {
@@ -43,15 +49,28 @@ export function visibleRecords(
     next = Math.max(next, nextOffset(bytes, at))
     if (isControl(bytes, at)) {
       if (isAbort(bytes, at)) aborting.delete(producer)
-    } else if (!(isTransactional(bytes, at) && aborting.has(producer))) {
-      const isLogAppendTime = timestampType(bytes, at) === 'LogAppendTime'
-      for (const entry of batchRecords(bytes, at)) {
-        if (entry.offset >= from)
-          entries.push(isLogAppendTime ? { ...entry, isLogAppendTime } : entry)
-      }
-    }
+    } else if (isTransactional(bytes, at) && aborting.has(producer)) {
+      found.push({ at, transaction: 'aborted' })
+    } else found.push({ at })
   }
-  return { entries, next }
+  return { found, next }
+}
+
+/** Decodes the records of a batch from one offset up to another. @throws KafkaError as `visibleBatches` */
+export function visibleRecords(
+  bytes: Buffer,
+  { at, transaction }: VisibleBatch,
+  { from, next }: { from: number; next: number },
+): VisibleRecord[] {
+  const isLogAppendTime = timestampType(bytes, at) === 'LogAppendTime'
+  const entries: VisibleRecord[] = []
+  for (const decoded of batchRecords(bytes, at)) {
+    const entry: VisibleRecord = decoded
+    if (isLogAppendTime) entry.isLogAppendTime = true
+    if (transaction) entry.transaction = transaction
+    if (entry.offset >= from && entry.offset < next) entries.push(entry)
+  }
+  return entries
 }
 
 export function isAbort(bytes: Buffer, at: number): boolean {

@@ -12,7 +12,7 @@ export type SchemaId = { id: number } | { guid: string }
 
 /** A key or value that names a schema: its content as JSON, or why it stays bytes. */
 export type Decoded =
-  | { schema: SchemaId & { type: SchemaType }; json: unknown; error?: undefined }
+  | { schema: SchemaId & { type: SchemaType; message?: string }; json: unknown; error?: undefined }
   | { schema: SchemaId; json?: undefined; error: string }
 
 /** A part is undefined if its bytes name no schema. */
@@ -55,8 +55,11 @@ export const mayBeLong = (record: RecordParts, part: RecordPart): boolean =>
 export const looksEncoded = (record: RecordParts): boolean =>
   schemaIdIn(record, 'value') !== undefined || schemaIdIn(record, 'key') !== undefined
 
+export const schemaName = (name: SchemaId): string => ('guid' in name ? name.guid : String(name.id))
+
 export function withId(id: number, payload: Buffer): Buffer {
-  const bytes = Buffer.alloc(ID_END + payload.length)
+  const bytes = Buffer.allocUnsafe(ID_END + payload.length)
+  bytes[0] = 0
   bytes.writeInt32BE(id, 1)
   payload.copy(bytes, ID_END)
   return bytes

@@ -7,6 +7,7 @@ import * as v from 'valibot'
 import { partitionForId } from '../../actors/coordinators/base/partition.ts'
 import type { TopicView } from '../../actors/metadata/image.ts'
 import { OFFSETS_TOPIC } from '../../actors/metadata/topic-names.ts'
+import { needsNoImport } from '../../runtime/client/import/importer.ts'
 import {
   firstKeptOffset,
   hasSubject,
@@ -47,13 +48,14 @@ import {
 import type { Kit } from '../kit.ts'
 import type { DiskFaults } from '../ports/faulty-disk.ts'
 import { peerGroups } from '../ports/network.ts'
-import { decoding, encodeBySchema, withEncodedRecords } from '../registry/serializers.ts'
+import { decoding, withEncodedRecords } from '../registry/serializers.ts'
 import { type ClientRequest, filterFields, type RequestFilter } from '../requests/requests.ts'
 import { remembered } from '../reset/topic-users.ts'
 import type { ClusterAccess, ClusterUser } from '../security/access.ts'
 import { type AclRule, aclsOf, ruleList } from '../security/acl-rules.ts'
 import { replaceAcls } from '../security/restore.ts'
 import type { SecuredCluster } from '../security/secured.ts'
+import { preparedRecords } from '../topics/prepared-records.ts'
 import {
   deleteInBatches,
   deleteRecords,
@@ -161,7 +163,7 @@ type Parts = {
   /**
    * These settle when the latest `produce` has encoded its records, or the latest reset is done.
    */
-  latest: { encoding: Promise<unknown>; reset: Promise<void> }
+  latest: { encoding: Promise<unknown>; preparing: number; reset: Promise<void> }
 }
 
 type Implementations = {
@@ -222,7 +224,7 @@ export const clusterControls: Controls<ClusterControls> & Implementations = {
     parameters: () => ({ name: topic(), options: v.optional(topicOptions()) }),
     async run({ kit }, name, options = {}) {
       const topics = await withEncodedRecords(kit.registry, { [name]: options })
-      await seedTopics(kit.client(), topics, kit.until)
+      await (await seedTopics(kit.client(), topics, kit.until)).commitGroups()
     },
   },
   deleteTopic: {
@@ -245,11 +247,15 @@ export const clusterControls: Controls<ClusterControls> & Implementations = {
       options: v.optional(ruled(options(produceFields()), withoutSubject)),
     }),
     run({ kit, latest }, topic, all, options = {}) {
-      if (!hasSubject(options)) return produce(kit.client(), topic, all, options)
+      const isReady = !hasSubject(options) && all.every(needsNoImport)
+      if (isReady && latest.preparing === 0) return produce(kit.client(), topic, all, options)
       // Calls that are not awaited keep their order.
-      const bytes = latest.encoding.then(() => encodeBySchema(kit.registry, all, options))
-      const written = bytes.then((ready) => produce(kit.client(), topic, ready, options))
-      latest.encoding = bytes.catch(() => {})
+      latest.preparing++
+      const prepared = latest.encoding
+        .then(() => preparedRecords(kit, topic, all, options))
+        .finally(() => latest.preparing--)
+      const written = prepared.then((ready) => produce(kit.client(), topic, ready, options))
+      latest.encoding = prepared.catch(() => {})
       return written
     },
   },
@@ -356,7 +362,10 @@ export const clusterControls: Controls<ClusterControls> & Implementations = {
 
 /** The process stays up while a test waits for one of these methods. */
 export function controlsOf(given: Omit<Parts, 'latest'>): ClusterControls {
-  const parts = { ...given, latest: { encoding: Promise.resolve(), reset: Promise.resolve() } }
+  const parts = {
+    ...given,
+    latest: { encoding: Promise.resolve(), preparing: 0, reset: Promise.resolve() },
+  }
   const methods = Object.entries(clusterControls).map(([key, { isAsync, run }]) => {
     const method: Method = (...args) => (run as Method)(parts, ...args)
     const holding: Method = (...args) => holdingProcess(Promise.resolve(method(...args)))

@@ -9,7 +9,7 @@ import { offsetsOf } from '../../runtime/client/offsets.ts'
 import type { NodeDirs } from '../data-directory/node-directories.ts'
 import type { Kit } from '../kit.ts'
 import type { RegisterSeeds } from '../registry/seeds.ts'
-import { withEncodedRecords } from '../registry/serializers.ts'
+import { type Encoding, withEncodedRecords } from '../registry/serializers.ts'
 import type { EarlierData } from '../reset/earlier-data.ts'
 import { removeMembers } from '../reset/earlier-members.ts'
 import type { Ends } from '../reset/starting-points.ts'
@@ -31,6 +31,7 @@ export type Beginning = {
   /** False if the data directory ends with the cluster. */
   isKept: boolean
   seeds: RegisterSeeds | undefined
+  encodedRecords: NonNullable<Encoding['cache']>
 }
 
 type Ports = {
@@ -150,11 +151,13 @@ async function renew(
   }
   await kit.registry?.reset()
   const missing = Object.entries(topics).filter(([name]) => !kept.has(name))
-  if (kit.registry) await seeds?.(kit.registry.send)
-  const encoded = await withEncodedRecords(kit.registry, Object.fromEntries(missing))
-  await seedTopics(kit.client(), encoded, kit.until)
+  const formerIds = kit.registry && (await seeds?.(kit.registry.send))
+  const encoding = { formerIds, cache: beginning.encodedRecords }
+  const encoded = await withEncodedRecords(kit.registry, Object.fromEntries(missing), encoding)
+  const seeded = await seedTopics(kit.client(), encoded, kit.until)
   if (old) await keepLeaderEpochs(kit, old)
-  if (!deletesGroups) return
   // A coordinator forgets its groups only after its broker has deleted the replicas.
-  for (const { group } of await listGroups(kit.client())) await kit.until.group(group, 'Dead')
+  for (const { group } of deletesGroups ? await listGroups(kit.client()) : [])
+    await kit.until.group(group, 'Dead')
+  await seeded.commitGroups()
 }

@@ -41,6 +41,7 @@ import {
 } from '../data-directory/protection.ts'
 import { createKit, type Kit } from '../kit.ts'
 import { chanceOf, withSeededPlacement } from '../ports/seeded-random.ts'
+import type { Encoding } from '../registry/serializers.ts'
 import { watchEarlierData } from '../reset/earlier-data.ts'
 import { aclsOf } from '../security/acl-rules.ts'
 import type { OwnCredentials } from '../security/own-credentials.ts'
@@ -115,7 +116,11 @@ export async function startClusterIn(
     const parts = { clusterId, members: all, kit, warn }
     onCreated?.(parts)
     const openConsole = await consoleOf(given, parts)
-    const { earlier, topics: wanted } = await launch(setting, {
+    const {
+      earlier,
+      topics: wanted,
+      encodedRecords,
+    } = await launch(setting, {
       kit,
       nodeDirs,
       failed: life.failed,
@@ -131,6 +136,7 @@ export async function startClusterIn(
     const beginning = {
       topics,
       seeds,
+      encodedRecords,
       earlier,
       settings: settingsOf(image),
       security: securityStateOf(image),
@@ -374,11 +380,17 @@ async function launch(setting: Setting, { kit, nodeDirs, failed, isElectionDue }
   await secured?.addUsers(kit, { listsUsers: lists(setting, 'users'), warn })
   const earlier = watchEarlierData(kit, openRegistry !== undefined)
   await openRegistry?.()
-  if (kit.registry) await seeds?.(kit.registry.send)
+  const formerIds = kit.registry && (await seeds?.(kit.registry.send))
   const topics = keepingOldRecords(kit, options)
-  await createFirstTopics(kit, topics, { dataDir, disk, warn })
+  const encodedRecords: Encoding['cache'] = new WeakMap()
+  await createFirstTopics(
+    kit,
+    topics,
+    { dataDir, disk, warn },
+    { formerIds, cache: encodedRecords },
+  )
   resume?.()
-  return { earlier, topics }
+  return { earlier, topics, encodedRecords }
 }
 
 async function setFirstAcls(setting: Setting, kit: Kit): Promise<void> {

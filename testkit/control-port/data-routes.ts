@@ -62,6 +62,7 @@ export const dataRoutes: Route[] = [
         ],
         config: ["Kafka's configurations of topics", { 'retention.ms': 3_600_000 }],
         records: 'The records that it begins with',
+        groups: ['The committed offsets of groups, by partition', { billing: { 0: 12 } }],
         ...encodingTexts,
       },
     ),

@@ -9,7 +9,7 @@ import { KafkaError } from '../../transport/protocol/errors.ts'
 import { join } from '../../util/platform/paths.ts'
 import { UserError } from '../../util/user-error.ts'
 import type { Kit } from '../kit.ts'
-import { withEncodedRecords } from '../registry/serializers.ts'
+import { type Encoding, withEncodedRecords } from '../registry/serializers.ts'
 import {
   deleteInBatches,
   seedTopics,
@@ -33,6 +33,7 @@ export async function createFirstTopics(
   kit: Kit,
   topics: TopicsToCreate,
   { dataDir, disk, warn }: DataDirPorts,
+  encoding: Encoding,
 ): Promise<void> {
   const file = join(dataDir, UNFINISHED)
   const isThere = (name: string) => kit.image()?.topicByName(name) !== undefined
@@ -46,7 +47,7 @@ export async function createFirstTopics(
     )
   }
   if (missing.length + unfinished.size === 0) return
-  const encoded = await withEncodedRecords(kit.registry, Object.fromEntries(missing))
+  const encoded = await withEncodedRecords(kit.registry, Object.fromEntries(missing), encoding)
   await deleteInBatches(kit.client(), [...unfinished].filter(isThere))
   const filled = missing.flatMap(([name, { records }]) => (records?.length ? name : []))
   disk.writeFile(file, Buffer.from(filled.join('\n')))
@@ -55,7 +56,7 @@ export async function createFirstTopics(
     disk.syncDirectory(dataDir)
   }
   try {
-    await seedTopics(kit.client(), encoded, kit.until)
+    await (await seedTopics(kit.client(), encoded, kit.until)).commitGroups()
   } catch (why) {
     // Kafka may run in this directory next, and a later start would delete the records of its clients.
     await deleteIfCreated(kit, filled).then(finish, () => {})

@@ -47,6 +47,8 @@ const versionFields = () => ({
   ),
   /** Absent: inferred from the extension `.avsc` or `.proto`, or else from the content. */
   schemaType: v.optional(oneOf('schema type', ['AVRO', 'PROTOBUF', 'JSON'])),
+  /** The id by which the records of `topics` name this schema, if they were read with another registry. */
+  formerId: v.optional(whole(1)),
   /** The schemas of other subjects that this one uses. */
   references: v.optional(
     list(options(referenceFields()), "a list, such as [{ name: 'a.proto', subject: 'a' }]"),

@@ -1,6 +1,8 @@
 /** Registers the schemas of the options. A registry that has them already stays as it is. */
 
 import { fileURLToPath } from 'node:url'
+import type { AddedSchema } from '../../runtime/client/copy/to-registry.ts'
+import type { FormerIds } from '../../runtime/client/import/schema-ids.ts'
 import { missingImport } from '../../runtime/client/registry/messages.ts'
 import { qualified } from '../../runtime/client/registry/parsed.ts'
 import {
@@ -16,6 +18,7 @@ import {
   type SchemaSource,
   schemaSourceOf,
 } from '../../runtime/client/registry/source.ts'
+import { pushTo } from '../../util/lists.ts'
 import { isUrl } from '../../util/shape.ts'
 import { prefixed, UserError } from '../../util/user-error.ts'
 import { fullSubject, type SchemasToRegister, type VersionOptions } from './options.ts'
@@ -24,22 +27,30 @@ import { fullSubject, type SchemasToRegister, type VersionOptions } from './opti
 type Version = {
   place: string
   source: SchemaSource
+  formerId: number | undefined
   references: NonNullable<VersionOptions['references']>
 }
 type Seed = { subject: string; compatibility: string | undefined; versions: Version[] }
 
-export type RegisterSeeds = (send: SendToRegistry) => Promise<void>
+type OnAdded = (schema: AddedSchema) => void
+
+/** @returns the ids of the versions that have a `formerId` */
+export type RegisterSeeds = (
+  registry: RegistryClient | SendToRegistry,
+  onAdded?: OnAdded,
+) => Promise<FormerIds>
 
 function versionOf(given: VersionOptions, where: string): Version {
-  const { schema = '', schemaType, references = [] } = given
+  const { schema = '', schemaType, references = [], formerId } = given
   const file = isUrl(given.file) ? fileURLToPath(given.file.href) : given.file
   const place = file === undefined ? where : `${where}: ${file}`
   try {
-    if (file !== undefined) return { place, source: readSchemaFile(file, schemaType), references }
+    if (file !== undefined)
+      return { place, source: readSchemaFile(file, schemaType), references, formerId }
     if (typeof schema === 'string' && /^[^\s{"]+\.(avsc|proto|json)$/.test(schema)) {
       throw new UserError(`a text is the schema itself; write { file: '${schema}' }`)
     }
-    return { place, source: schemaSourceOf(schema, schemaType), references }
+    return { place, source: schemaSourceOf(schema, schemaType), references, formerId }
   } catch (why) {
     throw prefixed(place, why)
   }
@@ -66,17 +77,21 @@ function inOrder(schemas: SchemasToRegister): Seed[] {
   return seeds
 }
 
-/** @param listed - the number of the last version that the options list, by subject */
+/** @param listed - the numbers of the versions that the options list, by subject @returns its id */
 async function register(
   registry: RegistryClient,
   subject: string,
-  { source, references: given }: Version,
-  listed: Map<string, number>,
-): Promise<void> {
+  { source, references: given, formerId }: Version,
+  listed: Map<string, number[]>,
+  onAdded?: OnAdded,
+): Promise<number> {
   const references: ClientReference[] = []
   for (const { subject: other, name = other, version } of given) {
     const full = qualified(other, subject)
-    const number = version ?? listed.get(full) ?? (await registry.version(full, 'latest')).version
+    // In a copy, a reference counts the listed versions. A registry that had others numbers them differently.
+    const own =
+      version === undefined ? listed.get(full)?.at(-1) : formerId && listed.get(full)?.[version - 1]
+    const number = own ?? version ?? (await registry.version(full, 'latest')).version
     references.push({ name, subject: other, version: number })
   }
   const schema = { ...source, references }
@@ -84,8 +99,10 @@ async function register(
   if (found === undefined) {
     await registry.register(subject, schema)
     found = await registry.find(subject, schema)
+    onAdded?.({ subject, version: found.version, id: found.id })
   }
-  listed.set(subject, found.version)
+  pushTo(listed, subject, found.version)
+  return found.id
 }
 
 /** The registry's own advice does not show how to write it in the options. */
@@ -108,9 +125,10 @@ function withAdvice(why: unknown): unknown {
  */
 export function readSeeds(schemas: SchemasToRegister): RegisterSeeds {
   const seeds = inOrder(schemas)
-  return async (send) => {
-    const registry = registryClient(send)
-    const listed = new Map<string, number>()
+  return async (given, onAdded) => {
+    const registry = typeof given === 'function' ? registryClient(given) : given
+    const formerIds = new Map<number, number>()
+    const listed = new Map<string, number[]>()
     let place = ''
     try {
       for (const { subject, compatibility, versions } of seeds) {
@@ -120,11 +138,13 @@ export function readSeeds(schemas: SchemasToRegister): RegisterSeeds {
         }
         for (const version of versions) {
           place = version.place
-          await register(registry, subject, version, listed)
+          const id = await register(registry, subject, version, listed, onAdded)
+          if (version.formerId !== undefined) formerIds.set(version.formerId, id)
         }
       }
     } catch (why) {
       throw prefixed(place, withAdvice(why))
     }
+    return formerIds
   }
 }

@@ -1,6 +1,8 @@
 /** Encodes and decodes records with the cluster's own registry. The code for that loads on demand. */
+
+import type { FormerIds } from '../../runtime/client/import/schema-ids.ts'
 import { type EncodingOptions, hasSubject } from '../../runtime/client/input/record-options.ts'
-import type { ProducerRecord } from '../../runtime/client/produce.ts'
+import type { ImportedRecord } from '../../runtime/client/json.ts'
 import type { ReceivedRecord } from '../../runtime/client/records.ts'
 import type { Decode } from '../../runtime/client/registry/decoder.ts'
 import type { LocalRegistry } from '../../runtime/client/registry/rest.ts'
@@ -9,7 +11,7 @@ import { backgroundClock } from '../../runtime/system/clock.ts'
 import { prefixed, UserError } from '../../util/user-error.ts'
 
 type Registry = LocalRegistry | undefined
-type WithRecords = EncodingOptions & { records?: readonly ProducerRecord[] | undefined }
+type WithRecords = EncodingOptions & { records?: readonly ImportedRecord[] | undefined }
 
 /** Sets `decoded` on the records that name a schema. */
 type DecodeAll = (records: readonly ReceivedRecord[]) => Promise<void>
@@ -34,9 +36,9 @@ export function decoding(registry: Registry, topic: string): DecodeAll {
 
 export async function encodeBySchema(
   registry: Registry,
-  records: readonly ProducerRecord[],
+  records: readonly ImportedRecord[],
   options: EncodingOptions,
-): Promise<readonly ProducerRecord[]> {
+): Promise<readonly ImportedRecord[]> {
   if (registry === undefined) {
     throw new UserError('a subject needs a cluster with the option schemas or schemaRegistry')
   }
@@ -44,19 +46,64 @@ export async function encodeBySchema(
   return encodedRecords(await clientOf(registry), records, options)
 }
 
-/** The same topics, with their records as bytes where they name a subject. */
+export const registryOf = (registry: Registry) => async () => registry && clientOf(registry)
+
+export const TO_ENCODE = 'give a subject, and the decoded content as the value'
+
+export type Encoding = {
+  formerIds?: FormerIds | undefined
+  /** Results by the list that was given, for lists that are encoded again at each reset. */
+  cache?: WeakMap<object, { ids: string; records: readonly ImportedRecord[] }>
+}
+
+async function encoded(
+  registry: Registry,
+  name: string,
+  topic: WithRecords,
+  { formerIds, cache }: Encoding,
+) {
+  const { records = [], subject, schemaVersion, keySubject, keySchemaVersion } = topic
+  const idOf = async (subject?: string, version?: number | 'latest') =>
+    subject &&
+    registry &&
+    (await (await clientOf(registry)).version(subject, version ?? 'latest').catch(() => undefined))
+      ?.id
+  const ids = JSON.stringify([
+    await idOf(subject, schemaVersion),
+    await idOf(keySubject, keySchemaVersion),
+    ...(formerIds ?? []),
+  ])
+  const known = cache?.get(records)
+  if (known?.ids === ids) return known.records
+  const { isCommitted, schemaIdImporter } = await import('../../runtime/client/import/importer.ts')
+  const committed = records.filter(isCommitted)
+  const options = {
+    topic: name,
+    registry: registryOf(registry),
+    formerIds,
+    toEncode: 'name a subject for the topic',
+  }
+  const withOwnIds = schemaIdImporter({ clock: backgroundClock }, options)
+  const own = await withOwnIds(
+    hasSubject(topic) ? await encodeBySchema(registry, committed, topic) : committed,
+  )
+  cache?.set(records, { ids, records: own })
+  return own
+}
+
+/** The same topics, with their committed records. Those with a schema are bytes, with the ids of this registry. */
 export async function withEncodedRecords<Topic extends WithRecords>(
   registry: Registry,
   topics: Readonly<Record<string, Topic>>,
+  encoding: Encoding = {},
 ): Promise<Record<string, Topic>> {
   const all = Object.entries(topics)
   for (const [index, [name, topic]] of all.entries()) {
-    if (!hasSubject(topic)) continue
-    const records = await encodeBySchema(registry, topic.records ?? [], topic).catch(
-      (why: unknown) => {
-        throw prefixed(`topic ${name}`, why)
-      },
-    )
+    if (!hasSubject(topic) && !topic.records?.some((each) => each.decoded ?? each.transaction))
+      continue
+    const records = await encoded(registry, name, topic, encoding).catch((why: unknown) => {
+      throw prefixed(`topic ${name}`, why)
+    })
     all[index] = [name, { ...topic, records }]
   }
   return Object.fromEntries(all)

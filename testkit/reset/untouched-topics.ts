@@ -14,6 +14,7 @@ function isAsCreated(image: MetadataImage, name: string, wanted: TopicOptions): 
   const configs = image.configs({ type: 'topic', name })
   return (
     records.length === 0 &&
+    wanted.groups === undefined &&
     topic?.partitionCount() === replicas.length &&
     configs.size === Object.keys(config).length &&
     Object.entries(config).every(([key, value]) => configs.get(key) === String(value)) &&

@@ -1,8 +1,10 @@
 /** The files that a setup file names as the `records` or `values` of a topic. */
 
 import { withJsonOnOneLine } from '../../runtime/client/input/indented-json.ts'
-import { recordFromLine } from '../../runtime/client/input/record-lines.ts'
+import { keepDigits, recordFromLine } from '../../runtime/client/input/record-lines.ts'
 import { type RecordToSend, recordList } from '../../runtime/client/input/record-options.ts'
+import { type Subjects, withOrigin } from '../../runtime/client/json.ts'
+import { compacted, hasRewrittenNumber, jsonElements, jsonMembers } from '../../util/json-tokens.ts'
 import { firstMistake, isObject } from '../../util/shape.ts'
 import { UserError } from '../../util/user-error.ts'
 import {
@@ -21,7 +23,7 @@ const BYTES_MAX = 256 * 1024 * 1024
 type Field = 'records' | 'values'
 
 /** For which field of which topic a file is read. */
-type Use = { field: Field; topic: string }
+type Use = Subjects & { field: Field; topic: string }
 
 /** Kafka stores a key, a value or a header as bytes, so `key: 007` means these three digits. */
 export const isRecordText = (path: DocumentPath): boolean =>
@@ -53,6 +55,45 @@ export const lacksValue = (record: unknown): boolean =>
   isObject(record) && record['value'] === undefined
 
 const HINT = 'if the file has only the values of records, name it as values, not as records'
+
+const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/g
+const namesIn = (json: string): number => json.replace(STRING, '').split(':').length
+
+/** A number of its own is stored as its text, which only the parser of YAML gives. */
+const hasNumber = (record: unknown): boolean =>
+  [
+    record,
+    Object(record).key,
+    Object(record).value,
+    ...Object.values(Object(record).headers ?? {}).flat(),
+  ].some((each) => typeof each === 'number')
+
+/**
+ * The parser of YAML takes twenty times as long as that of JSON.
+ *
+ * @returns undefined for a list that needs it, as for comments, or to name the line of a mistake
+ */
+function recordsInPlainJson(text: string, { field }: Use): readonly RecordToSend[] | undefined {
+  let list: unknown
+  try {
+    list = JSON.parse(text)
+    if (!Array.isArray(list) || namesIn(text) !== namesIn(JSON.stringify(list))) return undefined
+  } catch {
+    return undefined
+  }
+  if (list.some(field === 'values' ? (each) => typeof each === 'number' : hasNumber))
+    return undefined
+  const records = field === 'values' ? list.map((value) => ({ value })) : list
+  if (field === 'records' && (firstMistake(recordList(), records) || records.some(lacksValue)))
+    return undefined
+  for (const [at, written] of hasRewrittenNumber(text) ? jsonElements(text.trim()).entries() : []) {
+    keepDigits(
+      records[at],
+      field === 'values' ? [['value', compacted(written)]] : jsonMembers(compacted(written)),
+    )
+  }
+  return records
+}
 
 function recordsInList(file: string, { field }: Use): readonly RecordToSend[] {
   const isText = field === 'values' ? isValueText : isRecordText
@@ -116,7 +157,7 @@ async function valueLinesIn(file: string, text: string): Promise<string[]> {
   throw new UserError(`${problem}; correct it, or name the file .txt to store each line as it is`)
 }
 
-async function recordsInLines(file: string, text: string, { field, topic }: Use) {
+async function recordsInLines(file: string, text: string, { field, ...target }: Use) {
   const lines = await (field === 'records' ? linesIn(text, true) : valueLinesIn(file, text))
   const [first = '', second] = lines.filter((line) => line !== '')
   // A list of values on one line is one value.
@@ -132,7 +173,10 @@ async function recordsInLines(file: string, text: string, { field, topic }: Use)
     if (line === '') return []
     if (field === 'values') return { value: line }
     try {
-      return recordFromLine(Buffer.from(line), { topic, isPartitionDecided: true }) ?? []
+      const record = recordFromLine(Buffer.from(line), { ...target, isPartitionDecided: true })
+      return record?.decoded || record?.transaction
+        ? withOrigin(record, { line: index + 1 })
+        : (record ?? [])
     } catch (why) {
       if (!(why instanceof UserError)) throw why
       throw new UserError(`${file}:${index + 1}: ${withHint(why.message)}`, { cause: why })
@@ -155,5 +199,5 @@ export async function recordsInFile(file: string, use: Use): Promise<readonly Re
       `${file}:1: the file is no list; write a list of ${use.field}, or name it .jsonl to take each object or line as one`,
     )
   }
-  return recordsInList(file, use)
+  return recordsInPlainJson(text, use) ?? recordsInList(file, use)
 }

@@ -103,7 +103,11 @@ const asNumber = (given: unknown): unknown =>
   typeof given === 'string' && /^-?\d+$/.test(given) ? Number(given) : given
 
 /** Turns the forms that only a file has into those of `startCluster`. */
-async function topicOf(name: string, given: unknown, { file, mistake }: Source): Promise<unknown> {
+async function topicOf(
+  name: string,
+  given: unknown,
+  { file, mistake, readRecords }: Source,
+): Promise<unknown> {
   // This is `orders:` without a value.
   if (given === null) return {}
   if (typeof asNumber(given) === 'number') return { partitions: asNumber(given) }
@@ -121,7 +125,9 @@ async function topicOf(name: string, given: unknown, { file, mistake }: Source):
   if (typeof source === 'string') {
     const path = beside(file, source)
     if (!existsSync(path)) throw rejection(`there is no file ${path}; name one, or write a list`)
-    return { ...topic, records: await recordsInFile(path, { field, topic: name }) }
+    const textOf = (each: unknown) => (typeof each === 'string' ? each : undefined)
+    const subjects = { subject: textOf(topic['subject']), keySubject: textOf(topic['keySubject']) }
+    return { ...topic, records: await readRecords(path, { field, topic: name, ...subjects }) }
   }
   if (isObject(source) || (values !== undefined && !Array.isArray(values))) {
     throw rejection('write a list, or the name of a file')
@@ -145,13 +151,14 @@ function withFiles(given: unknown): unknown {
     : given
 }
 
-type Source = Pick<Document, 'mistake'> & { file: string }
+type Source = Pick<Document, 'mistake'> & { file: string; readRecords: typeof recordsInFile }
 
 /** Leaves out the section `check`. */
 export const readSetup = async (
   file: string,
   environment: SetupVariables = process.env,
-): Promise<Setup> => setupIn(readSetupDocument(file), file, environment)
+  readRecords = recordsInFile,
+): Promise<Setup> => setupIn(readSetupDocument(file), file, environment, readRecords)
 
 /** Also reads the section `check`. Variables are filled only into its `env`, because the shell fills those of commands. */
 export async function readSetupOfCheck<Section>(
@@ -175,6 +182,7 @@ async function setupIn(
   { value, mistake }: Document,
   file: string,
   environment: SetupVariables,
+  readRecords = recordsInFile,
 ): Promise<Setup> {
   const rest = isObject(value) ? { ...value, check: null } : value
   const setup = withVariables({ value: rest, mistake }, environment) ?? {}
@@ -193,7 +201,7 @@ async function setupIn(
     if (isObject(topics)) {
       const read: [string, unknown][] = []
       for (const [name, topic] of Object.entries(topics)) {
-        read.push([name, await topicOf(name, topic, { file, mistake })])
+        read.push([name, await topicOf(name, topic, { file, mistake, readRecords })])
       }
       setup['topics'] = Object.fromEntries(read)
     }

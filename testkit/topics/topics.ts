@@ -2,6 +2,7 @@
 import * as v from 'valibot'
 import type { MetadataImage } from '../../actors/metadata/image.ts'
 import type { Client } from '../../runtime/client/client.ts'
+import { type GroupOffsets, trackGroups } from '../../runtime/client/copy/group-offsets.ts'
 import {
   encodingFields,
   type RecordToSend,
@@ -19,6 +20,7 @@ import {
   flag,
   isUrl,
   list,
+  named,
   namedSecrets,
   type Optional,
   type OptionsOf,
@@ -80,6 +82,20 @@ export const topicFields = () => ({
   config: v.optional(configuration()),
   /** The records that the topic contains from the beginning. */
   records: v.optional(recordList()) as Optional<readonly RecordToSend[]>,
+  /**
+   * The offsets that groups have committed, by group and partition. If `records` have an `offset`, they count as those do.
+   * @example { billing: { 0: 12, 1: 7 } }
+   */
+  groups: v.optional(
+    named(
+      named(
+        whole(0, Number.MAX_SAFE_INTEGER),
+        'offsets by partition, such as { 0: 12 }',
+        v.pipe(text(), v.regex(/^\d+$/, 'write the number of a partition')),
+      ),
+      'an object such as { billing: { 0: 12 } }',
+    ),
+  ) as Optional<GroupOffsets>,
   ...encodingFields(),
 })
 
@@ -160,12 +176,21 @@ function* inRequests<T>(items: readonly T[], recordsOf: (item: T) => number): Ge
 const recordsToCreate = ([, { partitions = 1, replicas, config = {} }]: [string, TopicOptions]) =>
   TOPIC_RECORDS + Math.max(1, replicas?.length ?? partitions) + Object.keys(config).length
 
-/** Resolves when all of them exist and contain their records. */
+/** Resolves when all of them exist and contain their records. The caller then commits the offsets of their groups. */
 export async function seedTopics(
   client: Client,
   topics: TopicsToCreate,
   until: Until,
-): Promise<void> {
+): Promise<{ commitGroups(): Promise<void> }> {
+  const trackers = new Map<string, ReturnType<typeof trackGroups>>()
+  async function fill([name, { records = [], groups }]: [string, TopicOptions]): Promise<void> {
+    const written = await produce(client, name, records)
+    if (groups === undefined) return
+    const tracker = trackGroups(groups)
+    for (const [index, { partition, offset }] of written.entries())
+      tracker.written(records[index] ?? {}, partition, offset)
+    trackers.set(name, tracker)
+  }
   for (const some of inRequests(Object.entries(topics), recordsToCreate)) {
     const body = {
       topics: some.map(([name, { config = {}, ...options }]) => ({
@@ -182,9 +207,14 @@ export async function seedTopics(
     check(created.topics)
     for (const [name] of some) await until.topic(name)
     // After a failure, the caller may delete the topics, so no write may still be under way.
-    const writes = some.map(([name, { records = [] }]) => produce(client, name, records))
+    const writes = some.map(fill)
     await Promise.allSettled(writes)
     await Promise.all(writes)
+  }
+  return {
+    async commitGroups() {
+      for (const [name, tracker] of trackers) await tracker.commit(client, name)
+    },
   }
 }
 

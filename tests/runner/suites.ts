@@ -117,6 +117,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
     seconds: 30,
     node24: 'no',
   },
+  'tests/cluster/cli/copy': { seconds: 8, node24: 'no' },
   'tests/cluster/cli/cut-off-broker.test.ts': { needs: 'waits', seconds: 7, node24: 'no' },
   'tests/cluster/cli/drain.test.ts': { seconds: 10, node24: 'no' },
   'tests/cluster/cli/echoed-secrets.test.ts': { seconds: 5, node24: 'no' },

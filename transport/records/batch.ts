@@ -323,6 +323,25 @@ export function withSequence(batch: Buffer, sequence: number): Buffer {
   return copy
 }
 
+type Producer = Pick<BatchHeader, 'producerId' | 'producerEpoch' | 'baseSequence'>
+
+/** A copy of a fetched batch, as this producer would send it outside a transaction. @throws as `withSequence` */
+export function asProduced(batch: Buffer, producer: Producer): Buffer {
+  checkBytes(batch, 0)
+  const copy = Buffer.from(batch)
+  writeHeader(copy, 0, copy.length, {
+    ...producer,
+    baseOffset: 0,
+    partitionLeaderEpoch: NONE,
+    attributes: attributes(batch, 0) & COMPRESSION,
+    lastOffsetDelta: lastOffsetDelta(batch, 0),
+    baseTimestamp: baseTimestamp(batch, 0),
+    maxTimestamp: maxTimestamp(batch, 0),
+    recordCount: recordCount(batch, 0),
+  })
+  return copy
+}
+
 function writeCrc(b: Buffer, at: number) {
   const sum = crc32c(b, at + batchLayout.attributes, at + batchSize(b, at))
   writeInt32(b, at + batchLayout.crc, sum)

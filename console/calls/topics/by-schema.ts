@@ -1,10 +1,12 @@
 /** Decodes the keys and values that name a schema. It is loaded with the first such record. */
 import type { Clock } from '../../../actors/ports/clock.ts'
+import type { Decoders } from '../../../runtime/client/filter/decoders.ts'
 import { registryDecoder } from '../../../runtime/client/registry/decoder.ts'
 import { RegistryClientError, registryClient } from '../../../runtime/client/registry/registry.ts'
 import type { SendToRegistry } from '../../../runtime/client/registry/rest.ts'
 import {
   type Decoded,
+  type DecodedParts,
   mayBeLong,
   parts,
   type RecordPart,
@@ -12,10 +14,10 @@ import {
   type SchemaId,
   schemaIdIn,
 } from '../../../runtime/client/wire-format.ts'
-import type { BySchema, Decoders, SchemaTag } from '../../model/records.ts'
+import type { BySchema, SchemaTag } from '../../model/records.ts'
 import { formatName } from '../../model/schemas.ts'
 
-type Origin = Omit<SchemaTag, 'format'>
+type Origin = Pick<SchemaTag, 'id' | 'place'>
 
 const ORIGINS_MAX = 1_000
 
@@ -54,11 +56,18 @@ export function schemaDecoder(send: SendToRegistry, clock: Clock, topic: string)
     // A payload that is JSON already keeps its long numbers as they are written.
     const written =
       schema.type === 'JSON' ? schemaIdIn(record, part)?.payload.toString() : undefined
-    const mark = { ...origin, format: formatName(schema.type) }
+    const mark = {
+      ...origin,
+      format: formatName(schema.type),
+      ...(schema.message && { message: schema.message }),
+    }
     return { mark, json: written ?? JSON.stringify(found.json) }
   }
 
-  return async (record: RecordParts, decoders: Decoders): Promise<BySchema> => {
+  return async (
+    record: RecordParts,
+    decoders: Decoders,
+  ): Promise<BySchema & { decoded: DecodedParts }> => {
     const encoded = parts.filter((part) => decoders[part] !== 'auto')
     const decoded = await decode(topic, record, encoded)
     async function of(part: RecordPart): Promise<BySchema[RecordPart]> {
@@ -66,6 +75,6 @@ export function schemaDecoder(send: SendToRegistry, clock: Clock, topic: string)
       const isLong = decoded[part]?.error && !encoded.includes(part) && mayBeLong(record, part)
       return isLong ? undefined : marked(record, part, decoded[part])
     }
-    return { key: await of('key'), value: await of('value') }
+    return { key: await of('key'), value: await of('value'), decoded }
   }
 }

@@ -152,5 +152,6 @@ export async function detailOf(client: Client, name: string): Promise<TopicDetai
     }
   }
   partitions.sort((a, b) => a.partition - b.partition)
-  return { isInternal: topic.isInternal, partitions: await withEligible(client, name, partitions) }
+  const { topicId, isInternal } = topic
+  return { topicId, isInternal, partitions: await withEligible(client, name, partitions) }
 }

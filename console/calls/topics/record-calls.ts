@@ -1,19 +1,16 @@
 /** The calls that search, read and write records. The brokers authorize the user. */
 import * as v from 'valibot'
 import { recordsBody } from '../../../http/budget.ts'
+import { decoderNames } from '../../../runtime/client/filter/decoders.ts'
+import {
+  type FilterField,
+  operatorsOf,
+  textOperators,
+} from '../../../runtime/client/filter/filters.ts'
 import { flag, list, name, oneOf, options, ruled, text, whole } from '../../../util/shape.ts'
 import { UserError } from '../../../util/user-error.ts'
 import type { CallContext, CallTable } from '../../context/call.ts'
-import { decoderNames } from '../../model/decoders.ts'
-import {
-  COLUMNS_MAX,
-  FILTERS_MAX,
-  type FilterField,
-  filtersFor,
-  operatorsOf,
-  type RecordCalls,
-  textOperators,
-} from '../../model/records.ts'
+import { COLUMNS_MAX, FILTERS_MAX, filtersFor, type RecordCalls } from '../../model/records.ts'
 import { searchSlice } from './search.ts'
 import * as views from './views.ts'
 import { writeRecords } from './writing.ts'

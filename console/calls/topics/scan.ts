@@ -1,8 +1,12 @@
 /** Searches the next piece of one partition, forwards or backwards. */
 
 import { headersByName } from '../../../runtime/client/content.ts'
+import type { Decoders } from '../../../runtime/client/filter/decoders.ts'
+import { AUTOMATIC } from '../../../runtime/client/filter/decoders.ts'
+import type { RecordTest, Searched } from '../../../runtime/client/filter/record-test.ts'
 import { offsetsOf } from '../../../runtime/client/offsets.ts'
 import {
+  type DecodedParts,
   looksEncoded,
   type RecordPart,
   type RecordParts,
@@ -12,7 +16,7 @@ import { baseOffset, batchSize, isControl, lastOffset } from '../../../transport
 import type { RecordEntry } from '../../../transport/records/entry.ts'
 import { batchRecords } from '../../../transport/records/records.ts'
 import type { TimeSlices } from '../../../util/slices.ts'
-import type { BySchema, Decoders, Remainder, SearchInput, TxnOutcome } from '../../model/records.ts'
+import type { BySchema, Remainder, SearchInput, TxnOutcome } from '../../model/records.ts'
 import {
   FETCH_BYTES,
   type FetchedBatches,
@@ -20,10 +24,12 @@ import {
   outcomesOf,
   type TopicSource,
 } from './fetching.ts'
-import type { RecordTest, Searched } from './filters.ts'
 import { decodedOf } from './internal.ts'
 
 export type MatchedRecord = Searched & {
+  bySchema: BySchema & { decoded?: DecodedParts }
+  /** The number of partitions of its topic. */
+  partitionCount: number
   partition: number
   outcome: TxnOutcome | null
   batch: Buffer
@@ -93,8 +99,6 @@ async function entriesOf(
   return scan.search.order === 'oldest' ? entries : entries.reverse()
 }
 
-const AUTOMATIC: Decoders = { key: 'auto', value: 'auto' }
-
 /** @returns undefined, synchronously, unless a key or value needs decoding by a schema */
 function decodeBySchema(scan: Scan, entry: RecordEntry, decoders: Decoders) {
   if (scan.decode === undefined) return undefined
@@ -114,6 +118,7 @@ function withProblems(scan: Scan, found: BySchema, { key, value }: Decoders): By
   if (key !== 'schema' && value !== 'schema') return found
   const problem = scan.decode ? 'the bytes name no schema' : 'this process has no Schema Registry'
   return {
+    ...found,
     key: found.key ?? (key === 'schema' ? { problem } : undefined),
     value: found.value ?? (value === 'schema' ? { problem } : undefined),
   }
@@ -127,6 +132,7 @@ async function scanBatches(
 ): Promise<boolean> {
   const { topic, order, limit, showsMarkers, hidesAborted } = scan.search
   const { bytes, partition } = fetched
+  const partitionCount = scan.source.leaders.size
   const isForwards = order === 'oldest'
   const outcomeAt = outcomesOf(scan.source, fetched)
   for (const at of isForwards ? fetched.positions : fetched.positions.toReversed()) {
@@ -144,7 +150,8 @@ async function scanBatches(
       if (scan.test(searched)) {
         if (outcome === undefined) outcome = await outcomeAt(at)
         const isHidden = hidesAborted && outcome === 'aborted' && !isMarker
-        if (!isHidden) scanned.matches.push({ ...searched, partition, outcome, batch })
+        if (!isHidden)
+          scanned.matches.push({ ...searched, partition, partitionCount, outcome, batch })
       }
       if (isForwards) scanned.from = entry.offset + 1
       else scanned.to = entry.offset

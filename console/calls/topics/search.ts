@@ -2,11 +2,12 @@
  * One slice of a search: merges the partitions by timestamp until it has enough records or its budget is
  * spent. The page holds the state between slices.
  */
+
+import { filterBounds, isChosen, recordTest } from '../../../runtime/client/filter/record-test.ts'
 import { listOffsets } from '../../../runtime/client/offsets.ts'
 import type { CallContext } from '../../context/call.ts'
 import { slicesOfCall } from '../../context/pause.ts'
 import type { RecordPosition, Remainder, SearchInput, SearchSlice } from '../../model/records.ts'
-import { filterBounds, isChosen, recordTest } from './filters.ts'
 import { type TopicMetadata, topicNamed } from './partitions.ts'
 import {
   fetchNext,

@@ -1,5 +1,11 @@
 import { isUtf8 } from 'node:buffer'
-import { asJson } from '../../../runtime/client/json.ts'
+import {
+  type DecoderName,
+  decodeToText,
+  hasControlCharacter,
+} from '../../../runtime/client/filter/decoders.ts'
+import { JSON_CHARACTERS, textsOfPart } from '../../../runtime/client/filter/record-test.ts'
+import { jsonLine } from '../../../runtime/client/json.ts'
 import { received } from '../../../runtime/client/records.ts'
 import type { RecordPart } from '../../../runtime/client/wire-format.ts'
 import {
@@ -10,20 +16,16 @@ import {
   producerId,
   timestampType,
 } from '../../../transport/records/batch.ts'
+import { valuesAtEach } from '../../../util/json-paths.ts'
 import { compacted } from '../../../util/json-tokens.ts'
-import { decodeToText } from '../../model/decoders.ts'
-import { valuesAtEach } from '../../model/json-text.ts'
-import {
-  type BySchema,
-  type DecoderName,
-  type FieldColumn,
-  type FieldValues,
-  hasControlCharacter,
-  type ListedRecord,
-  type Preview,
-  type WholeRecord,
+import type {
+  BySchema,
+  FieldColumn,
+  FieldValues,
+  ListedRecord,
+  Preview,
+  WholeRecord,
 } from '../../model/records.ts'
-import { JSON_CHARACTERS, textsOfPart } from './filters.ts'
 import type { MatchedRecord } from './scan.ts'
 
 const PREVIEW_BYTES = 240
@@ -132,7 +134,7 @@ export const wholeRecord = (topic: string, match: MatchedRecord): WholeRecord =>
   value: base64(match.value),
   headers: match.headers.map(({ key, value }) => ({ name: key, value: base64(value) })),
   decoded: match.decoded,
-  bySchema: match.bySchema,
+  bySchema: { key: match.bySchema.key, value: match.bySchema.value },
   timestampType: timestampType(match.batch, 0),
   compression: compression(match.batch, 0),
   producerEpoch: producerEpoch(match.batch, 0),
@@ -141,5 +143,15 @@ export const wholeRecord = (topic: string, match: MatchedRecord): WholeRecord =>
 })
 
 /** The line that `samsa consume --json` prints. */
-export const exported = (topic: string, match: MatchedRecord): string =>
-  JSON.stringify({ topic, ...asJson(received(match.partition, match)) })
+export function exported(topic: string, match: MatchedRecord): string {
+  const { partition, partitionCount, outcome, bySchema } = match
+  const isCommitted = outcome === null || outcome === 'committed'
+  const entry = isCommitted
+    ? match
+    : { ...match, transaction: outcome === 'aborted' ? outcome : ('open' as const) }
+  const record = received(partition, entry)
+  return jsonLine(
+    bySchema.decoded ? Object.assign(record, { decoded: bySchema.decoded }) : record,
+    { topic, partitionCount },
+  )
+}

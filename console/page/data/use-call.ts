@@ -85,10 +85,25 @@ export function useLatest<T>(response: T | undefined): T | undefined {
   return latest.current
 }
 
+/** An action may end before the second click of a double click, so being busy does not keep it from running twice. */
+let isRepeatedClick = false
+addEventListener(
+  'click',
+  ({ detail }) => {
+    isRepeatedClick = detail > 1
+    // The click's handlers, and the submit that it causes, come first.
+    setTimeout(() => {
+      isRepeatedClick = false
+    })
+  },
+  { capture: true },
+)
+
 /** For a button or a form: runs `work`, and tracks whether it is running or has failed. */
 export function useAction<Args extends unknown[]>(work: (...args: Args) => Promise<unknown>) {
   const [state, setState] = useState<{ isBusy: boolean; error?: Error }>({ isBusy: false })
   function run(...args: Args): void {
+    if (isRepeatedClick) return
     setState({ isBusy: true })
     work(...args).then(
       () => setState({ isBusy: false }),

@@ -8,6 +8,7 @@ import {
   satisfying,
   text,
   tolerating,
+  whole,
 } from '../../../util/shape.ts'
 import { parts } from '../wire-format.ts'
 import { content, type RecordToSend, recordFields, recordShape } from './record-options.ts'
@@ -63,17 +64,18 @@ function withoutBytes(given: Record<string, unknown>): string | undefined {
 }
 
 export function jsonRecord(more: ShapeFields = {}): Shape<RecordToSend> {
-  const whole = v.optional(ruled(content(), halfCharacter))
+  const complete = v.optional(ruled(content(), halfCharacter))
   const base64 = v.optional(ruled(tolerating(text(), v.null()), noBase64))
   const decoded = parts.flatMap((part) => ['Schema', 'Json', 'Error'].map((each) => part + each))
   const fields = {
     ...recordFields(),
-    key: whole,
-    value: whole,
+    key: complete,
+    value: complete,
     headers: headers(halfCharacter),
     keyBase64: base64,
     valueBase64: base64,
     headersBase64: headers(noBase64),
+    partitionCount: v.optional(whole(1)),
     ...Object.fromEntries(decoded.map((name) => [name, v.optional(v.unknown())])),
     ...more,
   }

@@ -14,9 +14,11 @@ import { pushTo } from '../../../util/lists.ts'
 import { isUtf8 } from '../../../util/platform/values.ts'
 import { check, isObject, name } from '../../../util/shape.ts'
 import { UserError } from '../../../util/user-error.ts'
-import { WrittenJson } from '../content.ts'
-import { fromJson, type Subjects } from '../json.ts'
-import type { ProducerRecord } from '../produce.ts'
+import { plainOf } from '../../schema-formats/json/values.ts'
+import { readJson } from '../../schema-formats/model/json-text.ts'
+import { contentBytes, WrittenJson } from '../content.ts'
+import { fromJson, type ImportedRecord, type Subjects } from '../json.ts'
+import { parts, schemaIdIn } from '../wire-format.ts'
 import { jsonRecord } from './json-record.ts'
 
 type Fields = Record<string, unknown>
@@ -132,6 +134,22 @@ function writtenOrder({ headers, headersBase64 }: Fields, text: string): string[
   return [...names].flatMap((name) => [headers[name]].flat().map(() => name))
 }
 
+/** Earlier exports have the long numbers of a JSON Schema as strings. The bytes have them as they were written. */
+function restoreDigits(fields: Fields, { subject, keySubject }: Subjects): void {
+  for (const part of parts) {
+    const isEncoded = (part === 'key' ? keySubject : subject) !== undefined
+    if (!isEncoded || Object(fields[`${part}Schema`]).type !== 'JSON') continue
+    const bytes = contentBytes(fromJson(fields)[part])
+    const payload = String(
+      schemaIdIn({ key: bytes, value: bytes, headers: {} }, part)?.payload ?? bytes,
+    )
+    if (!hasRewrittenNumber(payload)) continue
+    const isUnedited =
+      JSON.stringify(plainOf(readJson(payload))) === JSON.stringify(fields[`${part}Json`])
+    if (isUnedited) fields[`${part}Json`] = new WrittenJson(payload)
+  }
+}
+
 /** In a line with an offset, topic and partition are where the record was read. */
 function checkPlace({ topic, partition, offset }: Fields, target: Target): void {
   if (offset !== undefined) return
@@ -144,7 +162,7 @@ function checkPlace({ topic, partition, offset }: Fields, target: Target): void 
 }
 
 /** @returns undefined for a blank line */
-export function recordFromLine(line: Buffer, target: Target): ProducerRecord | undefined {
+export function recordFromLine(line: Buffer, target: Target): ImportedRecord | undefined {
   if (!isUtf8(line)) {
     throw new UserError('it is not UTF-8; convert the input, as with iconv -f cp1252 -t utf-8')
   }
@@ -155,6 +173,7 @@ export function recordFromLine(line: Buffer, target: Target): ProducerRecord | u
   if (!hasOnlyTexts(fields)) keepDigits(fields, uniqueMembersOf(text))
   const own = 'payload' in fields ? fromKcat(fields) : fields
   check(lineShape, own)
+  restoreDigits(own, target)
   const record = fromJson(own, target)
   if (record.value === undefined) {
     throw new UserError('value is missing; for a tombstone, write "value":null')

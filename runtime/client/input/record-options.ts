@@ -67,6 +67,8 @@ export const recordFields = () => ({
   partition: v.optional(partition()),
   /** Only in a record that was read: where it was. Its copy gets the next offset of its partition. */
   offset: v.optional(tolerating(offset(), v.null())),
+  /** Only in a record that was read. An aborted one is left out, and an open one is rejected. */
+  transaction: v.optional(oneOf('state of a transaction', ['aborted', 'open'])),
 })
 export type RecordToSend = OptionsOf<typeof recordFields>
 

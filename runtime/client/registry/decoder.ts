@@ -10,6 +10,7 @@ import {
   type RecordParts,
   type SchemaId,
   schemaIdIn,
+  schemaName,
 } from '../wire-format.ts'
 import { parsed } from './parsed.ts'
 import { type RegistryClient, RegistryClientError, unlessMissing } from './registry.ts'
@@ -19,7 +20,7 @@ export type Decode = (
   topic: string,
   record: RecordParts,
   encoded?: readonly RecordPart[],
-) => Promise<DecodedParts>
+) => DecodedParts | Promise<DecodedParts>
 
 type Known = { schema: Promise<ParsedSchema | string>; chars: number; expiresAt: number }
 
@@ -51,8 +52,7 @@ async function load(registry: RegistryClient, name: SchemaId, hint: string) {
   return parsed(registry, found, subject)
 }
 
-const idOrGuid = (name: SchemaId): string => ('guid' in name ? name.guid : String(name.id))
-const noSchema = (name: SchemaId): string => `the registry has no schema ${idOrGuid(name)}`
+const noSchema = (name: SchemaId): string => `the registry has no schema ${schemaName(name)}`
 
 /** An LRU cache of schemas, by topic and id. */
 function cacheOf(registry: RegistryClient, clock: { monotonic(): number }) {
@@ -74,7 +74,7 @@ function cacheOf(registry: RegistryClient, clock: { monotonic(): number }) {
     } catch (why) {
       if (!(why instanceof UserError)) throw why
       const isDown = why instanceof RegistryClientError && why.status === 0
-      if (!isDown) return `schema ${idOrGuid(name)}: ${why.message}`
+      if (!isDown) return `schema ${schemaName(name)}: ${why.message}`
       outage = { problem: why.message, endsAt: clock.monotonic() + FAILURE_MS }
       return why.message
     }
@@ -90,7 +90,7 @@ function cacheOf(registry: RegistryClient, clock: { monotonic(): number }) {
     return known
   }
   return (name: SchemaId, hint: string): Known['schema'] => {
-    const key = `${idOrGuid(name)} ${hint}`
+    const key = `${schemaName(name)} ${hint}`
     const old = cache.get(key)
     const known = old !== undefined && clock.monotonic() < old.expiresAt ? old : fresh(name, hint)
     cache.delete(key)
@@ -129,37 +129,68 @@ function foreignKeys(registry: RegistryClient) {
   }
 }
 
+type Frame = NonNullable<ReturnType<typeof schemaIdIn>>
+
+function decodedBy(schema: ParsedSchema, { schema: name, payload }: Frame): Decoded {
+  try {
+    const [json, message] = [schema.decode(payload), schema.messageIn?.(payload)]
+    return { schema: { ...name, type: schema.type, ...(message && { message }) }, json }
+  } catch (why) {
+    if (!(why instanceof UserError)) throw why
+    return {
+      schema: name,
+      error: `the bytes do not match schema ${schemaName(name)}: ${why.message}`,
+    }
+  }
+}
+
 /** It caches schemas. Make one for each task, since `reset()` reassigns ids. */
 export function registryDecoder(registry: RegistryClient, clock: { monotonic(): number }): Decode {
   const schemaOf = cacheOf(registry, clock)
   const isForeign = foreignKeys(registry)
-  async function decode(
+  /** Most records have the schema of the one before, and are decoded without a promise. */
+  const last: Partial<Record<RecordPart, { topic: string; name: string; schema: ParsedSchema }>> =
+    {}
+
+  async function loadAndDecode(
+    topic: string,
+    record: RecordParts,
+    part: RecordPart,
+    frame: Frame,
+    isDoubtful: boolean,
+  ) {
+    const schema = await schemaOf(frame.schema, `${topic}-${part}`)
+    if (isDoubtful && schema === noSchema(frame.schema)) return undefined
+    if (typeof schema === 'string') return { schema: frame.schema, error: schema }
+    last[part] = { topic, name: schemaName(frame.schema), schema }
+    const decoded = decodedBy(schema, frame)
+    if (!isDoubtful) return decoded
+    if (decoded.error !== undefined) return undefined
+    const ofValue = schemaIdIn(record, 'value')?.schema
+    return (await isForeign(topic, frame.schema, ofValue)) ? undefined : decoded
+  }
+
+  function decode(
     topic: string,
     record: RecordParts,
     part: RecordPart,
     encoded: readonly RecordPart[],
-  ): Promise<Decoded | undefined> {
+  ) {
     const frame = schemaIdIn(record, part)
     if (frame === undefined) return undefined
     // Longs are common as keys. A value whose schema is lost must still be reported.
     const isDoubtful = part === 'key' && mayBeLong(record, part) && !encoded.includes(part)
-    const schema = await schemaOf(frame.schema, `${topic}-${part}`)
-    if (isDoubtful && schema === noSchema(frame.schema)) return undefined
-    if (typeof schema === 'string') return { schema: frame.schema, error: schema }
-    try {
-      const json = schema.decode(frame.payload)
-      const isLong =
-        isDoubtful && (await isForeign(topic, frame.schema, schemaIdIn(record, 'value')?.schema))
-      return isLong ? undefined : { schema: { ...frame.schema, type: schema.type }, json }
-    } catch (why) {
-      if (!(why instanceof UserError)) throw why
-      if (isDoubtful) return undefined
-      const error = `the bytes do not match schema ${idOrGuid(frame.schema)}: ${why.message}`
-      return { schema: frame.schema, error }
-    }
+    const known = last[part]
+    return !isDoubtful && known?.topic === topic && known.name === schemaName(frame.schema)
+      ? decodedBy(known.schema, frame)
+      : loadAndDecode(topic, record, part, frame, isDoubtful)
   }
-  return async (topic, record, encoded = []) => ({
-    key: await decode(topic, record, 'key', encoded),
-    value: await decode(topic, record, 'value', encoded),
-  })
+
+  return (topic, record, encoded = []) => {
+    const key = decode(topic, record, 'key', encoded)
+    const valueNow = () => decode(topic, record, 'value', encoded)
+    if (key instanceof Promise) return key.then(async (key) => ({ key, value: await valueNow() }))
+    const value = valueNow()
+    return value instanceof Promise ? value.then((value) => ({ key, value })) : { key, value }
+  }
 }

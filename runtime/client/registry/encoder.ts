@@ -14,23 +14,27 @@ type Encoding = {
   message?: string | undefined
 }
 
-/** Both calls throw an InvalidValue that names the field. */
+/** Both calls throw an InvalidValue that names the field. `message` counts unless the options name one. */
 export type SchemaEncoder = {
   version: SubjectVersion
-  encode(value: unknown): Buffer
+  encode(value: unknown, message?: string): Buffer
   /** Takes JSON as it is written, so that 64-bit integers and decimals keep all their digits. */
-  encodeText(json: string): Buffer
+  encodeText(json: string, message?: string): Buffer
 }
 
-function jsonIn(text: string): Json {
+/** @param isExact - whether `JSON.parse` keeps all that matters of this text */
+function jsonIn(text: string, isExact: boolean): { plain: unknown } | { written: Json } {
   try {
     // `readJson` alone would also take comments.
-    JSON.parse(text)
-    return readJson(text)
+    const plain: unknown = JSON.parse(text)
+    return isExact ? { plain } : { written: readJson(text) }
   } catch (why) {
     throw new InvalidValue(`it is no JSON (${Object(why).message}); a text needs double quotes`)
   }
 }
+
+/** It may have a number that a double would change. A match within a string only costs time. */
+const LONG_NUMBER = /[:,[\s]-?(?:[\d.]{15}|[\d.]+e)|^-?[\d.]/i
 
 /** @throws UserError if the registry lacks the subject or version */
 export async function registryEncoder(
@@ -42,10 +46,13 @@ export async function registryEncoder(
     throw new UserError(`${subject} is ${version.schemaType}, and only Protobuf has messages`)
   }
   const schema = await parsed(registry, version, version.subject)
-  const encode = (value: unknown) => withId(version.id, schema.encode(value, message))
-  function encodeText(json: string): Buffer {
-    const value = jsonIn(json)
-    return encode(schema.type === 'JSON' ? value : withExactNumbers(value))
+  const encode = (value: unknown, own?: string) =>
+    withId(version.id, schema.encode(value, message ?? own))
+  function encodeText(text: string, own?: string): Buffer {
+    // A payload of JSON keeps each number and name as it is written.
+    const json = jsonIn(text, schema.type !== 'JSON' && !LONG_NUMBER.test(text))
+    if ('plain' in json) return encode(json.plain, own)
+    return encode(schema.type === 'JSON' ? json.written : withExactNumbers(json.written), own)
   }
   return { version, encode, encodeText }
 }

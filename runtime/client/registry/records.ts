@@ -4,9 +4,8 @@ import { InvalidValue } from '../../schema-formats/model/schema.ts'
 import { nextTurn } from '../../system/clock.ts'
 import { type Content, WrittenJson } from '../content.ts'
 import type { EncodingOptions } from '../input/record-options.ts'
-import type { ProducerRecord } from '../produce.ts'
-import type { ReceivedRecord } from '../records.ts'
-import { looksEncoded, type RecordPart } from '../wire-format.ts'
+import { type ImportedRecord, originOf, withOrigin } from '../json.ts'
+import { looksEncoded, type RecordPart, type RecordParts } from '../wire-format.ts'
 import type { Decode } from './decoder.ts'
 import { registryEncoder, type SchemaEncoder } from './encoder.ts'
 import type { RegistryClient } from './registry.ts'
@@ -17,12 +16,13 @@ const RECORDS_PER_TURN = 1_000
 export async function addDecoded(
   decode: Decode,
   topic: string,
-  records: readonly ReceivedRecord[],
+  records: readonly RecordParts[],
 ): Promise<void> {
   for (const [index, record] of records.entries()) {
     if (index % RECORDS_PER_TURN === RECORDS_PER_TURN - 1) await nextTurn()
     if (!looksEncoded(record)) continue
-    const decoded = await decode(topic, record)
+    const decoding = decode(topic, record)
+    const decoded = decoding instanceof Promise ? await decoding : decoding
     if (decoded.key === undefined && decoded.value === undefined) continue
     // It is not enumerable, so that the record can be compared and written again as before.
     Object.defineProperty(record, 'decoded', { value: decoded })
@@ -64,12 +64,15 @@ export function eitherWay(first: () => Buffer, second: () => Buffer): Buffer {
 }
 
 /** Tombstones and bytes stay. A text may be a string of the schema, or the JSON of a value. */
-function encodedContent(by: SchemaEncoder, content: Content | undefined) {
+function encodedContent(by: SchemaEncoder, content: Content | undefined, message?: string) {
   const stays = content === undefined || content === null || types.isUint8Array(content)
   if (stays) return content
-  if (content instanceof WrittenJson) return by.encodeText(content.text)
-  if (typeof content !== 'string') return by.encode(content)
-  const [asString, asJson] = [() => by.encode(content), () => by.encodeText(content)]
+  if (content instanceof WrittenJson) return by.encodeText(content.text, message)
+  if (typeof content !== 'string') return by.encode(content, message)
+  const [asString, asJson] = [
+    () => by.encode(content, message),
+    () => by.encodeText(content, message),
+  ]
   return /^\s*[{[]/.test(content) ? eitherWay(asJson, asString) : eitherWay(asString, asJson)
 }
 
@@ -89,20 +92,32 @@ export function encodedPart<T>(
 }
 
 /** @throws UserError that names the field */
-export function encodedRecord(encoders: Encoders, record: ProducerRecord): ProducerRecord {
-  const encoded = (part: RecordPart) =>
-    encodedPart(part, encoders, (by) => encodedContent(by, record[part])) ?? record[part]
-  return { ...record, key: encoded('key'), value: encoded('value') }
+export function encodedRecord(encoders: Encoders, record: ImportedRecord): ImportedRecord {
+  const { decoded } = record
+  function encoded(part: RecordPart) {
+    const read = decoded?.[part]
+    const message = read?.error === undefined ? read?.schema.message : undefined
+    const bytes = encodedPart(part, encoders, (by) => encodedContent(by, record[part], message))
+    return bytes ?? record[part]
+  }
+  // A part that was encoded here has an id of this registry.
+  const kept = (part: RecordPart) =>
+    encoders[part] && !types.isUint8Array(record[part]) ? undefined : decoded?.[part]
+  const own = { ...record, key: encoded('key'), value: encoded('value') }
+  return withOrigin(own, {
+    ...originOf(record),
+    decoded: decoded && { key: kept('key'), value: kept('value') },
+  })
 }
 
 /** All records are encoded before any is written. @throws UserError that names record and field */
 export async function encodedRecords(
   registry: RegistryClient,
-  records: readonly ProducerRecord[],
+  records: readonly ImportedRecord[],
   options: EncodingOptions,
-): Promise<ProducerRecord[]> {
+): Promise<ImportedRecord[]> {
   const encoders = await encodersOf(registry, options)
-  const encoded: ProducerRecord[] = []
+  const encoded: ImportedRecord[] = []
   for (const [index, record] of records.entries()) {
     if (index % RECORDS_PER_TURN === RECORDS_PER_TURN - 1) await nextTurn()
     try {

@@ -108,8 +108,8 @@ export function registryClient(ask: SendToRegistry) {
     byId: (id: number, subject?: string) =>
       get(responses.schema, ['schemas', 'ids', id], { subject }),
     byGuid: (guid: string) => get(responses.schema, ['schemas', 'guids', guid]),
-    versionsOfId: (id: number, subject?: string) =>
-      get(responses.places, ['schemas', 'ids', id, 'versions'], { subject }),
+    versionsOfId: (id: number, subject?: string, deleted = false) =>
+      get(responses.places, ['schemas', 'ids', id, 'versions'], { subject, deleted }),
     contextsOfGuid: (guid: string) => get(responses.contexts, ['schemas', 'guids', guid, 'ids']),
     /** The version of the subject that has this schema. */
     find: (subject: string, schema: SchemaText, query: { normalize?: boolean } = {}) =>

@@ -66,6 +66,8 @@ export type ParsedSchema = {
    * @throws InvalidValue
    */
   decode(payload: Buffer): unknown
+  /** The name of the payload's Protobuf message, unless that is the first one. @throws InvalidValue */
+  messageIn?(payload: Buffer): string | undefined
   /**
    * Takes all that `decode` gives, and a `JsonNumber` for a number.
    *

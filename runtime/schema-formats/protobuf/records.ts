@@ -38,7 +38,16 @@ function limitsFor(payload: Buffer): Decoding {
   }
 }
 
-export function decodeProto(file: ProtoFile, payload: Buffer): unknown {
+export const decodeProto = (file: ProtoFile, payload: Buffer): unknown => read(file, payload).json
+
+/** The full name of the payload's message, unless that is the first one. */
+export function messageIn(file: ProtoFile, payload: Buffer): string | undefined {
+  if (payload[0] === 0) return undefined
+  const { type } = read(file, payload)
+  return type === messagesOf(file)[0] ? undefined : type.fullName
+}
+
+function read(file: ProtoFile, payload: Buffer): { type: ProtoMessage; json: unknown } {
   const readings = readingsOf(file, payload)
   const exactly = {
     ...limitsFor(payload),
@@ -49,13 +58,14 @@ export function decodeProto(file: ProtoFile, payload: Buffer): unknown {
   // Take the first reading that explains every byte.
   for (const { type, bytes } of readings.length > 1 ? readings : []) {
     try {
-      return decodeMessage(type, [bytes], exactly)
+      return { type, json: decodeMessage(type, [bytes], exactly) }
     } catch (error) {
       if (!(error instanceof InvalidValue)) throw error
     }
   }
   const [first] = readings
-  if (first) return decodeMessage(first.type, [first.bytes], limitsFor(payload))
+  if (first)
+    return { type: first.type, json: decodeMessage(first.type, [first.bytes], limitsFor(payload)) }
   throw new InvalidValue('the record names a message that its schema does not have')
 }
 

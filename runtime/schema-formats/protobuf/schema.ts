@@ -13,7 +13,7 @@ import { protoIncompatibilities } from './compatibility.ts'
 import { isDescriptor, loadInSteps, loadProtoFile } from './load.ts'
 import { isMapEntry, type ProtoFile, type ProtoMessage } from './model.ts'
 import { printProto } from './print.ts'
-import { decodeProto, encodeProto } from './records.ts'
+import { decodeProto, encodeProto, messageIn } from './records.ts'
 import { bufferOf } from './wire.ts'
 
 /** Clients need a name for the file, and Confluent's registry gives this one. */
@@ -96,6 +96,7 @@ function* inSteps(given: string, references: readonly Referenced[]): ParseSteps<
       return protoIncompatibilities(file, written, comparison)
     },
     decode: (payload) => decodeProto(file, payload),
+    messageIn: (payload) => messageIn(file, payload),
     encode: (value, message) => encodeProto(file, value, message),
   }
   files.set(schema, file)

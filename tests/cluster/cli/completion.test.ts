@@ -69,7 +69,7 @@ test('names come from the cluster of the line, and a silent one gives none', asy
   const env = { ...variables(), KAFKA_BOOTSTRAP_SERVERS: `127.0.0.1:${port}` }
   assert.equal(await candidates('consume --profile staging or', env), ['orders'])
   const impatient = { ...env, SAMSA_COMPLETION_TIMEOUT_MS: '50' }
-  assert.equal(await candidates('topics ', impatient), ['create', 'alter', 'delete'])
+  assert.equal(await candidates('topics ', impatient), ['create', 'alter', 'empty', 'delete'])
   silent.close()
 })
 

@@ -1,16 +1,13 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { decodedOf } from '../../../console/calls/topics/internal.ts'
-import type {
-  DecoderName,
-  ListedRecord,
-  RecordFilter,
-  SearchInput,
-} from '../../../console/model/records.ts'
+import type { ListedRecord, SearchInput } from '../../../console/model/records.ts'
 import { replayedTopics } from '../../../console/model/replayed-topics.ts'
 import type { TopicReader } from '../../../console/model/topics.ts'
 import { type Cluster, startCluster } from '../../../packages/npm/index.ts'
 import { commitOffsets } from '../../../runtime/client/committed.ts'
+import type { DecoderName } from '../../../runtime/client/filter/decoders.ts'
+import type { RecordFilter } from '../../../runtime/client/filter/filters.ts'
 import {
   ShareUpdateKey,
   ShareUpdateValue,

@@ -1,8 +1,9 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { decodeToText, serialized } from '../../../console/model/decoders.ts'
-import { indentedText as indent, pathsIn, valuesAt } from '../../../console/model/json-text.ts'
+import { indentedText as indent } from '../../../console/model/json-text.ts'
 import { recordTextsIn } from '../../../console/model/record-file.ts'
+import { decodeToText, serialized } from '../../../runtime/client/filter/decoders.ts'
+import { pathsIn, valuesAt } from '../../../util/json-paths.ts'
 
 test('indenting changes only the white space between tokens', () => {
   const plain = { a: [1, { b: 'x", {\\' }, [], {}], '': null, c: [[true]] }

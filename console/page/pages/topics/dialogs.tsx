@@ -1,5 +1,5 @@
 import { internalContentOf } from '../../../../actors/metadata/topic-names.ts'
-import { whyCompactedStays } from '../../../model/topics.ts'
+import { whyCompactedStays } from '../../../../runtime/client/descriptions.ts'
 import { href } from '../../browser/route.ts'
 import { Form, type FormFields } from '../../components/forms.tsx'
 import { Dialog, LabelledField, Notice } from '../../components/parts.tsx'
@@ -106,6 +106,7 @@ const NameField = () => (
 
 export function DeleteTopic({ topic, partitions, onClose }: Props) {
   const content = internalContentOf(topic)
+  const readers = useCall('topicReaders', { topic }).response?.readers ?? []
   const remove = useAction(async (field: FormFields) => {
     if (field('topic').trim() !== topic) throw new Error(`Type ${topic} to delete this topic.`)
     await call('deleteTopic', { topic, evenIfInternal: field('internal') !== '' })
@@ -118,6 +119,17 @@ export function DeleteTopic({ topic, partitions, onClose }: Props) {
           This deletes <b>{topic}</b> with its {counted(partitions, 'partition')} and all records.
           It cannot be undone.
         </p>
+        {readers.length > 0 && (
+          <Notice tone="pending">
+            It is read by {counted(readers.length, 'group')}:{' '}
+            {readers
+              .slice(0, 10)
+              .map(({ group }) => group)
+              .join(', ')}
+            . Their offsets in it are deleted, too. Stop their clients first, or these may create
+            the topic again at once.
+          </Notice>
+        )}
         <NameField />
         {content && (
           <label class="topics-check">

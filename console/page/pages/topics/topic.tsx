@@ -87,7 +87,11 @@ export function TopicPage({ topic, tab }: { topic: string; tab: string | undefin
     return current === 'groups' ? (
       <ReaderTable topic={topic} />
     ) : (
-      <Records key={timesEmptied} topic={topic} isInternal={known.isInternal} />
+      <Records
+        key={`${known.topicId} ${timesEmptied}`}
+        topic={topic}
+        isInternal={known.isInternal}
+      />
     )
   }
   return (

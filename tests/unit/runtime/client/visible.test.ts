@@ -1,7 +1,7 @@
 /** Which records a consumer sees of a log with transactions. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { visibleRecords } from '../../../../runtime/client/visible-records.ts'
+import { visibleBatches, visibleRecords } from '../../../../runtime/client/visible-records.ts'
 import { encodeControlRecord } from '../../../../transport/records/control.ts'
 import { encodeBatch } from '../../../../transport/records/records.ts'
 
@@ -36,12 +36,15 @@ const log = Buffer.concat([
   marker(7, 'commit', 7),
 ])
 
-const valuesOf = (...args: Parameters<typeof visibleRecords>): string[] =>
-  visibleRecords(...args).entries.map(({ value }) => String(value))
+function valuesOf(...[bytes, from, aborted]: Parameters<typeof visibleBatches>): string[] {
+  const { found, next } = visibleBatches(bytes, from, aborted)
+  const entries = found.flatMap((each) => visibleRecords(bytes, each, { from, next }))
+  return entries.filter((each) => !each.transaction).map(({ value }) => String(value))
+}
 
 test('markers are hidden, and aborted records are seen unless the fetch names them', () => {
   assert.equal(valuesOf(log, 0, null), ['plain', 'aborted 1', 'aborted 2', 'committed', 'later'])
-  assert.is(visibleRecords(log, 0, null).next, 8)
+  assert.is(visibleBatches(log, 0, null).next, 8)
 })
 
 test('a transaction is aborted only up to its marker', () => {
@@ -51,7 +54,7 @@ test('a transaction is aborted only up to its marker', () => {
 
 test('a fetch from the middle of a batch, and an incomplete last batch', () => {
   assert.equal(valuesOf(log, 2, null), ['aborted 2', 'committed', 'later'])
-  const torn = visibleRecords(log.subarray(0, log.length - 1), 0, null)
+  const torn = visibleBatches(log.subarray(0, log.length - 1), 0, null)
   assert.is(torn.next, 7)
 })
 

@@ -1,10 +1,7 @@
 /** A search is stored in the address, so that a bookmark saves it and a link shares it. */
-import {
-  operatorsOf,
-  type RecordFilter,
-  type RecordPosition,
-  type RecordSearch,
-} from '../../../../model/records.ts'
+
+import { operatorsOf, type RecordFilter } from '../../../../../runtime/client/filter/filters.ts'
+import type { RecordPosition, RecordSearch } from '../../../../model/records.ts'
 import { href, parameter, setQuery } from '../../../browser/route.ts'
 
 /** Each filter is `[field, operator, value]`, with the name of a header or a path as a fourth part. */

@@ -1,6 +1,13 @@
 /** Converts between the bytes of a key, value or header and the texts that show them. */
-import { decodeToText, fromHex, serialized, textIn, toHex } from '../../../../model/decoders.ts'
-import type { DecoderName } from '../../../../model/records.ts'
+
+import type { DecoderName } from '../../../../../runtime/client/filter/decoders.ts'
+import {
+  decodeToText,
+  fromHex,
+  serialized,
+  textIn,
+  toHex,
+} from '../../../../../runtime/client/filter/decoders.ts'
 import { time } from '../../../data/format.ts'
 
 const dates = new Intl.DateTimeFormat('en-CA', { dateStyle: 'short' })

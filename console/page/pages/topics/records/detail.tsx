@@ -1,7 +1,6 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
+import type { DecoderName, Decoders } from '../../../../../runtime/client/filter/decoders.ts'
 import type {
-  DecoderName,
-  Decoders,
   RecordPosition,
   SchemaTag,
   TxnOutcome,

@@ -1,7 +1,8 @@
 /** A key or value that the user writes as JSON, and that the server encodes by a subject. */
 
+import type { DecoderName } from '../../../../../runtime/client/filter/decoders.ts'
 import { indentedText } from '../../../../model/json-text.ts'
-import type { DecoderName, WholeRecord } from '../../../../model/records.ts'
+import type { WholeRecord } from '../../../../model/records.ts'
 import { LabelledField } from '../../../components/parts.tsx'
 import { call } from '../../../data/source.ts'
 import { base64Of, type FieldDraft, fieldDraftOf, type SchemaChoice } from './content.ts'
@@ -16,7 +17,11 @@ export function draftLikePart(record: WholeRecord, part: Part, decoder: DecoderN
     return fieldDraftOf(record[part], mark ? undefined : decoder)
   }
   const text = indentedText(json)
-  const encoding = { subject: mark.place.subject, version: String(mark.place.version) }
+  const encoding = {
+    subject: mark.place.subject,
+    version: String(mark.place.version),
+    message: mark.message ?? '',
+  }
   return { form: 'schema', text, encoding, unedited: record[part] }
 }
 

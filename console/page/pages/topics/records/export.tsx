@@ -51,8 +51,8 @@ export const ExportRecords = ({ search, onClose }: { search: RecordSearch; onClo
       <p>
         The file gets{' '}
         {search.filters.length > 0 ? 'the records that pass the filters' : 'all records'},{' '}
-        {search.hidesAborted ? 'without' : 'including'} aborted ones, as lines of JSON. Import and{' '}
-        <code>samsa produce --from-json</code> read it.
+        {search.hidesAborted ? 'without' : 'including'} aborted ones, as lines of JSON. Only
+        committed ones are written by Import and <code>samsa produce --from-json</code>.
       </p>
       <LabelledField label="Only the newest records">
         <input name="newest" type="number" min={1} placeholder="all" autofocus />

@@ -5,7 +5,7 @@ import {
   type Operator,
   operatorsOf,
   type RecordFilter,
-} from '../../../../model/records.ts'
+} from '../../../../../runtime/client/filter/filters.ts'
 import { parameter, setQuery } from '../../../browser/route.ts'
 import { Chip, Choice, PathHint, Switch } from '../../../components/forms.tsx'
 import { Button, Notice } from '../../../components/parts.tsx'
@@ -73,7 +73,8 @@ function NewFilter({ onAdd }: { onAdd(filter: RecordFilter): void }) {
   function submit(event: Event): void {
     event.preventDefault()
     if (field === 'time') onAdd({ ...filter, value: String(Date.parse(value)) })
-    else onAdd(hasPath ? { ...filter, name: plainPath(name) } : filter)
+    else if (name === '') onAdd(filter)
+    else onAdd({ ...filter, name: hasPath ? plainPath(name.trim()) : name.trim() })
   }
   return (
     <form class="row topics-new-filter" onSubmit={submit}>
@@ -88,7 +89,7 @@ function NewFilter({ onAdd }: { onAdd(filter: RecordFilter): void }) {
           aria-label={namePlaceholders[field]}
           placeholder={`${namePlaceholders[field]} (optional)`}
           value={name}
-          onInput={({ currentTarget }) => change({ name: currentTarget.value.trim() })}
+          onInput={({ currentTarget }) => change({ name: currentTarget.value })}
         />
       )}
       <Choice

@@ -1,7 +1,7 @@
 /** Chooses the decoders of keys and values, and the JSON fields that get a column. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { decoderNames, decoderTitles } from '../../../../model/decoders.ts'
-import { pathsIn } from '../../../../model/json-text.ts'
+import { decoderNames, decoderTitles } from '../../../../../runtime/client/filter/decoders.ts'
+import { pathsIn } from '../../../../../util/json-paths.ts'
 import { COLUMNS_MAX, type FieldColumn, type ListedRecord } from '../../../../model/records.ts'
 import { Chip, Choice, PathHint } from '../../../components/forms.tsx'
 import { Button } from '../../../components/parts.tsx'

@@ -3,8 +3,8 @@
  * because the filters of a link depend on the decoders.
  */
 import { useLayoutEffect } from 'preact/hooks'
-import { decoderNames } from '../../../../model/decoders.ts'
-import { COLUMNS_MAX, type Decoders, type FieldColumn } from '../../../../model/records.ts'
+import { type Decoders, decoderNames } from '../../../../../runtime/client/filter/decoders.ts'
+import { COLUMNS_MAX, type FieldColumn } from '../../../../model/records.ts'
 import { parameter, setQuery } from '../../../browser/route.ts'
 
 export type RecordLayout = { decoders: Decoders; columns: FieldColumn[] }

@@ -1,8 +1,8 @@
 /** The records of a topic: the search, its results, and the chosen record beside them. */
 import { useState } from 'preact/hooks'
-import { decoderTitles } from '../../../../model/decoders.ts'
+import type { DecoderName } from '../../../../../runtime/client/filter/decoders.ts'
+import { decoderTitles } from '../../../../../runtime/client/filter/decoders.ts'
 import type {
-  DecoderName,
   FieldValues,
   ListedRecord,
   Preview,

@@ -1,14 +1,10 @@
 /** The form that produces a record, or sends one again. Bytes that the user does not edit stay exact. */
 import { useState } from 'preact/hooks'
-import { decoderNames, decoderTitles } from '../../../../model/decoders.ts'
-import type {
-  DecoderName,
-  Decoders,
-  RecordPosition,
-  WholeRecord,
-} from '../../../../model/records.ts'
+import type { DecoderName, Decoders } from '../../../../../runtime/client/filter/decoders.ts'
+import { decoderNames, decoderTitles } from '../../../../../runtime/client/filter/decoders.ts'
+import type { RecordPosition, WholeRecord } from '../../../../model/records.ts'
 import { href } from '../../../browser/route.ts'
-import { Choice, Form, type FormFields } from '../../../components/forms.tsx'
+import { Choice, Form } from '../../../components/forms.tsx'
 import { Button, Dialog, LabelledField, Notice } from '../../../components/parts.tsx'
 import { call } from '../../../data/source.ts'
 import { useAction, useCall } from '../../../data/use-call.ts'
@@ -157,7 +153,14 @@ const draftLike = (record: WholeRecord | undefined, { key, value }: Decoders): R
   headers: record?.headers.map(({ name, value }) => ({ name, value: fieldDraftOf(value) })) ?? [],
 })
 
-function Destination({ topic, onChange }: { topic: string; onChange(topic: string): void }) {
+type DestinationProps = {
+  topic: string
+  partition: string
+  onTopic(topic: string): void
+  onPartition(partition: string): void
+}
+
+function Destination({ topic, partition, onTopic, onPartition }: DestinationProps) {
   const { response: topics = [] } = useCall('topicList', {})
   return (
     <div class="topics-pair">
@@ -168,11 +171,18 @@ function Destination({ topic, onChange }: { topic: string; onChange(topic: strin
           required
           autocomplete="off"
           value={topic}
-          onInput={({ currentTarget }) => onChange(currentTarget.value)}
+          onInput={({ currentTarget }) => onTopic(currentTarget.value)}
         />
       </LabelledField>
       <LabelledField label="Partition">
-        <input name="partition" type="number" min={0} placeholder="chosen by the key" />
+        <input
+          name="partition"
+          type="number"
+          min={0}
+          placeholder="chosen by the key"
+          value={partition}
+          onInput={({ currentTarget }) => onPartition(currentTarget.value)}
+        />
       </LabelledField>
       <datalist id="topics-names">
         {topics.map((each) => !each.isInternal && <option key={each.topic} value={each.topic} />)}
@@ -185,18 +195,23 @@ type Props = { topic: string; like?: WholeRecord | undefined; onClose(): void }
 
 export function SendRecord({ topic, like, onClose }: Props) {
   const { decoders } = recordLayoutOf(topic)
-  const [draft, setDraft] = useState(() => draftLike(like, decoders))
+  const [original] = useState(() => draftLike(like, decoders))
+  const [draft, setDraft] = useState(original)
+  const [chosen, setChosen] = useState<string>()
   const [sent, setSent] = useState<RecordPosition & { topic: string }>()
   const [typed, setTyped] = useState(topic)
   const target = typed.trim()
+  // Its producer may hash keys in another way, so the same key stays in its partition.
+  const isSameKey = like !== undefined && target === topic && draft.key === original.key
+  const partition = chosen ?? (isSameKey ? String(like.partition) : '')
   const subjects = useCall('subjectNames', {}).response?.names
   const shared = { topic: target, offersSchema: Array.isArray(subjects) }
   const change = (changes: Partial<RecordDraft>) => setDraft((last) => ({ ...last, ...changes }))
-  const send = useAction(async (field: FormFields) => {
+  const send = useAction(async () => {
     setSent(undefined)
     const { last } = await call('writeRecords', {
       topic: target,
-      records: [{ text: await lineOf(draft, target, field('partition')) }],
+      records: [{ text: await lineOf(draft, target, partition) }],
       keepsPartitions: true,
       keepsTimestamps: false,
       onlyChecks: false,
@@ -206,7 +221,12 @@ export function SendRecord({ topic, like, onClose }: Props) {
   return (
     <Dialog title={like ? 'Send the record again' : 'Produce a record'} onClose={onClose}>
       <Form submit="Send" action={send}>
-        <Destination topic={typed} onChange={setTyped} />
+        <Destination
+          topic={typed}
+          partition={partition}
+          onTopic={setTyped}
+          onPartition={setChosen}
+        />
         <PartInput
           {...shared}
           label="Key"

@@ -1,9 +1,15 @@
 /** Shows a key or value by its decoder, or as JSON, text or hex. */
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
-import { decoderTitles, decodeToText, textIn, toHex } from '../../../../model/decoders.ts'
-import { indentedText, indentedTokens, isJson } from '../../../../model/json-text.ts'
-import type { DecoderName } from '../../../../model/records.ts'
+import type { DecoderName } from '../../../../../runtime/client/filter/decoders.ts'
+import {
+  decoderTitles,
+  decodeToText,
+  textIn,
+  toHex,
+} from '../../../../../runtime/client/filter/decoders.ts'
+import { isJson } from '../../../../../util/json-paths.ts'
+import { indentedText, indentedTokens } from '../../../../model/json-text.ts'
 import { CopyButton } from '../../../components/copy.tsx'
 import { download } from '../../../components/forms.tsx'
 import { Button, Notice } from '../../../components/parts.tsx'

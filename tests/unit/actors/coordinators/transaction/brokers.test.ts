@@ -15,7 +15,7 @@ import {
 } from '../../../../../actors/apis/65-66-transactions.ts'
 import { OFFSETS_TOPIC, TRANSACTION_TOPIC } from '../../../../../actors/metadata/topic-names.ts'
 import type { Producer } from '../../../../../machines/transaction-rules.ts'
-import { visibleRecords } from '../../../../../runtime/client/visible-records.ts'
+import { visibleBatches, visibleRecords } from '../../../../../runtime/client/visible-records.ts'
 import { Produce } from '../../../../../transport/messages/00-produce.ts'
 import { Fetch } from '../../../../../transport/messages/01-fetch.ts'
 import { ListOffsets } from '../../../../../transport/messages/02-list-offsets.ts'
@@ -112,7 +112,9 @@ async function read(rig: Rig, partition = 0, more: Read = {}): Promise<string[]>
     topics: [{ topic: 'orders', partitions: [{ ...wanted, ...rest, highWatermark: LONG_MAX }] }],
   }))!
   const { records: bytes, abortedTransactions } = response.responses[0]!.partitions[0]!
-  const { entries } = visibleRecords(bytes ?? Buffer.alloc(0), 0, abortedTransactions)
+  const { found, next } = visibleBatches(bytes ?? Buffer.alloc(0), 0, abortedTransactions)
+  const committed = found.filter(({ transaction }) => transaction === undefined)
+  const entries = committed.flatMap((batch) => visibleRecords(bytes!, batch, { from: 0, next }))
   return entries.map(({ value }) => String(value))
 }
 

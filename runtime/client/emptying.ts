@@ -1,15 +1,14 @@
 /** Deletes all records of a topic, as `kafka-delete-records` does with the offset -1. */
 
-import { authorizationError } from '../../../actors/security/authorizer/authorization.ts'
-import type { Client } from '../../../runtime/client/client.ts'
-import { kafkaErrorOf, noLeaderError } from '../../../runtime/client/failures.ts'
-import { leadersOf } from '../../../runtime/client/leaders.ts'
-import { DeleteRecords } from '../../../transport/messages/21-delete-records.ts'
-import { errorCodes, KafkaError, reject } from '../../../transport/protocol/errors.ts'
-import { errorMessage } from '../../../util/error-message.ts'
-import { grouped } from '../../../util/lists.ts'
-import { whyCompactedStays } from '../../model/topics.ts'
-import { topicNamed } from './partitions.ts'
+import { authorizationError } from '../../actors/security/authorizer/authorization.ts'
+import { DeleteRecords } from '../../transport/messages/21-delete-records.ts'
+import { errorCodes, KafkaError, reject } from '../../transport/protocol/errors.ts'
+import { errorMessage } from '../../util/error-message.ts'
+import { grouped } from '../../util/lists.ts'
+import type { Client } from './client.ts'
+import { whyCompactedStays } from './descriptions.ts'
+import { kafkaErrorOf, noLeaderError } from './failures.ts'
+import { leadersOf } from './leaders.ts'
 
 const HIGH_WATERMARK = -1
 
@@ -43,8 +42,8 @@ async function emptyAt(
 
 /** @throws KafkaError, whose message says whether some partitions were emptied */
 export async function emptyTopic(client: Client, topic: string): Promise<void> {
-  const { partitions } = await topicNamed(client, topic)
-  const left = new Set(partitions.map(({ partitionIndex }) => partitionIndex))
+  const partitions = [...(await leadersOf(client, topic)).keys()]
+  const left = new Set(partitions)
   // The response waits for the followers, which would hold up the other calls of the user.
   const own = client.fork()
   try {

@@ -1,5 +1,4 @@
-/** The decoders of keys and values that a user can choose. The server and the page share them. */
-import { type DecoderName, hasControlCharacter } from './records.ts'
+/** The decoders of keys and values that a user can choose. The console's page uses them, too. */
 
 export const decoderTitles = {
   auto: 'Automatic',
@@ -15,7 +14,14 @@ export const decoderTitles = {
   hex: 'Hex',
   base64: 'Base64',
   schema: 'Schema Registry',
-} as const satisfies Record<DecoderName, string>
+} as const
+
+export type DecoderName = keyof typeof decoderTitles
+export type Decoders = { key: DecoderName; value: DecoderName }
+export const AUTOMATIC: Decoders = { key: 'auto', value: 'auto' }
+
+/** Valid UTF-8 with such a character is probably binary data, such as a number or Avro. */
+export const hasControlCharacter = (text: string): boolean => /[^\P{Cc}\t\n\r]/u.test(text)
 
 export const decoderNames = Object.keys(decoderTitles) as DecoderName[]
 

@@ -2,24 +2,18 @@
 import { isUtf8 } from 'node:buffer'
 import { compileRegex } from '../../../actors/regex/regex.ts'
 import type { RecordEntry } from '../../../transport/records/entry.ts'
+import { unquoted, valuesAt } from '../../../util/json-paths.ts'
 import { UserError } from '../../../util/user-error.ts'
-import { decodeToText } from '../../model/decoders.ts'
-import { valuesAt } from '../../model/json-text.ts'
-import {
-  type BySchema,
-  type Decoders,
-  hasControlCharacter,
-  type Operator,
-  operatorsOf,
-  type RecordFilter,
-} from '../../model/records.ts'
-import type { DecodedInternal } from './internal.ts'
+import { type Decoders, decodeToText, hasControlCharacter } from './decoders.ts'
+import { type Operator, operatorsOf, type RecordFilter } from './filters.ts'
 
 type Text = string | null
 type Warn = (warning: string) => void
+type ShownAsJson = { json?: string | undefined } | undefined
 export type Searched = RecordEntry & {
-  decoded: DecodedInternal
-  bySchema: BySchema
+  /** Key and value as JSON, for markers and for the records of internal topics. */
+  decoded: { key: string; value: string | null } | null
+  bySchema: { key?: ShownAsJson; value?: ShownAsJson }
   decoders: Decoders
 }
 export type RecordTest = (entry: Searched) => boolean
@@ -35,11 +29,36 @@ const opposites: Partial<Record<Operator, Operator>> = {
   isNull: 'isNotNull',
 }
 
+/** Python writes Zoë as `Zo\u00eb`, and PHP a slash as `\/`. */
+const withoutEscapes = (text: string): string =>
+  text.replace(/\\(u[\da-fA-F]{4}|["\\/])/g, (sequence) => JSON.parse(`"${sequence}"`))
+
+const spellingsOf = (text: string): string[] =>
+  text.includes('\\') ? [text, withoutEscapes(text)] : [text]
+
 /** Binary data can be found by its hex digits, and by the text within it. */
 function textsOf(bytes: Buffer | null): Text[] {
   if (bytes === null) return [null]
   const text = bytes.toString()
-  return isUtf8(bytes) && !hasControlCharacter(text) ? [text] : [text, bytes.toString('hex')]
+  const isText = isUtf8(bytes) && !hasControlCharacter(text)
+  return isText ? spellingsOf(text) : [text, bytes.toString('hex')]
+}
+
+/** One spelling for equal numbers, with all their digits. Undefined if the text is no number. */
+function exactNumber(text: string): string | undefined {
+  const [, sign, whole, fraction = '', power = 0] =
+    /^(-?)(\d+)(?:\.(\d+))?(?:e([-+]?\d+))?$/i.exec(text) ?? []
+  if (whole === undefined) return undefined
+  const digits = (whole + fraction).replace(/^0+/, '')
+  const significant = digits.replace(/(?<!0)0+$/, '')
+  return digits && `${sign}${significant}e${Number(power) + digits.length - fraction.length}`
+}
+
+/** A number in JSON that equals the filter's is shown in the filter's spelling, so 19.9 is 19.90. */
+function fieldShownFor({ operator, value }: RecordFilter): (written: string) => string {
+  const wanted = operator === 'is' || operator === 'isNot' ? exactNumber(value) : undefined
+  if (wanted === undefined) return unquoted
+  return (written) => (exactNumber(written) === wanted ? value : unquoted(written))
 }
 
 const isWhole = (text: string): boolean => /^-?\d{1,100}$/.test(text)
@@ -94,10 +113,12 @@ export function textsOfPart(which: 'key' | 'value', entry: Searched, isCompared 
   const json = entry.bySchema[which]?.json
   if (json === undefined) return textsBy(entry.decoders[which], entry[which], isCompared)
   // Many keys are plain strings in Avro, and people search them without quotes.
-  return /^"[^\\]*"$/.test(json) ? [json.slice(1, -1), json] : [json]
+  return /^"[^\\]*"$/.test(json) ? [json.slice(1, -1), json] : spellingsOf(json)
 }
 
-function reader({ field, name, operator }: RecordFilter, warn: Warn) {
+function reader(filter: RecordFilter, warn: Warn) {
+  const { field, name, operator } = filter
+  const shown = fieldShownFor(filter)
   const isCompared = operator === 'atLeast' || operator === 'atMost'
   return (entry: Searched): Text[] => {
     if (field === 'offset') return [String(entry.offset)]
@@ -106,7 +127,7 @@ function reader({ field, name, operator }: RecordFilter, warn: Warn) {
       const texts = textsOfPart(field, entry, isCompared)
       if (!name) return texts
       const json = texts[0] ?? ''
-      if (json.length <= JSON_CHARACTERS) return valuesAt(json, name)
+      if (json.length <= JSON_CHARACTERS) return valuesAt(json, name, shown)
       warn('Keys and values above 256 KiB were not searched for JSON fields.')
       return []
     }

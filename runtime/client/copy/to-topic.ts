@@ -1,0 +1,213 @@
+/** Copies topics to topics. All of them are checked before the first is created or written. */
+import { errorCodes } from '../../../transport/protocol/errors.ts'
+import { maxTimestamp, recordCount } from '../../../transport/records/batch.ts'
+import { prefixed } from '../../../util/user-error.ts'
+import type { Client } from '../client.ts'
+import { commitOffsets } from '../committed.ts'
+import { checkErrorCode } from '../failures.ts'
+import { type TopicRules, topicRules } from '../import/topic-rules.ts'
+import { partitionForKey } from '../murmur2.ts'
+import { type PlainRecord, produceBatch, producePlain, recordOf } from '../produce.ts'
+import type { ReceivedRecord } from '../records.ts'
+import type { Written } from '../sender.ts'
+import { createTopic } from '../topics.ts'
+import { addTopic, type Copying, KEEPS_OLD, type TopicReport } from './report.ts'
+import { firstPiecesOf, type Piece, piecesOf, type Selection } from './selection.ts'
+import type { Translate } from './to-registry.ts'
+import { configToCopy } from './topic-config.ts'
+
+export type ToTopics = Copying & {
+  client: Client
+  translate: Translate | undefined
+  newTimestamps: boolean
+  /** Its offsets in the source are committed after each write. */
+  group: string | undefined
+}
+
+type Job = {
+  selection: Selection
+  into: string
+  partitionCount: number
+  rules: TopicRules | undefined
+  report: TopicReport
+}
+
+export const TO_RENEW = 'add --new-timestamps'
+/** With the size of a fetch, this limits the memory of a copy. */
+const PIECES_MAX = 16
+
+/** @returns undefined if the topic does not exist */
+export async function partitionCountOf(client: Client, topic: string): Promise<number | undefined> {
+  const [found] = (await client.metadata([topic])).topics
+  if (found === undefined || found.errorCode === errorCodes.UNKNOWN_TOPIC_OR_PARTITION)
+    return undefined
+  checkErrorCode(found.errorCode, `topic ${topic}`)
+  return found.partitions.length
+}
+
+const keepsPartitions = ({ selection, partitionCount }: Job): boolean =>
+  selection.range.leaders.size === partitionCount
+
+/** Chooses the partitions of the records, and checks them against the target's rules. */
+async function checked(
+  to: ToTopics,
+  job: Job,
+  { compression }: Piece,
+  records: readonly ReceivedRecord[],
+): Promise<PlainRecord[]> {
+  const { selection, partitionCount, rules } = job
+  const nowMs = to.client.clock.now()
+  const all: PlainRecord[] = []
+  for (const record of records) {
+    const plain = recordOf(record, nowMs)
+    if (to.newTimestamps) plain.timestamp = nowMs
+    // Records without a key keep their order, because those of one partition stay together.
+    plain.partition =
+      keepsPartitions(job) || plain.key === null
+        ? record.partition % partitionCount
+        : partitionForKey(plain.key, partitionCount)
+    try {
+      rules?.checkContent(plain, compression !== 'none')
+      const checking = rules?.checkTime(plain.timestamp, plain.partition, nowMs)
+      if (checking !== undefined) await checking
+    } catch (why) {
+      throw prefixed(`${selection.topic}-${record.partition}, offset ${record.offset}`, why)
+    }
+    all.push(plain)
+  }
+  return all
+}
+
+async function plan(to: ToTopics, selection: Selection, into: string): Promise<Job> {
+  const existing = await partitionCountOf(to.client, into)
+  const rules =
+    existing === undefined
+      ? undefined
+      : await topicRules(to.client, into, { isNew: false, toRenew: TO_RENEW })
+  const report = addTopic(to, selection.topic, into, selection.range)
+  const job = {
+    selection,
+    into,
+    partitionCount: existing ?? selection.range.leaders.size,
+    rules,
+    report,
+  }
+  if (!keepsPartitions(job))
+    report.notes.push(
+      'the topics have different numbers of partitions, so keys are placed as the Java client places them',
+    )
+  if (rules !== undefined)
+    for await (const piece of firstPiecesOf(selection))
+      await checked(to, job, piece, await piece.records())
+  return job
+}
+
+async function create(to: ToTopics, job: Job): Promise<void> {
+  const { selection, into, partitionCount, report } = job
+  const { config, leftOut } = (await configToCopy(selection.client, selection.topic)) ?? {}
+  if (leftOut === undefined)
+    report.notes.push("it has the default configuration, because you may not read the source's")
+  else if (leftOut.length > 0) report.notes.push(`its configuration lacks ${leftOut.join(', ')}`)
+  if (!to.isDryRun)
+    await createTopic(to.client, { topic: into, partitions: partitionCount, config: config ?? {} })
+  report.isCreated = true
+  if (!to.isDryRun)
+    job.rules = await topicRules(to.client, into, { isNew: true, toRenew: TO_RENEW })
+}
+
+/** How much of a piece was written. After a failure, `next` is the offset of its first missing record. */
+type Outcome = { count: number; next?: number | undefined; failure?: { why: unknown } }
+
+/** Resolves when the piece is queued, so that pieces keep their order. */
+async function beginWrite(
+  to: ToTopics,
+  job: Job,
+  piece: Piece,
+): Promise<{ outcome: Promise<Outcome> }> {
+  const { client, translate, isDryRun } = to
+  const { selection, into, rules } = job
+  const { partition, batch, next, compression } = piece
+  const seen = translate && (await piece.records())
+  const isChanged = seen !== undefined && (await translate?.(selection.topic, into, seen))
+  const fits = batch !== undefined && batch.length <= (rules?.batchBytesMax ?? batch.length)
+  if (fits && !isChanged && !to.newTimestamps && keepsPartitions(job)) {
+    await rules?.checkTime(maxTimestamp(batch, 0), partition, client.clock.now())
+    const writing = isDryRun
+      ? Promise.resolve()
+      : produceBatch(client, { topic: into, partition }, batch)
+    return {
+      outcome: writing.then(
+        () => ({ count: recordCount(batch, 0), next }),
+        (why) => ({ count: 0, failure: { why } }),
+      ),
+    }
+  }
+  const records = seen ?? (await piece.records())
+  const plain = await checked(to, job, piece, records)
+  let written: readonly (Written | undefined)[] = []
+  const onFailure = (places: typeof written) => {
+    written = places
+  }
+  const options = { compression, stopsAtFailure: true, onFailure }
+  const writing = isDryRun ? Promise.resolve() : producePlain(client, into, plain, options)
+  const failed = (why: unknown): Outcome => ({
+    count: written.filter(Boolean).length,
+    next: records.find((_, index) => written[index] === undefined)?.offset,
+    failure: { why },
+  })
+  return { outcome: writing.then(() => ({ count: records.length, next }), failed) }
+}
+
+async function transfer(to: ToTopics, job: Job): Promise<void> {
+  const { selection, report } = job
+  const underWay: { partition: number; outcome: Promise<Outcome> }[] = []
+  const failed = new Map<number, unknown>()
+  // Fetches would keep the commits waiting on a shared connection.
+  const committer = selection.client.fork()
+
+  async function settleOldest(): Promise<void> {
+    const oldest = underWay.shift()
+    if (oldest === undefined) return
+    const { count, next, failure } = await oldest.outcome
+    const { partition } = oldest
+    const hasMoved = next !== undefined && !failed.has(partition)
+    report.records += count
+    if (hasMoved) report.next[partition] = next
+    if (failure !== undefined && !failed.has(partition)) failed.set(partition, failure.why)
+    to.onProgress()
+    if (!hasMoved || to.group === undefined || to.isDryRun) return
+    const offsets = new Map([[selection.topic, new Map([[partition, next]])]])
+    await commitOffsets(committer, { group: to.group }, offsets).catch((why) =>
+      failed.set(partition, failed.get(partition) ?? why),
+    )
+  }
+
+  try {
+    for await (const piece of piecesOf(selection)) {
+      underWay.push({ partition: piece.partition, ...(await beginWrite(to, job, piece)) })
+      if (underWay.length >= PIECES_MAX) await settleOldest()
+      if (failed.size > 0) break
+    }
+  } finally {
+    while (underWay.length > 0) await settleOldest()
+    committer.close()
+    if (job.rules?.keepsOld()) report.notes.push(KEEPS_OLD)
+  }
+  for (const why of failed.values()) throw why
+}
+
+/** @param intoOf - the name of a topic's copy */
+export async function copyToTopics(
+  to: ToTopics,
+  selections: readonly Selection[],
+  intoOf: (topic: string) => string,
+): Promise<void> {
+  const jobs: Job[] = []
+  for (const selection of selections) jobs.push(await plan(to, selection, intoOf(selection.topic)))
+  for (const { selection, into } of to.translate ? jobs : []) {
+    for await (const piece of firstPiecesOf(selection))
+      await to.translate?.(selection.topic, into, await piece.records())
+  }
+  for (const job of jobs) if (job.rules === undefined) await create(to, job)
+  for (const job of jobs) await transfer(to, job)
+}
