@@ -40,6 +40,7 @@ type ConsumeCommand = CommonOptions & {
 type Print = (topic: string, record: ReceivedRecord) => readonly Buffer[]
 
 const FEW = 1_000
+const DECODED_AT_ONCE = 200
 
 const newline = Buffer.from('\n')
 const nothing = Buffer.alloc(0)
@@ -132,9 +133,9 @@ async function decodingOnDemand(client: Client, target: TargetCluster): Promise<
   // A wrong address is rejected before anything is printed.
   let decode = target.options.schemaRegistry === undefined ? undefined : await load()
   return async (topic, records) => {
-    if (!records.some(looksEncoded)) return
+    if (!records.some(looksEncoded)) return records
     decode ??= await load()
-    await decode(topic, records)
+    return decode(topic, records)
   }
 }
 
@@ -173,13 +174,20 @@ export const runConsume = (names: string[], given: ConsumeCommand): Promise<void
     let left = command.maxMessages ?? Number.POSITIVE_INFINITY
     try {
       for await (const { topic, records } of arriving(client, topics, command)) {
-        const read = where === undefined ? records.slice(0, left) : records
-        shown.add(read.length)
-        await decode?.(topic, read)
-        const some = where === undefined ? read : read.filter(where).slice(0, left)
-        left -= some.length
-        const output = Buffer.concat(some.flatMap((record) => print(topic, record)))
-        if (!(await written(output))) return
+        const output: Buffer[] = []
+        // Decoded records are large, and cheap to collect only if they are dropped soon.
+        for (let at = 0; at < records.length && left > 0; at += DECODED_AT_ONCE) {
+          const count = where === undefined ? Math.min(left, DECODED_AT_ONCE) : DECODED_AT_ONCE
+          const piece = records.slice(at, at + count)
+          shown.add(piece.length)
+          const read = (await decode?.(topic, piece)) ?? piece
+          const some = where === undefined ? read : read.filter(where).slice(0, left)
+          left -= some.length
+          const printed: Buffer[] = []
+          for (const record of some) printed.push(...print(topic, record))
+          output.push(Buffer.concat(printed))
+        }
+        if (!(await written(Buffer.concat(output)))) return
         // A group member stops by itself, after it has committed the printed records.
         if (left <= 0 && command.group === undefined) return
       }

@@ -134,7 +134,7 @@ async function selectionsOf(
       range,
       where,
       isStopped,
-      decode: async (records) => decode?.(topic, records),
+      decode: async (records) => decode?.(topic, records) ?? records,
     })
   }
   return selections

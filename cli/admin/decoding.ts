@@ -1,15 +1,18 @@
 /** Decodes records for `samsa consume`. Bytes that cannot be decoded are printed, with a warning. */
 import type { Client } from '../../runtime/client/client.ts'
-import type { ReceivedRecord } from '../../runtime/client/records.ts'
+import { type ReceivedRecord, withDecoded } from '../../runtime/client/records.ts'
 import { registryDecoder } from '../../runtime/client/registry/decoder.ts'
-import { addDecoded } from '../../runtime/client/registry/records.ts'
 import { parts, schemaIdIn } from '../../runtime/client/wire-format.ts'
 import { UserError } from '../../util/user-error.ts'
 import { findRegistry } from './find-registry.ts'
 import type { TargetCluster } from './target.ts'
 import { warn } from './with-client.ts'
 
-export type DecodeRecords = (topic: string, records: readonly ReceivedRecord[]) => Promise<void>
+/** @returns copies with `decoded` in place of the records that name a schema */
+export type DecodeRecords = (
+  topic: string,
+  records: readonly ReceivedRecord[],
+) => Promise<readonly ReceivedRecord[]>
 
 const WARNINGS_MAX = 10
 
@@ -17,9 +20,10 @@ const WARNINGS_MAX = 10
 function advising(problem: string): DecodeRecords {
   let hasWarned = false
   return async (topic, records) => {
-    if (hasWarned || !records.some((record) => schemaIdIn(record, 'value'))) return
+    if (hasWarned || !records.some((record) => schemaIdIn(record, 'value'))) return records
     hasWarned = true
     warn(`the values of ${topic} seem to have a schema, but ${problem}; --raw hides this warning`)
+    return records
   }
 }
 
@@ -34,15 +38,20 @@ export async function recordDecoder(client: Client, target: TargetCluster): Prom
   const decode = registryDecoder(registry, client.clock)
   const warned = new Set<string>()
   return async (topic, records) => {
-    await addDecoded(decode, topic, records)
-    for (const { decoded, partition, offset } of records) {
+    const all: ReceivedRecord[] = []
+    for (const record of records) {
+      const decoding = decode(topic, record)
+      const decoded = decoding instanceof Promise ? await decoding : decoding
+      all.push((decoded.key ?? decoded.value) ? withDecoded(record, decoded) : record)
+      const { partition, offset } = record
       for (const part of parts) {
-        const error = decoded?.[part]?.error
+        const error = decoded[part]?.error
         if (error === undefined || warned.has(error) || warned.size >= WARNINGS_MAX) continue
         warned.add(error)
         const more = warned.size === WARNINGS_MAX ? '; only --json shows further problems' : ''
         warn(`${topic}-${partition}, offset ${offset}: the ${part} stays bytes: ${error}${more}`)
       }
     }
+    return all
   }
 }

@@ -1,4 +1,3 @@
-import { isUtf8 } from 'node:buffer'
 import type { Client } from '../../runtime/client/client.ts'
 import type { EncodingOptions } from '../../runtime/client/input/record-options.ts'
 import type { ProducerRecord } from '../../runtime/client/produce.ts'
@@ -8,6 +7,7 @@ import {
   encodedRecord,
   encodersOf,
 } from '../../runtime/client/registry/records.ts'
+import { utf8At } from '../../runtime/schema-formats/model/bytes.ts'
 import { UserError } from '../../util/user-error.ts'
 import { findRegistry } from './find-registry.ts'
 import type { TargetCluster } from './target.ts'
@@ -21,7 +21,8 @@ export type InputEncoder = {
 }
 
 function utf8Text(bytes: Buffer): string {
-  if (isUtf8(bytes)) return bytes.toString()
+  const text = utf8At(bytes)
+  if (text !== undefined) return text
   throw new UserError('it is not UTF-8; convert the input, as with iconv -f cp1252 -t utf-8')
 }
 
@@ -61,7 +62,8 @@ export async function encoding(
       if (!encoders.value || !Buffer.isBuffer(record.value)) return record
       const text = utf8Text(record.value).trim()
       if (text === '' && record.key === undefined) return undefined
-      return { ...record, value: encodedPart('value', encoders, (by) => by.encodeText(text)) }
+      record.value = encodedPart('value', encoders, (by) => by.encodeText(text))
+      return record
     },
   }
 }

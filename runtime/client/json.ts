@@ -64,9 +64,13 @@ export type JsonRecord = DecodedFields & {
   headerOrder?: string[]
 }
 
-export function asJson(record: ReceivedRecord): JsonRecord {
-  const { partition, offset, timestamp, key, value } = record
-  const json: JsonRecord = { partition, offset, timestamp }
+export const asJson = (record: ReceivedRecord): JsonRecord => addFields({}, record)
+
+function addFields(json: JsonRecord & Partial<SourceTopic>, record: ReceivedRecord) {
+  const { key, value } = record
+  json.partition = record.partition
+  json.offset = record.offset
+  json.timestamp = record.timestamp
   if (record.transaction) json.transaction = record.transaction
   if (isText(key)) json.key = key?.toString() ?? null
   else json.keyBase64 = key?.toString('base64') ?? ''
@@ -87,7 +91,8 @@ export type SourceTopic = { topic: string; partitionCount: number }
 
 /** The line that `samsa consume --json` prints. */
 export function jsonLine(record: ReceivedRecord, { topic, partitionCount }: SourceTopic): string {
-  const json = { topic, ...asJson(record), partitionCount }
+  const json = addFields({ topic }, record)
+  json.partitionCount = partitionCount
   let exact = ''
   for (const part of record.decoded ? parts : []) {
     // The decoded content of a JSON Schema has its long numbers as strings, and its decimals rounded.

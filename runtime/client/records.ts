@@ -115,6 +115,23 @@ export function received(partition: number, entry: VisibleRecord): ReceivedRecor
     : record) as unknown as ReceivedRecord
 }
 
+/** A copy for printing, whose `decoded` is enumerable. */
+export function withDecoded(record: ReceivedRecord, decoded: DecodedParts): ReceivedRecord {
+  const { partition, offset, timestamp, key, value, headers, headerOrder, transaction } = record
+  return {
+    __proto__: methods,
+    partition,
+    offset,
+    timestamp,
+    key,
+    value,
+    headers,
+    headerOrder,
+    transaction,
+    decoded,
+  } as unknown as ReceivedRecord
+}
+
 const namesOf = ({ headers }: RecordEntry): string[] => headers.map(({ key }) => key)
 
 /** A quick check, because it runs for each record that is read. */

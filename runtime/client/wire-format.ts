@@ -61,7 +61,7 @@ export function withId(id: number, payload: Buffer): Buffer {
   const bytes = Buffer.allocUnsafe(ID_END + payload.length)
   bytes[0] = 0
   bytes.writeInt32BE(id, 1)
-  payload.copy(bytes, ID_END)
+  bytes.set(payload, ID_END)
   return bytes
 }
 

@@ -140,13 +140,11 @@ export function encodeBatch(batch: NewBatch): Buffer {
   const bodies = batch.records.map((record) => {
     const offset = record.offset ?? next
     next = offset + 1
-    const deltas = {
-      timestampDelta: record.timestamp - first.timestamp,
-      offsetDelta: offset - batch.baseOffset,
-    }
-    const size = bodySize(record, deltas)
+    const timestampDelta = record.timestamp - first.timestamp
+    const offsetDelta = offset - batch.baseOffset
+    const size = bodySize(record, timestampDelta, offsetDelta)
     bytes += varintSize(size) + size
-    return { record, deltas, size }
+    return { record, timestampDelta, offsetDelta, size }
   })
   const whole = Buffer.allocUnsafe(bytes)
   let p: number = BATCH_HEADER_BYTES
@@ -181,13 +179,12 @@ function packed(codec: Compression, whole: Buffer): Buffer {
   return out
 }
 
-type Deltas = { timestampDelta: number; offsetDelta: number }
-type Body = { record: NewRecord; deltas: Deltas; size: number }
+type Body = { record: NewRecord; timestampDelta: number; offsetDelta: number; size: number }
 
 const bytesSize = (bytes: Buffer | null) =>
   bytes === null ? varintSize(NONE) : varintSize(bytes.length) + bytes.length
 
-function bodySize(record: NewRecord, { timestampDelta, offsetDelta }: Deltas): number {
+function bodySize(record: NewRecord, timestampDelta: number, offsetDelta: number): number {
   const headers = record.headers ?? []
   let size = 1 + varintSize(timestampDelta) + varintSize(offsetDelta)
   size += bytesSize(record.key) + bytesSize(record.value) + varintSize(headers.length)
@@ -198,12 +195,16 @@ function bodySize(record: NewRecord, { timestampDelta, offsetDelta }: Deltas): n
   return size
 }
 
-function writeBody(b: Buffer, at: number, { record, deltas, size }: Body): number {
+function writeBody(
+  b: Buffer,
+  at: number,
+  { record, timestampDelta, offsetDelta, size }: Body,
+): number {
   const headers = record.headers ?? []
   let p = writeVarint(b, at, size)
   b[p++] = 0
-  p = writeVarint(b, p, deltas.timestampDelta)
-  p = writeVarint(b, p, deltas.offsetDelta)
+  p = writeVarint(b, p, timestampDelta)
+  p = writeVarint(b, p, offsetDelta)
   p = writeBytes(b, p, record.key)
   p = writeBytes(b, p, record.value)
   p = writeVarint(b, p, headers.length)
@@ -218,5 +219,6 @@ function writeBody(b: Buffer, at: number, { record, deltas, size }: Body): numbe
 function writeBytes(b: Buffer, at: number, bytes: Buffer | null): number {
   if (bytes === null) return writeVarint(b, at, NONE)
   const p = writeVarint(b, at, bytes.length)
-  return p + bytes.copy(b, p)
+  b.set(bytes, p)
+  return p + bytes.length
 }

@@ -16,6 +16,7 @@ import * as views from './views.ts'
 import { writeRecords } from './writing.ts'
 
 const FOUND_MAX = 2_000
+const EXPORTED_MAX = 10_000
 /** The rest of a search has an entry for each partition. */
 const searchBody = { bytes: 2 * 1024 * 1024, values: 150_000 }
 
@@ -50,7 +51,7 @@ const columns = () =>
       length > COLUMNS_MAX ? `a list has ${COLUMNS_MAX} columns at most` : undefined,
   )
 
-const search = () =>
+const search = (limit: number) =>
   options({
     topic: name('topic'),
     order: oneOf('order', ['newest', 'oldest']),
@@ -61,7 +62,7 @@ const search = () =>
     hidesAborted: flag(),
     decoders: decoders(),
     columns: v.optional(columns()),
-    limit: whole(1, FOUND_MAX),
+    limit: whole(1, limit),
     rest: v.optional(list(remainder(), 'the rest of a search')),
     after: v.optional(list(options({ partition: whole(), offset: offset() }), 'a list of offsets')),
   })
@@ -84,7 +85,7 @@ export const recordCalls: CallTable = {
   searchRecords: {
     needs: [],
     holdsRecords: true,
-    input: search,
+    input: () => search(FOUND_MAX),
     budget: searchBody,
     run: (context, input) =>
       searchSlice(context, input, (match) => views.listedRecord(match, input.columns)),
@@ -92,7 +93,7 @@ export const recordCalls: CallTable = {
   exportRecords: {
     needs: [],
     holdsRecords: true,
-    input: search,
+    input: () => search(EXPORTED_MAX),
     budget: searchBody,
     // A marker would come back as an ordinary record when the file is imported.
     run: (context, input) =>

@@ -47,12 +47,31 @@ export type Scan = {
   slices: TimeSlices
   /** The fetched bytes, or the decompressed and decoded bytes if those are more. */
   bytes: number
+  /** The bytes that were handled since the clock was read. */
+  untimedBytes: number
   isSpent(): boolean
   warn(warning: string): void
 }
 
 const UNPACKED_MIB_MAX = 16
 const GROWTH_MAX = 8
+/** Reading the clock takes longer than testing a small record, so it is read after this many bytes. */
+const BYTES_PER_LOOK = 4_096
+const RECORD_OVERHEAD_BYTES = 32
+
+function sizeOf({ key, value, headers }: RecordEntry): number {
+  let size = (key?.length ?? 0) + (value?.length ?? 0)
+  for (const header of headers) size += header.key.length + (header.value?.length ?? 0)
+  return size
+}
+
+/** @returns whether it is time to read the clock */
+function isDue(scan: Scan, entry: RecordEntry): boolean {
+  scan.untimedBytes += RECORD_OVERHEAD_BYTES + sizeOf(entry)
+  if (scan.untimedBytes < BYTES_PER_LOOK) return false
+  scan.untimedBytes = 0
+  return true
+}
 
 /** Kafka reads only forwards, so a search from the end steps back by a guessed number of offsets. */
 const startOf = ({ from, to, step }: PartitionScan, { order, limit }: SearchInput): number =>
@@ -84,9 +103,8 @@ async function entriesOf(
   try {
     for (const entry of batchRecords(batch, 0, UNPACKED_MIB_MAX * 1024 * 1024)) {
       if (entry.offset >= scanned.from && entry.offset < scanned.to) entries.push(entry)
-      unpacked += (entry.key?.length ?? 0) + (entry.value?.length ?? 0)
-      for (const { key, value } of entry.headers) unpacked += key.length + (value?.length ?? 0)
-      if (scan.slices.isOver()) await scan.slices.next()
+      unpacked += sizeOf(entry)
+      if (isDue(scan, entry) && scan.slices.isOver()) await scan.slices.next()
     }
   } catch (why) {
     if (!(why instanceof KafkaError)) throw why
@@ -102,6 +120,7 @@ async function entriesOf(
 /** @returns undefined, synchronously, unless a key or value needs decoding by a schema */
 function decodeBySchema(scan: Scan, entry: RecordEntry, decoders: Decoders) {
   if (scan.decode === undefined) return undefined
+  if (entry.headers.length === 0 && entry.key?.[0] !== 0 && entry.value?.[0] !== 0) return undefined
   const asked = (part: RecordPart) =>
     decoders[part] === 'auto' || decoders[part] === 'schema' ? entry[part] : null
   const parts = { key: asked('key'), value: asked('value'), headers: headersByName(entry.headers) }
@@ -134,6 +153,7 @@ async function scanBatches(
   const { bytes, partition } = fetched
   const partitionCount = scan.source.leaders.size
   const isForwards = order === 'oldest'
+  const hasPattern = scan.search.filters.some(({ operator }) => operator === 'matches')
   const outcomeAt = outcomesOf(scan.source, fetched)
   for (const at of isForwards ? fetched.positions : fetched.positions.toReversed()) {
     if (baseOffset(bytes, at) >= scanned.to) continue
@@ -146,17 +166,21 @@ async function scanBatches(
       const decoders = (decoded === null && scan.search.decoders) || AUTOMATIC
       const decoding = decoded === null ? decodeBySchema(scan, entry, decoders) : undefined
       const bySchema = withProblems(scan, decoding ? await decoding : {}, decoders)
-      const searched = { ...entry, decoded, bySchema, decoders }
+      const { offset, timestamp, key, value, headers } = entry
+      const searched = { offset, timestamp, key, value, headers, decoded, bySchema, decoders }
       if (scan.test(searched)) {
         if (outcome === undefined) outcome = await outcomeAt(at)
         const isHidden = hidesAborted && outcome === 'aborted' && !isMarker
-        if (!isHidden)
-          scanned.matches.push({ ...searched, partition, partitionCount, outcome, batch })
+        const place = { partition, partitionCount, outcome, batch }
+        if (!isHidden) scanned.matches.push(Object.assign(searched, place))
       }
       if (isForwards) scanned.from = entry.offset + 1
       else scanned.to = entry.offset
       scanned.timestamp = entry.timestamp
-      if (scanned.matches.length >= limit || scan.isSpent()) return false
+      if (scanned.matches.length >= limit) return false
+      // Patterns and schemas can take long for a small record.
+      if (!hasPattern && decoding === undefined && !isDue(scan, entry)) continue
+      if (scan.isSpent()) return false
       if (scan.slices.isOver()) await scan.slices.next()
     }
     // A batch without readable records has taken time, too.

@@ -130,7 +130,17 @@ export async function searchSlice<Item>(
     return scan.bytes > SLICE_BYTES || clock.monotonic() > endMs
   }
   const decode = decoderOf(context, search.topic)
-  const scan: Scan = { source, search, test, decode, slices, bytes: 0, isSpent, warn }
+  const scan: Scan = {
+    source,
+    search,
+    test,
+    decode,
+    slices,
+    bytes: 0,
+    untimedBytes: 0,
+    isSpent,
+    warn,
+  }
   const { rest: before, ends } = search.rest
     ? { rest: search.rest, ends: [] }
     : await rangesOf(scan, topic)

@@ -23,8 +23,8 @@ export type Selection = {
   topic: string
   range: ReadRange
   where: Where | undefined
-  /** Gives `decoded` to records with a schema, for the filter. */
-  decode(records: readonly ReceivedRecord[]): Promise<void>
+  /** Gives the records again, those with a schema with `decoded`. */
+  decode(records: readonly ReceivedRecord[]): Promise<readonly ReceivedRecord[]>
   isStopped(): boolean
 }
 
@@ -66,8 +66,7 @@ function* piecesIn(chunk: BatchChunk, { where, decode }: Selection): Generator<P
       const entries = batches.flatMap((batch) => visibleRecords(bytes, batch, chunk))
       const records = entries.map((entry) => received(partition, entry))
       if (where === undefined) return records
-      await decode(records)
-      return records.filter(where)
+      return (await decode(records)).filter(where)
     },
   })
   let [first, count, size] = [0, 0, 0]

@@ -43,8 +43,7 @@ export async function copyToFile(
       })
   try {
     for await (const { partition, next, records } of piecesOf(selection)) {
-      const all = await records()
-      if (where === undefined) await decode(all)
+      const all = where === undefined ? await decode(await records()) : await records()
       await beforeWrite?.(all)
       await file?.appendFile(all.map((record) => `${jsonLine(record, source)}\n`).join(''))
       report.records += all.length

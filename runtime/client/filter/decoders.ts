@@ -21,7 +21,7 @@ export type Decoders = { key: DecoderName; value: DecoderName }
 export const AUTOMATIC: Decoders = { key: 'auto', value: 'auto' }
 
 /** Valid UTF-8 with such a character is probably binary data, such as a number or Avro. */
-export const hasControlCharacter = (text: string): boolean => /[^\P{Cc}\t\n\r]/u.test(text)
+export const hasControlCharacter = (text: string): boolean => /[^\t\n\r -~\xa0-\uffff]/.test(text)
 
 export const decoderNames = Object.keys(decoderTitles) as DecoderName[]
 

@@ -40,7 +40,7 @@ const spellingsOf = (text: string): string[] =>
 function textsOf(bytes: Buffer | null): Text[] {
   if (bytes === null) return [null]
   const text = bytes.toString()
-  const isText = isUtf8(bytes) && !hasControlCharacter(text)
+  const isText = !hasControlCharacter(text) && (!text.includes('\ufffd') || isUtf8(bytes))
   return isText ? spellingsOf(text) : [text, bytes.toString('hex')]
 }
 
@@ -85,7 +85,8 @@ function patternTest(pattern: string, warn: Warn): (text: string) => boolean {
 /** The page shows hex with a space after each byte, and people copy it from there. */
 function containing(part: string): (text: string) => boolean {
   const isHex = /^[\da-f]{2}( [\da-f]{2})+ ?$/.test(part)
-  const parts = isHex ? [part, part.replaceAll(' ', '')] : [part]
+  if (!isHex) return (text) => text.toLowerCase().includes(part)
+  const parts = [part, part.replaceAll(' ', '')]
   return (text) => parts.some((each) => text.toLowerCase().includes(each))
 }
 
@@ -131,11 +132,13 @@ function reader(filter: RecordFilter, warn: Warn) {
       warn('Keys and values above 256 KiB were not searched for JSON fields.')
       return []
     }
-    const headers = name
-      ? entry.headers.flatMap(({ key, value }) => (key === name ? textsOf(value) : []))
-      : entry.headers.flatMap(({ key, value }) => [key, ...textsOf(value)])
-    if (field === 'header') return headers
-    return [...textsOfPart('key', entry), ...textsOfPart('value', entry), ...headers]
+    const texts =
+      field === 'header' ? [] : [...textsOfPart('key', entry), ...textsOfPart('value', entry)]
+    for (const { key, value } of entry.headers) {
+      if (!name) texts.push(key)
+      if (!name || key === name) texts.push(...textsOf(value))
+    }
+    return texts
   }
 }
 

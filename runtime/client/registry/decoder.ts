@@ -134,7 +134,9 @@ type Frame = NonNullable<ReturnType<typeof schemaIdIn>>
 function decodedBy(schema: ParsedSchema, { schema: name, payload }: Frame): Decoded {
   try {
     const [json, message] = [schema.decode(payload), schema.messageIn?.(payload)]
-    return { schema: { ...name, type: schema.type, ...(message && { message }) }, json }
+    const { type } = schema
+    const named = 'id' in name ? { id: name.id, type } : { guid: name.guid, type }
+    return { schema: message ? { ...named, message } : named, json }
   } catch (why) {
     if (!(why instanceof UserError)) throw why
     return {

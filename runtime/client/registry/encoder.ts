@@ -1,5 +1,5 @@
 import { UserError } from '../../../util/user-error.ts'
-import { type Json, readJson } from '../../schema-formats/model/json-text.ts'
+import { isSimpleJson, type Json, readJson } from '../../schema-formats/model/json-text.ts'
 import { InvalidValue } from '../../schema-formats/model/schema.ts'
 import { withExactNumbers } from '../../schema-formats/model/values.ts'
 import { withId } from '../wire-format.ts'
@@ -22,19 +22,17 @@ export type SchemaEncoder = {
   encodeText(json: string, message?: string): Buffer
 }
 
-/** @param isExact - whether `JSON.parse` keeps all that matters of this text */
-function jsonIn(text: string, isExact: boolean): { plain: unknown } | { written: Json } {
+/** @returns numbers as `JsonNumber`, unless `isPlain` */
+function jsonIn(text: string, isPlain: boolean): { plain: unknown } | { written: Json } {
   try {
-    // `readJson` alone would also take comments.
-    const plain: unknown = JSON.parse(text)
-    return isExact ? { plain } : { written: readJson(text) }
+    if (isPlain) return { plain: JSON.parse(text) }
+    // `readJson` alone would also take comments and a byte-order mark.
+    if (/\/[/*]|^\ufeff/.test(text)) JSON.parse(text)
+    return { written: readJson(text) }
   } catch (why) {
     throw new InvalidValue(`it is no JSON (${Object(why).message}); a text needs double quotes`)
   }
 }
-
-/** It may have a number that a double would change. A match within a string only costs time. */
-const LONG_NUMBER = /[:,[\s]-?(?:[\d.]{15}|[\d.]+e)|^-?[\d.]/i
 
 /** @throws UserError if the registry lacks the subject or version */
 export async function registryEncoder(
@@ -50,7 +48,7 @@ export async function registryEncoder(
     withId(version.id, schema.encode(value, message ?? own))
   function encodeText(text: string, own?: string): Buffer {
     // A payload of JSON keeps each number and name as it is written.
-    const json = jsonIn(text, schema.type !== 'JSON' && !LONG_NUMBER.test(text))
+    const json = jsonIn(text, schema.type !== 'JSON' && isSimpleJson(text))
     if ('plain' in json) return encode(json.plain, own)
     return encode(schema.type === 'JSON' ? json.written : withExactNumbers(json.written), own)
   }

@@ -1,5 +1,5 @@
 /** Reads Avro's binary encoding into plain JSON. */
-import { isUtf8 } from 'node:buffer'
+import { utf8At } from '../model/bytes.ts'
 import { DEPTH_MAX } from '../model/schema.ts'
 import { nameCharactersFor, setOwn, shortFloat } from '../model/values.ts'
 import { decimalOf, decimalText } from './logical-types.ts'
@@ -44,7 +44,7 @@ function read(type: AvroType, input: Input): unknown {
     case 'null':
       return null
     case 'boolean':
-      return choose([false, true], take(1, input).readUInt8(), 'boolean', input)
+      return choose([false, true], input.bytes.readUInt8(skip(1, input)), 'boolean', input)
     case 'int': {
       const integer = readInteger(input)
       if (typeof integer === 'number' && (integer | 0) === integer) return integer
@@ -53,9 +53,9 @@ function read(type: AvroType, input: Input): unknown {
     case 'long':
       return readInteger(input)
     case 'float':
-      return floatingAsJson(shortFloat(take(4, input).readFloatLE()))
+      return floatingAsJson(shortFloat(input.bytes.readFloatLE(skip(4, input))))
     case 'double':
-      return floatingAsJson(take(8, input).readDoubleLE())
+      return floatingAsJson(input.bytes.readDoubleLE(skip(8, input)))
     case 'string':
       return readString(input)
     case 'bytes':
@@ -133,17 +133,21 @@ function readInteger(input: Input): number | string {
 }
 
 function readString(input: Input): string {
-  const bytes = take(Number(readInteger(input)), input)
-  if (!isUtf8(bytes)) throw invalidAt(input.path, 'is no valid UTF-8')
-  return bytes.toString()
+  const text = utf8At(input.bytes, skip(Number(readInteger(input)), input), input.at)
+  if (text === undefined) throw invalidAt(input.path, 'is no valid UTF-8')
+  return text
 }
 
-function take(length: number, input: Input): Buffer {
+/** @returns the position of the skipped bytes */
+function skip(length: number, input: Input): number {
   if (length < 0) throw invalidAt(input.path, `has the negative length ${length}`)
   if (length > input.bytes.length - input.at) throw endsEarly(input)
   input.at += length
-  return input.bytes.subarray(input.at - length, input.at)
+  return input.at - length
 }
+
+const take = (length: number, input: Input): Buffer =>
+  input.bytes.subarray(skip(length, input), input.at)
 
 function choose<Choice>(all: Choice[], index: number | string, noun: string, input: Input): Choice {
   const choice = all[Number(index)]

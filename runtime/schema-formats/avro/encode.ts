@@ -1,5 +1,6 @@
 /** Writes a value in Avro's binary encoding. It takes all that the decoder gives, and Avro's JSON encoding. */
 import { inspect, types } from 'node:util'
+import { ByteOutput } from '../model/bytes.ts'
 import { JsonNumber } from '../model/json-text.ts'
 import { DEPTH_MAX } from '../model/schema.ts'
 import { isPlainObject, isUnicode, wantedString } from '../model/values.ts'
@@ -21,20 +22,23 @@ const BYTES_MAX = 128 * 1024 * 1024
 const CHOICES_SHOWN = 20
 const FLOATING_AS_TEXT = /^(?:NaN|-?Infinity)$/
 
-type Output = { bytes: Buffer; length: number; steps: number; depth: number }
+class Output extends ByteOutput {
+  steps = 0
+  depth = 0
+}
 
 /** It is returned, not thrown, and its text is made later, because a union tries its branches in order. */
 type Mismatch = { path: ValuePath; problem: () => string; isWrongType?: boolean }
 
 /** @throws InvalidValue */
 export function encodeAvro(value: unknown, type: AvroType): Buffer {
-  const output: Output = { bytes: Buffer.alloc(256), length: 0, steps: 0, depth: 0 }
+  const output = new Output()
   // Confluent's serializers write no length if the whole schema is "bytes".
   const bare = type.kind === 'bytes' ? bytesOf(value, type) : undefined
   if (bare) return bare
   const mismatch = write(value, type, output)
   if (mismatch) throw invalidAt(mismatch.path, mismatch.problem())
-  return output.bytes.subarray(0, output.length)
+  return output.result()
 }
 
 function write(value: unknown, type: AvroType, output: Output): Mismatch | undefined {
@@ -42,10 +46,10 @@ function write(value: unknown, type: AvroType, output: Output): Mismatch | undef
   if (type.kind === 'union') return writeUnion(value, type, output)
   if (type.kind === 'record' && isPlainObject(value)) return writeRecord(value, type, output)
   if (type.kind === 'map' && isPlainObject(value)) {
-    return writeCollection(Object.entries(value), type, output)
+    return writeCollection(Object.values(value), Object.keys(value), type, output)
   }
   if (type.kind === 'array' && Array.isArray(value)) {
-    return writeCollection([...value.entries()], type, output)
+    return writeCollection(value, undefined, type, output)
   }
   return writeSimple(value, type, output) ? undefined : wrongType(value, type)
 }
@@ -56,13 +60,17 @@ function writeSimple(value: unknown, type: AvroType, output: Output): boolean {
     case 'null':
       return value === null
     case 'boolean':
-      if (typeof value === 'boolean') writeBytes(Buffer.of(Number(value)), output)
+      if (typeof value === 'boolean') output.varint(Number(value))
       return typeof value === 'boolean'
     case 'int':
     case 'long': {
       const integer = integerOf(value, type.kind) ?? timeAsInteger(value, type)
-      if (integer === undefined || !isInRange(integer, type.kind)) return false
-      writeInteger(integer, output)
+      const fits =
+        typeof integer === 'number'
+          ? type.kind === 'long' || (integer | 0) === integer
+          : integer !== undefined && isInRange(integer, type.kind)
+      if (integer === undefined || !fits) return false
+      output.zigzag(integer)
       return true
     }
     case 'float':
@@ -70,20 +78,20 @@ function writeSimple(value: unknown, type: AvroType, output: Output): boolean {
       return writeFloating(value, type.kind, output)
     case 'string':
       if (!isUnicode(value)) return false
-      writeWithLength(Buffer.from(value), output)
+      writeString(value, output)
       return true
     case 'bytes':
     case 'fixed': {
       const bytes = bytesOf(value, type)
       if (!bytes || (type.kind === 'fixed' && bytes.length !== type.size)) return false
-      if (type.kind === 'fixed') writeBytes(bytes, output)
-      else writeWithLength(bytes, output)
+      if (type.kind === 'bytes') output.zigzag(bytes.length)
+      writeBytes(bytes, output)
       return true
     }
     case 'enum': {
       const index = typeof value === 'string' ? type.symbols.indexOf(value) : -1
       spend(type.symbols.length >> 6, output)
-      if (index >= 0) writeInteger(index, output)
+      if (index >= 0) output.zigzag(index)
       return index >= 0
     }
     default:
@@ -103,7 +111,8 @@ function writeRecord(
     const known = () => [...type.fields.keys()].slice(0, CHOICES_SHOWN).join(', ')
     return { path: [unknown], problem: () => `is not in '${type.name}', which has: ${known()}` }
   }
-  for (const [name, field] of type.fields) {
+  for (const field of type.fields.values()) {
+    const { name } = field
     const given = Object.hasOwn(value, name) ? value[name] : undefined
     if (given === undefined && field.defaultValue === undefined) {
       const lack = field.default === undefined ? 'it has no default' : 'its default is invalid'
@@ -121,21 +130,23 @@ function writeRecord(
 }
 
 function writeCollection(
-  entries: [string | number, unknown][],
+  items: unknown[],
+  keys: string[] | undefined,
   { element }: Collection,
   output: Output,
 ): Mismatch | undefined {
-  spend(entries.length, output)
-  if (entries.length > 0) writeInteger(entries.length, output)
-  for (const [key, item] of entries) {
-    if (isUnicode(key)) writeWithLength(Buffer.from(key), output)
+  spend(items.length, output)
+  if (items.length > 0) output.zigzag(items.length)
+  for (let index = 0; index < items.length; index++) {
+    const key = keys?.[index] ?? index
+    if (isUnicode(key)) writeString(key, output)
     else if (typeof key === 'string') {
       return { path: [key], problem: () => `must have a key that is ${wantedString(key)}` }
     }
-    const mismatch = writePart(key, item, element, output)
+    const mismatch = writePart(key, items[index], element, output)
     if (mismatch) return mismatch
   }
-  writeInteger(0, output)
+  output.zigzag(0)
   return undefined
 }
 
@@ -152,7 +163,7 @@ function writeUnion(value: unknown, union: Union, output: Output): Mismatch | un
   let closest: Mismatch | undefined
   for (const [branch, content] of readingsOf(value, union)) {
     spend(union.branches.length >> 2, output)
-    writeInteger(union.branches.indexOf(branch), output)
+    output.zigzag(union.branches.indexOf(branch))
     const mismatch = write(content, branch, output)
     if (!mismatch) return undefined
     output.length = start
@@ -170,37 +181,28 @@ function writeFloating(value: unknown, kind: 'float' | 'double', output: Output)
   const isWritten = value instanceof JsonNumber && Number.isFinite(Number(value))
   if (typeof value !== 'number' && !isText && !isWritten) return false
   const number = Number(value)
-  const bytes = Buffer.alloc(kind === 'float' ? 4 : 8)
-  if (kind === 'double') bytes.writeDoubleLE(number)
-  else if (Number.isFinite(Math.fround(number)) === Number.isFinite(number))
-    bytes.writeFloatLE(number)
-  else return false
-  writeBytes(bytes, output)
+  if (kind === 'float' && Number.isFinite(Math.fround(number)) !== Number.isFinite(number))
+    return false
+  output.floating(number, kind === 'float' ? 4 : 8)
   return true
 }
 
-function writeInteger(integer: number | bigint, output: Output): void {
-  reserve(10, output)
-  let rest = (BigInt(integer) << 1n) ^ (BigInt(integer) >> 63n)
-  for (; rest > 0x7fn; rest >>= 7n) output.bytes[output.length++] = Number(rest & 0x7fn) | 0x80
-  output.bytes[output.length++] = Number(rest)
-}
-
-function writeWithLength(bytes: Buffer, output: Output): void {
-  writeInteger(bytes.length, output)
-  writeBytes(bytes, output)
+function writeString(text: string, output: Output): void {
+  const size = Buffer.byteLength(text)
+  output.zigzag(size)
+  spendBytes(size, output)
+  output.text(text, size)
 }
 
 function writeBytes(bytes: Buffer, output: Output): void {
-  spend(bytes.length >> 6, output)
-  reserve(bytes.length, output)
-  output.length += bytes.copy(output.bytes, output.length)
+  spendBytes(bytes.length, output)
+  output.raw(bytes)
 }
 
-function reserve(more: number, output: Output): void {
-  const needed = output.length + more
-  if (needed > BYTES_MAX) throw invalidAt([], `takes more than ${BYTES_MAX} bytes`)
-  if (needed > output.bytes.length) output.bytes = Buffer.concat([output.bytes], 2 * needed)
+/** Other values take at most ten bytes for each step. */
+function spendBytes(size: number, output: Output): void {
+  spend(size >> 6, output)
+  if (output.length + size > BYTES_MAX) throw invalidAt([], `takes more than ${BYTES_MAX} bytes`)
 }
 
 function spend(steps: number, output: Output): void {
@@ -209,11 +211,11 @@ function spend(steps: number, output: Output): void {
 }
 
 /** A number beyond 2^53 is rejected, because it has already lost digits. */
-function integerOf(value: unknown, kind: 'int' | 'long'): bigint | undefined {
+function integerOf(value: unknown, kind: 'int' | 'long'): number | bigint | undefined {
   if (value instanceof JsonNumber)
     return integerOf(value.isInteger ? value.digits : Number(value), 'long')
   if (typeof value === 'bigint') return value
-  if (typeof value === 'number') return Number.isSafeInteger(value) ? BigInt(value) : undefined
+  if (typeof value === 'number') return Number.isSafeInteger(value) ? value : undefined
   const isLong = kind === 'long' && typeof value === 'string' && /^-?\d{1,19}$/.test(value)
   return isLong ? BigInt(value) : undefined
 }

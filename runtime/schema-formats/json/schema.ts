@@ -1,6 +1,6 @@
 /** JSON Schema, drafts 4 to 2020-12. Draft 7 applies if `$schema` names no other. */
-import { isUtf8 } from 'node:buffer'
-import { printJson, readJson, withSortedKeys } from '../model/json-text.ts'
+import { utf8At } from '../model/bytes.ts'
+import { isSimpleJson, printJson, readJson, withSortedKeys } from '../model/json-text.ts'
 import {
   atOnce,
   InvalidSchema,
@@ -20,9 +20,15 @@ const rulesBySchema = new WeakMap<ParsedSchema, Rules>()
 
 /** Like Confluent's deserializers by default, it does not validate. */
 function decode(payload: Buffer): unknown {
-  if (!isUtf8(payload)) throw new InvalidValue('The payload is not JSON, since it is not UTF-8')
+  const text = utf8At(payload)
+  if (text === undefined) throw new InvalidValue('The payload is not JSON, since it is not UTF-8')
   try {
-    return plainOf(readJson(payload.toString()))
+    if (isSimpleJson(text)) return JSON.parse(text)
+  } catch {
+    // The other reader takes comments, and names the place of a mistake.
+  }
+  try {
+    return plainOf(readJson(text))
   } catch (why) {
     throw why instanceof InvalidSchema ? new InvalidValue(why.message) : why
   }

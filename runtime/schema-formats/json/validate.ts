@@ -62,7 +62,8 @@ const check: Check = (run, rules, given, seen) =>
     const place = integer ? { ...given, json: integer } : given
     if (integer) run.integers.push(place)
     const own: Seen = []
-    const fault = firstFault(checks, (each) => each(run, rules, place, own))
+    let fault: Fault | undefined
+    for (const each of checksOf(rules)) fault ??= each(run, rules, place, own)
     run.work.read(own.length)
     if (fault === undefined) for (const key of own) seen.push(key)
     return fault
@@ -129,7 +130,8 @@ function checkCount(
   unit: string,
 ) {
   return firstFault(names, (name) => {
-    const limit = Number(rules[name]?.digits)
+    if (rules[name] === undefined) return undefined
+    const limit = Number(rules[name].digits)
     if (!(isUpper(name) ? count > limit : count < limit)) return undefined
     const says = () => `must have at ${isUpper(name) ? 'most' : 'least'} ${limit} ${unit}`
     return { place, says: () => `${says()}, but has ${count}` }
@@ -176,9 +178,12 @@ function checkUnique({ work }: Run, items: Site[]) {
 
 function childrenOf({ work }: Run, place: Site): Site[] {
   const { json } = place
-  const entries = json instanceof Map || Array.isArray(json) ? [...json.entries()] : []
-  work.spend(entries.length)
-  return entries.map(([key, each]) => within(place, key, each))
+  const children: Site[] = []
+  if (json instanceof Map) for (const [key, each] of json) children.push(within(place, key, each))
+  else if (Array.isArray(json))
+    for (const each of json) children.push(within(place, children.length, each))
+  work.spend(children.length)
+  return children
 }
 
 const checkArray: Check = (run, rules, place, seen) => {
@@ -203,7 +208,8 @@ const checkProperty: Check = (run, rules, place, seen) => {
   const ofName =
     propertyNames && attempt({ ...run, integers: [] }, propertyNames, { ...place, json: name }, [])
   if (ofName) return { place, says: () => `has a name that ${ofName.says()}` }
-  const own = [properties?.get(name) ?? []].flat()
+  const named = properties?.get(name)
+  const own = named === undefined ? [] : [named]
   for (const [pattern, each] of patternProperties) {
     if (run.work.matches(pattern, name)) own.push(each)
   }
@@ -294,10 +300,29 @@ const checkUnevaluated: Check = (run, rules, place, seen) => {
   })
 }
 
-const checks = [
-  ...[checkType, checkValue, checkNumber, checkString, checkArray, checkObject],
-  ...[checkUnions, checkOthers, checkUnevaluated],
+/** A check runs only for schemas that have one of its keywords. Those without keywords here always run. */
+const checks: [Check, ...(keyof Rules)[]][] = [
+  [checkType],
+  [checkValue, 'enum', 'const'],
+  [checkNumber, ...limitKeywords.number, 'multipleOf'],
+  [checkString, ...limitKeywords.string, 'pattern', 'format'],
+  [checkArray],
+  [checkObject],
+  [checkUnions, 'anyOf', 'oneOf'],
+  [checkOthers, 'ref', 'allOf', 'not', 'if'],
+  [checkUnevaluated, 'unevaluatedItems', 'unevaluatedProperties'],
 ]
+const checksByRules = new WeakMap<Rules, Check[]>()
+
+function checksOf(rules: Rules): Check[] {
+  const known = checksByRules.get(rules)
+  if (known !== undefined) return known
+  const needed = checks.flatMap(([each, ...names]) =>
+    names.length === 0 || names.some((name) => rules[name] !== undefined) ? each : [],
+  )
+  checksByRules.set(rules, needed)
+  return needed
+}
 
 /**
  * @returns the value, with numbers in place of the strings that stand for large integers

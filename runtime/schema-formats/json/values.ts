@@ -1,6 +1,12 @@
 /** JSON values: their types, their equality, exact arithmetic, and their form in JavaScript. */
 import { cutText } from '../../../util/cut-text.ts'
-import { type Json, JsonNumber, printJson, withSortedKeys } from '../model/json-text.ts'
+import {
+  type Json,
+  JsonNumber,
+  type JsonObject,
+  printJson,
+  withSortedKeys,
+} from '../model/json-text.ts'
 import { DEPTH_MAX, InvalidValue } from '../model/schema.ts'
 
 export const jsonTypes = ['null', 'boolean', 'integer', 'number', 'string', 'array', 'object']
@@ -114,9 +120,10 @@ export function jsonOf(value: unknown, path = '', depth = 0): Json {
   if (Array.isArray(value)) {
     return Array.from(value, (each, index) => jsonOf(each, pathTo(path, index), depth + 1))
   }
-  return new Map(
-    (value instanceof Map ? [...value] : Object.entries(value))
-      .filter(([, each]) => each !== undefined)
-      .map(([key, each]) => [String(key), jsonOf(each, pathTo(path, String(key)), depth + 1)]),
-  )
+  const members: JsonObject = new Map()
+  for (const [key, each] of value instanceof Map ? value : Object.entries(value)) {
+    if (each !== undefined)
+      members.set(String(key), jsonOf(each, pathTo(path, String(key)), depth + 1))
+  }
+  return members
 }

@@ -31,6 +31,14 @@ const WORD = /true|false|null/y
 // biome-ignore lint/suspicious/noControlCharactersInRegex: JSON forbids them in a string
 const STRING_PART = /[^"\\\x00-\x1f]+|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4}/y
 
+// biome-ignore lint/suspicious/noControlCharactersInRegex: as above
+const PLAIN_STRING = /"[^"\\\x00-\x1f]*"/y
+
+/** Whether `JSON.parse` keeps its numbers, and it nests little. A match within a string only costs time. */
+export const isSimpleJson = (text: string): boolean =>
+  !/(?:^|[:,[\s])-?(?:[\d.]{16}|[\d.]+e)/i.test(text) &&
+  (text.length < 2 * DEPTH_MAX || text.split(/[[{]/, DEPTH_MAX + 1).length <= DEPTH_MAX)
+
 type Cursor = { text: string; at: number }
 
 /** Skips a byte-order mark and comments. The last of repeated keys counts. @throws InvalidSchema */
@@ -112,6 +120,8 @@ function readList(cursor: Cursor, closing: string, readItem: () => void): void {
 }
 
 function readString(cursor: Cursor): string {
+  const plain = take(cursor, PLAIN_STRING)
+  if (plain !== undefined) return plain.slice(1, -1)
   const start = cursor.at++
   while (take(cursor, STRING_PART) !== undefined);
   if (cursor.text[cursor.at] === '\\') throw invalid(cursor, 'a backslash begins no valid escape')
@@ -120,10 +130,11 @@ function readString(cursor: Cursor): string {
 }
 
 function take(cursor: Cursor, pattern: RegExp): string | undefined {
-  pattern.lastIndex = cursor.at
-  const found = pattern.exec(cursor.text)?.[0]
-  cursor.at += found?.length ?? 0
-  return found
+  const { text, at } = cursor
+  pattern.lastIndex = at
+  if (!pattern.test(text)) return undefined
+  cursor.at = pattern.lastIndex
+  return text.slice(at, cursor.at)
 }
 
 /** Moves to the next character that is no space and no comment. */

@@ -18,7 +18,7 @@ export function setOwn(object: Record<string, unknown>, key: string, value: unkn
 
 /** UTF-8 cannot hold half a surrogate pair, and `Buffer.from` would replace it silently. */
 export const isUnicode = (value: unknown): value is string =>
-  typeof value === 'string' && !/\p{Cs}/u.test(value)
+  typeof value === 'string' && value.isWellFormed()
 
 /** Says in an error what `isUnicode` wanted. */
 export const wantedString = (value: unknown): string =>

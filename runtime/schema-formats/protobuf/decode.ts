@@ -1,6 +1,6 @@
-import { isUtf8 } from 'node:buffer'
 import { fromBinary, toJson } from '@bufbuild/protobuf'
 import { AnySchema, FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
+import { utf8At } from '../model/bytes.ts'
 import { DEPTH_MAX, InvalidValue } from '../model/schema.ts'
 import { setOwn } from '../model/values.ts'
 import { hasPresence, isRepeated, mapOf, type ProtoField, type ProtoMessage } from './model.ts'
@@ -93,7 +93,8 @@ function single(field: ProtoField, values: Scalar[], d: Decoding, depth: number)
   if (typeof value === 'number') return Number.isFinite(value) ? value : String(value)
   if (typeof value !== 'bigint') {
     if (field.proto.type !== Type.STRING) return value.toString('base64')
-    if (isUtf8(value)) return value.toString()
+    const text = utf8At(value)
+    if (text !== undefined) return text
     throw new Error(`the field ${field.proto.name} is no valid UTF-8`)
   }
   if (isNullValue(field)) return null

@@ -1,5 +1,4 @@
 import { create, fromJson, type JsonValue, toBinary } from '@bufbuild/protobuf'
-import { BinaryWriter } from '@bufbuild/protobuf/wire'
 import {
   AnySchema,
   TimestampSchema,
@@ -32,13 +31,19 @@ import {
   typeAt,
   wrappedBy,
 } from './well-known.ts'
-import { bufferOf, byNumber, isZero, type WireFields, writeField } from './wire.ts'
+import { bufferOf, byNumber, isZero, type WireFields, writeFields } from './wire.ts'
 
 /** The location of a value, such as `Order.items[2].price`. */
-type At = { path: string; depth: number }
+type At = { outer: At | undefined; step: string | number; depth: number }
 
-const inside = (at: At, step: string): At => ({ ...at, path: at.path + step })
-const rejected = (at: At, cause: string) => new InvalidValue(`${at.path} ${cause}`)
+/** Only an error needs the text. */
+const pathOf = ({ outer, step }: At): string =>
+  outer === undefined
+    ? String(step)
+    : pathOf(outer) + (typeof step === 'number' ? `[${step}]` : step)
+
+const inside = (outer: At, step: At['step']): At => ({ outer, step, depth: outer.depth })
+const rejected = (at: At, cause: string) => new InvalidValue(`${pathOf(at)} ${cause}`)
 
 function mismatch(at: At, wanted: string, value: unknown): InvalidValue {
   const kind = Array.isArray(value) ? 'an array' : 'an object'
@@ -49,19 +54,21 @@ function mismatch(at: At, wanted: string, value: unknown): InvalidValue {
 }
 
 export const encodeMessage = (type: ProtoMessage, value: unknown): Buffer =>
-  messageOf(type, value, { path: type.proto.name, depth: 0 })
+  messageOf(type, value, { outer: undefined, step: type.proto.name, depth: 0 })
 
 function messageOf(type: ProtoMessage, value: unknown, outer: At): Buffer {
-  const at = { ...outer, depth: outer.depth + 1 }
+  const at = { outer, step: '', depth: outer.depth + 1 }
   if (at.depth > DEPTH_MAX) {
-    throw new InvalidValue(`${shortened(at.path)} nests deeper than ${DEPTH_MAX} levels`)
+    throw new InvalidValue(`${shortened(pathOf(at))} nests deeper than ${DEPTH_MAX} levels`)
   }
   const special = hasOwnForm(type) ? ownForm(type, value, at) : undefined
   if (special) return special
   if (!isPlainObject(value)) throw mismatch(at, 'an object', value)
   const fields: WireFields = new Map()
   const chosen: string[] = []
-  for (const [key, inner] of Object.entries(value)) {
+  let [isSorted, lastNumber] = [true, 0]
+  for (const key of Object.keys(value)) {
+    const inner = value[key]
     if (inner === undefined) continue
     const field = type.byName.get(key)
     if (field === undefined) {
@@ -78,16 +85,12 @@ function messageOf(type: ProtoMessage, value: unknown, outer: At): Buffer {
       chosen[oneof] = key
     }
     fields.set(field, valuesOf(field, inner, place))
+    isSorted &&= field.proto.number > lastNumber
+    lastNumber = field.proto.number
   }
   const missing = type.required.find((field) => !fields.has(field))
   if (missing) throw rejected(inside(at, `.${missing.key}`), 'is required')
-  return written([...fields].sort(([a], [b]) => byNumber(a, b)))
-}
-
-function written(fields: [ProtoField, Scalar[]][]): Buffer {
-  const writer = new BinaryWriter()
-  for (const [field, values] of fields) writeField(writer, field, values)
-  return bufferOf(writer.finish())
+  return writeFields(isSorted ? fields : [...fields].sort(([a], [b]) => byNumber(a, b)))
 }
 
 const takesNull = (field: ProtoField): boolean =>
@@ -102,7 +105,7 @@ function valuesOf(field: ProtoField, value: unknown, at: At): Scalar[] {
     return entries.map(([key, inner]) => {
       const place = inside(at, `[${JSON.stringify(shortened(String(key)))}]`)
       const isFlag = map.key.proto.type === Type.BOOL && (key === 'true' || key === 'false')
-      return written([
+      return writeFields([
         [map.key, [single(map.key, isFlag ? key === 'true' : key, inside(place, "'s key"))]],
         [map.value, [single(map.value, inner, place)]],
       ])
@@ -110,7 +113,7 @@ function valuesOf(field: ProtoField, value: unknown, at: At): Scalar[] {
   }
   if (isRepeated(field)) {
     if (!Array.isArray(value)) throw mismatch(at, 'an array', value)
-    return Array.from(value, (item, i) => single(field, item, inside(at, `[${i}]`)))
+    return Array.from(value, (item, i) => single(field, item, inside(at, i)))
   }
   const scalar = single(field, value, at)
   return isZero(scalar) && !hasPresence(field) ? [] : [scalar]
@@ -145,6 +148,7 @@ function binaryOf(value: unknown, at: At): Buffer {
 }
 
 function floatOf(field: ProtoField, value: unknown, at: At): number {
+  if (typeof value === 'number' && field.proto.type === Type.DOUBLE) return value
   const isText = typeof value === 'string' && /^(NaN|-?Infinity|-?\d[\d.eE+-]*)$/.test(value)
   const isNumber =
     typeof value === 'number' || typeof value === 'bigint' || value instanceof JsonNumber
@@ -160,7 +164,9 @@ function floatOf(field: ProtoField, value: unknown, at: At): number {
   return number
 }
 
-function integerOf({ proto }: ProtoField, given: unknown, at: At): bigint {
+function integerOf({ proto }: ProtoField, given: unknown, at: At): number | bigint {
+  // These fit all types.
+  if (typeof given === 'number' && given > 0 && (given | 0) === given) return given
   const value = !(given instanceof JsonNumber)
     ? given
     : given.isInteger
@@ -179,7 +185,7 @@ function integerOf({ proto }: ProtoField, given: unknown, at: At): bigint {
   return integer
 }
 
-function enumOf(field: ProtoField, value: unknown, at: At): bigint {
+function enumOf(field: ProtoField, value: unknown, at: At): number | bigint {
   if (value === null && isNullValue(field)) return 0n
   const type = field.enum
   const number = typeof value === 'string' ? type?.numbers.get(value) : value
@@ -195,7 +201,7 @@ function ownForm(type: ProtoMessage, value: unknown, at: At): Buffer | undefined
     return isAny(type) && '@type' in value ? anyOf(type, value, at) : undefined
   }
   const wrapped = wrappedBy(type)
-  if (wrapped) return written([[wrapped, valuesOf(wrapped, value, at)]])
+  if (wrapped) return writeFields([[wrapped, valuesOf(wrapped, value, at)]])
   const schema = AS_STRING.get(type.fullName) ?? AS_JSON.get(type.fullName)
   if (schema === undefined) return undefined
   try {

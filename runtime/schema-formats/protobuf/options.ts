@@ -1,10 +1,10 @@
 /** Converts options between text and descriptor, so that all spellings print the same. */
 
 import { fromBinary, toBinary } from '@bufbuild/protobuf'
-import { BinaryWriter } from '@bufbuild/protobuf/wire'
 import * as pb from '@bufbuild/protobuf/wkt'
 import { errorMessage } from '../../../util/error-message.ts'
 import { sortedBy } from '../../../util/lists.ts'
+import { ByteOutput } from '../model/bytes.ts'
 import { DEPTH_MAX, type ParseSteps } from '../model/schema.ts'
 import { isMessageType, lookUp, lookUpCost } from './link.ts'
 import {
@@ -45,7 +45,7 @@ export function* interpretOptions(file: ProtoFile, standard: Standard): ParseSte
   for (const { elements, schema, options } of file.written) {
     const type = optionsType(file, schema.typeName, standard)
     const place = { file, scope: file.scopes.get(elements[0] ?? file.proto) ?? file.package }
-    const writer = new BinaryWriter()
+    const writer = new ByteOutput()
     const undeclared: Option[] = []
     for (const option of options) {
       const [first = '', ...rest] = option.path
@@ -59,7 +59,7 @@ export function* interpretOptions(file: ProtoFile, standard: Standard): ParseSte
       else within(file, option, () => writeLiteral(place, writer, field, value))
       yield lookUpCost(first)
     }
-    const bytes = writer.finish()
+    const bytes = writer.result()
     const interpreted = within(file, options[0] ?? file.proto, () => fromBinary(schema, bytes))
     for (const element of elements) {
       if (bytes.length > 0) element.options = interpreted
@@ -88,12 +88,7 @@ function fieldOf({ file, scope }: Site, type: ProtoMessage, key: string): ProtoF
   return field?.proto.name === key || isGroup ? field : undefined
 }
 
-function writeLiteral(
-  place: Site,
-  writer: BinaryWriter,
-  field: ProtoField,
-  literal: Literal,
-): void {
+function writeLiteral(place: Site, writer: ByteOutput, field: ProtoField, literal: Literal): void {
   const items = literal.kind === 'list' && isRepeated(field) ? literal.items : [literal]
   const values = items.map((item) => {
     if (field.message && item.kind === 'message') return messageOf(place, field.message, item)
@@ -107,7 +102,7 @@ function writeLiteral(
 
 function messageOf(place: Site, type: ProtoMessage, literal: Literal): Buffer {
   if (literal.kind !== 'message') throw new Error(`${type.fullName} needs a value in braces`)
-  const writer = new BinaryWriter()
+  const writer = new ByteOutput()
   for (const [key, value] of literal.entries) {
     const field = fieldOf(place, type, key)
     const typeUrl = key.slice(1, -1)
@@ -122,7 +117,7 @@ function messageOf(place: Site, type: ProtoMessage, literal: Literal): Buffer {
       writer.raw(toBinary(pb.AnySchema, any))
     } else throw new Error(`${type.fullName} has no field ${shortened(key)}`)
   }
-  return bufferOf(writer.finish())
+  return writer.result()
 }
 
 /** The options of an element, in the order of their numbers. Undeclared ones follow. */

@@ -2,7 +2,8 @@
  * The payload of a record: the path to its message, and then the message. The path is a count and
  * that many indexes, all as zigzag varints. The path [0] is a single zero byte.
  */
-import { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire'
+import { BinaryReader } from '@bufbuild/protobuf/wire'
+import { ByteOutput } from '../model/bytes.ts'
 import { DEPTH_MAX, InvalidValue } from '../model/schema.ts'
 import { nameCharactersFor } from '../model/values.ts'
 import { type Decoding, decodeMessage } from './decode.ts'
@@ -22,7 +23,9 @@ type Reading = { type: ProtoMessage; bytes: Buffer }
 
 /** A file that only passes on a public import stands for that import. */
 const messagesOf = (file: ProtoFile): ProtoMessage[] =>
-  [...file.exported].find((one) => one.messages.length > 0)?.messages ?? []
+  file.messages.length > 0
+    ? file.messages
+    : ([...file.exported].find((one) => one.messages.length > 0)?.messages ?? [])
 
 const withoutEntries = (messages: ProtoMessage[]) => messages.filter((one) => !isMapEntry(one))
 
@@ -47,15 +50,14 @@ export function messageIn(file: ProtoFile, payload: Buffer): string | undefined 
   return type === messagesOf(file)[0] ? undefined : type.fullName
 }
 
+function onUnknown(): never {
+  throw new InvalidValue('the record has a field that the message lacks')
+}
+
 function read(file: ProtoFile, payload: Buffer): { type: ProtoMessage; json: unknown } {
   const readings = readingsOf(file, payload)
-  const exactly = {
-    ...limitsFor(payload),
-    onUnknown() {
-      throw new InvalidValue('the record has a field that the message lacks')
-    },
-  }
   // Take the first reading that explains every byte.
+  const exactly = Object.assign(limitsFor(payload), { onUnknown })
   for (const { type, bytes } of readings.length > 1 ? readings : []) {
     try {
       return { type, json: decodeMessage(type, [bytes], exactly) }
@@ -72,6 +74,7 @@ function read(file: ProtoFile, payload: Buffer): { type: ProtoMessage; json: unk
 /** The ways to read a payload, with the likeliest one first. */
 function readingsOf(file: ProtoFile, payload: Buffer): Reading[] {
   const messages = messagesOf(file)
+  if (payload[0] === 0 && messages[0]) return [{ type: messages[0], bytes: payload.subarray(1) }]
   const path = readPath(payload)
   // The clients for Java, Python and Go count the entries of maps. The one for Node does not.
   const types = [(all: ProtoMessage[]) => all, withoutEntries].flatMap((counted) => {
@@ -109,11 +112,11 @@ export function encodeProto(file: ProtoFile, value: unknown, name: string | unde
     indexes.unshift(withoutEntries((outer ?? one.file).messages).indexOf(one))
     one = outer
   }
-  const path = new BinaryWriter()
-  for (const number of indexes.join() === '0' ? [0] : [indexes.length, ...indexes]) {
-    path.sint32(number)
-  }
-  return Buffer.concat([path.finish(), encodeMessage(type, value)])
+  const output = new ByteOutput()
+  const isFirst = indexes.length === 1 && indexes[0] === 0
+  for (const number of isFirst ? [0] : [indexes.length, ...indexes]) output.zigzag(number)
+  output.raw(encodeMessage(type, value))
+  return output.result()
 }
 
 /** Takes a full name, or its end if only one message has that. */

@@ -33,4 +33,7 @@ export const typeAt = (any: ProtoMessage, url: string): ProtoMessage | undefined
 
 /** An `Any` holds such a message under the key `value`, and others field by field. */
 export const hasOwnForm = (type: ProtoMessage): boolean =>
-  isAny(type) || [AS_STRING, AS_JSON, WRAPPERS].some((types) => types.has(type.fullName))
+  isAny(type) ||
+  AS_STRING.has(type.fullName) ||
+  AS_JSON.has(type.fullName) ||
+  WRAPPERS.has(type.fullName)

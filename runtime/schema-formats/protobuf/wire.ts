@@ -4,8 +4,9 @@
  * Buf's `fromBinary` cannot serve for records: it ignores wire types, so it turns a record of another
  * schema into wrong values, and its work is not bounded by the size of the record.
  */
-import { BinaryReader, type BinaryWriter, WireType } from '@bufbuild/protobuf/wire'
+import { BinaryReader, WireType } from '@bufbuild/protobuf/wire'
 import { FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
+import { ByteOutput } from '../model/bytes.ts'
 import { DEPTH_MAX } from '../model/schema.ts'
 import { shortFloat } from '../model/values.ts'
 import {
@@ -13,6 +14,7 @@ import {
   isOpen,
   isPackable,
   isPacked,
+  isRepeated,
   oneofOf,
   type ProtoField,
   type ProtoMessage,
@@ -36,32 +38,53 @@ const STEPS_PER_MESSAGE = 8
 type Codec = {
   wireType: WireType
   read(reader: BinaryReader): Scalar
-  write(writer: BinaryWriter, value: Scalar): void
+  write(output: ByteOutput, value: Scalar): void
 }
 
 const { Varint, Bit32, Bit64, LengthDelimited, StartGroup, EndGroup } = WireType
 const NO_BYTES = Buffer.alloc(0)
 
 export const bufferOf = (bytes: Uint8Array): Buffer =>
-  bytes.length === 0 ? NO_BYTES : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+  Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 
 export const scalarBytes = (value: Scalar | undefined): Buffer =>
   Buffer.isBuffer(value) ? value : NO_BYTES
 
-const integer = (
+function writeInteger(
+  output: ByteOutput,
+  given: Scalar,
+  wireType: WireType,
+  isZigzag: boolean,
+): void {
+  const value = typeof given === 'bigint' ? given : Number(given)
+  if (isZigzag) output.zigzag(value)
+  else if (wireType === Varint) output.varint(value < 0 ? BigInt.asUintN(64, BigInt(value)) : value)
+  else {
+    const at = output.grow(8)
+    output.bytes.writeBigUInt64LE(BigInt.asUintN(64, BigInt(value)), at)
+    if (wireType === Bit32) output.length -= 4
+  }
+}
+
+function integer(
   name: `${'int' | 'uint' | 'sint' | 'fixed' | 'sfixed'}${32 | 64}`,
   wireType: WireType,
-): Codec => ({
-  wireType,
-  read: (reader) => BigInt(reader[name]()),
-  // All of these methods take a decimal string.
-  write: (writer, value) => writer[name](String(value) as never),
-})
+): Codec {
+  const isZigzag = name.startsWith('sint')
+  return {
+    wireType,
+    read: (reader) => BigInt(reader[name]()),
+    write: (output, value) => writeInteger(output, value, wireType, isZigzag),
+  }
+}
 
 const BYTES: Codec = {
   wireType: LengthDelimited,
   read: (reader) => bufferOf(reader.bytes()),
-  write: (writer, value) => writer.bytes(scalarBytes(value)),
+  write(output, value) {
+    output.varint(scalarBytes(value).length)
+    output.raw(scalarBytes(value))
+  },
 }
 
 const CODECS: Record<Type, Codec> = {
@@ -79,17 +102,17 @@ const CODECS: Record<Type, Codec> = {
   [Type.BOOL]: {
     wireType: Varint,
     read: (reader) => reader.bool(),
-    write: (writer, value) => writer.bool(value === true),
+    write: (output, value) => output.varint(Number(value === true)),
   },
   [Type.FLOAT]: {
     wireType: Bit32,
     read: (reader) => shortFloat(reader.float()),
-    write: (writer, value) => writer.float(Math.fround(Number(value))),
+    write: (output, value) => output.floating(Number(value), 4),
   },
   [Type.DOUBLE]: {
     wireType: Bit64,
     read: (reader) => reader.double(),
-    write: (writer, value) => writer.double(Number(value)),
+    write: (output, value) => output.floating(Number(value), 8),
   },
   [Type.STRING]: BYTES,
   [Type.BYTES]: BYTES,
@@ -177,18 +200,31 @@ function readValues(
   } else throw new Error(`the record has another type for the field ${field.proto.name}`)
 }
 
-export function writeField(writer: BinaryWriter, field: ProtoField, values: Scalar[]): void {
+export function writeField(output: ByteOutput, field: ProtoField, values: Scalar[]): void {
   const { number, type } = field.proto
   const codec = CODECS[type]
-  if (isPacked(field) && values.length > 0) {
-    writer.tag(number, LengthDelimited).fork()
-    for (const value of values) codec.write(writer, value)
-    writer.join()
-  } else if (isDelimited(field)) {
-    for (const value of values) {
-      writer.tag(number, StartGroup).raw(scalarBytes(value)).tag(number, EndGroup)
+  if (values.length > 0 && isRepeated(field) && isPacked(field)) {
+    const packed = new ByteOutput()
+    for (const value of values) codec.write(packed, value)
+    output.varint(8 * number + LengthDelimited)
+    BYTES.write(output, packed.result())
+    return
+  }
+  const isGroup = field.message !== undefined && isDelimited(field)
+  for (const value of values) {
+    output.varint(8 * number + (isGroup ? StartGroup : codec.wireType))
+    if (!isGroup) codec.write(output, value)
+    else {
+      output.raw(scalarBytes(value))
+      output.varint(8 * number + EndGroup)
     }
-  } else for (const value of values) codec.write(writer.tag(number, codec.wireType), value)
+  }
+}
+
+export function writeFields(fields: Iterable<[ProtoField, Scalar[]]>): Buffer {
+  const output = new ByteOutput()
+  for (const [field, values] of fields) writeField(output, field, values)
+  return output.result()
 }
 
 export const byNumber = (a: ProtoField, b: ProtoField): number => a.proto.number - b.proto.number

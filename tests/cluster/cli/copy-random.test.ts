@@ -77,7 +77,7 @@ for (const seed of [1, 2, 3, 4]) {
   test(`seed ${seed}`, async () => {
     const random = seededRandom(seed)
     const [partitions, isCompacted] = [random.pick([1, 3]), seed % 2 === 0]
-    const config = isCompacted
+    const config: Record<string, string | number> = isCompacted
       ? { 'cleanup.policy': 'compact', 'segment.ms': 1_000, 'min.cleanable.dirty.ratio': 0 }
       : {}
     await using source = await startCluster({

@@ -266,7 +266,7 @@ test('records with the ids of another registry are rejected, unless a subject en
   )
   assert.match(await failureOf(laptop, `copy ${file}`), 'line 1: the value names schema 1')
   assert.match(
-    await laptop.produce('orders', await staging.records('orders')).catch(String),
+    await laptop.produce('orders', await staging.records('orders')).then(String, String),
     'names schema 1',
   )
   await samsa(laptop, `produce orders --from-json --file ${file} --subject orders-value`)

@@ -6,7 +6,7 @@ import { bytes, counted } from '../../../data/format.ts'
 import { call } from '../../../data/source.ts'
 import { type FormJob, JobForm } from './job.tsx'
 
-const RECORDS_AT_ONCE = 1_000
+const RECORDS_AT_ONCE = 10_000
 /** The browser holds the file until it is complete. */
 const FILE_BYTES_MAX = 500_000_000
 
