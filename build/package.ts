@@ -85,7 +85,7 @@ const buildClients = () =>
     folder: 'dist/runtime/cli',
     entries: { admin: './cli/samsa.ts', scripts: './packages/npm/scripts.ts' },
     core: './runtime/client/client.ts',
-    external: ['@bufbuild/protobuf', '@cfworker/json-schema'],
+    external: ['@bufbuild/protobuf', '@cfworker/json-schema', 'jsonc-parser'],
     plugins: [
       without((importer) => /(cli[\\/]program|check-command|init[\\/]command)\.ts$/.test(importer)),
       clientCodecs,

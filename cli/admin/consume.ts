@@ -1,7 +1,6 @@
 /** `samsa consume`: prints the records of topics. */
 
 import type { Client } from '../../runtime/client/client.ts'
-import { committedOffsets } from '../../runtime/client/committed.ts'
 import { readAsMember } from '../../runtime/client/group-reading.ts'
 import { jsonLine } from '../../runtime/client/json.ts'
 import { leadersOf } from '../../runtime/client/leaders.ts'
@@ -15,8 +14,8 @@ import { UserError } from '../../util/user-error.ts'
 import { progress } from '../output/progress.ts'
 import type { DecodeRecords } from './decoding.ts'
 import { unescaped } from './escapes.ts'
-import { hasWildcard, shellWord } from './names.ts'
-import { checkReached, placesOf } from './position.ts'
+import { hasWildcard } from './names.ts'
+import { checkReached, placesOf, warnIfCommitted } from './position.ts'
 import { formatter } from './record-format.ts'
 import { stopping } from './stopping.ts'
 import type { TargetCluster } from './target.ts'
@@ -73,15 +72,6 @@ function printerOf(
 const written = (chunk: Buffer): Promise<boolean> =>
   new Promise((resolve) => process.stdout.write(chunk, (error) => resolve(!error)))
 
-/** Like `auto.offset.reset`, the start position applies only where the group has no offset. */
-async function warnIfCommitted(client: Client, topic: string, command: ConsumeCommand) {
-  const { group, from = command.fromBeginning && 'beginning' } = command
-  if (group === undefined || !from) return
-  if (!(await committedOffsets(client, group)).has(topic)) return
-  const reset = `samsa groups reset ${shellWord(group)} --topic ${topic} --to ${shellWord(from)}`
-  warn(`group ${group} continues at its committed offsets, not at ${from}; ${reset} moves it`)
-}
-
 type Piece = { topic: string; records: ReceivedRecord[] }
 
 /** Without `--follow`, one topic comes after the other. */
@@ -128,8 +118,12 @@ async function* arriving(client: Client, topics: string[], command: ConsumeComma
 }
 
 /** Loads the decoders and finds the registry only when a record seems to need them. */
-async function decodingOnDemand(client: Client, target: TargetCluster): Promise<DecodeRecords> {
-  const load = async () => (await import('./decoding.ts')).recordDecoder(client, target)
+async function decodingOnDemand(
+  client: Client,
+  target: TargetCluster,
+  isStrict: boolean,
+): Promise<DecodeRecords> {
+  const load = async () => (await import('./decoding.ts')).recordDecoder(client, target, isStrict)
   // A wrong address is rejected before anything is printed.
   let decode = target.options.schemaRegistry === undefined ? undefined : await load()
   return async (topic, records) => {
@@ -165,8 +159,11 @@ export const runConsume = (names: string[], given: ConsumeCommand): Promise<void
     const command = withProperties(given, properties)
     const counts = new Map<string, number>()
     const print = printerOf(command, counts)
-    const where = command.where && (await import('./where.ts')).whereWithWarnings(command.where)
-    const decode = command.raw ? undefined : await decodingOnDemand(client, target)
+    const where =
+      command.where && (await import('./where.ts')).whereWithWarnings(command.where, command.group)
+    const decode = command.raw
+      ? undefined
+      : await decodingOnDemand(client, target, where !== undefined && command.group !== undefined)
     const topics = await topicsOf(client, names)
     for (const topic of command.json ? topics : [])
       counts.set(topic, (await leadersOf(client, topic)).size)

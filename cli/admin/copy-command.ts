@@ -43,6 +43,7 @@ export function addCopy(program: Command, { running }: CommandHooks): void {
         'sourceSchemaRegistry',
       ]),
     )
+    .option('--new', 'create the topic of --into, although its name is nearly that of another')
     .option('--dry-run', 'read and check, but change nothing')
   connectingToRegistry(command)
     .addHelpText(

@@ -8,7 +8,7 @@ import { UserError } from '../../util/user-error.ts'
 /** @param registry - undefined: the schemas are left out */
 export async function contentOfSetup(
   file: string,
-  { report }: Copying,
+  { report, isDryRun }: Copying,
   registry: FromFiles['registry'] | undefined,
 ) {
   const paths = new Map<string, string>()
@@ -41,5 +41,9 @@ export async function contentOfSetup(
       `${file} has schemas, but the cluster has no Schema Registry; start Samsa with --schema-registry, or name one with --schema-registry URL, or add --raw`,
     )
   }
-  return { files, addSchemas: () => register(target, (added) => report.schemas.push(added)) }
+  return {
+    files,
+    addSchemas: (usedIds: ReadonlySet<number>) =>
+      register(target, { isDryRun, usedIds, onAdded: (added) => report.schemas.push(added) }),
+  }
 }

@@ -3,17 +3,19 @@ import { internalContentOf } from '../../actors/metadata/topic-names.ts'
 import type { Client } from '../../runtime/client/client.ts'
 import { commitOffsets, committedOffsets } from '../../runtime/client/committed.ts'
 import type { Copying } from '../../runtime/client/copy/report.ts'
-import type { Selection } from '../../runtime/client/copy/selection.ts'
-import { copyToTopics } from '../../runtime/client/copy/to-topic.ts'
+import { moveToLast, type Selection } from '../../runtime/client/copy/selection.ts'
+import { checkOrdinary, copyToTopics } from '../../runtime/client/copy/to-topic.ts'
 import { unlessCode } from '../../runtime/client/failures.ts'
 import { offsetsOf } from '../../runtime/client/offsets.ts'
 import { rangeOf } from '../../runtime/client/records.ts'
 import type { RegistryClient } from '../../runtime/client/registry/registry.ts'
 import { ZERO_UUID } from '../../transport/protocol/schema.ts'
 import { prefixed, UserError } from '../../util/user-error.ts'
-import { checkReached, placesOf } from './position.ts'
+import { rejectMisspelt } from './names.ts'
+import { checkReached, placesOf, warnIfCommitted } from './position.ts'
+import { profileNames } from './profile-directory.ts'
 import { stopping } from './stopping.ts'
-import { type TargetCluster, targetClusterOf } from './target.ts'
+import { asOfSource, type TargetCluster, targetClusterOf } from './target.ts'
 import { namedTopics } from './topics.ts'
 import { announcedTarget, type CommonOptions, warn, withClientOf } from './with-client.ts'
 
@@ -30,6 +32,7 @@ export type CopyOptions = CommonOptions & {
   newTimestamps?: boolean
   raw?: boolean
   dryRun?: boolean
+  new?: boolean
 }
 
 type End = { client: Client; cluster: TargetCluster }
@@ -67,11 +70,9 @@ async function sourceClusterOf({
   return { ...cluster, isSource: true }
 }
 
-/** The advice of other commands names their options, and the source has its own. */
 function ofSource(why: unknown): never {
   if (!(why instanceof UserError)) throw why
-  const advice = why.message.replaceAll('--schema-registry http', '--source-schema-registry http')
-  throw prefixed('the source', new UserError(advice, { cause: why }))
+  throw prefixed('the source', new UserError(asOfSource(why.message), { cause: why }))
 }
 
 async function registryOf(
@@ -88,6 +89,9 @@ async function rangeToCopy(client: Client, topic: string, options: CopyOptions) 
   const { from, to } = placesOf(options)
   await checkReached(client, topic, { from, partition })
   const range = await rangeOf(client, topic, { from, to, partition, isolation: 'read_committed' })
+  if (typeof from === 'number' && from < 0 && to === undefined)
+    await moveToLast(client, topic, range, -from)
+  await warnIfCommitted(client, topic, options)
   const committed =
     group === undefined
       ? undefined
@@ -119,10 +123,11 @@ async function selectionsOf(
   decodes: boolean,
 ): Promise<Selection[]> {
   const { client, cluster } = source
-  const where = options.where && (await import('./where.ts')).whereWithWarnings(options.where)
+  const where =
+    options.where && (await import('./where.ts')).whereWithWarnings(options.where, options.group)
   const needsDecoder = !options.raw && (decodes || where !== undefined)
   const decode = needsDecoder
-    ? await (await import('./decoding.ts')).recordDecoder(client, cluster)
+    ? await (await import('./decoding.ts')).recordDecoder(client, cluster, true)
     : undefined
   const isStopped = stopping()
   const selections: Selection[] = []
@@ -155,6 +160,7 @@ async function toFiles(
   }
   const selections = await selectionsOf(source, names, options, true)
   if (!isFile(into)) {
+    for (const { topic } of selections) checkOrdinary(topic)
     return copyToDirectory(
       { ...copying, client: source.client, registry: await registryOf(source, options) },
       selections,
@@ -176,6 +182,27 @@ async function rejectCopyOntoItself(source: End, target: End, topic: string): Pr
   )
 }
 
+/** A copy creates its target, so a mistake in the name would put the records where nobody reads them. */
+export async function checkInto(client: Client, { into, new: isNew }: CopyOptions): Promise<void> {
+  if (into === undefined || isNew) return
+  if (!into.includes(':') && (await client.metadata([into])).topics[0]?.errorCode === 0) return
+  if (into.includes(':') || profileNames().includes(into)) {
+    throw new UserError(
+      `--into names a topic, but ${into} is a cluster; write ${into.includes(':') ? '-b' : '--profile'} ${into}`,
+    )
+  }
+  if (/^-$|\.(json|csv|txt)$/.test(into)) {
+    throw new UserError(
+      `--into ${into} would be a topic; a file must end in .jsonl. If you mean a topic, add --new`,
+    )
+  }
+  rejectMisspelt(
+    into,
+    (await client.metadata()).topics.flatMap(({ name }) => name ?? []),
+    'topic',
+  )
+}
+
 async function toTopics(
   copying: Copying,
   source: End,
@@ -190,13 +217,18 @@ async function toTopics(
   if (into !== undefined && selections.length > 1) {
     throw new UserError(`--into ${into} takes one topic; for a directory, write --into ./${into}`)
   }
-  for (const { topic, range } of selections) {
+  for (const { topic } of selections) {
     if ((into ?? topic) === topic) await rejectCopyOntoItself(source, target, topic)
-    if (group === undefined || copying.isDryRun) continue
+  }
+  await checkInto(target.client, options)
+  async function beforeWrite(): Promise<void> {
+    if (group === undefined || copying.isDryRun) return
     // This fails if the group has members, before anything is written.
-    await commitOffsets(source.client, { group }, new Map([[topic, range.positions]])).catch(
-      unlessActive(group),
-    )
+    await commitOffsets(
+      source.client,
+      { group },
+      new Map(selections.map(({ topic, range }) => [topic, range.positions])),
+    ).catch(unlessActive(group))
   }
   const registries = source.cluster.isSource && {
     source: await registryOf(source, options),
@@ -210,7 +242,7 @@ async function toTopics(
         })
       : undefined
   await copyToTopics(
-    { ...copying, client: target.client, translate, newTimestamps, group },
+    { ...copying, client: target.client, translate, newTimestamps, group, beforeWrite },
     selections,
     (topic) => into ?? topic,
   )

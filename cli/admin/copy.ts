@@ -8,10 +8,10 @@ import { printable } from '../../util/printable.ts'
 import { prefixed, UserError } from '../../util/user-error.ts'
 import { statusLine } from '../output/progress.ts'
 import { lines, plainCounted } from '../output/table.ts'
-import { type CopyOptions, copyTopics, isPath } from './copy-topics.ts'
+import { type CopyOptions, checkInto, copyTopics, isPath } from './copy-topics.ts'
 import { stopping } from './stopping.ts'
 import type { TargetCluster } from './target.ts'
-import { asUserError, withAnyBroker } from './with-client.ts'
+import { asUserError, warn, withAnyBroker } from './with-client.ts'
 
 const onlyForTopics = [
   'source',
@@ -67,6 +67,7 @@ async function copyFiles(
   if (setup !== undefined && (paths.length > 1 || into !== undefined)) {
     throw new UserError(`${setup} names its own topics; copy it alone, and without --into`)
   }
+  await checkInto(client, options)
   const registry = async () => (raw ? undefined : registryIfAny(target, client))
   const { files, addSchemas } =
     setup === undefined
@@ -91,7 +92,7 @@ function reportLines(
   const [copied, created, added] = isDryRun
     ? ['would copy', 'would create', 'would add']
     : ['copied', 'created', 'added']
-  const ofTopics = topics.flatMap(({ from, into, isCreated, records, next, notes }) => {
+  const ofTopics = topics.flatMap(({ from, into, isCreated, records, leftOut, next, notes }) => {
     const places = Object.entries(next).map(
       ([partition, offset]) => `${offset} in partition ${partition}`,
     )
@@ -102,8 +103,13 @@ function reportLines(
         : []),
       ...(isComplete || records === 0 || places.length === 0
         ? []
-        : [`  all are written up to the offsets ${places.join(', ')}`]),
-      ...(isComplete || records > 0 ? notes.map((note) => `  ${note}`) : []),
+        : [`  the rest begins at the offsets ${places.join(', ')}`]),
+      ...(leftOut > 0
+        ? [
+            `  the filters ${isDryRun ? 'would leave' : 'left'} out ${plainCounted(leftOut, 'record')}`,
+          ]
+        : []),
+      ...(records > 0 || isCreated ? notes.map((note) => `  ${note}`) : []),
     ]
   })
   return [
@@ -139,6 +145,7 @@ export async function runCopy(sources: string[], options: CopyOptions): Promise<
     else await copyTopics(copying, sources, options)
     // A signal has set the exit code.
     isComplete = !process.exitCode
+    if (!isComplete) warn('the copy was stopped, and is incomplete')
   } catch (why) {
     if (isDryRun) throw why
     const done =

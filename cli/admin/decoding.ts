@@ -1,11 +1,11 @@
 /** Decodes records for `samsa consume`. Bytes that cannot be decoded are printed, with a warning. */
 import type { Client } from '../../runtime/client/client.ts'
 import { type ReceivedRecord, withDecoded } from '../../runtime/client/records.ts'
-import { registryDecoder } from '../../runtime/client/registry/decoder.ts'
-import { parts, schemaIdIn } from '../../runtime/client/wire-format.ts'
+import { isFaultOfRecord, registryDecoder } from '../../runtime/client/registry/decoder.ts'
+import { mayBeLong, parts, schemaIdIn } from '../../runtime/client/wire-format.ts'
 import { UserError } from '../../util/user-error.ts'
 import { findRegistry } from './find-registry.ts'
-import type { TargetCluster } from './target.ts'
+import { asOfSource, type TargetCluster } from './target.ts'
 import { warn } from './with-client.ts'
 
 /** @returns copies with `decoded` in place of the records that name a schema */
@@ -17,24 +17,41 @@ export type DecodeRecords = (
 const WARNINGS_MAX = 10
 
 /** Keys are often numbers or UUIDs, which may look like the wire format, so check only values. */
-function advising(problem: string): DecodeRecords {
+function advising(problem: string, isStrict: boolean): DecodeRecords {
   let hasWarned = false
   return async (topic, records) => {
-    if (hasWarned || !records.some((record) => schemaIdIn(record, 'value'))) return records
+    if (
+      isStrict &&
+      records.some((record) => schemaIdIn(record, 'value') && !mayBeLong(record, 'value'))
+    ) {
+      throw new UserError(
+        `the values of ${topic} seem to have a schema, but ${problem}; or add --raw to take them as bytes`,
+      )
+    }
+    if (isStrict || hasWarned || !records.some((record) => schemaIdIn(record, 'value')))
+      return records
     hasWarned = true
     warn(`the values of ${topic} seem to have a schema, but ${problem}; --raw hides this warning`)
     return records
   }
 }
 
-/** @throws UserError if the address of `--schema-registry` is wrong */
-export async function recordDecoder(client: Client, target: TargetCluster): Promise<DecodeRecords> {
+/**
+ * @param isStrict - fails without a registry, for a caller that would otherwise skip records or lose their schemas
+ * @throws UserError if the address of `--schema-registry` is wrong
+ */
+export async function recordDecoder(
+  client: Client,
+  target: TargetCluster,
+  isStrict: boolean,
+): Promise<DecodeRecords> {
   const registry = await findRegistry(target, client).catch((why: unknown) => {
     // A variable that was set for another program must not keep the bytes from being printed.
     if (why instanceof UserError && target.options.schemaRegistry === undefined) return why.message
     throw why
   })
-  if (typeof registry === 'string') return advising(registry)
+  if (typeof registry === 'string')
+    return advising(target.isSource ? asOfSource(registry) : registry, isStrict)
   const decode = registryDecoder(registry, client.clock)
   const warned = new Set<string>()
   return async (topic, records) => {
@@ -46,6 +63,7 @@ export async function recordDecoder(client: Client, target: TargetCluster): Prom
       const { partition, offset } = record
       for (const part of parts) {
         const error = decoded[part]?.error
+        if (isStrict && error !== undefined && !isFaultOfRecord(error)) throw new UserError(error)
         if (error === undefined || warned.has(error) || warned.size >= WARNINGS_MAX) continue
         warned.add(error)
         const more = warned.size === WARNINGS_MAX ? '; only --json shows further problems' : ''

@@ -3,6 +3,7 @@
 import type { Client } from '../../runtime/client/client.ts'
 import { moveGroup } from '../../runtime/client/committed.ts'
 import { unlessCode } from '../../runtime/client/failures.ts'
+import { textIn } from '../../runtime/client/filter/decoders.ts'
 import {
   describeGroup,
   type GroupDescription,
@@ -203,14 +204,21 @@ async function nextRecordsOf(client: Client, { partitions }: GroupLag, options: 
       (options.partition ?? partition) !== partition
     )
       continue
+    // The group may read aborted records, and be stuck at one.
     const place = {
       partition,
       from: committed ?? 'earliest',
-      isolation: 'read_committed',
+      marksUncommitted: true,
       partitionBytes: 1,
     } as const
-    for await (const { offset, key } of streamRecords(client, topic, place)) {
-      found.push({ topic, partition, offset, key: key?.toString() ?? null })
+    for await (const { offset, key, transaction } of streamRecords(client, topic, place)) {
+      found.push({
+        topic,
+        partition,
+        offset,
+        key: (key && textIn(key)) ?? null,
+        ...(transaction && { transaction }),
+      })
       break
     }
     if (found.length > 1) break
@@ -232,12 +240,12 @@ export const skip = (group: string, options: SkipOptions): Promise<void> =>
       )
     if (second !== undefined) {
       throw new UserError(
-        `records are left in ${next.topic}-${next.partition} and in ${second.topic}-${second.partition}; choose with --topic and --partition`,
+        `records are left at least in ${next.topic}-${next.partition} and in ${second.topic}-${second.partition}; choose with --topic and --partition`,
       )
     }
-    const { topic, partition, offset, key } = next
+    const { topic, partition, offset, key, transaction } = next
     const record = printable(
-      `offset ${offset} of ${topic}-${partition}${key === null ? '' : `, with the key ${cutText(key, 60)}`}`,
+      `offset ${offset} of ${topic}-${partition}${key === null ? '' : `, with the key ${cutText(key, 60)}`}${transaction ? `, of an ${transaction} transaction` : ''}`,
     )
     if (!options.dryRun) {
       await confirm(options, `Skip ${record}?`)

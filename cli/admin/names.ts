@@ -32,7 +32,14 @@ const withoutDigits = (name: string): string => name.replace(/\d/g, '')
 export function rejectMisspelt(name: string, all: readonly string[], what: string): void {
   if (all.includes(name)) return
   const others = all.filter((each) => withoutDigits(each) !== withoutDigits(name))
-  const similar = nearestName(name, others, Math.min(2, Math.floor(name.length / 5)))
+  // Two swapped letters are one slip, but two edits.
+  const swapped = Array.from(
+    name.slice(1),
+    (letter, at) => name.slice(0, at) + letter + name[at] + name.slice(at + 2),
+  )
+  const similar =
+    nearestName(name, others, Math.min(2, Math.floor(name.length / 5))) ??
+    others.find((each) => name.length >= 5 && swapped.includes(each))
   if (similar === undefined) return
   throw new UserError(`${what} ${name} does not exist; did you mean ${similar}? If not, add --new`)
 }

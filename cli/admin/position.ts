@@ -1,10 +1,13 @@
 /** Parses a position in a topic, as a user types it: an offset, a time, or one of its ends. */
 import type { Client } from '../../runtime/client/client.ts'
+import { committedOffsets } from '../../runtime/client/committed.ts'
 import { type From, rangeOf } from '../../runtime/client/records.ts'
 import { timeOf } from '../../runtime/client/time.ts'
 import { parseDuration } from '../../util/duration.ts'
 import { UserError } from '../../util/user-error.ts'
+import { shellWord } from './names.ts'
 import { POSITIONS } from './position-help.ts'
+import { warn } from './with-client.ts'
 
 const words = new Map<string, From>([
   ['beginning', 'earliest'],
@@ -66,4 +69,17 @@ export async function checkReached(
   if (from <= end) return
   const hint = isLikeTime(from) ? `for a time, write ${new Date(from).toISOString()}` : 'write end'
   throw new UserError(`${topic} ends at offset ${end}, before ${from}; ${hint}`)
+}
+
+/** Like `auto.offset.reset`, the start position applies only where the group has no offset. */
+export async function warnIfCommitted(
+  client: Client,
+  topic: string,
+  command: { group?: string; from?: string; fromBeginning?: boolean },
+) {
+  const { group, from = command.fromBeginning && 'beginning' } = command
+  if (group === undefined || !from) return
+  if (!(await committedOffsets(client, group)).has(topic)) return
+  const reset = `samsa groups reset ${shellWord(group)} --topic ${topic} --to ${shellWord(from)}`
+  warn(`group ${group} continues at its committed offsets, not at ${from}; ${reset} moves it`)
 }

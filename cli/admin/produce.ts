@@ -283,7 +283,7 @@ async function importerOf(
     isCompressed: (command.compression ?? 'none') !== 'none',
     registry: async () => (await import('./find-registry.ts')).registryIfAny(target, client),
     toRenew: 'add --new-timestamps',
-    toEncode: 'add --subject to encode it anew',
+    toEncode: 'use samsa copy, which brings the schemas along, or add --subject to encode it anew',
   })
 }
 

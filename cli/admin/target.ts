@@ -87,3 +87,7 @@ export function serversOf(target: TargetCluster): string {
   }
   return (variable && process.env[variable]) || DEFAULT_SERVER
 }
+
+/** The advice of other commands names their options, and the source of a copy has its own. */
+export const asOfSource = (advice: string): string =>
+  advice.replaceAll('--schema-registry http', '--source-schema-registry http')

@@ -68,11 +68,7 @@ function checkController(errorCodesFound: readonly number[]): void {
     checkErrorCode(errorCodes.NOT_CONTROLLER, 'topics')
 }
 
-/** @returns the counts that the cluster has chosen (-1 before Kafka 2.4), or each topic's failure */
-export async function createTopics(
-  client: Client,
-  wanted: readonly NewTopic[],
-): Promise<TopicResult<CreatedTopic>[]> {
+async function askToCreate(client: Client, wanted: readonly NewTopic[], validateOnly: boolean) {
   const topics = wanted.map((topic) => ({
     name: topic.topic,
     numPartitions: topic.partitions ?? DEFAULT,
@@ -83,12 +79,33 @@ export async function createTopics(
     })),
     configs: Object.entries(topic.config ?? {}).map(([name, value]) => ({ name, value })),
   }))
-  const body = { topics, timeoutMs: client.requestTimeoutMs }
+  const body = { topics, timeoutMs: client.requestTimeoutMs, validateOnly }
   const response = await client.retrying(async () => {
     const created = await client.request(CreateTopics, body, { node: 'controller' })
     checkController(created.topics.map(({ errorCode }) => errorCode))
     return created
   })
+  return { topics, response }
+}
+
+export type PlannedTopic = { partitions: number; configs: { name: string; value: string | null }[] }
+
+/** What the topic would get. Its configs are empty if the user may not read them. @throws as `createTopic` */
+export async function planTopic(client: Client, topic: NewTopic): Promise<PlannedTopic> {
+  const [planned] = (await askToCreate(client, [topic], true)).response.topics
+  checkErrorCode(planned?.errorCode ?? -1, `topic ${topic.topic}`, planned?.errorMessage)
+  return {
+    partitions: Math.max(planned?.numPartitions ?? 1, topic.partitions ?? 1),
+    configs: planned?.configs ?? [],
+  }
+}
+
+/** @returns the counts that the cluster has chosen (-1 before Kafka 2.4), or each topic's failure */
+export async function createTopics(
+  client: Client,
+  wanted: readonly NewTopic[],
+): Promise<TopicResult<CreatedTopic>[]> {
+  const { topics, response } = await askToCreate(client, wanted, false)
   const byName = new Map(topics.map((topic) => [topic.name, topic]))
   return response.topics.map((created) => {
     const { name: topic, errorCode, errorMessage } = created

@@ -1,7 +1,8 @@
 /** Registers the schemas of the options. A registry that has them already stays as it is. */
 
 import { fileURLToPath } from 'node:url'
-import type { AddedSchema } from '../../runtime/client/copy/to-registry.ts'
+import { type AddedSchema, registryTarget } from '../../runtime/client/copy/to-registry.ts'
+import type { SchemaTarget } from '../../runtime/client/copy/used-schemas.ts'
 import type { FormerIds } from '../../runtime/client/import/schema-ids.ts'
 import { missingImport } from '../../runtime/client/registry/messages.ts'
 import { qualified } from '../../runtime/client/registry/parsed.ts'
@@ -32,12 +33,17 @@ type Version = {
 }
 type Seed = { subject: string; compatibility: string | undefined; versions: Version[] }
 
-type OnAdded = (schema: AddedSchema) => void
+/** For a copy into a registry that is in use. Its subjects keep their levels, and get only the versions that are needed. */
+type SeedCopy = {
+  isDryRun: boolean
+  usedIds: ReadonlySet<number>
+  onAdded(schema: AddedSchema): void
+}
 
 /** @returns the ids of the versions that have a `formerId` */
 export type RegisterSeeds = (
   registry: RegistryClient | SendToRegistry,
-  onAdded?: OnAdded,
+  copy?: SeedCopy,
 ) => Promise<FormerIds>
 
 function versionOf(given: VersionOptions, where: string): Version {
@@ -83,7 +89,7 @@ async function register(
   subject: string,
   { source, references: given, formerId }: Version,
   listed: Map<string, number[]>,
-  onAdded?: OnAdded,
+  ofCopies: SchemaTarget,
 ): Promise<number> {
   const references: ClientReference[] = []
   for (const { subject: other, name = other, version } of given) {
@@ -95,11 +101,16 @@ async function register(
     references.push({ name, subject: other, version: number })
   }
   const schema = { ...source, references }
-  let found = await unlessMissing(registry.find(subject, schema))
+  let found = await ofCopies.find(subject, schema)
+  if (found === undefined && formerId !== undefined) {
+    found = await ofCopies.add(subject, schema, {
+      id: formerId,
+      version: (listed.get(subject)?.length ?? 0) + 1,
+    })
+  }
   if (found === undefined) {
     await registry.register(subject, schema)
     found = await registry.find(subject, schema)
-    onAdded?.({ subject, version: found.version, id: found.id })
   }
   pushTo(listed, subject, found.version)
   return found.id
@@ -125,21 +136,37 @@ function withAdvice(why: unknown): unknown {
  */
 export function readSeeds(schemas: SchemasToRegister): RegisterSeeds {
   const seeds = inOrder(schemas)
-  return async (given, onAdded) => {
+  const referenced = new Set(
+    seeds.flatMap(({ subject, versions }) =>
+      versions.flatMap(({ references }) =>
+        references.map((each) => qualified(each.subject, subject)),
+      ),
+    ),
+  )
+  return async (given, copy) => {
     const registry = typeof given === 'function' ? registryClient(given) : given
     const formerIds = new Map<number, number>()
     const listed = new Map<string, number[]>()
+    const ofCopies = registryTarget(registry, copy ?? { isDryRun: false, onAdded() {} })
     let place = ''
     try {
       for (const { subject, compatibility, versions } of seeds) {
         place = `schemas.${subject}`
-        if (compatibility !== undefined && compatibility !== (await registry.level(subject))) {
+        const isInUse = copy && (await unlessMissing(registry.versions(subject))) !== undefined
+        const setsLevel = compatibility !== undefined && !isInUse && !copy?.isDryRun
+        if (setsLevel && compatibility !== (await registry.level(subject))) {
           await registry.setLevel(subject, compatibility)
         }
         for (const version of versions) {
           place = version.place
-          const id = await register(registry, subject, version, listed, onAdded)
-          if (version.formerId !== undefined) formerIds.set(version.formerId, id)
+          const { formerId } = version
+          if (copy && formerId === undefined)
+            throw new UserError(
+              'only samsa start --setup can load a schema that no copy has written',
+            )
+          if (isInUse && !referenced.has(subject) && !copy.usedIds.has(formerId ?? 0)) continue
+          const id = await register(registry, subject, version, listed, ofCopies)
+          if (formerId !== undefined) formerIds.set(formerId, id)
         }
       }
     } catch (why) {

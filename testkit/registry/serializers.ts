@@ -48,7 +48,8 @@ export async function encodeBySchema(
 
 export const registryOf = (registry: Registry) => async () => registry && clientOf(registry)
 
-export const TO_ENCODE = 'give a subject, and the decoded content as the value'
+export const TO_ENCODE =
+  'use samsa copy, which brings the schemas along, or give a subject, and the decoded content as the value'
 
 export type Encoding = {
   formerIds?: FormerIds | undefined

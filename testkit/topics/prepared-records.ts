@@ -1,12 +1,12 @@
+import type { Client } from '../../runtime/client/client.ts'
 import { createImporter, needsNoImport } from '../../runtime/client/import/importer.ts'
 import { hasSubject, type ProduceOptions } from '../../runtime/client/input/record-options.ts'
 import type { ImportedRecord } from '../../runtime/client/json.ts'
-import type { Kit } from '../kit.ts'
 import { encodeBySchema, registryOf, TO_ENCODE } from '../registry/serializers.ts'
 
 /** Records that a test has made up are not checked, because a test may want the broker to reject or delete them. */
 export async function preparedRecords(
-  kit: Kit,
+  kit: { client(): Client; registry?: Parameters<typeof registryOf>[0] },
   topic: string,
   given: readonly ImportedRecord[],
   options: ProduceOptions,

@@ -2,7 +2,7 @@
 import * as v from 'valibot'
 import type { MetadataImage } from '../../actors/metadata/image.ts'
 import type { Client } from '../../runtime/client/client.ts'
-import { type GroupOffsets, trackGroups } from '../../runtime/client/copy/group-offsets.ts'
+import { type OffsetsByGroup, trackGroups } from '../../runtime/client/copy/group-offsets.ts'
 import {
   encodingFields,
   type RecordToSend,
@@ -95,7 +95,7 @@ export const topicFields = () => ({
       ),
       'an object such as { billing: { 0: 12 } }',
     ),
-  ) as Optional<GroupOffsets>,
+  ) as Optional<OffsetsByGroup>,
   ...encodingFields(),
 })
 

@@ -42,7 +42,8 @@ export async function writeRecords(
     keepsPartitions,
     registry: () => registryOf(context),
     toRenew: 'turn off "Keep the timestamps"',
-    toEncode: 'use samsa produce --from-json --subject',
+    toEncode:
+      'use samsa copy, which brings the schemas along, or samsa produce --from-json --subject',
   })
   const checked = await (onlyChecks ? importer.check(records) : importer.prepare(records))
   const last = onlyChecks ? undefined : (await produce(context.client, topic, checked)).at(-1)

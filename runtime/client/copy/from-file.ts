@@ -6,6 +6,7 @@ import type { Client } from '../client.ts'
 import type { Where } from '../filter/where.ts'
 import {
   createImporter,
+  type Importer,
   type ImportOptions,
   isCommitted,
   schemaIdImporter,
@@ -14,11 +15,11 @@ import { withJsonOnOneLine } from '../input/indented-json.ts'
 import { linesOf } from '../input/lines.ts'
 import { recordFromLine } from '../input/record-lines.ts'
 import { type ImportedRecord, withOrigin } from '../json.ts'
-import { createTopic } from '../topics.ts'
+import { createTopic, planTopic } from '../topics.ts'
 import { writeAll } from '../writer.ts'
-import { type GroupOffsets, trackGroups } from './group-offsets.ts'
-import { addTopic, type Copying, KEEPS_OLD } from './report.ts'
-import { partitionCountOf, TO_RENEW } from './to-topic.ts'
+import { type OffsetsByGroup, trackGroups } from './group-offsets.ts'
+import { addTopic, type Copying } from './report.ts'
+import { partitionsOfTarget, TO_RENEW } from './to-topic.ts'
 
 export type FileToCopy = {
   path: string
@@ -27,7 +28,7 @@ export type FileToCopy = {
   /** These three are for a topic that does not exist. */
   partitions?: number | undefined
   config?: Record<string, string> | undefined
-  groups?: GroupOffsets | undefined
+  groups?: OffsetsByGroup | undefined
 }
 
 export type FromFiles = Copying &
@@ -36,8 +37,8 @@ export type FromFiles = Copying &
     where: Where | undefined
     newTimestamps: boolean
     isStopped(): boolean
-    /** Registers the schemas that came with the files. */
-    addSchemas?: (() => Promise<ImportOptions['formerIds']>) | undefined
+    /** Registers the schemas that came with the files. It gets the ids that their records use. */
+    addSchemas?: ((used: ReadonlySet<number>) => Promise<ImportOptions['formerIds']>) | undefined
   }
 
 const linesIn = (path: string) =>
@@ -79,27 +80,42 @@ async function* recordsIn(
   }
 }
 
-async function plan(from: FromFiles, file: FileToCopy) {
+async function plan(from: FromFiles, file: FileToCopy, usedIds: Set<number>) {
   const { client } = from
   const topic = file.into ?? (await topicIn(file.path))
-  const existing = await partitionCountOf(client, topic)
+  const existing = await partitionsOfTarget(client, topic)
   const options = {
     topic,
     registry: from.registry,
     toRenew: TO_RENEW,
+    mustAllStay: true,
     toEncode:
-      'use samsa produce --from-json --subject. A directory keeps the schemas, and a single file does not',
+      'copy --into a directory, which keeps the schemas, or use samsa produce --from-json --subject',
   }
   // The ids of schemas that come with the files are translated later.
   const checking = { ...options, ...(from.addSchemas && { registry: async () => undefined }) }
-  const check =
-    existing === undefined
-      ? schemaIdImporter(client, checking)
-      : createImporter(client, { ...checking, isNew: false, keepsPartitions: false }).check
   let [count, partitions] = [0, file.partitions]
+  let importer: Importer | undefined
   for await (const records of recordsIn(from, file.path, topic)) {
-    count += (await check(records)).length
-    partitions ??= records[0]?.partitionCount
+    if (records.length === 0) continue
+    if (importer === undefined) {
+      partitions ??= records[0]?.partitionCount
+      const planned =
+        existing === undefined
+          ? await planTopic(client, { topic, partitions, config: file.config ?? {} })
+          : undefined
+      importer = createImporter(client, {
+        ...checking,
+        planned,
+        isNew: false,
+        keepsPartitions: false,
+      })
+    }
+    count += (await importer.check(records)).length
+    for (const { decoded } of records) {
+      for (const { schema } of [decoded?.key ?? [], decoded?.value ?? []].flat())
+        if ('id' in schema) usedIds.add(schema.id)
+    }
   }
   return {
     ...file,
@@ -111,16 +127,17 @@ async function plan(from: FromFiles, file: FileToCopy) {
   }
 }
 
-async function load(
-  from: FromFiles,
-  job: Awaited<ReturnType<typeof plan>>,
-  formerIds: ImportOptions['formerIds'],
-) {
+type Job = Awaited<ReturnType<typeof plan>>
+
+async function load(from: FromFiles, job: Job, formerIds: ImportOptions['formerIds']) {
   const { client } = from
   const { path, options, isNew, partitions, config = {}, groups = {}, report } = job
   const { topic } = options
-  if (isNew && !from.isDryRun) await createTopic(client, { topic, partitions, config })
-  report.isCreated = isNew
+  // Several files may share a topic.
+  const creates =
+    isNew && !from.report.topics.some(({ into, isCreated }) => isCreated && into === topic)
+  if (creates && !from.isDryRun) await createTopic(client, { topic, partitions, config })
+  report.isCreated = creates
   if (!isNew && Object.keys(groups).length > 0)
     report.notes.push('its groups are not moved, because it existed')
   if (from.isDryRun) {
@@ -154,7 +171,7 @@ async function load(
     from.onProgress()
   }
   await writeAll(client, topic, prepared(), { onWritten })
-  if (await importer.keepsOld()) report.notes.push(KEEPS_OLD)
+  report.notes.push(...(await importer.notes()))
   if (from.isStopped() || !isNew) return
   await tracker.commit(client, topic)
   from.report.groups = [...new Set([...from.report.groups, ...Object.keys(groups)])]
@@ -165,8 +182,16 @@ export async function copyFromFiles(from: FromFiles, files: readonly FileToCopy[
     ({ path }: FileToCopy) =>
     (why: unknown) =>
       Promise.reject(prefixed(path, why))
-  const jobs = []
-  for (const file of files) jobs.push(await plan(from, file).catch(named(file)))
-  const formerIds = from.isDryRun ? undefined : await from.addSchemas?.()
+  const jobs: Job[] = []
+  const usedIds = new Set<number>()
+  for (const file of files) jobs.push(await plan(from, file, usedIds).catch(named(file)))
+  const formerIds = await from.addSchemas?.(usedIds)
+  for (const job of formerIds && !from.isDryRun ? jobs : []) {
+    const check = schemaIdImporter(from.client, { ...job.options, formerIds })
+    const checkAll = async () => {
+      for await (const records of recordsIn(from, job.path, job.options.topic)) await check(records)
+    }
+    await checkAll().catch(named(job))
+  }
   for (const job of jobs) if (!from.isStopped()) await load(from, job, formerIds).catch(named(job))
 }

@@ -4,13 +4,13 @@ import { commitOffsets } from '../committed.ts'
 import type { ImportedRecord } from '../json.ts'
 
 /** By group and partition: the offset of the next record to read. */
-export type GroupOffsets = Readonly<Record<string, Readonly<Record<string, number>>>>
+export type OffsetsByGroup = Readonly<Record<string, Readonly<Record<string, number>>>>
 
 /**
  * For a topic that begins empty. Offsets count as in the source if the records were read there, and otherwise as in
  * the topic itself.
  */
-export function trackGroups(groups: GroupOffsets) {
+export function trackGroups(groups: OffsetsByGroup) {
   const tracked = Object.entries(groups).map(([group, given]) => {
     const offsets = new Map(Object.keys(given).map((partition) => [Number(partition), 0]))
     return { group, given, offsets }

@@ -9,6 +9,8 @@ export type TopicReport = {
   into: string
   isCreated: boolean
   records: number
+  /** Records of a topic that did not pass the filters. */
+  leftOut: number
   /** By partition of the source: all selected records before this offset are written. */
   next: Record<number, number>
   /** By partition of the source: where the copy begins and ends. */
@@ -43,6 +45,7 @@ export function addTopic(
     into,
     isCreated: false,
     records: 0,
+    leftOut: 0,
     first,
     next: { ...first },
     end,
@@ -59,5 +62,3 @@ export function shareDone({ topics }: CopyReport): number | undefined {
   const all = sumOf('end') - sumOf('first')
   return all > 0 ? (sumOf('next') - sumOf('first')) / all : undefined
 }
-
-export const KEEPS_OLD = 'it has retention.ms=-1, because retention would delete its old records'

@@ -12,9 +12,11 @@ import {
   timestampType,
 } from '../../../transport/records/batch.ts'
 import type { Compression } from '../../../transport/records/compression.ts'
+import { pushTo } from '../../../util/lists.ts'
 import type { Client } from '../client.ts'
-import { type BatchChunk, readBatches } from '../fetcher.ts'
+import { type BatchChunk, readBatches, readChunks } from '../fetcher.ts'
 import type { Where } from '../filter/where.ts'
+import { offsetsOf } from '../offsets.ts'
 import { type ReadRange, type ReceivedRecord, received } from '../records.ts'
 import { visibleRecords } from '../visible-records.ts'
 
@@ -35,6 +37,8 @@ export type Piece = {
   compression: Compression
   /** Set if the piece is one batch that may be written as it is. */
   batch?: Buffer
+  /** How many records the filter has rejected, once `records` has run. */
+  leftOut: number
   /** Decodes them, and applies the filter. */
   records(): Promise<ReceivedRecord[]>
 }
@@ -42,6 +46,7 @@ export type Piece = {
 /** A request takes only one batch of a partition, so smaller batches are joined. */
 const [WHOLE_FROM_RECORDS, WHOLE_FROM_BYTES] = [100, 64 * 1024]
 const [PIECE_RECORDS, PIECE_BYTES] = [2_000, 512 * 1024]
+const USUAL_COMPRESSION = 8
 
 /** Whether a producer could have sent this batch, and all its records are wanted. */
 function isWhole({ bytes, from, next }: BatchChunk, at: number): boolean {
@@ -62,11 +67,14 @@ function* piecesIn(chunk: BatchChunk, { where, decode }: Selection): Generator<P
     partition,
     next: Math.min(next, chunk.next),
     compression: batches[0] ? compression(bytes, batches[0].at) : 'none',
+    leftOut: 0,
     async records() {
       const entries = batches.flatMap((batch) => visibleRecords(bytes, batch, chunk))
       const records = entries.map((entry) => received(partition, entry))
       if (where === undefined) return records
-      return (await decode(records)).filter(where)
+      const passed = (await decode(records)).filter(where)
+      this.leftOut = records.length - passed.length
+      return passed
     },
   })
   let [first, count, size] = [0, 0, 0]
@@ -83,7 +91,10 @@ function* piecesIn(chunk: BatchChunk, { where, decode }: Selection): Generator<P
         ...pieceOf(found.slice(index, ++first), next),
         batch: bytes.subarray(at, at + batchSize(bytes, at)),
       }
-    } else [count, size] = [count + recordCount(bytes, at), size + batchSize(bytes, at)]
+    } else {
+      count += recordCount(bytes, at)
+      size += batchSize(bytes, at) * (compression(bytes, at) === 'none' ? 1 : USUAL_COMPRESSION)
+    }
   }
   // Markers and aborted records move a group on, too.
   if (first < found.length || found.length === 0) yield pieceOf(found.slice(first), chunk.next)
@@ -122,5 +133,46 @@ export async function* firstPiecesOf(selection: Selection): AsyncGenerator<Piece
     if (records.length === 0) continue
     ends.set(piece.partition, 0)
     yield { ...piece, records: async () => records }
+  }
+}
+
+/** Markers, aborted records and compaction take offsets, too. This moves the start back until `count` records follow. */
+export async function moveToLast(
+  client: Client,
+  topic: string,
+  range: ReadRange,
+  count: number,
+): Promise<void> {
+  const begins = await offsetsOf(client, topic, {
+    at: 'earliest',
+    partitions: [...range.ends.keys()],
+  })
+  const missing = new Map([...range.ends.keys()].map((partition) => [partition, count]))
+  let ends = range.ends
+  for (let step = count; missing.size > 0; step *= 2) {
+    const starts = new Map(
+      [...missing.keys()].map((each) => [
+        each,
+        Math.max(begins.get(each) ?? 0, (ends.get(each) ?? 0) - step),
+      ]),
+    )
+    const found = new Map<number, number[]>()
+    const reading = {
+      ...range,
+      topic,
+      positions: new Map(starts),
+      ends,
+      isolation: 'read_committed',
+    } as const
+    for await (const { partition, entries } of readChunks(client, reading)) {
+      for (const { offset } of entries) pushTo(found, partition, offset)
+    }
+    for (const [partition, start] of starts) {
+      const [offsets = [], wanted = 0] = [found.get(partition), missing.get(partition)]
+      range.positions.set(partition, offsets.at(-wanted) ?? start)
+      if (offsets.length >= wanted || start === begins.get(partition)) missing.delete(partition)
+      else missing.set(partition, wanted - offsets.length)
+    }
+    ends = starts
   }
 }

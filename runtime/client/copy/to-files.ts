@@ -1,18 +1,22 @@
 /** Copies a topic to a file of JSON lines, or topics with their schemas and groups to a directory with a setup file. */
-import { mkdir, open, readdir, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { existsSync } from 'node:fs'
+import { mkdir, open, readdir, rename, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import { stringify } from 'yaml'
+import { BATCH_HEADER_BYTES } from '../../../transport/records/batch.ts'
 import { UserError } from '../../../util/user-error.ts'
 import type { Client } from '../client.ts'
 import { committedOffsets } from '../committed.ts'
 import { unlessCode } from '../failures.ts'
 import { listGroups } from '../groups.ts'
+import { BATCH_BYTES_USUAL } from '../import/topic-rules.ts'
 import { jsonLine } from '../json.ts'
+import { recordOf, sizeOf } from '../produce.ts'
 import type { ReceivedRecord } from '../records.ts'
 import { schemaLines } from '../registry/changes.ts'
-import type { RegistryClient, SchemaText } from '../registry/registry.ts'
-import { parts, type RecordParts } from '../wire-format.ts'
-import { addTopic, type Copying } from './report.ts'
+import { type RegistryClient, type SchemaText, unlessMissing } from '../registry/registry.ts'
+import { mayBeLong, parts, type RecordParts } from '../wire-format.ts'
+import { addTopic, type Copying, type TopicReport } from './report.ts'
 import { piecesOf, type Selection } from './selection.ts'
 import { configToCopy } from './topic-config.ts'
 import { createUsedSchemas, type SchemaTarget } from './used-schemas.ts'
@@ -22,37 +26,46 @@ const extensions = { AVRO: 'avsc', PROTOBUF: 'proto', JSON: 'json' }
 
 type BeforeWrite = (records: readonly ReceivedRecord[]) => Promise<void>
 
-/** @throws UserError if the file exists, because it may be the only copy of something else */
-export async function copyToFile(
+/** The file gets its name when it is complete. */
+async function writeLines(
   to: Copying,
   selection: Selection,
-  path: string,
+  report: TopicReport,
   beforeWrite?: BeforeWrite,
 ): Promise<void> {
   const { topic, range, where, decode } = selection
   const source = { topic, partitionCount: range.leaders.size }
-  const report = addTopic(to, topic, path, range)
+  const path = report.into
   const file = to.isDryRun
     ? undefined
-    : await open(path, 'wx').catch((cause: NodeJS.ErrnoException) => {
-        const problem =
-          cause.code === 'EEXIST'
-            ? `${path} exists; remove it, or choose another name`
-            : cause.message
-        throw new UserError(problem, { cause })
-      })
+    : await mkdir(dirname(path), { recursive: true })
+        .then(() => open(`${path}.partial`, 'w'))
+        .catch((cause: Error) => {
+          throw new UserError(cause.message, { cause })
+        })
+  if (file !== undefined) report.into = `${path}.partial`
   try {
-    for await (const { partition, next, records } of piecesOf(selection)) {
-      const all = where === undefined ? await decode(await records()) : await records()
+    for await (const piece of piecesOf(selection)) {
+      const all = where === undefined ? await decode(await piece.records()) : await piece.records()
       await beforeWrite?.(all)
       await file?.appendFile(all.map((record) => `${jsonLine(record, source)}\n`).join(''))
       report.records += all.length
-      report.next[partition] = next
+      report.leftOut += piece.leftOut
+      report.next[piece.partition] = piece.next
       to.onProgress()
     }
   } finally {
     await file?.close()
   }
+  if (file === undefined || selection.isStopped()) return
+  await rename(report.into, path)
+  report.into = path
+}
+
+/** @throws UserError if the file exists, because it may be the only copy of something else */
+export async function copyToFile(to: Copying, selection: Selection, path: string): Promise<void> {
+  if (existsSync(path)) throw new UserError(`${path} exists; remove it, or choose another name`)
+  await writeLines(to, selection, addTopic(to, selection.topic, path, selection.range))
 }
 
 /** Names that differ only in case are one file on macOS and Windows, and `con` is a device there. */
@@ -79,10 +92,17 @@ function schemaFiles(
   write: (file: string, text: string) => Promise<void>,
 ) {
   const subjects = new Map<string, { compatibility?: string; versions: Partial<Version>[] }>()
+  const texts = new Map<number, string>()
   const nameOf = fileNamer()
   const target: SchemaTarget = {
     find: async () => undefined,
     async add(subject, schema, { id }) {
+      if ((texts.get(id) ?? schema.schema) !== schema.schema) {
+        throw new UserError(
+          `${subject} has the id ${id}, as a schema of another context has; copy each context to its own directory`,
+        )
+      }
+      texts.set(id, schema.schema)
       const entry = subjects.get(subject) ?? { versions: [] }
       subjects.set(subject, entry)
       const { schemaType, references } = schema
@@ -101,16 +121,25 @@ function schemaFiles(
       return { id, version }
     },
   }
-  const bringUsed = createUsedSchemas(registry, target)
+  const { bring, bringUsed } = createUsedSchemas(registry, target)
   async function beforeWrite(topic: string, records: readonly ReceivedRecord[]): Promise<void> {
     const used = { key: new Set<RecordParts>(), value: new Set<RecordParts>() }
-    await bringUsed(topic, topic, records, (record, part) => used[part].add(record))
+    const unknown = await bringUsed(topic, topic, records, (record, part) => used[part].add(record))
+    // Their lines keep the error, so that a load rejects them if another schema would read them.
+    for (const record of unknown) if (!mayBeLong(record, 'value')) used.value.add(record)
     // A load translates the id of each part that a line calls encoded.
     for (const record of records)
       for (const part of parts)
         if (record.decoded && !used[part].has(record)) record.decoded[part] = undefined
   }
-  return { subjects, beforeWrite }
+  /** A colleague's application also needs the versions that no record uses yet. */
+  async function addLatest(topic: string): Promise<void> {
+    for (const subject of parts.map((part) => `${topic}-${part}`)) {
+      const latest = (await unlessMissing(registry.versions(subject)))?.at(-1)
+      if (latest !== undefined) await bring(subject, latest)
+    }
+  }
+  return { subjects, beforeWrite, addLatest }
 }
 
 /** By topic and group: the committed offset of each partition. */
@@ -140,7 +169,11 @@ export async function copyToDirectory(
 ): Promise<void> {
   const present = await readdir(directory).catch((why: NodeJS.ErrnoException) => {
     if (why.code === 'ENOENT') return []
-    throw new UserError(why.message, { cause: why })
+    const problem =
+      why.code === 'ENOTDIR'
+        ? `${directory} is a file; name a directory, or a new .jsonl file`
+        : why.message
+    throw new UserError(problem, { cause: why })
   })
   if (present.some((name) => !name.startsWith('.')))
     throw new UserError(`${directory} is not empty; remove it, or choose another directory`)
@@ -153,19 +186,29 @@ export async function copyToDirectory(
   const schemas = to.registry && schemaFiles(to, to.registry, write)
   const nameOf = fileNamer()
   const topics = new Map<string, object>()
-  if (!to.isDryRun) await mkdir(join(directory, 'records'), { recursive: true })
-  for (const selection of selections) {
-    const { topic, range, isStopped } = selection
-    const records = `records/${nameOf(topic)}.jsonl`
-    // The directory may be loaded long after its records have expired.
-    const config = { ...(await configToCopy(to.client, topic))?.config, 'retention.ms': '-1' }
-    await copyToFile(
-      to,
+  const jobs = selections.map((selection) => {
+    const records = `records/${nameOf(selection.topic)}.jsonl`
+    return {
       selection,
-      join(directory, records),
-      schemas && ((all) => schemas.beforeWrite(topic, all)),
-    )
+      records,
+      report: addTopic(to, selection.topic, join(directory, records), selection.range),
+    }
+  })
+  for (const { selection, records, report } of jobs) {
+    const { topic, range, isStopped } = selection
+    let largest = 0
+    await writeLines(to, selection, report, async (all) => {
+      for (const record of all)
+        largest = Math.max(largest, sizeOf(recordOf(record, 0)) + BATCH_HEADER_BYTES)
+      await schemas?.beforeWrite(topic, all)
+    })
     if (isStopped()) return
+    await schemas?.addLatest(topic)
+    // The records are loaded without compression, and perhaps long after they have expired.
+    const { 'retention.bytes': _, ...config } = (await configToCopy(to.client, topic))?.config ?? {}
+    config['retention.ms'] = '-1'
+    if (largest > Number(config['max.message.bytes'] ?? BATCH_BYTES_USUAL))
+      config['max.message.bytes'] = String(largest)
     const ofTopic = groups.get(topic)
     topics.set(topic, {
       partitions: range.leaders.size,

@@ -1,8 +1,15 @@
 /** Registers the schemas of a copy in the target's registry, and translates the ids in its records. */
 import { prefixed, UserError } from '../../../util/user-error.ts'
+import { systemClock } from '../../system/clock.ts'
 import { replaceId } from '../import/schema-ids.ts'
-import { type RegistryClient, RegistryClientError, unlessMissing } from '../registry/registry.ts'
-import { type RecordParts, schemaIdIn, schemaName } from '../wire-format.ts'
+import { registryDecoder } from '../registry/decoder.ts'
+import {
+  type RegistryClient,
+  RegistryClientError,
+  type SchemaText,
+  unlessMissing,
+} from '../registry/registry.ts'
+import { mayBeLong, type RecordParts, schemaIdIn, schemaName } from '../wire-format.ts'
 import { createUsedSchemas, type SchemaTarget } from './used-schemas.ts'
 
 export type AddedSchema = { subject: string; version: number; id: number | null }
@@ -17,15 +24,18 @@ export type Translate = (
 type Registries = { source: RegistryClient | undefined; target: RegistryClient | undefined }
 type Options = { isDryRun: boolean; onAdded(schema: AddedSchema): void }
 
-function targetOf(
+/** In a dry run, the registry lacks the references that were only listed. */
+const lacksReferences = ({ references }: SchemaText): boolean =>
+  references.some(({ version }) => version < 0)
+
+export function registryTarget(
   registry: RegistryClient | undefined,
   { isDryRun, onAdded }: Options,
 ): SchemaTarget {
   const created = new Set<string>()
   return {
-    // In a dry run, the registry lacks the references that were only listed.
     find: async (subject, schema) =>
-      schema.references.some(({ version }) => version < 0)
+      lacksReferences(schema)
         ? undefined
         : registry && unlessMissing(registry.find(subject, schema)),
     async add(subject, schema, { version }) {
@@ -34,11 +44,19 @@ function targetOf(
           `the records need the schemas of ${subject}, but the target has no Schema Registry; start Samsa with --schema-registry, or name one with --schema-registry URL, or add --raw to keep the ids of the source`,
         )
       }
+      const isNew = (await unlessMissing(registry.versions(subject))) === undefined
       if (isDryRun) {
+        const verdict =
+          isNew || lacksReferences(schema) ? undefined : await registry.check(subject, schema)
+        if (verdict?.isCompatible === false) {
+          throw new UserError(
+            `subject ${subject} of the target: the schema is incompatible: ${verdict.messages.join('; ')}`,
+          )
+        }
         onAdded({ subject, version, id: null })
         return { id: -1, version: -1 }
       }
-      if ((await unlessMissing(registry.versions(subject))) === undefined) created.add(subject)
+      if (isNew) created.add(subject)
       await registry.register(subject, schema).catch(async (why: unknown) => {
         const isIncompatible = why instanceof RegistryClientError && why.status === 409
         if (!isIncompatible || !created.has(subject))
@@ -54,32 +72,52 @@ function targetOf(
   }
 }
 
-/** Keys are often numbers, which may look like the wire format, so only values count. */
-const rejectingSchemas: Translate = async (topic, _, records) => {
-  const hasSchema = (record: RecordParts) =>
-    record.value?.length !== 8 && schemaIdIn(record, 'value')
-  if (!records.some(hasSchema)) return false
-  throw new UserError(
-    `the values of ${topic} seem to have a schema, whose id means another one in the target; name the source's registry with --source-schema-registry URL, or add --raw to copy the bytes as they are`,
-  )
-}
-
 /** @returns undefined if no record needs a look */
 export function translatorOf(
   { source, target }: Registries,
   options: Options,
 ): Translate | undefined {
-  if (source === undefined) return target && rejectingSchemas
-  const bringUsed = createUsedSchemas(source, targetOf(target, options))
+  const decode = target && registryDecoder(target, systemClock)
+  /** Keys are often numbers, which may look like the wire format, so only values count. */
+  async function firstMisread(into: string, records: readonly RecordParts[]) {
+    for (const { value, headers } of records) {
+      const read = (await decode?.(into, { key: null, value, headers }))?.value
+      if (read !== undefined && read.error === undefined) return schemaName(read.schema)
+    }
+    return undefined
+  }
+  if (source === undefined) {
+    return (
+      target &&
+      (async (topic, into, records) => {
+        const framed = records.filter((record) => schemaIdIn(record, 'value'))
+        if (
+          framed.every((record) => mayBeLong(record, 'value')) &&
+          (await firstMisread(into, framed)) === undefined
+        )
+          return false
+        throw new UserError(
+          `the values of ${topic} seem to have a schema, whose id means another one in the target; name the source's registry with --source-schema-registry URL, or add --raw to copy the bytes as they are`,
+        )
+      })
+    )
+  }
+  const { bringUsed } = createUsedSchemas(source, registryTarget(target, options))
   return async (topic, into, records) => {
     let isChanged = false
-    await bringUsed(topic, into, records, (record, part, from, { id, guid }) => {
+    const unknown = await bringUsed(topic, into, records, (record, part, from, { id, guid }) => {
       // A GUID follows from the content, so it is usually the same in both registries.
       const to = 'guid' in from ? { guid: typeof guid === 'string' ? guid : from.guid } : { id }
       if (id < 0 || schemaName(to) === schemaName(from)) return
       replaceId(record, part, to)
       isChanged = true
     })
-    return isChanged
+    // A few damaged records are usual among dead letters. If all are unknown, the registry is the wrong one.
+    const longer = unknown.filter((record) => !mayBeLong(record, 'value'))
+    const isAll = longer.length > 1 && longer.length === records.length
+    if (!isAll && (await firstMisread(into, longer)) === undefined) return isChanged
+    throw new UserError(
+      `values of ${topic} name schemas that the source's registry lacks; check --source-schema-registry, or add --raw to copy the bytes as they are`,
+    )
   }
 }

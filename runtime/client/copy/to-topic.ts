@@ -1,7 +1,8 @@
 /** Copies topics to topics. All of them are checked before the first is created or written. */
+import { internalContentOf } from '../../../actors/metadata/topic-names.ts'
 import { errorCodes } from '../../../transport/protocol/errors.ts'
 import { maxTimestamp, recordCount } from '../../../transport/records/batch.ts'
-import { prefixed } from '../../../util/user-error.ts'
+import { prefixed, UserError } from '../../../util/user-error.ts'
 import type { Client } from '../client.ts'
 import { commitOffsets } from '../committed.ts'
 import { checkErrorCode } from '../failures.ts'
@@ -11,7 +12,7 @@ import { type PlainRecord, produceBatch, producePlain, recordOf } from '../produ
 import type { ReceivedRecord } from '../records.ts'
 import type { Written } from '../sender.ts'
 import { createTopic } from '../topics.ts'
-import { addTopic, type Copying, KEEPS_OLD, type TopicReport } from './report.ts'
+import { addTopic, type Copying, type TopicReport } from './report.ts'
 import { firstPiecesOf, type Piece, piecesOf, type Selection } from './selection.ts'
 import type { Translate } from './to-registry.ts'
 import { configToCopy } from './topic-config.ts'
@@ -22,6 +23,8 @@ export type ToTopics = Copying & {
   newTimestamps: boolean
   /** Its offsets in the source are committed after each write. */
   group: string | undefined
+  /** Runs after the checks. */
+  beforeWrite(): Promise<void>
 }
 
 type Job = {
@@ -36,8 +39,21 @@ export const TO_RENEW = 'add --new-timestamps'
 /** With the size of a fetch, this limits the memory of a copy. */
 const PIECES_MAX = 16
 
+/** @throws UserError for a topic of the cluster itself */
+export function checkOrdinary(topic: string): void {
+  const content = internalContentOf(topic)
+  if (content !== undefined)
+    throw new UserError(
+      `${topic} holds ${content}, which a copy would damage. A copy of the other topics brings their schemas, and a directory also their groups`,
+    )
+}
+
 /** @returns undefined if the topic does not exist */
-export async function partitionCountOf(client: Client, topic: string): Promise<number | undefined> {
+export async function partitionsOfTarget(
+  client: Client,
+  topic: string,
+): Promise<number | undefined> {
+  checkOrdinary(topic)
   const [found] = (await client.metadata([topic])).topics
   if (found === undefined || found.errorCode === errorCodes.UNKNOWN_TOPIC_OR_PARTITION)
     return undefined
@@ -47,6 +63,10 @@ export async function partitionCountOf(client: Client, topic: string): Promise<n
 
 const keepsPartitions = ({ selection, partitionCount }: Job): boolean =>
   selection.range.leaders.size === partitionCount
+
+/** A group has one offset for records that go to several partitions. So none may be written before an earlier one is. */
+const isOneByOne = (to: ToTopics, job: Job): boolean =>
+  to.group !== undefined && !keepsPartitions(job)
 
 /** Chooses the partitions of the records, and checks them against the target's rules. */
 async function checked(
@@ -70,6 +90,11 @@ async function checked(
       rules?.checkContent(plain, compression !== 'none')
       const checking = rules?.checkTime(plain.timestamp, plain.partition, nowMs)
       if (checking !== undefined) await checking
+      // The size of compressed records is not known yet.
+      const sizing =
+        compression === 'none' &&
+        rules?.checkSize(plain.partition, (plain.key?.length ?? 0) + (plain.value?.length ?? 0))
+      if (sizing) await sizing
     } catch (why) {
       throw prefixed(`${selection.topic}-${record.partition}, offset ${record.offset}`, why)
     }
@@ -79,11 +104,9 @@ async function checked(
 }
 
 async function plan(to: ToTopics, selection: Selection, into: string): Promise<Job> {
-  const existing = await partitionCountOf(to.client, into)
-  const rules =
-    existing === undefined
-      ? undefined
-      : await topicRules(to.client, into, { isNew: false, toRenew: TO_RENEW })
+  const existing = await partitionsOfTarget(to.client, into)
+  const readRules = () => topicRules(to.client, into, { isNew: false, toRenew: TO_RENEW })
+  const rules = existing === undefined ? undefined : await readRules()
   const report = addTopic(to, selection.topic, into, selection.range)
   const job = {
     selection,
@@ -96,10 +119,13 @@ async function plan(to: ToTopics, selection: Selection, into: string): Promise<J
     report.notes.push(
       'the topics have different numbers of partitions, so keys are placed as the Java client places them',
     )
-  if (rules !== undefined)
-    for await (const piece of firstPiecesOf(selection))
-      await checked(to, job, piece, await piece.records())
-  return job
+  if (rules === undefined) return job
+  if (rules.setsTimes && !to.newTimestamps)
+    report.notes.push('its message.timestamp.type gives the records new timestamps')
+  for await (const piece of firstPiecesOf(selection))
+    await checked(to, job, piece, await piece.records())
+  // The rules have counted these records.
+  return { ...job, rules: await readRules() }
 }
 
 async function create(to: ToTopics, job: Job): Promise<void> {
@@ -107,7 +133,8 @@ async function create(to: ToTopics, job: Job): Promise<void> {
   const { config, leftOut } = (await configToCopy(selection.client, selection.topic)) ?? {}
   if (leftOut === undefined)
     report.notes.push("it has the default configuration, because you may not read the source's")
-  else if (leftOut.length > 0) report.notes.push(`its configuration lacks ${leftOut.join(', ')}`)
+  else if (leftOut.length > 0)
+    report.notes.push(`it has the target's default for ${leftOut.join(', ')}`)
   if (!to.isDryRun)
     await createTopic(to.client, { topic: into, partitions: partitionCount, config: config ?? {} })
   report.isCreated = true
@@ -132,6 +159,7 @@ async function beginWrite(
   const fits = batch !== undefined && batch.length <= (rules?.batchBytesMax ?? batch.length)
   if (fits && !isChanged && !to.newTimestamps && keepsPartitions(job)) {
     await rules?.checkTime(maxTimestamp(batch, 0), partition, client.clock.now())
+    await rules?.checkSize(partition, batch.length)
     const writing = isDryRun
       ? Promise.resolve()
       : produceBatch(client, { topic: into, partition }, batch)
@@ -149,7 +177,25 @@ async function beginWrite(
     written = places
   }
   const options = { compression, stopsAtFailure: true, onFailure }
-  const writing = isDryRun ? Promise.resolve() : producePlain(client, into, plain, options)
+  const writing = isDryRun
+    ? Promise.resolve()
+    : isOneByOne(to, job)
+      ? writeInTurn()
+      : producePlain(client, into, plain, options)
+  async function writeInTurn(): Promise<void> {
+    const places: Written[] = []
+    while (places.length < plain.length) {
+      const first = plain[places.length]
+      let end = places.length + 1
+      while (end < plain.length && plain[end]?.partition === first?.partition) end++
+      const some = plain.slice(places.length, end)
+      const onFailure = (last: typeof written) => {
+        written = [...places, ...last]
+      }
+      written = places
+      places.push(...(await producePlain(client, into, some, { ...options, onFailure })))
+    }
+  }
   const failed = (why: unknown): Outcome => ({
     count: written.filter(Boolean).length,
     next: records.find((_, index) => written[index] === undefined)?.offset,
@@ -185,13 +231,14 @@ async function transfer(to: ToTopics, job: Job): Promise<void> {
   try {
     for await (const piece of piecesOf(selection)) {
       underWay.push({ partition: piece.partition, ...(await beginWrite(to, job, piece)) })
-      if (underWay.length >= PIECES_MAX) await settleOldest()
+      report.leftOut += piece.leftOut
+      if (underWay.length >= (isOneByOne(to, job) ? 1 : PIECES_MAX)) await settleOldest()
       if (failed.size > 0) break
     }
   } finally {
     while (underWay.length > 0) await settleOldest()
     committer.close()
-    if (job.rules?.keepsOld()) report.notes.push(KEEPS_OLD)
+    report.notes.push(...(job.rules?.notes ?? []))
   }
   for (const why of failed.values()) throw why
 }
@@ -208,6 +255,7 @@ export async function copyToTopics(
     for await (const piece of firstPiecesOf(selection))
       await to.translate?.(selection.topic, into, await piece.records())
   }
+  await to.beforeWrite()
   for (const job of jobs) if (job.rules === undefined) await create(to, job)
   for (const job of jobs) await transfer(to, job)
 }

@@ -23,7 +23,11 @@ export type Placed = { id: number; version: number; guid?: unknown }
 /** The place to which schemas are brought. */
 export type SchemaTarget = {
   find(subject: string, schema: SchemaText): Promise<Placed | undefined>
-  add(subject: string, schema: SchemaText, original: SubjectVersion): Promise<Placed>
+  add(
+    subject: string,
+    schema: SchemaText,
+    original: Pick<SubjectVersion, 'id' | 'version'>,
+  ): Promise<Placed>
 }
 
 /**
@@ -74,8 +78,6 @@ function fits(schema: ParsedSchema, payload: Buffer): boolean {
 /** Called for a part that has a schema, with its ids in the source and in the target. */
 type OnUse = (record: RecordParts, part: RecordPart, from: SchemaId, to: Placed) => void
 
-export type UsedSchemas = ReturnType<typeof createUsedSchemas>
-
 export function createUsedSchemas(source: RegistryClient, target: SchemaTarget) {
   const bring = createBringer(source, target)
   const known = new Map<string, Known>()
@@ -94,57 +96,79 @@ export function createUsedSchemas(source: RegistryClient, target: SchemaTarget) 
     return { ...place, schema: await parsed(source, found, place.subject) }
   }
 
-  /**
-   * Numbers and other binary data can begin like a schema id, and a changed id would damage them. So bytes count as
-   * encoded only if the subject is that of their topic, or if they fit the schema. A Long needs both.
-   */
-  function isEncoded(
-    record: RecordParts,
-    part: RecordPart,
-    payload: Buffer,
-    { subject, schema }: Known,
-    usual: string,
-  ) {
-    if (!mayBeLong(record, part)) return subject === usual || fits(schema, payload)
-    const isOfOtherPart = subject !== usual && /-(key|value)$/.test(subject)
-    const isDeadLetterKey =
-      part === 'key' && subject.endsWith('-key') && schemaIdIn(record, 'value') !== undefined
-    return (!isOfOtherPart || isDeadLetterKey) && fits(schema, payload)
+  async function lookUp(name: SchemaId, topic: string, usual: string): Promise<Known | undefined> {
+    const key = `${schemaName(name)} ${usual}`
+    const found = missing.has(key) ? undefined : await load(name, usual)
+    if (found !== undefined) known.set(key, found)
+    else if (missing.add(key).size > MISSING_MAX) {
+      throw new UserError(
+        `the records of ${topic} begin like ${MISSING_MAX} ids that the registry lacks, so they seem to have no schema; add --raw`,
+      )
+    }
+    return found
   }
 
-  /** Brings the schemas of these records. The subjects of the topic get the name `into`. */
-  return async (
+  /** By the usual subject: how many more of its keys or values were encoded than only looked so, or had eight bytes. */
+  const majorities = new Map<string, number>()
+
+  /**
+   * Numbers and other binary data can begin like a schema id, and a changed id would damage them. So bytes count as
+   * encoded only if the subject is that of their topic, or if they fit the schema. A Long often fits by chance, so for
+   * eight bytes with another subject, most of the topic's records must fit, too.
+   */
+  async function encodedIn(topic: string, part: RecordPart, records: readonly RecordParts[]) {
+    const usual = `${topic}-${part}`
+    const encoded: { record: RecordParts; name: SchemaId; found: Known; isSure: boolean }[] = []
+    const unknown: RecordParts[] = []
+    let majority = majorities.get(usual) ?? 0
+    for (const record of records) {
+      const [frame, isShort] = [schemaIdIn(record, part), mayBeLong(record, part)]
+      const found =
+        frame &&
+        (known.get(`${schemaName(frame.schema)} ${usual}`) ??
+          (await lookUp(frame.schema, topic, usual)))
+      const isOwn = found?.subject === usual
+      if (frame && found && ((isOwn && !isShort) || fits(found.schema, frame.payload))) {
+        majority++
+        // The key of a dead letter comes with a value that has a schema.
+        const isPlausible = isOwn || !isShort || part === 'value' || schemaIdIn(record, 'value')
+        if (isPlausible)
+          encoded.push({ record, name: frame.schema, found, isSure: isOwn || !isShort })
+      } else if (isShort || frame) majority--
+      if (frame && !found) unknown.push(record)
+    }
+    majorities.set(usual, majority)
+    return { encoded: encoded.filter(({ isSure }) => isSure || majority > 0), unknown }
+  }
+
+  /**
+   * Brings the schemas of these records. The subjects of the topic get the name `into`.
+   *
+   * @returns the records whose values begin with an id that the source lacks
+   */
+  async function bringUsed(
     topic: string,
     into: string,
     records: readonly RecordParts[],
     onUse: OnUse,
-  ): Promise<void> => {
-    for (const record of records) {
-      for (const part of parts) {
-        const frame = schemaIdIn(record, part)
-        if (frame === undefined) continue
-        const usual = `${topic}-${part}`
-        const key = `${schemaName(frame.schema)} ${usual}`
-        if (missing.has(key)) continue
-        const found = known.get(key) ?? (await load(frame.schema, usual))
-        if (found === undefined) {
-          if (missing.size >= MISSING_MAX)
-            throw new UserError(
-              `the records of ${topic} begin like ${MISSING_MAX} ids that the registry lacks, so they seem to have no schema; add --raw`,
-            )
-          missing.add(key)
-          continue
-        }
-        known.set(key, found)
-        if (!isEncoded(record, part, frame.payload, found, usual)) continue
+  ): Promise<RecordParts[]> {
+    const byPart = {
+      key: await encodedIn(topic, 'key', records),
+      value: await encodedIn(topic, 'value', records),
+    }
+    for (const part of parts) {
+      for (const { record, name, found } of byPart[part].encoded) {
         const { subject, version } = found
         found.placed ??= await bring(
           subject,
           version,
-          subject === usual ? `${into}-${part}` : subject,
+          subject === `${topic}-${part}` ? `${into}-${part}` : subject,
         )
-        onUse(record, part, frame.schema, found.placed)
+        onUse(record, part, name, found.placed)
       }
     }
+    return byPart.value.unknown
   }
+
+  return { bring, bringUsed }
 }

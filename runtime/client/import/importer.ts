@@ -10,11 +10,16 @@ import { partitionForKey } from '../murmur2.ts'
 import { recordOf } from '../produce.ts'
 import type { RegistryClient } from '../registry/registry.ts'
 import { leadersToWrite } from '../sender.ts'
+import type { PlannedTopic } from '../topics.ts'
 import type { FormerIds } from './schema-ids.ts'
 import { isUnplacedTombstone, withPlacedTombstones } from './tombstones.ts'
 import { type RulesOptions, topicRules } from './topic-rules.ts'
 
 export type ImportOptions = Pick<RulesOptions, 'toRenew'> & {
+  /** For checks against a topic that does not exist yet. */
+  planned?: PlannedTopic | undefined
+  /** The topic's `retention.bytes` must hold all records. A stream of any length does not need that. */
+  mustAllStay?: boolean
   topic: string
   /** Absent: the importer finds out whether it creates the topic. */
   isNew?: boolean
@@ -70,7 +75,15 @@ export function schemaIdImporter(
   }
 }
 
-async function openTopic(client: Client, { topic, isNew, toRenew }: ImportOptions) {
+async function openTopic(client: Client, { topic, isNew, toRenew, planned }: ImportOptions) {
+  if (planned !== undefined) {
+    const rules = await topicRules(client, topic, {
+      isNew: true,
+      toRenew,
+      planned: planned.configs,
+    })
+    return { topic, partitionCount: planned.partitions, rules }
+  }
   isNew ??=
     (await client.metadata([topic])).topics[0]?.errorCode === errorCodes.UNKNOWN_TOPIC_OR_PARTITION
   const { size: partitionCount } = await leadersToWrite(client, topic)
@@ -113,6 +126,8 @@ export function createImporter(client: Client, options: ImportOptions) {
         const place = partition ?? (key === null ? undefined : partitionForKey(key, partitionCount))
         const checking = rules.checkTime(timestamp, partitionCount === 1 ? 0 : place, nowMs)
         if (checking !== undefined) await checking
+        if (options.mustAllStay)
+          await rules.checkSize(place, (key?.length ?? 0) + (value?.length ?? 0))
       } catch (why) {
         throw placed(record, why)
       }
@@ -128,6 +143,6 @@ export function createImporter(client: Client, options: ImportOptions) {
       const opened = await opening
       return opened?.rules.isCompacted ? withPlacedTombstones(client, opened, records) : records
     },
-    keepsOld: async (): Promise<boolean> => (await opening)?.rules.keepsOld() === true,
+    notes: async (): Promise<string[]> => (await opening)?.rules.notes ?? [],
   }
 }

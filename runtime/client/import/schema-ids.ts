@@ -48,12 +48,28 @@ export function replaceId(record: RecordParts, part: RecordPart, to: SchemaId): 
 const plain = (json: unknown): unknown =>
   JSON.parse(json instanceof WrittenJson ? json.text : JSON.stringify(json))
 
-/** A payload of JSON is the same by any JSON Schema. */
+/** A payload of JSON is the same by any JSON Schema. A part that could not be read must not become readable. */
 function isSame(read: Decoded, here: Decoded | undefined): boolean {
-  if (read.error !== undefined) return true
-  if (here === undefined || here.error !== undefined || here.schema.type !== read.schema.type)
-    return false
+  const isReadable = here !== undefined && here.error === undefined
+  if (read.error !== undefined || !isReadable) return read.error !== undefined && !isReadable
+  if (here.schema.type !== read.schema.type) return false
   return read.schema.type === 'JSON' || isDeepStrictEqual(plain(read.json), plain(here.json))
+}
+
+/** People who remove personal data edit the JSON, but the bytes would be stored. */
+function checkUnedited(
+  part: RecordPart,
+  read: Decoded,
+  own: RecordParts,
+  here: Decoded | undefined,
+): void {
+  const payload = () => JSON.parse(String(schemaIdIn(own, part)?.payload))
+  if (read.error !== undefined || here === undefined || here.error !== undefined) return
+  if (isDeepStrictEqual(plain(read.json), plain(here.json))) return
+  if (here.schema.type === 'JSON' && isDeepStrictEqual(plain(read.json), payload())) return
+  throw new UserError(
+    `${part}Json was edited, but the line still has the original bytes. Delete the line, or encode the file anew with samsa produce --from-json --${part === 'key' ? 'key-' : ''}subject`,
+  )
 }
 
 /**
@@ -72,18 +88,20 @@ export async function withOwnIds(
   }: { topic: string; decode: Decode; formerIds?: FormerIds | undefined; toEncode: string },
 ): Promise<ImportedRecord> {
   const own = partsOf(record)
-  const unknown = parts.filter((part) => {
-    const name = record.decoded?.[part] && schemaIdIn(own, part)?.schema
+  const named = parts.filter((part) => record.decoded?.[part] && schemaIdIn(own, part))
+  const translated = named.filter((part) => {
+    const name = schemaIdIn(own, part)?.schema
     const id = name && 'id' in name ? formerIds?.get(name.id) : undefined
     if (id !== undefined) replaceId(own, part, { id })
-    return name !== undefined && id === undefined
+    return id !== undefined
   })
-  const here = unknown.length > 0 ? await decode(topic, own, unknown) : undefined
-  for (const part of unknown) {
+  const here = await decode(topic, own, named)
+  for (const part of named) {
     const read = record.decoded?.[part]
-    if (read === undefined || isSame(read, here?.[part])) continue
+    if (read !== undefined && translated.includes(part)) checkUnedited(part, read, own, here[part])
+    if (read === undefined || translated.includes(part) || isSame(read, here[part])) continue
     throw new UserError(
-      `the ${part} names schema ${schemaName(read.schema)}, but this registry ${here?.[part]?.error === undefined ? 'reads other content by that id' : `cannot read it (${here[part].error})`}; samsa copy brings the schemas along, or ${toEncode}`,
+      `the ${part} names schema ${schemaName(read.schema)}, but this registry ${here[part]?.error === undefined ? `does not read its ${part}Json by that id` : `cannot read it (${here[part].error})`}; ${toEncode}`,
     )
   }
   return withOrigin({ ...record, ...own }, { ...originOf(record), decoded: undefined })

@@ -14,20 +14,28 @@ export type RulesOptions = {
   isNew: boolean
   /** The caller's way to give records the present time, such as `add --new-timestamps`. */
   toRenew: string
+  /** The configuration of a topic that does not exist yet. Nothing is changed then. */
+  planned?: readonly { name: string; value: string | null }[] | undefined
 }
 
 const NO_LIMIT = Number.POSITIVE_INFINITY
 /** Kafka's default of `max.message.bytes`. */
-const BATCH_BYTES_USUAL = 1_048_588
+export const BATCH_BYTES_USUAL = 1_048_588
 
 const dateOf = (ms: number): string => new Date(ms).toJSON() ?? `${ms} ms`
 
-/** A user who may not read the topic's configuration gets no checks. The topic must exist. */
-export async function topicRules(client: Client, topic: string, { isNew, toRenew }: RulesOptions) {
+/** A user who may not read the topic's configuration gets no checks. */
+export async function topicRules(
+  client: Client,
+  topic: string,
+  { isNew, toRenew, planned }: RulesOptions,
+) {
   const resource = { type: 'topic', name: topic } as const
-  const configs = await client
-    .retrying(() => describeConfigs(client, resource), { newTopic: true })
-    .catch(unlessCode('TOPIC_AUTHORIZATION_FAILED'))
+  const configs =
+    planned ??
+    (await client
+      .retrying(() => describeConfigs(client, resource), { newTopic: true })
+      .catch(unlessCode('TOPIC_AUTHORIZATION_FAILED')))
   const config = (wanted: string) => configs?.find(({ name }) => name === wanted)?.value
   const limit = (name: string) => Number(config(name) ?? NO_LIMIT)
   const keepsTimes = config('message.timestamp.type') === 'CreateTime'
@@ -40,17 +48,29 @@ export async function topicRules(client: Client, topic: string, { isNew, toRenew
     limit('message.timestamp.after.max.ms'),
   ]
   let retentionMs = deletes ? limit('retention.ms') : NO_LIMIT
-  /** Retention deletes only the start of a log, so a recent record protects all that follow it. */
+  /** Retention deletes only the start of a log, so a record protects all that follow it. It counts if it has half its time left. */
   const protectedPartitions = new Set<number | undefined>()
   let hasLooked = false
+
+  let retentionBytes =
+    config('cleanup.policy')?.includes('delete') && limit('retention.bytes') >= 0
+      ? limit('retention.bytes')
+      : NO_LIMIT
+  const sizes = new Map<number | undefined, number>()
+  const notes: string[] = []
+
+  async function lift(name: string): Promise<void> {
+    notes.push(`it has ${name}=-1, because retention would delete some of its records`)
+    if (planned === undefined) await alterConfigs(client, resource, new Map([[name, '-1']]))
+  }
 
   async function keepOld(timestamp: number, partition: number | undefined): Promise<void> {
     if (isNew) {
       retentionMs = NO_LIMIT
-      return alterConfigs(client, resource, new Map([['retention.ms', '-1']]))
+      return lift('retention.ms')
     }
     if (!hasLooked) {
-      const recent = await offsetsOf(client, topic, { at: client.clock.now() - retentionMs })
+      const recent = await offsetsOf(client, topic, { at: client.clock.now() - retentionMs / 2 })
       for (const [each, offset] of recent) if (offset >= 0) protectedPartitions.add(each)
       // A record without a key may go to any partition.
       if ([...recent.values()].every((offset) => offset >= 0)) protectedPartitions.add(undefined)
@@ -66,8 +86,23 @@ export async function topicRules(client: Client, topic: string, { isNew, toRenew
     isCompacted,
     /** The largest batch that the topic takes. */
     batchBytesMax: configs === undefined ? BATCH_BYTES_USUAL : bytesMax,
-    /** Whether the topic was changed to keep old records. */
-    keepsOld: (): boolean => deletes === true && retentionMs === NO_LIMIT,
+    /** How the topic was changed to keep the records, as sentences. */
+    notes,
+    setsTimes: config('message.timestamp.type') === 'LogAppendTime',
+    /** Adds bytes that a copy stores. @returns a promise only if they are too many */
+    checkSize(partition: number | undefined, bytes: number): Promise<void> | undefined {
+      if (retentionBytes === NO_LIMIT) return undefined
+      const size = (sizes.get(partition) ?? 0) + bytes
+      sizes.set(partition, size)
+      if (size <= retentionBytes) return undefined
+      if (!isNew) {
+        throw new UserError(
+          `the records exceed the retention.bytes of ${topic}, which would delete some of them; run samsa configs topic ${topic} retention.bytes=-1, or copy fewer`,
+        )
+      }
+      retentionBytes = NO_LIMIT
+      return lift('retention.bytes')
+    },
     /** Call it in the order of the records. @returns a promise only for an old record */
     checkTime(
       timestamp: number,
@@ -84,7 +119,8 @@ export async function topicRules(client: Client, topic: string, { isNew, toRenew
       }
       if (timestamp < nowMs - retentionMs)
         return protectedPartitions.has(partition) ? undefined : keepOld(timestamp, partition)
-      if (partition !== undefined) protectedPartitions.add(partition)
+      if (partition !== undefined && timestamp >= nowMs - retentionMs / 2)
+        protectedPartitions.add(partition)
       return undefined
     },
     /** @param isCompressed - its size is then unknown */

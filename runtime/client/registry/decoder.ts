@@ -54,6 +54,10 @@ async function load(registry: RegistryClient, name: SchemaId, hint: string) {
 
 const noSchema = (name: SchemaId): string => `the registry has no schema ${schemaName(name)}`
 
+/** Otherwise the registry could not be asked, and another try may succeed. */
+export const isFaultOfRecord = (error: string): boolean =>
+  /^the (bytes do not match|registry has no) schema/.test(error)
+
 /** An LRU cache of schemas, by topic and id. */
 function cacheOf(registry: RegistryClient, clock: { monotonic(): number }) {
   const cache = new Map<string, Known>()
@@ -161,6 +165,7 @@ export function registryDecoder(registry: RegistryClient, clock: { monotonic(): 
     frame: Frame,
     isDoubtful: boolean,
   ) {
+    delete last[part]
     const schema = await schemaOf(frame.schema, `${topic}-${part}`)
     if (isDoubtful && schema === noSchema(frame.schema)) return undefined
     if (typeof schema === 'string') return { schema: frame.schema, error: schema }

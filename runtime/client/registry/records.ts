@@ -5,7 +5,13 @@ import { nextTurn } from '../../system/clock.ts'
 import { type Content, WrittenJson } from '../content.ts'
 import type { EncodingOptions } from '../input/record-options.ts'
 import { type ImportedRecord, originOf, withOrigin } from '../json.ts'
-import { looksEncoded, type RecordPart, type RecordParts } from '../wire-format.ts'
+import {
+  looksEncoded,
+  parts,
+  type RecordPart,
+  type RecordParts,
+  schemaHeaderNames,
+} from '../wire-format.ts'
 import type { Decode } from './decoder.ts'
 import { registryEncoder, type SchemaEncoder } from './encoder.ts'
 import type { RegistryClient } from './registry.ts'
@@ -104,6 +110,12 @@ export function encodedRecord(encoders: Encoders, record: ImportedRecord): Impor
   const kept = (part: RecordPart) =>
     encoders[part] && !types.isUint8Array(record[part]) ? undefined : decoded?.[part]
   const own = { ...record, key: encoded('key'), value: encoded('value') }
+  for (const part of parts) {
+    const name = schemaHeaderNames[part]
+    // Readers would prefer the old id in this header to the new one.
+    if (own[part] === record[part] || own.headers?.[name] === undefined) continue
+    own.headers = Object.fromEntries(Object.entries(own.headers).filter(([each]) => each !== name))
+  }
   return withOrigin(own, {
     ...originOf(record),
     decoded: decoded && { key: kept('key'), value: kept('value') },

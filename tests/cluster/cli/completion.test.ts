@@ -41,7 +41,7 @@ const candidates = async (line: string, env = variables()) =>
 test('the declarations of the commands tell what may follow', async () => {
   const expected = {
     top: ['topics'],
-    'topics ': ['create', 'alter', 'delete', 'offers', 'orders'],
+    'topics ': ['create', 'alter', 'empty', 'delete', 'offers', 'orders'],
     'topics create ': [],
     'topics delete orders __': ['__consumer_offsets'],
     'consume --fro': ['--from'],

@@ -53,7 +53,7 @@ test('a sample has the last records of each partition, in a topic like its sourc
   assert.equal(await samsa(laptop, command), [
     'created orders',
     'copied 4 records from orders to orders',
-    '  its configuration lacks min.insync.replicas',
+    "  it has the target's default for min.insync.replicas",
   ])
   assert.equal(await textsIn(laptop, 'orders'), ['4', '6', '5', '7'])
   assert.match(await configsOf(laptop, 'orders'), /max.message.bytes +2000000/)
@@ -185,7 +185,10 @@ test('a replay of dead letters commits only what it has written, and a second ru
     '--where',
     'header.error contains timeout',
   ]
-  assert.equal(await samsa(cluster, replay), ['copied 7 records from dlq to orders'])
+  assert.equal(await samsa(cluster, replay), [
+    'copied 7 records from dlq to orders',
+    '  the filters left out 1 record',
+  ])
   await cluster.produce('dlq', records.slice(8))
   cluster.fault(
     { api: 'Produce', topic: 'orders', times: 1 },
@@ -211,7 +214,7 @@ test('a copy that fails says what it has written, and a lost response writes not
   assert.match(errors.join(), 'stopped after 400 records')
   assert.equal(lines.slice(1), [
     'copied 400 records from orders to orders',
-    '  all are written up to the offsets 400 in partition 0',
+    '  the rest begins at the offsets 400 in partition 0',
   ])
   assert.is((await laptop.records('orders')).length, 400)
 })

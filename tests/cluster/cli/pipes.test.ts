@@ -74,6 +74,7 @@ const calls: [line: string, code: number, printed: RegExp][] = [
   ['topics --wrong', 1, /unknown option/],
   ['produce orders --partition 7 a', 1, /partition/],
   ['consume orders', 0, /^first\n$/],
+  ['copy orders --into other --dry-run', 0, /would copy 1 record/],
   ['groups --json', 0, /^\[\]\n$/],
   ['lag', 0, /no group/],
   ['schemas', 0, /orders-value/],

@@ -94,6 +94,25 @@ test('numbers keep their digits where Kafka stores a text', async () => {
   })
 })
 
+test('a list in JSON gives the same records as in YAML, which reads it more slowly', async () => {
+  const lists = {
+    values: ['[{"price":19.90,"id":9007199254740993},"a:b",null,[1]]', '[1.50,{"a":1}]'],
+    records: ['[{"key":"a","value":{"n":1e3},"headers":{"b":"c"}}]', '[{"key":7.0,"value":"x"}]'],
+  }
+  for (const [field, texts] of Object.entries(lists)) {
+    for (const text of texts) {
+      async function stored(name: string) {
+        saved(name, text)
+        const setup = await readSetup(saved('lists.yaml', `topics: { a: { ${field}: ${name} } }`))
+        await using cluster = await startCluster({ brokers: 1, ...setup })
+        const records = await cluster.records('a')
+        return records.map((each) => [each.key, each.value?.toString(), each.textHeaders()])
+      }
+      assert.equal(await stored('list.json'), await stored('list.yaml'), text)
+    }
+  }
+})
+
 test('a mistake is rejected with its file, its line and its cause', async () => {
   saved('plain.jsonl', '{"value":"a"}\n\n{"id":1}\n')
   saved('list.json', '[\n{"value":"a"},\n{"value":"b","partition":"x"}]')

@@ -19,6 +19,8 @@ const id = { name: 'id', type: 'long' }
 const invoice = (...fields: object[]) => ({ type: 'record', name: 'Invoice', fields })
 const schemas = {
   'invoices-value': [invoice(id), invoice({ name: 'payer', type: 'string', default: SCRIPT })],
+  'events-value':
+    'syntax = "proto3"; message Created { string name = 1; } message Cancelled { string reason = 1; }',
 }
 
 let cluster: Cluster
@@ -206,6 +208,8 @@ test('a topic is created, filled from a file, paged, exported, configured and de
   await press(page, 'Import…')
   await importLines([...lines, '{"key":"no value"}'])
   await page.getByText('Nothing was written: line 1101: value is missing').waitFor()
+  await importLines([...lines, `{"value":"tomorrow","timestamp":${Date.now() + 86_400_000}}`])
+  await page.getByText(/Nothing was written: line 1101: .*timestamp/).waitFor()
   assert.is((await cluster.records('imported')).length, 0)
   await importLines(lines)
   await page.getByText('Imported 1,100 records.').waitFor()
@@ -282,6 +286,51 @@ test('JSON is encoded by a subject and shown decoded, and leads to the changes o
   await assertAccessible(page)
   await page.getByRole('link', { name: '‹ Schemas' }).press('Enter')
   await row(page, /invoices-value.*Avro.*BACKWARD/).waitFor()
+})
+
+test('a record is sent again once, as its own message, and into its own partition', async () => {
+  await cluster.createTopic('events', { partitions: 3 })
+  const cancelled = { subject: 'events-value', message: 'Cancelled', partition: 2 }
+  await cluster.produce('events', [{ key: 'a', value: { reason: 'late' } }], cancelled)
+  const page = await open('/events')
+  await page.setViewportSize({ width: 1_280, height: 800 })
+  await row(page, 'late').press('Enter')
+  await page.getByRole('button', { name: 'Send again' }).waitFor()
+  const column = await page.getByRole('columnheader', { name: 'Value' }).boundingBox()
+  assert.ok(column!.width > 150, `the values have ${column!.width} pixels`)
+
+  await press(page, 'Send again')
+  await fill(page, 'Value', '{"reason":"lost"}')
+  await page.getByRole('button', { name: 'Send', exact: true }).dblclick({ delay: 150 })
+  await page.getByText('The record is in events').waitFor()
+  assert.equal(
+    (await cluster.records('events')).map(({ partition, decoded }) => [partition, decoded?.value]),
+    ['late', 'lost'].map((reason) => [
+      2,
+      { schema: { id: 3, type: 'PROTOBUF', message: 'Cancelled' }, json: { reason } },
+    ]),
+  )
+})
+
+test('a list follows a topic that is created again, and its dialog names the readers', async () => {
+  await cluster.createTopic('reruns', { partitions: 1 })
+  await cluster.produce('reruns', [{ value: 'first run' }, { value: 'first run' }])
+  const page = await open('/reruns')
+  await row(page, 'first run').first().waitFor()
+  await cluster.deleteTopic('reruns')
+  await cluster.createTopic('reruns', { partitions: 1 })
+  await cluster.produce('reruns', [{ value: 'second run' }])
+  await row(page, 'second run').waitFor()
+  assert.is(await row(page, 'first run').count(), 0)
+
+  const client = openClient({ bootstrapServers: cluster.bootstrapServers })
+  await commitOffsets(
+    client,
+    { group: 'mailer' },
+    new Map([['reruns', new Map([[0, 1]])]]),
+  ).finally(client.close)
+  await press(page, 'Delete…')
+  await page.getByText('It is read by 1 group: mailer.').waitFor()
 })
 
 test('the records of a finding are marked and in view, also among thousands', async () => {

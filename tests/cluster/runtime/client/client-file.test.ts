@@ -49,6 +49,27 @@ test('the keys of other clients and libraries are accepted', () => {
   assert.ok(readLines('security_protocol=SSL', 'security.protocol=SSL').security.dial)
 })
 
+test('a client logs in with OAUTHBEARER, by the properties of Java and of librdkafka', async () => {
+  const options = { brokers: 1, security: 'SASL_SSL', saslMechanism: 'OAUTHBEARER' } as const
+  await using cluster = await startCluster(options)
+  async function userOf(properties: Record<string, string>) {
+    const { security } = readLines(
+      ...Object.entries(properties).map(
+        ([name, value]) => `${name}=${value.replaceAll('\n', '\\n')}`,
+      ),
+    )
+    const client = openClient({ bootstrapServers: cluster.bootstrapServers, ...security })
+    return (await client.request(CreateDelegationToken, {}).finally(client.close)).principalName
+  }
+  const { java, librdkafka } = cluster.access()
+  assert.equal([await userOf(java), await userOf(librdkafka)], ['client', 'client'])
+  const wrong = await userOf({ ...librdkafka, 'sasl.oauthbearer.client.secret': 'guess' }).catch(
+    String,
+  )
+  assert.match(wrong, /cannot get a token from .*HTTP status 401/)
+  assert.not.match(wrong, 'guess')
+})
+
 if (skipUnless('openssl')) {
   const dir = temporaryFolder()
   const at = (name: string) => join(dir, name)
