@@ -40,7 +40,7 @@ export const clusterCommand = (command: Command, port: number): Command =>
     )
     .option(
       '--setup <file>',
-      'create the topics, records, schemas, users and ACLs of this JSON or YAML file',
+      'create the topics, records, schemas, users and ACLs of this JSON or YAML file, or of a directory from samsa copy',
     )
     .option(
       '--config <key=value>',

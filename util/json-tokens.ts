@@ -24,13 +24,13 @@ function endOfString(text: string, start: number): number {
 }
 
 /** Yields strings, punctuation and words such as numbers. It accepts any text. */
-export function* jsonTokens(text: string): Generator<Token, void> {
+export function* jsonTokens(text: string, { onlyWords = false } = {}): Generator<Token, void> {
   for (let at = 0, end = 1; at < text.length; at = end++) {
     const kind = kinds[text.charCodeAt(at)]
     if (kind === SPACE) continue
     if (kind === QUOTE) end = endOfString(text, at)
     else if (kind !== PUNCTUATION) while (end < text.length && !kinds[text.charCodeAt(end)]) end++
-    yield { text: text.slice(at, end), at }
+    if (!onlyWords || !kind) yield { text: text.slice(at, end), at }
   }
 }
 
@@ -84,7 +84,7 @@ export function jsonElements(json: string): string[] {
 /** Whether `JSON.stringify` would write one of its numbers in another way, such as 19.90 or 1e3. */
 export function hasRewrittenNumber(json: string): boolean {
   if (!/\d[.e]|\d{16}|-0/i.test(json)) return false
-  for (const { text } of jsonTokens(json)) {
+  for (const { text } of jsonTokens(json, { onlyWords: true })) {
     if (/^[-\d]/.test(text) && text !== String(Number(text))) return true
   }
   return false
@@ -97,7 +97,7 @@ const digitsOf = (number: string): string =>
 export function inexactNumberIn(json: string): string | undefined {
   // A `number` keeps 15 digits unless an exponent is out of range, so most texts need no tokens.
   if (!/[\d.]{16}|\de/i.test(json)) return undefined
-  for (const { text } of jsonTokens(json)) {
+  for (const { text } of jsonTokens(json, { onlyWords: true })) {
     if (/^[-.\d]/.test(text) && digitsOf(text) !== digitsOf(String(Number(text)))) return text
   }
   return undefined

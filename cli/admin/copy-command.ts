@@ -58,7 +58,7 @@ Examples:
   $ samsa copy orders.dlq --into orders --group replay           dead letters, each of them once
   $ samsa copy orders.dlq --into orders --where 'header.error contains timeout'
   $ samsa copy "*" --into ./sample                               with schemas and groups
-  $ samsa start --setup sample/setup.yaml                        a new cluster with that content
+  $ samsa start --setup ./sample                                 a new cluster with that content
   $ samsa copy ./sample                                          the same into a running cluster`,
     )
     .action((sources, options) =>

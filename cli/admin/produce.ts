@@ -105,10 +105,10 @@ async function* recordsIn(
   for await (const lines of batches) {
     const records: ProducerRecord[] = []
     try {
-      for (const line of lines) {
+      lines.forEach((line) => {
         const record = parse(line, ++number)
         if (record !== undefined) records.push(record)
-      }
+      })
     } catch (why) {
       if (upToMistake) yield records
       throw why
@@ -287,6 +287,9 @@ async function importerOf(
   })
 }
 
+const COMMITTED_EARLY =
+  'if samsa consume --group has read these lines, it has also committed those that were not written; samsa copy --group commits only after the write'
+
 export const runProduce = (
   topic: string,
   values: string[],
@@ -301,9 +304,11 @@ export const runProduce = (
     const complete = completed(command, encoding)
     const sources = sourcesOf(values, command, await parserOf(topic, command, encoding))
     const importer = await importerOf(client, topic, command, target)
+    let isFromConsume = false
     async function* records() {
       for await (const batch of sources) {
         const all = batch.map(complete)
+        isFromConsume ||= command.file === undefined && all[0]?.offset !== undefined
         yield importer === undefined ? all : await importer.prepare(all)
       }
     }
@@ -320,6 +325,7 @@ export const runProduce = (
     try {
       await writeAll(client, topic, records(), { ...options, onWritten })
     } catch (why) {
+      if (isFromConsume) warn(COMMITTED_EARLY)
       throw count === 0
         ? why
         : prefixed(`stopped after writing ${plainCounted(count, 'record')}`, why)

@@ -40,6 +40,7 @@ function jsonOf(content: Content): string | undefined {
 export function contentBytes(content: Content | undefined): Buffer | null {
   if (content === undefined || content === null) return null
   if (typeof content === 'string') return Buffer.from(content)
+  if (Buffer.isBuffer(content)) return content
   if (content instanceof WrittenJson) return Buffer.from(content.text)
   // Test runners have realms of their own, where `instanceof` fails.
   if (isUint8Array(content)) {

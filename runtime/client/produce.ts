@@ -3,6 +3,7 @@
 import { Metadata } from '../../transport/messages/03-metadata.ts'
 import type { Compression } from '../../transport/records/compression.ts'
 import type { NewRecord } from '../../transport/records/records.ts'
+import { pushTo } from '../../util/lists.ts'
 import { UserError } from '../../util/user-error.ts'
 import type { Client } from './client.ts'
 import { type Content, contentBytes, type HeadersToSend, headersOf } from './content.ts'
@@ -100,20 +101,14 @@ export async function producePlain(
   if (records.length === 0) return []
   const leaders = await leadersToWrite(client, topic)
   const { turns } = producerStateOf(client)
-  const inTurn = () => {
-    const turn = (turns.get(topic) ?? 0) % leaders.size
-    turns.set(topic, turn + 1)
-    return turn
+  const placing = {
+    topic,
+    count: leaders.size,
+    given: options.partition,
+    turn: turns.get(topic) ?? 0,
   }
-  const batches = new Map<number, Batch[]>()
-  for (const [index, record] of records.entries()) {
-    const byKey = () => (record.key === null ? inTurn() : partitionForKey(record.key, leaders.size))
-    const partition = record.partition ?? options.partition ?? byKey()
-    if (!leaders.has(partition)) {
-      throw new UserError(`${topic} has partitions 0 to ${leaders.size - 1}, not ${partition}`)
-    }
-    add(batches, partition, { index, record })
-  }
+  const batches = batchesOf(records, placing)
+  turns.set(topic, placing.turn)
   const { acks = 'all', compression = 'none', stopsAtFailure = false } = options
   const written = new Array<Written>(records.length)
   const sending = {
@@ -154,13 +149,36 @@ export async function flush(client: Client, topic: string): Promise<void> {
   await Promise.all(asked.map((node) => client.request(Metadata, { topics: [] }, { node })))
 }
 
+/** `turn` is the partition of the next record without a key. */
+type Placing = { topic: string; count: number; given: number | undefined; turn: number }
+
+function partitionOf({ key, partition }: PlainRecord, placing: Placing): number {
+  const { topic, count, given } = placing
+  const named = partition ?? given
+  if (named !== undefined) {
+    if (Number.isInteger(named) && named >= 0 && named < count) return named
+    throw new UserError(`${topic} has partitions 0 to ${count - 1}, not ${named}`)
+  }
+  if (key !== null) return partitionForKey(key, count)
+  const inTurn = placing.turn % count
+  placing.turn = inTurn + 1
+  return inTurn
+}
+
+/** V8 would compile a loop in an async function again and again, each time with all the rest of it. */
+function batchesOf(records: readonly PlainRecord[], placing: Placing): Map<number, Batch[]> {
+  const batches = new Map<number, Batch[]>()
+  records.forEach((record, index) => {
+    add(batches, partitionOf(record, placing), { index, record })
+  })
+  return batches
+}
+
 function add(batches: Map<number, Batch[]>, partition: number, entry: IndexedRecord): void {
-  const queue = batches.get(partition) ?? []
-  batches.set(partition, queue)
   const bytes = sizeOf(entry.record)
-  const last = queue.at(-1)
+  const last = batches.get(partition)?.at(-1)
   if (last === undefined || last.bytes + bytes > BATCH_BYTES) {
-    queue.push({ entries: [entry], bytes })
+    pushTo(batches, partition, { entries: [entry], bytes })
   } else {
     last.entries.push(entry)
     last.bytes += bytes

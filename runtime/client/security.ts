@@ -115,6 +115,8 @@ export function tlsOf(properties: Properties): ConnectionOptions {
   }
 }
 
+const formEncoded = (text: string): string => String(new URLSearchParams({ '': text })).slice(1)
+
 /** Java has the client's id and secret in `sasl.jaas.config` or in properties, and librdkafka has its own names. */
 function oauthCredentialsOf(properties: Properties, jaas: Properties): SaslCredentials {
   const own = (...names: string[]) =>
@@ -139,7 +141,9 @@ function oauthCredentialsOf(properties: Properties, jaas: Properties): SaslCrede
     own('extensions')
       ?.split(',')
       .map((each) => each.trim()) ?? ofJaas
-  const wanted = { url, id, secret, scope: own('scope') ?? jaas.get('scope') }
+  const encoded = own('header.urlencode') === 'true' ? formEncoded : String
+  const scope = own('scope') ?? jaas.get('scope')
+  const wanted = { url, id: encoded(id), secret: encoded(secret), scope }
   const source = onFirstUse(async () => (await import('./oauth.ts')).tokenSource(wanted))
   return {
     mechanism: 'OAUTHBEARER',

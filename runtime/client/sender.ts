@@ -228,11 +228,11 @@ async function sendBatch(
   )
   const { baseOffset, logAppendTimeMs } = response
   if (!Array.isArray(entries)) return
-  for (const [at, { index, record }] of entries.entries()) {
+  entries.forEach(({ index, record }, at) => {
     const offset = baseOffset === NONE ? NONE : baseOffset + at
     const timestamp = logAppendTimeMs === NONE ? record.timestamp : logAppendTimeMs
     written[index] = { partition, offset, timestamp }
-  }
+  })
 }
 
 function leaderOf({ leaders, topic }: Sending, partition: number): number {

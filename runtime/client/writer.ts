@@ -33,6 +33,14 @@ export async function writeAll(
   const onFailure = (places: readonly (Written | undefined)[]) =>
     onWritten(places.filter((each) => each !== undefined))
 
+  function add(some: readonly ProducerRecord[], nowMs: number): void {
+    for (const record of some) {
+      const plain = recordOf(record, nowMs)
+      waiting.push(plain)
+      waitingBytes += sizeOf(plain)
+    }
+  }
+
   function send(): void {
     if (waiting.length === 0 || calls.size >= CALLS_MAX || failure !== undefined) return
     mustFlush = options.acks === 0
@@ -55,12 +63,7 @@ export async function writeAll(
 
   try {
     for await (const some of records) {
-      const nowMs = client.clock.now()
-      for (const record of some) {
-        const plain = recordOf(record, nowMs)
-        waiting.push(plain)
-        waitingBytes += sizeOf(plain)
-      }
+      add(some, client.clock.now())
       send()
       if (waitingBytes >= WAITING_BYTES_MAX && calls.size > 0) await Promise.race(calls)
       if (failure !== undefined) break

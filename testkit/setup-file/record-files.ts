@@ -57,7 +57,13 @@ export const lacksValue = (record: unknown): boolean =>
 const HINT = 'if the file has only the values of records, name it as values, not as records'
 
 const STRING = /"[^"\\]*(?:\\.[^"\\]*)*"/g
-const namesIn = (json: string): number => json.replace(STRING, '').split(':').length
+const namesWrittenIn = (json: string): number => json.replace(STRING, '').split(':').length - 1
+
+function namesIn(value: unknown): number {
+  if (typeof value !== 'object' || value === null) return 0
+  const inner = Object.values(value)
+  return inner.reduce((sum, each) => sum + namesIn(each), Array.isArray(value) ? 0 : inner.length)
+}
 
 /** A number of its own is stored as its text, which only the parser of YAML gives. */
 const hasNumber = (record: unknown): boolean =>
@@ -77,7 +83,8 @@ function recordsInPlainJson(text: string, { field }: Use): readonly RecordToSend
   let list: unknown
   try {
     list = JSON.parse(text)
-    if (!Array.isArray(list) || namesIn(text) !== namesIn(JSON.stringify(list))) return undefined
+    // `JSON.parse` drops a name that is given twice.
+    if (!Array.isArray(list) || namesWrittenIn(text) !== namesIn(list)) return undefined
   } catch {
     return undefined
   }

@@ -153,12 +153,16 @@ function withFiles(given: unknown): unknown {
 
 type Source = Pick<Document, 'mistake'> & { file: string; readRecords: typeof recordsInFile }
 
-/** Leaves out the section `check`. */
-export const readSetup = async (
-  file: string,
+/** Leaves out the section `check`. @param path - a file, or a directory of `samsa copy` */
+export async function readSetup(
+  path: string,
   environment: SetupVariables = process.env,
   readRecords = recordsInFile,
-): Promise<Setup> => setupIn(readSetupDocument(file), file, environment, readRecords)
+): Promise<Setup> {
+  const inside = join(path, 'setup.yaml')
+  const file = existsSync(inside) ? inside : path
+  return setupIn(readSetupDocument(file), file, environment, readRecords)
+}
 
 /** Also reads the section `check`. Variables are filled only into its `env`, because the shell fills those of commands. */
 export async function readSetupOfCheck<Section>(

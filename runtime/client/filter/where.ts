@@ -33,6 +33,12 @@ export function filterOf(text: string): RecordFilter {
       `--where ${text}: write key, value, value.FIELD, header.NAME or any, then one of ${[...operators.keys()].join(', ')}, and a text, as in 'value.customer.id is 7'`,
     )
   }
+  const [, joint, second = ''] = /\s(and|or|&&|\|\|)\s+(.*)/is.exec(value) ?? []
+  if (joint !== undefined && FILTER.test(second) && !/^"[^"]*"$/.test(value)) {
+    throw new UserError(
+      `--where ${text}: a filter has one condition. Repeat --where for "and", use matches with a|b for "or", or put the text in double quotes`,
+    )
+  }
   return { field, name, operator, value: /^"(.*)"$/s.exec(value)?.[1] ?? value }
 }
 

@@ -12,7 +12,7 @@ import type { RegistryClient } from '../registry/registry.ts'
 import { leadersToWrite } from '../sender.ts'
 import type { PlannedTopic } from '../topics.ts'
 import type { FormerIds } from './schema-ids.ts'
-import { isUnplacedTombstone, withPlacedTombstones } from './tombstones.ts'
+import { isUnplacedTombstone, tombstonePlacer } from './tombstones.ts'
 import { type RulesOptions, topicRules } from './topic-rules.ts'
 
 export type ImportOptions = Pick<RulesOptions, 'toRenew'> & {
@@ -100,6 +100,7 @@ export type Importer = ReturnType<typeof createImporter>
 export function createImporter(client: Client, options: ImportOptions) {
   const { topic, keepsPartitions, isCompressed = false } = options
   const withOwnIds = schemaIdImporter(client, options)
+  const withPlacedTombstones = tombstonePlacer(client, topic)
   let opening: ReturnType<typeof openTopic> | undefined
 
   /** Call it in the order of the records. It creates a missing topic. @throws UserError that names the line */
@@ -141,7 +142,9 @@ export function createImporter(client: Client, options: ImportOptions) {
     async prepare(given: readonly ImportedRecord[]): Promise<readonly ImportedRecord[]> {
       const records = await check(given)
       const opened = await opening
-      return opened?.rules.isCompacted ? withPlacedTombstones(client, opened, records) : records
+      return opened?.rules.isCompacted
+        ? withPlacedTombstones(records, opened.partitionCount)
+        : records
     },
     notes: async (): Promise<string[]> => (await opening)?.rules.notes ?? [],
   }

@@ -69,7 +69,7 @@ export async function* plainLinesOf(
   let hasNewline = false
   const begun: Buffer[] = []
   let begunBytes = 0
-  for await (const chunk of input) {
+  function completedBy(chunk: Buffer): Buffer[] {
     const lines: Buffer[] = []
     let from = 0
     for (let at = chunk.indexOf(NEWLINE); at >= 0; at = chunk.indexOf(NEWLINE, from)) {
@@ -82,6 +82,10 @@ export async function* plainLinesOf(
     if (from < chunk.length) begun.push(chunk.subarray(from))
     begunBytes += chunk.length - from
     if (begunBytes > LINE_BYTES_MAX) throw new UserError('a line is longer than 100 MiB')
+    return lines
+  }
+  for await (const chunk of input) {
+    const lines = completedBy(chunk)
     hasNewline ||= lines.length > 0
     if (lines.length > 0) yield lines
   }

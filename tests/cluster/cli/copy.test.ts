@@ -3,9 +3,12 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../../packages/npm/index.ts'
+import { tombstonePlacer } from '../../../runtime/client/import/tombstones.ts'
 import { readSetup } from '../../../testkit/setup-file/setup.ts'
 import { temporaryFolder } from '../../support/folders.ts'
 import { HOUR_MS } from '../../support/hang.ts'
+import { runSamsa } from '../../support/launch/samsa.ts'
+import { openClient } from '../../support/patient/client.ts'
 import { realSuite } from '../../support/real-suite.ts'
 import {
   attempt,
@@ -242,7 +245,7 @@ test('a directory gives a colleague the same records, schemas and groups, also a
   )
   assert.match(await failureOf(mine, ['copy', '*', '--into', directory]), 'is not empty')
 
-  await using started = await start(await readSetup(join(directory, 'setup.yaml')))
+  await using started = await start(await readSetup(directory))
   await using running = await start({ schemas: { a: 'string', b: 'long' } })
   await samsa(running, ['copy', directory])
   for (const cluster of [started, running, started]) {
@@ -325,6 +328,36 @@ test('a tombstone reaches each partition that has its key', async () => {
   )
 })
 
+test('a long list of tombstones reaches the partitions of its keys, and reads the topic at most twice', async () => {
+  const records = numbered(30).map((each, at) => ({ ...each, partition: at % 3 }))
+  await using cluster = await start({ topics: { users: { partitions: 6, records } } })
+  using client = openClient({ bootstrapServers: cluster.bootstrapServers })
+  const place = tombstonePlacer(client, 'users')
+  const partitionsOf = async (key: string) =>
+    (await place([{ key, value: null }], 6)).map(({ partition }) => partition)
+  assert.equal([await partitionsOf('k1'), await partitionsOf('k2')], [[1], [2]])
+
+  await samsa(cluster, 'topics empty users')
+  await cluster.produce('users', [{ key: 'k3', value: 'moved', partition: 5 }])
+
+  // Only the earlier reading can have found partition 0.
+  assert.equal([await partitionsOf('k3'), await partitionsOf('other')], [[0, 5], [undefined]])
+})
+
+test('a pipe from a group that fails says that the group has moved on', async () => {
+  await using cluster = await start({
+    topics: { orders: { config: { 'max.message.bytes': 200 } } },
+  })
+  const input = JSON.stringify({
+    partition: 0,
+    offset: 4,
+    timestamp: Date.now(),
+    value: 'x'.repeat(300),
+  })
+  const words = ['produce', 'orders', '--from-json', '-b', cluster.bootstrapServers]
+  assert.match(String(await runSamsa(words, { input }).catch(String)), 'samsa copy --group')
+})
+
 test('filters find numbers by value, escaped letters, empty lists and names with a space', async () => {
   const values = [
     '{"price":19.9,"first name":"Zo\\u00eb","tags":[]}',
@@ -348,6 +381,11 @@ test('filters find numbers by value, escaped letters, empty lists and names with
     await failureOf(cluster, ['consume', 'users', '--where', 'price = 3']),
     "as in 'value.customer.id is 7'",
   )
+  assert.match(
+    await failureOf(cluster, ['consume', 'users', '--where', 'key is a and value.id is 7']),
+    'Repeat --where',
+  )
+  assert.equal(await found('value.first name is salt and pepper'), [])
 })
 
 test('a group skips its next record, and a topic is emptied', async () => {
