@@ -19,6 +19,7 @@ import { deliver, filesIn, lines, manifest, programFiles, read, root } from './p
 import { zip } from './zip.ts'
 
 const { version, description, license } = manifest
+const JAVA_RELEASE = 25
 
 const pom = lines(
   '<project xmlns="http://maven.apache.org/POM/4.0.0">',
@@ -52,24 +53,31 @@ function fail(message: string): never {
 }
 
 /** Maven and Gradle prefer JAVA_HOME, too. */
-function findCompiler(): { javac: string; target: string[] } {
+function findCompiler(): string {
   const bin = join(process.env['JAVA_HOME'] ?? '', 'bin')
   const hasHome = ['javac', 'javac.exe'].some((name) => existsSync(join(bin, name)))
   const javac = hasHome ? join(bin, 'javac') : 'javac'
-  const { status, output } = spawnSync(javac, ['-version'], { encoding: 'utf8' })
-  if (status !== 0)
-    fail('The jar needs a JDK, 8 or later. Put javac on the PATH, or set JAVA_HOME.')
-  // The compiler of Java 8 has no --release.
-  return { javac, target: output.join().includes('javac 1.8') ? [] : ['--release', '8'] }
+  const { stdout } = spawnSync(javac, ['-version'], { encoding: 'utf8' })
+  if (Number(/^javac (\d+)/m.exec(stdout)?.[1] ?? 0) < JAVA_RELEASE)
+    fail(`The jar needs a JDK, ${JAVA_RELEASE} or later. Put javac on the PATH, or set JAVA_HOME.`)
+  return javac
 }
 
 function compile(): [string, Buffer][] {
-  const { javac, target } = findCompiler()
+  const javac = findCompiler()
   const dir = mkdtempSync(join(tmpdir(), 'samsa-jar-'))
   process.once('exit', () => rmSync(dir, { recursive: true, force: true }))
   writeSignatures(dir)
-  const flags = ['-g', '-parameters', '-proc:none', '-implicit:none', '-Xlint:all,-options']
-  const args = [...target, ...flags, '-cp', dir, '-d', dir, ...filesIn('packages/java/samsa')]
+  const flags = ['-g', '-parameters', '-proc:none', '-implicit:none', '-Xlint:all']
+  const args = [
+    `--release=${JAVA_RELEASE}`,
+    ...flags,
+    '-cp',
+    dir,
+    '-d',
+    dir,
+    ...filesIn('packages/java/samsa'),
+  ]
   if (spawnSync(javac, args, { cwd: root, stdio: 'inherit' }).status !== 0)
     fail('javac has failed.')
   const names = readdirSync(join(dir, 'samsa')).sort()

@@ -32,7 +32,7 @@ const shared = {
   outdir: 'dist',
   bundle: true,
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   logLevel: 'warning',
 } satisfies BuildOptions
 

@@ -47,7 +47,7 @@ async function writeAsCommonJs({ path, text }: OutputFile): Promise<void> {
     sourcefile: basename(path),
     format: 'cjs',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     define: { 'import.meta.url': 'moduleUrl' },
     // The directive counts only as the first statement.
     banner: `'use strict';${text.includes('import.meta.url') ? url : ''}`,
@@ -74,7 +74,7 @@ export async function buildSplit(program: Program): Promise<Metafile['inputs']> 
     splitting: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     external: program.external,
     plugins: [...program.plugins, withCore(program)],
     logLevel: 'warning',

@@ -1,7 +1,6 @@
 import pc from 'picocolors'
 import type { CheckResult, Finding } from '../check/model/types.ts'
 import { riskText } from '../check/run/risks.ts'
-import { grouped } from '../util/lists.ts'
 import { printable } from '../util/printable.ts'
 import { plainCounted } from './output/table.ts'
 
@@ -42,7 +41,7 @@ function verdictText({ verdict, reason, findings, coverage }: CheckResult, expec
 
 export function summaryText(result: CheckResult, expect: string): string {
   const { tried, notTried, duplicating, notes, seconds } = result
-  const skipped = [...grouped(notTried, ({ why }) => why)].map(
+  const skipped = [...Map.groupBy(notTried, ({ why }) => why)].map(
     ([why, all]) => `not tried, because ${why}: ${some(all.map(({ fault }) => fault))}`,
   )
   const allowed = expect === 'at-least-once' ? ', which fail only with --expect exactly-once' : ''

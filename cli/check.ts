@@ -5,7 +5,6 @@ import type { CheckProgress, CheckResult, Expectation, Finding } from '../check/
 import { withoutVerdict } from '../check/model/types.ts'
 import { signals } from '../runtime/system/signals.ts'
 import { failureLine } from '../runtime/system/system-errors.ts'
-import { deferred } from '../util/deferred.ts'
 import { parseDuration } from '../util/duration.ts'
 import { errorMessage } from '../util/error-message.ts'
 import { printable } from '../util/printable.ts'
@@ -152,7 +151,7 @@ function prepare(
 
 async function search(command: string[], given: CheckArguments): Promise<number> {
   const aborter = new AbortController()
-  const { promise: interrupted, resolve } = deferred()
+  const { promise: interrupted, resolve } = Promise.withResolvers<void>()
   function interrupt(signal: NodeJS.Signals): void {
     aborter.abort(signal)
     resolve()

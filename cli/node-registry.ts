@@ -9,7 +9,6 @@ import { openClient } from '../runtime/client/client.ts'
 import { registryAddressesOf, registryChannelOf } from '../runtime/config/registry.ts'
 import type { RunningNode } from '../runtime/node/node.ts'
 import type { NodeParts } from '../runtime/observe/sources/node-parts.ts'
-import { deferred } from '../util/deferred.ts'
 import { present } from '../util/invariant.ts'
 
 type NodeRegistry = {
@@ -28,7 +27,7 @@ type NodeRegistry = {
 export function nodeRegistry(log: Logger): NodeRegistry {
   let observed: NodeParts | undefined
   let running: RunningRegistry | undefined
-  const { promise: failed, resolve: fail } = deferred<Error>()
+  const { promise: failed, resolve: fail } = Promise.withResolvers<Error>()
   return {
     observe(parts) {
       observed = parts

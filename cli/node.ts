@@ -13,7 +13,6 @@ import { checkFormatted } from '../runtime/storage/format/check-formatted.ts'
 import { formatOnce } from '../runtime/storage/format/first-start.ts'
 import { textFor } from '../runtime/system/journal.ts'
 import { type LogLevel, streamLogger } from '../runtime/system/logging.ts'
-import { deferred } from '../util/deferred.ts'
 import { UserError } from '../util/user-error.ts'
 import { pairsOf } from './arguments/pairs.ts'
 import type { PasswordHooks } from './container/stored-users.ts'
@@ -77,7 +76,7 @@ export async function runNode(
   if (options.validate) return (await import('./validate/validate.ts')).validate(config, options)
   checkFormatted(config)
   const endWithoutLog = watchLostLog(config, log)
-  const { promise: lacksLog, resolve: fail } = deferred<Error>()
+  const { promise: lacksLog, resolve: fail } = Promise.withResolvers<Error>()
   const hasConsole = config.config.list('console.listeners').length > 0
   const { openNodeConsole } = hasConsole ? await import('./node-console.ts') : {}
   const hasRegistry = config.config.list('schema.registry.listeners').length > 0
@@ -85,7 +84,7 @@ export async function runNode(
   const inspect = await inspected(options)
   const started: NodeParts[] = []
   let leaderHasResponded = async () => {}
-  const opening = deferred<Promise<RunningConsole> | undefined>()
+  const opening = Promise.withResolvers<Promise<RunningConsole> | undefined>()
   function observe(parts: NodeParts): void {
     inspect?.(parts)
     hooks.observe?.(parts)

@@ -1,6 +1,6 @@
 # Build it in the root of the repository:
 #   docker build -t samsa -f examples/Dockerfile .
-FROM node:24-slim AS build
+FROM node:26-slim AS build
 WORKDIR /src
 COPY . .
 # This also builds dist/.
@@ -10,7 +10,7 @@ RUN npm prune --omit=dev --ignore-scripts && rm -rf node_modules/typescript node
 # COPY keeps the modes of a clone, which may be readable only for its owner.
 RUN chmod -R a+rX package.json LICENSE dist
 
-FROM node:24-slim
+FROM node:26-slim
 # The health checks and init scripts of Compose files call these programs.
 RUN apt-get update \
  && apt-get install -y --no-install-recommends curl net-tools netcat-openbsd procps \

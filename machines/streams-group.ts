@@ -13,12 +13,7 @@ import { effect } from './effect.ts'
 import { invariant } from './invariant.ts'
 
 export type StreamsGroupState =
-  | 'Empty'
-  | 'NotReadyAssigning'
-  | 'NotReady'
-  | 'Assigning'
-  | 'Reconciling'
-  | 'Stable'
+  'Empty' | 'NotReadyAssigning' | 'NotReady' | 'Assigning' | 'Reconciling' | 'Stable'
 
 /** The topics that the topology needs exist, with the right numbers of partitions. */
 type Readiness = { isTopologyReady: boolean }

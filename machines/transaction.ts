@@ -15,12 +15,7 @@ import { effect } from './effect.ts'
 import { invariant } from './invariant.ts'
 
 export type TransactionState =
-  | 'Empty'
-  | 'Ongoing'
-  | 'PrepareCommit'
-  | 'PrepareAbort'
-  | 'CompleteCommit'
-  | 'CompleteAbort'
+  'Empty' | 'Ongoing' | 'PrepareCommit' | 'PrepareAbort' | 'CompleteCommit' | 'CompleteAbort'
 
 export type Refusal =
   | 'CONCURRENT_TRANSACTIONS'

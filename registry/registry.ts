@@ -207,7 +207,7 @@ export function createRegistry(ports: RegistryPorts): SchemaRegistry {
     keepIds: () => keepIds(state),
     contents: () => contentsOf(state),
     async clear(kept = new Map()) {
-      for (let isDone = false; !isDone; )
+      for (let isDone = false; !isDone;)
         isDone = await store.write(() => removalOfSome(state, kept))
     },
     close,

@@ -23,7 +23,6 @@ import type { World } from '../runtime/node/world.ts'
 import { CONSOLE_CLIENT_ID, KIT_CLIENT_PREFIX } from '../runtime/observe/model/console-client.ts'
 import type { EachNode, NodeParts } from '../runtime/observe/sources/node-parts.ts'
 import type { MemoryNetwork } from '../transport/links/memory/memory.ts'
-import { deferred } from '../util/deferred.ts'
 import { createTap, type Tap } from '../util/tap.ts'
 import { UserError } from '../util/user-error.ts'
 import type { KitOperation, ReportOperation } from './controls/operation.ts'
@@ -322,7 +321,7 @@ function observedNodes() {
 }
 
 function closing() {
-  const { promise: closed, resolve } = deferred()
+  const { promise: closed, resolve } = Promise.withResolvers<void>()
   let isClosed = false
   return {
     closed,
@@ -405,7 +404,7 @@ function admission(ownClientId: string) {
     admit,
     whenResumed: async () => pause,
     pauseClients(which?: 'all') {
-      const { promise, resolve } = deferred()
+      const { promise, resolve } = Promise.withResolvers<void>()
       pause = promise
       pausesAll = which === 'all'
       return () => {

@@ -1,6 +1,5 @@
 /** `npm test` and `npm run test:all`. `npm test -- --help` tells how to use them. */
 
-import { existsSync } from 'node:fs'
 import { constants } from 'node:os'
 import { table } from '../cli/output/table.ts'
 import { launcherOf } from './runner/launch.ts'
@@ -11,21 +10,15 @@ import { inOrder, pooled, poolOf } from './runner/pools.ts'
 import { runQueue } from './runner/queue.ts'
 import { jsonReport, type Result, textReport } from './runner/report.ts'
 import { TEST_HANG_MS } from './support/hang.ts'
-import { installCommand, missingPeers, node24 } from './support/peers.ts'
+import { installCommand, missingPeers } from './support/peers.ts'
 import { RUNS } from './support/run.ts'
 
 const { options, words, refuse } = parseOptions()
 const strict = process.env['CI'] === 'true'
-const chosenRun =
-  RUNS.find((name) => options[name]) ?? (options.node24 || words.length > 0 ? 'all' : 'short')
+const chosenRun = RUNS.find((name) => options[name]) ?? (words.length > 0 ? 'all' : 'short')
 const isShort = chosenRun === 'short'
 
-const jobs = plan(suiteFiles(), {
-  words,
-  run: chosenRun,
-  hasNode24: !isShort && existsSync(node24),
-  repeatsOnNode24: options.all ?? options.node24 ?? strict,
-})
+const jobs = plan(suiteFiles(), { words, run: chosenRun })
 for (const word of words) {
   if (jobs.some(({ name }) => name.includes(word))) continue
   refuse(

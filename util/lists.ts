@@ -1,12 +1,5 @@
 /** Divides and sorts lists. The console's page uses it too, so it needs nothing of Node.js. */
 
-/** The items of each key, in their order. Node 20 lacks `Map.groupBy`. */
-export function grouped<K, T>(items: Iterable<T>, keyOf: (item: T) => K): Map<K, T[]> {
-  const groups = new Map<K, T[]>()
-  for (const item of items) pushTo(groups, keyOf(item), item)
-  return groups
-}
-
 export function pushTo<K, T>(lists: Map<K, T[]>, key: K, item: T): void {
   const list = lists.get(key)
   if (list === undefined) lists.set(key, [item])

@@ -15,7 +15,7 @@ jobs:
     timeout-minutes: 180
     container:
       # The tests install Debian's packages, and create network namespaces.
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5

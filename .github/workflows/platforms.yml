@@ -21,7 +21,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest, ubuntu-24.04-arm]
-        node: ['20', latest]
+        node: ['26', latest]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 60
     steps:

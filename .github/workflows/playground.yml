@@ -20,7 +20,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: '20'
+          node-version: '26'
           cache: npm
       - run: npm ci
       - run: npm run -s samsa -- playground site/index.html

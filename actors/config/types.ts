@@ -2,15 +2,7 @@
 import type { NodeConfigName } from './names.ts'
 
 export type ConfigType =
-  | 'boolean'
-  | 'string'
-  | 'int'
-  | 'short'
-  | 'long'
-  | 'double'
-  | 'list'
-  | 'class'
-  | 'password'
+  'boolean' | 'string' | 'int' | 'short' | 'long' | 'double' | 'list' | 'class' | 'password'
 
 /**
  * The mode says which dynamic values a broker applies. 'internal' means read-only and never

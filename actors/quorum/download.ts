@@ -91,7 +91,7 @@ async function pull(
   const checked = batchChecker()
   /** A snapshot never changes, so the size in the first response bounds the download. */
   let size: number | undefined
-  for (let failures = 0; failures < FAILURES_MAX; ) {
+  for (let failures = 0; failures < FAILURES_MAX;) {
     const position = writer.sizeBytes()
     const response = await sendQuorumRequest(
       replica,

@@ -185,7 +185,7 @@ async function collectVoterSets(stored: Stored): Promise<void> {
   voterSets.clear()
   const snapshot = snapshots.find(({ offset }) => offset === log.startOffset())
   if (snapshot !== undefined) loadSnapshotVoters(stored, snapshot)
-  for (let at = log.startOffset(); at < log.endOffset(); ) {
+  for (let at = log.startOffset(); at < log.endOffset();) {
     const bytes = log.read(at, SCAN_BYTES, log.endOffset(), true)
     if (bytes.length === 0) break
     applyVoterRecords(voterSets, bytes)

@@ -39,12 +39,7 @@ export type QuorumConfig = {
 }
 
 export type QuorumRole =
-  | 'unattached'
-  | 'prospective'
-  | 'candidate'
-  | 'follower'
-  | 'leader'
-  | 'resigned'
+  'unattached' | 'prospective' | 'candidate' | 'follower' | 'leader' | 'resigned'
 
 /**
  * Set if voters were added to `controller.quorum.voters` since the last run, and they can form a

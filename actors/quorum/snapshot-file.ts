@@ -86,7 +86,7 @@ const CHUNK_BYTES = 1024 * 1024
  */
 function* pieces(reader: SnapshotReader): Generator<Buffer> {
   let size = CHUNK_BYTES
-  for (let at = 0; at < reader.sizeBytes; ) {
+  for (let at = 0; at < reader.sizeBytes;) {
     const bytes = reader.read(at, size)
     let whole = 0
     for (const position of batches(bytes)) whole = position + batchSize(bytes, position)

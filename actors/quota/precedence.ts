@@ -4,10 +4,7 @@ import { type EntityQuotas, keyPart, type QuotaTables } from '../metadata/quotas
 export type QuotaClient = { principal: string; clientId: string | null }
 
 export type ClientQuotaName =
-  | 'producer_byte_rate'
-  | 'consumer_byte_rate'
-  | 'request_percentage'
-  | 'controller_mutation_rate'
+  'producer_byte_rate' | 'consumer_byte_rate' | 'request_percentage' | 'controller_mutation_rate'
 
 /** Clients with the same `account` share the quota. It is the key of their sensor. */
 export type EffectiveQuota = { account: string; perSecond: number }

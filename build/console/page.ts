@@ -14,7 +14,7 @@ export const pageOptions = {
   bundle: true,
   minify: true,
   format: 'esm',
-  target: ['chrome123', 'firefox120', 'safari17.5'],
+  target: ['chrome123', 'firefox121', 'safari17.5'],
   logLevel: 'warning',
 } satisfies BuildOptions
 

@@ -8,7 +8,7 @@ import {
   SignatureKind,
   SymbolFlags,
   type Type,
-} from 'typescript/unstable/sync'
+} from 'typescript/sync'
 import { invariant, present } from '../../util/invariant.ts'
 import { block, code, linkTo, page, table } from './markdown.ts'
 
@@ -177,7 +177,7 @@ export function libraryPage(): string {
   const api = new API({ cwd: pathOf('') })
   try {
     const [project] = api
-      .updateSnapshot({ openProjects: [pathOf('tsconfig.build.json')] })
+      .createSnapshot({ openProjects: [pathOf('tsconfig.build.json')] })
       .getProjects()
     const { program, checker } = present(project, 'TypeScript opens the project')
     const index = program.getSourceFile(pathOf('packages/npm/index.ts'))

@@ -5,7 +5,6 @@
  * Requests are of one kind if they have the same words, apart from input values. A request without an input
  * value, such as COMMIT, must also follow the same request.
  */
-import { grouped } from '../../util/lists.ts'
 import { fieldsIn } from '../output/expectations.ts'
 import type { OutputItem } from '../output/items.ts'
 import type { ProxyExchange } from '../run/exchanges.ts'
@@ -105,8 +104,8 @@ export function learnSorts(first: ObservedRun, second: ObservedRun) {
   )
   const routine = new Set(withoutWork.map(sortOf))
   const polls = new Set(withoutWork.map(({ request }) => shapeOf(request)))
-  const inFirst = grouped(first.exchanges, sortOf)
-  const sorts = [...grouped(second.exchanges, sortOf)].flatMap(([sort, all]) => {
+  const inFirst = Map.groupBy(first.exchanges, sortOf)
+  const sorts = [...Map.groupBy(second.exchanges, sortOf)].flatMap(([sort, all]) => {
     const count = Math.min(all.length, inFirst.get(sort)?.length ?? 0)
     // Skip goodbye messages. They get no response, so a fault there has no effect.
     const one = all.find(({ response }) => response !== '')
@@ -129,7 +128,7 @@ export function learnSorts(first: ObservedRun, second: ObservedRun) {
   })
   // Sort, so that a replay gets the same numbers whichever program was faster.
   sorts.sort((a, b) => a.rank - b.rank || (a.sort < b.sort ? -1 : 1))
-  const series = [...grouped(sorts, ({ proxy }) => proxy)].flatMap(([proxy, all]) =>
+  const series = [...Map.groupBy(sorts, ({ proxy }) => proxy)].flatMap(([proxy, all]) =>
     all.slice(0, SORTS_MAX).flatMap(({ sort, count, rank, isRejectable, hasInput }, index) => {
       const { requiredAmong = 0, isLastResort } = classes[rank] ?? {}
       const isLikely = !isLastResort || rank === all[0]?.rank

@@ -1,5 +1,4 @@
 /** With `--drive`, only acknowledged input must arrive, so only items with such ids are compared. */
-import { grouped } from '../../util/lists.ts'
 import { compareOutput } from './compare.ts'
 import { fieldsIn } from './expectations.ts'
 import type { OutputItem } from './items.ts'
@@ -26,7 +25,7 @@ const linesIn = (ids: InputLink['ids']) => [...ids.values()].flat().length
 function viewOf(compared: Compared, link: InputLink, lines: readonly OutputItem[]) {
   const ids = acknowledgedIds(link, lines)
   const byId = (items: readonly OutputItem[], among: Ids) =>
-    grouped(withIds(items, among, link), (item) => item.acknowledged)
+    Map.groupBy(withIds(items, among, link), (item) => item.acknowledged)
   const [right, found] = [byId(compared.expected.items, link.ids), byId(compared.found, ids)]
   return {
     ...{ ...compared, link, ids },

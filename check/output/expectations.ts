@@ -1,5 +1,4 @@
 /** Derives the expected output from two runs without faults, and the fields that vary anyway. */
-import { grouped } from '../../util/lists.ts'
 import { UserError } from '../../util/user-error.ts'
 import type { Expectation, RecordPlace } from '../model/types.ts'
 import { compareOutput } from './compare.ts'
@@ -46,7 +45,10 @@ function sequencesOf(items: readonly OutputItem[], { input, sources }: Runs): Ou
   const originOf = (item: OutputItem) => (hasOneSource ? '' : partitionOf(sources.of(item)))
   const known = items.filter((item) => item.key !== null && originOf(item) !== undefined)
   return [
-    ...grouped(known, (item) => `${originOf(item)} ${item.place?.partition} ${item.key}`).values(),
+    ...Map.groupBy(
+      known,
+      (item) => `${originOf(item)} ${item.place?.partition} ${item.key}`,
+    ).values(),
   ]
 }
 

@@ -1,5 +1,4 @@
 /** Learns which field in the lines of `--drive` is the id, and where the output has it. */
-import { grouped } from '../../util/lists.ts'
 import { fieldsIn } from './expectations.ts'
 import type { OutputItem, RunOutput } from './items.ts'
 
@@ -27,7 +26,7 @@ export const fieldValuesIn = (items: readonly OutputItem[]): string[] =>
   items.flatMap(({ fields }) => [...fields.values()])
 
 const linesBy = (lines: readonly OutputItem[], field: string) => [
-  ...grouped(lines, ({ fields }) => fields.get(field) ?? ''),
+  ...Map.groupBy(lines, ({ fields }) => fields.get(field) ?? ''),
 ]
 
 export function idOf(item: OutputItem, ids: Ids, field: string | undefined): string | undefined {

@@ -1,5 +1,4 @@
 /** Pairs the items of a run with the expected items, by their fields. */
-import { grouped } from '../../util/lists.ts'
 import type { OutputItem } from './items.ts'
 
 export type FieldFilter = (field: string) => boolean
@@ -43,7 +42,7 @@ export const itemIdentity = ({ fields }: OutputItem, isCompared: FieldFilter): s
   )
 
 export const byIdentity = (items: readonly OutputItem[], isCompared: FieldFilter) =>
-  grouped(items, (item) => itemIdentity(item, isCompared))
+  Map.groupBy(items, (item) => itemIdentity(item, isCompared))
 
 export const distinctIn = (items: readonly OutputItem[], isCompared: FieldFilter): number =>
   byIdentity(items, isCompared).size

@@ -1,5 +1,4 @@
 /** Compares states: the rows of a result, or the last record of each key. */
-import { grouped } from '../../util/lists.ts'
 import type { OutputItem } from './items.ts'
 import {
   byIdentity,
@@ -61,7 +60,7 @@ function explainBySums(
   const { isCompared } = difference
   const labelOf = (item: OutputItem) =>
     `${item.key} ${itemIdentity(item, (name) => isCompared(name) && Number.isNaN(numberIn(item, name)))}`
-  const [missing, starts] = [grouped(difference.lost, labelOf), grouped(initial, labelOf)]
+  const [missing, starts] = [Map.groupBy(difference.lost, labelOf), Map.groupBy(initial, labelOf)]
   const lost = new Map(difference.lost.map((item) => [item, item]))
   const doubled = [...difference.doubled]
   const unexpected: OutputItem[] = []

@@ -1,7 +1,6 @@
 /** Tracks the bytes in the proxies. A request is all that the application sends between two responses. */
 import type { Clock } from '../../actors/ports/clock.ts'
 import type { FaultEffect } from '../../testkit/faults/types.ts'
-import { deferred } from '../../util/deferred.ts'
 import type { ProxyAction, ProxyGate, TcpProxy } from '../model/ports.ts'
 import { httpMethodOf, unavailableResponse } from './http.ts'
 import type { InjectionPoint, RunJournal, SendingProgram } from './journal.ts'
@@ -132,7 +131,7 @@ export function watchExchanges(ports: Ports) {
     all: watch.all,
     /** Holds one request or its response, as `cluster.fault` does at a broker. */
     hold(isMeant: HeldFault['isMeant'], effect: ProxyEffect): { release(): void } {
-      const { promise: released, resolve: release } = deferred()
+      const { promise: released, resolve: release } = Promise.withResolvers<void>()
       watch.fault = { isMeant, effect, released }
       return { release }
     },

@@ -3,7 +3,6 @@
 import { kitOfCluster } from '../../testkit/cluster/running.ts'
 import type { Cluster } from '../../testkit/cluster/type.ts'
 import { holdingProcess } from '../../testkit/controls/process.ts'
-import { deferred } from '../../util/deferred.ts'
 import { listed } from '../../util/format.ts'
 import { present } from '../../util/invariant.ts'
 import { UserError } from '../../util/user-error.ts'
@@ -61,7 +60,7 @@ export async function findResult(
   const check = { cluster, kit: kitOfCluster(cluster), programs, settings }
   const { clock } = check.kit.world
   const startedAtMs = clock.monotonic()
-  const { promise: halted, resolve: halt } = deferred<unknown>()
+  const { promise: halted, resolve: halt } = Promise.withResolvers<unknown>()
   let learned: Baseline | undefined
   const outcomes = new Map<PlannedFault, TrialOutcome>()
   const baseline = () => present(learned, 'the search learns first')

@@ -2,7 +2,6 @@
 
 import { type ChartPorts, hostChart } from '../../actors/hosting/host-chart.ts'
 import { search } from '../../machines/search.ts'
-import { deferred } from '../../util/deferred.ts'
 import { invariant, present } from '../../util/invariant.ts'
 import type { CheckResult, CheckSettings, Finding } from '../model/types.ts'
 import type { TrialOutcome } from './judge.ts'
@@ -61,7 +60,7 @@ export function startSearch<Fault extends { id: string; isRequired: boolean }>(
   }: Pick<CheckSettings, 'timeMs' | 'replay' | 'bail' | 'onProgress'>,
 ) {
   const report: Report = { findings: [], tried: [], notTried: [], duplicating: [], notes: [] }
-  const { promise: ended, resolve } = deferred<{
+  const { promise: ended, resolve } = Promise.withResolvers<{
     report: Report
     untried: Fault[]
     error: unknown

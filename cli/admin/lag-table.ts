@@ -1,5 +1,5 @@
 import type { GroupLag } from '../../runtime/client/lag.ts'
-import { grouped, totalOf } from '../../util/lists.ts'
+import { totalOf } from '../../util/lists.ts'
 import { table } from '../output/table.ts'
 
 export const lagTable = (groups: readonly GroupLag[]): string =>
@@ -22,7 +22,7 @@ export const lagSummary = (groups: readonly GroupLag[]): string =>
   table(
     ['GROUP', 'STATE', 'TOPIC', 'PARTITIONS', 'LAG'],
     groups.flatMap(({ group, state, partitions }) =>
-      [...grouped(partitions, ({ topic }) => topic)].map(([topic, ofTopic]) => [
+      [...Map.groupBy(partitions, ({ topic }) => topic)].map(([topic, ofTopic]) => [
         group,
         state,
         topic,

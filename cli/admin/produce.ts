@@ -12,7 +12,6 @@ import type { ProducerRecord } from '../../runtime/client/produce.ts'
 import type { Written } from '../../runtime/client/sender.ts'
 import { writeAll } from '../../runtime/client/writer.ts'
 import type { Compression } from '../../transport/records/compression.ts'
-import { grouped } from '../../util/lists.ts'
 import { printable } from '../../util/printable.ts'
 import { prefixed, UserError } from '../../util/user-error.ts'
 import { pairOf } from '../arguments/pairs.ts'
@@ -247,7 +246,7 @@ function completed(
   const usage = { option: '--header', form: 'name=value, such as source=test' }
   const given = header?.map((text) => pairOf(text, usage)) ?? []
   const names = given.map(([name]) => name)
-  const byName = grouped(given, ([name]) => name)
+  const byName = Map.groupBy(given, ([name]) => name)
   const headers = Object.fromEntries(
     [...byName].map(([name, pairs]) => [name, pairs.map(([, value]) => value)]),
   )

@@ -23,7 +23,6 @@ import { backgroundClock } from '../../runtime/system/clock.ts'
 import { silentLogger } from '../../runtime/system/logging.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import type { Address } from '../../transport/tcp/socket.ts'
-import { deferred } from '../../util/deferred.ts'
 import { present, rethrowIfBroken } from '../../util/invariant.ts'
 import { sleep } from '../../util/timers.ts'
 import { hashedId } from './first-start.ts'
@@ -52,7 +51,7 @@ function changeId(node: NodeConfig, clusterId: string): void {
 
 /** Uses a separate link, because the NATS subjects contain the cluster id. */
 async function searchCluster(node: NodeConfig, clusterId: string) {
-  const { promise: found, resolve } = deferred<undefined>()
+  const { promise: found, resolve } = Promise.withResolvers<undefined>()
   const { nodeId, staticVoters, bootstrapServers, links } = node
   const ports = { clock: backgroundClock, log: silentLogger, halt: rethrowIfBroken }
   const self = { nodeId, incarnationId: random.uuid() }

@@ -12,7 +12,6 @@ import {
 import type { Client } from '../../runtime/client/client.ts'
 import { plainLinesOf } from '../../runtime/client/input/lines.ts'
 import { errorMessage } from '../../util/error-message.ts'
-import { grouped } from '../../util/lists.ts'
 import { UserError } from '../../util/user-error.ts'
 import {
   type AccessEntry,
@@ -125,7 +124,7 @@ function remove(call: Acls): Work {
 }
 
 function printAcls(call: Acls, acls: readonly Acl[]): void {
-  const byResource = [...grouped(acls, patternText)].sort(([a], [b]) => (a < b ? -1 : 1))
+  const byResource = [...Map.groupBy(acls, patternText)].sort(([a], [b]) => (a < b ? -1 : 1))
   for (const [resource, entries] of byResource) {
     const lines = [`Current ACLs for resource \`${resource}\`:`, ...entryLines(entries), '']
     for (const line of lines) call.print(line)

@@ -5,7 +5,6 @@ import type { Client } from '../../runtime/client/client.ts'
 import { alterQuotas, type ClientQuota, listQuotas } from '../../runtime/client/quotas.ts'
 import { deleteCredential, listCredentials, setCredential } from '../../runtime/client/users.ts'
 import { systemRandom as random } from '../../runtime/system/random.ts'
-import { grouped } from '../../util/lists.ts'
 import { UserError } from '../../util/user-error.ts'
 import { integerArgument } from './arguments.ts'
 import { doubleText } from './java.ts'
@@ -44,13 +43,13 @@ const userIn = ([first, second]: readonly ClientEntity[]): ClientEntity | undefi
 
 export async function describeClients(client: Client, entities: readonly ClientEntity[]) {
   const quotas = (await listQuotas(client)).filter((quota) => isOf(entities, quota))
-  const lines = [...grouped(quotas, titleOf)].map(([title, all]) => {
+  const lines = [...Map.groupBy(quotas, titleOf)].map(([title, all]) => {
     const values = all.map(({ name, value }) => `${name}=${doubleText(value)}`)
     return `Quota configs for ${title} are ${values.join(', ')}`
   })
   const wanted = userIn(entities)
   if (wanted === undefined) return lines
-  for (const [user, all] of grouped(await listCredentials(client), (each) => each.user)) {
+  for (const [user, all] of Map.groupBy(await listCredentials(client), (each) => each.user)) {
     if ((wanted.name ?? user) !== user) continue
     const values = all.map(({ scram, iterations }) => `${scram.name}=iterations=${iterations}`)
     lines.push(`SCRAM credential configs for user-principal '${user}' are ${values.join(', ')}`)

@@ -5,7 +5,6 @@ import { committedOffsets } from '../../runtime/client/committed.ts'
 import { type OffsetMove, type OffsetReset, planMoves } from '../../runtime/client/offset-reset.ts'
 import { zonedTimeOf } from '../../runtime/client/time.ts'
 import { systemClock } from '../../runtime/system/clock.ts'
-import { grouped } from '../../util/lists.ts'
 import { UserError } from '../../util/user-error.ts'
 import { integerArgument } from './arguments.ts'
 import { readOffsetsCsv, type SavedOffset } from './offsets-csv.ts'
@@ -79,7 +78,7 @@ export function plannerOf(given: Resetting): Planner {
   const place = given.oneOf(...all)
   if (place === 'from-file') {
     // As in Kafka, the file alone chooses the partitions.
-    const saved = grouped(
+    const saved = Map.groupBy(
       readOffsetsCsv(given.needed(place), given.all('group')),
       (one) => one.group,
     )
@@ -97,7 +96,7 @@ export function plannerOf(given: Resetting): Planner {
 
 /** Shifting by 0 keeps each offset, but moves an out-of-range offset into the log. */
 async function movesTo(client: Client, saved: readonly SavedOffset[]): Promise<OffsetMove[]> {
-  const planned = [...grouped(saved, ({ topic }) => topic)].map(([topic, offsets]) =>
+  const planned = [...Map.groupBy(saved, ({ topic }) => topic)].map(([topic, offsets]) =>
     planMoves(
       client,
       offsets.map(({ partition, offset }) => ({ topic, partition, committed: offset })),

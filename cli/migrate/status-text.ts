@@ -7,7 +7,6 @@ import {
   passOf,
   STEPS,
 } from '../../runtime/observe/model/migration.ts'
-import { grouped } from '../../util/lists.ts'
 import { printable } from '../../util/printable.ts'
 import { plainCounted } from '../output/table.ts'
 
@@ -59,7 +58,10 @@ function groupOf({ mode, state }: MigratingBroker): string {
 /** @example ['missing: 3', 'ZooKeeper mode: 1, 2'] */
 function brokerLines({ brokers }: MigrationReport): string[] {
   const idsOf = (some: typeof brokers) => some.map(({ id }) => id).join(', ')
-  const lines = Array.from(grouped(brokers, groupOf), ([group, some]) => `${group}: ${idsOf(some)}`)
+  const lines = Array.from(
+    Map.groupBy(brokers, groupOf),
+    ([group, some]) => `${group}: ${idsOf(some)}`,
+  )
   return lines.length > 0 ? lines.sort() : ['none has registered']
 }
 

@@ -3,7 +3,6 @@
 import type { NodeConfig } from '../../runtime/config/types.ts'
 import { systemClock } from '../../runtime/system/clock.ts'
 import { memoryNetwork } from '../../transport/links/memory/memory.ts'
-import { deferred } from '../../util/deferred.ts'
 import type { LoadPlan } from './load.ts'
 import type { PerfQuorum } from './quorum.ts'
 import { startVoter } from './voter.ts'
@@ -13,7 +12,7 @@ export async function startInProcess(
   plan: LoadPlan,
 ): Promise<PerfQuorum> {
   const network = memoryNetwork({ clock: systemClock })
-  const { promise: failed, resolve: fail } = deferred<Error>()
+  const { promise: failed, resolve: fail } = Promise.withResolvers<Error>()
   const voters = await Promise.all(
     nodes.map((node) =>
       startVoter({

@@ -82,7 +82,7 @@ function createAccumulator(plan: LoadPlan, startedMs: number, append: (count: nu
       const elapsedMs = nowMs - startedMs
       const due =
         throughput === 0 ? inFlightMax : Math.floor((elapsedMs * throughput) / 1_000) - made
-      for (let left = Math.min(due, inFlightMax - inFlight); left > 0; ) {
+      for (let left = Math.min(due, inFlightMax - inFlight); left > 0;) {
         open ??= { first: made, count: 0, madeMs: nowMs }
         const count = Math.min(left, batchRecordsMax - open.count)
         open.count += count

@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-const nodeMin = 20
+const nodeMin = 26
 
 var (
 	nodeVersion = regexp.MustCompile(`(?m)^v(\d+)\S*`)

@@ -1,4 +1,4 @@
 // The domain .test is reserved, so nobody else can publish a module under this name.
 module samsa.test/samsa
 
-go 1.18
+go 1.27

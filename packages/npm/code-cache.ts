@@ -1,6 +1,6 @@
 /**
  * Loads the files of a bundle with V8's code cache. Without it, compiling takes a third of the CPU time
- * in which the library is imported and a cluster starts. Node has such a cache since version 22, but only
+ * in which the library is imported and a cluster starts. Node has such a cache, but only
  * for all modules of a process, and that is the user's decision.
  *
  * By default, the cache lies beside the bundle: a user who can write there can also change the bundle itself.
@@ -87,7 +87,7 @@ export function loadCached(entry: string, use: string, elsewhere?: string): Load
   // An upgrade does not empty that directory, so each build has its own cache there.
   const build = elsewhere ? [sourceOf(entry)] : []
   // V8 rejects code that was compiled with other flags. The code does not depend on the processor.
-  const flags = crc32?.([...process.execArgv, process.env['NODE_OPTIONS'], ...build].join())
+  const flags = crc32([...process.execArgv, process.env['NODE_OPTIONS'], ...build].join())
   const caches = join(elsewhere || dirname(entry), 'code-cache', use)
   const dir = join(caches, `${process.version}-${process.arch}-${flags}`)
   const toKeep: Compiled[] = []
@@ -131,7 +131,7 @@ function compile(file: string, cache: string): Compiled {
 
 /**
  * V8 crashes if the code was damaged, and compares only the length of the source. So a file has the code,
- * the number of its writes, and two checksums. Node before 20.15 has no `crc32`, and runs without a cache.
+ * the number of its writes, and two checksums.
  */
 const digestOf = (source: Buffer, content: Buffer): Buffer =>
   Buffer.from(Uint32Array.of(crc32(source), crc32(content)).buffer)

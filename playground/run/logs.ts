@@ -22,7 +22,7 @@ type Readable = Pick<Log, 'read' | 'startOffset' | 'endOffset'>
 
 /** The batches that hold these offsets. A read ends with its segment, so there may be several. */
 function* batchesOf(log: Readable, from: number, to: number): Generator<[Buffer, number]> {
-  for (let next = Math.max(from, log.startOffset()); next < Math.min(to, log.endOffset()); ) {
+  for (let next = Math.max(from, log.startOffset()); next < Math.min(to, log.endOffset());) {
     const bytes = log.read(next, to - next === 1 ? 1 : READ_BYTES, log.endOffset(), true)
     if (bytes.length === 0) return
     for (const at of batches(bytes)) {

@@ -1,7 +1,6 @@
 /** Plays a lesson. The lesson and the run's time alternate, so that a lesson is deterministic. */
 
 import { playLesson, waiter } from '../../testkit/lessons/engine.ts'
-import { deferred } from '../../util/deferred.ts'
 import type { PlayAction } from '../model/actions.ts'
 import type { LessonView } from '../model/exchange.ts'
 import type { PlayRun } from '../run/run.ts'
@@ -26,10 +25,10 @@ export const TOUR_SEED = 1
 export type Guide = ReturnType<typeof guideThrough>
 
 export function guideThrough(lesson: number, run: PlayRun) {
-  let [lessonRests, timeHasPassed] = [deferred(), deferred()]
+  let [lessonRests, timeHasPassed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   let speed = 1
   const until = waiter(run.clock, () => {
-    timeHasPassed = deferred()
+    timeHasPassed = Promise.withResolvers<void>()
     lessonRests.resolve()
     return timeHasPassed.promise
   })
@@ -47,7 +46,7 @@ export function guideThrough(lesson: number, run: PlayRun) {
 
   /** Resolves when the lesson waits again, for the cluster or for the visitor. */
   async function giveTurn(wake: () => void): Promise<void> {
-    lessonRests = deferred()
+    lessonRests = Promise.withResolvers<void>()
     wake()
     await lessonRests.promise
   }

@@ -13,7 +13,7 @@ import { DescribeAcls } from '../../transport/messages/29-describe-acls.ts'
 import { CreateAcls } from '../../transport/messages/30-create-acls.ts'
 import { DeleteAcls } from '../../transport/messages/31-delete-acls.ts'
 import { errorCodes, reject } from '../../transport/protocol/errors.ts'
-import { chunksOf, grouped } from '../../util/lists.ts'
+import { chunksOf } from '../../util/lists.ts'
 import type { Client } from './client.ts'
 import { checkErrorCode } from './failures.ts'
 
@@ -113,6 +113,6 @@ const orderOf = (acl: Acl): string =>
 
 /** Sorts the ACLs, and groups those that differ only in their operation. */
 export const groupedAcls = (acls: readonly Acl[]): Acl[][] =>
-  [...grouped(acls, orderOf)]
+  [...Map.groupBy(acls, orderOf)]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([, same]) => same.sort((a, b) => a.operation - b.operation))

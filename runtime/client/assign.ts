@@ -1,5 +1,4 @@
 /** Shares partitions among the members of a group, as Kafka's range assignor does. */
-import { grouped } from '../../util/lists.ts'
 
 type Subscriber = { memberId: string; topics: readonly string[] }
 
@@ -15,7 +14,7 @@ export function rangeAssignment(
   const pairs = subscribers.flatMap(({ memberId, topics }) =>
     topics.map((topic) => ({ memberId, topic })),
   )
-  for (const [topic, of] of grouped(pairs, (pair) => pair.topic)) {
+  for (const [topic, of] of Map.groupBy(pairs, (pair) => pair.topic)) {
     const members = of.map(({ memberId }) => memberId).sort()
     const count = partitionCounts.get(topic) ?? 0
     const least = Math.floor(count / members.length)

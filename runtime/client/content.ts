@@ -1,6 +1,5 @@
 /** Keys, values and headers as tests write them, and as Kafka stores them. */
 
-import { grouped } from '../../util/lists.ts'
 import { isUint8Array } from '../../util/platform/values.ts'
 import { UserError } from '../../util/user-error.ts'
 
@@ -66,7 +65,7 @@ export function headersOf({ headers, headerOrder }: WithHeaders): Header[] {
 
 /** People edit exported records, so `order` may name removed headers. Added ones come last. */
 function ordered(headers: Header[], order: readonly string[]): Header[] {
-  const left = grouped(headers.toReversed(), ({ key }) => key)
+  const left = Map.groupBy(headers.toReversed(), ({ key }) => key)
   const named = order.flatMap((name) => left.get(name)?.pop() ?? [])
   return [...new Set([...named, ...headers])]
 }

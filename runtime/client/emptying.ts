@@ -4,7 +4,6 @@ import { authorizationError } from '../../actors/security/authorizer/authorizati
 import { DeleteRecords } from '../../transport/messages/21-delete-records.ts'
 import { errorCodes, KafkaError, reject } from '../../transport/protocol/errors.ts'
 import { errorMessage } from '../../util/error-message.ts'
-import { grouped } from '../../util/lists.ts'
 import type { Client } from './client.ts'
 import { whyCompactedStays } from './descriptions.ts'
 import { kafkaErrorOf, noLeaderError } from './failures.ts'
@@ -49,7 +48,7 @@ export async function emptyTopic(client: Client, topic: string): Promise<void> {
   try {
     await own.retrying(async () => {
       const leaders = await leadersOf(own, topic)
-      const byLeader = grouped(left, (partition) => leaders.get(partition) ?? -1)
+      const byLeader = Map.groupBy(left, (partition) => leaders.get(partition) ?? -1)
       const requests = [...byLeader].map(([node, led]) => emptyAt(own, topic, node, led, left))
       await Promise.allSettled(requests)
       await Promise.all(requests)

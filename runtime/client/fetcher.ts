@@ -4,7 +4,6 @@ import { Fetch } from '../../transport/messages/01-fetch.ts'
 import type { Response } from '../../transport/protocol/api.ts'
 import { isRetriable, KafkaError } from '../../transport/protocol/errors.ts'
 import { batches, isTransactional, nextOffset } from '../../transport/records/batch.ts'
-import { grouped } from '../../util/lists.ts'
 import { sleep } from '../../util/timers.ts'
 import type { Client } from './client.ts'
 import { kafkaErrorOf, noLeaderError } from './failures.ts'
@@ -127,7 +126,7 @@ function unread({ positions, ends }: Reading, leaders: Leaders): Map<number, Fet
   const left = [...positions].map(([partition, offset]) => ({ partition, offset }))
   const isUnread = ({ partition, offset }: FetchPosition) =>
     ends === undefined || offset < (ends.get(partition) ?? 0)
-  return grouped(left.filter(isUnread), ({ partition }) => leaders.get(partition) ?? -1)
+  return Map.groupBy(left.filter(isUnread), ({ partition }) => leaders.get(partition) ?? -1)
 }
 
 /** Decodes a little at a time, because a compressed fetch can hold millions of records. */

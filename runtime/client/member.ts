@@ -94,7 +94,7 @@ export async function joinGroup(
   topic: string,
   earlier = '',
 ): Promise<JoinedMember> {
-  for (let memberId = earlier; ; ) {
+  for (let memberId = earlier; ;) {
     try {
       const joined = await sendJoin(client, group, topic, memberId)
       memberId = joined.memberId

@@ -14,7 +14,7 @@ export async function* merged<T>(sources: readonly AsyncIterator<T>[]): AsyncGen
   }
   for (const source of sources) pull(source)
   try {
-    for (let open = sources.length; open > 0; ) {
+    for (let open = sources.length; open > 0;) {
       const outcome = settled.shift()
       if (outcome === undefined) {
         await new Promise<void>((resolve) => {

@@ -1,6 +1,6 @@
 import { ListOffsets } from '../../transport/messages/02-list-offsets.ts'
 import { KafkaError } from '../../transport/protocol/errors.ts'
-import { chunksOf, grouped } from '../../util/lists.ts'
+import { chunksOf } from '../../util/lists.ts'
 import type { Client } from './client.ts'
 import { kafkaErrorOf, noLeaderError } from './failures.ts'
 import type { TopicPart } from './topic-parts.ts'
@@ -41,7 +41,7 @@ export function setIn(offsets: ByPartition, topic: string, partition: number, va
 
 function requestOf(wanted: PartitionAtLeader[], at: OffsetAt, isolation: Isolation) {
   const timestamp = typeof at === 'number' ? at : timestamps[at]
-  const topics = grouped(wanted, ({ topic }) => topic)
+  const topics = Map.groupBy(wanted, ({ topic }) => topic)
   return {
     replicaId: -1,
     isolationLevel: isolationLevels[isolation],
@@ -63,7 +63,7 @@ export async function listOffsets(
 ): Promise<ListedOffsets> {
   const offsets: ByPartition = new Map()
   let failure: KafkaError | undefined
-  const byLeader = grouped(wantedIn(topics), ({ leader }) => leader)
+  const byLeader = Map.groupBy(wantedIn(topics), ({ leader }) => leader)
   async function ask(node: number, wanted: PartitionAtLeader[]): Promise<void> {
     const [first] = wanted
     if (node < 0 && first !== undefined) throw noLeaderError(first.topic, first.partition)

@@ -21,7 +21,7 @@ export function* topicPortions(topics: readonly TopicPart[], size: number): Gene
   let portion: TopicPart[] = []
   let room = size
   for (const topic of topics) {
-    for (let at = 0; at < topic.partitions.length; ) {
+    for (let at = 0; at < topic.partitions.length;) {
       const partitions = topic.partitions.slice(at, at + room)
       portion.push({ ...topic, partitions })
       at += partitions.length

@@ -7,7 +7,7 @@ import { DescribeProducers } from '../../transport/messages/61-describe-producer
 import { DescribeTransactions } from '../../transport/messages/65-describe-transactions.ts'
 import { ListTransactions } from '../../transport/messages/66-list-transactions.ts'
 import { errorCodes, reject } from '../../transport/protocol/errors.ts'
-import { chunksOf, grouped } from '../../util/lists.ts'
+import { chunksOf } from '../../util/lists.ts'
 import type { Client } from './client.ts'
 import { checkErrorCode, noLeaderError, unlessCode } from './failures.ts'
 import { sendToCoordinator } from './groups.ts'
@@ -106,7 +106,7 @@ async function producersAt(
   node: number,
   of: Partition[],
 ): Promise<ProducerDescription[]> {
-  const topics = [...grouped(of, ({ topic }) => topic)].map(([name, parts]) => ({
+  const topics = [...Map.groupBy(of, ({ topic }) => topic)].map(([name, parts]) => ({
     name,
     partitionIndexes: parts.map(({ partition }) => partition),
   }))
@@ -146,7 +146,7 @@ export const describeProducers = (
       },
     )
     const portions: ProducerDescription[][] = []
-    for (const [node, all] of grouped(led, ({ leaderId }) => leaderId)) {
+    for (const [node, all] of Map.groupBy(led, ({ leaderId }) => leaderId)) {
       for (const portion of chunksOf(all, PORTION)) {
         portions.push(await producersAt(client, node, portion))
       }

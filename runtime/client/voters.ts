@@ -182,7 +182,7 @@ async function registeredListeners(
 async function caughtUp(watch: Watch, { id, directoryId }: NewVoter): Promise<DescribedReplica> {
   const isNewcomer = (each: Key) =>
     each.id === id && (directoryId ?? each.directoryId) === each.directoryId
-  for (let committed = watch.quorum().highWatermark; ; ) {
+  for (let committed = watch.quorum().highWatermark; ;) {
     const quorum = watch.quorum()
     const live = [...quorum.voters, ...quorum.observers].filter(isNewcomer).find(watch.isLive)
     if (live !== undefined && live.logEndOffset >= committed) return live

@@ -69,7 +69,7 @@ export function loginSectionsOf(file: string, text: string): Map<string, FileMod
       )
     }
     const modules: FileModule[] = []
-    for (let body = rest.slice(2, end); body.length > 0; ) {
+    for (let body = rest.slice(2, end); body.length > 0;) {
       const length = body.findIndex(({ sign }) => sign === ';') + 1 || body.length
       const [tokens, place] = [
         body.slice(0, length),

@@ -2,7 +2,6 @@
 
 import type { AclAction } from '../../actors/security/authorizer/authorization.ts'
 import { errorName } from '../../transport/protocol/errors.ts'
-import { grouped } from '../../util/lists.ts'
 import type { Client, ClusterMetadata } from '../client/client.ts'
 import { ignoreKafkaError, unlessCode } from '../client/failures.ts'
 import { readChunks } from '../client/fetcher.ts'
@@ -129,7 +128,7 @@ async function looksAt(
     client,
     doubtful.map(({ topic }) => topic),
   )
-  const byPartition = grouped(producers, topicPartitionKey)
+  const byPartition = Map.groupBy(producers, topicPartitionKey)
   let readsLeft = READS_MAX
   for (const look of doubtful) {
     const own = byPartition.get(topicPartitionKey(look)) ?? []

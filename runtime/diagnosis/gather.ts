@@ -3,7 +3,6 @@
 import { ANONYMOUS } from '../../actors/requests/node-caller.ts'
 import { maySee, type Requester } from '../../actors/security/authorizer/authorization.ts'
 import { reject } from '../../transport/protocol/errors.ts'
-import { grouped } from '../../util/lists.ts'
 import { UserError } from '../../util/user-error.ts'
 import { HIDDEN } from '../observe/decode/fields.ts'
 import { CONSOLE_CLIENT_ID } from '../observe/model/console-client.ts'
@@ -134,7 +133,7 @@ function partitionsOf(
 /** The clients of the members that have left lately. They may be about to join again. */
 function formerClients(events: MemberChange[]): ClientKey[] {
   const members = events.filter(({ what }) => what !== 'refused')
-  return [...grouped(members, ({ host, clientId }) => `${host} ${clientId}`).values()].flatMap(
+  return [...Map.groupBy(members, ({ host, clientId }) => `${host} ${clientId}`).values()].flatMap(
     ([first]) => (first ? { clientId: first.clientId, host: first.host } : []),
   )
 }

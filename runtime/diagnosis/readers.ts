@@ -1,5 +1,4 @@
 /** Finds the fetches of a partition's owner by client id and host, since a Fetch names no group. */
-import { grouped } from '../../util/lists.ts'
 import {
   type ClientKey,
   type FetchFacts,
@@ -26,7 +25,7 @@ const clientKey = ({ clientId, host }: ClientKey): string => `${host} ${clientId
 
 /** @returns the connections of each client */
 export const fetchesAt = (readings: Map<number, ReadingReport>): Map<string, Connection[]> =>
-  grouped(
+  Map.groupBy(
     [...readings].flatMap(([node, { fetches, isComplete }]) =>
       fetches.map((one) => ({
         ...one,

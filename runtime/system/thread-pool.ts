@@ -6,7 +6,7 @@
  * Large jobs need much memory. They run one after the other, and all on one thread, so that each reuses the
  * memory of the last. Other jobs pass them.
  */
-import type { TransferListItem, Worker } from 'node:worker_threads'
+import type { Transferable, Worker } from 'node:worker_threads'
 import type { Timer, Timers } from '../../util/timers.ts'
 import { backgroundClock } from './clock.ts'
 
@@ -21,7 +21,7 @@ type Pool = {
 
 type Task<Job, Result> = {
   job: Job
-  transfer: TransferListItem[]
+  transfer: Transferable[]
   isLarge: boolean
   done(result: Result | undefined): void
 }
@@ -121,7 +121,7 @@ export function createThreadPool<Job, Result>(pool: Pool) {
    */
   const run = (
     job: Job,
-    transfer: TransferListItem[] = [],
+    transfer: Transferable[] = [],
     isLarge = false,
   ): Promise<Result | undefined> =>
     new Promise((done) => {

@@ -1,5 +1,4 @@
 /** Decides whether the failure of a node stops its whole cluster. */
-import { deferred } from '../../util/deferred.ts'
 import type { Kit } from '../kit.ts'
 
 /** The entry points only state these facts. */
@@ -30,7 +29,7 @@ export function watchLife(
   { startedBy, isControlled, isTemporary }: ClusterUse & { isTemporary: boolean },
 ): ClusterLife {
   const hasOwner = startedBy !== 'samsa start' || (isControlled && isTemporary)
-  const [failed, broken] = [deferred<Error>(), deferred<Error>()]
+  const [failed, broken] = [Promise.withResolvers<Error>(), Promise.withResolvers<Error>()]
   /** A node may notice a disk fault after it is healed, so only the next start clears the entry. */
   const disks = new Map<number, { isHealed?: true; isByButton?: true }>()
   operations.listen((operation) => {

@@ -15,7 +15,6 @@ import { type Disk, exists } from '../../runtime/system/disk/disk.ts'
 import { ElectLeaders } from '../../transport/messages/43-elect-leaders.ts'
 import { errorName } from '../../transport/protocol/errors.ts'
 import { counted } from '../../util/format.ts'
-import { grouped } from '../../util/lists.ts'
 import { dirname, join, resolve } from '../../util/platform/paths.ts'
 import { UserError } from '../../util/user-error.ts'
 import { AUTHORITY_FILE, SECURITY_FILE } from '../security/restore.ts'
@@ -193,7 +192,7 @@ export async function electSurvivors(
   let isComplete = leaderless.length === concerned.length
   for (let from = 0; from < leaderless.length; from += ELECTIONS_AT_ONCE) {
     const some = leaderless.slice(from, from + ELECTIONS_AT_ONCE)
-    const topicPartitions = [...grouped(some, ({ topicName }) => topicName)].map(
+    const topicPartitions = [...Map.groupBy(some, ({ topicName }) => topicName)].map(
       ([topic, ofTopic]) => ({ topic, partitions: ofTopic.map((of) => of.partition.partition) }),
     )
     const body = { electionType: UNCLEAN, topicPartitions, timeoutMs: client().requestTimeoutMs }

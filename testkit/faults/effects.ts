@@ -14,7 +14,6 @@ import {
 } from '../../runtime/observe/decode/subjects.ts'
 import type { Faulted } from '../../runtime/observe/sources/node-parts.ts'
 import type { Api } from '../../transport/protocol/api.ts'
-import { deferred } from '../../util/deferred.ts'
 import { sleepUntilWoken } from '../../util/timers.ts'
 import type { Requests } from '../requests/requests.ts'
 import type { errorResponses } from './error-response.ts'
@@ -33,7 +32,7 @@ export type ActiveFault = ReturnType<typeof activeFault>
 
 export function activeFault(match: FaultMatch, effect: FaultEffect) {
   const met = occurrences()
-  const { promise: released, resolve: release } = deferred()
+  const { promise: released, resolve: release } = Promise.withResolvers<void>()
   let isRemoved = false
   function isOver(): boolean {
     const { times = 1 } = match

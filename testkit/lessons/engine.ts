@@ -5,7 +5,6 @@
 import { type ChartPorts, hostChart } from '../../actors/hosting/host-chart.ts'
 import type { Clock } from '../../actors/ports/clock.ts'
 import { lesson } from '../../machines/lesson.ts'
-import { deferred } from '../../util/deferred.ts'
 import { invariant } from '../../util/invariant.ts'
 import { UserError } from '../../util/user-error.ts'
 
@@ -58,7 +57,7 @@ export function playLesson<Action, Shown extends LessonStep<Action>>(
   { perform, interrupt, restore = async () => {}, onRest, ...ports }: Ports<Action>,
 ) {
   const steps: Shown[] = []
-  const { promise: ended, resolve: onEnd } = deferred()
+  const { promise: ended, resolve: onEnd } = Promise.withResolvers<void>()
   const fail = (why: Error) => actor.send({ type: 'failed', problem: why.message })
 
   async function takeStep(): Promise<void> {

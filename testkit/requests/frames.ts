@@ -26,7 +26,7 @@ export function createFrames() {
     },
     /** The frames are valid until `drop` is called. */
     *[Symbol.iterator]() {
-      for (let at = 0; bytes !== undefined && at < end; ) {
+      for (let at = 0; bytes !== undefined && at < end;) {
         const next = at + FRAME_AT + bytes.readInt32LE(at + LENGTH_AT)
         yield {
           frame: bytes.subarray(at + FRAME_AT, next),

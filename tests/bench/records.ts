@@ -133,7 +133,7 @@ async function measureCommands(count: number) {
       showsMarkers: false,
       hidesAborted: false,
     }
-    for (let rest: unknown[] | undefined; rest?.length !== 0; ) {
+    for (let rest: unknown[] | undefined; rest?.length !== 0;) {
       rest = (await post(`${source.console}/api/${call}`, { ...search, rest })).rest
     }
   }

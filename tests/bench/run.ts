@@ -175,7 +175,7 @@ const program = new Command('npm run bench --')
   .addHelpText(
     'after',
     `
-Needs Java 17 and Maven (Kafka's jars are fetched once) and Go (the load generator and a NATS server
+Needs Java 25 and Maven (Kafka's jars are fetched once) and Go (the load generator and a NATS server
 are built once): tests/support/peers/install.sh brings what is missing. The clusters keep their
 data below TMPDIR, and Samsa syncs it as it does by default.
 
@@ -246,7 +246,7 @@ function need(command: string, args: string[], what: string): void {
 }
 
 function prepareKafka(): void {
-  need('java', ['-version'], 'Java 17')
+  need('java', ['-version'], 'Java 25')
   if (!existsSync(join(kafkaLibs, `kafka_2.13-${kafkaVersion}.jar`))) {
     need('mvn', ['--version'], 'Maven')
     say(`fetching the jars of Apache Kafka ${kafkaVersion}`)

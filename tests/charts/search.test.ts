@@ -4,7 +4,6 @@ import * as assert from 'uvu/assert'
 import type { TrialOutcome } from '../../check/search/judge.ts'
 import { startSearch } from '../../check/search/search.ts'
 import { type SearchEvent, search } from '../../machines/search.ts'
-import { deferred } from '../../util/deferred.ts'
 import { fakeClock } from '../support/clock.ts'
 import { listenToGuards } from './chart.ts'
 import { coverageOf } from './coverage.ts'
@@ -32,10 +31,10 @@ function open({ replay, timeMs, bail = false }: Given = {}) {
   const clock = fakeClock(10_000)
   const lines: string[] = []
   let halted: unknown
-  let run = deferred<SearchEvent>()
+  let run = Promise.withResolvers<SearchEvent>()
   async function begin(line: string): Promise<SearchEvent> {
     lines.push(line)
-    run = deferred()
+    run = Promise.withResolvers()
     const event = await run.promise
     if (event.type === 'failed') throw new Error('the application does not start')
     return event

@@ -80,7 +80,7 @@ async function runExample(
 export const dockerSteps: Steps = {
   async 'Docker starts, and imports local stand-ins for the base images'({ run }) {
     await run(`systemctl start docker
-      docker import -c 'ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' /mnt/node.tar node:24-slim
+      docker import -c 'ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' /mnt/node.tar node:26-slim
       docker import -c 'ENTRYPOINT ["/usr/sbin/nats-server"]' /mnt/nats.tar nats:2`)
   },
   async 'the Dockerfile builds'({ run }) {

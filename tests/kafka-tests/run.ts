@@ -43,7 +43,7 @@ Examples:
 
 const program = new Command('npm run kafka-tests --')
   .description(
-    "Runs Apache Kafka's own integration tests against this checkout. Needs a JDK 17 and Maven.",
+    "Runs Apache Kafka's own integration tests against this checkout. Needs a JDK 25 and Maven.",
   )
   .argument('[words...]', 'only these modules, and the tests whose Class#method contains a word')
   .option('--list', 'print the names of the methods, and run nothing')
@@ -110,7 +110,7 @@ function attempt<T>(step: () => T, advice: string): T {
 function prepare(): Method[] {
   for (const tool of ['java', 'javac']) {
     if (spawnSync(tool, ['-version']).status !== 0)
-      reject(`${tool} is not on the PATH, or does not start. Install a JDK 17.`)
+      reject(`${tool} is not on the PATH, or does not start. Install a JDK 25.`)
   }
   console.error('Preparing the jars and the adapter. The first time, this takes some minutes.')
   const download = join(root, 'tests/support/peers/kafka.sh')
@@ -121,7 +121,7 @@ function prepare(): Method[] {
   return attempt(() => {
     for (const { version } of modules) compileAdapter(version)
     return modules.flatMap((module) => listMethods(module).map((method) => ({ module, method })))
-  }, 'could not build the adapter. It needs java and javac of a JDK 17.')
+  }, 'could not build the adapter. It needs java and javac of a JDK 25.')
 }
 
 function choose(all: Method[], words: string[]): Method[] {

@@ -5,14 +5,7 @@ import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../packages/npm/index.ts'
 import { temporaryFolder } from '../support/folders.ts'
-import {
-  clientFolder,
-  node24,
-  type Peer,
-  peersFolder,
-  QUICK_JVM,
-  skipOneUnless,
-} from '../support/peers.ts'
+import { clientFolder, type Peer, peersFolder, QUICK_JVM, skipOneUnless } from '../support/peers.ts'
 import { root, start } from '../support/processes.ts'
 import { realSuite } from '../support/real-suite.ts'
 
@@ -45,7 +38,7 @@ const runners: Record<string, Runner> = {
     process.execPath,
     'confluent-node',
   ),
-  '@platformatic/kafka': node(peersFolder, node24, 'node24', 'platformatic-kafka'),
+  '@platformatic/kafka': node(peersFolder, process.execPath, 'platformatic-kafka'),
   'confluent-kafka': python,
   aiokafka: python,
   'franz-go': {

@@ -7,7 +7,7 @@ import { cpSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { temporaryFolder } from '../support/folders.ts'
-import { clientFolder, node24, peersFolder, skipUnless } from '../support/peers.ts'
+import { clientFolder, peersFolder, skipUnless } from '../support/peers.ts'
 import { root, run } from '../support/processes.ts'
 import { realSuite } from '../support/real-suite.ts'
 import { builtClone, createProject } from './package/project.ts'
@@ -25,7 +25,7 @@ const releases = {
 const test = realSuite('the manuals of earlier releases')
 const project = createProject(temporaryFolder())
 const vitest = 'node_modules/vitest/vitest.mjs'
-const onNode24 = (...args: string[]) => run(node24, args, { cwd: project.folder })
+const inNode = (...args: string[]) => run(process.execPath, args, { cwd: project.folder })
 
 function git(...args: string[]): string | undefined {
   const { status, stdout } = spawnSync('git', args, { cwd: root, encoding: 'utf8' })
@@ -72,7 +72,7 @@ async function runFragment(fragment: string): Promise<void> {
      ${code.replace(/^import .* from '(samsa|node:assert\/strict)'$/gm, '')}
      await cluster.close()`,
   )
-  await onNode24('fragment.mjs') // for `await using`
+  await inNode('fragment.mjs') // for `await using`
 }
 
 async function runGlobalSetup(file: string): Promise<void> {
@@ -113,7 +113,7 @@ const runners: Record<string, (file: string, code: string) => Promise<unknown>> 
   '.test.mjs': (file) => project.node('--test', file),
   '.mocha.mjs': (file) => project.npx('mocha', '--timeout', '30000', file),
   '.test.js': (file) => project.npx('jest', '--runTestsByPath', file),
-  '.spec.ts': (file) => onNode24(vitest, 'run', file),
+  '.spec.ts': (file) => inNode(vitest, 'run', file),
   '.e2e-spec.ts': (file) => project.npx('vitest', 'run', '--config', 'vitest.config.e2e.mts', file),
   '.setup.mjs': runGlobalSetup,
   '.mjs': (file) => project.node(file),
@@ -131,7 +131,7 @@ async function runExample({ name, code }: Example): Promise<void> {
 const missing = Object.values(releases).filter((commit) => !git('rev-parse', `${commit}^{commit}`))
 if (missing.length > 0) {
   console.log(`SKIP needs the commits ${missing.join(', ')}: git fetch --unshallow brings them`)
-} else if (skipUnless('frameworks', 'node24', 'confluent-node', 'platformatic-kafka')) {
+} else if (skipUnless('frameworks', 'confluent-node', 'platformatic-kafka')) {
   const seen = new Set<string>()
   for (const [version, commit] of Object.entries(releases)) {
     const examples = examplesOf(commit)

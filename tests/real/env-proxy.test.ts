@@ -1,4 +1,4 @@
-/** Behind a company's proxy, people set `NODE_USE_ENV_PROXY`. Node 20 ignores it. */
+/** Behind a company's proxy, people set `NODE_USE_ENV_PROXY`. */
 import { once } from 'node:events'
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -6,7 +6,6 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../packages/npm/index.ts'
 import { samsaArgs } from '../support/launch/samsa.ts'
-import { node24, skipUnless } from '../support/peers.ts'
 import { run } from '../support/processes.ts'
 import { failureOf } from '../support/rejects.ts'
 
@@ -21,7 +20,7 @@ async function serve(listener: RequestListener): Promise<string> {
 async function behindProxy(...args: string[]): Promise<string[]> {
   const proxy = await serve((_, response) => response.writeHead(502).end())
   const env = { NODE_USE_ENV_PROXY: '1', http_proxy: proxy, no_proxy: '', NO_PROXY: '' }
-  return run(node24, args, { env })
+  return run(process.execPath, args, { env })
 }
 
 const listSchemas = (...options: string[]) =>
@@ -58,4 +57,4 @@ test('--ready and the keys of an identity provider bypass the proxy', async () =
   assert.equal(asked, ['/ready', '/moved', '/keys'])
 })
 
-if (skipUnless('node24')) test.run()
+test.run()

@@ -30,18 +30,18 @@ const compile = 'go test -vet off -c -o tests'
 const resultsIn = (output: string, result: 'PASS' | 'FAIL') =>
   Array.from(output.matchAll(RegExp(`--- ${result}: (\\S+)`, 'g')), ([, name]) => name)
 
-/** A project that asks for the oldest Go, and has no dependency but the module. */
-async function oldProject(clone = root) {
+/** A project that has no dependency but the module. */
+async function plainProject(clone = root) {
   const TMPDIR = temporaryFolder()
   const run = exampleIn('go', { TMPDIR })
-  await run(`set -e; rm go.* *.go; printf 'module orders\\n\\ngo 1.18\\n' > go.mod
+  await run(`set -e; rm go.* *.go; printf 'module orders\\n\\ngo 1.27\\n' > go.mod
     cp ${fixtures}/scenarios_test.go ${fixtures}/records.json ${fixtures}/setup.yaml .
     ${installFrom(clone)}`)
   return { run, dirsLeft: () => readdirSync(TMPDIR).filter((name) => name.startsWith('samsa')) }
 }
 
 test('a cluster lives until Close or the end of the process, and leaves nothing behind', async () => {
-  const { run, dirsLeft } = await oldProject()
+  const { run, dirsLeft } = await plainProject()
   assert.match(await run(`go mod tidy && ${compile} && cat go.mod`), /^go 1\.18$/m)
 
   const output = await run(`./tests -test.v -test.run 'Broker|Garbage|Records|Option'`)
@@ -78,7 +78,7 @@ test('a package that has left its container finds the broker from TestMain', asy
 func TestThereIsAnAddress(t *testing.T) { t.Log("at", address) }`
   const run = exampleIn('go', { MOVED })
   assert.match(textOf('guide/moving.md'), install!)
-  await run(`set -e; rm go.* *.go; printf 'module orders\\n\\ngo 1.18\\n' > go.mod
+  await run(`set -e; rm go.* *.go; printf 'module orders\\n\\ngo 1.27\\n' > go.mod
     printenv MOVED > moved_test.go; ${installFrom(root)}; ${compile}`)
   assert.match(await run('./tests -test.v'), /at 127\.0\.0\.1:\d+\n--- PASS/)
 })
@@ -88,19 +88,19 @@ if (repeats) {
   const withOnlyNode = `mkdir -p path; ln -sf '${process.execPath}' path/node; PATH=$PWD/path`
 
   test('the module runs its clone, also from vendor/ and with -trimpath', async () => {
-    const { run } = await oldProject(await builtClone())
+    const { run } = await plainProject(await builtClone())
     for (const build of [compile, `${compile} -trimpath`, `go mod vendor && ${compile}`])
       assert.is(await run(`${build} && ${withOnlyNode} ${oneTest}`), 'PASS')
 
-    const needs = 'Samsa needs Node 20 or later, but'
+    const needs = 'Samsa needs Node 26 or later, but'
     assert.match(await run(`PATH=/missing ${oneTest}`, 'fails'), `${needs} there is none`)
-    const oldNode = `mkdir old; printf '#!/bin/sh\\necho v18.1.0' > old/node; chmod +x old/node`
-    assert.match(await run(`${oldNode}; PATH=$PWD/old ${oneTest}`, 'fails'), 'node is v18.1.0')
+    const oldNode = `mkdir old; printf '#!/bin/sh\\necho v24.1.0' > old/node; chmod +x old/node`
+    assert.match(await run(`${oldNode}; PATH=$PWD/old ${oneTest}`, 'fails'), 'node is v24.1.0')
   })
 
   test('the advice for a clone that is not built, and for a missing samsa, works', async () => {
     const clone = await installedClone()
-    const { run } = await oldProject(clone)
+    const { run } = await plainProject(clone)
     const moved = await run(
       `${compile} && mv '${clone}/node_modules' . && ${withOnlyNode} ${oneTest}`,
       'fails',

@@ -9,7 +9,7 @@ import { createTopic as createTopicAt } from '../cluster/testkit/cluster/support
 import { eventually, untilIs } from '../support/hang.ts'
 import { kcatWrite, python } from '../support/kafka-tools.ts'
 import { startEmbedded } from '../support/launch/clusters.ts'
-import { node24, peersFolder, skipUnless } from '../support/peers.ts'
+import { peersFolder, skipUnless } from '../support/peers.ts'
 import { type Program, run, start } from '../support/processes.ts'
 import { realSuite } from '../support/real-suite.ts'
 
@@ -74,7 +74,7 @@ if (skipUnless('kcat')) {
   })
 }
 
-if (skipUnless('node24', 'platformatic-kafka', 'kcat')) {
+if (skipUnless('platformatic-kafka', 'kcat')) {
   test('a group of @platformatic/kafka reads 100,000 lines', async () => {
     await createTopic('platformatic')
     await kcatWrite(cluster.bootstrap, 'platformatic', lines(100_000))
@@ -97,7 +97,7 @@ if (skipUnless('node24', 'platformatic-kafka', 'kcat')) {
        console.log('read', read.size)
       `,
     )
-    const reader = start(node24, [script, cluster.bootstrap, 'platformatic', '100000'])
+    const reader = start(process.execPath, [script, cluster.bootstrap, 'platformatic', '100000'])
     await reader.line(/^read 100000$/)
     await reader.exited
   })

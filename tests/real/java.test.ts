@@ -2,13 +2,13 @@
  * Builds the jar, and uses it outside the checkout with the examples of its manual. A command ends only when
  * its clusters have ended, so a cluster that stays behind fails its test.
  */
-import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
 import { basename, delimiter, join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { temporaryFolder } from '../support/folders.ts'
 import { until } from '../support/hang.ts'
-import { clientFolder, java8, kafkaLibs, skipOneUnless } from '../support/peers.ts'
+import { clientFolder, kafkaLibs, skipOneUnless } from '../support/peers.ts'
 import { root, run as runProgram } from '../support/processes.ts'
 import { realSuite } from '../support/real-suite.ts'
 import { repeats } from '../support/run.ts'
@@ -50,11 +50,11 @@ async function project() {
   return { run, dirsLeft }
 }
 
-/** A program for Java 8, with nothing but the jar on its class path. */
+/** A program with nothing but the jar on its class path. */
 async function plainProject() {
   const { run, dirsLeft } = await project()
-  await run(`${javac} --release 8 -cp samsa-*.jar Plain.java`)
-  const java = existsSync(java8) ? java8 : await run('command -v java')
+  await run(`${javac} -cp samsa-*.jar Plain.java`)
+  const java = await run('command -v java')
   return { run, dirsLeft, plain: `'${java}' ${quick} -cp 'out:${built}/*' Plain` }
 }
 
@@ -74,7 +74,6 @@ if (skipOneUnless('the jar', ['javac', 'kafka-jars', 'junit', 'git'])) {
     const { run, dirsLeft, plain } = await plainProject()
     const output = await run(`${plain} & ${plain} --security SSL; wait`)
     assert.is(output.match(/has read a book/g)?.length, 2, output)
-    if (existsSync(java8)) assert.match(output, 'Java 1.8')
 
     const own = join(SAMSA_CACHE_DIR, `samsa-jar-${userInfo().username}`)
     assert.equal(readdirSync(SAMSA_CACHE_DIR), [basename(own)])
@@ -93,8 +92,8 @@ if (skipOneUnless('the jar', ['javac', 'kafka-jars', 'junit', 'git'])) {
   test('it says what to do without Node, a cache or the command of SAMSA', async () => {
     const { run, plain } = await plainProject()
     const failure = (variable: string) => run(`${variable} ${plain}`, 'fails')
-    assert.match(await failure(pathWith()), 'needs Node 20 or later, but there is none on the PATH')
-    assert.match(await failure(pathWith('echo v18.1.0')), 'the one on the PATH is v18.1.0')
+    assert.match(await failure(pathWith()), 'needs Node 26 or later, but there is none on the PATH')
+    assert.match(await failure(pathWith('echo v24.1.0')), 'the one on the PATH is v24.1.0')
     assert.match(await failure('SAMSA=missing'), 'SAMSA names missing, which is no command')
     assert.match(await failure('SAMSA_CACHE_DIR=pom.xml'), 'set the variable SAMSA_CACHE_DIR')
     assert.match(await run(`SAMSA=samsa SAMSA_CACHE_DIR=pom.xml ${plain}`), 'a book')

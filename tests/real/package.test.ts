@@ -9,7 +9,7 @@ import * as assert from 'uvu/assert'
 import { isBuildCurrent } from '../../build/sources.js'
 import { startCluster } from '../../packages/npm/index.ts'
 import { until } from '../support/hang.ts'
-import { clientFolder, node24, peersFolder, skipUnless } from '../support/peers.ts'
+import { clientFolder, peersFolder, skipUnless } from '../support/peers.ts'
 import { root, run, runSync, start } from '../support/processes.ts'
 import { realSuite } from '../support/real-suite.ts'
 import { repeats } from '../support/run.ts'
@@ -205,15 +205,13 @@ const startsOne = `
     await cluster.close()
   })`
 
-test('the library works from CommonJS and ES modules, on each version of Node', async () => {
+test('the library works from CommonJS and ES modules', async () => {
   project.write('try.cjs', `const { startCluster } = require('samsa')${startsOne}`)
   project.write('try.mjs', `import { startCluster } from 'samsa'${startsOne}`)
-  for (const node of [process.execPath, node24]) {
-    for (const file of ['try.cjs', 'try.mjs']) {
-      const lines = await run(node, [file], { cwd: project.folder })
-      assert.is(lines.length, 1)
-      assert.match(lines[0]!, /^127\.0\.0\.1:\d+$/)
-    }
+  for (const file of ['try.cjs', 'try.mjs']) {
+    const lines = await run(process.execPath, [file], { cwd: project.folder })
+    assert.is(lines.length, 1)
+    assert.match(lines[0]!, /^127\.0\.0\.1:\d+$/)
   }
 })
 
@@ -368,7 +366,7 @@ function asShown(...names: string[]): string[] {
   return names
 }
 
-const onNode24 = (...args: string[]) => run(node24, args, { cwd: project.folder })
+const inNode = (...args: string[]) => run(process.execPath, args, { cwd: project.folder })
 
 test('node:test and Mocha run the manual’s examples, also with fake timers', async () => {
   project.write('faked-time.cjs', underFakedTime)
@@ -381,7 +379,7 @@ test('node:test and Mocha run the manual’s examples, also with fake timers', a
 test('Vitest runs the manual’s example with @platformatic/kafka, also with fake timers', async () => {
   project.write('faked.spec.mjs', fakedByVitest)
   project.link('@platformatic/kafka', peersFolder) // needs the newer Node
-  await onNode24(vitest, 'run', ...asShown('orders.spec.ts'))
+  await inNode(vitest, 'run', ...asShown('orders.spec.ts'))
   await project.npx('vitest', 'run', 'faked.spec.mjs')
 })
 
@@ -410,7 +408,7 @@ test('signed tokens are verified from CommonJS, from ES modules and in Jest', as
   )
   project.write('token.test.js', `${required}test('a login', logIn, 60000)`)
   await project.node('token.cjs')
-  await run(node24, ['token.mjs'], { cwd: project.folder })
+  await run(process.execPath, ['token.mjs'], { cwd: project.folder })
   await project.npx('jest', '--runTestsByPath', 'token.test.js')
 })
 
@@ -498,9 +496,9 @@ test('NestJS runs the manual’s example with the runners of its new projects', 
   for (const [file, text] of Object.entries(nestFiles)) project.write(file, text)
   asShown('orders.e2e-spec.ts')
   await project.npx('vitest', 'run', '--config', 'vitest.config.e2e.mts')
-  // NestJS consists of ES modules, which Jest can load from Node 24.9 on.
+  // NestJS consists of ES modules.
   const jest = ['--experimental-vm-modules', 'node_modules/jest/bin/jest.js']
-  await onNode24(...jest, '--config', 'jest-e2e.json')
+  await inNode(...jest, '--config', 'jest-e2e.json')
 })
 
 if (repeats)
@@ -558,4 +556,4 @@ if (repeats) {
 // The first test has run `npm ci` in the clone, as the first step of the image does.
 addImageTests(test, clone)
 
-if (skipUnless('git', 'frameworks', 'node24', 'confluent-node', 'platformatic-kafka')) test.run()
+if (skipUnless('git', 'frameworks', 'confluent-node', 'platformatic-kafka')) test.run()

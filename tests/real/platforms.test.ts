@@ -15,13 +15,9 @@ const packed = await pack()
 // The runtimes share one project, so that each of them meets the code cache of another.
 const project = await install(packed)
 
-for (const name of ['node-20', 'node-newest'] as const) {
-  if ((repeats || name === 'node-newest') && skipUnless(name)) {
-    test(`the journey passes on ${name}`, async () => {
-      await play(project, runtimes[name], argumentsOf.node)
-    })
-  }
-}
+test('the journey passes on Node', async () => {
+  await play(project, process.execPath, argumentsOf.node)
+})
 
 if (repeats && skipUnless('bun')) {
   test('the journey passes under bun test', async () => {

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { temporaryFolder } from '../support/folders.ts'
 import { eventually, NEVER_MS } from '../support/hang.ts'
-import { clientFolder, node24, skipUnless } from '../support/peers.ts'
+import { clientFolder, skipUnless } from '../support/peers.ts'
 import { root, run, start } from '../support/processes.ts'
 import { realSuite } from '../support/real-suite.ts'
 import { builtClone, createProject } from './package/project.ts'
@@ -28,7 +28,7 @@ test.before(async () => {
 test.before.each(() => rmSync(notes, { force: true }))
 
 const runner = (command: string) =>
-  start(node24, command.split(' '), {
+  start(process.execPath, command.split(' '), {
     cwd: project.folder,
     env: { TMPDIR: scratch, NO_COLOR: '1' },
   })
@@ -106,4 +106,4 @@ test('in the watch mode of Jest, the global setup keeps only the latest cluster'
   await untilClosed(ports.at(-1))
 })
 
-if (skipUnless('frameworks', 'node24')) test.run()
+if (skipUnless('frameworks')) test.run()

@@ -6,15 +6,15 @@ import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { type Cluster, startCluster } from '../../packages/npm/index.ts'
 import { schemaTypes } from '../../runtime/schema-formats/model/schema.ts'
-import { clientFolder, node24, skipUnless } from '../support/peers.ts'
+import { clientFolder, skipUnless } from '../support/peers.ts'
 import { root, run } from '../support/processes.ts'
 import { realSuite } from '../support/real-suite.ts'
 import { type Job, type Report, versionsFor, WORK } from './clients/schemas/job.ts'
 
 const program = (name: string) => join(root, 'tests/real/clients/schemas', name)
 const PROGRAMS = {
-  kafkajs: [node24, program('kafkajs.mjs')],
-  confluent: [node24, program('confluent.mjs')],
+  kafkajs: [process.execPath, program('kafkajs.mjs')],
+  confluent: [process.execPath, program('confluent.mjs')],
   python: ['python3', program('confluent.py')],
   go: [join(clientFolder('schemas_go'), 'schemas')],
 }
@@ -58,7 +58,7 @@ const ADMIN: Record<string, unknown> = {
 
 const test = realSuite('clients of the Schema Registry')
 
-if (skipUnless('node24', 'schema-clients')) {
+if (skipUnless('schema-clients')) {
   let cluster: Cluster
   let job: Job
   const reports = new Map<string, Report>()

@@ -172,7 +172,7 @@ const situations = [
   })),
 ].filter(({ name }) => words.some((word) => name.includes(word)))
 
-if (skipUnless('javac', 'java-clients', 'confluent-node', 'node24', 'platformatic-kafka')) {
+if (skipUnless('javac', 'java-clients', 'confluent-node', 'platformatic-kafka')) {
   test.before(async () => {
     scene = await openScene()
     const settled = await Promise.allSettled(

@@ -1,7 +1,6 @@
 /** Starts the process of a pool, and turns its output into a result for each job. */
 import { randomInt } from 'node:crypto'
 import { bundleSamsa, bundleTogether, writeEntry } from '../support/bundles.ts'
-import { node24 } from '../support/peers.ts'
 import { PORT_RANGES } from '../support/ports.ts'
 import type { Run } from '../support/run.ts'
 import { type Exit, runChild } from './child.ts'
@@ -13,14 +12,12 @@ import type { Report } from './report.ts'
 type Settings = { run: Run; strict: boolean; bundles: boolean; timeoutMs: number }
 
 /** Most suites end within seconds, before V8's optimizing compiler has earned what it costs. */
-function v8FlagsOf(file: string, isOnNode24: boolean): string[] {
+function v8FlagsOf(file: string): string[] {
   const flags = ['--max-inlined-bytecode-size=60', '--max-inlined-bytecode-size-cumulative=120']
   if (file.startsWith('tests/simulation/')) {
     return [...flags, '--always-sparkplug', '--no-flush-bytecode']
   }
-  flags.push('--single-threaded-gc', '--min-semi-space-size=16', '--no-flush-bytecode')
-  const isOnNode20 = !isOnNode24 && process.version.startsWith('v20.')
-  return isOnNode20 ? [...flags, '--interrupt-budget=600000'] : flags
+  return [...flags, '--single-threaded-gc', '--min-semi-space-size=16', '--no-flush-bytecode']
 }
 
 function entryOf({ files }: Pool, index: number): string {
@@ -47,13 +44,13 @@ let samsa: Promise<string> | string | undefined = process.env['SAMSA_BUNDLE']
 async function commandOf(job: Job, bundle: string | undefined, run: Run) {
   const env: NodeJS.ProcessEnv = { ...process.env, NO_COLOR: '1', FORCE_COLOR: '0' }
   if (job.kind === 'check') return { command: job.command, env }
-  const { file, isOnNode24 } = job
+  const { file } = job
   // With this variable, each Node process reads all certificates first, which doubles its start.
   if (!job.usesNpm) delete env['NODE_EXTRA_CA_CERTS']
   const args = bundle === undefined ? fromSources(file) : [bundle]
   samsa ??= bundleSamsa()
   return {
-    command: [isOnNode24 ? node24 : process.execPath, ...v8FlagsOf(file, isOnNode24), ...args],
+    command: [process.execPath, ...v8FlagsOf(file), ...args],
     env: { ...env, SAMSA_BUNDLE: await samsa, SAMSA_TEST_RUN: run },
   }
 }

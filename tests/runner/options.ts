@@ -8,7 +8,6 @@ export type Options = {
   all?: true
   ci?: true
   short?: true
-  node24?: true
   isolate?: true
   sources?: true
   list?: true
@@ -63,15 +62,10 @@ export function parseOptions() {
     .description(DESCRIPTION)
     .argument('[words...]', 'run only the suites whose path contains one of these')
     .option('--all', 'the whole run, as npm run test:all')
-    .addOption(new Option('--ci', 'all but repetitions, as .ci/run').conflicts(['all', 'node24']))
+    .addOption(new Option('--ci', 'all but repetitions, as .ci/run').conflicts(['all']))
     .addOption(
-      new Option('--short', 'stay within the short run, also with words').conflicts([
-        'all',
-        'ci',
-        'node24',
-      ]),
+      new Option('--short', 'stay within the short run, also with words').conflicts(['all', 'ci']),
     )
-    .option('--node24', 'repeat on Node 24 what can depend on the version; --all does that')
     .option('--isolate', 'give each suite a process of its own')
     .option('--sources', 'do not bundle: slower, but stack traces name the source files')
     .option('--list', 'show the chosen suites and what they need, and run nothing')

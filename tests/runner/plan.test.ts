@@ -7,7 +7,7 @@ import { type Choice, fromRoot, plan, root, suiteFiles } from './plan.ts'
 import { runQueue } from './queue.ts'
 import { type Need, traitsByPath } from './suites.ts'
 
-const whole: Choice = { words: [], run: 'all', hasNode24: true, repeatsOnNode24: false }
+const whole: Choice = { words: [], run: 'all' }
 const namesOf = (files: string[], choice: Partial<Choice>) =>
   plan(files, { ...whole, ...choice }).map(({ name }) => name)
 
@@ -24,8 +24,7 @@ test('a new suite is in the short run, unless its directory is left to the whole
 
 test('CI has every suite but the known repetitions', () => {
   const files = suiteFiles()
-  const inCi = namesOf(files, { run: 'ci', repeatsOnNode24: true })
-  assert.not.match(inCi.join(), '(node 24)')
+  const inCi = namesOf(files, { run: 'ci' })
   assert.equal(inCi.slice(0, 3), ['types', 'types of the page', 'lint'])
   for (const file of files)
     assert.ok(
@@ -35,13 +34,6 @@ test('CI has every suite but the known repetitions', () => {
         ),
       file,
     )
-})
-
-test('a suite that meets sockets is repeated on Node 24, where that is installed', () => {
-  const file = 'tests/unit/transport/new.test.ts'
-  const choice = { words: ['new'], repeatsOnNode24: true }
-  assert.equal(namesOf([file], choice), [file, `${file} (node 24)`])
-  assert.equal(namesOf([file], { ...choice, hasNode24: false }), [file])
 })
 
 test('a word may be a path, as a shell completes it', () => {
@@ -58,7 +50,7 @@ test('each entry of suites.ts belongs to a suite that exists', () => {
 })
 
 /**
- * Queues jobs on two cores. The first letter of a name stands for the file. `end` ends some jobs,
+ * Queues jobs on two cores. `end` ends some jobs,
  * and returns the names of those that run then.
  */
 function queueOf(needsByName: Record<string, Need>, secondsOf = (_name: string) => 20) {
@@ -66,7 +58,7 @@ function queueOf(needsByName: Record<string, Need>, secondsOf = (_name: string) 
   const jobs = Object.entries(needsByName).map(([name, needs]) => ({
     name,
     needs,
-    files: [name.charAt(0)],
+    files: [name],
     seconds: secondsOf(name),
   }))
   const done = runQueue(jobs, 2, ({ name }) => new Promise((end) => running.set(name, end)))
@@ -124,15 +116,6 @@ test('on many cores, no more suites run than there are ranges of ports', async (
     ended++
   })
   assert.equal({ most, ended }, { most: PORT_RANGES, ended: jobs.length })
-})
-
-test('a suite does not run beside its own repetition', async () => {
-  const queue = queueOf({ a20: 'core', a24: 'core', b: 'core' })
-  assert.is(await queue.end(), 'a20 b')
-  assert.is(await queue.end('b'), 'a20')
-  assert.is(await queue.end('a20'), 'a24')
-  await queue.end('a24')
-  await queue.done
 })
 
 test('only the simulation runs beside a suite that needs the machine alone', async () => {

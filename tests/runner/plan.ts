@@ -9,7 +9,7 @@ export const root = fileURLToPath(new URL('../..', import.meta.url))
 
 export type Job = Pick<Traits, 'run' | 'needs' | 'seconds'> & { name: string } & (
     | { kind: 'check'; command: string[] }
-    | ({ kind: 'suite'; file: string; isOnNode24: boolean } & Pick<
+    | ({ kind: 'suite'; file: string } & Pick<
         Traits,
         'isBundled' | 'needsImportOrder' | 'isPooled' | 'usesNpm'
       >)
@@ -19,8 +19,6 @@ export type Choice = {
   /** Only jobs whose name contains one of these. Without words, all jobs of the run. */
   words: string[]
   run: Traits['run']
-  hasNode24: boolean
-  repeatsOnNode24: boolean
 }
 
 /** The programs in `node_modules/.bin` would need a shell on Windows. */
@@ -56,23 +54,15 @@ export function fromRoot(word: string, dir = process.env['INIT_CWD'] ?? root): s
   return path !== '' && /[\\/]$/.test(word) ? `${path}/` : path
 }
 
-function jobsOf(file: string, { hasNode24, repeatsOnNode24 }: Choice): Job[] {
-  const { node24, ...traits } = traitsOf(file)
-  const isOnNode24 = hasNode24 && node24 === 'instead'
-  const job: Job = { ...traits, kind: 'suite', name: file, file, isOnNode24 }
-  if (!hasNode24 || !repeatsOnNode24 || node24 !== 'again') return [job]
-  return [job, { ...job, name: `${file} (node 24)`, run: 'all', isOnNode24: true }]
-}
+const jobOf = (file: string): Job => ({ ...traitsOf(file), kind: 'suite', name: file, file })
 
-export function plan(files: string[], choice: Choice): Job[] {
-  const { words, run } = choice
+export function plan(files: string[], { words, run }: Choice): Job[] {
   const checks = [
     check('types', TSC, '-p', '.', ...QUICK_TYPES),
     check('types of the page', TSC, '-p', 'console/page'),
     check('lint', BIOME, 'check', '.'),
   ]
-  const suites = files.flatMap((file) => jobsOf(file, choice))
-  return [...checks, ...suites]
+  return [...checks, ...files.map(jobOf)]
     .filter((job) => RUNS.indexOf(job.run) <= RUNS.indexOf(run))
     .filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)))
 }

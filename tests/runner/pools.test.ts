@@ -8,8 +8,7 @@ import { plan } from './plan.ts'
 import { pooled } from './pools.ts'
 import type { Result } from './report.ts'
 
-const jobsOf = (files: string[]) =>
-  plan(files, { words: files, run: 'all', hasNode24: false, repeatsOnNode24: false })
+const jobsOf = (files: string[]) => plan(files, { words: files, run: 'all' })
 
 test('suites share a process by directory, unless they measure memory or start real programs', () => {
   const [a, b, measuring] = ['x/a', 'y/b', 'y/measuring'].map((name) => `tests/unit/new/${name}`)

@@ -22,7 +22,7 @@ function poolNameOf(job: Job, read: typeof sourceOf): string {
   if (job.kind === 'check' || !job.isPooled || !job.isBundled) return job.name
   if (CHANGES_THE_PROCESS.test(read(job.file))) return job.name
   const dir = job.file.split('/').slice(0, -1).slice(0, 3)
-  return [...dir, job.needs, job.isOnNode24].join()
+  return [...dir, job.needs].join()
 }
 
 export const poolOf = (job: Job): Pool => ({

@@ -10,7 +10,7 @@ const SHORT_SECONDS = 15
 /**
  * Each kind of need has `places` places. A short suite may also start while fewer than twice as many
  * jobs run, and it keeps no long one waiting. A job that needs the machine alone is not overtaken,
- * or it would wait until the end. A suite never runs beside its repetition on another Node version.
+ * or it would wait until the end.
  */
 function nextOf<Job extends Queued>(waiting: Job[], running: Job[], places: number) {
   // Each running job has a range of ports to itself.
@@ -24,7 +24,6 @@ function nextOf<Job extends Queued>(waiting: Job[], running: Job[], places: numb
       : running.filter((each) => each.needs === job.needs && !isShort(each)).length < places
   let isReserved = count('alone') > 0
   for (const job of waiting) {
-    if (running.some(({ files }) => files.some((file) => job.files.includes(file)))) continue
     if (job.needs === 'alone') {
       if (!isReserved && count('core') + count('waits') === 0) return job
       isReserved = true

@@ -112,8 +112,7 @@ function suitesTable(results: Result[]): string {
 }
 
 function kindsTable(results: Result[]): string {
-  const kindOf = ({ job: { name } }: Result) =>
-    `${name.split('/').slice(0, 2).join('/')}${name.endsWith('(node 24)') ? ' (node 24)' : ''}`
+  const kindOf = ({ job: { name } }: Result) => name.split('/').slice(0, 2).join('/')
   const rows = [...new Set(results.map(kindOf))].sort().map((kind) => {
     const members = results.filter((one) => kindOf(one) === kind)
     return [kind, members.length, sum(members, 'passed'), ...timesOf(members)]

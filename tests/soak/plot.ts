@@ -1,6 +1,5 @@
 /** Draws the latency of writes over time as SVG, with a lane for each area of faults. */
 
-import { grouped } from '../../util/lists.ts'
 import { median } from '../bench/statistics.ts'
 import type { Write } from './check/history.ts'
 import type { Fault } from './faults.ts'
@@ -34,7 +33,7 @@ export function plot(writes: Write[], marks: Mark[]): string {
   const length = writes.at(-1)!.sentAt - start
   const xOf = (time: number) => LEFT + Math.round((WIDTH * (time - start)) / length)
   const shown = writes.filter((each) => each.answer && !each.transaction && each.sentAt >= start)
-  const columns = [...grouped(shown, ({ sentAt }) => xOf(sentAt))]
+  const columns = [...Map.groupBy(shown, ({ sentAt }) => xOf(sentAt))]
   const line = (colour: string, of: (latencies: number[]) => number) => {
     const points = columns.map(
       ([x, all]) => `${x},${yOf(of(all.map((each) => each.answeredAt! - each.sentAt)))}`,

@@ -1,7 +1,6 @@
 /** Judges a run, prints its result, and writes `result.json` and `latency.svg`. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { grouped } from '../../util/lists.ts'
 import { median } from '../bench/statistics.ts'
 import { type Finding, RESENT } from './check/anomalies.ts'
 import { type History, isPromised } from './check/history.ts'
@@ -38,7 +37,7 @@ const EXAMPLES = 3
 
 /** The median of each quarter. A node has fewer files beside a fourth broker, so all descriptors count at their peak. */
 function quartersOf(samples: Sample[], key: keyof Sample): number[] {
-  const quarters = grouped(samples.entries(), ([at]) => Math.floor((4 * at) / samples.length))
+  const quarters = Map.groupBy(samples.entries(), ([at]) => Math.floor((4 * at) / samples.length))
   const of = key === 'descriptors' ? (all: number[]) => Math.max(...all) : median
   return [...quarters.values()].map((all) => of(all.map(([, sample]) => sample[key])))
 }
@@ -58,7 +57,7 @@ function* missedLimits(minutes: number, { steps, samples }: Observed): Generator
 /** @returns whether the run has passed */
 export function report(plan: Plan, observed: Observed, history: History): boolean {
   const { steps, samples } = observed
-  const kinds = grouped(
+  const kinds = Map.groupBy(
     [...observed.findings, ...missedLimits(plan.minutes, observed)],
     ({ kind }) => kind,
   )

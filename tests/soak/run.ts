@@ -9,7 +9,7 @@ import { countOption } from '../../cli/arguments/options.ts'
 import { describeCommit } from '../support/commit.ts'
 import { eventually } from '../support/hang.ts'
 import { hasHosts } from '../support/hosts.ts'
-import { node24, skipUnless } from '../support/peers.ts'
+import { skipUnless } from '../support/peers.ts'
 import { root } from '../support/processes.ts'
 import { faults } from './faults.ts'
 import { BUGS, installPrograms, RELEASES } from './packages.ts'
@@ -35,7 +35,7 @@ const program = new Command('npm run soak --')
     ),
   )
   .option('--nats-server <file>', 'default: the release in tests/bench/load/go.mod')
-  .option('--node <file>', 'the Node that runs Samsa', node24)
+  .option('--node <file>', 'the Node that runs Samsa', process.execPath)
   .option('--json', 'print the result as JSON')
   .addHelpText(
     'after',

@@ -83,7 +83,7 @@ async function bundleAll(files: string[], options: { splitting?: boolean } = {})
     bundle: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     banner: { js: WITH_REQUIRE },
     plugins: [sourceAddresses, namedTests, fewPackages],
     logLevel: 'error',

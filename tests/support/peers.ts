@@ -42,24 +42,16 @@ export const QUICK_JVM = [
   '-Xlog:disable',
 ]
 
-/**
- * Node 24 and @platformatic/kafka. They are outside `node_modules`, where they would hide our own
- * packages.
- */
+/** @platformatic/kafka and others. They are outside `node_modules`, where they would hide our own packages. */
 export const peersFolder = join(cache, 'samsa-tests/peers')
-export const node24 = join(peersFolder, 'node_modules/node/bin/node')
 
 /** Where `tests/support/peers/runtimes.sh` installs them. */
 export const runtimes = {
-  'node-20': join(peersFolder, 'node-20/bin/node'),
-  'node-newest': join(peersFolder, 'node-newest/bin/node'),
   'node-windows': join(peersFolder, 'node-windows/bin/node.exe'),
   'node-arm': join(peersFolder, 'node-arm/bin/node'),
   bun: join(peersFolder, 'bun/bin/bun'),
   deno: join(peersFolder, 'deno/deno'),
 }
-/** Debian has no Java 8, so it is here only on a machine with micromamba. */
-export const java8 = join(peersFolder, 'java-8/bin/java')
 export const armLibraries = '/usr/aarch64-linux-gnu'
 export const winePrefix = join(peersFolder, 'wine')
 
@@ -135,9 +127,6 @@ const found = {
   'python-librdkafka': () =>
     spawnSync('/usr/bin/python3', ['-c', 'import confluent_kafka']).status === 0,
   foreman: () => inPath('foreman'),
-  node24: () => existsSync(node24),
-  'node-20': () => existsSync(runtimes['node-20']),
-  'node-newest': () => existsSync(runtimes['node-newest']),
   'node-arm': () =>
     inPath('qemu-aarch64') && [runtimes['node-arm'], armLibraries].every(existsSync),
   bun: () => existsSync(runtimes.bun),

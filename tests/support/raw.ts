@@ -27,7 +27,7 @@ export function dialRaw(address: string, clientId = 'raw'): Promise<RawClient> {
   let correlationId = 0
   const socket = connect(Number(port), host)
   const closed = new Promise<void>((resolve) => socket.on('close', () => resolve()))
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     buffered = Buffer.concat([buffered, chunk])
     while (buffered.length >= 4 && buffered.length >= 4 + buffered.readInt32BE(0)) {
       const end = 4 + buffered.readInt32BE(0)

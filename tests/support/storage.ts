@@ -184,7 +184,7 @@ export const readAll = (log: Log) => readFrom(log, log.startOffset(), log.endOff
 /** Everything between two offsets, however many reads it takes. */
 export function readFrom(log: Log, from: number, upTo: number): Buffer {
   const parts: Buffer[] = []
-  for (let next = from; next < upTo; ) {
+  for (let next = from; next < upTo;) {
     const bytes = log.read(next, 64 * 1024, upTo, true)
     if (bytes.length === 0) break
     parts.push(bytes)

@@ -85,7 +85,7 @@ export async function authenticate(
   }
   const dialogue = sasl.begin()
   let lifetimeMs = 0
-  for (let next = dialogue.next(); !next.done; ) {
+  for (let next = dialogue.next(); !next.done;) {
     const response = await send(SaslAuthenticate, { authBytes: next.value })
     if (response.errorCode !== 0) {
       const code = errorName(response.errorCode)

@@ -189,7 +189,7 @@ export const deleteHorizon = (b: Buffer, at: number): number | undefined =>
  * @throws KafkaError CORRUPT_MESSAGE if a length is impossible
  */
 export function* batches(b: Buffer, from = 0): Generator<number, void> {
-  for (let at = from; ; ) {
+  for (let at = from; ;) {
     const size = wholeBatch(b, at)
     if (size === 0) return
     yield at

@@ -145,7 +145,7 @@ function withRightChecksum(frame: Buffer): Buffer {
 /** Built on first use, since most nodes never meet such a message. */
 let crcTable: Int32Array | undefined
 
-/** The CRC-32 of IEEE 802.3. Node's zlib offers it only from 20.15 on. */
+/** The CRC-32 of IEEE 802.3. The playground bundles this file, so it cannot take that of node:zlib. */
 function crc32(b: Buffer, start: number, end: number): number {
   crcTable ??= Int32Array.from({ length: 256 }, (_, byte) => {
     let crc = byte

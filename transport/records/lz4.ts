@@ -82,7 +82,7 @@ function packBlock(plain: Buffer, triesMax: number): Buffer | undefined {
   const matchEnd = plain.length - LITERALS_LAST
   let to = 0
   let anchor = 0
-  for (let at = 0; at <= lastStart; ) {
+  for (let at = 0; at <= lastStart;) {
     const four = view.getInt32(at, true)
     let from = remember(seen, earlier, four, at) - 1
     let length = 0

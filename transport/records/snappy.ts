@@ -64,7 +64,7 @@ const hasHeaderAt = (packed: Buffer, at: number): boolean =>
 /** As in Java, several streams may follow each other. */
 function framedBlocks(packed: Buffer): Block[] {
   const blocks: Block[] = []
-  for (let at = 0; at < packed.length; ) {
+  for (let at = 0; at < packed.length;) {
     if (hasHeaderAt(packed, at)) {
       at += FRAME_HEADER_BYTES
       continue

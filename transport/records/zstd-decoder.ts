@@ -4,14 +4,13 @@
  *
  * Only private fields of Node's stream let it work synchronously, so callers need a fallback.
  */
-import type { Transform } from 'node:stream'
-import * as zlib from 'node:zlib'
+import { createZstdDecompress, type ZstdDecompress } from 'node:zlib'
 import { concatBuffers } from '../../util/concat-buffers.ts'
 import { allocatePooled } from '../buffer-pool.ts'
 
 type Range = [bytes: Buffer, from: number, length: number]
 
-type Decoder = Transform & {
+type Decoder = ZstdDecompress & {
   _handle: { writeSync(flush: number, ...inputAndOutput: [...Range, ...Range]): void }
   /** The bytes that the last call has left of its output, and of its input. */
   _writeState: [number, number]
@@ -68,14 +67,12 @@ function decode(decoder: Decoder, ...[frame, options]: Parameters<DecompressFram
 
 /** @returns undefined if this runtime's stream works differently */
 export function reusedZstdDecoder(): DecompressFrame | undefined {
-  const { createZstdDecompress: create } = zlib as { createZstdDecompress?: () => Decoder }
-  if (create === undefined) return undefined
   const kept = new Map<number, Decoder>()
 
   const decompress: DecompressFrame = (frame, options) => {
     const window = windowDescriptor(frame)
     // `decode` throws the error that the stream emits later.
-    const decoder = kept.get(window) ?? create().on('error', () => {})
+    const decoder = kept.get(window) ?? (createZstdDecompress().on('error', () => {}) as Decoder)
     kept.delete(window)
     try {
       const plain = decode(decoder, frame, options)

@@ -1,38 +1,24 @@
 /**
- * Zstandard: Node's own implementation where it exists (22.15 and later), otherwise the same
- * library as WebAssembly, loaded for the first batch that needs it.
+ * Zstandard, with Node's own implementation. The same library as WebAssembly decompresses batches of many
+ * frames, and stored batches that Node rejects. It is loaded for the first such batch.
  *
  * Kafka's frames do not announce their unpacked size, so the output grows up to the limit.
  */
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
-import * as zlib from 'node:zlib'
+import { constants, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { concatBuffers } from '../../util/concat-buffers.ts'
 import { allocatePooled } from '../buffer-pool.ts'
 import { KafkaError, reject } from '../protocol/errors.ts'
 import { chunkFor } from './unpacking.ts'
 import { type DecompressFrame, reusedZstdDecoder, SINGLE_SEGMENT } from './zstd-decoder.ts'
 
-type Zstd = {
-  compress(plain: Buffer, level: number): Buffer
-  /** @throws if it is not zstd, or exceeds `maxBytes` */
-  decompress(packed: Buffer, maxBytes: number): Buffer
-}
-
-/** Functions of newer versions of node:zlib that the installed types lack. */
-type WithZstd = {
-  zstdCompressSync?: (plain: Buffer, options: { params: Record<number, number> }) => Buffer
-  zstdDecompressSync?: DecompressFrame
-}
-
 /** The exports of the WebAssembly module. Addresses and sizes are numbers. */
 type Wasm = {
   HEAPU8: Uint8Array
   _malloc(bytes: number): number
   _free(address: number): void
-  _ZSTD_compressBound(bytes: number): number
-  _ZSTD_compress(to: number, capacity: number, from: number, bytes: number, level: number): number
   _ZSTD_decompress(to: number, capacity: number, from: number, bytes: number): number
   _ZSTD_isError(code: number): number
 }
@@ -49,8 +35,6 @@ declare const WebAssembly: {
 
 /** The default level of Kafka and of the library. */
 const LEVEL = 3
-/** ZSTD_c_compressionLevel. */
-const LEVEL_PARAMETER = 100
 /** ZSTD_error_dstSize_tooSmall. The library returns it as a negative number. */
 const OUTPUT_TOO_SMALL = -70
 /** Few batches shrink more. */
@@ -61,80 +45,44 @@ const FRAMES_MAX = 16
 
 let decompressFrame: DecompressFrame | undefined
 
-export function nodeZstd(): Zstd | undefined {
-  const { zstdCompressSync, zstdDecompressSync } = zlib as WithZstd
-  if (zstdCompressSync === undefined || zstdDecompressSync === undefined) return undefined
-  return {
-    compress: (plain, level) => zstdCompressSync(plain, { params: { [LEVEL_PARAMETER]: level } }),
-    // Node ignores everything after the first frame, and accepts a truncated frame as complete.
-    decompress(packed, maxBytes) {
-      const frames = framesOf(packed)
-      if (frames.length > FRAMES_MAX) return wasmZstd().decompress(packed, maxBytes)
-      decompressFrame ??= reusedZstdDecoder() ?? zstdDecompressSync
-      const parts: Buffer[] = []
-      let left = maxBytes
-      for (const frame of frames) {
-        const chunkSize = chunkFor(frame, (announcedSize(frame) ?? USUAL_RATIO * frame.length) + 1)
-        const plain = decompressFrame(frame, { chunkSize, maxOutputLength: Math.max(1, left) })
-        left -= plain.length
-        if (left < 0) throw new RangeError(`the records have more than ${maxBytes} bytes`)
-        parts.push(plain)
-      }
-      return concatBuffers(parts)
-    },
+/** Node ignores everything after the first frame, and accepts a truncated frame as complete. */
+function decompressFrames(packed: Buffer, maxBytes: number): Buffer {
+  const frames = framesOf(packed)
+  if (frames.length > FRAMES_MAX) return decompressUnchecked(packed, maxBytes)
+  decompressFrame ??= reusedZstdDecoder() ?? zstdDecompressSync
+  const parts: Buffer[] = []
+  let left = maxBytes
+  for (const frame of frames) {
+    const chunkSize = chunkFor(frame, (announcedSize(frame) ?? USUAL_RATIO * frame.length) + 1)
+    const plain = decompressFrame(frame, { chunkSize, maxOutputLength: Math.max(1, left) })
+    left -= plain.length
+    if (left < 0) throw new RangeError(`the records have more than ${maxBytes} bytes`)
+    parts.push(plain)
   }
+  return concatBuffers(parts)
 }
 
 let loadedWasm: Wasm | undefined
-function sharedWasm(): Wasm {
-  loadedWasm ??= loadWasm()
-  return loadedWasm
-}
 
-/** The implementation in WebAssembly. A process has one instance of it. */
-export function wasmZstd(): Zstd {
-  const wasm = sharedWasm()
-  return {
-    compress(plain, level) {
-      const capacity = wasm._ZSTD_compressBound(plain.length)
-      return work(wasm, plain, capacity, (to, from) =>
-        wasm._ZSTD_compress(to, capacity, from, plain.length, level),
-      )
-    },
-    decompress(packed, maxBytes) {
-      // This only checks the frames, because the library accepts more than consumers do.
-      framesOf(packed)
-      return decompressUnchecked(packed, maxBytes)
-    },
-  }
-}
-
+/** The WebAssembly library accepts more than consumers do. */
 function decompressUnchecked(packed: Buffer, maxBytes: number): Buffer {
-  const wasm = sharedWasm()
+  loadedWasm ??= loadWasm()
   for (let capacity = Math.max(FIRST_OUTPUT_BYTES, USUAL_RATIO * packed.length); ; capacity *= 4) {
-    const bounded = Math.min(capacity, maxBytes)
-    const plain = work(wasm, packed, bounded, (to, from) => {
-      const size = wasm._ZSTD_decompress(to, bounded, from, packed.length)
-      return size === OUTPUT_TOO_SMALL && bounded < maxBytes ? undefined : size
-    })
+    const plain = decompressWithin(loadedWasm, packed, Math.min(capacity, maxBytes))
     if (plain !== undefined) return plain
+    if (capacity >= maxBytes) throw new RangeError(`the records have more than ${maxBytes} bytes`)
   }
 }
 
-/** Calls the library on a copy of `input`. @returns a copy of the output, unless `call` fails */
-function work<T extends number | undefined>(
-  wasm: Wasm,
-  input: Buffer,
-  capacity: number,
-  call: (to: number, from: number) => T,
-): Buffer | (T extends undefined ? undefined : never) {
-  const from = wasm._malloc(input.length)
+/** @returns undefined if the output does not fit */
+function decompressWithin(wasm: Wasm, packed: Buffer, capacity: number): Buffer | undefined {
+  const from = wasm._malloc(packed.length)
   const to = wasm._malloc(capacity)
   try {
     if (from === 0 || to === 0) throw new RangeError(`no memory for ${capacity} bytes`)
-    wasm.HEAPU8.set(input, from)
-    const size = call(to, from)
-    if (size === undefined) return undefined as T extends undefined ? undefined : never
+    wasm.HEAPU8.set(packed, from)
+    const size = wasm._ZSTD_decompress(to, capacity, from, packed.length)
+    if (size === OUTPUT_TOO_SMALL) return undefined
     if (wasm._ZSTD_isError(size) !== 0) throw new RangeError(`zstd error ${size}`)
     const output = allocatePooled(size)
     output.set(wasm.HEAPU8.subarray(to, to + size))
@@ -158,19 +106,13 @@ function loadWasm(): Wasm {
   return Module
 }
 
-let loaded: Zstd | undefined
-function zstd(): Zstd {
-  loaded ??= nodeZstd() ?? wasmZstd()
-  return loaded
-}
-
-export const compressZstd = (plain: Buffer, level = LEVEL): Buffer => zstd().compress(plain, level)
+export const compressZstd = (plain: Buffer, level = LEVEL): Buffer =>
+  zstdCompressSync(plain, { params: { [constants.ZSTD_c_compressionLevel]: level } })
 
 /** On Node 20, earlier releases accepted every batch that the WebAssembly library can read. */
 function decompressStored(packed: Buffer, maxBytes: number): Buffer {
   try {
-    const native = nodeZstd()
-    if (native !== undefined) return native.decompress(packed, maxBytes)
+    return decompressFrames(packed, maxBytes)
   } catch (error) {
     // WebAssembly would keep the memory of a second attempt that reaches the limit.
     if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') throw error
@@ -180,13 +122,12 @@ function decompressStored(packed: Buffer, maxBytes: number): Buffer {
 
 /** @throws KafkaError CORRUPT_MESSAGE if it is not zstd, or exceeds `maxBytes` unpacked */
 export function decompressZstd(packed: Buffer, maxBytes: number, isStored: boolean): Buffer {
-  const library = zstd()
   const announced = announcedSize(packed)
   if (announced !== undefined && announced > maxBytes) {
     reject('CORRUPT_MESSAGE', `zstd: the records have ${announced} bytes, the limit is ${maxBytes}`)
   }
   try {
-    return isStored ? decompressStored(packed, maxBytes) : library.decompress(packed, maxBytes)
+    return isStored ? decompressStored(packed, maxBytes) : decompressFrames(packed, maxBytes)
   } catch (cause) {
     throw new KafkaError('CORRUPT_MESSAGE', 'zstd cannot decompress the records', cause)
   }
@@ -238,7 +179,7 @@ function frameEnd(packed: Buffer, start: number): number {
   const { at: sizeAt, width } = sizeField(packed, start)
   const bytesMax = blockBytesMax(packed, start)
   let at = sizeAt + width
-  for (let isLast = false; !isLast; ) {
+  for (let isLast = false; !isLast;) {
     const header = packed.readUIntLE(at, 3)
     isLast = (header & 1) !== 0
     if (header >>> 3 > bytesMax) throw new RangeError('a block exceeds the window')

@@ -26,7 +26,7 @@ export function elementOf(bytes: Buffer): DerElement {
 
 export function childrenOf({ content }: DerElement): DerElement[] {
   const children: DerElement[] = []
-  for (let at = 0; at < content.length; ) {
+  for (let at = 0; at < content.length;) {
     const child = elementOf(content.subarray(at))
     children.push(child)
     at += child.whole.length

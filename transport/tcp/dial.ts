@@ -30,7 +30,7 @@ const JOIN_BELOW = 4 * 1024
 export function clientSocket(socket: Socket, events: ClientSocketEvents, plain = socket) {
   let why: Error | undefined
   plain.setNoDelay(true)
-  socket.on('data', (chunk) => events.bytes(chunk))
+  socket.on('data', (chunk: Buffer) => events.bytes(chunk))
   socket.on('error', (error) => {
     why = error
   })

@@ -87,7 +87,7 @@ export function frameReader(limit: number | (() => number), isResponse = false) 
   function takeWhole(bytes: Buffer, from: number, to: number): void {
     const own = allocatePooled(to - from)
     bytes.copy(own, 0, from, to)
-    for (let at = 0; at < own.length; ) {
+    for (let at = 0; at < own.length;) {
       const begin = at + LENGTH_BYTES
       at = begin + own.readInt32BE(at)
       whole.push(own.subarray(begin, at))

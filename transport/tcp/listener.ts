@@ -220,7 +220,8 @@ function connect(accepted: NetSocket, of: Admitted, accept: Accept): Connection 
     callback: (bytes: number, space: Uint8Array) => received(() => reader.filled(space, bytes)),
   }
   const direct = isEncrypted ? decryptInto(accepted, onread) : readingInto(accepted, onread)
-  const net = direct ?? accepted.on('data', (bytes) => received(() => reader.push(bytes))).resume()
+  const net =
+    direct ?? accepted.on('data', (bytes: Buffer) => received(() => reader.push(bytes))).resume()
   const connection: Connection = {
     net,
     address,

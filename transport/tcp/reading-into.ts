@@ -4,7 +4,7 @@
  * Node supports this (`onread`) only for sockets that are created with it, so this moves the handle to a
  * new socket. If Node lacks the private parts for that, the caller listens to 'data' events.
  */
-import { type OnReadOpts, Socket, type SocketConstructorOpts } from 'node:net'
+import { type OnReadOpts, Socket } from 'node:net'
 import { handleOf, type SocketHandle } from './handle.ts'
 
 /**
@@ -24,7 +24,9 @@ export function readingInto(given: Socket, onread: OnReadOpts): Socket | undefin
 
 function socketWith(handle: SocketHandle, onread: OnReadOpts): Socket | undefined {
   try {
-    const socket = new Socket({ handle, onread } as SocketConstructorOpts)
+    // The option's type is narrower than what Node takes.
+    const options: object = { handle, onread }
+    const socket = new Socket(options)
     return handleOf(socket) === handle ? socket : undefined
   } catch {
     return undefined // Node rejects the option

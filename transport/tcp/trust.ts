@@ -103,7 +103,7 @@ export function trustAsJava(
   ca: TrustStore,
 ): void {
   // Java trusts each certificate of a trust store, but OpenSSL by default only those that signed themselves.
-  // Node has `allowPartialTrustChain` since 20.18, and its servers do not pass that option on.
+  // Node's servers do not pass the option `allowPartialTrustChain` on.
   if (ca) server._sharedCreds?.context.setAllowPartialTrustChain?.()
   const trust = trusts.get(server) ?? { store: [], falseAuthorities: [] }
   trust.store = certificatesOf(ca)

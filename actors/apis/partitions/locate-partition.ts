@@ -17,8 +17,7 @@ type Host = {
 }
 
 export type LocatedReplica =
-  | { replica: ReadonlyReplica; error: 'NONE' }
-  | { replica: undefined; error: ErrorName }
+  { replica: ReadonlyReplica; error: 'NONE' } | { replica: undefined; error: ErrorName }
 
 /** A topic as the request names it: by id in versions that have ids, otherwise by name. */
 export type TopicRef = { name: string; topicId: string }

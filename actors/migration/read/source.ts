@@ -68,7 +68,7 @@ export async function* inGroups<Item, Result>(
     all.catch(() => {})
     return all
   }
-  for (let next = request(); ; ) {
+  for (let next = request(); ;) {
     const current = next
     next = request()
     const results = await current

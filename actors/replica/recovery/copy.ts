@@ -42,7 +42,7 @@ export async function copyFromReplica(
   let own: Log | undefined
   try {
     let mayDiverge = source.divergingEnd >= 0
-    for (let end = from; mayDiverge || end < source.endOffset; ) {
+    for (let end = from; mayDiverge || end < source.endOffset;) {
       if (hasNewLeader(ports, assigned)) return false
       const [more] = await peers.read(source.brokerId, [assigned], how === 'all' ? BYTES_MAX : 0)
       if (more === undefined || isStopped()) break

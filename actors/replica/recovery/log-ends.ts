@@ -51,7 +51,7 @@ export async function logEndOf(send: SendRequest, of: LeaderlessPartition): Prom
   const startOffset = await offsetOf(send, of, EARLIEST)
   // A broker rejects an epoch above its latest epoch, so a binary search finds the latest.
   let known: Awaited<ReturnType<typeof endOfEpoch>>
-  for (let low = 0, high = of.leaderEpoch; low <= high; ) {
+  for (let low = 0, high = of.leaderEpoch; low <= high;) {
     const middle = (low + high) >>> 1
     const found = await endOfEpoch(send, of, middle)
     if (found === undefined) high = middle - 1
@@ -60,7 +60,7 @@ export async function logEndOf(send: SendRequest, of: LeaderlessPartition): Prom
   // The high watermark is at least the log start, because only committed records are deleted.
   const highWatermark = Math.min(Math.max(known?.highWatermark ?? 0, startOffset), endOffset)
   const epochs = known === undefined ? [] : [known.divergingEpoch]
-  for (let last = epochs[0]; last && last.epoch > 0 && !endsSearch(epochs, highWatermark); ) {
+  for (let last = epochs[0]; last && last.epoch > 0 && !endsSearch(epochs, highWatermark);) {
     const before = (await endOfEpoch(send, of, last.epoch - 1))?.divergingEpoch
     // For an epoch that is older than all epochs of the log, a broker returns the start offset of the
     // log's first epoch. So if two queries return the same offset, the log does not have the epoch of

@@ -3,7 +3,6 @@
 import type { DescribeAcls } from '../../../transport/messages/29-describe-acls.ts'
 import type { Request } from '../../../transport/protocol/api.ts'
 import { reject } from '../../../transport/protocol/errors.ts'
-import { grouped } from '../../../util/lists.ts'
 import {
   ACL_WILDCARD,
   type Acl,
@@ -55,8 +54,8 @@ const COMPARED_MAX = 5_000_000
  */
 export function aclSelector(acls: AclImage): (filter: AclFilter) => AclRecord[] {
   const all = [...acls.all()]
-  const byName = grouped(all, ({ resourceName }) => resourceName)
-  const byPrincipal = grouped(all, ({ principal }) => principal)
+  const byName = Map.groupBy(all, ({ resourceName }) => resourceName)
+  const byPrincipal = Map.groupBy(all, ({ principal }) => principal)
   let compared = 0
   return (filter) => {
     const { resourceNameFilter: name, principalFilter: principal } = filter

@@ -7,7 +7,6 @@ import { isDeepStrictEqual } from 'node:util'
 import { ConfigError } from '../../../runtime/config/config-error.ts'
 import { backgroundClock, systemClock } from '../../../runtime/system/clock.ts'
 import { systemRandom } from '../../../runtime/system/random.ts'
-import { deferred } from '../../../util/deferred.ts'
 import { present } from '../../../util/invariant.ts'
 import { sleep } from '../../../util/timers.ts'
 import { UserError } from '../../../util/user-error.ts'
@@ -133,7 +132,7 @@ function watch(meeting: Meeting, session: ZkSession, attended: () => void) {
   // A restarted ZooKeeper may be empty, and new brokers wait only briefly for this one.
   const isExpected = () => meeting.hasSeenOthers || systemClock.monotonic() - beginMs < STARTING_MS
   async function loop(): Promise<undefined> {
-    for (let pauseMs = WATCHING_MS; ; ) {
+    for (let pauseMs = WATCHING_MS; ;) {
       await sleep(backgroundClock, pauseMs)
       if (isStopped) return undefined
       const outcome = await session.use((zooKeeper) => meeting.attend(zooKeeper))
@@ -191,7 +190,7 @@ export async function runWithZooKeeper(
           `${named.variable}: this broker is the only controller; keep its volume, and note that no leader is elected while it is down`,
         )
       }
-      const outdated = deferred<Error | undefined>()
+      const outdated = Promise.withResolvers<Error | undefined>()
       void watcher?.ended.then(outdated.resolve)
       attended = () => {
         if (isDeepStrictEqual(wanted().several?.controller, several?.controller)) return

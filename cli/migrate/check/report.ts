@@ -15,8 +15,7 @@ export type Counts = {
 
 /** A line of a property file. Without a value, `hint` says what to fill in. */
 export type PropertyLine =
-  | { name: string; value: string }
-  | { name: string; value: null; hint: string }
+  { name: string; value: string } | { name: string; value: null; hint: string }
 
 /** Added lines replace those of the same name. A name to remove may end in a star. */
 export type Edit = { id: number; add: PropertyLine[]; remove: string[] }

@@ -1,6 +1,5 @@
 /** The report of `samsa migrate check` for people. Each line of a property file can be pasted as it is. */
 import pc from 'picocolors'
-import { grouped } from '../../../util/lists.ts'
 import { printable } from '../../../util/printable.ts'
 import { plainCounted, table } from '../../output/table.ts'
 import type { CheckReport, Edit, PropertyLine } from './report.ts'
@@ -25,7 +24,7 @@ const editLines = ({ add, remove }: Edit): string[] => [
 /** Nodes whose lines differ only in the id share a block. */
 function blocks(edits: Edit[], kind: string): string[] {
   const isShared = (line: string) => !/^(broker|node)\.id=/.test(line)
-  const groups = grouped(edits, (edit) => editLines(edit).filter(isShared).join('\n'))
+  const groups = Map.groupBy(edits, (edit) => editLines(edit).filter(isShared).join('\n'))
   return [...groups.values()].flatMap(([first, ...others]) => {
     if (first === undefined) return []
     const ids = others.map(({ id }) => id).join(', ')

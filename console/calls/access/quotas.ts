@@ -11,7 +11,7 @@ import {
   quotaText,
   quotaValueOf,
 } from '../../../runtime/client/quotas.ts'
-import { grouped, sortedBy } from '../../../util/lists.ts'
+import { sortedBy } from '../../../util/lists.ts'
 import { flag, named, oneOf, options, text } from '../../../util/shape.ts'
 import { UserError } from '../../../util/user-error.ts'
 import type { CallTable } from '../../context/call.ts'
@@ -52,7 +52,7 @@ export const quotaCalls: CallTable = {
     needs: [],
     input: () => options({ contains: text() }),
     async run({ client }, input) {
-      const byEntity = grouped(sortedBy(await listQuotas(client), keyOf), keyOf)
+      const byEntity = Map.groupBy(sortedBy(await listQuotas(client), keyOf), keyOf)
       return limitedList([...byEntity.values()].map(rowOf), ({ entity }) =>
         Object.values(entity).some((name) => contains(name || 'default', input.contains)),
       )

@@ -5,7 +5,6 @@ import type { Client } from '../../../runtime/client/client.ts'
 import { deleteCredential, listCredentials, setCredential } from '../../../runtime/client/users.ts'
 import { listenerSettingsOf, settingList } from '../../../runtime/config/listener-settings.ts'
 import type { ClusterObserver } from '../../../runtime/observe/cluster.ts'
-import { grouped } from '../../../util/lists.ts'
 import { flag, list, name, oneOf, options, text } from '../../../util/shape.ts'
 import { UserError } from '../../../util/user-error.ts'
 import type { CallTable } from '../../context/call.ts'
@@ -53,7 +52,7 @@ export const userCalls: CallTable = {
     needs: ['Cluster:Describe'],
     input: () => options({ contains: text() }),
     async run({ client, observer }, input) {
-      const byUser = grouped(await listCredentials(client), ({ user }) => user)
+      const byUser = Map.groupBy(await listCredentials(client), ({ user }) => user)
       const users = [...byUser].map(([user, own]) => ({
         user,
         credentials: own.map(({ scram, iterations }) => ({ mechanism: scram.name, iterations })),

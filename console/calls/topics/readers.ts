@@ -7,7 +7,7 @@ import { describeGroup } from '../../../runtime/client/group-members.ts'
 import { type GroupListing, listGroups } from '../../../runtime/client/groups.ts'
 import { type ByPartition, listBothEnds } from '../../../runtime/client/offsets.ts'
 import { topicPortions } from '../../../runtime/client/topic-parts.ts'
-import { chunksOf, grouped } from '../../../util/lists.ts'
+import { chunksOf } from '../../../util/lists.ts'
 import type { CallContext } from '../../context/call.ts'
 import type { TopicReader, TopicReaders } from '../../model/topics.ts'
 import { PARTITIONS_AT_ONCE } from './partitions.ts'
@@ -67,7 +67,7 @@ export async function readersOf(
       else all.push(progress)
     }
   }
-  const byTopic = grouped(all.flat(), ({ topic }) => topic)
+  const byTopic = Map.groupBy(all.flat(), ({ topic }) => topic)
   const { topics } = await client.metadata([...byTopic.keys()])
   const lags = new Map<Progress, number>()
   for (const portion of topicPortions(topics, PARTITIONS_AT_ONCE)) {

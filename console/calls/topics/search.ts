@@ -63,7 +63,7 @@ async function merge(
     return next === undefined ? -Number.MAX_VALUE : next * direction
   }
   let scans = all
-  for (let isFirst = true; ; ) {
+  for (let isFirst = true; ;) {
     scans = scans.filter(({ matches, from, to }) => matches.length > 0 || from < to)
     scans.sort((a, b) => rank(a) - rank(b) || a.partition - b.partition)
     if (scans[0] === undefined) return

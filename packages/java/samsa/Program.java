@@ -11,7 +11,7 @@ import java.util.zip.*;
 
 /** The command {@code samsa}: the one that the variable SAMSA names, or the one in this jar, which Node runs. */
 final class Program {
-    private static final int NODE_MIN = 20;
+    private static final int NODE_MIN = 26;
     private static final String ENTRY = "dist/runtime/cli/samsa.cjs";
 
     private static final String CONFIG = "--config=";

@@ -1,7 +1,5 @@
 """The controls of a cluster. They have the names of the JavaScript test kit, in snake case."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta

@@ -17,7 +17,7 @@ from typing import IO
 
 from .error import SamsaError
 
-NODE_MIN = 20
+NODE_MIN = 26
 STOP_SECONDS = 60
 PROGRAM = Path(__file__).parent / "program/dist/runtime/cli/samsa.cjs"
 START = ["start", "--ephemeral", "--port=0", "--control=0", "--no-console", "--json", "--log-format=text", "--stop-at-eof"]

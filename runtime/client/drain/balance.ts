@@ -80,7 +80,7 @@ function evenOut(rows: readonly Row[], brokers: readonly number[], kind: Kind): 
   }
 
   for (const pass of passes) {
-    for (let hasMoved = true; hasMoved; ) {
+    for (let hasMoved = true; hasMoved;) {
       hasMoved = false
       for (const row of rows) if (!row.isFixed && improve(row, pass)) hasMoved = true
     }

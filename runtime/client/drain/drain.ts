@@ -1,7 +1,7 @@
 /** Moves all replicas away from brokers, in portions. A new run continues an interrupted one. */
 
 import { KafkaError } from '../../../transport/protocol/errors.ts'
-import { chunksByWeight, chunksOf, grouped } from '../../../util/lists.ts'
+import { chunksByWeight, chunksOf } from '../../../util/lists.ts'
 import { sleep } from '../../../util/timers.ts'
 import { UserError } from '../../../util/user-error.ts'
 import type { Client } from '../client.ts'
@@ -86,7 +86,7 @@ export async function sizedPlan(client: Client, survey: ClusterSurvey, plan: Mov
       for (const [name, bytes] of found) sizes.set(name, bytes)
     }
   }
-  await Promise.all([...grouped(moves, ({ leader }) => leader)].map(queryLeader))
+  await Promise.all([...Map.groupBy(moves, ({ leader }) => leader)].map(queryLeader))
   const sized = (move: ReplicaMove): SizedMove => ({
     ...move,
     bytes: (sizes.get(partitionName(move)) ?? 0) * newReplicas(move).length,

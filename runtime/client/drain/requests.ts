@@ -4,7 +4,6 @@ import { DescribeLogDirs } from '../../../transport/messages/35-describe-log-dir
 import { AlterPartitionReassignments } from '../../../transport/messages/45-alter-partition-reassignments.ts'
 import { ListPartitionReassignments } from '../../../transport/messages/46-list-partition-reassignments.ts'
 import { errorCodes, reject } from '../../../transport/protocol/errors.ts'
-import { grouped } from '../../../util/lists.ts'
 import type { Client } from '../client.ts'
 import { alterConfigs, describeConfigs } from '../configs.ts'
 import { checkErrorCode, unlessCode } from '../failures.ts'
@@ -15,7 +14,7 @@ const CORDONED = 'cordoned.log.dirs'
 const NONE: readonly number[] = []
 
 export const groupedByTopic = <T extends TopicPartition>(all: readonly T[]) => [
-  ...grouped(all, ({ topic }) => topic),
+  ...Map.groupBy(all, ({ topic }) => topic),
 ]
 
 export function currentReassignments(client: Client) {

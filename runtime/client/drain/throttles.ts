@@ -5,7 +5,6 @@
  * by the drained broker in their lists. Both lists name it, because the user may have set one to `*`.
  * A rebalance has no such broker, so it adds an id that no broker has.
  */
-import { grouped } from '../../../util/lists.ts'
 import type { Client } from '../client.ts'
 import { alterConfigs, alterTopicConfigs, topicConfigValues } from '../configs.ts'
 import type { ReplicaMove } from './plan.ts'
@@ -35,7 +34,7 @@ export function createThrottles(client: Client, drained?: readonly number[]) {
 
   /** The changes after which the lists name these moves instead of the drain's earlier ones. */
   async function changesFor(topics: readonly string[], moves: readonly ReplicaMove[]) {
-    const movesOf = grouped(moves, ({ topic }) => topic)
+    const movesOf = Map.groupBy(moves, ({ topic }) => topic)
     const changes: Changes = new Map()
     let hasOthers = false
     for (const [topic, values] of await topicConfigValues(client, topics, LISTS)) {

@@ -1,6 +1,5 @@
 import { OFFSETS_TOPIC } from '../../../actors/metadata/topic-names.ts'
 import { count, duration } from '../../../util/format.ts'
-import { grouped } from '../../../util/lists.ts'
 import type { DiagnosisFinding } from '../../observe/model/diagnosis.ts'
 import { topicPartitionKey } from '../../observe/model/groups.ts'
 import {
@@ -103,7 +102,7 @@ export const groupTooLarge: DiagnosisRule = (inputs) => {
 
 export const leaderTrouble: DiagnosisRule = (inputs) => {
   const lost = inputs.partitions.filter(({ leader }) => conditionOf(inputs, leader) !== 'running')
-  return [...grouped(lost, ({ leader }) => leader)].map(
+  return [...Map.groupBy(lost, ({ leader }) => leader)].map(
     ([leader, partitions]): DiagnosisFinding => {
       const names = partitionNames(partitions)
       const shared = { cause: 'leader', level: 'stops', topic: partitions[0]?.topic } as const

@@ -1,5 +1,4 @@
 import { counted, duration } from '../../../util/format.ts'
-import { grouped } from '../../../util/lists.ts'
 import type { DiagnosisFinding } from '../../observe/model/diagnosis.ts'
 import { type MemberFacts, topicPartitionKey } from '../../observe/model/groups.ts'
 import { hasLeft, leaveText } from './evictions.ts'
@@ -150,7 +149,7 @@ export const idleMembers: DiagnosisRule = (inputs) => {
   if (group === null || group.kind === 'share' || !isSettled(inputs)) return []
   // Then more partitions would not help the idle member.
   if ([differentSubscriptions(inputs)].flat().length > 0) return []
-  const byTopic = grouped(partitions, ({ topic }) => topic)
+  const byTopic = Map.groupBy(partitions, ({ topic }) => topic)
   const busy = new Set(partitions.flatMap(({ owners }) => owners))
   const widthOf = ({ topics }: MemberFacts) =>
     Math.max(0, ...topics.map((topic) => byTopic.get(topic)?.length ?? 0))
@@ -179,7 +178,7 @@ const isSubscribed = ({ group }: DiagnosisInputs, topic: string): boolean =>
 /** The partitions with unread records that no member has, by topic. */
 const unownedOf = (inputs: DiagnosisInputs): [string, LedPartition[]][] => {
   const unowned = ledOf(inputs).filter((one) => one.owners.length === 0 && hasUnread(one))
-  return isSettled(inputs) ? [...grouped(unowned, ({ topic }) => topic)] : []
+  return isSettled(inputs) ? [...Map.groupBy(unowned, ({ topic }) => topic)] : []
 }
 
 const haveOtherTopics = ({ group }: DiagnosisInputs): boolean =>

@@ -1,7 +1,6 @@
 /** Findings about partitions whose records could be read, but whose offsets do not move. */
 
 import { bytes, count, counted, duration } from '../../../util/format.ts'
-import { grouped } from '../../../util/lists.ts'
 import type { DiagnosisFinding } from '../../observe/model/diagnosis.ts'
 import { isSameClient, type MemberFacts, topicPartitionKey } from '../../observe/model/groups.ts'
 import { evictionsWithoutProgress, restartsOf } from './evictions.ts'
@@ -320,7 +319,7 @@ export const stalledMembers: DiagnosisRule = (inputs) => {
       (one) => hasUnread(one) && !waitsAtEnd(inputs, one) && inHandOf(inputs, one) !== 0,
     ),
   }
-  return [...grouped(stalled, (one) => stallOf(inputs, one, occupied))].flatMap(
+  return [...Map.groupBy(stalled, (one) => stallOf(inputs, one, occupied))].flatMap(
     ([cause, partitions]): DiagnosisFinding | [] => {
       if (cause === undefined) return []
       const { does, evidence } = stalls[cause]

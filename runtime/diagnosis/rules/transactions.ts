@@ -1,5 +1,4 @@
 import { count, duration } from '../../../util/format.ts'
-import { grouped } from '../../../util/lists.ts'
 import type { DiagnosisFinding } from '../../observe/model/diagnosis.ts'
 import { topicPartitionKey } from '../../observe/model/groups.ts'
 import {
@@ -74,7 +73,7 @@ function heldBack(
 }
 
 export const openTransactions: DiagnosisRule = (inputs) => {
-  const byProducer = grouped(ledOf(inputs).filter(standsAtLastStable), ({ at }) => at.heldBy)
+  const byProducer = Map.groupBy(ledOf(inputs).filter(standsAtLastStable), ({ at }) => at.heldBy)
   return [...byProducer].flatMap(([producerId, held]): DiagnosisFinding | [] => {
     // The next fetch will tell whether the group reads with read_committed.
     if (!held.some((one) => isReadCommitted(one) || one.at.stillMs >= STILL_MS)) return []
@@ -105,7 +104,7 @@ export const openTransactions: DiagnosisRule = (inputs) => {
 }
 
 export const pendingOffsetsRule: DiagnosisRule = (inputs) =>
-  [...grouped(inputs.group?.pending ?? [], ({ producerId }) => producerId)].flatMap(
+  [...Map.groupBy(inputs.group?.pending ?? [], ({ producerId }) => producerId)].flatMap(
     ([producerId, pending]): DiagnosisFinding | [] => {
       const transaction = openOf(inputs, producerId)
       if (transaction === undefined || transaction.ageMs < OPEN_MS) return []

@@ -5,12 +5,7 @@ import { ZK_MIGRATION_STATES } from './migration.ts'
 export type MigrationChange = 'preMigration' | 'copyAborted' | 'migration' | 'postMigration'
 
 export type BrokerChange =
-  | 'registered'
-  | 'zkRegistered'
-  | 'unfenced'
-  | 'stopping'
-  | 'fenced'
-  | 'unregistered'
+  'registered' | 'zkRegistered' | 'unfenced' | 'stopping' | 'fenced' | 'unregistered'
 
 export type MetadataChange = {
   offset: number

@@ -33,5 +33,4 @@ export const OBSERVE_INBOX = 'Observe'
 /** A query over the link. With `watch`, the node also records its frequent events for a while. */
 export type NodeQuery = { name: QueryName; input: object; watch?: boolean }
 export type QueryReply<Name extends QueryName = QueryName> =
-  | { answer: ResultOf<Name> }
-  | { error: string }
+  { answer: ResultOf<Name> } | { error: string }

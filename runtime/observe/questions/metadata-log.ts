@@ -23,7 +23,7 @@ function boundsOf({ quorum }: ObservedNode) {
 /** @param to - exclusive, and at most the high watermark */
 function entriesBetween({ quorum }: ObservedNode, from: number, to: number): UndecodedRecord[] {
   const entries: UndecodedRecord[] = []
-  for (let next = from; next < to; ) {
+  for (let next = from; next < to;) {
     const bytes = quorum.rpc.replica.log.read(next, READ_BYTES, quorum.highWatermark())
     if (bytes.length === 0) break
     for (const at of batches(bytes)) {

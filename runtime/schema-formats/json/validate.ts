@@ -1,5 +1,5 @@
 /** Checks a value against a schema, and names the first field that is wrong. */
-import { format as formats } from '@cfworker/json-schema'
+import { Validator } from '@cfworker/json-schema'
 import { type Json, JsonNumber, type JsonObject, printJson } from '../model/json-text.ts'
 import { InvalidValue } from '../model/schema.ts'
 import { isUpper, type LimitKeyword, limitKeywords, type Rules } from './rules.ts'
@@ -16,10 +16,12 @@ import {
 import { GaveUp, startWork, type WorkBudget } from './work.ts'
 
 /** The formats that Confluent's serializer checks. Longer texts pass, as the checks backtrack. */
-const checkedFormats = new Set([
-  ...['date', 'time', 'date-time', 'duration', 'email', 'hostname', 'ipv4', 'ipv6', 'uuid'],
-  ...['uri', 'uri-reference', 'json-pointer'],
-])
+const checkedFormats = new Map(
+  [
+    ...['date', 'time', 'date-time', 'duration', 'email', 'hostname', 'ipv4', 'ipv6', 'uuid'],
+    ...['uri', 'uri-reference', 'json-pointer'],
+  ].map((format) => [format, new Validator({ format })]),
+)
 const FORMAT_LENGTH_MAX = 2_000
 const SHOWN_MAX = 10
 
@@ -147,7 +149,7 @@ const checkString: Check = ({ work }, rules, place) => {
   }
   if (checkedFormats.has(format) && json.length <= FORMAT_LENGTH_MAX) {
     work.read(json.length)
-    if (formats[format]?.(json) === false) {
+    if (checkedFormats.get(format)?.is(json) === false) {
       return { place, says: () => `must have the format ${format}, but is ${shown(json)}` }
     }
   }

@@ -1,6 +1,5 @@
 /** The rules of Confluent's registry for whether one Protobuf schema reads the data of another. */
 import { FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
-import { grouped } from '../../../util/lists.ts'
 import type { Comparison, Incompatibility } from '../model/schema.ts'
 import {
   fieldLabel,
@@ -152,7 +151,7 @@ function compareTypes(check: Check, subject: string, read: ProtoField, written: 
 }
 
 const oneofsOf = ({ fields, proto }: ProtoMessage): Map<string, ProtoField[]> =>
-  grouped(
+  Map.groupBy(
     fields.filter((field) => oneofOf(field) !== undefined),
     (field) => proto.oneofDecl[field.proto.oneofIndex]?.name ?? '',
   )

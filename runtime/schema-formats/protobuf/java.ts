@@ -1,6 +1,5 @@
 /** Changes a value as Confluent's Java classes do when they parse a text and print it again. */
 import { isUtf8 } from 'node:buffer'
-import { grouped } from '../../../util/lists.ts'
 import type { Literal } from './model.ts'
 
 /** Java takes an escaped byte for a character. */
@@ -14,7 +13,7 @@ export function asInJava(literal: Literal): Literal {
     return { kind: 'string', bytes: Buffer.from(charactersOf(literal.bytes)) }
   }
   // A key that is repeated becomes one key with a list.
-  const byKey = grouped(literal.entries, ([key]) => key)
+  const byKey = Map.groupBy(literal.entries, ([key]) => key)
   const entries = Array.from(byKey, ([key, same]): [string, Literal] => {
     const values = same.map(([, value]) => asInJava(value))
     const [first, second] = values

@@ -1,6 +1,6 @@
 /** Prints a descriptor in the layout of Confluent's registry, so each schema has exactly one text. */
 import { SymbolVisibility, FieldDescriptorProto_Type as Type } from '@bufbuild/protobuf/wkt'
-import { grouped, sortedBy } from '../../../util/lists.ts'
+import { sortedBy } from '../../../util/lists.ts'
 import { withPlainExponents } from './exponents.ts'
 import { asInJava, charactersOf } from './java.ts'
 import { standard } from './load.ts'
@@ -144,7 +144,7 @@ const extensionsOf = (p: Printing, { extensions }: ProtoFile | ProtoMessage): Pr
 function extendsOf(p: Printing, scope: ProtoFile | ProtoMessage): ProtoField[][] {
   const fields = extensionsOf(p, scope)
   if (isJava(p)) return fields.map((one) => [one])
-  return [...grouped(fields, (one) => one.extendee).values()].map((block) => inOrder(p, block))
+  return [...Map.groupBy(fields, (one) => one.extendee).values()].map((block) => inOrder(p, block))
 }
 
 const inOrder = (p: Printing, fields: ProtoField[]) => ordered(p, fields, (one) => one.proto.number)
@@ -214,7 +214,7 @@ const groupsLast = (fields: ProtoField[]): ProtoField[] => [
 ]
 
 function split(fields: ProtoField[]): { plain: ProtoField[]; oneofs: FieldOrOneof[] } {
-  const byOneof = grouped(fields, oneofOf)
+  const byOneof = Map.groupBy(fields, oneofOf)
   const plain = byOneof.get(undefined) ?? []
   byOneof.delete(undefined)
   return { plain, oneofs: [...byOneof.values()] }

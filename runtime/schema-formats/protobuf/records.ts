@@ -107,7 +107,7 @@ function readPath(payload: Buffer): { indexes: number[]; end: number } | undefin
 export function encodeProto(file: ProtoFile, value: unknown, name: string | undefined): Buffer {
   const type = messageNamed(file, name)
   const indexes: number[] = []
-  for (let one: ProtoMessage | undefined = type; one; ) {
+  for (let one: ProtoMessage | undefined = type; one;) {
     const outer: ProtoMessage | undefined = one.parent.kind === 'message' ? one.parent : undefined
     indexes.unshift(withoutEntries((outer ?? one.file).messages).indexOf(one))
     one = outer

@@ -108,13 +108,13 @@ export function deleteJournal(disk: Disk, directory: string, { files, content }:
  */
 export function parseJournal(file: Buffer, content: JournalContent): boolean {
   let isSound = true
-  for (let at = 0; at + FRAME_HEADER_BYTES < file.length; ) {
+  for (let at = 0; at + FRAME_HEADER_BYTES < file.length;) {
     const start = at + FRAME_HEADER_BYTES
     const end = start + file.readInt32BE(at)
     if (end <= start || end > at + FRAME_BYTES)
       return isSound && file.subarray(at).every((byte) => byte === 0)
     if (end <= file.length && crc32c(file, start, end) === file.readUInt32BE(at + 4)) {
-      for (at = start; at < end; ) at = readEntry(file, at, content)
+      for (at = start; at < end;) at = readEntry(file, at, content)
     } else if (end < file.length) isSound = false
     at = end
   }

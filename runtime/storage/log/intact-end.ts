@@ -24,7 +24,7 @@ export const SEARCH_BYTES_MAX = 16 * 1024 * 1024
 /** @returns the end offset of the last intact batch from position `from` on; 0 if there is none */
 export function lastIntactEnd(segment: Segment, files: OpenFiles, from: number): number {
   let heldEnd = 0
-  for (let position: number | undefined = from; position !== undefined; ) {
+  for (let position: number | undefined = from; position !== undefined;) {
     const stopped: number = walkBatches(segment, files, position, 'whole', (bytes, at) => {
       if (isOwn(segment, bytes, at)) heldEnd = Math.max(heldEnd, nextOffset(bytes, at))
       return true

@@ -66,7 +66,7 @@ export async function saveTail(
   }
 
   try {
-    for (let hasMore = true; hasMore; ) {
+    for (let hasMore = true; hasMore;) {
       if (log.isCold(from) && isUnchanged()) await prefetchSlice(log, from)
       await shared.syncs.run(directory, async () => {
         hasMore = await copySlice()

@@ -38,7 +38,7 @@ export function patientDisk(disk: Disk, { block, sleep, mayBeHeld }: Waits): Dis
     /** Windows also gives EPERM for missing permissions. Do not wait for those twice. */
     const givenUp = new Set<unknown>()
     return (...args: Args): T => {
-      for (let waitedMs = 0; ; ) {
+      for (let waitedMs = 0; ;) {
         try {
           const result = act(...args)
           if (givenUp.size > 0) givenUp.delete(args[0])
@@ -55,7 +55,7 @@ export function patientDisk(disk: Disk, { block, sleep, mayBeHeld }: Waits): Dis
   }
 
   async function removeTree(path: string) {
-    for (let waitedMs = 0; ; ) {
+    for (let waitedMs = 0; ;) {
       try {
         return await disk.removeTree(path)
       } catch (error) {

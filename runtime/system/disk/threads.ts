@@ -11,8 +11,7 @@ import { poolThreadsForDisks } from './pool-size.ts'
 
 /** The work of a worker: ranges to read, or a function of node:fs with its arguments. */
 type Job =
-  | readonly FileRange[]
-  | { name: 'fdatasyncSync' | 'fsyncSync' | 'rmSync'; args: unknown[] }
+  readonly FileRange[] | { name: 'fdatasyncSync' | 'fsyncSync' | 'rmSync'; args: unknown[] }
 /** A copy of an `Error` between threads would lose its code, so its fields are sent. */
 type Outcome = { rangesRead?: number; error?: { message: string } }
 
@@ -191,7 +190,7 @@ export function startWorker(): void {
     thread.timer = backgroundClock.setTimeout(() => end(thread), IDLE_MS)
     beginCalls()
   })
-  worker.on('error', (error) => {
+  worker.on('error', (error: Error) => {
     pauseStarts()
     end(thread)
     // Its sync fails, because a second one could hide an error that the first has got (S6).

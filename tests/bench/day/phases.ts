@@ -74,7 +74,7 @@ const backlog: Phase['prepare'] = async (stage, seconds) => {
   return () =>
     underLoad(stage, BULK, async () => {
       const times: number[] = []
-      for (const end = performance.now() + seconds * 1_000; performance.now() < end; ) {
+      for (const end = performance.now() + seconds * 1_000; performance.now() < end;) {
         // A build that reads faster must not get more readers, which would lower its rate.
         const [time] = await Promise.all([read(), sleep(1_500)])
         times.push(time)

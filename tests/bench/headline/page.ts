@@ -256,7 +256,7 @@ export const pageOf = (results: Results): string => `# Benchmark
 ${GENERATED}
 
 All figures come from one run of \`npm run bench -- --headline\`, which takes up to 85 minutes.${results.added ? ' The exceptions are the later runs in the table below.' : ''}
-It needs Linux, Java 17, Maven, Go, a C compiler and librdkafka, which \`tests/support/peers/install.sh\` installs. [results.json](results.json) has every single measurement.
+It needs Linux, Java 25, Maven, Go, a C compiler and librdkafka, which \`tests/support/peers/install.sh\` installs. [results.json](results.json) has every single measurement.
 
 ${setUp(results)}
 

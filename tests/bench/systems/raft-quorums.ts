@@ -50,7 +50,7 @@ export async function kafkaRaft(dir: string, load: RaftLoad): Promise<Measures> 
  * Kafka's test server has no back-pressure: if it gets more than it commits, it ends after a while.
  */
 async function kafkaRaftAtMost(dir: string, load: RaftLoad): Promise<Measures> {
-  for (let best: Measures | undefined; ; ) {
+  for (let best: Measures | undefined; ;) {
     const { rate } = sought
     const data = join(dir, String(rate))
     const found = await kafkaRaftAt(data, { ...load, throughput: rate })

@@ -161,7 +161,7 @@ function serve(given: Socket): void {
   const socket = readingInto(given, {
     buffer: () => (whole.length - held > scratch.length ? whole.subarray(held) : scratch),
     callback(bytes, room) {
-      for (let at = 0; at < bytes; ) {
+      for (let at = 0; at < bytes;) {
         const taken = room === scratch ? scratch.copy(whole, held, at, bytes) : bytes
         at += taken
         arrive(taken)

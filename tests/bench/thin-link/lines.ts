@@ -21,7 +21,7 @@ export function createLines() {
     for await (const chunk of from as AsyncIterable<Buffer>) {
       // A server may greet before its caller has said who it is.
       const line = lines.get(receiverOf(chunk)) ?? { freeAt: 0, bytes: 0 }
-      for (let rest = chunk; rest.length > 0; ) {
+      for (let rest = chunk; rest.length > 0;) {
         const packet = rest.subarray(0, bytesPerMs * PACKET_MS)
         rest = rest.subarray(packet.length)
         line.bytes += packet.length

@@ -28,7 +28,7 @@ async function started(data: string, flags: string, env = {}) {
 }
 
 async function statusOf(url: string, token?: string): Promise<number> {
-  const headers = token === undefined ? [] : [['authorization', `Bearer ${token}`]]
+  const headers = token === undefined ? undefined : { authorization: `Bearer ${token}` }
   return (await fetch(`${onLoopback(url)}/reset`, { method: 'POST', headers })).status
 }
 

@@ -24,7 +24,7 @@ const read = (query: Partial<LogQuery>, of = cluster): Promise<LogPage> =>
 test('pages from the end have each record once, also where a batch is cut', async () => {
   await cluster.createTopic('paged', { partitions: 25 })
   const indexes: unknown[] = []
-  for (let before: number | undefined; before !== 0; ) {
+  for (let before: number | undefined; before !== 0;) {
     const page: LogPage = await read({ before, type: 'PartitionRecord', text: 'PAGED', limit: 10 })
     indexes.push(...page.records.map(({ fields }) => fields['partitionId']))
     before = page.searchedTo

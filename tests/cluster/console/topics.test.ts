@@ -37,7 +37,7 @@ async function search<Item = ListedRecord>(
   name = 'searchRecords',
 ): Promise<Item[]> {
   const all: Item[] = []
-  for (let { rest } = more; rest?.length !== 0; ) {
+  for (let { rest } = more; rest?.length !== 0;) {
     const slice = await call(name, { ...usual, topic, ...more, rest })
     all.push(...slice.found)
     rest = slice.rest

@@ -21,7 +21,7 @@ export async function storedCodecs(bootstrap: string, topic: string): Promise<Se
     client.socket.destroy()
     for (const { records } of responses.flatMap(({ partitions }) => partitions)) {
       const bytes = records ?? Buffer.alloc(0)
-      for (let at = 0; at + attributesAt < bytes.length; ) {
+      for (let at = 0; at + attributesAt < bytes.length;) {
         found.add(names[bytes.readInt16BE(at + attributesAt) & 7]!)
         at += 12 + bytes.readInt32BE(at + lengthAt)
       }

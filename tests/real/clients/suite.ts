@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import * as assert from 'uvu/assert'
 import { type Cluster, startCluster } from '../../../packages/npm/index.ts'
 import { jvmArgs } from '../../support/jvm.ts'
-import { clientFolder, node24, type Peer, peersFolder, skipOneUnless } from '../../support/peers.ts'
+import { clientFolder, type Peer, peersFolder, skipOneUnless } from '../../support/peers.ts'
 import { root } from '../../support/processes.ts'
 import { realSuite } from '../../support/real-suite.ts'
 import { rowsOf } from '../../support/run.ts'
@@ -29,8 +29,8 @@ export const confluentKafkajs: Candidate = {
 }
 
 export const platformatic: Candidate = {
-  peers: ['node24', 'platformatic-kafka'],
-  command: [node24, program('platformatic.mjs')],
+  peers: ['platformatic-kafka'],
+  command: [process.execPath, program('platformatic.mjs')],
   env: { NODE_PATH: join(peersFolder, 'node_modules') },
 }
 

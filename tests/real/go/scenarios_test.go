@@ -1,4 +1,4 @@
-// It needs no client library, and only the language of Go 1.18.
+// It needs no client library.
 package orders
 
 import (

@@ -1,5 +1,5 @@
 /**
- * A stand-in for the base image node:24-slim, and for `apt-get install` in it. It copies the files of
+ * A stand-in for the base image node:26-slim, and for `apt-get install` in it. It copies the files of
  * this machine's Debian packages by dpkg's lists, so the tree has no program that the image would lack.
  */
 import { spawnSync } from 'node:child_process'
@@ -12,7 +12,6 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
-import { node24 } from '../../support/peers.ts'
 import { run } from '../../support/processes.ts'
 
 type Package = { name: string; isBase: boolean; needs: string[][]; provides: string[] }
@@ -83,7 +82,7 @@ export async function createBase(dir: string): Promise<void> {
   }
   for (const name of merged) symlinkSync(`usr/${name}`, join(dir, name))
   await installPackages(dir, [])
-  copyFileSync(node24, join(dir, 'usr/local/bin/node'))
+  copyFileSync(process.execPath, join(dir, 'usr/local/bin/node'))
   const master = (name: string) => readFileSync(`/usr/share/base-passwd/${name}.master`, 'utf8')
   const files = {
     'etc/passwd': `${master('passwd')}node:x:1000:1000::/home/node:/bin/bash\n`,

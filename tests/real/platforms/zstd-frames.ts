@@ -1,18 +1,14 @@
 /** A program that gives the reused zstd decoder good and damaged frames, and compares it with a new decoder for each. */
 import assert from 'node:assert/strict'
 import { buffer } from 'node:stream/consumers'
-import * as zlib from 'node:zlib'
-import { nodeZstd } from '../../../transport/records/zstd.ts'
+import { createZstdCompress, zstdCompressSync, zstdDecompressSync } from 'node:zlib'
+import { decompressZstd } from '../../../transport/records/zstd.ts'
 import { reusedZstdDecoder } from '../../../transport/records/zstd-decoder.ts'
 import { seededRandom } from '../../support/random.ts'
 
 const [CONTENT_SIZE_FLAG, CHECKSUM_FLAG] = [200, 201]
 const WINDOW_AT = 5
-const { zstdCompressSync, zstdDecompressSync } = zlib as unknown as Record<
-  'zstdCompressSync' | 'zstdDecompressSync',
-  (bytes: Buffer, options?: object) => Buffer
->
-const { decompress } = nodeZstd()!
+const decompress = (frame: Buffer, maxBytes: number) => decompressZstd(frame, maxBytes, false)
 const random = seededRandom(1)
 const text = Buffer.from(Array.from({ length: 5_000 }, () => random.below(1e4)).join())
 
@@ -38,7 +34,7 @@ for (let count = 0; count < 1_000; count++) {
 
 // The last of these small blocks repeats the first, which lies beyond a window of 1 KiB.
 const blocks = Array.from({ length: 10 }, () => Buffer.alloc(900).map(() => random.below(256)))
-const stream = (zlib as unknown as { createZstdCompress(): zlib.Gzip }).createZstdCompress()
+const stream = createZstdCompress()
 const streamed = buffer(stream)
 for (const block of [...blocks, blocks[0]]) {
   stream.write(block)

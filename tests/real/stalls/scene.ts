@@ -13,7 +13,7 @@ import { eventually, HOUR_MS, NEVER_MS, sleep } from '../../support/hang.ts'
 import { jvmArgs } from '../../support/jvm.ts'
 import { openClient } from '../../support/patient/client.ts'
 import { Kafka } from '../../support/patient/kafkajs.ts'
-import { clientFolder, node24, peersFolder } from '../../support/peers.ts'
+import { clientFolder, peersFolder } from '../../support/peers.ts'
 import { last, type Program, root, start } from '../../support/processes.ts'
 
 export type ClientKind = 'kafkajs' | 'confluent' | 'platformatic' | 'java' | 'share' | 'streams'
@@ -88,7 +88,7 @@ function startPrograms(bootstrap: string, dir: string): Record<ClientKind, Progr
   return {
     kafkajs: inNode(process.execPath, 'kafkajs'),
     confluent: inNode(process.execPath, 'confluent', clientFolder('confluent_node')),
-    platformatic: inNode(node24, 'platformatic', peersFolder),
+    platformatic: inNode(process.execPath, 'platformatic', peersFolder),
     java,
     share: java,
     streams: java,

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { type Kafka, Partitioners } from 'kafkajs'
 import { eventually } from '../../support/hang.ts'
 import { javaArgs, kcatProducer } from '../../support/kafka-tools.ts'
-import { node24, peersFolder } from '../../support/peers.ts'
+import { peersFolder } from '../../support/peers.ts'
 import { endOf, type Program, root, start } from '../../support/processes.ts'
 
 export type Topic = { bootstrap: string; kafka: Kafka; name: string; partitions: number }
@@ -126,7 +126,7 @@ export const groups: Record<string, (topic: Topic, group: string) => Promise<Gro
     const script = join(root, 'tests/real/clients/platformatic_group.mjs')
     const file = join(peersFolder, 'node_modules/@platformatic/kafka/dist/index.js')
     return printing(
-      twice.map(() => start(node24, [script, file, bootstrap, name, group])),
+      twice.map(() => start(process.execPath, [script, file, bootstrap, name, group])),
       ({ child }) => child.stdin!.end(),
     )
   },

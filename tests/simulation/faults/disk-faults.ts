@@ -27,13 +27,7 @@ export type DiskFaultPorts = FaultPorts & {
 }
 
 type DiskFaultName =
-  | 'wipe'
-  | 'replaceDirectory'
-  | 'bitFlip'
-  | 'fileLost'
-  | 'oldCopy'
-  | 'staleRead'
-  | 'diskError'
+  'wipe' | 'replaceDirectory' | 'bitFlip' | 'fileLost' | 'oldCopy' | 'staleRead' | 'diskError'
 
 /** The maximum time from a failed call to its consequence. A paused event loop adds to it. */
 const strickenMs = 10_000

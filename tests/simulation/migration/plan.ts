@@ -11,12 +11,7 @@ import type { MigrationStep } from '../../../actors/migration/model/status.ts'
  * - `writeApplied`: ZooKeeper has applied a change of metadata, and has not responded yet.
  */
 export type Moment =
-  | MigrationStep
-  | 'start'
-  | 'claimApplied'
-  | 'copyUnderWay'
-  | 'copyCommitted'
-  | 'writeApplied'
+  MigrationStep | 'start' | 'claimApplied' | 'copyUnderWay' | 'copyCommitted' | 'writeApplied'
 
 export type TrapFault =
   | 'kill'

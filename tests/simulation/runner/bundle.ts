@@ -32,7 +32,7 @@ export async function bundle(
     platform: 'node',
     format: 'cjs',
     banner: { js: `'use strict';` },
-    target: 'node20',
+    target: 'node26',
     packages: 'external',
     // On Windows, a node would put a drive before the paths of its simulated disk.
     alias: { 'node:path': 'node:path/posix' },

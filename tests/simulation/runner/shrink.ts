@@ -56,13 +56,13 @@ export async function shrink(
     if (network[name] === quietNetwork[name]) continue
     await isEnough({ ...best.script, network: { ...network, [name]: quietNetwork[name] } })
   }
-  for (let at = 0; ; ) {
+  for (let at = 0; ;) {
     const candidate = withoutParts(best.script)[at]
     if (candidate === undefined) break
     // After a removal, another part has this index.
     if (!(await isEnough(candidate))) at++
   }
-  for (let size = Math.ceil(best.script.actions.length / 2); size > 0; ) {
+  for (let size = Math.ceil(best.script.actions.length / 2); size > 0;) {
     const before = best.script.actions.length
     // Start at the end, so that a removal does not move the actions that are still to be tried.
     for (let end = before; end > 0; end -= size) {

@@ -30,7 +30,7 @@ function visit(harness: Harness, { id }: SimNode) {
   async function logIn(credentials: SaslCredentials): Promise<boolean> {
     await client.request(at, SaslHandshake, 1, { mechanism: scram.name })
     const talk = dialogue(credentials, client.random.uuid())
-    for (let next = talk.next(); !next.done; ) {
+    for (let next = talk.next(); !next.done;) {
       const response = await client.request(at, SaslAuthenticate, 2, { authBytes: next.value })
       if (response.errorCode !== 0) return false
       next = talk.next(response.authBytes)

@@ -19,9 +19,7 @@ export type SimFile = {
 }
 
 type NameChange =
-  | { add: string; what: Entry }
-  | { remove: string }
-  | { rename: string; to: string; what: Entry }
+  { add: string; what: Entry } | { remove: string } | { rename: string; to: string; what: Entry }
 
 export type SimDirectory = {
   kind: 'directory'

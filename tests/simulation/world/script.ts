@@ -215,13 +215,7 @@ export type LogMove = {
   directory: number
 }
 export type Operation =
-  | Produce
-  | Growth
-  | LogMove
-  | Race
-  | AdminOperation
-  | GroupOperation
-  | TransactionOperation
+  Produce | Growth | LogMove | Race | AdminOperation | GroupOperation | TransactionOperation
 
 /**
  * The names of topics that are deleted and created again begin with this. Records are sent to them

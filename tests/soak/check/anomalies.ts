@@ -1,5 +1,4 @@
 /** Holds the history of the clients against itself, and against the logs at the end. */
-import { grouped } from '../../../util/lists.ts'
 import { type History, isPromised, type Read, type Write } from './history.ts'
 import { cleanupOf, latestByKey, type Stored } from './replicas.ts'
 
@@ -30,7 +29,7 @@ const sightings = ({ writes, reads, log }: Partition) => [
 ]
 
 const twoValues: Check = function* (partition) {
-  for (const [offset, all] of grouped(sightings(partition), (each) => each.offset)) {
+  for (const [offset, all] of Map.groupBy(sightings(partition), (each) => each.offset)) {
     const ids = new Set(all.map(({ id }) => id))
     if (ids.size > 1) yield ['offset with two values', `${offset} has ${[...ids].join(' and ')}`]
   }
@@ -63,7 +62,7 @@ const lost: Check = function* ({ name, writes, reads, log }) {
  */
 const duplicated: Check = function* (partition, { writes, resets }) {
   const producers = new Map(partition.log.map(({ offset, producer }) => [offset, producer]))
-  for (const [id, all] of grouped(sightings(partition), (each) => each.id)) {
+  for (const [id, all] of Map.groupBy(sightings(partition), (each) => each.id)) {
     const offsets = [...new Set(all.map(({ offset }) => offset))]
     const write = writes.get(id)
     if (offsets.length === 1 || write === undefined) continue
@@ -83,7 +82,7 @@ const reordered: Check = function* ({ writes, reads }) {
   const placed = writes.flatMap(({ offset, ...write }) =>
     offset === undefined || write.answer !== 'acknowledged' ? [] : [{ ...write, offset }],
   )
-  const sequences = [...grouped(placed, writerOf), ...grouped(reads, readerOf)]
+  const sequences = [...Map.groupBy(placed, writerOf), ...Map.groupBy(reads, readerOf)]
   for (const [who, all] of sequences) {
     for (const [at, { offset }] of all.entries()) {
       const before = all[at - 1]?.offset ?? -1
@@ -107,11 +106,11 @@ const wronglyVisible: Check = function* ({ writes, reads, log }) {
 
 /** A group must get all that the log has kept, and so must each member from its first record on. */
 const skipped: Check = function* ({ reads, log }) {
-  const groups = grouped(reads, ({ client }): string =>
+  const groups = Map.groupBy(reads, ({ client }): string =>
     client === 'late' ? 'the late reader' : 'the group',
   )
   const committed = committedIn(log)
-  for (const [who, all] of [...groups, ...grouped(reads, readerOf)]) {
+  for (const [who, all] of [...groups, ...Map.groupBy(reads, readerOf)]) {
     const offsets = new Set(all.map(({ offset }) => offset))
     const first = groups.has(who) ? 0 : all[0]!.offset
     const last = all.reduce((most, { offset }) => Math.max(most, offset), -1)
@@ -141,8 +140,8 @@ function* torn({ writes, reads }: History, logs: Map<string, Stored[]>): Generat
 /** @param logs the log of each partition's leader at the end */
 export function anomaliesOf(history: History, logs: Map<string, Stored[]>): Finding[] {
   const findings = [...torn(history, logs)]
-  const reads = grouped(history.reads, ({ partition }) => partition)
-  for (const [name, writes] of grouped(history.writes.values(), ({ partition }) => partition)) {
+  const reads = Map.groupBy(history.reads, ({ partition }) => partition)
+  for (const [name, writes] of Map.groupBy(history.writes.values(), ({ partition }) => partition)) {
     const partition = { name, writes, reads: reads.get(name) ?? [], log: logs.get(name) ?? [] }
     const seenAt = new Map(sightings(partition).map(({ id, offset }) => [id, offset]))
     partition.writes = writes.map((write) => ({

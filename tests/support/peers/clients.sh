@@ -33,7 +33,7 @@ install_client() {
 
 # librdkafka's client for Node ships as a download that not every machine reaches, so it is compiled.
 # node-gyp would download Node's headers, too, unless they lie beside the program.
-# It is compiled without OpenSSL: Node 24 has a newer one than Debian 12, and both in one process crash at its end.
+# It is compiled without OpenSSL: Node has a newer one than Debian 12, and both in one process crash at its end.
 # Optimizing it would take minutes, and the tests send few records.
 install_confluent_node() {
   local prefix header package="$1/node_modules/@confluentinc/kafka-javascript"
@@ -59,7 +59,7 @@ install_schemas_node() {
 install_frameworks() {
   echo '{ "name": "project", "version": "1.0.0", "private": true }' > "$1/package.json"
   npm install --prefix "$1" --no-audit --no-fund --loglevel=error \
-    typescript@5 @types/node@20 publint @arethetypeswrong/cli jest ts-jest @types/jest vitest mocha sinon kafkajs \
+    typescript@5 @types/node@26 publint @arethetypeswrong/cli jest ts-jest @types/jest vitest mocha sinon kafkajs \
     @nestjs/{common,core,microservices,testing} reflect-metadata rxjs
 }
 
@@ -141,7 +141,7 @@ install_java_2() { install_java "$1" 2.1.1 kafka-clients; }
 install_java_4() { install_java "$1" 4.4.0 kafka-streams; }
 install_junit() {
   local console=junit-platform-console-standalone
-  install_java "$1" 6.0.1 "$console" -Dgroup=org.junit.platform -DincludeArtifactIds="$console"
+  install_java "$1" 6.1.3 "$console" -Dgroup=org.junit.platform -DincludeArtifactIds="$console"
 }
 install_avro() { install_java "$1" '[1.12,1.13)' avro -Dgroup=org.apache.avro; }
 # The newest release that Maven Central has the file connectors of.
@@ -153,7 +153,7 @@ install_connect() {
 install_nestjs() {
   echo '{ "private": true }' > "$1/package.json"
   npm install --prefix "$1" --no-audit --no-fund --loglevel=error --ignore-scripts \
-    @nestjs/{common,core,microservices}@12 reflect-metadata rxjs kafkajs typescript@5 @types/node@20
+    @nestjs/{common,core,microservices}@12 reflect-metadata rxjs kafkajs typescript@5 @types/node@26
   cp "$services"/nestjs/* "$1"
   (cd "$1" && node_modules/.bin/tsc --strict --skipLibCheck --module nodenext --target es2022 \
     --experimentalDecorators --emitDecoratorMetadata billing.mts)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Brings what some suites need beside Node: NATS, openssl, iproute2, kcat, librdkafka's Python client,
-# foreman, Chromium, Prometheus, PostgreSQL, Java, Go, Kafka's jars, wine, Node 24 with @platformatic/kafka, by clients.sh the
-# clients of the client matrix, and by runtimes.sh Bun, Deno and other builds of Node.
+# foreman, Chromium, Prometheus, PostgreSQL, Java, Go, Kafka's jars, wine, @platformatic/kafka, by clients.sh the
+# clients of the client matrix, and by runtimes.sh Bun, Deno and Node for other platforms.
 # On Debian and Ubuntu by apt (as root, or by sudo); elsewhere it says what to install.
 # With --all, it adds the frameworks and the emulated ARM that only `npm run test:all` needs.
 # Suites whose software is missing skip themselves.
@@ -19,7 +19,7 @@ packages+=(curl net-tools netcat-openbsd procps)
 packages+=(postgresql)
 # For the clients that are compiled here: a Java program, and librdkafka inside a package for Node.
 packages+=(python3-venv g++ make libsasl2-dev libzstd-dev liblz4-dev zlib1g-dev libssl-dev libcurl4-openssl-dev)
-# For the newest Node, and for that of Windows.
+# For Node, and for that of Windows.
 packages+=(libatomic1)
 [ "$(uname -m)" != x86_64 ] || packages+=(wine wine64)
 if [ "$(uname -m) ${1-}" = 'x86_64 --all' ]; then
@@ -62,12 +62,11 @@ fi
 runtimes=$!
 "$root/tests/support/peers/kafka.sh" >/dev/null
 
-# Not among the project's dependencies: a package named node would shadow the node of every script.
 peers="${XDG_CACHE_HOME:-$HOME/.cache}/samsa-tests/peers"
-if ! ls "$peers"/node_modules/{node/bin/node,@platformatic/kafka,puppeteer-core} >/dev/null 2>&1; then
+if ! ls "$peers"/node_modules/{@platformatic/kafka,puppeteer-core} >/dev/null 2>&1; then
   mkdir -p "$peers"
   [ -e "$peers/package.json" ] || echo '{ "private": true }' > "$peers/package.json"
-  npm install --prefix "$peers" --no-audit --no-fund --loglevel=error node@24 @platformatic/kafka@2 puppeteer-core@24
+  npm install --prefix "$peers" --no-audit --no-fund --loglevel=error @platformatic/kafka@2 puppeteer-core@26
 fi
 "$root/tests/support/peers/clients.sh" "$@"
 "$root/tests/support/peers/class-archives.sh"

@@ -6,7 +6,7 @@
 #   kafka.sh CLASS ARGS  runs one of Kafka's tools, such as
 #                        org.apache.kafka.tools.TopicCommand --bootstrap-server 127.0.0.1:9092 --list
 #
-# KAFKA_LIBS names another folder. Needs Java 17, and Maven for the first run.
+# KAFKA_LIBS names another folder. Needs Java 25, and Maven for the first run.
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)

@@ -1,5 +1,5 @@
 /** How `samsa check` compares an output with that of two runs without faults. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { compareOutput } from '../../../check/output/compare.ts'
@@ -161,7 +161,7 @@ test('with --identity, other fields never count', () => {
   assert.is(after('b={"id":1,"n":7}', 'c={"id":2}'), '')
 })
 
-test('whatever an application repeats after restarts, nothing is lost or swapped', () => {
+test('whatever an application repeats after restarts, nothing is lost or swapped', async () => {
   const keys = fc.array(fc.constantFrom('a', 'b', 'c'), { minLength: 2, maxLength: 8 })
   const property = fc.property(keys, fc.nat(), fc.nat(), (all, stop, back) => {
     const input = all.map((key, index) => `${key}=o${index}`)
@@ -170,7 +170,7 @@ test('whatever an application repeats after restarts, nothing is lost or swapped
     const found = [...run(input.slice(0, killedAt)), ...run(input.slice(back % (killedAt + 1)))]
     assert.not.match(learned(run(input), { input })(...found), /lost|swapped|unexpected/)
   })
-  fc.assert(property, { seed: 1, numRuns: 300 })
+  await fc.assert(property, { seed: 1, numRuns: 300 })
 })
 
 test.run()

@@ -1,5 +1,5 @@
 /** A link is text from a stranger. It gives a script of known actions, or one clear sentence. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ACTIONS_MAX, type PlayScript } from '../../../playground/model/actions.ts'
@@ -32,9 +32,9 @@ test('a damaged link is rejected, and the sentence names the damaged part', () =
   rejected(`7${'_900.kill.1'.repeat(100_000)}`, new RegExp(`follows ${ACTIONS_MAX} other`))
 })
 
-test('any change of a link gives a rejection or a script that is the link itself', () => {
+test('any change of a link gives a rejection or a script that is the link itself', async () => {
   const edit = fc.tuple(fc.nat(link.length), fc.nat(3), fc.string({ maxLength: 3 }))
-  fc.assert(
+  await fc.assert(
     fc.property(edit, ([at, cut, text]) => {
       try {
         const read = scriptIn(link.slice(0, at) + text + link.slice(at + cut))

@@ -103,7 +103,7 @@ function shortestCircle(graph: Graph, start: string): Map<string, Import> | unde
 
 /** Removes everything that leads into no circle. In a sound product, nothing is left. */
 function prune(graph: Graph): void {
-  for (let size = -1; size !== graph.size; ) {
+  for (let size = -1; size !== graph.size;) {
     size = graph.size
     for (const [node, neighbours] of graph) {
       if (![...neighbours.keys()].some((next) => graph.has(next))) graph.delete(node)

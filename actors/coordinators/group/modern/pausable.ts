@@ -29,7 +29,7 @@ export function* forEachPausable<T>(
 
 /** @returns undefined if the computation has not finished within `workMax` */
 export function runPausable<T>(steps: Pausable<T>, workMax: number): T | undefined {
-  for (let work = 0; work < workMax; ) {
+  for (let work = 0; work < workMax;) {
     const step = steps.next()
     if (step.done) return step.value
     work += step.value

@@ -88,7 +88,7 @@ function planRepartitionTopics(
     for (const topic of open) planned.set(topic, partitions)
     return true
   }
-  for (let waiting = subtopologies; waiting.length > 0; ) {
+  for (let waiting = subtopologies; waiting.length > 0;) {
     const rest = waiting.filter((of) => !plan(of))
     if (rest.length === waiting.length) {
       invalidTopology('Failed to compute number of partitions: repartition topics form a loop.')

@@ -9,7 +9,6 @@
  * Like Kafka 4.4's, it assigns no warm-up tasks and does not look at racks or client tags.
  */
 
-import { grouped } from '../../../../util/lists.ts'
 import { forEachPausable, type Pausable } from '../modern/pausable.ts'
 import { type TaskId, type TaskRole, type Tasks, taskId } from './tasks.ts'
 
@@ -89,7 +88,7 @@ export function* assignTasks(
  * first process would get all of them.
  */
 function alternatingProcesses(members: readonly TaskAssignee[]): TaskAssignee[] {
-  const byProcess = grouped(members, ({ processId }) => processId)
+  const byProcess = Map.groupBy(members, ({ processId }) => processId)
   return [...byProcess.values()]
     .flatMap((threads) => threads.map((member, at) => ({ member, rank: at / threads.length })))
     .sort((a, b) => a.rank - b.rank)

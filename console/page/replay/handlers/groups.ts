@@ -1,7 +1,6 @@
 /** The groups of a trace, from their transitions and their coordinators. A trace has no offsets. */
 
 import type { GroupsEvent } from '../../../../runtime/observe/model/events.ts'
-import { grouped } from '../../../../util/lists.ts'
 import {
   type GroupDetail,
   type GroupMember,
@@ -78,7 +77,7 @@ function noteTransition(groups: Groups, transition: GroupTransition): void {
 }
 
 function noteHeld(groups: Groups, { groups: all, isWhole }: GroupsEvent): void {
-  const held = grouped(all, ({ group }) => group)
+  const held = Map.groupBy(all, ({ group }) => group)
   for (const group of groups.keys()) if (isWhole && !held.has(group)) groups.delete(group)
   for (const [group, copies] of held) {
     // A former coordinator that is cut off still holds its groups.

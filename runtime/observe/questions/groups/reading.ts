@@ -11,7 +11,6 @@ import {
 } from '../../../../actors/share-partition/in-flight.ts'
 import type { SharePartition } from '../../../../actors/share-partition/types.ts'
 import { nearestName } from '../../../../util/edit-distance.ts'
-import { grouped } from '../../../../util/lists.ts'
 import type { MemberHistory } from '../../history/member-history.ts'
 import { type PartitionSample, type StallTimes, timeStanding } from '../../history/stall-timer.ts'
 import { type ShareFacts, topicPartitionKey } from '../../model/groups.ts'
@@ -31,7 +30,7 @@ function shareFactsOf({ flight, settings, ports, resetTo }: SharePartition): Sha
   const { recordLocksMax, isolationLevel, deliveryCountLimit, lockDurationMs } = settings()
   const [first] = flight.batches
   const hasReturned = first !== undefined && first.deliveryCount > Number(first.state === ACQUIRED)
-  const byMember = grouped(flight.batches.filter(isLocked), ({ memberId }) => memberId)
+  const byMember = Map.groupBy(flight.batches.filter(isLocked), ({ memberId }) => memberId)
   const nowMs = ports.dataClock.monotonic()
   return {
     isReadCommitted: isolationLevel === 'read_committed',

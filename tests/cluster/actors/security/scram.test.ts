@@ -1,6 +1,6 @@
 /** SCRAM users: how they are created, described and removed, and who can log in. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { layeredConfig } from '../../../../actors/config/layered-config.ts'
@@ -64,13 +64,13 @@ test('a login fails if the user is removed between its messages', () => {
   assert.throws(() => say(final), /invalid credentials/)
 })
 
-test('a login fails if a part of a message is missing', () => {
+test('a login fails if a part of a message is missing', async () => {
   const both = `${first}\n${final}`
   const property = fc.property(fc.nat(both.length - 2), fc.nat(20), (at, more) => {
     const [one = '', other = ''] = (both.slice(0, at) + both.slice(at + 1 + more)).split('\n')
     assert.throws(() => [one, other].map(broker().say), /Authentication failed/)
   })
-  fc.assert(property, { seed: 1, numRuns: 200 })
+  await fc.assert(property, { seed: 1, numRuns: 200 })
 })
 
 test('each user of a request is decided alone, and a new password replaces the old one', async () => {

@@ -3,7 +3,7 @@
  * random ones. No request that can be decoded may end with a closed connection.
  */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Cluster, startCluster } from '../../../../packages/npm/index.ts'
@@ -67,7 +67,7 @@ test(`random requests are answered (SEED=${seed})`, async () => {
   const failures: string[] = []
   for (const { api, version } of advertised) {
     const struct = nodeOf(api.request.struct) as StructNode
-    for (const message of fc.sample(messages(struct, version), { numRuns: 3, seed })) {
+    for (const message of await fc.sample(messages(struct, version), { numRuns: 3, seed })) {
       const failure = await ask(api, version, { ...message, ...bounds[api.name] } as Request<Api>)
       if (failure !== undefined) failures.push(failure)
     }

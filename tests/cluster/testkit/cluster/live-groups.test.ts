@@ -13,7 +13,6 @@ import { ShareGroupHeartbeat } from '../../../../transport/messages/76-share-gro
 import { StreamsGroupHeartbeat } from '../../../../transport/messages/88-streams-group-heartbeat.ts'
 import type { Api } from '../../../../transport/protocol/api.ts'
 import { errorCodes, errorName, reject } from '../../../../transport/protocol/errors.ts'
-import { deferred } from '../../../../util/deferred.ts'
 import { consumer, keepAlive } from '../../../support/groups/consumers.ts'
 import { joining, topologyOf } from '../../../support/groups/streams-requests.ts'
 import { until } from '../../../support/hang.ts'
@@ -104,7 +103,7 @@ test('a heartbeat that is due while a consumer joins again does not make it a se
 test('a commit that is due while a consumer joins again does not make it a second member', async () => {
   await using cluster = await startCluster({ topics: { orders: { partitions: 3 } } })
   const app = kafkaOf(cluster).consumer({ groupId: 'billing', maxWaitTimeInMs: 20 })
-  const [begun, handled] = [deferred(), deferred()]
+  const [begun, handled] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
   await app.subscribe({ topic: 'orders', fromBeginning: true })
   await app.run({
     // Otherwise the other partitions wait for the busy handler, and do not notice the reset.

@@ -4,7 +4,6 @@ import * as assert from 'uvu/assert'
 import { startCluster } from '../../../../packages/npm/index.ts'
 import { systemClock as clock } from '../../../../runtime/system/clock.ts'
 import { withTimeout } from '../../../../testkit/controls/timeout.ts'
-import { deferred } from '../../../../util/deferred.ts'
 import { rejects } from '../../../support/rejects.ts'
 import { assertTimeout } from '../support.ts'
 
@@ -26,7 +25,7 @@ test('a warning tells what is missing before a test runner ends the test', async
 test('the time at a breakpoint does not count', async () => {
   const due: (() => void)[] = []
   const stopped = { setTimeout: (run: () => void) => due.push(run), clearTimeout() {} }
-  const { promise, resolve } = deferred()
+  const { promise, resolve } = Promise.withResolvers<void>()
   const waiting = withTimeout(promise, String, { clock: stopped as never, timeoutMs: 10_000 })
   // When the process goes on, all its timers fire at once.
   for (const run of due.splice(0)) run()

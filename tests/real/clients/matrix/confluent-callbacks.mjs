@@ -123,7 +123,7 @@ const commands = {
     consumer.subscribe([topic])
     const producer = await begin(transactionalId)
     const offsets = new Map()
-    for (let seen = 0; seen < count; ) {
+    for (let seen = 0; seen < count;) {
       for (const { partition, offset, key, value } of await call(consumer, 'consume', count)) {
         producer.produce(to, 0, bytesOf(String(value).toUpperCase()), key)
         offsets.set(partition, { topic, partition, offset: offset + 1 })

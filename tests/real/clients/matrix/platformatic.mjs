@@ -1,4 +1,4 @@
-/** `@platformatic/kafka` in the client matrix; needs Node 22.22 or later: node platformatic.mjs BOOTSTRAP */
+/** `@platformatic/kafka` in the client matrix: node platformatic.mjs BOOTSTRAP */
 import { bootstrap, hangMs, peer, print, serve } from './serve.mjs'
 
 const { Admin, Consumer, Producer, findErrorBy, stringDeserializers, stringSerializers, version } =

@@ -2,16 +2,16 @@
  * A stream yields the same frames however it is cut into chunks, and takes no more memory than its
  * bytes.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { FrameError, type FrameReader, frameReader } from '../../../../transport/tcp/frames.ts'
 import { withLength } from '../../../support/bytes.ts'
 
-test('frames stay whole for any cut of the stream', () => {
+test('frames stay whole for any cut of the stream', async () => {
   const bodies = fc.array(fc.uint8Array({ maxLength: 20_000, size: 'max' }), { maxLength: 8 })
   const cuts = fc.array(fc.integer({ min: 1, max: 9_000 }), { minLength: 1, maxLength: 20 })
-  fc.assert(
+  await fc.assert(
     fc.property(bodies, cuts, (frames, sizes) => {
       const stream = Buffer.concat(frames.map(withLength))
       const reader = frameReader(20_000)
@@ -45,7 +45,7 @@ function readThrough(stream: Buffer, reader: FrameReader, sizes: number[]): Buff
   return read
 }
 
-test('frames that are read into the reader’s own buffer stay whole for any cut of the stream', () => {
+test('frames that are read into the reader’s own buffer stay whole for any cut of the stream', async () => {
   const sizes = fc.oneof(fc.constant(0), fc.integer({ max: 40_000, min: 0 }))
   const cuts = fc.array(
     fc.oneof(fc.integer({ min: 1, max: 9 }), fc.integer({ min: 1, max: 70_000 })),
@@ -54,7 +54,7 @@ test('frames that are read into the reader’s own buffer stay whole for any cut
       maxLength: 20,
     },
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(sizes, { maxLength: 8 }), cuts, (lengths, turns) => {
       const frames = lengths.map((length, index) => Buffer.alloc(length, `frame ${index} of many`))
       const read = readThrough(Buffer.concat(frames.map(withLength)), frameReader(100_000), turns)

@@ -204,7 +204,7 @@ export async function client(
   const waiting: ((frame: Buffer | 'closed') => void)[] = []
   let closed = false
   socket.on('error', () => {})
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     reader.push(chunk)
     for (let frame = reader.next(); frame !== undefined; frame = reader.next()) {
       const next = waiting.shift()

@@ -1,5 +1,5 @@
 /** Properties of every placement of replicas and every change of a partition. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -31,8 +31,8 @@ const brokers: fc.Arbitrary<UsableBroker[]> = fc
   .map((list) => list.map((broker, id) => ({ id, ...broker })))
   .filter((list) => list.some(({ fenced }) => !fenced))
 
-test('replicas are distinct, the first one is unfenced, and racks and leaders are evenly distributed', () => {
-  fc.assert(
+test('replicas are distinct, the first one is unfenced, and racks and leaders are evenly distributed', async () => {
+  await fc.assert(
     fc.property(
       brokers,
       fc.nat(),
@@ -56,8 +56,8 @@ test('replicas are distinct, the first one is unfenced, and racks and leaders ar
   )
 })
 
-test('without racks and fenced brokers, numbers of leaderships differ by one at most', () => {
-  fc.assert(
+test('without racks and fenced brokers, numbers of leaderships differ by one at most', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 8 }),
       fc.nat(),
@@ -103,8 +103,8 @@ const states: fc.Arbitrary<PartitionState> = fc
     }
   })
 
-test('P9, P11, P18, P19: after every change, a partition has a valid state', () => {
-  fc.assert(
+test('P9, P11, P18, P19: after every change, a partition has a valid state', async () => {
+  await fc.assert(
     fc.property(
       states,
       fc.nat(31),

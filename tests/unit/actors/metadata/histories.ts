@@ -1,5 +1,5 @@
 /** Random histories of metadata records, in which each record is valid after the earlier ones. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { MetadataRecord } from '../../../../transport/records/metadata.ts'
 import {
   partitionChange,

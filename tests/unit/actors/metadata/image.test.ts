@@ -2,7 +2,7 @@
  * The metadata image equals its records: after replay, after a revert, and after loading a
  * snapshot.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ApplyError } from '../../../../actors/metadata/apply.ts'
@@ -23,8 +23,8 @@ function replay(image: MutableImage, batches: readonly MetadataRecord[][]): void
 
 const bytes = (records: Iterable<MetadataRecord[]>) => JSON.stringify([...records].flat())
 
-test('M2: loading a snapshot gives the same image as replaying its records, and writes the same snapshot again', () => {
-  fc.assert(
+test('M2: loading a snapshot gives the same image as replaying its records, and writes the same snapshot again', async () => {
+  await fc.assert(
     fc.property(choices(120), (of) => {
       const replayed = createImage()
       replay(replayed, history(of))
@@ -38,8 +38,8 @@ test('M2: loading a snapshot gives the same image as replaying its records, and 
   )
 })
 
-test('the census counts as a walk through all partitions does, after each batch', () => {
-  fc.assert(
+test('the census counts as a walk through all partitions does, after each batch', async () => {
+  await fc.assert(
     fc.property(choices(60), (of) => {
       const image = createImage()
       for (const batch of history(of)) {
@@ -63,8 +63,8 @@ test('the census counts as a walk through all partitions does, after each batch'
   )
 })
 
-test('M4: reverting uncommitted records leaves the committed image, including its indexes', () => {
-  fc.assert(
+test('M4: reverting uncommitted records leaves the committed image, including its indexes', async () => {
+  await fc.assert(
     fc.property(choices(120), fc.nat(100), fc.nat(100), (of, at, behind) => {
       const batches = history(of)
       const split = Math.floor((batches.length * at) / 101)
@@ -88,8 +88,8 @@ test('M4: reverting uncommitted records leaves the committed image, including it
   )
 })
 
-test('a snapshot has the state from its beginning, even if records are applied between its slices', () => {
-  fc.assert(
+test('a snapshot has the state from its beginning, even if records are applied between its slices', async () => {
+  await fc.assert(
     fc.property(choices(120), fc.nat(100), (of, at) => {
       const batches = history(of)
       const split = Math.floor((batches.length * at) / 101)
@@ -104,8 +104,8 @@ test('a snapshot has the state from its beginning, even if records are applied b
   )
 })
 
-test('the indexes equal a search through all partitions', () => {
-  fc.assert(
+test('the indexes equal a search through all partitions', async () => {
+  await fc.assert(
     fc.property(choices(150), (of) => {
       const image = createImage()
       replay(image, history(of))

@@ -1,5 +1,5 @@
 /** Batches of metadata records have the same bytes and faults as records that are handled singly. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { METADATA_VERSION } from '../../../../actors/metadata/metadata-version.ts'
@@ -50,8 +50,8 @@ function checkBothWays(all: MetadataRecord[]): void {
   )
 }
 
-test('a batch of any records is the same as one of singly encoded records', () => {
-  fc.assert(
+test('a batch of any records is the same as one of singly encoded records', async () => {
+  await fc.assert(
     fc.property(choices(40), (of) =>
       checkBothWays([{ type: 'NoOpRecord' }, ...history(of).flat()]),
     ),

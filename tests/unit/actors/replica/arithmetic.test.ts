@@ -1,6 +1,6 @@
 /** The arithmetic of high watermark and ISR: properties that always hold. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { BrokerState } from '../../../../actors/metadata/image.ts'
@@ -28,8 +28,8 @@ const test = suite('replica arithmetic')
 const offsets = fc.integer({ min: 0, max: 1_000 })
 const ends = fc.array(fc.integer({ min: -1, max: 1_000 }), { maxLength: 5 })
 
-test('the high watermark never falls, and never passes a replica that counts', () => {
-  fc.assert(
+test('the high watermark never falls, and never passes a replica that counts', async () => {
+  await fc.assert(
     fc.property(
       offsets,
       ends,
@@ -50,8 +50,8 @@ test('the high watermark never falls, and never passes a replica that counts', (
   )
 })
 
-test('additional replicas never move the high watermark further', () => {
-  fc.assert(
+test('additional replicas never move the high watermark further', async () => {
+  await fc.assert(
     fc.property(offsets, ends, fc.integer({ min: -1, max: 1_000 }), (leaderEnd, all, one) => {
       const counted = all.map((syncedOffset) => ({ syncedOffset }))
       const fewer = highWatermark(leaderEnd, counted, 0)

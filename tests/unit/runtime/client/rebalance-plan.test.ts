@@ -1,5 +1,5 @@
 /** The plan of `samsa nodes rebalance`. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { planRebalance, unusableBrokers } from '../../../../runtime/client/drain/balance.ts'
@@ -59,7 +59,7 @@ test('partitions with a replica on a broker that is down stay', () => {
   assert.equal([planRebalance(survey).moves, unusableBrokers(survey)], [[], [3]])
 })
 
-test('any cluster keeps its racks and replication factors, and needs no second plan', () => {
+test('any cluster keeps its racks and replication factors, and needs no second plan', async () => {
   const lists = fc.array(fc.shuffledSubarray([1, 2, 3, 4], { minLength: 1 }), { maxLength: 30 })
   const racks = fc.array(fc.constantFrom(...'abc'), { minLength: 4, maxLength: 7 })
   const property = fc.property(racks, fc.record({ a: lists, b: lists }), (named, topics) => {
@@ -73,7 +73,7 @@ test('any cluster keeps its racks and replication factors, and needs no second p
     const counts = countsOf(balanced(surveyOf(Array(named.length).fill(null), topics)))
     assert.ok(Math.max(...counts) - Math.min(...counts) <= 1, counts.join())
   })
-  fc.assert(property, { seed: 74, numRuns: 200 })
+  await fc.assert(property, { seed: 74, numRuns: 200 })
 })
 
 test.run()

@@ -3,7 +3,7 @@
  * steps: cleanings at any moment and up to any high watermark, truncations, restarts, and a process
  * that dies at any disk call (S9, I4, KAFKA-13194).
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Log, type LogConfig, StorageError } from '../../../../actors/ports/partition-log.ts'
@@ -185,7 +185,7 @@ function checkCleaned(log: Log, cleanedTo: number) {
 
 test('random steps', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 60 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 20, maxLength: 60 }), async (steps) => {
       const { disk, dieAfter, heal } = faultyDisk()
       await using bench = temporaryStorage({ disk, tailBytesMax: 1000, openFilesMax: 6 })
       const { start, stop, crash, clock } = bench
@@ -258,7 +258,7 @@ test('random steps', async () => {
         check(log, model, clock.now())
       }
     }),
-    { numRuns: Number(process.env['RUNS'] ?? 60), includeErrorInReport: true },
+    { numRuns: Number(process.env['RUNS'] ?? 60) },
   )
 })
 

@@ -1,5 +1,5 @@
 /** Compares a log with its simplest model, a list of batches, over random steps and restarts. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Log } from '../../../../actors/ports/partition-log.ts'
@@ -87,7 +87,7 @@ function checkAll(log: Log, model: Model) {
 
 test('random steps', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 80 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 20, maxLength: 80 }), async (steps) => {
       await using bench = temporaryStorage(cached)
       const model: Model = { batches: [], start: 0, end: 0, epoch: 0 }
       let log = (await bench.start(config)).create(of, topicId, { ...logConfig, ...config })

@@ -1,5 +1,5 @@
 /** The disk in memory answers as a real one does. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Disk } from '../../../../runtime/system/disk/disk.ts'
@@ -55,7 +55,7 @@ test('random calls give the same errors and contents as on a real disk', async (
   const real = temporaryFolder()
   let runs = 0
   await fc.assert(
-    fc.asyncProperty(calls, async (all) => {
+    fc.property(calls, async (all) => {
       const memory = memoryDisk({ now: () => 0, later: async () => {} })
       const root = `${real}/${runs++}`
       for (const disk of [memory, nodeDisk]) disk.mkdir(root)

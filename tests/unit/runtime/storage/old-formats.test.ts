@@ -1,7 +1,7 @@
 /** Logs with messages of formats 0 and 1 work like any other (S17). */
 import { readdirSync, truncateSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Log } from '../../../../actors/ports/partition-log.ts'
@@ -229,10 +229,10 @@ test('a damaged message is not served', async () => {
   assert.throws(() => log.read(1, 1000, 65, true), /corrupt/)
 })
 
-test('changed bytes give records or an error of Kafka, nothing else', () => {
+test('changed bytes give records or an error of Kafka, nothing else', async () => {
   const small = written.filter(({ bytes }) => bytes.length < 1000).slice(0, -1)
   const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 3 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...small), changes, (each, changed) => {
       const bytes = Buffer.from(each.bytes)
       for (const [at, byte] of changed) bytes[at % bytes.length] = byte

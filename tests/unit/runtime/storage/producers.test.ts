@@ -4,7 +4,7 @@
  */
 import { readFileSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { endMarker } from '../../../../actors/coordinators/transaction/end-marker.ts'
@@ -498,7 +498,7 @@ test('producer state equals a replay of the log, whatever truncations and restar
     { weight: 1, arbitrary: fc.constant({ kind: 'crash' }) },
   )
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
+    fc.property(fc.array(step, { maxLength: 40 }), async (steps) => {
       await using bench = temporaryStorage()
       let store = await bench.start()
       let log = store.create(of, topicId, { ...logConfig, ...small })

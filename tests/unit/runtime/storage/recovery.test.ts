@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { nodeDisk } from '../../../../runtime/system/disk/node-disk.ts'
@@ -78,7 +78,7 @@ test('a batch with a flipped bit is never served, and the loss of intact batches
   await using bench = temporaryStorage()
   const { bytes, ends } = await crashedLog(bench, 6)
   await fc.assert(
-    fc.asyncProperty(fc.nat(bytes.length - 1), fc.nat(7), async (byte, bit) => {
+    fc.property(fc.nat(bytes.length - 1), fc.nat(7), async (byte, bit) => {
       const hit = ends.findIndex((end) => byte < end)
       const inBatch = byte - (ends[hit - 1] ?? 0)
       fc.pre(inBatch < 12 || inBatch >= 16) // the leader epoch is not covered by the CRC

@@ -1,7 +1,7 @@
 /**
  * Bytes from a NATS server arrive in pieces of any size, and are passed on only in whole messages.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { messageReader } from '../../../../transport/links/nats/messages.ts'
@@ -69,8 +69,8 @@ function check(messages: string[], reads: { size: number; isPushed: boolean }[])
   assert.ok(Buffer.concat(passed.map(({ bytes }) => bytes)).equals(all))
 }
 
-test('messages arrive whole and in order for any cut of the stream', () => {
-  fc.assert(
+test('messages arrive whole and in order for any cut of the stream', async () => {
+  await fc.assert(
     fc.property(
       fc.array(message, { minLength: 1, maxLength: 12 }),
       cut(fc.integer({ min: 1, max: 60 })),
@@ -79,8 +79,8 @@ test('messages arrive whole and in order for any cut of the stream', () => {
   )
 })
 
-test('large messages are not copied or changed afterwards', () => {
-  fc.assert(
+test('large messages are not copied or changed afterwards', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.oneof(message, large), { minLength: 1, maxLength: 8 }),
       cut(fc.integer({ min: 1_000, max: 70_000 })),

@@ -1,5 +1,5 @@
 /** Random messages of a declared struct, with the values that one version can carry. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   absentOf,
   type FieldNode,

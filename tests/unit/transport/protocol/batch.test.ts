@@ -1,7 +1,7 @@
 /** Record batches: those that Kafka 4.3.0 wrote are read, changed and written as Kafka does it. */
 
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { KafkaError } from '../../../../transport/protocol/errors.ts'
@@ -40,7 +40,7 @@ const written: NewRecord[] = [
 const rejection = (code: string) => (error: unknown) =>
   error instanceof KafkaError && error.code === code
 
-test('CRC-32C gives the published values, with and without the add-on', () => {
+test('CRC-32C gives the published values, with and without the add-on', async () => {
   const vectors: [Buffer, number][] = [
     [Buffer.from('123456789'), 0xe3069283],
     [Buffer.alloc(32), 0x8a9136aa],
@@ -51,7 +51,7 @@ test('CRC-32C gives the published values, with and without the add-on', () => {
     assert.is(crc32cPortable(bytes), sum)
     assert.is(crc32c(bytes), sum)
   }
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 10, maxLength: 600 }), (bytes) => {
       const sum = crc32cPortable(bytes, 3, bytes.length - 2)
       assert.is(crc32c(bytes, 3, bytes.length - 2), sum)
@@ -262,9 +262,9 @@ const record = fc.record(
   plainObject,
 )
 
-test('with every codec, decoded records equal the encoded ones', () => {
+test('with every codec, decoded records equal the encoded ones', async () => {
   const sets = fc.array(record, { minLength: 1, maxLength: 8 })
-  fc.assert(
+  await fc.assert(
     fc.property(sets, fc.constantFrom(...codecs), (entries, compression) => {
       const b = encodeBatch({ baseOffset: 9, leaderEpoch: 1, records: entries, compression })
       assert.is(batch.checkBatch(b, 0), b.length)

@@ -3,13 +3,12 @@
  * harm.
  */
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { KafkaError } from '../../../../transport/protocol/errors.ts'
 import { BATCH_HEADER_BYTES } from '../../../../transport/records/batch.ts'
 import { compress, decompress } from '../../../../transport/records/compression.ts'
-import { nodeZstd, wasmZstd } from '../../../../transport/records/zstd.ts'
 
 const codecs = ['gzip', 'snappy', 'lz4', 'zstd'] as const
 const fixture = JSON.parse(
@@ -33,8 +32,8 @@ const isCorrupt = (error: unknown) =>
   error instanceof KafkaError && error.code === 'CORRUPT_MESSAGE'
 
 for (const codec of codecs) {
-  test(`${codec}: compressed bytes are decompressed to the original`, () => {
-    fc.assert(
+  test(`${codec}: compressed bytes are decompressed to the original`, async () => {
+    await fc.assert(
       fc.property(plain, (bytes) => {
         const packed = compress(codec, bytes)
         assert.ok(decompress(codec, packed, bytes.length).equals(bytes))
@@ -62,7 +61,7 @@ for (const codec of codecs) {
     assert.throws(() => decompress(codec, packed, 10), isCorrupt)
   })
 
-  test(`${codec}: damaged bytes are refused, or give some output within the limit`, () => {
+  test(`${codec}: damaged bytes are refused, or give some output within the limit`, async () => {
     const whole = packedByKafka(codec)
     const bound = 100_000
     const unpack = (bytes: Buffer) => {
@@ -73,7 +72,7 @@ for (const codec of codecs) {
       }
     }
     for (let cut = 0; cut < Math.min(whole.length, 300); cut++) unpack(whole.subarray(0, cut))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(whole.length - 1), fc.nat(255), fc.nat(60), (at, byte, offset) => {
         const bytes = Buffer.from(whole)
         bytes[at] = byte
@@ -82,7 +81,7 @@ for (const codec of codecs) {
       }),
       { numRuns: 300 },
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => unpack(Buffer.from(bytes))),
       { numRuns: 200 },
     )
@@ -126,8 +125,8 @@ test('zstd: consecutive frames are decompressed as one, and an incomplete frame 
 
 const levels = { gzip: [1, 9], lz4: [1, 2, 17], zstd: [-5, 19] } as const
 for (const codec of ['gzip', 'lz4', 'zstd'] as const) {
-  test(`${codec}: output of each level is decompressed correctly, and a higher level compresses better`, () => {
-    fc.assert(
+  test(`${codec}: output of each level is decompressed correctly, and a higher level compresses better`, async () => {
+    await fc.assert(
       fc.property(plain, fc.constantFrom(...levels[codec]), (bytes, level) => {
         const packed = compress(codec, bytes, level)
         assert.ok(decompress(codec, packed, bytes.length).equals(bytes))
@@ -143,18 +142,6 @@ for (const codec of ['gzip', 'lz4', 'zstd'] as const) {
     assert.ok(saved > 0, `${saved} bytes`)
   })
 }
-
-test("zstd: WebAssembly and Node's own, where it has one, read each other", () => {
-  const bytes = Buffer.alloc(300_000, 'samsa')
-  const wasm = wasmZstd()
-  const packed = wasm.compress(bytes, 3)
-  assert.ok(wasm.decompress(packed, bytes.length).equals(bytes))
-  assert.throws(() => wasm.decompress(packed, bytes.length - 1))
-  const own = nodeZstd()
-  if (own === undefined) return
-  assert.ok(own.decompress(packed, bytes.length).equals(bytes))
-  assert.ok(wasm.decompress(own.compress(bytes, 3), bytes.length).equals(bytes))
-})
 
 test('zstd: a batch may have many frames, and the limit holds for their sum', () => {
   for (const count of [2, 16, 17, 5_000]) {

@@ -2,7 +2,7 @@
  * Compares the decoders of LZ4 and Snappy with independent ones, on blocks that no compressor would write.
  * Ours copy too far on purpose, in memory that holds earlier batches, so no byte of those may show.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import lz4 from 'lz4js'
 import snappy from 'snappyjs'
 import { test } from 'uvu'
@@ -116,14 +116,14 @@ function unlessCorrupt(unpack: () => Buffer): Buffer | undefined {
 for (const [name, { blockOf, ours, theirs }] of Object.entries(codecs)) {
   const blocks = stepsOf(name === 'snappy' ? 64 : 900).map(blockOf)
 
-  test(`${name}: every valid block gives the bytes that an independent decoder gives`, () => {
-    fc.assert(
+  test(`${name}: every valid block gives the bytes that an independent decoder gives`, async () => {
+    await fc.assert(
       fc.property(blocks, (block) => ours(block).equals(theirs(block))),
       runs,
     )
   })
 
-  test(`${name}: a damaged block is refused, or gives what an independent decoder gives`, () => {
+  test(`${name}: a damaged block is refused, or gives what an independent decoder gives`, async () => {
     const outcomes = { refused: 0, accepted: 0 }
     const property = fc.property(
       blocks,
@@ -138,17 +138,17 @@ for (const [name, { blockOf, ours, theirs }] of Object.entries(codecs)) {
         return plain?.equals(theirs(block)) ?? true
       },
     )
-    fc.assert(property, runs)
+    await fc.assert(property, runs)
     assert.ok(outcomes.refused > 100 && outcomes.accepted > 100, JSON.stringify(outcomes))
   })
 }
 
-test('snappy: an independent decoder reads the blocks that Samsa writes', () => {
+test('snappy: an independent decoder reads the blocks that Samsa writes', async () => {
   const property = fc.property(stepsOf(900), (all) => {
     const plain = codecs.lz4.theirs(lz4Block(all))
     return codecs.snappy.theirs(compress('snappy', plain).subarray(20)).equals(plain)
   })
-  fc.assert(property, { ...runs, numRuns: 300 })
+  await fc.assert(property, { ...runs, numRuns: 300 })
 })
 
 const SNAPPY_A = '82534e4150505900000000010000000100000003010041'

@@ -2,7 +2,7 @@
  * Invalid bytes: for any input, a decoder returns a message or throws a Kafka error, and never
  * reserves more memory than the received bytes justify (W1, W2).
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ApiVersions } from '../../../../transport/messages/18-api-versions.ts'
@@ -47,9 +47,9 @@ const onlyDecodeErrors = (decode: () => unknown, title: string): boolean => {
   }
 }
 
-test('a message that is cut off at any place is rejected', () => {
+test('a message that is cut off at any place is rejected', async () => {
   for (const { codec, struct, version, title } of declared) {
-    const [message] = fc.sample(messages(struct, version), { numRuns: 1, seed: 4 })
+    const [message] = await fc.sample(messages(struct, version), { numRuns: 1, seed: 4 })
     const whole = Buffer.concat(encoder(codec, version)(message))
     const step = Math.max(1, Math.floor(whole.length / 40))
     for (let length = 0; length < whole.length; length += step) {
@@ -62,9 +62,9 @@ test('a message that is cut off at any place is rejected', () => {
   }
 })
 
-test('a message with an extra byte is rejected, unless the reader asks to ignore it', () => {
+test('a message with an extra byte is rejected, unless the reader asks to ignore it', async () => {
   for (const { codec, struct, version, title } of declared) {
-    const [message] = fc.sample(messages(struct, version), { numRuns: 1, seed: 5 })
+    const [message] = await fc.sample(messages(struct, version), { numRuns: 1, seed: 5 })
     const long = Buffer.concat([...encoder(codec, version)(message), Buffer.from([0])])
     assert.not(
       onlyDecodeErrors(() => decoder(codec, version)(long, 0), title),
@@ -74,19 +74,19 @@ test('a message with an extra byte is rejected, unless the reader asks to ignore
   }
 })
 
-test('random and changed bytes give a message or a DecodeError', () => {
+test('random and changed bytes give a message or a DecodeError', async () => {
   for (const { codec, struct, version, title } of declared) {
     const flips = fc.array(fc.tuple(fc.nat(), fc.constantFrom(0, 1, 0x7f, 0x80, 0xff)), {
       minLength: 1,
       maxLength: 4,
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (noise) => {
         onlyDecodeErrors(() => decoder(codec, version)(Buffer.from(noise), 0), title)
       }),
       { numRuns: 6 },
     )
-    fc.assert(
+    await fc.assert(
       fc.property(messages(struct, version), flips, (message, changes) => {
         const whole = Buffer.from(Buffer.concat(encoder(codec, version)(message)))
         if (whole.length === 0) return

@@ -2,7 +2,7 @@
  * Requests are decoded as leniently as by Kafka: clients send extra bytes after the last field,
  * unknown tagged fields, and any negative length for null.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Metadata } from '../../../../transport/messages/03-metadata.ts'
@@ -32,12 +32,12 @@ test('a Metadata request of librdkafka 2.16 with three extra bytes is accepted',
   })
 })
 
-test('extra bytes after the last field are ignored in every request and version', () => {
+test('extra bytes after the last field are ignored in every request and version', async () => {
   for (const api of apis) {
     const [lowest, highest] = api.versions
     for (let version = lowest; version <= highest; version++) {
       const struct = nodeOf(api.request.struct) as StructNode
-      const [message] = fc.sample(messages(struct, version), { numRuns: 1, seed: 11 })
+      const [message] = await fc.sample(messages(struct, version), { numRuns: 1, seed: 11 })
       const header = { correlationId: 1, clientId: 'c' }
       const exact = Buffer.concat(encodeRequest(api, version, header, message as Request<Api>))
       const long = Buffer.concat([exact, Buffer.from([1, 0, 0xff])])
@@ -46,12 +46,12 @@ test('extra bytes after the last field are ignored in every request and version'
   }
 })
 
-test('unknown tagged fields of the header and body are skipped', () => {
+test('unknown tagged fields of the header and body are skipped', async () => {
   for (const api of apis) {
     const version = api.versions[1]
     if (!isFlexible(api, version)) continue
     const struct = nodeOf(api.request.struct) as StructNode
-    const [message] = fc.sample(messages(struct, version), { numRuns: 1, seed: 12 })
+    const [message] = await fc.sample(messages(struct, version), { numRuns: 1, seed: 12 })
     const header = { correlationId: 1, clientId: null }
     const frame = Buffer.concat(encodeRequest(api, version, header, message as Request<Api>))
     const { end } = peekRequestHeader(frame)

@@ -2,7 +2,7 @@
  * Every declared message in every version: the compiled codec writes the same bytes as the
  * interpreter, and decodes its own output to the original message (W6).
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { decoder, encoder } from '../../../../transport/protocol/codec.ts'
@@ -12,10 +12,10 @@ import { interpretedDecode, interpretedEncode, same } from './interpreter.ts'
 
 const MESSAGES_EACH = 8
 
-test('compiled and interpreted codec agree on every message in every version', () => {
+test('compiled and interpreted codec agree on every message in every version', async () => {
   assert.ok(declared.length > 700, 'all APIs and record types are walked')
   for (const { codec, struct, version, flexible, title } of declared) {
-    fc.assert(
+    await fc.assert(
       fc.property(messages(struct, version), (message) => {
         const bytes = Buffer.concat(encoder(codec, version)(message))
         const expected = interpretedEncode(struct, { version, flexible }, message)

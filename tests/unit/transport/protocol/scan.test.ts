@@ -1,5 +1,5 @@
 /** The fast scan of a batch finds the same as reading its records one by one. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { KafkaError } from '../../../../transport/protocol/errors.ts'
@@ -82,8 +82,8 @@ function quickly(body: Buffer, count: number): ScanResult | undefined {
 
 const drawn = fc.array(record, { minLength: 1, maxLength: 6 })
 
-test('for valid records, both ways give the same result', () => {
-  fc.assert(
+test('for valid records, both ways give the same result', async () => {
+  await fc.assert(
     fc.property(drawn, (list) => {
       const batch = batchOf(list)
       const body = batch.subarray(BATCH_HEADER_BYTES)
@@ -95,8 +95,8 @@ test('for valid records, both ways give the same result', () => {
   )
 })
 
-test('for records with a changed, missing or extra byte, both ways give the same result', () => {
-  fc.assert(
+test('for records with a changed, missing or extra byte, both ways give the same result', async () => {
+  await fc.assert(
     fc.property(
       drawn,
       fc.nat(),

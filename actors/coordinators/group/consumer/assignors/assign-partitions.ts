@@ -5,7 +5,7 @@
  */
 
 import { invariant } from '../../../../../util/invariant.ts'
-import { grouped, pushTo } from '../../../../../util/lists.ts'
+import { pushTo } from '../../../../../util/lists.ts'
 import { forEachPausable, type Pausable } from '../../modern/pausable.ts'
 import type { Assignee } from './pools.ts'
 
@@ -34,7 +34,7 @@ type Rack = {
 export function* assignSlots(slots: PartitionSlot[], assignees: Assignee[]): Pausable {
   const racks = racksOf(assignees)
   if (racks.size > 0) yield* chooseRacks(slots, racks)
-  const byRack = grouped(slots, ({ rack }) => rack)
+  const byRack = Map.groupBy(slots, ({ rack }) => rack)
   for (const [name, rack] of racks) yield* fill(byRack.get(rack) ?? [], rack.assignees, name)
   yield* fill(byRack.get(undefined) ?? [], assignees)
 }

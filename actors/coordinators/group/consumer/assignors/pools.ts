@@ -1,6 +1,6 @@
 /** The input and output of assignors. Topics with the same subscribers form a pool. */
 
-import { grouped, pushTo } from '../../../../../util/lists.ts'
+import { pushTo } from '../../../../../util/lists.ts'
 import type { Pausable } from '../../modern/pausable.ts'
 
 /** Topic id → partitions in ascending order. */
@@ -58,7 +58,7 @@ export const finalAssignments = (assignees: Assignee[]): Map<string, MemberAssig
   new Map(assignees.map(({ member, assigned }) => [member.memberId, assigned]))
 
 export function topicPoolsOf(assignees: Assignee[]): TopicPool[] {
-  const bySubscription = grouped(assignees, ({ member }) => member.topics)
+  const bySubscription = Map.groupBy(assignees, ({ member }) => member.topics)
   const subscribers = [...bySubscription.values()]
   const subscriptionsOf = new Map<AssignableTopic, number[]>()
   for (const [index, topics] of [...bySubscription.keys()].entries()) {

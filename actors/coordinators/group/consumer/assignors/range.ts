@@ -4,7 +4,7 @@
  * members get consecutive partitions.
  */
 
-import { grouped, pushTo } from '../../../../../util/lists.ts'
+import { pushTo } from '../../../../../util/lists.ts'
 import type { Pausable } from '../../modern/pausable.ts'
 import { assignSlots, type PartitionSlot } from './assign-partitions.ts'
 import {
@@ -19,7 +19,7 @@ import {
 export const rangeAssignor: Assignor = function* (members) {
   const assignees = assigneesOf(members)
   for (const pool of topicPoolsOf(assignees)) {
-    const bySize = grouped(pool.topics, ({ partitions }) => partitions)
+    const bySize = Map.groupBy(pool.topics, ({ partitions }) => partitions)
     for (const [size, topics] of bySize) yield* divide(topics, size, pool.assignees)
   }
   return finalAssignments(assignees)

@@ -70,7 +70,7 @@ async function searchPage(
   onSlice: (slice: SearchSlice<ListedRecord>) => void,
 ): Promise<boolean> {
   const used = { records: 0, ms: 0, bytes: 0 }
-  for (let { rest } = input; used.ms < BUDGET.ms && used.bytes < BUDGET.bytes; ) {
+  for (let { rest } = input; used.ms < BUDGET.ms && used.bytes < BUDGET.bytes;) {
     const slice = await call('searchRecords', { ...input, rest, limit: PAGE - used.records }, abort)
     abort.throwIfAborted()
     onSlice(slice)
@@ -173,7 +173,7 @@ function createSearch(search: RecordSearch) {
 export type Searching = ReturnType<typeof createSearch>
 
 async function tail(searching: Searching, abort: AbortSignal): Promise<void> {
-  for (let waitMs = 0; !abort.aborted; ) {
+  for (let waitMs = 0; !abort.aborted;) {
     await new Promise((resolve) => setTimeout(resolve, WAIT_MS.least + waitMs))
     if (document.hidden || abort.aborted) continue
     waitMs = await searching.poll(abort).catch((why: Error) => {

@@ -1,6 +1,6 @@
 module samsa/schemas
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/bufbuild/protocompile v0.14.1

@@ -2,7 +2,7 @@
  * Live state equals loaded state (G4): whatever clients do, the next coordinator answers as the one
  * before. fast-check generates the histories from seeds, and shrinks those that fail.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { handleDeleteGroups } from '../../../../../actors/apis/42-delete-groups.ts'
@@ -64,7 +64,7 @@ async function stateOf(on: Broker) {
 
 test('the next coordinator answers as the one before', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 40 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 5, maxLength: 40 }), async (steps) => {
       const { broker, clock, world } = await coordinated()
       let on = broker
       let id = 1

@@ -1,6 +1,6 @@
 /** Encoding and decoding Avro values. */
 import avsc from 'avsc'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { parseAvro } from '../../../../../runtime/schema-formats/avro/avro-schema.ts'
@@ -153,12 +153,11 @@ test('avsc and Samsa write the same bytes for generated schemas and values', () 
   }
 })
 
-test('any bytes are rejected, or give a value that can be written again', () => {
+test('any bytes are rejected, or give a value that can be written again', async () => {
   const bytes = fc.uint8Array({ maxLength: 6, max: 7 })
   let decoded = 0
-  for (const [seed, payloads] of fc
-    .sample(fc.array(bytes, { minLength: 20 }), { seed: 1, numRuns: 200 })
-    .entries()) {
+  const samples = await fc.sample(fc.array(bytes, { minLength: 20 }), { seed: 1, numRuns: 200 })
+  for (const [seed, payloads] of samples.entries()) {
     const schema = avro(avroGenerator(seed).schema())
     for (const payload of payloads) {
       let value: unknown

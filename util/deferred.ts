@@ -1,8 +1,0 @@
-/** `Promise.withResolvers`, which Node 20 lacks. */
-export function deferred<T = void>() {
-  let resolve: (value: T) => void = () => {}
-  const promise = new Promise<T>((settle) => {
-    resolve = settle
-  })
-  return { promise, resolve }
-}
