@@ -10,10 +10,11 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"runtime"
 	"regexp"
+	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -33,7 +34,7 @@ type Cluster struct {
 	// Tests that reset the cluster take turns. The holders are a test and its subtests, by name.
 	turns     *sync.Cond
 	holders   []string
-	hasFaults int32
+	hasFaults atomic.Bool
 }
 
 const stopTimeout = time.Minute

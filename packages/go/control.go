@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"os"
 	"strings"
-	"sync/atomic"
 )
 
 // Tests may replace Go's default client with a mock, or look for goroutines that idle connections leave.
@@ -17,7 +16,7 @@ var client = &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 func (c *Cluster) Request(method, path, body string) (result map[string]any, err error) {
 	err = c.requestInto(&result, method, path, body)
 	if err == nil && method == "POST" && path == "/faults" {
-		atomic.StoreInt32(&c.hasFaults, 1)
+		c.hasFaults.Store(true)
 	}
 	return result, err
 }

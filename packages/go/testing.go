@@ -2,7 +2,6 @@ package samsa
 
 import (
 	"strings"
-	"sync/atomic"
 )
 
 // T is the part of testing.TB that this package uses. Ginkgo's GinkgoT() has it too.
@@ -46,7 +45,7 @@ func (c *Cluster) Reset(t T) {
 
 // A test whose fault has met no request has not tested it.
 func (c *Cluster) checkFaults(t T) {
-	if atomic.SwapInt32(&c.hasFaults, 0) == 0 {
+	if !c.hasFaults.Swap(false) {
 		return
 	}
 	result, err := c.Request("POST", "/reset", "{}")

@@ -130,6 +130,7 @@ final class EmbeddedCluster extends SamsaCluster {
         return all;
     }
 
+    @SuppressWarnings("deprecation") // URI rejects a path with spaces, which Spring takes.
     private static InputStream open(String location, ClassLoader loader) throws IOException {
         if (location.startsWith("file:")) return new URL(location).openStream();
         InputStream file = loader.getResourceAsStream(location.replaceFirst("^(classpath:)?/?", ""));

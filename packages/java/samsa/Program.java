@@ -25,7 +25,7 @@ final class Program {
 
     static Process start(List<String> arguments) {
         String other = variable("SAMSA");
-        List<String> command = new ArrayList<>(other == null ? packaged() : Collections.singletonList(other));
+        List<String> command = new ArrayList<>(other == null ? packaged() : List.of(other));
         ProcessBuilder builder = new ProcessBuilder(command);
         for (String argument : arguments) {
             // Other users of the machine can read the arguments of a process, but not its environment.
@@ -60,11 +60,8 @@ final class Program {
 
     /** Reads the stream to its end, and closes it. */
     static String textOf(InputStream stream) throws IOException {
-        try (InputStream input = stream) {
-            ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-            byte[] buffer = new byte[8192];
-            for (int count; (count = input.read(buffer)) >= 0; ) bytes.write(buffer, 0, count);
-            return new String(bytes.toByteArray(), UTF_8);
+        try (stream) {
+            return new String(stream.readAllBytes(), UTF_8);
         }
     }
 
@@ -73,7 +70,7 @@ final class Program {
         checkNode();
         Path cache = cache();
         try {
-            packaged = Arrays.asList("node", unpack(ownDirectoryIn(cache)).resolve(ENTRY).toString());
+            packaged = List.of("node", unpack(ownDirectoryIn(cache)).resolve(ENTRY).toString());
             return packaged;
         } catch (IOException cause) {
             throw new IllegalStateException("Samsa cannot unpack itself in " + cache + " (" + cause
@@ -99,10 +96,10 @@ final class Program {
     }
 
     private static Path cache() {
-        for (String name : Arrays.asList("SAMSA_CACHE_DIR", "XDG_CACHE_HOME")) {
-            if (variable(name) != null) return Paths.get(variable(name)).toAbsolutePath();
+        for (String name : List.of("SAMSA_CACHE_DIR", "XDG_CACHE_HOME")) {
+            if (variable(name) != null) return Path.of(variable(name)).toAbsolutePath();
         }
-        return Paths.get(System.getProperty("user.home"), ".cache").toAbsolutePath();
+        return Path.of(System.getProperty("user.home"), ".cache").toAbsolutePath();
     }
 
     /** Users may share a cache, and none of them may run files that another one can change. */
@@ -124,7 +121,7 @@ final class Program {
      * completes what an earlier one has left. program.txt has a digest of the program, and then its paths.
      */
     private static Path unpack(Path own) throws IOException {
-        List<String> lines = Arrays.asList(textOf(resource("program.txt")).split("\n"));
+        List<String> lines = List.of(textOf(resource("program.txt")).split("\n"));
         Path home = own.resolve(lines.get(0));
         if (lines.stream().skip(1).allMatch(path -> home.resolve(path).toFile().exists())) return home;
         try (ZipInputStream zip = new ZipInputStream(new BufferedInputStream(resource("program.zip")))) {

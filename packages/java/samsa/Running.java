@@ -45,7 +45,7 @@ final class Running {
             return new Running(
                 null, null, System.getenv(), "KAFKA_BROKERS", "SAMSA_CONTROL", "SCHEMA_REGISTRY_URL", "SAMSA_ACCESS");
         }
-        List<String> arguments = new ArrayList<>(Arrays.asList("start", "--json", "--stop-at-eof", AS_CONTAINER));
+        List<String> arguments = new ArrayList<>(List.of("start", "--json", "--stop-at-eof", AS_CONTAINER));
         Options given = new Options(options);
         for (String[] each : DEFAULTS) if (!given.has(each[1])) arguments.add(each[0]);
         arguments.addAll(options);
@@ -114,7 +114,7 @@ final class Running {
     /** Reads until the process ends, so that it never waits for a full pipe. */
     private static void readEvents(Process process, CompletableFuture<Map<String, Object>> ready) {
         String reason = "its standard error tells why";
-        try (BufferedReader output = new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8))) {
+        try (BufferedReader output = process.inputReader(UTF_8)) {
             for (String line; (line = output.readLine()) != null; ) {
                 // A version manager or a preloaded module may print lines, too.
                 if (!line.startsWith("{\"event\"")) continue;

@@ -20,7 +20,7 @@ public class SamsaCluster implements AutoCloseable {
     private static final String TOKEN_URLS = "org.apache.kafka.sasl.oauthbearer.allowed.urls";
     static final String SPRING_ADDRESS = "spring.kafka.bootstrap-servers";
     /** The address for one kind of client wins over the general one, and may name a real cluster. */
-    static final List<String> SPRING_ADDRESSES = Arrays.asList(
+    static final List<String> SPRING_ADDRESSES = List.of(
         SPRING_ADDRESS,
         "spring.kafka.consumer.bootstrap-servers",
         "spring.kafka.producer.bootstrap-servers",
@@ -81,9 +81,9 @@ public class SamsaCluster implements AutoCloseable {
 
     public Map<String, Object> config(String user) {
         String file = running().accessFile;
-        if (file == null) return new HashMap<>(Collections.singletonMap("bootstrap.servers", getBootstrapServers()));
+        if (file == null) return new HashMap<>(Map.of("bootstrap.servers", getBootstrapServers()));
         try {
-            Map<String, Object> users = Json.object(Json.parse(new String(Files.readAllBytes(Paths.get(file)), UTF_8)));
+            Map<String, Object> users = Json.object(Json.parse(Files.readString(Path.of(file))));
             if (!users.containsKey(user)) throw new IllegalArgumentException(user + " is not one of " + users.keySet());
             Map<String, Object> config = Json.object(Json.object(users.get(user)).get("java"));
             // Kafka's clients ask for tokens only at the addresses of this system property.

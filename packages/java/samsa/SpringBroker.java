@@ -97,7 +97,7 @@ final class SpringBroker implements InvocationHandler {
 
     /** Throws the types that Spring's broker throws. */
     void add(Object[] wanted) {
-        for (Object each : wanted) if (each instanceof NewTopic) check((NewTopic) each);
+        for (Object each : wanted) if (each instanceof NewTopic topic) check(topic);
         Map<String, Exception> failures = failuresOf(wanted);
         failures.forEach((topic, cause) -> {
             if (cause != null) throw new KafkaException("cannot add the topic " + topic + ": " + cause.getMessage(), cause);

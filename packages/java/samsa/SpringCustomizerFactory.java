@@ -60,7 +60,7 @@ final class SpringCustomizerFactory implements ContextCustomizerFactory {
 
         @Override
         public boolean equals(Object other) {
-            return other instanceof Customizer && embedded.equals(((Customizer) other).embedded);
+            return other instanceof Customizer same && embedded.equals(same.embedded);
         }
 
         @Override

@@ -30,14 +30,14 @@ public final class StoredRecord {
     /** Returns the last value of this header, or null. */
     public String header(String name) {
         List<byte[]> values = headers().get(name);
-        return values == null ? null : text(values.get(values.size() - 1));
+        return values == null ? null : text(values.getLast());
     }
 
     public Map<String, List<byte[]>> headers() {
         Map<String, List<byte[]>> headers = new LinkedHashMap<>();
-        for (String field : Arrays.asList("headers", "headersBase64")) {
-            Json.object(fields.getOrDefault(field, Collections.emptyMap())).forEach((name, given) -> {
-                for (Object value : given instanceof List ? (List<?>) given : Collections.singleton(given)) {
+        for (String field : List.of("headers", "headersBase64")) {
+            Json.object(fields.getOrDefault(field, Map.of())).forEach((name, given) -> {
+                for (Object value : given instanceof List<?> list ? list : Collections.singleton(given)) {
                     headers.computeIfAbsent(name, absent -> new ArrayList<>()).add(decode(field, value));
                 }
             });

@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime, timedelta
-from typing import TYPE_CHECKING, Any, Literal
+from typing import Any, Literal, Unpack
 
 from .access import Access, read_access
 from .control import Control, in_api_terms
@@ -23,9 +23,6 @@ from .options import (
 )
 from .process import Process
 from .records import Record, RecordToSend, Written, from_json, to_json
-
-if TYPE_CHECKING:
-    from typing_extensions import Unpack
 
 
 def start_cluster(**options: Unpack[ClusterOptions]) -> Cluster:

@@ -1,7 +1,7 @@
 """The plug-in for pytest. It starts nothing until a test takes one of its fixtures."""
 
 import os
-import sys
+import tomllib
 import warnings
 from collections.abc import Generator, Iterator, Mapping
 from contextlib import contextmanager
@@ -25,7 +25,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
+def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any]:
     """A suite that comes from a container may count on its one broker."""
     report = (yield).get_result()
     clusters = getattr(item, "funcargs", {}).get("_samsa_clusters")
@@ -37,7 +37,7 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
 
 
 @pytest.fixture
-def kafka(request: pytest.FixtureRequest, _samsa_clusters: "Clusters") -> Iterator[Cluster]:
+def kafka(request: pytest.FixtureRequest, _samsa_clusters: Clusters) -> Iterator[Cluster]:
     """A Kafka cluster in its initial state. Options come from @pytest.mark.samsa and [tool.samsa]."""
     clusters = _samsa_clusters
     with _without_traceback():
@@ -63,7 +63,7 @@ def kafka(request: pytest.FixtureRequest, _samsa_clusters: "Clusters") -> Iterat
 
 
 @pytest.fixture(scope="session")
-def kafka_cluster(_samsa_clusters: "Clusters") -> Cluster:
+def kafka_cluster(_samsa_clusters: Clusters) -> Cluster:
     """The cluster of the tests without a marker, for fixtures that outlive a test."""
     with _without_traceback():
         cluster = _samsa_clusters.get({})
@@ -73,7 +73,7 @@ def kafka_cluster(_samsa_clusters: "Clusters") -> Cluster:
 
 
 @pytest.fixture(scope="session")
-def _samsa_clusters(pytestconfig: pytest.Config) -> Iterator["Clusters"]:
+def _samsa_clusters(pytestconfig: pytest.Config) -> Iterator[Clusters]:
     clusters = Clusters(_of_project(pytestconfig.rootpath))
     yield clusters
     clusters.close()
@@ -121,11 +121,6 @@ def _of_samsa_run() -> Cluster:
 
 
 def _of_project(root: Path) -> dict[str, Any]:
-    if sys.version_info >= (3, 11):
-        import tomllib
-    else:
-        import tomli as tomllib  # pytest depends on it there.
-
     # With a file such as tests/pytest.ini, the root of pytest lies below the project.
     for folder in (root, *root.parents):
         file = folder / "pyproject.toml"
