@@ -4,7 +4,7 @@ import type { Shown } from './sampler.ts'
 export type StatelyMessage = { type: string; sessionId: string; [field: string]: unknown }
 
 /** The version of `@statelyai/inspect` whose messages these are. */
-const VERSION = '0.7.2'
+const VERSION = '0.7.3'
 
 const message = (type: string, { id, transition }: Shown, fields: object): StatelyMessage => ({
   type,

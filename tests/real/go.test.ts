@@ -42,7 +42,7 @@ async function plainProject(clone = root) {
 
 test('a cluster lives until Close or the end of the process, and leaves nothing behind', async () => {
   const { run, dirsLeft } = await plainProject()
-  assert.match(await run(`go mod tidy && ${compile} && cat go.mod`), /^go 1\.18$/m)
+  assert.match(await run(`go mod tidy && ${compile} && cat go.mod`), /^go 1\.27$/m)
 
   const output = await run(`./tests -test.v -test.run 'Broker|Garbage|Records|Option'`)
   assert.is(resultsIn(output, 'PASS').length, 10, output)

@@ -57,7 +57,7 @@ if (skipUnless('java', 'kafka-jars', 'python-clients')) {
   test('librdkafka’s producer and consumer are throttled, and lose nothing', async () => {
     const args = [`${root}tests/real/clients/throttled.py`, cluster.bootstrapServers, 'python']
     const env = { PYTHONPATH: `${clientFolder('python')}/packages` }
-    const lines = await run('/usr/bin/python3', args, { env })
+    const lines = await run('python3', args, { env })
     assert.equal(lines, ['in order: True', 'throttled: consumer producer'])
   })
 }

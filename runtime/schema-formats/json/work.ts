@@ -59,7 +59,7 @@ export function startWork(): WorkBudget {
 }
 
 function compile(pattern: string, spend: WorkBudget['spend']): Condition[] {
-  const { RE2JS } = createRequire(import.meta.url)('re2js') as typeof Library
+  const { RE2JS, RE2JSSyntaxException } = createRequire(import.meta.url)('re2js') as typeof Library
   if (compiledSize > COMPILED_SIZE_MAX) {
     compiled.clear()
     compiledSize = 0
@@ -72,7 +72,7 @@ function compile(pattern: string, spend: WorkBudget['spend']): Condition[] {
       spend(regex.size * STEPS_PER_INSTRUCTION)
       return { regex, isWanted }
     } catch (why) {
-      if (!(why instanceof KafkaError)) throw why
+      if (!(why instanceof KafkaError || why instanceof RE2JSSyntaxException)) throw why
       throw new GaveUp(`the pattern ${shortJson(pattern)} needs more than RE2's syntax and size`)
     }
   })

@@ -8,6 +8,7 @@ import {
   existsSync,
   mkdirSync,
   readFileSync,
+  realpathSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs'
@@ -66,6 +67,8 @@ export async function installPackages(dir: string, names: string[]): Promise<voi
     .filter((path) => /^\/(?!\.$|proc$|sys$|dev$)/.test(path) && !leftOut.test(path))
     .map((path) => (merged.includes(path.split('/')[1]!) ? `/usr${path}` : path))
     .filter((path) => existsSync(path) && !existsSync(join(dir, path)))
+    // The link of a library may lead to a newer release, which no package lists.
+    .flatMap((path) => (/\.so\.\d+$/.test(path) ? [path, realpathSync(path)] : path))
   const copy = 'tar -c -C / --no-recursion -T - | tar -x -C "$0" --skip-old-files'
   await run('bash', ['-o', 'pipefail', '-c', copy, dir], {
     input: [...new Set(paths)].map((path) => `.${path}\n`).join(''),
@@ -81,7 +84,7 @@ export async function createBase(dir: string): Promise<void> {
     mkdirSync(join(dir, name), { recursive: true })
   }
   for (const name of merged) symlinkSync(`usr/${name}`, join(dir, name))
-  await installPackages(dir, [])
+  await installPackages(dir, ['libatomic1'])
   copyFileSync(process.execPath, join(dir, 'usr/local/bin/node'))
   const master = (name: string) => readFileSync(`/usr/share/base-passwd/${name}.master`, 'utf8')
   const files = {

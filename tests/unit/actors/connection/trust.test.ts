@@ -150,7 +150,9 @@ if (skipOneUnless('trust in client certificates', ['openssl'])) {
     for (const curve of ['secp384r1', 'secp256k1', 'prime192v1']) {
       const between = root.issueAuthority(curve)
       const client = newAuthority(between).issue('DNS:shop')
-      assert.is(await getsIn([client, between]), curve === 'secp384r1', curve)
+      // By default, Node's client refuses to show the weakest of these.
+      const lenient = { ciphers: 'DEFAULT@SECLEVEL=0' }
+      assert.is(await getsIn([client, between], lenient), curve === 'secp384r1', curve)
     }
     await close()
   })
