@@ -132,11 +132,11 @@ test('an added trial names its commit, shows its warm-up, and keeps the other fi
   const later = { ...resultsOf({ busy: rates(3, 9) }), commit: 'ef567890', machine: 'another' }
   const page = pageOf(withAdded(results, { ...later, warmUps }))
   assert.match(page, '| Samsa | commit abcd1234 |')
-  assert.match(page, '| later run of `busy` | commit ef567890, 2000-01-01, another |')
+  assert.match(page, '| separate run of `busy` | commit ef567890, 2000-01-01, another |')
   assert.match(page, 'reached 1, 2, 3 thousand records a second, which is **not level**')
   assert.match(page, 'is killed | 8 s | 2 s |')
   assert.match(page, '- Kafka in `memory`')
-  assert.not.match(pageOf(results), /busy|later run/)
+  assert.not.match(pageOf(results), /busy|separate run/)
 })
 
 test('a figure without syncs has a mark until its trial is measured again', () => {

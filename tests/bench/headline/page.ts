@@ -138,7 +138,7 @@ function setUp({ commit, day, minutes, machine, versions, sizes, added = {} }: R
       (each) => each !== machine && !software.includes(each),
     )
     return [
-      `later run of \`${name}\``,
+      `separate run of \`${name}\``,
       [`commit ${own.commit}`, own.day, ...differences].join(', '),
     ]
   })
@@ -255,7 +255,7 @@ export const pageOf = (results: Results): string => `# Benchmark
 
 ${GENERATED}
 
-All figures come from one run of \`npm run bench -- --headline\`, which takes up to 85 minutes.${results.added ? ' The exceptions are the later runs in the table below.' : ''}
+All figures come from one run of \`npm run bench -- --headline\`, which takes up to 85 minutes.${results.added ? ' The exceptions are the separate runs in the table below.' : ''}
 It needs Linux, Java 25, Maven, Go, a C compiler and librdkafka, which \`tests/support/peers/install.sh\` installs. [results.json](results.json) has every single measurement.
 
 ${setUp(results)}

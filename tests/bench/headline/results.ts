@@ -44,7 +44,7 @@ export type Results = SetUp &
     warmUps?: WarmUps
     /** The trials that were measured with a Samsa that did not sync by default. */
     withoutSyncs?: string[]
-    /** The trials that a later run has measured. */
+    /** The trials that a separate run has measured. */
     added?: Record<string, SetUp>
   }
 
