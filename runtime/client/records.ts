@@ -103,33 +103,38 @@ const methods: Pick<ReceivedRecord, Methods> & ThisType<ReceivedRecord> = {
   },
 }
 
+type Plain = Pick<ReceivedRecord, 'offset' | 'timestamp' | 'key' | 'value'>
+
+/** A literal with `__proto__` would take several times as long. */
+function withMethods(partition: number, plain: Plain, headers: ReceivedHeaders) {
+  const record: { -readonly [Name in keyof ReceivedRecord]: ReceivedRecord[Name] } =
+    Object.create(methods)
+  record.partition = partition
+  record.offset = plain.offset
+  record.timestamp = plain.timestamp
+  record.key = plain.key
+  record.value = plain.value
+  record.headers = headers
+  return record
+}
+
 export function received(partition: number, entry: VisibleRecord): ReceivedRecord {
-  const { offset, timestamp, key, value } = entry
   const headers = headersByName(entry.headers)
-  const record = { __proto__: methods, partition, offset, timestamp, key, value, headers }
+  const record = withMethods(partition, entry, headers)
   // It is not enumerable, like `decoded`.
   if (entry.transaction) Object.defineProperty(record, 'transaction', { value: entry.transaction })
   const headerOrder = mayChangeOrder(entry, headers) && orderUnlessKept(namesOf(entry), headers)
-  return (headerOrder
-    ? Object.assign(record, { headerOrder })
-    : record) as unknown as ReceivedRecord
+  if (headerOrder) record.headerOrder = headerOrder
+  return record
 }
 
 /** A copy for printing, whose `decoded` is enumerable. */
 export function withDecoded(record: ReceivedRecord, decoded: DecodedParts): ReceivedRecord {
-  const { partition, offset, timestamp, key, value, headers, headerOrder, transaction } = record
-  return {
-    __proto__: methods,
-    partition,
-    offset,
-    timestamp,
-    key,
-    value,
-    headers,
-    headerOrder,
-    transaction,
-    decoded,
-  } as unknown as ReceivedRecord
+  const copy = withMethods(record.partition, record, record.headers)
+  copy.headerOrder = record.headerOrder
+  copy.transaction = record.transaction
+  copy.decoded = decoded
+  return copy
 }
 
 const namesOf = ({ headers }: RecordEntry): string[] => headers.map(({ key }) => key)

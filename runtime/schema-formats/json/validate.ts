@@ -58,9 +58,11 @@ const check: Check = (run, rules, given, seen) =>
   run.work.deeper(() => {
     if (rules.source === false) return { place: given, says: () => 'is not allowed' }
     const { types } = rules
-    const wantsNumber =
-      types && !types.has('string') && (types.has('integer') || types.has('number'))
-    const integer = wantsNumber ? integerIn(given.json) : undefined
+    const isForNumber =
+      typeof given.json === 'string' &&
+      types?.has('string') === false &&
+      (types.has('integer') || types.has('number'))
+    const integer = isForNumber ? integerIn(given.json) : undefined
     const place = integer ? { ...given, json: integer } : given
     if (integer) run.integers.push(place)
     const own: Seen = []
@@ -181,7 +183,7 @@ function checkUnique({ work }: Run, items: Site[]) {
 function childrenOf({ work }: Run, place: Site): Site[] {
   const { json } = place
   const children: Site[] = []
-  if (json instanceof Map) for (const [key, each] of json) children.push(within(place, key, each))
+  if (json instanceof Map) json.forEach((each, key) => void children.push(within(place, key, each)))
   else if (Array.isArray(json))
     for (const each of json) children.push(within(place, children.length, each))
   work.spend(children.length)
@@ -211,6 +213,10 @@ const checkProperty: Check = (run, rules, place, seen) => {
     propertyNames && attempt({ ...run, integers: [] }, propertyNames, { ...place, json: name }, [])
   if (ofName) return { place, says: () => `has a name that ${ofName.says()}` }
   const named = properties?.get(name)
+  if (named !== undefined && rules.patternProperties === undefined) {
+    seen.push(name)
+    return check(run, named, place, [])
+  }
   const own = named === undefined ? [] : [named]
   for (const [pattern, each] of patternProperties) {
     if (run.work.matches(pattern, name)) own.push(each)

@@ -47,8 +47,9 @@ function aligned(a: JsonNumber, b: JsonNumber): [bigint, bigint] | undefined {
 
 /** @returns -1, 0 or 1 */
 export function compareNumbers(a: JsonNumber, b: JsonNumber): number {
-  const doubles = [Number(a.digits), Number(b.digits)] as const
-  const [x, y] = (doubles[0] === doubles[1] && aligned(a, b)) || doubles
+  const [first, second] = [Number(a.digits), Number(b.digits)]
+  if (first !== second) return first < second ? -1 : 1
+  const [x, y] = aligned(a, b) ?? [0, 0]
   return x < y ? -1 : Number(x > y)
 }
 
@@ -105,25 +106,37 @@ export function plainOf(json: Json, depth = 0): unknown {
 }
 
 /** Like `JSON.stringify`, but rejects what that turns into null. Also takes bigint and `readJson` values. */
-export function jsonOf(value: unknown, path = '', depth = 0): Json {
+export function jsonOf(value: unknown, keys: (string | number)[] = [], depth = 0): Json {
   checkDepth(depth)
-  if (value instanceof JsonNumber) return value
   if (value === null || typeof value === 'string' || typeof value === 'boolean') return value
+  if (value instanceof JsonNumber) return value
   if (typeof value === 'bigint' || Number.isFinite(value)) return new JsonNumber(String(value))
   if (typeof value !== 'object') {
     const found = typeof value === 'number' ? value : typeof value
+    const path = keys.reduce<string>(pathTo, '')
     throw new InvalidValue(`${describedPath(path)} is ${found}, which JSON cannot hold`)
   }
   if ('toJSON' in value && typeof value.toJSON === 'function') {
-    return jsonOf(value.toJSON(), path, depth + 1)
+    return jsonOf(value.toJSON(), keys, depth + 1)
   }
   if (Array.isArray(value)) {
-    return Array.from(value, (each, index) => jsonOf(each, pathTo(path, index), depth + 1))
+    const items: Json[] = []
+    for (const each of value) items.push(childOf(each, items.length, keys, depth))
+    return items
   }
   const members: JsonObject = new Map()
-  for (const [key, each] of value instanceof Map ? value : Object.entries(value)) {
-    if (each !== undefined)
-      members.set(String(key), jsonOf(each, pathTo(path, String(key)), depth + 1))
+  const add = (each: unknown, key: string) => {
+    if (each !== undefined) members.set(String(key), childOf(each, String(key), keys, depth))
   }
+  if (value instanceof Map) value.forEach(add)
+  else for (const [key, each] of Object.entries(value)) add(each, key)
   return members
+}
+
+/** Only an error needs the path as a text. */
+function childOf(value: unknown, key: string | number, keys: (string | number)[], depth: number) {
+  keys.push(key)
+  const json = jsonOf(value, keys, depth + 1)
+  keys.pop()
+  return json
 }

@@ -31,8 +31,7 @@ const WORD = /true|false|null/y
 // biome-ignore lint/suspicious/noControlCharactersInRegex: JSON forbids them in a string
 const STRING_PART = /[^"\\\x00-\x1f]+|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4}/y
 
-// biome-ignore lint/suspicious/noControlCharactersInRegex: as above
-const PLAIN_STRING = /"[^"\\\x00-\x1f]*"/y
+const [QUOTE, SLASH, BACKSLASH] = [0x22, 0x2f, 0x5c]
 
 /** Whether `JSON.parse` keeps its numbers, and it nests little. A match within a string only costs time. */
 export const isSimpleJson = (text: string): boolean =>
@@ -54,22 +53,23 @@ export function printJson(
   json: Json,
   printNumber: (number: JsonNumber) => string = ({ digits }) => digits,
 ): string {
-  // One list for all levels, since a join at each level would copy a deep text again and again.
-  const parts: string[] = []
-  function add(before: string, value: Json): void {
-    if (value instanceof JsonNumber) parts.push(before + printNumber(value))
-    else if (value === null || typeof value !== 'object') parts.push(before + JSON.stringify(value))
-    else {
-      const isList = Array.isArray(value)
-      const start = parts.push(before + (isList ? '[' : '{'))
-      for (const [key, each] of value.entries()) {
-        add((parts.length > start ? ',' : '') + (isList ? '' : `${JSON.stringify(key)}:`), each)
-      }
-      parts.push(isList ? ']' : '}')
+  if (typeof json === 'string') return JSON.stringify(json)
+  if (json === null || typeof json !== 'object') return String(json)
+  if (json instanceof JsonNumber) return printNumber(json)
+  // Strings are added, since a join at each level would copy a deep text again and again.
+  let [text, comma] = ['', '']
+  if (Array.isArray(json)) {
+    for (const each of json) {
+      text += comma + printJson(each, printNumber)
+      comma = ','
     }
+    return `[${text}]`
   }
-  add('', json)
-  return parts.join('')
+  json.forEach((each, key) => {
+    text += `${comma}${JSON.stringify(key)}:${printJson(each, printNumber)}`
+    comma = ','
+  })
+  return `{${text}}`
 }
 
 export function withSortedKeys(json: Json): Json {
@@ -120,9 +120,13 @@ function readList(cursor: Cursor, closing: string, readItem: () => void): void {
 }
 
 function readString(cursor: Cursor): string {
-  const plain = take(cursor, PLAIN_STRING)
-  if (plain !== undefined) return plain.slice(1, -1)
-  const start = cursor.at++
+  const { text, at: start } = cursor
+  // Most strings are short and have no escapes. For them, a loop is faster than a pattern.
+  let end = start + 1
+  for (let code = text.charCodeAt(end); code >= 0x20 && code !== QUOTE && code !== BACKSLASH;)
+    code = text.charCodeAt(++end)
+  cursor.at = end
+  if (text.charCodeAt(end) === QUOTE) return text.slice(start + 1, cursor.at++)
   while (take(cursor, STRING_PART) !== undefined);
   if (cursor.text[cursor.at] === '\\') throw invalid(cursor, 'a backslash begins no valid escape')
   if (cursor.text[cursor.at] !== '"') throw unexpected(cursor, 'the closing quote of the string')
@@ -139,8 +143,8 @@ function take(cursor: Cursor, pattern: RegExp): string | undefined {
 
 /** Moves to the next character that is no space and no comment. */
 function peek(cursor: Cursor): string | undefined {
-  const next = cursor.text[cursor.at]
-  if (next !== undefined && next > ' ' && next !== '/') return next
+  const code = cursor.text.charCodeAt(cursor.at)
+  if (code > 0x20 && code !== SLASH) return cursor.text[cursor.at]
   while (take(cursor, SPACE) !== undefined);
   return cursor.text[cursor.at]
 }

@@ -65,10 +65,17 @@ function objectOf(type: ProtoMessage, fields: WireFields, d: Decoding, depth: nu
   const missing = type.required.find((field) => !fields.has(field))
   if (missing) throw new Error(`the required field ${missing.proto.name} is missing`)
   const json = {}
-  const add = (field: ProtoField) =>
-    setOwn(json, counted(field.key, d), jsonOf(field, fields.get(field) ?? [], d, depth))
-  for (const field of type.fields) if (fields.has(field) || !hasPresence(field)) add(field)
-  for (const field of fields.keys()) if (field.extendee) add(field)
+  let left = fields.size
+  for (const field of type.fields) {
+    const values = fields.get(field)
+    if (values !== undefined) left--
+    else if (hasPresence(field)) continue
+    setOwn(json, counted(field.key, d), jsonOf(field, values ?? [], d, depth))
+  }
+  if (left === 0) return json
+  for (const [field, values] of fields) {
+    if (field.extendee) setOwn(json, counted(field.key, d), jsonOf(field, values, d, depth))
+  }
   return json
 }
 

@@ -57,9 +57,10 @@ function onUnknown(): never {
 function read(file: ProtoFile, payload: Buffer): { type: ProtoMessage; json: unknown } {
   const readings = readingsOf(file, payload)
   // Take the first reading that explains every byte.
-  const exactly = Object.assign(limitsFor(payload), { onUnknown })
+  let exactly: Decoding | undefined
   for (const { type, bytes } of readings.length > 1 ? readings : []) {
     try {
+      exactly ??= Object.assign(limitsFor(payload), { onUnknown })
       return { type, json: decodeMessage(type, [bytes], exactly) }
     } catch (error) {
       if (!(error instanceof InvalidValue)) throw error
