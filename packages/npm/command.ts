@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { isAdminCommand } from '../../cli/admin/command-names.ts'
 import { enlargePool } from '../../runtime/system/disk/pool-size.ts'
 import { loadCached } from './code-cache.ts'
+import { whyNodeIsTooOld } from './node-release.ts'
 import type * as Scripts from './scripts.ts'
 import { haveFlagsChanged, tuneForNodes } from './v8-flags.ts'
 
@@ -32,7 +33,11 @@ function load(file: string, use: string): unknown {
   return exports
 }
 
-if (called === 'script') {
+const tooOld = whyNodeIsTooOld()
+if (tooOld !== undefined) {
+  console.error(tooOld)
+  process.exitCode = 1
+} else if (called === 'script') {
   const { main, reportFailure } = load('scripts.cjs', `script-${nameOf(args[0])}`) as typeof Scripts
   void main(args, reportFailure)
 } else {

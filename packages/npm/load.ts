@@ -4,11 +4,14 @@ import { join } from 'node:path'
 import { runInThisContext } from 'node:vm'
 import { loadCached, loadInSandbox } from './code-cache.ts'
 import type * as Library from './library.ts'
+import { whyNodeIsTooOld } from './node-release.ts'
 import { globalsOfNode } from './sandbox-globals.ts'
 
 const file = join(__dirname, 'library.cjs')
 
 function load(): typeof Library {
+  const tooOld = whyNodeIsTooOld()
+  if (tooOld !== undefined) throw new Error(tooOld)
   // If a user has bundled the library into a program, it is not a separate file.
   if (!existsSync(file)) return require('./library.cjs')
   // Jest runs each test file in a context with globals of its own, and the library belongs there.

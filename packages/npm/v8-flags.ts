@@ -21,7 +21,7 @@ const savings: Saving[] = [
   // A large heap has enough headroom even if it grows less than `GROWING_HEAP`. With 50 %, full
   // collections would take a fifth of an overloaded node's CPU time.
   { from: { old: 45e6, young: 0 }, on: '--heap-growing-percent=80', off: GROWING_HEAP },
-  // Node 24 lets the young generation grow to 128 MB, and its limit cannot be set after the start.
+  // Node lets the young generation grow beyond 32 MB, and its limit cannot be set after the start.
   // It shrinks while the node is idle, and must then be able to grow again.
   {
     from: { old: 30e6, young: 32e6 },

@@ -215,6 +215,17 @@ test('the library works from CommonJS and ES modules', async () => {
   }
 })
 
+test('on an older Node, the command and the library name the release that they need', async () => {
+  project.write('old.cjs', `Object.defineProperty(process.versions, 'node', { value: '24.1.0' })`)
+  for (const args of [
+    ['node_modules/.bin/samsa', 'start'],
+    ['-e', 'require("samsa")'],
+  ]) {
+    const running = run(process.execPath, ['-r', './old.cjs', ...args], { cwd: project.folder })
+    assert.match(await running.then(String, String), /needs Node 26 or later, but .* is v24\.1\.0/)
+  }
+})
+
 test('a process that loads the library in both ways has one instance of it', async () => {
   project.write(
     'both.mjs',

@@ -230,7 +230,6 @@ export function serveBrokers(
 
   for (const handler of betweenBrokers) {
     const responseTo = (request: Request<Api>, called: CallInfo) => {
-      // With `{ ...caller, allocate }`, Node 20 would create a hidden class for each request.
       const caller = nodeCaller(called, '')
       caller.allocate = allocatePooled
       const failed = (error: unknown): never => {

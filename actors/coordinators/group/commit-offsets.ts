@@ -163,7 +163,6 @@ export function fetchOffsets(
   })
 }
 
-/** Copies field by field, because object spread is ten times slower in Node 20. */
 const fetched = (
   { topic, partition }: OffsetKey,
   topicId: string,

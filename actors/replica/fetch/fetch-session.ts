@@ -262,8 +262,6 @@ function updatePartition(session: FetchSession, requested: FetchPartition): void
   }
   let entry = partitions.get(requested.partition)
   if (entry === undefined) {
-    // `...requested` must be last. Otherwise Node 20 gives each entry a hidden class of its own,
-    // which is slow to read.
     entry = {
       session,
       replica: undefined,

@@ -128,8 +128,6 @@ export const newClassicMember = (
   join: null,
   sync: null,
   session: null,
-  // Keep the spread last. If properties follow it, Node 20 gives each object its own hidden class,
-  // which makes property reads slow.
   ...settings,
 })
 

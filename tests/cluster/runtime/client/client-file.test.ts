@@ -1,6 +1,8 @@
 /** Files for `--command-config`, as people write and save them. */
 import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -68,6 +70,27 @@ test('a client logs in with OAUTHBEARER, by the properties of Java and of librdk
   )
   assert.match(wrong, /cannot get a token from .*HTTP status 401/)
   assert.not.match(wrong, 'guess')
+})
+
+test('an identity provider gets id and secret as they are, or encoded with header.urlencode', async () => {
+  await using provider = createServer(({ headers }, response) => {
+    const login = Buffer.from(headers.authorization!.slice('Basic '.length), 'base64')
+    response.setHeader('connection', 'close').end(JSON.stringify({ access_token: `${login}` }))
+  }).listen(0, '127.0.0.1')
+  await once(provider, 'listening')
+  const loginWith = (...more: string[]) =>
+    Object(
+      readLines(
+        'security.protocol=SASL_PLAINTEXT',
+        'sasl.mechanism=OAUTHBEARER',
+        `sasl.oauthbearer.token.endpoint.url=http://127.0.0.1:${Object(provider.address()).port}`,
+        'sasl.oauthbearer.client.id=a:b',
+        'sasl.oauthbearer.client.secret=c+d e',
+        ...more,
+      ).security.credentials,
+    ).fetchToken()
+  assert.is(await loginWith(), 'a:b:c+d e')
+  assert.is(await loginWith('sasl.oauthbearer.header.urlencode=true'), 'a%3Ab:c%2Bd+e')
 })
 
 if (skipUnless('openssl')) {
