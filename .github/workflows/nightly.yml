@@ -22,5 +22,15 @@ jobs:
         with:
           persist-credentials: false
           fetch-depth: 0
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: '25'
+      - uses: actions/setup-go@v6
+        with:
+          go-version: '1.27'
+      - uses: actions/setup-python@v6
+        with:
+          python-version: '3.15'
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run --all

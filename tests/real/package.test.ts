@@ -389,7 +389,7 @@ test('node:test and Mocha run the manual’s examples, also with fake timers', a
 
 test('Vitest runs the manual’s example with @platformatic/kafka, also with fake timers', async () => {
   project.write('faked.spec.mjs', fakedByVitest)
-  project.link('@platformatic/kafka', peersFolder) // needs the newer Node
+  project.link('@platformatic/kafka', peersFolder)
   await inNode(vitest, 'run', ...asShown('orders.spec.ts'))
   await project.npx('vitest', 'run', 'faked.spec.mjs')
 })

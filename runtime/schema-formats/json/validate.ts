@@ -15,13 +15,16 @@ import {
 } from './values.ts'
 import { GaveUp, startWork, type WorkBudget } from './work.ts'
 
+/** As in RFC 1123. The library's `hostname` would reject `db--primary`, by the rules for international names. */
+const LABEL = '[a-zA-Z0-9]([a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?'
+
 /** The formats that Confluent's serializer checks. Longer texts pass, as the checks backtrack. */
 const checkedFormats = new Map(
   [
-    ...['date', 'time', 'date-time', 'duration', 'email', 'hostname', 'ipv4', 'ipv6', 'uuid'],
+    ...['date', 'time', 'date-time', 'duration', 'email', 'ipv4', 'ipv6', 'uuid'],
     ...['uri', 'uri-reference', 'json-pointer'],
   ].map((format) => [format, new Validator({ format })]),
-)
+).set('hostname', new Validator({ pattern: `^(?=.{1,253}$)${LABEL}(\\.${LABEL})*$` }))
 const FORMAT_LENGTH_MAX = 2_000
 const SHOWN_MAX = 10
 

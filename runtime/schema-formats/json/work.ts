@@ -58,6 +58,13 @@ export function startWork(): WorkBudget {
   }
 }
 
+/** `\s` is ASCII in Java and RE2, but the translation would widen it. Two noncharacters hold its place. */
+const placeholders: Record<string, string> = { '\\s': '\ufdd0', '\\S': '\ufdd1' }
+const withoutSpaces = (source: string) =>
+  source.replace(/\\./g, (each) => placeholders[each] ?? each)
+const withSpaces = (source: string) =>
+  source.replaceAll('\ufdd0', '\\s').replaceAll('\ufdd1', '\\S')
+
 function compile(pattern: string, spend: WorkBudget['spend']): Condition[] {
   const { RE2JS, RE2JSSyntaxException } = createRequire(import.meta.url)('re2js') as typeof Library
   if (compiledSize > COMPILED_SIZE_MAX) {
@@ -67,7 +74,10 @@ function compile(pattern: string, spend: WorkBudget['spend']): Condition[] {
   spend(pattern.length * STEPS_PER_INSTRUCTION)
   const conditions = partsOf(pattern).map(({ source, isWanted }) => {
     try {
-      const regex = compileRegex(RE2JS.translateRegExp(source), 'pattern')
+      const regex = compileRegex(
+        withSpaces(RE2JS.translateRegExp(withoutSpaces(source))),
+        'pattern',
+      )
       compiledSize += regex.size + source.length
       spend(regex.size * STEPS_PER_INSTRUCTION)
       return { regex, isWanted }

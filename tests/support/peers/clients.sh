@@ -77,17 +77,6 @@ install_schemas_python() { install_packages "$1" 'confluent-kafka[avro,protobuf,
 install_kubernetes_validate() { install_packages "$1" 'kubernetes-validate>=1.28,<2'; }
 install_pytest() { install_packages "$1" 'pytest>=9,<10'; }
 
-# Go before 1.21, such as Debian 12's, does not fetch the release that a module asks for by itself.
-use_newer_go() {
-  local release folder
-  if [ -n "$(go env GOTOOLCHAIN)" ]; then return; fi
-  release=$(sed -n 's/^go //p' "$programs/go/go.mod")
-  folder=$(go mod download -json "golang.org/toolchain@v0.0.1-go$release.linux-$(go env GOARCH)" |
-    sed -n 's/^.*"Dir": "\(.*\)".*$/\1/p')
-  chmod -R +x "$folder/bin" "$folder/pkg/tool"
-  export PATH="$folder/bin:$PATH"
-}
-
 # What the Go programs are built from: those of the client matrix and the documentation.
 go_of_docs() { sed -n '/^```go$/,/^```$/ { /^```/d; p }' "$root/docs/$1.md"; }
 go_sources() { cat "$programs"/go/* && go_of_docs guide/clients; }
@@ -97,7 +86,6 @@ install_go() {
   mkdir "$1/hello"
   go_of_docs guide/clients > "$1/hello/main.go"
   (
-    use_newer_go
     cd "$1"
     go get github.com/twmb/franz-go@latest github.com/twmb/franz-go/pkg/kadm@latest \
       github.com/IBM/sarama@latest github.com/segmentio/kafka-go@latest ||
@@ -111,7 +99,6 @@ install_go() {
 install_schemas_go() {
   cp "$schema_programs"/go/* "$1"
   (
-    use_newer_go
     cd "$1"
     go get github.com/twmb/franz-go@latest github.com/twmb/franz-go/pkg/sr@latest ||
       echo "the newest releases need a newer Go: taking those that go.mod names"
@@ -124,7 +111,6 @@ install_schemas_go() {
 build_with_franz() {
   cp "$2" "$clients"/go/go.{mod,sum} "$1"
   (
-    use_newer_go
     cd "$1"
     go build -o "$(basename "$2" .go)" .
   )
@@ -173,7 +159,6 @@ install_faststream() {
 install_watermill() {
   cp "$services"/watermill/* "$1"
   (
-    use_newer_go
     cd "$1"
     go mod init billing
     go mod tidy
@@ -181,7 +166,7 @@ install_watermill() {
   )
 }
 
-install_nsc() { (use_newer_go && GOBIN="$1" go install github.com/nats-io/nsc/v2@latest); }
+install_nsc() { GOBIN="$1" go install github.com/nats-io/nsc/v2@latest; }
 
 # Our part of these programs may have changed since they were built.
 if ! go_sources | cmp -s - "$clients/go/built-from"; then rm -rf "$clients/go"; fi

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Brings what some suites need beside Node: NATS, openssl, iproute2, kcat, librdkafka's Python client,
-# foreman, Chromium, Prometheus, PostgreSQL, Java, Go, Kafka's jars, wine, @platformatic/kafka, by clients.sh the
+# foreman, Chromium, Prometheus, PostgreSQL, Kafka's jars, wine, @platformatic/kafka, by clients.sh the
 # clients of the client matrix, and by runtimes.sh Bun, Deno and Node for other platforms.
 # On Debian and Ubuntu by apt (as root, or by sudo); elsewhere it says what to install.
 # With --all, it adds the frameworks and the emulated ARM that only `npm run test:all` needs.
@@ -8,6 +8,19 @@
 set -euo pipefail
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
+
+# Debian's own releases of these are too old.
+require() {
+  local found
+  found=$("${@:3}" 2>&1 | grep -oE '[0-9]+(\.[0-9]+)*' | sed -n 1p) || true
+  if printf '%s\n' "$2" "${found:-0}" | sort -CV; then return; fi
+  echo "the tests need $1 $2 or later on the PATH, but it has ${found:-none}" >&2
+  exit 1
+}
+require JDK 25 javac -version
+require Go 1.27 go version
+require Python 3.15 python3 --version
+
 packages=(nats-server openssl iproute2 kcat python3-confluent-kafka ruby-foreman maven)
 # It checks the units that samsa init writes.
 packages+=(systemd)
@@ -26,9 +39,6 @@ if [ "$(uname -m) ${1-}" = 'x86_64 --all' ]; then
   packages+=(qemu-user {libc6,libstdc++6,libatomic1}-arm64-cross)
 fi
 if [ "${1-}" = --all ]; then command -v gradle >/dev/null || packages+=(gradle); fi
-# Often here already, and newer than the system's.
-command -v javac >/dev/null || packages+=(default-jdk-headless)
-command -v go >/dev/null || packages+=(golang-go)
 command -v git >/dev/null || packages+=(git)
 # Debian's Node has its headers in another package; others bring them along.
 if [ "$(command -v node)" = /usr/bin/node ] && [ ! -e /usr/include/node/node.h ]; then

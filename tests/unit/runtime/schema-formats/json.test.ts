@@ -233,6 +233,20 @@ test('circles, long chains, doubling references and slow patterns end with a res
   assert.throws(() => parsed(true).decode(nested), rejection(InvalidValue, /deeper than 100/))
 })
 
+test('a host name may have two hyphens in a row', () => {
+  const host = parsed({ format: 'hostname' })
+  for (const name of ['db--primary.example.org', 'r3---a.example.org']) assert.ok(host.encode(name))
+  for (const name of ['-a.org', 'a..org', 'a b']) assert.throws(() => host.encode(name), /hostname/)
+})
+
+test('in a pattern, a space is one of ASCII, as in Java', () => {
+  for (const pattern of ['^\\S+$', '^[^\\s]+$']) {
+    assert.ok(parsed({ pattern }).encode('a\u00a0b'))
+    assert.throws(() => parsed({ pattern }).encode('a b'), /must match/)
+  }
+  assert.ok(parsed({ pattern: '^\\\\s\\s$' }).encode('\\s '))
+})
+
 test("numbers are printed as in Confluent's registry, so that Java's clients find the schema", () => {
   const given = '{"enum":[1e-07,0.00000010,0.000001,1.50,1e3,1.5e1,12.5e+307,-0,-0.0,10,-2e0]}'
   const schema = parseJsonSchema(given, [])

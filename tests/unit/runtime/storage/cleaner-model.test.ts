@@ -258,7 +258,10 @@ test('random steps', async () => {
         check(log, model, clock.now())
       }
     }),
-    { numRuns: Number(process.env['RUNS'] ?? 60) },
+    {
+      numRuns: Number(process.env['RUNS'] ?? 60),
+      plugins: [fc.defaultReporter({ includeErrorInReport: true })],
+    },
   )
 })
 
