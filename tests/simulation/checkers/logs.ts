@@ -107,8 +107,11 @@ export function createLogs(
    * finds the damage.
    */
   const spoiled = new Set<LogView>()
-  /** The segments behind such damage. They stay unread while they only shrink. */
-  const unread = new WeakMap<LogView, Set<string>>()
+  /**
+   * The segments behind such damage, with what they and the journal held. They stay unread while they only shrink,
+   * or get these bytes again.
+   */
+  const unread = new WeakMap<LogView, Map<string, Buffer>>()
   /** The entries of segments that were removed since the last refresh. */
   const gone = new Map<LogView, Entry[]>()
   /**
@@ -281,9 +284,11 @@ export function createLogs(
     const content = fresh.has(view)
       ? withJournal(disk, path, (bytes, at) => typeof parse(bytes, path, at) === 'object')
       : (disk.file(path)?.data ?? Buffer.alloc(0))
-    const isShortened = from === content.length && from > 0 && unread.get(view)?.has(path)
-    if (spoiled.has(view)) unread.set(view, (unread.get(view) ?? new Set<string>()).add(path))
-    if (spoiled.has(view) || isShortened) return
+    const leaveUnread = () =>
+      unread.set(view, (unread.get(view) ?? new Map()).set(path, Buffer.from(content)))
+    if (spoiled.has(view)) return void leaveUnread()
+    const held = unread.get(view)?.get(path)
+    if (from > 0 && held?.subarray(from, content.length).equals(content.subarray(from))) return
     unread.get(view)?.delete(path)
     const { entries } = view
     // Appended data is at the end, so only the entries from this position on are read again.
@@ -306,7 +311,7 @@ export function createLogs(
           : entry === 'damaged' || (previous !== undefined && !follows(view, previous, entry))
       if (isSpoiled && fresh.has(view)) {
         spoiled.add(view)
-        if (at === 0) unread.set(view, new Set([path]))
+        if (at === 0) leaveUnread()
         break
       }
       if (entry === undefined) break
