@@ -138,8 +138,14 @@ export function changeFiles(
 
 /** Moves the partitions' directories to the first log directory, and replaces the one that they have left. */
 export function retireDisk(cluster: SimCluster, node: SimNode, directory: string): void {
-  for (const path of inside(node, directory).filter(isDir))
-    node.disk.putBack({ ...node.disk.copy(path), path: `${node.directory}/${fileName(path)}` })
+  const isTaken = (name: string) =>
+    cluster.ignoresCase && (node.disk.nameLike(node.directory, name) ?? name) !== name
+  for (const path of inside(node, directory).filter(isDir)) {
+    // Such a volume cannot hold `first-0` beside `First-0`, so the operator adds a number, as the manual says.
+    let name = fileName(path)
+    for (let count = 2; isTaken(name); count++) name = name.replace(/(\+\d+)?$/, `+${count}`)
+    node.disk.putBack({ ...node.disk.copy(path), path: `${node.directory}/${name}` })
+  }
   cluster.replaceDirectory(node, directory)
   node.disk.syncAll()
 }

@@ -41,6 +41,7 @@ export type SimCluster = {
   /** Steps between the requests of clients and their handlers, on nodes that start later. */
   intercept: ((node: number) => Intercept) | undefined
   readonly nodes: readonly SimNode[]
+  readonly ignoresCase: boolean
   /** The voters that formatting names. */
   readonly founders: readonly ReplicaKey[]
   readonly network: SimNetwork
@@ -362,6 +363,7 @@ export function createCluster(shape: ClusterShape, ports: ClusterPorts): SimClus
   const cluster: SimCluster = {
     intercept: undefined,
     nodes,
+    ignoresCase: platform !== 'linux',
     founders,
     network,
     sockets,
