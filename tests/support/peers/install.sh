@@ -12,7 +12,7 @@ root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
 # Debian's own releases of these are too old.
 require() {
   local found
-  found=$("${@:3}" 2>&1 | grep -oE '[0-9]+(\.[0-9]+)*' | sed -n 1p) || true
+  found=$("${@:3}" 2>/dev/null | grep -oE '[0-9]+(\.[0-9]+)*' | sed -n 1p) || true
   if printf '%s\n' "$2" "${found:-0}" | sort -CV; then return; fi
   echo "the tests need $1 $2 or later on the PATH, but it has ${found:-none}" >&2
   exit 1
