@@ -25,7 +25,6 @@ const releases = {
 const test = realSuite('the manuals of earlier releases')
 const project = createProject(temporaryFolder())
 const vitest = 'node_modules/vitest/vitest.mjs'
-const inNode = (...args: string[]) => run(process.execPath, args, { cwd: project.folder })
 
 function git(...args: string[]): string | undefined {
   const { status, stdout } = spawnSync('git', args, { cwd: root, encoding: 'utf8' })
@@ -72,7 +71,7 @@ async function runFragment(fragment: string): Promise<void> {
      ${code.replace(/^import .* from '(samsa|node:assert\/strict)'$/gm, '')}
      await cluster.close()`,
   )
-  await inNode('fragment.mjs') // for `await using`
+  await project.node('fragment.mjs')
 }
 
 async function runGlobalSetup(file: string): Promise<void> {
@@ -113,7 +112,7 @@ const runners: Record<string, (file: string, code: string) => Promise<unknown>> 
   '.test.mjs': (file) => project.node('--test', file),
   '.mocha.mjs': (file) => project.npx('mocha', '--timeout', '30000', file),
   '.test.js': (file) => project.npx('jest', '--runTestsByPath', file),
-  '.spec.ts': (file) => inNode(vitest, 'run', file),
+  '.spec.ts': (file) => project.node(vitest, 'run', file),
   '.e2e-spec.ts': (file) => project.npx('vitest', 'run', '--config', 'vitest.config.e2e.mts', file),
   '.setup.mjs': runGlobalSetup,
   '.mjs': (file) => project.node(file),

@@ -209,7 +209,7 @@ test('the library works from CommonJS and ES modules', async () => {
   project.write('try.cjs', `const { startCluster } = require('samsa')${startsOne}`)
   project.write('try.mjs', `import { startCluster } from 'samsa'${startsOne}`)
   for (const file of ['try.cjs', 'try.mjs']) {
-    const lines = await run(process.execPath, [file], { cwd: project.folder })
+    const lines = await project.node(file)
     assert.is(lines.length, 1)
     assert.match(lines[0]!, /^127\.0\.0\.1:\d+$/)
   }
@@ -377,8 +377,6 @@ function asShown(...names: string[]): string[] {
   return names
 }
 
-const inNode = (...args: string[]) => run(process.execPath, args, { cwd: project.folder })
-
 test('node:test and Mocha run the manual’s examples, also with fake timers', async () => {
   project.write('faked-time.cjs', underFakedTime)
   project.write('faked.test.mjs', fakedByNode)
@@ -390,7 +388,7 @@ test('node:test and Mocha run the manual’s examples, also with fake timers', a
 test('Vitest runs the manual’s example with @platformatic/kafka, also with fake timers', async () => {
   project.write('faked.spec.mjs', fakedByVitest)
   project.link('@platformatic/kafka', peersFolder)
-  await inNode(vitest, 'run', ...asShown('orders.spec.ts'))
+  await project.node(vitest, 'run', ...asShown('orders.spec.ts'))
   await project.npx('vitest', 'run', 'faked.spec.mjs')
 })
 
@@ -419,7 +417,7 @@ test('signed tokens are verified from CommonJS, from ES modules and in Jest', as
   )
   project.write('token.test.js', `${required}test('a login', logIn, 60000)`)
   await project.node('token.cjs')
-  await run(process.execPath, ['token.mjs'], { cwd: project.folder })
+  await project.node('token.mjs')
   await project.npx('jest', '--runTestsByPath', 'token.test.js')
 })
 
@@ -509,7 +507,7 @@ test('NestJS runs the manual’s example with the runners of its new projects', 
   await project.npx('vitest', 'run', '--config', 'vitest.config.e2e.mts')
   // NestJS consists of ES modules.
   const jest = ['--experimental-vm-modules', 'node_modules/jest/bin/jest.js']
-  await inNode(...jest, '--config', 'jest-e2e.json')
+  await project.node(...jest, '--config', 'jest-e2e.json')
 })
 
 if (repeats)
