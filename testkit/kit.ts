@@ -223,7 +223,8 @@ function baseOf(given: Ports) {
   const end = closing()
   const lifetime = { clock: timers, closed: end.closed }
   const own = ownClient(given, clock, awaitingRestart(operations, running, lifetime))
-  const ports = faultyPorts({ world, network, clock, timers, chance, report: operations.report })
+  const { report } = operations
+  const ports = faultyPorts({ world, network, clock, timers, chance, report, closed: end.closed })
   const whyUnavailable = (id: number) =>
     running().includes(id) ? ports.whyUnreachable(id) : 'is dead'
   return { ...observedNodes(), clock, operations, end, lifetime, own, ports, whyUnavailable }

@@ -3,6 +3,7 @@ import type { Clock } from '../../actors/ports/clock.ts'
 import type { Random } from '../../actors/ports/random.ts'
 import { type Dial, dialTcp } from '../../transport/tcp/dial.ts'
 import { type ListenerOptions, tcpListener } from '../../transport/tcp/listener.ts'
+import { reservePort } from '../../transport/tcp/reserve-port.ts'
 import type { Accept, Listener } from '../../transport/tcp/socket.ts'
 import { systemValidationThreads } from '../storage/validation/system-threads.ts'
 import type { ValidationThreads } from '../storage/validation/validation-job.ts'
@@ -22,6 +23,8 @@ export type World = {
   disk: Disk
   random: Random
   openListener(options: ListenerOptions, accept: Accept): Listener
+  /** Absent: no other program takes ports. */
+  reservePort?: typeof reservePort
   /** Connects to the listeners of other nodes, without TLS. */
   dial: Dial
   /** The address of a host; undefined if it has none. If absent: only `localhost` is known. */
@@ -52,6 +55,7 @@ export const systemWorld: World = {
   disk: nodeDisk,
   random: systemRandom,
   openListener: (options, accept) => tcpListener(onThisMachine(options), accept),
+  reservePort,
   dial: dialTcp,
   resolveHost,
   threads: systemValidationThreads,

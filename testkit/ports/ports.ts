@@ -6,6 +6,7 @@ import type { ReportOperation } from '../controls/operation.ts'
 import { type DiskFaults, faultyDisk } from './faulty-disk.ts'
 import { createGate, gatedClock } from './gate.ts'
 import { networkFaults } from './network.ts'
+import { reservingPorts } from './reserved-ports.ts'
 import type { ShiftedClock } from './shifted-clock.ts'
 import { type ClientSockets, clientSockets } from './sockets.ts'
 
@@ -25,16 +26,18 @@ type Ports = {
   timers: Clock
   chance(): number
   report: ReportOperation
+  /** Settles when the cluster is closed. */
+  closed: Promise<void>
 }
 
-export function faultyPorts({ world, network, clock, timers, chance, report }: Ports) {
+export function faultyPorts({ world, network, clock, timers, chance, report, closed }: Ports) {
+  const openListener = reservingPorts(world, closed)
   const nodes = new Map<number, FaultyPorts>()
   const sockets = new Map<number, ClientSockets>()
 
   function create(node: number): FaultyPorts {
     const gate = createGate()
     const { disk, faults } = faultyDisk(world.disk, { node, clock: timers, report })
-    const { openListener } = world
     const ofClients = clientSockets({ openListener, gate, clock: timers, chance })
     const created: FaultyPorts = {
       world: {
