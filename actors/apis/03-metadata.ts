@@ -55,6 +55,7 @@ type Found = TopicView | TopicResponse
 
 const TOPIC_IDS_SINCE = 12
 const LISTENER_ERRORS_SINCE = 6
+const LEADER_EPOCHS_SINCE = 7
 
 const topicList = longList(Metadata.response, 'topics', metadataTopic)
 const partitionList = longList(Metadata.response, 'topics.partitions', metadataPartition)
@@ -129,6 +130,8 @@ type ClusterView = {
   brokers: Brokers
   throttleTimeMs?: number
   likelyLeader?(state: PartitionState): number
+  /** A partition whose leader is a guess has a retriable error. */
+  showsDoubt?: boolean
 }
 
 /**
@@ -141,6 +144,7 @@ const viewForLeaving = (caller: Caller, host: BrokerHost): ClusterView & TopicsO
   brokers: new Map(host.image().brokers()),
   throttleTimeMs: host.cutOff.throttleMs(caller),
   likelyLeader: host.cutOff.likelyLeader,
+  showsDoubt: caller.apiVersion >= LEADER_EPOCHS_SINCE && host.cutOff.showsDoubt(caller),
   get: () => undefined,
   begin: () => () => {},
 })
@@ -312,7 +316,7 @@ function partitionResponse(
   topic: TopicView,
   partitionIndex: number,
   { listenerName, apiVersion }: Caller,
-  { brokers, likelyLeader }: ClusterView,
+  { brokers, likelyLeader, showsDoubt }: ClusterView,
 ): PartitionResponse {
   const state = topic.partition(partitionIndex)
   invariant(state !== undefined, 'M8: partitions of a topic are dense', { partitionIndex })
@@ -331,7 +335,8 @@ function partitionResponse(
   const replicaNodes = live(state.replicas)
   const isrNodes = live(state.isr)
   const hides = replicaNodes.length < state.replicas.length || isrNodes.length < state.isr.length
-  if (error === 'NONE' && hides) error = 'REPLICA_NOT_AVAILABLE'
+  const isDoubted = showsDoubt && leader.leaderId !== state.leader
+  if (error === 'NONE' && (hides || isDoubted)) error = 'REPLICA_NOT_AVAILABLE'
   return {
     errorCode: errorCodes[error],
     partitionIndex,

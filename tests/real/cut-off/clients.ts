@@ -3,6 +3,9 @@
  *
  * Each program has a producer, a group, and a copier that uses transactions. Its arguments are a topic with three
  * partitions, the two group ids and the transactional id. After each success it prints `ROLE PARTITION`.
+ *
+ * The copiers of KafkaJS and librdkafka keep their consumer after a failed transaction. These libraries do not repeat
+ * a rejected LeaveGroup, so the next consumer would wait for the session of the last one, whatever the broker does.
  */
 import { spawn } from 'node:child_process'
 import { openSync } from 'node:fs'

@@ -25,13 +25,13 @@ async function keep(work) {
 }
 
 /** Rejects when the consumer has crashed. */
-async function consume(groupId, options) {
+async function consume(groupId, autoCommit, onBatch) {
   const consumer = kafka.consumer({ groupId, retry: { restartOnFailure: async () => false } })
   const crash = new Promise((resolve) => consumer.on(consumer.events.CRASH, resolve))
   try {
     await consumer.connect()
     await consumer.subscribe({ topic })
-    await consumer.run(options)
+    await consumer.run({ autoCommit, eachBatch: ({ batch }) => onBatch(batch, consumer) })
     throw (await crash).payload.error
   } finally {
     await consumer.disconnect()
@@ -39,7 +39,8 @@ async function consume(groupId, options) {
 }
 
 let transactor
-async function copy({ batch: { partition, messages } }) {
+/** After a failure, a new producer repeats the batch. */
+async function copy({ partition, messages }, consumer) {
   try {
     transactor ??= await connected(kafka.producer({ transactionalId }))
     const transaction = await transactor.transaction()
@@ -50,14 +51,15 @@ async function copy({ batch: { partition, messages } }) {
     await transaction.commit()
     console.log(`copier ${partition}`)
   } catch (why) {
+    console.error(String(why))
     void transactor?.disconnect()
     transactor = undefined
-    throw why
+    consumer.seek({ topic, partition, offset: messages[0].offset })
   }
 }
 
-keep(() => consume(group, { eachBatch: ({ batch }) => console.log(`group ${batch.partition}`) }))
-keep(() => consume(copierGroup, { autoCommit: false, eachBatch: copy }))
+keep(() => consume(group, true, ({ partition }) => console.log(`group ${partition}`)))
+keep(() => consume(copierGroup, false, copy))
 const producer = kafka.producer()
 for (const partition of [0, 1, 2]) {
   keep(async () => {

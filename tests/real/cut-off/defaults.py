@@ -43,8 +43,10 @@ def consume():
 
 
 def copy(consumer, producer):
-    consumer.subscribe([topic])
     producer.init_transactions()
+    for position in consumer.committed(consumer.assignment()):
+        if position.offset >= 0:
+            consumer.seek(position)
     while True:
         records = [record for record in consumer.consume(1000, 0.5) if not record.error()]
         if not records:
@@ -60,14 +62,14 @@ def copy(consumer, producer):
 
 
 def keep_copying():
-    """After a failure, new clients continue at the committed offsets."""
+    """After a failure, a new producer continues at the committed offsets."""
+    consumer = Consumer({**client, "group.id": copier_group, "enable.auto.commit": False})
+    consumer.subscribe([topic])
     while True:
-        consumer = Consumer({**client, "group.id": copier_group, "enable.auto.commit": False})
         try:
             copy(consumer, Producer({**client, **WORKAROUND, "transactional.id": transactional_id}))
         except KafkaException as failure:
             print(failure, file=sys.stderr)
-            consumer.close()
 
 
 for work in (consume, keep_copying):
