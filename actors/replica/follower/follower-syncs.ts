@@ -13,6 +13,8 @@ import type { FetchState, SessionPartitions } from './fetch-session-handler.ts'
 
 /** A fetch waits for this share of the longest pending sync, so that a disk that hangs causes few fetches. */
 const [WAIT_SHARE, WAIT_MS_MIN, WAIT_MS_MAX] = [1 / 8, 2, 100]
+/** A fetch that does not wait names each syncing partition once more, and the leader cannot gather records for it. */
+const WAIT_MS_PER_PARTITION = 2
 
 export function createFollowerSyncs(
   ports: WarningPorts & PortsOf<'nodeId' | 'clock' | 'halt' | 'slowDisks'>,
@@ -34,7 +36,8 @@ export function createFollowerSyncs(
   })
 
   function beginWait() {
-    const ms = Math.min(WAIT_MS_MAX, Math.max(WAIT_MS_MIN, pending.longestMs() * WAIT_SHARE))
+    const wanted = [pending.longestMs() * WAIT_SHARE, pending.count() * WAIT_MS_PER_PARTITION]
+    const ms = Math.min(WAIT_MS_MAX, Math.max(WAIT_MS_MIN, ...wanted))
     let end = (): void => {}
     const ended = new Promise<void>((resolve) => {
       end = resolve

@@ -49,6 +49,7 @@ export function createPendingSyncs(
       sync(replica, own).catch(halt)
     },
     isEmpty: (): boolean => sinceMs.size === 0,
+    count: (): number => sinceMs.size,
     /** How long the oldest sync has been pending; 0 if there is none. */
     longestMs(): number {
       const [oldest] = sinceMs.values()
