@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { buildNatsServer, natsServer } from '../bench/go-programs.ts'
 import { buildDefaultClients } from '../real/cut-off/clients.ts'
 import { pack } from '../real/platforms/play.ts'
-import { RELEASES as LATER_RELEASES } from '../real/support/builds.ts'
+import { PREVIOUS_RELEASE } from '../real/support/builds.ts'
 import { changed } from '../simulation/mutants/change.ts'
 import { type Change, instead } from '../simulation/mutants/mutant.ts'
 import { temporaryFolder } from '../support/folders.ts'
@@ -12,7 +12,6 @@ import { PASSIVE_SYSTEMCTL } from '../support/hosts.ts'
 import { root, run } from '../support/processes.ts'
 import { sourceOf } from './clients/programs.ts'
 
-export const RELEASES = { '0.4': 'bf294933', ...LATER_RELEASES }
 const QUIET = ['--prefer-offline', '--no-audit', '--no-fund', '--loglevel=error']
 
 const producers = 'runtime/storage/producers/state.ts'
@@ -69,15 +68,15 @@ type Wanted = {
   bug?: string | undefined
   natsServer?: string | undefined
   node: string
-  /** The release to upgrade from, if any. */
-  from: keyof typeof RELEASES | false
+  /** Also install the previous release. */
+  upgrades: boolean
 }
 
 export async function installPrograms(dir: string, wanted: Wanted): Promise<void> {
   const install = (version: string, file: string) =>
     run('npm', ['install', '--global', '--prefix', join(dir, version), ...QUIET, file])
   await install('current', await (wanted.bug ? packWith(wanted.bug) : pack()))
-  if (wanted.from) await install('released', await packReleased(RELEASES[wanted.from]))
+  if (wanted.upgrades) await install('released', await packReleased(PREVIOUS_RELEASE))
 
   const bin = join(dir, 'bin')
   mkdirSync(bin)

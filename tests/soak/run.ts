@@ -12,7 +12,7 @@ import { hasHosts } from '../support/hosts.ts'
 import { skipUnless } from '../support/peers.ts'
 import { root } from '../support/processes.ts'
 import { faults } from './faults.ts'
-import { BUGS, installPrograms, RELEASES } from './packages.ts'
+import { BUGS, installPrograms } from './packages.ts'
 import type { Plan } from './report.ts'
 import { removeCgroup } from './site/disk.ts'
 
@@ -23,12 +23,7 @@ const program = new Command('npm run soak --')
   .option('--minutes <number>', 'how long faults are drawn', countOption(1, 360), 60)
   .option('--seed <number>', 'decides the faults', countOption(0, 2 ** 30), 1)
   .addOption(new Option('--faults <names...>', 'draw only these').choices(Object.keys(faults)))
-  .addOption(
-    new Option('--from <release>', 'upgrade from this release, and roll back to it')
-      .choices(Object.keys(RELEASES))
-      .default('0.4'),
-  )
-  .option('--no-upgrades', 'leave out the upgrades and the rollback')
+  .option('--no-upgrades', 'leave out the upgrades from 0.7 and the rollback')
   .addOption(
     new Option('--bug <kind>', 'run a copy of the last commit with this bug').choices(
       Object.keys(BUGS),
@@ -63,7 +58,7 @@ const { minutes, seed, upgrades, bug, natsServer, node, json = false } = options
 const names = options['faults'] ?? Object.keys(faults)
 const commit = describeCommit() + (bug ? ` with the bug ${bug}` : '')
 console.error(`Building and installing the programs in ${dir}`)
-await installPrograms(dir, { bug, natsServer, node, from: upgrades && options['from'] })
+await installPrograms(dir, { bug, natsServer, node, upgrades })
 
 const plan: Plan = { folder: dir, commit, minutes, seed, names, upgrades, json }
 const isolated = ['unshare', '--net', '--mount', '--pid', '--mount-proc', '--kill-child']

@@ -4,7 +4,9 @@ import { join } from 'node:path'
 import { temporaryFolder } from '../../support/folders.ts'
 import { root, run } from '../../support/processes.ts'
 
-export const RELEASES = { '0.5': '2c16bc59', '0.6': '3f83f154', '0.7': '7e34c8d9' }
+/** The commit of 0.7. Its nodes are the oldest that may run beside today's. */
+export const PREVIOUS_RELEASE = '7e34c8d9'
+export const RELEASES = { '0.5': '2c16bc59', '0.6': '3f83f154', '0.7': PREVIOUS_RELEASE }
 
 /**
  * Uses today's dependencies. `cli-table3` is among them only for releases up to 0.6.
