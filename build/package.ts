@@ -4,13 +4,13 @@
  * The library and the commands that run nodes are one bundle of CommonJS files, which contains most of
  * their dependencies: `require` works everywhere, Jest loads a few modules instead of hundreds, and `import`
  * leads to the same instance. The admin commands and Kafka's scripts are a smaller bundle. Both are loaded
- * through a code cache. The charts are there in both formats.
+ * through a code cache.
  */
 
 import { spawnSync } from 'node:child_process'
-import { chmodSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, sep } from 'node:path'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type BuildOptions, build, type Plugin } from 'esbuild'
 import { clientCodecs, startCodecs } from './codecs.ts'
@@ -23,10 +23,9 @@ import { copyTypes } from './types.ts'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const dist = join(root, 'dist')
-/** Users' scripts name `dist/runtime/index` and `dist/runtime/cli/`, so these paths must stay. */
 const INDEX = 'packages/npm/index'
 
-const shared = {
+const commonJs = {
   absWorkingDir: root,
   outbase: '.',
   outdir: 'dist',
@@ -34,10 +33,6 @@ const shared = {
   platform: 'node',
   target: 'node26',
   logLevel: 'warning',
-} satisfies BuildOptions
-
-const commonJs = {
-  ...shared,
   format: 'cjs',
   outExtension: { '.js': '.cjs' },
   define: { 'import.meta.url': 'moduleUrl' },
@@ -46,10 +41,6 @@ const commonJs = {
     js: "'use strict';const moduleUrl = require('node:url').pathToFileURL(__filename).href",
   },
 } satisfies BuildOptions
-
-const charts = readdirSync(join(root, 'machines'), { recursive: true, encoding: 'utf8' })
-  .filter((name) => name.endsWith('.ts'))
-  .map((name) => `machines/${name.replaceAll(sep, '/')}`)
 
 /** Leaves out the commands that run in the other bundle. */
 const without = (isOther: (importer: string, path: string) => boolean): Plugin => ({
@@ -123,7 +114,7 @@ function writeTypes(): void {
     const args = [tsc, '-p', 'tsconfig.build.json', '--noCheck', '--outDir', all]
     const { status } = spawnSync(process.execPath, args, { cwd: root, stdio: 'inherit' })
     if (status !== 0) throw new Error(`tsc ended with ${status}`)
-    copyTypes({ from: all, to: dist, entries: [INDEX, ...charts] })
+    copyTypes({ from: all, to: dist, entry: INDEX })
   } finally {
     rmSync(all, { recursive: true, force: true })
   }
@@ -152,23 +143,12 @@ const [playground, page, nodes, clients] = await Promise.all([
       'runtime/parts/validation-thread': 'runtime/storage/validation/validation-thread.ts',
     },
   }),
-  build({ ...commonJs, entryPoints: charts, packages: 'external' }),
-  build({
-    ...shared,
-    format: 'esm',
-    packages: 'external',
-    splitting: true,
-    entryPoints: charts,
-    chunkNames: 'machines/chunks/[name]-[hash]',
-  }),
 ])
 const bundled = { ...page.inputs, ...nodes, ...clients }
 const heading = 'The .cjs files in runtime/, and console/page/, contain these packages:'
 writeFileSync(join(dist, 'licenses.txt'), licensesOf(heading, bundled))
 writeFileSync(join(dist, 'console/playground.html'), playground)
 writeEntries(['UserError', 'checkApplication', 'startCluster', 'streamLogger'])
-// Users' scripts name this file. `samsa.cjs` starts faster, because it is not an ES module.
-writeFileSync(join(dist, 'runtime/cli/samsa.js'), "#!/usr/bin/env node\nimport './samsa.cjs'\n")
 writeTypes()
-for (const name of ['samsa.js', 'samsa.cjs']) chmodSync(join(dist, 'runtime/cli', name), 0o755)
+chmodSync(join(dist, 'runtime/cli/samsa.cjs'), 0o755)
 noteBuilt(root, sources)

@@ -7,10 +7,10 @@ import { dirname, join } from 'node:path/posix'
 
 const relative = /((?:from|import\()\s*['"])(\.[^'"]+)\.ts(['"])/g
 
-/** @param of.entries sources, such as `packages/npm/index.ts`; what they refer to is copied, too */
-export function copyTypes(of: { from: string; to: string; entries: string[] }): void {
+/** @param of.entry a source without its extension; the files that it refers to are copied, too */
+export function copyTypes(of: { from: string; to: string; entry: string }): void {
   const done = new Set<string>()
-  const left = of.entries.map(withoutExtension)
+  const left = [of.entry]
   for (let module = left.pop(); module !== undefined; module = left.pop()) {
     if (done.has(module)) continue
     done.add(module)
@@ -21,5 +21,3 @@ export function copyTypes(of: { from: string; to: string; entries: string[] }): 
     writeFileSync(join(of.to, `${module}.d.cts`), text.replace(relative, '$1$2.cjs$3'))
   }
 }
-
-const withoutExtension = (file: string): string => file.replace(/\.ts$/, '')

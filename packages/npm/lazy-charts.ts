@@ -2,8 +2,7 @@
  * Replaces `xstate` inside the packaged library, and builds each chart on first use.
  *
  * XState builds a chart when it is declared, and again when a host provides its actions. Hosts run only the
- * second, and half of the charts never run in a typical test. The charts that the package exports as
- * `samsa/machines/*` use XState directly.
+ * second, and half of the charts never run in a typical test.
  */
 import { type AnyStateMachine, setup as eagerSetup } from 'xstate'
 

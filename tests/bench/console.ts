@@ -22,7 +22,7 @@ const pages = [
 
 await buildLoad()
 const samsa = start(process.execPath, [
-  'dist/runtime/cli/samsa.js',
+  'dist/runtime/cli/samsa.cjs',
   'start',
   '--port',
   '0',

@@ -126,14 +126,6 @@ if (repeats) {
     )
     assert.match(output, /^ok/m)
   })
-
-  for (const release of ['0.5', '0.6'])
-    test(`the file that users have copied from ${release} still works`, async () => {
-      const run = exampleIn('go')
-      await run(`cp ${fixtures}/${release}/* . && ${installFrom(root)} && ${compile}`)
-      for (const command of ['./tests', 'SAMSA=missing samsa run --control -- ./tests'])
-        assert.is(resultsIn(await run(`${command} -test.v`), 'PASS').length, 2)
-    })
 }
 
 if (skipUnless('go', 'go-clients')) test.run()

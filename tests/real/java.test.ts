@@ -139,13 +139,6 @@ if (skipOneUnless('the jar', ['javac', 'kafka-jars', 'junit', 'git'])) {
 }
 
 function declareRepetitions(): void {
-  for (const version of ['0.5', '0.6'])
-    test(`the file that users have copied from ${version} still works`, async () => {
-      const { run } = await project()
-      const output = await run(`${javac} copied/${version}/*.java && ${junit} -c OrdersTest`)
-      assert.match(output, /\b2 tests successful/)
-    })
-
   test('Maven installs the jar, and runs the example', async () => {
     const { run } = await project()
     assert.match(await run(`${installing} && ${mvn} test`), 'Tests run: 2, Failures: 0')

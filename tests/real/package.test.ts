@@ -231,23 +231,17 @@ test('a process that loads the library in both ways has one instance of it', asy
     'both.mjs',
     `import { createRequire } from 'node:module'
      import * as imported from 'samsa'
-     import * as charts from 'samsa/machines/quorum'
      const require = createRequire(import.meta.url)
      const required = require('samsa')
      const same = Object.keys(required).every((name) => required[name] === imported[name])
-     console.log(Object.keys(required).sort().join(), same)
-     console.log(charts.quorum.id, require('samsa/machines/quorum').quorum.id)`,
+     console.log(Object.keys(required).sort().join(), same)`,
   )
   const lines = await project.node('both.mjs')
-  assert.equal(lines, [
-    'UserError,checkApplication,startCluster,streamLogger true',
-    'quorum quorum',
-  ])
+  assert.equal(lines, ['UserError,checkApplication,startCluster,streamLogger true'])
 })
 
 const program = `
   import { type Cluster, type ClusterOptions, startCluster, streamLogger, UserError } from 'samsa'
-  import { quorum } from 'samsa/machines/quorum'
 
   const options: ClusterOptions = { brokers: 1, log: streamLogger(process.stderr, { level: 'warn' }) }
   export async function servers(): Promise<string> {
@@ -258,7 +252,6 @@ const program = `
     return \`\${count}\`
   }
   export const refusal: Error = new UserError('no')
-  export const id: string = quorum.id
 `
 
 test('TypeScript finds the types with each way to resolve modules', async () => {

@@ -5,10 +5,9 @@ import * as assert from 'uvu/assert'
 import { temporaryFolder } from '../support/folders.ts'
 import { HANG_MS } from '../support/hang.ts'
 import { skipUnless } from '../support/peers.ts'
-import { endOf, root, run, runSync, start } from '../support/processes.ts'
+import { endOf, root, run, start } from '../support/processes.ts'
 import { realSuite } from '../support/real-suite.ts'
 import { builtClone } from './package/project.ts'
-import { RELEASES } from './support/builds.ts'
 
 const test = realSuite('the wheel')
 const home = temporaryFolder()
@@ -91,29 +90,6 @@ test('mypy accepts the package, and finds a wrong option in a test', async () =>
   assert.match(await shell('mypy wrong.py', { cwd, code: 1 }), 'expected "int"')
   await shell(`mypy --strict '${join(root, 'packages/python/samsa')}'`, { cwd })
 })
-
-const released = (version: keyof typeof RELEASES, name: string) =>
-  runSync('git', ['show', `${RELEASES[version]}:examples/python/${name}`]).stdout
-if (released('0.5', 'conftest.py') === '') {
-  console.log(`SKIP needs the commit ${RELEASES['0.5']}: git fetch --unshallow brings it`)
-} else {
-  test('the files of 0.5 keep working, with the plug-in and without it', async () => {
-    const cwd = dirWith({
-      'conftest.py': released('0.5', 'conftest.py'),
-      'test_orders.py': released('0.5', 'test_orders.py'),
-    })
-    for (const command of ['pytest', 'pytest -p no:samsa -n 2', 'samsa run --control -- pytest'])
-      assert.match(await shell(command, { cwd }), '2 passed')
-  })
-
-  test('the files of 0.6 keep working', async () => {
-    const cwd = dirWith({
-      'pyproject.toml': released('0.6', 'pyproject.toml'),
-      'test_orders.py': released('0.6', 'test_orders.py'),
-    })
-    assert.match(await shell('pytest', { cwd }), '2 passed')
-  })
-}
 
 test('without a fitting Node, the error names the extra, and the extra helps', async () => {
   const [none, old] = [dirWith({}), dirWith({ node: '#!/bin/sh\necho v18.19.0' })]

@@ -29,7 +29,7 @@ test('CI has every suite but the known repetitions', () => {
   for (const file of files)
     assert.ok(
       inCi.includes(file) ||
-        /simulation.*seeds|bench-rows|soak\/bugs|damaged-logs|check-frameworks|controls\/table|earlier-manuals|rolling-upgrade|real\/latency|site\/(bad-days|operator-mode|from-kafka|sizing|upgrade)|wheel|runner-ends/.test(
+        /simulation.*seeds|bench-rows|soak\/bugs|damaged-logs|check-frameworks|controls\/table|rolling-upgrade|real\/latency|site\/(bad-days|operator-mode|from-kafka|sizing|upgrade)|wheel|runner-ends/.test(
           file,
         ),
       file,

@@ -234,8 +234,6 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/wheel.test.ts': { run: 'all', seconds: 150 },
   // It repeats the recipes of package.test.ts, and interrupts them.
   'tests/real/runner-ends.test.ts': { run: 'all', seconds: 40 },
-  // It repeats the examples of package.test.ts in their earlier forms.
-  'tests/real/earlier-manuals.test.ts': { run: 'all', seconds: 120 },
   'tests/cluster/cli/stop-at-eof.test.ts': { seconds: 6 },
   // It builds two more packages. The simulation covers the same rule in every run.
   'tests/real/rolling-upgrade.test.ts': { run: 'all', seconds: 130 },
