@@ -7,7 +7,7 @@ import { UserError } from '../../util/user-error.ts'
 import { changesIn, type FileChanges } from './changes.ts'
 import { adminProperties, isInClear, prometheusTargets } from './configs.ts'
 import { type Edits, editNotes, editsIn } from './edits.ts'
-import { addMachineFiles, hasOldScript } from './machine-files.ts'
+import { addMachineFiles } from './machine-files.ts'
 import {
   accountFileOf,
   addNatsFiles,
@@ -92,10 +92,6 @@ function changedFiles(site: Site, hosts: string[], options: Options, edits?: Edi
   const [from, to] = options.rename ? hosts : []
   const renamed = from && to ? { from, to } : undefined
   const files = changesIn(out, renamed)
-  if (renamed && !upgrade && site.machines.some((each) => hasOldScript(files, each)))
-    throw new UserError(
-      '--rename: the scripts of Samsa 0.5 have the old name in them; add --upgrade',
-    )
   // The secrets come first, so that the next run can complete one that was killed.
   files.replace(SITE_FILE, siteText(site))
   files.create('.gitignore', '*\n')
@@ -124,8 +120,8 @@ function expiryOf(files: FileChanges, { host }: Machine): string {
   }
 }
 
-function notesOn(site: Site, files: FileChanges, isNew: boolean): string[] {
-  const { nats, machines } = site
+function notesOn(site: Site, isNew: boolean): string[] {
+  const { nats } = site
   return [
     isNew &&
       isInClear(site) &&
@@ -135,8 +131,6 @@ function notesOn(site: Site, files: FileChanges, isNew: boolean): string[] {
       'warning: the cluster is unavailable while its only NATS server is down; name several, separated by commas',
     nats?.isByHand &&
       "nats.servers names none of the machines, so these files are for your site's own NATS. If those are Samsa's servers, write their names as they are listed below, and run samsa init again.",
-    machines.some((each) => hasOldScript(files, each)) &&
-      'The scripts and units are those of Samsa 0.5. Once all machines have a newer Samsa, run samsa init --upgrade.',
   ].filter((note) => typeof note === 'string')
 }
 
@@ -210,7 +204,7 @@ export function init(named: string[], options: Options): void {
     nodeId: machine.nodeId,
     certificateExpires: expiryOf(files, machine),
   }))
-  const notes = [...(edits ? editNotes(edits) : []), ...notesOn(site, files, before === undefined)]
+  const notes = [...(edits ? editNotes(edits) : []), ...notesOn(site, before === undefined)]
   const written = files.write()
 
   for (const note of notes) console.error(printable(note))

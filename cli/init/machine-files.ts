@@ -12,14 +12,10 @@ const INSTALL_SCRIPT = `#!/bin/sh
 if grep -q "$(printf '\\r')" "$0"; then echo 'install.sh: the files have line ends of Windows; run dos2unix on all of them' >&2; exit 1; fi # This comment takes the CR.
 PATH=$PATH:/usr/local/bin
 case $(samsa --version) in
-  '' | 0.[0-5].*) echo 'install.sh: first install Samsa 0.6 or later on this machine' >&2; exit 1 ;;
+  '' | 0.[0-6].*) echo 'install.sh: first install Samsa 0.7 or later on this machine' >&2; exit 1 ;;
 esac
 exec samsa install "$(dirname "$0")" "$@"
 `
-
-/** The script of 0.5 contains the hosts, and does not call `samsa install`. */
-export const hasOldScript = (files: FileChanges, { host }: Machine): boolean =>
-  files.read(`${host}/install.sh`)?.includes('samsa install ') === false
 
 function machineFile(site: Site, { nodeId, host, directoryId }: Machine): MachineFile {
   const first = site.machines.filter((each) => each.directoryId !== undefined)
@@ -50,7 +46,7 @@ function upgrade(files: FileChanges, name: string, text: string): void {
   files.replace(name, upgraded)
 }
 
-/** Reads the nodes' files, because operators and earlier releases have chosen other servers. */
+/** Reads the nodes' files, because the operator may have chosen other servers. */
 const preferredNatsServers = (site: Site, files: FileChanges): string[] =>
   site.machines.flatMap((machine) => {
     const values = propertiesInFile(files, `${machine.host}/node.properties`)

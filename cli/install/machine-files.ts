@@ -30,9 +30,7 @@ const COPY_AGAIN =
 
 function readMachine(file: string): MachineFile {
   if (!existsSync(file))
-    throw new UserError(
-      `${file} is missing; name the directory of one machine. If it is from Samsa 0.5, run samsa init --upgrade first`,
-    )
+    throw new UserError(`${file} is missing; name the directory of one machine`)
   const text = readText(file)
   try {
     return v.parse(machineShape, JSON.parse(text))

@@ -276,7 +276,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/latency.test.ts': { run: 'all', needs: 'alone', seconds: 70 },
   'tests/real/quotas.test.ts': { needs: 'waits', seconds: 20 },
   'tests/real/releases.test.ts': { needs: 'waits', seconds: 35 },
-  // These two repeat runbooks.test.ts and site/own-nats.test.ts with a build of 0.5, and with nsc.
+  // These two repeat runbooks.test.ts and site/own-nats.test.ts with a build of 0.7, and with nsc.
   'tests/real/site/bad-days.test.ts': { run: 'all', seconds: 300 },
   'tests/real/site/operator-mode.test.ts': { run: 'all', needs: 'waits', seconds: 50 },
   // It repeats mirror-maker.test.ts with a real Kafka, TLS and the way back.

@@ -140,7 +140,7 @@ test('a node prefers the server on its own machine, and the others avoid that on
   assert.equal(['a', 'b', 'n1'].map(serversOf), ['n2,n3,n1', 'n3,n1,n2', 'n1,n2,n3'])
 })
 
-test('nodes of Samsa 0.6 keep their common first server, and new nodes prefer the others', async () => {
+test('nodes with a common first server keep it, and new nodes prefer the others', async () => {
   await succeeded(init(`a b c ${SITE_NATS}`))
   for (const host of 'bc')
     edit(`${host}/node.properties`, /(?<=^nats.servers=).*/m, SITE_NATS.replace('--nats ', ''))

@@ -29,7 +29,7 @@ async function commands(): Promise<void> {
     command: ['bash', '-c', 'type -P "$@" | xargs -n1 basename', 'bash', ...names],
   })
   assert.equal(found.split(/\s/), ['0', 'install', 'node', 'groups', 'users', 'script'])
-  // Only this one stays the program, as in 0.5, because `samsa install` needs systemd.
+  // Only this one stays the program, because `samsa install` needs systemd.
   assert.match(await once({ command: 'install --version' }), /^0 install \(GNU coreutils\)/)
 }
 

@@ -1,5 +1,5 @@
 /**
- * Follows the runbooks on one cluster with a past: Samsa 0.5 wrote its directory, a first voter was replaced,
+ * Follows the runbooks on one cluster with a past: Samsa 0.7 wrote its directory, a first voter was replaced,
  * and its secrets have changed. A restore gets only what the backup holds.
  */
 import * as assert from 'uvu/assert'
@@ -42,9 +42,9 @@ test.before(() => {
 })
 test.after(() => site.remove())
 
-test('a directory of 0.5 is installed, renewed, and extended after a lost machine', async () => {
+test('a directory of 0.7 is installed, renewed, and extended after a lost machine', async () => {
   await site.atDesk(
-    `${process.execPath} ${await buildReleased('0.5')} init ${[1, 2, 3].map(nameOf).join(' ')}`,
+    `${process.execPath} ${await buildReleased('0.7')} init ${[1, 2, 3].map(nameOf).join(' ')}`,
   )
   await site.onAll([1, 2, 3], 'sh install.sh --new-cluster')
   await site.on(1, FIRST_RECORDS)
