@@ -132,7 +132,7 @@ function omissionsOf(
   return [
     hasHiddenTopics && 'You may not describe some topics of this group, so they were not examined.',
     isPartial &&
-      'Some brokers are reached over TCP, do not respond or run an older release, so their partitions were not examined.',
+      'Some brokers are reached over TCP or do not respond, so their partitions were not examined.',
     notes === null &&
       'Kafka’s protocol tells nothing of evictions, fetches, rejected requests and throttling, so these were not examined.',
     group?.isCut && 'The group is very large, so only a part of it was examined.',

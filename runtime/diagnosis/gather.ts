@@ -163,22 +163,20 @@ async function transactionsOf(brokers: Brokers, producerIds: number[], user: Req
 
 async function coordinatorOf(brokers: Brokers, group: string) {
   const responses = await brokers.ask('group', () => ({ group }))
-  // A broker of an older release has no member history, and records fetches in another form.
-  const usable = new Map([...responses].filter(([, { events }]) => events !== undefined))
-  const unexamined = brokers.running.map(({ id }) => id).filter((id) => !usable.has(id))
-  const [newest] = [...usable.values()].sort((a, b) => b.offset - a.offset)
+  const unexamined = brokers.running.map(({ id }) => id).filter((id) => !responses.has(id))
+  const [newest] = [...responses.values()].sort((a, b) => b.offset - a.offset)
   const asked = newest === undefined ? unexamined[0] : newest.coordinator?.leader
   if (asked !== undefined && unexamined.includes(asked)) {
     const why = brokers.overTcp.includes(asked)
       ? 'it reaches it over TCP'
-      : 'that broker does not respond or runs an older release'
+      : 'that broker does not respond'
     throw new UserError(
       `this console cannot ask broker ${asked} about the group, because ${why}; open the console of that broker, or use samsa groups`,
     )
   }
   if (newest === undefined) throw new UserError('no broker runs; start one')
   const { coordinator, nowMs, address } = newest
-  const own = usable.get(coordinator?.leader ?? -1)
+  const own = responses.get(coordinator?.leader ?? -1)
   const unknown = { isServing: false, shortage: null, group: null, events: [], nowMs, address }
   // A silent broker would delay each further query.
   const responding = brokers.among([...responses.keys()])
@@ -234,16 +232,13 @@ export async function gatherFacts(
 ): Promise<DiagnosisInputs> {
   const found = await coordinatorOf(all, groupId)
   const { group: whole, address, answering: brokers, ...coordination } = found
-  const { events, coordinator, unexamined } = coordination
-  const examined = all.among(
-    all.running.map(({ id }) => id).filter((id) => !unexamined.includes(id)),
-  )
+  const { events, coordinator } = coordination
   if (whole?.kind === 'share')
     await addStartOffsets(brokers, groupId, whole, coordinator?.leader ?? -1)
   const { visible: group = null, hasHiddenTopics = false } = whole ? withoutHidden(whole, user) : {}
   const former = formerClients(events)
   const [readings, incidents] = await Promise.all([
-    queryLeaders(examined, groupId, whole, former),
+    queryLeaders(brokers, groupId, whole, former),
     brokers.ask('obstacles', () => ({})),
   ])
   const partitions = group === null ? [] : partitionsOf(group, readings, former)
@@ -261,7 +256,7 @@ export async function gatherFacts(
     hasHiddenTopics,
     ...incidentsOf([...incidents.values()], { groupId, group, former }, user),
     ...(await transactionsOf(brokers, [...producerIds], user)),
-    similarTopics: await similarTopicsOf(examined, doubtful, user),
+    similarTopics: await similarTopicsOf(brokers, doubtful, user),
     notes: notesOf([...readings.values()], whole?.members ?? [], coordination),
     conditions: new Map(brokers.all.map(({ id, condition }) => [id, condition])),
     bootstrapServer: address,

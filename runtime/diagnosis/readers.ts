@@ -79,7 +79,7 @@ export function fetchOf(
  * How long the leader had recorded fetches when the coordinator responded, which was earlier. The
  * correction is capped, because the leader's clock may be far ahead.
  */
-function notedUntil(coordinatorMs: number, { nowMs = coordinatorMs, notedMs }: ReadingReport) {
+function notedUntil(coordinatorMs: number, { nowMs, notedMs }: ReadingReport) {
   const delayMs = Math.min(Math.max(0, nowMs - coordinatorMs), STILL_MS)
   return Math.max(0, notedMs - delayMs)
 }

@@ -94,6 +94,7 @@ export const inputs: { [Name in QueryName]: () => Shape<InputOf<Name>> } = {
     v.object({
       group: text(),
       phase: text(),
+      topics: v.array(text()),
       clients: v.array(v.object({ clientId: text(), host: text() })),
       partitions: positions(),
     }),

@@ -53,7 +53,6 @@ function membersOf({ node, loader, quorum }: NodeParts) {
       isBroker: brokers.has(id),
       isController: voters.includes(id) || controllers.has(id),
       isExpected: voters.includes(id) || brokers.has(id),
-      incarnationId: (brokers.get(id) ?? controllers.get(id))?.incarnationId,
     }))
 }
 
@@ -78,19 +77,15 @@ function inferredCondition({ loader, quorum, clock }: NodeParts, id: number): No
   return hasFetched ? 'running' : 'unreachable'
 }
 
-async function queryStatus(parts: NodeParts, { id, incarnationId }: Member): Promise<Outcome> {
+async function queryStatus(parts: NodeParts, { id }: Member): Promise<Outcome> {
   if (isOverTcp(parts, id)) {
     return { condition: inferredCondition(parts, id), status: null, isOverTcp: true }
   }
   try {
     const status = await queryOverLink(parts, id, { name: 'status', input: {}, watch: true })
     return { condition: 'running', status }
-  } catch (why) {
-    const hasNoInbox = why instanceof LinkError && why.failure === 'noResponders'
-    if (!hasNoInbox || incarnationId === undefined) return UNREACHABLE
-    // A node of an older release has no such inbox, but it responds to probes.
-    const verdict = await parts.link.bus?.probe({ nodeId: id, incarnationId }, TIMEOUT_MS)
-    return verdict === 'alive' ? { condition: 'running', status: null } : UNREACHABLE
+  } catch {
+    return UNREACHABLE
   }
 }
 
@@ -170,7 +165,7 @@ export async function queryOther<Name extends QueryName>(
   }
   return queryOverLink(parts, node, asking).catch((why: unknown) => {
     if (!(why instanceof LinkError)) throw why
-    throw new UserError(`node ${node} does not respond; it is down, or runs an older release`)
+    throw new UserError(`node ${node} does not respond; check that it runs`)
   })
 }
 

@@ -108,7 +108,7 @@ export type CoordinatorReport = {
   isServing: boolean
   /** Set if that partition has too few in-sync replicas to store commits. */
   shortage: { isr: number[]; minIsr: number } | null
-  /** The last one. Absent if it would fit by now, and in older releases. */
+  /** The last one. Absent if it would fit by now. */
   oversized?: OversizedFacts | undefined
   group: GroupFacts | null
   /** The oldest comes first. */
@@ -146,7 +146,7 @@ export type LeaderFacts = PartitionKey & {
   stillMs: number
   /** When `next` has last risen; null if nobody has seen that. */
   movedAgoMs: number | null
-  /** The longest time that records have waited before it rose. Older consoles read this name. */
+  /** The longest time that records have waited before it rose. */
   lastWaitMs: number
   /** The transaction that holds the last stable offset. */
   heldBy: number | null
@@ -217,10 +217,8 @@ export type IncidentFacts = {
 export type ReadingReport = {
   partitions: LeaderFacts[]
   fetches: FetchFacts[]
-  /** The console of an older release fails without it. */
-  refusals: []
-  /** The broker's time. Absent in older releases. */
-  nowMs?: number
+  /** The broker's time. */
+  nowMs: number
   /** For how long the broker has noted fetches. */
   notedMs: number
   /** It has noted them since its start. */
@@ -245,8 +243,8 @@ export type GroupQuestions = {
     input: {
       group: string
       phase: string
-      /** All topics of the group. The console of an older release does not send them. */
-      topics?: string[]
+      /** All topics of the group. */
+      topics: string[]
       clients: ClientKey[]
       partitions: GroupReadPosition[]
     }

@@ -35,8 +35,8 @@ export type PartitionStatus = {
   leaderEpoch: number
   replicas: number[]
   isr: number[]
-  /** Eligible leader replicas. Absent in older releases. */
-  elr?: number[]
+  /** Eligible leader replicas. */
+  elr: number[]
 }
 
 /** The cluster, as the node's metadata image describes it. */
@@ -104,7 +104,7 @@ export type ClusterNodeStatus = {
   isBroker: boolean
   isController: boolean
   condition: NodeCondition
-  /** Null if the node is stopped or unreachable, or its release serves no queries. */
+  /** Null if the node is stopped, unreachable, or reached over TCP. */
   status: NodeStatus | null
   /** Queries do not travel over TCP, so the condition follows from the metadata and the quorum. */
   isOverTcp?: true

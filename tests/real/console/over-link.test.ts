@@ -1,6 +1,6 @@
 /**
  * A controller observes the other nodes over a real NATS server, with the permissions that
- * `samsa nats-config` writes. Broker 5 has no inbox for questions, as a node of an older release.
+ * `samsa nats-config` writes.
  */
 
 import * as assert from 'uvu/assert'
@@ -28,7 +28,7 @@ import { realSuite } from '../../support/real-suite.ts'
 import { rejects } from '../../support/rejects.ts'
 
 const test = realSuite('over the link')
-const [BROKER, RELEASED] = [4, 5]
+const [BROKER, OTHER_BROKER, ABSENT] = [4, 5, 6]
 const parts = new Map<number, NodeParts>()
 const missed: number[] = []
 let isBrokerSilent = false
@@ -45,7 +45,6 @@ function observe(own: NodeParts): void {
   parts.set(node.nodeId, own)
   link.serve = (api, handler, isLent) => {
     if (api !== OBSERVE_INBOX) return serve(api, handler, isLent)
-    if (node.nodeId === RELEASED) return
     serve(api, (message, from) =>
       isBrokerSilent && node.nodeId === BROKER ? new Promise(() => {}) : handler(message, from),
     )
@@ -77,28 +76,28 @@ const shows = (what: string, holds: (status: ClusterStatus) => boolean) =>
   eventually(what, observer.watch, holds)
 const allResponse = ({ nodes }: ClusterStatus) =>
   `${nodes.map(({ condition, status }) => condition === 'running' && status?.nodeId)}` ===
-  '1,2,3,4,'
+  '1,2,3,4,5'
 
-test('a controller sees all nodes, and an older one counts as running without a status', async () => {
+test('a controller sees all nodes, and says which one does not respond', async () => {
   const { nodes } = await shows('all nodes', allResponse)
   assert.equal(
     nodes.map(({ isBroker, isController }) => `${isBroker} ${isController}`),
     ['false true', 'false true', 'false true', 'true false', 'true false'],
   )
-  await rejects(observer.query(RELEASED, 'status', {}), /node 5 does not respond.*older release/)
-  assert.ok(!missed.includes(RELEASED), 'a missing inbox is no sign of death')
+  await rejects(observer.query(ABSENT, 'status', {}), /node 6 does not respond/)
+  assert.ok(!missed.includes(ABSENT), 'a query of the console starts no probe')
 })
 
 test('the events of all nodes that answer are merged', async () => {
   await eventually(
-    'the starts of four nodes',
+    'the starts of five nodes',
     () => observer.events({ kinds: ['mark'], limit: 10 }),
-    (marks) => `${marks.map(({ node }) => node).sort()}` === '1,2,3,4',
+    (marks) => `${marks.map(({ node }) => node).sort()}` === '1,2,3,4,5',
   )
 })
 
 test('a broker asks the coordinator over the link why a group stands still', async () => {
-  const { host, port } = nodes[RELEASED - 1]!.listeners[0]!
+  const { host, port } = nodes[OTHER_BROKER - 1]!.listeners[0]!
   const client = openClient({ bootstrapServers: `${host}:${port}` })
   const assignments = [{ partitionIndex: 0, brokerIds: [BROKER] }]
   const topics = [
@@ -109,7 +108,7 @@ test('a broker asks the coordinator over the link why a group stands still', asy
   const { summary } = await client.request(
     DiagnoseGroup,
     { groupId: 'billing' },
-    { node: RELEASED },
+    { node: OTHER_BROKER },
   )
   client.close()
   assert.is(summary, 'The subscribed topic “orders” does not exist.')

@@ -88,7 +88,7 @@ const partitionColumns: Column<PartitionStatus>[] = [
   numeric('Leader epoch', ({ leaderEpoch }) => leaderEpoch),
   { title: 'Replicas', cell: Replicas },
   numeric('In sync', ({ isr, replicas }) => `${isr.length} of ${replicas.length}`),
-  { title: 'Eligible leaders', cell: ({ elr }) => elr?.join(', ') || '–' },
+  { title: 'Eligible leaders', cell: ({ elr }) => elr.join(', ') || '–' },
 ]
 
 export function OutOfSync({ cluster }: { cluster: ClusterStatus }) {

@@ -71,7 +71,7 @@ function roleOf(
   if (condition === 'unreachable') return ['Unreachable', 'bad']
   if (condition === 'unknown') return ['Unknown', 'neutral']
   if (isOverTcp) return isLeader ? ['Active controller', 'leader'] : ['Running', 'follower']
-  if (status === null) return [condition === 'running' ? 'Older release' : 'Down', 'neutral']
+  if (status === null) return ['Down', 'neutral']
   const { state } = status.quorum
   if (condition === 'frozen') return [state === 'leader' ? 'Frozen leader' : 'Frozen', 'neutral']
   if (isLeader) return [status.controller?.isActive ? 'Active controller' : 'Leader', 'leader']

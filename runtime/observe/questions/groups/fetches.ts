@@ -217,9 +217,8 @@ function notesOf(parts: NodeParts): Notes {
 const clientKey = ({ clientId, host }: ClientKey): string => `${host} ${clientId}`
 
 /** These groups have sent their heartbeats to this broker, so it knows their subscriptions. */
-function mayRead({ broker }: NodeParts, groups: string[], topics: string[] | undefined): boolean {
-  if (broker === undefined || topics === undefined || groups.length > COMPARED_GROUPS_MAX)
-    return groups.length > 0
+function mayRead({ broker }: NodeParts, groups: string[], topics: string[]): boolean {
+  if (broker === undefined || groups.length > COMPARED_GROUPS_MAX) return groups.length > 0
   const { host } = broker
   const wanted = new Set(topics)
   return groups.some((groupId) => {
@@ -266,5 +265,5 @@ export function fetchesOf(
     group !== null && group !== input.group && since(atMs) < SHARING_KEPT_MS ? group : [],
   )
   const sharesClientId = mayRead(parts, [...new Set(others)], input.topics)
-  return { fetches, refusals: [], nowMs, notedMs: since(sinceMs), isComplete, sharesClientId }
+  return { fetches, nowMs, notedMs: since(sinceMs), isComplete, sharesClientId }
 }

@@ -1,4 +1,4 @@
-/** A diagnosis asks all brokers, and some of them are late, silent or run an older release. */
+/** A diagnosis asks all brokers, and some of them are late or silent. */
 
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -21,21 +21,21 @@ const group: GroupFacts = {
   partitions: [{ ...place, committed: 1, committedAgoMs: 0, leader: 2, replicas: [2], owners: [] }],
 }
 
-async function diagnosis(leader: number, second: 'silent' | 'older') {
+async function diagnosis(leader: number) {
   const askedOfSecond: string[] = []
   function responseOf(node: number, name: string): object {
     if (node === 2) askedOfSecond.push(name)
-    if (node === 2 && second === 'silent') throw new UserError('node 2 does not answer')
+    if (node === 2) throw new UserError('node 2 does not answer')
     if (name === 'obstacles') return { denials: [], throttles: [], faults: [] }
-    if (name === 'groupReading') return { partitions: [], fetches: [], notedMs: 0 }
-    const older: Omit<CoordinatorReport, 'nowMs' | 'address' | 'events'> = {
+    if (name === 'groupReading') return { partitions: [], fetches: [], nowMs: 7, notedMs: 0 }
+    return {
+      ...{ nowMs: 7, address: 'first:9092', events: [] },
       offset: node,
       coordinator: { partition: 0, leader, replicas: [leader] },
       isServing: node === leader,
       shortage: null,
       group: node === leader ? group : null,
-    }
-    return node === 2 ? older : { ...older, nowMs: 7, address: 'first:9092', events: [] }
+    } satisfies CoordinatorReport
   }
   const all = [1, 2].map((id) => ({ id, condition: 'running' as const }))
   const brokers = brokersToQuery(all, async (node, name) => responseOf(node, name) as never)
@@ -43,21 +43,19 @@ async function diagnosis(leader: number, second: 'silent' | 'older') {
   return { ...diagnose(facts), facts, askedOfSecond }
 }
 
-for (const second of ['silent', 'older'] as const) {
-  test(`nothing is guessed about a group whose coordinator is ${second}`, () =>
-    rejects(diagnosis(2, second), /cannot ask broker 2 about the group/))
+test('nothing is guessed about a group whose coordinator is silent', () =>
+  rejects(diagnosis(2), /cannot ask broker 2 about the group/))
 
-  test(`the partitions of a leader that is ${second} count as not examined`, async () => {
-    const { isPartial, omissions, facts, askedOfSecond } = await diagnosis(1, second)
-    assert.ok(isPartial)
-    assert.match(`${omissions}`, 'were not examined')
-    assert.equal([facts.nowMs, facts.bootstrapServer], [7, 'first:9092'])
-    assert.equal(askedOfSecond, second === 'silent' ? ['group'] : ['group', 'obstacles'])
-  })
-}
+test('the partitions of a leader that is silent count as not examined', async () => {
+  const { isPartial, omissions, facts, askedOfSecond } = await diagnosis(1)
+  assert.ok(isPartial)
+  assert.match(`${omissions}`, 'were not examined')
+  assert.equal([facts.nowMs, facts.bootstrapServer], [7, 'first:9092'])
+  assert.equal(askedOfSecond, ['group'])
+})
 
 /** A member joined at 1,000 ms, and its coordinator answers at 2,000 ms. */
-async function notesOfLeader(reading: { notedMs: number; nowMs?: number }) {
+async function notesOfLeader(reading: { notedMs: number; nowMs: number }) {
   const member = { clientId: 'billing', host: '/10.0.0.7', memberId: 'first' }
   const responses: Record<string, object> = {
     group: {
@@ -81,10 +79,9 @@ test('a leader that answers late is not taken to have seen all fetches of a memb
   assert.equal(await notesOfLeader({ nowMs: 2_500, notedMs: 1_500 }), [1_000, true])
 })
 
-test('the notes of a leader count although its clock is wrong, or it tells no time', async () => {
+test('the notes of a leader count although its clock is wrong', async () => {
   assert.equal(await notesOfLeader({ nowMs: 3_600_000, notedMs: 30_000 }), [20_000, true])
   assert.equal(await notesOfLeader({ nowMs: 0, notedMs: 999 }), [999, false])
-  assert.equal(await notesOfLeader({ notedMs: 1_000 }), [1_000, true])
 })
 
 test('a few diagnoses run at once, further ones wait, and the rest is rejected', async () => {
