@@ -6,7 +6,7 @@
  * a broker's metadata. That offset rises only if a controller is active.
  */
 import type { BrokerSurvey } from '../../machines/broker-lifecycle.ts'
-import { type Link, LinkError } from '../../transport/links/link.ts'
+import type { Link } from '../../transport/links/link.ts'
 import { DescribeCluster } from '../../transport/messages/60-describe-cluster.ts'
 import { errorCodes } from '../../transport/protocol/errors.ts'
 import { rethrowIfBroken } from '../../util/invariant.ts'
@@ -21,7 +21,7 @@ export type AskListener = (
 ) => Promise<number | 'refused' | undefined>
 
 export type SurveyPorts = NodePorts<'nodeId' | 'clock' | 'image' | 'halt'> & {
-  link: Pick<Link, 'call' | 'bus'>
+  link: Pick<Link, 'call'>
   askListener: AskListener
 }
 
@@ -149,7 +149,7 @@ function possibleSuccessors(lost: BrokerState[]): number[] {
 /** @returns undefined without a response */
 async function listsThisBroker(
   { nodeId, link }: SurveyPorts,
-  { id, incarnationId }: BrokerState,
+  { id }: BrokerState,
   timeoutMs: number,
 ): Promise<boolean | undefined> {
   try {
@@ -158,9 +158,6 @@ async function listsThisBroker(
     return errorCode !== errorCodes.NONE || brokers.some(({ brokerId }) => brokerId === nodeId)
   } catch (error) {
     rethrowIfBroken(error)
-    if (error instanceof LinkError) return undefined
-    // Samsa 0.6 does not serve this request on a bus. A probe at least shows that it is reachable.
-    const result = await link.bus?.probe({ nodeId: id, incarnationId }, timeoutMs)
-    return result === undefined || result === 'alive' ? true : undefined
+    return undefined
   }
 }

@@ -34,7 +34,7 @@ async function describeAt(pool: ConnectionPool, address: Address): Promise<Descr
     const { apiKeys } = await connection.send(ApiVersions, {}, { upTo: 0 })
     const reason = apiKeys.some(({ apiKey }) => apiKey === Metadata.key)
       ? "is a broker's listener; give the address of a controller, as in controller.quorum.voters"
-      : 'is a controller of Apache Kafka or of an older Samsa, which cannot tell the status; Kafka has it in the metric ZkMigrationState'
+      : 'is a controller of Apache Kafka, which cannot tell the status; Kafka has it in the metric ZkMigrationState'
     throw new UserError(`${hostAndPort(address)} ${reason}`)
   })
   if (response.errorCode === 0) return response

@@ -1,7 +1,7 @@
 /**
  * Sends a request to any broker, and avoids those without a session with the active controller. Such a broker
- * may have been fenced without knowing it, so its metadata may be outdated. Kafka and Samsa before 0.7 do not
- * say whether they have a session.
+ * may have been fenced without knowing it, so its metadata may be outdated. Kafka's brokers do not say
+ * whether they have a session.
  */
 
 import type { Clock } from '../../actors/ports/clock.ts'

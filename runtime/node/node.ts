@@ -30,6 +30,7 @@ import { createIpLimits, type IpLimits } from './ip-limits.ts'
 import { type BoundListener, openListeners } from './listeners.ts'
 import { type NodeMetadata, openMetadata } from './metadata.ts'
 import { raiseMinIsr, shouldRaiseMinIsr } from './min-isr.ts'
+import { refuseOlderReleases } from './older-releases.ts'
 import { otherClocks } from './other-clocks.ts'
 import { serveVersion, versionResponse } from './versions.ts'
 
@@ -218,6 +219,7 @@ async function startParts(base: NodeBase, options: NodeOptions): Promise<Running
   await lifecycle.unlessHalted(link.connect())
   await lifecycle.unlessHalted(quorum.start())
   const isInOwnProcess = options.link === undefined && !base.isEmbedded
+  if (isInOwnProcess) refuseOlderReleases(base, metadata)
   if (base.comparesClocks) compareClocks(base, metadata)
   // The nodes of one process share their configuration.
   async function beforeServing(): Promise<void> {

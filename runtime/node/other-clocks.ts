@@ -34,7 +34,7 @@ export function otherClocks(
     }
   }
 
-  /** The active controller tells its time in every release, and in Kafka. */
+  /** The active controller tells its time in 0.7 and in Kafka, too. */
   async function controllerTime(id: number): Promise<number> {
     const caller = ownCaller(node.nodeId, QUORUM_VERSION)
     const { errorCode, topics } = await controller.forward(

@@ -3,7 +3,6 @@ import manifest from '../../package.json' with { type: 'json' }
 import { LinkError } from '../../transport/links/link.ts'
 import {
   DescribeVersion,
-  EARLIER_VERSION,
   NO_REPORT,
   type VersionReport,
 } from '../../transport/messages/describe-version.ts'
@@ -39,11 +38,8 @@ async function versionOf({ link, quorum, loader }: NodeParts, id: number): Promi
     )
     return { version, natsState }
   } catch (why) {
-    if (why instanceof LinkError) return NO_REPORT
-    if (!(why instanceof KafkaError)) throw why
-    // Over TCP, the controller may also be one of Kafka.
-    const isSamsa = link.contactWith?.(id).way !== 'tcp'
-    const isEarlier = isSamsa && why.code === 'UNSUPPORTED_VERSION'
-    return { version: isEarlier ? EARLIER_VERSION : null, natsState: null }
+    // Over TCP, the controller may be one of Kafka.
+    if (why instanceof LinkError || why instanceof KafkaError) return NO_REPORT
+    throw why
   }
 }

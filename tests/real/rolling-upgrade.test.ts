@@ -1,5 +1,5 @@
 /**
- * Processes of four builds in one cluster over NATS (N15): the releases 0.5 and 0.6, today's code, and
+ * Processes of three builds in one cluster over NATS (N15): the release 0.7, today's code, and
  * today's code with one more version of Fetch.
  */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -14,20 +14,16 @@ import { readAllRecords } from '../../runtime/client/records.ts'
 import { describeVersions } from '../../runtime/client/versions.ts'
 import { systemClock } from '../../runtime/system/clock.ts'
 import { baselineVersions } from '../../transport/links/baseline.ts'
-import { LinkError } from '../../transport/links/link.ts'
 import { PREFIX_BYTES, readPrefix } from '../../transport/links/nats/prefix.ts'
 import { headOf } from '../../transport/links/rpc.ts'
-import { agreeOnVersions } from '../../transport/links/versions.ts'
+import { queryVersions } from '../../transport/links/versions.ts'
 import { Fetch } from '../../transport/messages/01-fetch.ts'
-import { ApiVersions } from '../../transport/messages/18-api-versions.ts'
-import { apisByName } from '../../transport/messages/all.ts'
 import {
   createTopic,
   fullIsr,
   readAll,
   startWriting,
 } from '../cluster/testkit/cluster/support/clients.ts'
-import { requestOf } from '../support/any-request.ts'
 import { temporaryFolder } from '../support/folders.ts'
 import { eventually, HANG_MS, until } from '../support/hang.ts'
 import { combined, type ProcessCluster, startProcesses } from '../support/launch/clusters.ts'
@@ -35,11 +31,9 @@ import { samsaFile } from '../support/launch/samsa.ts'
 import { openClient } from '../support/patient/client.ts'
 import { skipUnless } from '../support/peers.ts'
 import { type Program, runSync } from '../support/processes.ts'
-import { dialRaw } from '../support/raw.ts'
 import { realSuite } from '../support/real-suite.ts'
-import { rejectionOf } from '../support/rejects.ts'
 import { cloneInto } from './package/project.ts'
-import { build, buildReleased, RELEASES } from './support/builds.ts'
+import { build, buildPreviousRelease, PREVIOUS_RELEASE } from './support/builds.ts'
 
 const [, TODAY] = Fetch.versions
 const options = { timeoutMs: HANG_MS, lane: 'control' } as const
@@ -66,7 +60,6 @@ async function buildNext(): Promise<string[]> {
 
 const logOf = ({ lines, errors }: Program) => [...lines, ...errors]
 const serverOf = ({ nats }: ProcessCluster) => ({ servers: [`127.0.0.1:${nats.port}`] })
-const isComplaint = (line: string) => /"level":[456]0/.test(line)
 
 /** The versions of the fetches by api, sender and receiver. */
 async function watchFetches(cluster: ProcessCluster) {
@@ -118,14 +111,10 @@ async function recoverLostLog(asks: string[], responses: string[]) {
   )
 }
 
-const missing = Object.values(RELEASES).filter(
-  (commit) => runSync('git', ['rev-parse', `${commit}^{commit}`]).status !== 0,
-)
-if (missing.length > 0) {
-  console.log(`SKIP needs the commits ${missing.join(', ')}: git fetch --unshallow brings them`)
+if (runSync('git', ['rev-parse', `${PREVIOUS_RELEASE}^{commit}`]).status !== 0) {
+  console.log(`SKIP needs the commit ${PREVIOUS_RELEASE}: git fetch --unshallow brings it`)
 } else if (skipUnless('nats-server')) {
-  const released = { samsa: await buildReleased('0.5'), fetch: 18 }
-  const latest = { samsa: await buildReleased('0.6'), fetch: 18 }
+  const released = { samsa: await buildPreviousRelease(), fetch: 18 }
   const today = { samsa: [samsaFile], fetch: TODAY }
   const next = { samsa: await buildNext(), fetch: TODAY + 1 }
   const startReleased = async (count: number) => {
@@ -135,55 +124,25 @@ if (missing.length > 0) {
     return cluster
   }
 
-  test('the baseline is what a node of 0.5 serves, and the question for it causes no complaint', async () => {
-    const cluster = await startReleased(1)
-    const log = () => logOf(cluster.node(1).program!)
+  test('a node of 0.7 serves the whole baseline', async () => {
+    await using cluster = await startReleased(1)
     const bus = linkToNats({
       clusterId: 'AAAAAAAAQACAAAAAAAAAAQ',
       self: { nodeId: 9, incarnationId: Buffer.alloc(16, 9).toString('base64url') },
       clock: systemClock,
       nats: serverOf(cluster),
     })
-    const rejections = () => log().filter((line) => line.includes('a request was refused'))
-    /** No request has this body. The log tells whether the node got as far as reading it. */
-    async function isServed(name: string, version: number): Promise<boolean> {
-      const before = rejections().length
-      const asking = bus.request(1, name, [Buffer.from([0, version, 0xff])], options)
-      if ((await rejectionOf(asking, LinkError)).failure === 'noResponders') return false
-      return !(await until(() => rejections()[before])).includes('is not served')
-    }
-    try {
-      await bus.connect()
-      const complaints = log().filter(isComplaint)
-      const { versions } = await agreeOnVersions(bus).withPeer(1, options, async (peer) => peer)
-      assert.is(versions, baselineVersions)
-      const controller = await dialRaw(cluster.controllers)
-      const { apiKeys } = await controller.send(ApiVersions, 0, requestOf(ApiVersions, 0, {}))
-      controller.socket.destroy()
-      for (const name of new Set([...baselineVersions.keys(), ...apisByName.keys()])) {
-        const served: number[] = []
-        for (let version = 0; version <= 20; version++)
-          if (await isServed(name, version)) served.push(version)
-        // An Envelope reaches the same handlers as the listener does.
-        const offered = apiKeys.find(({ apiKey }) => apiKey === apisByName.get(name)?.key)
-        if (served.length > 0)
-          assert.equal(baselineVersions.get(name), [served[0], served.at(-1)], name)
-        else if (baselineVersions.has(name))
-          assert.equal(baselineVersions.get(name), [offered?.minVersion, offered?.maxVersion], name)
-      }
-      assert.match(rejections()[0]!, '"level":20', 'the levels in the log are numbers')
-      assert.equal(log().filter(isComplaint), complaints)
-    } finally {
-      await bus.close()
-      await cluster.close()
+    await bus.connect()
+    const { versions } = await queryVersions(bus, 1, options).finally(bus.close)
+    for (const [name, [lowest, highest]] of baselineVersions) {
+      const served = versions.get(name)
+      assert.ok(served && served[0] <= lowest && highest <= served[1], name)
     }
   })
 
   for (const [name, asks, responses] of [
-    ['a broker copies its lost log from brokers of 0.5', today, released],
-    ['a broker of 0.5 copies its lost log from newer ones', released, today],
-    ['a broker copies its lost log from brokers of 0.6', today, latest],
-    ['a broker of 0.6 copies its lost log from newer ones', latest, today],
+    ['a broker copies its lost log from brokers of 0.7', today, released],
+    ['a broker of 0.7 copies its lost log from newer ones', released, today],
   ] as const)
     test(name, () => recoverLostLog(asks.samsa, responses.samsa))
 
@@ -192,7 +151,7 @@ if (missing.length > 0) {
       { id: 1, roles: 'broker' },
       { id: 2, roles: 'controller' },
     ] as const
-    await using cluster = await startProcesses([...layout], {}, { samsa: latest.samsa })
+    await using cluster = await startProcesses([...layout], {}, { samsa: released.samsa })
     using client = openClient({ bootstrapServers: cluster.bootstrap })
     const versions = async () =>
       [...(await describeVersions(client, (await describeCluster(client)).nodes)).values()]
@@ -200,18 +159,22 @@ if (missing.length > 0) {
         .join()
     const untilShown = (...expected: string[]) =>
       eventually('the versions', versions, (found) => found === expected.join())
-    async function upgrade(id: number) {
+    async function restart(id: number, { samsa } = today) {
       await cluster.node(id).stop()
-      cluster.node(id).start(today.samsa)
+      cluster.node(id).start(samsa)
     }
-    await untilShown('before 0.7')
-    await upgrade(1)
-    await untilShown(manifest.version, 'before 0.7')
-    await upgrade(2)
+    await untilShown('0.7.0', '0.7.0')
+    await restart(1)
+    await untilShown(manifest.version, '0.7.0')
+    await restart(2)
     await untilShown(manifest.version, manifest.version)
+    await restart(1, released)
+    await untilShown('0.7.0', manifest.version)
+    await restart(2)
+    await untilShown('0.7.0', manifest.version)
   })
 
-  test('under load, 0.5 and 0.6 are upgraded to a build with a new version of Fetch, and rolled back', async () => {
+  test('under load, 0.7 is upgraded to a build with a new version of Fetch, and rolled back', async () => {
     const cluster = await startReleased(3)
     const { bootstrap, nodes } = cluster
     const programs = nodes.map(({ program }) => program!)
@@ -220,12 +183,12 @@ if (missing.length > 0) {
       await createTopic(bootstrap, { topic: 'orders', numPartitions: 3, replicationFactor: 3 })
       const writing = await startWriting(bootstrap, 'orders')
       const steps = [
-        [3, latest],
+        [3, today],
         [1, next],
         [2, today],
         [3, next],
         [2, next],
-        [1, latest],
+        [1, today],
         [1, released],
         [2, released],
         [3, released],

@@ -159,6 +159,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/cluster/testkit/until/patience.test.ts': { needs: 'waits', seconds: 5 },
   'tests/cluster/transport/links/link.test.ts': { needs: 'waits', seconds: 10 },
   'tests/cluster/runtime/node/wrong-clocks.test.ts': { needs: 'waits', seconds: 15 },
+  'tests/cluster/runtime/node/older-releases.test.ts': { needs: 'waits', seconds: 10 },
   'tests/cluster/runtime/node/min-isr.test.ts': { needs: 'waits', seconds: 5 },
   'tests/cluster/transport/links/nats-access.test.ts': { needs: 'waits', seconds: 15 },
   'tests/cluster/transport/links/nats-creds.test.ts': { run: 'ci' },
@@ -236,7 +237,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/runner-ends.test.ts': { run: 'all', seconds: 40 },
   'tests/cluster/cli/stop-at-eof.test.ts': { seconds: 6 },
   // It builds two more packages. The simulation covers the same rule in every run.
-  'tests/real/rolling-upgrade.test.ts': { run: 'all', seconds: 130 },
+  'tests/real/rolling-upgrade.test.ts': { run: 'all', seconds: 130, usesNpm: true },
   'tests/real/check-examples.test.ts': { needs: 'waits', seconds: 70 },
   'tests/real/bench.test.ts': { seconds: 50 },
   'tests/real/zookeeper-conformance.test.ts': { seconds: 5 },
@@ -277,13 +278,13 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/quotas.test.ts': { needs: 'waits', seconds: 20 },
   'tests/real/releases.test.ts': { needs: 'waits', seconds: 35 },
   // These two repeat runbooks.test.ts and site/own-nats.test.ts with a build of 0.7, and with nsc.
-  'tests/real/site/bad-days.test.ts': { run: 'all', seconds: 300 },
+  'tests/real/site/bad-days.test.ts': { run: 'all', seconds: 300, usesNpm: true },
   'tests/real/site/operator-mode.test.ts': { run: 'all', needs: 'waits', seconds: 50 },
   // It repeats mirror-maker.test.ts with a real Kafka, TLS and the way back.
   'tests/real/site/from-kafka.test.ts': { run: 'all', seconds: 190 },
   'tests/real/site/sizing.test.ts': { run: 'all', seconds: 30 },
   'tests/real/site/own-nats.test.ts': { seconds: 90 },
-  'tests/real/site/upgrade.test.ts': { run: 'all', seconds: 70 },
+  'tests/real/site/upgrade.test.ts': { run: 'all', seconds: 70, usesNpm: true },
   'tests/real/runbooks.test.ts': { needs: 'waits', seconds: 50 },
   'tests/real/java.test.ts': { seconds: 25 },
   'tests/real/schema-avro-java.test.ts': { seconds: 5 },

@@ -1,9 +1,8 @@
 /**
- * The versions that Samsa 0.5 serves on a bus. It is the last release that does not advertise them.
+ * The versions that every release serves on a bus, so they need no negotiation.
  *
- * Never change this table: `tests/real/rolling-upgrade.test.ts` compares it with that release. Earlier
- * releases lack some of these APIs, but accept the versions that nodes send of the others. Every later
- * release serves all of it, so these versions need no negotiation.
+ * Never change this table: the nodes of 0.7 send these versions without asking.
+ * `tests/real/rolling-upgrade.test.ts` checks that they also serve them.
  */
 import type { Versions } from '../protocol/codec.ts'
 

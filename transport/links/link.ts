@@ -27,7 +27,7 @@ export type RequestOptions = {
   respondedBy?: (from: Endpoint) => void
   /** Called when a part of a large response has arrived, and more must follow. */
   onPart?: () => void
-  /** Older releases lack this inbox, so a missing response does not mean that the peer is down. */
+  /** The peer may lack this inbox, so a missing response does not mean that the peer is down. */
   mayLackInbox?: boolean
 }
 

@@ -5,8 +5,8 @@
  * addresses its requests to that incarnation. A restarted peer rejects them unread (N2), and the sender
  * queries again.
  *
- * The query uses the inbox `namesakes`, which every release serves. With a new inbox, an old node would
- * look like a new one that is reconnecting.
+ * The query uses the inbox `namesakes`, which every release serves. So a node that is too old responds, too,
+ * and does not look like one that is down.
  */
 
 import { concatBuffers } from '../../util/concat-buffers.ts'
@@ -17,11 +17,11 @@ import { DecodeError, KafkaError, reject } from '../protocol/errors.ts'
 import { array, int16, string, type Value } from '../protocol/schema.ts'
 import { baselineVersions, type VersionTable } from './baseline.ts'
 import type { Bus } from './bus.ts'
-import { type CallOptions, type Endpoint, LinkError } from './link.ts'
+import { type CallOptions, type Endpoint, type Inboxes, LinkError } from './link.ts'
 
 export type VersionedPeer = Endpoint & { versions: VersionTable }
 
-/** A table begins with these bytes, too. Releases up to 0.5 respond with their age instead. */
+/** A table begins with these bytes, too. A response without them tells no version. */
 const QUERY = Buffer.from('versions')
 /** Later releases may add tagged fields. */
 const Table = codec(
@@ -39,19 +39,9 @@ export function agreeOnVersions(bus: Bus) {
   bus.advertiseVersions(() => encodeTable(own))
 
   /** Requests do not share a query, because a vote must not wait for the timeout of a fetch. */
-  async function queryPeer(to: number, { timeoutMs, mayLackInbox = false }: CallOptions) {
+  async function queryPeer(to: number, options: CallOptions) {
     if (to === bus.self.nodeId) return { ...bus.self, versions: own }
-    let from: Endpoint | undefined
-    const response = await bus.request(to, 'namesakes', [QUERY], {
-      timeoutMs,
-      mayLackInbox,
-      lane: 'control',
-      respondedBy(endpoint) {
-        from = endpoint
-      },
-    })
-    invariant(from !== undefined, 'a bus names the incarnation that responds')
-    const peer = { ...from, versions: decodeTable(concatBuffers(response)) }
+    const peer = await queryVersions(bus, to, options)
     if (peers.size >= PEERS_MAX) peers.clear()
     peers.set(to, peer)
     return peer
@@ -85,6 +75,25 @@ export function agreeOnVersions(bus: Bus) {
   }
 }
 
+/** @throws LinkError, DecodeError */
+export async function queryVersions(
+  bus: Inboxes,
+  to: number,
+  { timeoutMs, mayLackInbox = false }: CallOptions,
+): Promise<VersionedPeer> {
+  let from: Endpoint | undefined
+  const response = await bus.request(to, 'namesakes', [QUERY], {
+    timeoutMs,
+    mayLackInbox,
+    lane: 'control',
+    respondedBy(endpoint) {
+      from = endpoint
+    },
+  })
+  invariant(from !== undefined, 'a bus names the incarnation that responds')
+  return { ...from, versions: decodeTable(concatBuffers(response)) }
+}
+
 /** A request without a common version is never sent, so only a new query can detect an upgrade. */
 const mayHaveRestarted = (why: unknown): boolean =>
   (why instanceof LinkError && why.failure === 'noResponders') ||
@@ -109,7 +118,7 @@ function encodeTable(table: VersionTable): Buffer[] {
 
 /** @throws DecodeError */
 function decodeTable(response: Buffer): VersionTable {
-  if (!QUERY.equals(response.subarray(0, QUERY.length))) return baselineVersions
+  if (!QUERY.equals(response.subarray(0, QUERY.length))) return new Map()
   if (response.length > TABLE_BYTES_MAX) {
     throw new DecodeError(
       `a table of versions has ${response.length} bytes, the limit is ${TABLE_BYTES_MAX}`,

@@ -20,6 +20,3 @@ export const DescribeVersion = api(
 export type VersionReport = { version: string | null; natsState: string | null }
 
 export const NO_REPORT: VersionReport = { version: null, natsState: null }
-
-/** The version of a node of Samsa that lacks this API. */
-export const EARLIER_VERSION = 'before 0.7'

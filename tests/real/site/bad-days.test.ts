@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert'
 import { hasHosts } from '../../support/hosts.ts'
 import { skipUnless } from '../../support/peers.ts'
 import { realSuite } from '../../support/real-suite.ts'
-import { buildReleased } from '../support/builds.ts'
+import { buildPreviousRelease } from '../support/builds.ts'
 import {
   blocksOf,
   FIRST_RECORDS,
@@ -44,7 +44,7 @@ test.after(() => site.remove())
 
 test('a directory of 0.7 is installed, renewed, and extended after a lost machine', async () => {
   await site.atDesk(
-    `${process.execPath} ${await buildReleased('0.7')} init ${[1, 2, 3].map(nameOf).join(' ')}`,
+    `${process.execPath} ${await buildPreviousRelease()} init ${[1, 2, 3].map(nameOf).join(' ')}`,
   )
   await site.onAll([1, 2, 3], 'sh install.sh --new-cluster')
   await site.on(1, FIRST_RECORDS)

@@ -7,7 +7,7 @@ import { hasHosts } from '../../support/hosts.ts'
 import { samsaFile } from '../../support/launch/samsa.ts'
 import { skipUnless } from '../../support/peers.ts'
 import { realSuite } from '../../support/real-suite.ts'
-import { buildReleased } from '../support/builds.ts'
+import { buildPreviousRelease } from '../support/builds.ts'
 import { blocksOf, FIRST_RECORDS, isWhole, nameOf, openSite, runbook, type Site } from './site.ts'
 
 const test = realSuite('upgrade and rollback')
@@ -41,7 +41,7 @@ async function writeAt(id: number): Promise<void> {
 }
 
 test.before(async () => {
-  const [old = ''] = await buildReleased('0.7')
+  const [old = ''] = await buildPreviousRelease()
   variables = `OLD=${old} NEW=${samsaFile}`
   site = openSite(ids.map(nameOf))
   fakeGlobalInstalls(old)

@@ -40,8 +40,7 @@ export function checkExpiry(
     const voters = node.parts?.quorum.voters() ?? []
     if (voters.length === 1 && voters[0]!.id === node.id) life.othersMs = Infinity
     for (const other of cluster.nodes) {
-      const theirs = other.release === '0.5' ? Infinity : offsetOf(other, node)
-      if (other !== node) life.othersMs = Math.max(life.othersMs, theirs)
+      if (other !== node) life.othersMs = Math.max(life.othersMs, offsetOf(other, node))
     }
   }
 

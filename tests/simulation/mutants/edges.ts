@@ -1,7 +1,7 @@
 /** Mutants of the code between a node and its disk, its clients and its links. */
 import { instead, type Mutant, restless, settled } from './mutant.ts'
 
-/** A peer of 0.4, or one that knows only one server, looks like this. */
+/** A peer that knows only one server looks like this. */
 const withoutProbeConnections = instead(
   'transport/links/nats/nats.ts',
   'hasProbeConnection',

@@ -9,12 +9,9 @@ import type { Scenario } from '../world/harness.ts'
 
 export const scenario: Scenario = {
   lesson:
-    'L10: the only controller is down. The brokers still list each other, or run release 0.5 and only ' +
-    'respond to a probe. So none of them is cut off, and all clients must be served as before.',
+    'L10: the only controller is down. The brokers still list each other. ' +
+    'So none of them is cut off, and all clients must be served as before.',
   script: loyalScript(1045, { controllers: 1, nats: { maxPayload: 1024 * 1024 } }),
-  prepare({ cluster }) {
-    cluster.node(3).release = '0.5'
-  },
   async play(harness) {
     const clients = await dependOnOneBroker(harness)
     harness.act({ do: 'kill', node: 4, forMs: 60_000 })

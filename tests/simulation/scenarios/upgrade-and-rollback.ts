@@ -8,13 +8,10 @@ import type { Release } from '../world/releases.ts'
 
 export const scenario: Scenario = {
   lesson:
-    'N15: under load, the nodes restart in turn from 0.5 as a release that knows one version more of ' +
-    'every request. Then they are killed in turn, and return as older releases. Each pair of nodes ' +
+    'N15: under load, the nodes restart in turn as a release that knows one version more of ' +
+    'every request. Then they are killed in turn, and return as the current release. Each pair of nodes ' +
     'must use its highest common version, and must not ask for it again.',
   script: quietScript(89, { nats: { maxPayload: 1024 * 1024 }, partitions: 3 }),
-  prepare({ cluster }) {
-    for (const node of cluster.nodes) node.release = '0.5'
-  },
   async play(harness) {
     const { cluster } = harness
     const sending = harness.keepSending(100)
@@ -32,7 +29,7 @@ export const scenario: Scenario = {
     for (const node of cluster.nodes) await replace(node, 'stop', 'next')
     // The others have open requests in the new version at the leader of the quorum.
     const first = harness.node('controller')
-    await replace(first, 'kill', '0.5')
+    await replace(first, 'kill', 'current')
     for (const node of cluster.nodes) if (node !== first) await replace(node, 'kill', 'current')
     sending.stop()
   },

@@ -1,6 +1,6 @@
 /**
- * Lets a node's link behave as that of another release (N15). `0.5` does not tell its versions. `next`
- * knows one version more of every api, with a further field in front, which no other release can read.
+ * Lets a node's link behave as that of another release (N15). `next` knows one version more of every api,
+ * with a further field in front, which the current release cannot read.
  * The request inside an Envelope is agreed on, too, but keeps its version.
  */
 import type { Bus } from '../../../transport/links/bus.ts'
@@ -16,7 +16,7 @@ import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { ignorable, int32, since } from '../../../transport/protocol/schema.ts'
 import { Violation } from '../checkers/violation.ts'
 
-export const releases = ['0.5', 'current', 'next'] as const
+export const releases = ['current', 'next'] as const
 export type Release = (typeof releases)[number]
 
 const declared = new Map<Api, Api>()
@@ -64,7 +64,6 @@ const ofNextRelease = (link: Link): Link => ({
 })
 
 export const linksOf: Record<Release, (bus: Bus) => Link> = {
-  '0.5': (bus) => linkOver({ ...bus, advertiseVersions() {} }),
   current: (bus) => linkOver(bus),
   next: (bus) => ofNextRelease(linkOver(bus)),
 }

@@ -45,7 +45,7 @@ export type LaneOptions = {
   onMessageFrom(from: Endpoint, isProbeConnection: boolean): void
   nobodyThere(nodeId: number): void
   staleness: Staleness
-  /** The `max_payload` at each other node. Releases before 0.5 do not send it. */
+  /** The `max_payload` at each other node. */
   maxPayloads: Map<number, number>
   /** Called if a message looks too old, perhaps because of the sender's clock. */
   onStale(from: Endpoint): void
@@ -166,7 +166,6 @@ function createArrivals(options: LaneOptions, sending: Sending) {
   function noteMaxPayload({ from: { nodeId }, transfer: maxPayload }: MessagePrefix): void {
     if (maxPayloads.size >= NODES_MAX) maxPayloads.clear()
     if (maxPayload > PREFIX_BYTES) maxPayloads.set(nodeId, maxPayload)
-    else maxPayloads.delete(nodeId)
   }
 
   /** Returns the message once all of its parts have arrived. */
@@ -313,9 +312,8 @@ function inboxOf(
       const result = handler(message, from)
       if (result instanceof Promise) {
         result.then((chunks) => respond(messageKinds.response, chunks), reject)
-        // Control timeouts measure a peer's health, so they are never extended. A peer without
-        // `max_payload` is older than 0.5, and does not support `working`.
-        if (options.lane === 'bulk' && options.maxPayloads.has(nodeId))
+        // Control timeouts measure a peer's health, so they are never extended.
+        if (options.lane === 'bulk')
           slow.watch(result, {
             since: now,
             timeoutMs,

@@ -12,7 +12,7 @@
  * 48 uint32 timeout of the request in ms
  * 52 uint32 bytes of the whole message, or bytes credited
  * 56 uint32 offset of this part
- * 60 uint32 transfer id; in a whole message, the sender's `max_payload` (0 before 0.5)
+ * 60 uint32 transfer id; in a whole message, the sender's `max_payload`
  */
 import type { Endpoint } from '../link.ts'
 
@@ -27,7 +27,7 @@ export const messageKinds = {
   otherIncarnation: 4,
   /** Reports how many bytes of a transfer have arrived, so that the sender may send more. */
   credit: 5,
-  /** The handler is still running. Releases before 0.5 do not support this kind. */
+  /** The handler is still running. */
   working: 6,
 } as const
 export type MessageKind = (typeof messageKinds)[keyof typeof messageKinds]

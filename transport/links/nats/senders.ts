@@ -1,6 +1,6 @@
 /**
  * Lets NATS permissions prove who sent a message: the subject names the sender, and the receiver drops
- * a message whose header names another. Nodes also listen on plain subjects, for older releases.
+ * a message whose header names another. Nodes also listen on plain subjects, which are the default.
  */
 
 import type { ConnectLane, NatsMessage } from './connection.ts'

@@ -49,7 +49,7 @@ function createPeers({ bus, clock, log }: Ports) {
 
   async function check(nodeId: number, peer: Peer): Promise<void> {
     const options = { timeoutMs: CHECK_TIMEOUT_MS, lane: 'control', mayLackInbox: true } as const
-    // Every release of Samsa serves this inbox.
+    // Every node of Samsa serves this inbox.
     const isOnNats = await bus.request(nodeId, 'namesakes', [], options).then(
       () => true,
       () => false,

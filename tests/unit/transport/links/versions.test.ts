@@ -53,11 +53,10 @@ async function twoNodes() {
     refused: rejected,
     ask: async (highest = 2, news = 0) =>
       (await link.call(Outer, highest, 2, { news }, options)).version,
-    /** With 0, the peer tells nothing, like 0.5. */
     async restartPeer(highest: number) {
       await peer.close()
       peer = busOf(2)
-      const served = linkOver(highest === 0 ? { ...peer, advertiseVersions() {} } : peer)
+      const served = linkOver(peer)
       served.serve(Outer, [0, highest], (_, { version }) => ({ version }))
       served.announce?.(Inner, [0, highest])
       await served.connect()
@@ -139,18 +138,29 @@ test('with nats,tcp, a rollback of the peer sends no request over TCP', async ()
 })
 
 test('a request that a second process has rejected is not repeated at the first', async () => {
+  const { link, restartPeer } = await twoNodes()
+  await restartPeer(2)
+  const table = await link.inboxes!.request(2, 'namesakes', [Buffer.from('versions')], options)
   let requests = 0
   const bus = scriptedLink({
     self: { nodeId: 1, incarnationId: 'own' },
     async request(nodeId, inbox, _, { respondedBy }) {
       respondedBy?.({ nodeId, incarnationId: 'first' })
-      if (inbox === 'namesakes') return []
+      if (inbox === 'namesakes') return table
       requests++
       throw new LinkError('noResponders', 'another incarnation')
     },
   })
   await rejects(linkOver(bus).call(Outer, 2, 2, { news: 0 }, options), { failure: 'timeout' })
   assert.is(requests, 1)
+})
+
+test('a peer that responds without a table gets no request above the baseline', async () => {
+  const { ask, restartPeer, sent } = await twoNodes()
+  const peer = await restartPeer(1)
+  peer.advertiseVersions(() => [Buffer.alloc(8)])
+  await rejects(ask(), /node 2 serves no version of Envelope/)
+  assert.equal([...new Set(sent)], ['namesakes'])
 })
 
 test('a table that is cut off, claims too many entries or is too large is rejected', async () => {
