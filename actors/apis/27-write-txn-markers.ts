@@ -71,8 +71,7 @@ async function writeAll(host: BrokerHost, marker: Marker): Promise<Result> {
 
 /**
  * A request may have several markers of one producer. Kafka's coordinator reads only the last result of
- * each producer, so that result lists all topics. The other results stay, because older releases of
- * Samsa find a result by its index.
+ * each producer, so that result lists all topics.
  */
 function lastWithAll(results: Result[]): Result[] {
   const lasts = new Map(results.map((result) => [result.producerId, result]))

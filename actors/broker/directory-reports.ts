@@ -22,8 +22,6 @@ export type DirectoryReports = {
   next(brokerEpoch: number): DirectoryReport
   /** The controller has accepted the report. */
   confirmed(report: DirectoryReport): void
-  /** The heartbeat got no response. */
-  unanswered(report: DirectoryReport): void
   /**
    * Halts the broker if no controller confirms the failure in time, because its offline replicas
    * would stay leaders and in ISRs.
@@ -34,12 +32,10 @@ export type DirectoryReports = {
 export function createDirectoryReports(ports: Ports): DirectoryReports {
   const { nodeId, clock, config, image, directories, giveUp } = ports
   const unconfirmed = new Set<string>()
-  /** Older controllers reject a heartbeat with cordoned directories, so the next one omits them. */
-  let hidesCordoned = false
 
   function newlyCordoned(brokerEpoch: number): string[] | null {
     const self = image().brokers().get(nodeId)
-    if (hidesCordoned || !knowsCordons(image()) || self?.epoch !== brokerEpoch) return null
+    if (!knowsCordons(image()) || self?.epoch !== brokerEpoch) return null
     const reported = self.cordonedLogDirs ?? []
     const now = directories().flatMap(({ id, cordoned }) => (cordoned ? id : []))
     return areSameDirectories(now, reported) ? null : now
@@ -54,11 +50,7 @@ export function createDirectoryReports(ports: Ports): DirectoryReports {
       cordonedLogDirs: newlyCordoned(brokerEpoch),
     }),
     confirmed({ offlineLogDirs }) {
-      hidesCordoned = false
       for (const id of offlineLogDirs) unconfirmed.delete(id)
-    },
-    unanswered({ cordonedLogDirs }) {
-      hidesCordoned = cordonedLogDirs !== null
     },
     failed({ id, path }) {
       const timeoutMs = config.int('log.dir.failure.timeout.ms')

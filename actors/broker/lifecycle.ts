@@ -62,7 +62,7 @@ export type BrokerLifecycle = {
 
 const REGISTRATION_VERSION = 4
 const HEARTBEAT_VERSION = 1
-/** Only this version has the cordoned directories. Older controllers do not support it. */
+/** Only this version has the cordoned directories. Controllers before Kafka 4.3 do not support it. */
 const CORDONING_HEARTBEAT_VERSION = 2
 const REGISTRATION_TIMEOUT_MS = 5_000
 const LEAVING_TIMEOUT_MS = 2_000
@@ -253,7 +253,6 @@ export function hostBrokerLifecycle(ports: LifecyclePorts): BrokerLifecycle {
       sendEvent({ type: 'heartbeatFailed', token, staleBrokerEpoch })
     } catch (error) {
       if (error instanceof InvariantError) return ports.halt(error)
-      reports.unanswered(report)
       log.info({ nodeId, err: error }, 'a heartbeat of this broker failed')
       reportFailure(token, error)
     }

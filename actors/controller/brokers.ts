@@ -18,7 +18,7 @@ import { reject } from '../../transport/protocol/errors.ts'
 import { interBrokerListenerOf } from '../config/config.ts'
 import { areSameDirectories, isReservedDirectory } from '../metadata/directory-ids.ts'
 import { isElrEnabled } from '../metadata/elr-version.ts'
-import { featureRange, provesLogs } from '../metadata/features.ts'
+import { featureRange, unloadsReplicas } from '../metadata/features.ts'
 import type { BrokerState } from '../metadata/image.ts'
 import {
   metadataVersion,
@@ -184,9 +184,8 @@ function resumes(
     ports.hasNoHeartbeat(known.id) &&
     !cluster.removals.brokers.has(known.id) &&
     hasStoppedCleanly(known, request) &&
-    // Older releases report their previous epoch even if logs are missing, or serve clients too
-    // early.
-    provesLogs(known) &&
+    // A broker without this feature reports its previous epoch even if logs are missing.
+    unloadsReplicas(known) &&
     hasSameFeatures(known, request)
   )
 }

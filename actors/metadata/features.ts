@@ -56,14 +56,11 @@ export type Features = {
 
 /**
  * A broker with this feature does not load or fetch a replica that has never held records. As a
- * leader, it notifies its followers when to start. The feature is never finalized, so even a
- * controller that does not support it stores it in the registration.
+ * leader, it notifies its followers when to start. It also checks its logs after a clean stop (S21), and
+ * handles ReadReplicas. The feature is never finalized, so even a controller that does not support it
+ * stores it in the registration.
  */
 export const UNUSED_REPLICAS: FeatureRange = { name: 'samsa.unused.replicas', min: 0, max: 2 }
 
 export const unloadsReplicas = (broker: BrokerState | undefined): broker is BrokerState =>
   broker?.features.some(({ name }) => name === UNUSED_REPLICAS.name) === true
-
-/** From level 2 on, a broker checks its logs after a clean stop (S21) and handles ReadReplicas. */
-export const provesLogs = ({ features }: BrokerState): boolean =>
-  features.some(({ name, max }) => name === UNUSED_REPLICAS.name && max >= 2)

@@ -42,7 +42,7 @@ export const ReadReplicas = api(
   },
   {
     logs: array({ topicId: uuid, ...end, startOffset: int64, records, ...diverging, ...committed }),
-    /** The replicas whose records may be in an offline log directory. Absent in release 0.4. */
+    /** The replicas whose records may be in an offline log directory. */
     offline: tagged(0, nullable(array({ topicId: uuid, partition: int32 })), null),
   },
 )

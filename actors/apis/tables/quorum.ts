@@ -57,7 +57,7 @@ const onlyForNodes = (of: Handler<QuorumHost>): Handler<QuorumHost> => ({
 
 export const quorumHandlers = ofReplicas.map(onlyForNodes)
 
-/** Serves the link, from the versions of the baseline on. No release sends older versions there. */
+/** Serves the link, from the versions of the baseline on. No node sends older versions there. */
 export function serveQuorum(quorum: QuorumHost['quorum']): void {
   const { link, logger, running } = quorum.rpc.replica
   const host = { quorum }

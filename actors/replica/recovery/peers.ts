@@ -4,12 +4,7 @@ import { ReadReplicas } from '../../../transport/messages/read-replicas.ts'
 import { KafkaError } from '../../../transport/protocol/errors.ts'
 import { present } from '../../../util/invariant.ts'
 import { sleep } from '../../../util/timers.ts'
-import {
-  directoryOn,
-  isOnlineDirectory,
-  UNASSIGNED_DIRECTORY,
-} from '../../metadata/directory-ids.ts'
-import { provesLogs } from '../../metadata/features.ts'
+import { unloadsReplicas } from '../../metadata/features.ts'
 import type { BrokerState } from '../../metadata/image.ts'
 import type { AssignedReplica } from '../state/assignments.ts'
 import { createPartitionMap, type TopicIdPartition } from '../state/partition-map.ts'
@@ -49,7 +44,7 @@ const OFFER_MS = 60_000
 export class SilentReplicaError extends Error {}
 
 const supportsReadReplicas = ({ link }: Pick<Ports, 'link'>, broker: BrokerState): boolean =>
-  link.bus !== undefined && provesLogs(broker)
+  link.bus !== undefined && unloadsReplicas(broker)
 
 /**
  * The size limit and the timeout of a ReadReplicas request. A slow link needs a longer timeout even with a
@@ -92,9 +87,6 @@ function ask(
   const options = { timeoutMs: limits.timeoutMs, lane: 'bulk', mayLackInbox: true } as const
   return link.call(ReadReplicas, 0, brokerId, { maxBytes: limits.bytes, topics }, options)
 }
-
-const lacksDirectory = ({ state }: AssignedReplica, { id, logDirs }: BrokerState): boolean =>
-  !isOnlineDirectory(directoryOn(state, id) ?? UNASSIGNED_DIRECTORY, logDirs)
 
 /** @returns the log's end, or why the broker has not returned it */
 async function logEndAt({ link, log }: Ports, brokerId: number, of: AssignedReplica) {
@@ -142,8 +134,7 @@ export function createPeers(ports: Ports, proof?: string, silent = new Set<numbe
         bytes: Math.min(maxBytes, limit.bytes),
       })
       limits.set(brokerId, afterResponse(limit, clock.monotonic() - sentAt))
-      for (const of of offline ?? all.filter((each) => lacksDirectory(each, broker)))
-        markOffline(of, brokerId)
+      for (const of of offline ?? []) markOffline(of, brokerId)
       return logs
     } catch (error) {
       if (!(error instanceof LinkError)) throw error
@@ -190,8 +181,7 @@ export function createPeers(ports: Ports, proof?: string, silent = new Set<numbe
     withoutDirectory: (of: AssignedReplica): number[] => withoutDirectory.get(of) ?? [],
 
     /**
-     * Returns the ends of the logs that cannot be copied. Their brokers are reached over TCP, or run
-     * Kafka or an old Samsa release.
+     * Returns the ends of the logs that cannot be copied. Their brokers use TCP, or run Kafka.
      */
     async logEnds(of: AssignedReplica): Promise<(LogEnd & { brokerId: number })[]> {
       const ends = []

@@ -279,19 +279,19 @@ export const changedFileMutants: Mutant[] = [
     name: 'an offer is copied although a log that cannot be copied differs from it',
     rules: ['S22'],
     patches: instead(choosing, 'notCopyableOf', '() => []'),
-    run: { scenario: 'offer-differs-from-an-old-brokers-log' },
+    run: { scenario: 'offer-differs-from-a-foreign-brokers-log' },
   },
   {
     name: 'the wait for a log that cannot be copied begins only after a copy',
     rules: ['P10', 'P3', 'S22'],
     patches: instead(choosing, 'aheadOf', '() => []'),
-    run: { scenario: 'old-broker-has-more-than-the-offer' },
+    run: { scenario: 'foreign-broker-has-more-than-the-offer' },
   },
   {
     name: 'the advice does not warn that a log that cannot be copied lacks the end of the best offer',
     rules: ['S28'],
     patches: instead(choosing, 'lacksEndOf', '() => false'),
-    run: { scenario: 'old-broker-has-the-later-epoch' },
+    run: { scenario: 'foreign-broker-has-the-later-epoch' },
   },
   {
     name: 'a log that begins anew does not ask the other replicas again',

@@ -1,5 +1,5 @@
+import { asForeignBroker } from './foreign-broker.ts'
 import type { Harness } from './harness.ts'
-import { asOldRelease } from './old-release.ts'
 import { restarts } from './restart-setup.ts'
 
 /**
@@ -32,11 +32,11 @@ export async function loseFolderBesideLaterEpoch(harness: Harness) {
   remove(harness.cluster.node(1), /^first-0$|cleanshutdown/)
 }
 
-/** Starts brokers 2 and 3. Broker `old` runs a release from which no log can be copied. */
-export async function startOthersWithOldRelease(harness: Harness, old: number) {
+/** Starts brokers 2 and 3. Broker `foreign` seems to run Kafka, from which no log can be copied. */
+export async function startOthersWithForeignBroker(harness: Harness, foreign: number) {
   const { start, until } = restarts(harness)
   harness.intercept(({ what, from, bytes, alter }) => {
-    if (from === old && what === 'BrokerRegistration') alter(asOldRelease(bytes))
+    if (from === foreign && what === 'BrokerRegistration') alter(asForeignBroker(bytes))
     return false
   })
   start(2, 3)

@@ -57,18 +57,6 @@ test('heartbeats contain cordoned directories until the metadata log has them', 
   assert.equal(reports.next(epoch).cordonedLogDirs, [])
 })
 
-test('for a controller of an older release, every other heartbeat omits the cordoned directories', () => {
-  const { directories, reports, register } = broker()
-  register([])
-  directories[0]!.cordoned = true
-  const rejected = reports.next(epoch)
-  reports.unanswered(rejected)
-  const taken = reports.next(epoch)
-  assert.is(taken.cordonedLogDirs, null)
-  reports.confirmed(taken)
-  assert.equal(reports.next(epoch).cordonedLogDirs, ['one'])
-})
-
 test('with an old metadata.version, heartbeats contain no cordoned directories', () => {
   const { directories, reports, register } = broker(29)
   register([])

@@ -313,7 +313,7 @@ test('a broker that the controller has begun to fence does not resume', async ()
 for (const [why, more] of [
   ['an older clean stop', (epoch: number) => ({ previousBrokerEpoch: epoch - 1 })],
   ['other log directories', () => ({ logDirs: [incarnation('other')] })],
-  ['an older release', () => ({ features: registration(7).features })],
+  ['other features', () => ({ features: registration(7).features })],
 ] as const) {
   test(`a broker with ${why} does not resume`, async () => {
     const { it, epochs } = await large()

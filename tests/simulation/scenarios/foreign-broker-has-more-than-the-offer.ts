@@ -1,11 +1,11 @@
+import { asForeignBroker } from '../world/foreign-broker.ts'
 import { replicaScript, type Scenario } from '../world/harness.ts'
-import { asOldRelease } from '../world/old-release.ts'
 import { shortLog } from '../world/short-log-setup.ts'
 
 export const scenario: Scenario = {
   lesson:
     'S22: the last in-sync replica loses its folder, and its checkpoints show only the first record. ' +
-    'Broker 2 offers that record. Broker 3 has all three, but runs an old release, from which no log can be ' +
+    'Broker 2 offers that record. Broker 3 has all three, but runs Kafka, from which no log can be ' +
     'copied. A copy would look whole, so a crash before the controller knows of the damage would end the wait.',
   script: replicaScript(418, [1, 2, 3], { 'min.insync.replicas': '1' }),
   async play(harness) {
@@ -29,7 +29,7 @@ export const scenario: Scenario = {
 
     let hasReported = false
     harness.intercept(({ what, from, bytes, alter }) => {
-      if (from === 3 && what === 'BrokerRegistration') alter(asOldRelease(bytes))
+      if (from === 3 && what === 'BrokerRegistration') alter(asForeignBroker(bytes))
       if (hasReported || from !== 1 || what !== 'AssignReplicasToDirs') return false
       hasReported = true
       return true
