@@ -111,7 +111,7 @@ export const brokerLifecycleSetup = setup({
     tags: {} as 'registered' | 'unfenced' | 'stopping',
   },
   guards: {
-    isAnswer: ({ context, event }) => 'token' in event && event.token === context.sent,
+    isResponse: ({ context, event }) => 'token' in event && event.token === context.sent,
     isCaughtUp: ({ event }) => event.type === 'BrokerHeartbeat' && event.isCaughtUp,
     isUnfenced: ({ event }) => event.type === 'BrokerHeartbeat' && !event.isFenced,
     /** A broker that resumes after a clean stop is unfenced before it is ready. */
@@ -174,8 +174,12 @@ export const brokerLifecycle = brokerLifecycleSetup.createMachine({
         registering: {
           entry: ['count', 'sendRegistration'],
           on: {
-            BrokerRegistration: { guard: 'isAnswer', target: 'beating', actions: 'keepEpoch' },
-            registrationFailed: { guard: 'isAnswer', target: 'retrying' },
+            BrokerRegistration: {
+              guard: 'isResponse',
+              target: 'heartbeating',
+              actions: 'keepEpoch',
+            },
+            registrationFailed: { guard: 'isResponse', target: 'retrying' },
           },
         },
         retrying: {
@@ -183,21 +187,21 @@ export const brokerLifecycle = brokerLifecycleSetup.createMachine({
             'The controller rejects the id while the former process still has a session.',
           after: { registrationRetry: 'registering' },
         },
-        beating: {
+        heartbeating: {
           tags: 'registered',
           entry: ['count', { type: 'sendHeartbeat', params: wantsToRun }],
           on: {
             BrokerHeartbeat: [
-              { guard: and(['isAnswer', 'isCaughtUp']), target: '#recovery' },
-              { guard: 'isAnswer', target: 'resting' },
+              { guard: and(['isResponse', 'isCaughtUp']), target: '#recovery' },
+              { guard: 'isResponse', target: 'resting' },
             ],
             heartbeatFailed: [
-              { guard: and(['isAnswer', 'isStale']), target: 'registering' },
-              { guard: 'isAnswer', target: 'resting' },
+              { guard: and(['isResponse', 'isStale']), target: 'registering' },
+              { guard: 'isResponse', target: 'resting' },
             ],
           },
         },
-        resting: { tags: 'registered', after: { quickHeartbeat: 'beating' } },
+        resting: { tags: 'registered', after: { quickHeartbeat: 'heartbeating' } },
       },
       after: {
         registrationTimeout: [
@@ -213,22 +217,22 @@ export const brokerLifecycle = brokerLifecycleSetup.createMachine({
       description:
         'The broker has caught up. It creates logs and replicas, then asks to be unfenced.',
       tags: 'registered',
-      initial: 'beating',
+      initial: 'heartbeating',
       states: {
-        beating: {
+        heartbeating: {
           entry: ['count', { type: 'sendHeartbeat', params: wantsToRun }],
           on: {
             BrokerHeartbeat: [
-              { guard: and(['isAnswer', 'isUnfenced', 'isReady']), target: '#running' },
-              { guard: 'isAnswer', target: 'resting' },
+              { guard: and(['isResponse', 'isUnfenced', 'isReady']), target: '#running' },
+              { guard: 'isResponse', target: 'resting' },
             ],
             heartbeatFailed: [
-              { guard: and(['isAnswer', 'isStale']), target: '#starting' },
-              { guard: 'isAnswer', target: 'resting' },
+              { guard: and(['isResponse', 'isStale']), target: '#starting' },
+              { guard: 'isResponse', target: 'resting' },
             ],
           },
         },
-        resting: { after: { quickHeartbeat: 'beating' } },
+        resting: { after: { quickHeartbeat: 'heartbeating' } },
       },
       on: { shutdown: 'shuttingDown' },
     },
@@ -238,23 +242,23 @@ export const brokerLifecycle = brokerLifecycleSetup.createMachine({
       tags: ['registered', 'unfenced'],
       initial: 'resting',
       states: {
-        beating: {
+        heartbeating: {
           entry: ['count', { type: 'sendHeartbeat', params: wantsToRun }],
           on: {
-            BrokerHeartbeat: { guard: 'isAnswer', target: 'resting' },
+            BrokerHeartbeat: { guard: 'isResponse', target: 'resting' },
             heartbeatFailed: [
-              { guard: and(['isAnswer', 'isStale']), target: '#starting' },
-              { guard: and(['isAnswer', 'isTimeout']), target: 'unconfirmed' },
-              { guard: 'isAnswer', target: 'retrying' },
+              { guard: and(['isResponse', 'isStale']), target: '#starting' },
+              { guard: and(['isResponse', 'isTimeout']), target: 'unconfirmed' },
+              { guard: 'isResponse', target: 'retrying' },
             ],
-            newsForController: { target: 'beating', reenter: true },
+            newsForController: { target: 'heartbeating', reenter: true },
           },
         },
         resting: {
-          after: { heartbeatInterval: 'beating' },
-          on: { newsForController: 'beating' },
+          after: { heartbeatInterval: 'heartbeating' },
+          on: { newsForController: 'heartbeating' },
         },
-        retrying: { after: { heartbeatRetry: 'beating' } },
+        retrying: { after: { heartbeatRetry: 'heartbeating' } },
         unconfirmed: {
           description: 'The last heartbeat got no response, so the broker may have been fenced.',
           initial: 'asking',
@@ -274,33 +278,33 @@ export const brokerLifecycle = brokerLifecycleSetup.createMachine({
               description:
                 'As in cutOff, but without heartbeats. If they still arrived, no other broker would be elected.',
               entry: ['count', 'askBrokers', 'pingController'],
-              on: { ApiVersions: { guard: 'isAnswer', target: 'cutOff' } },
+              on: { ApiVersions: { guard: 'isResponse', target: 'cutOff' } },
             },
           },
           on: {
-            BrokerHeartbeat: { guard: 'isAnswer', target: 'resting', actions: 'keepLostBrokers' },
+            BrokerHeartbeat: { guard: 'isResponse', target: 'resting', actions: 'keepLostBrokers' },
             heartbeatFailed: [
               {
-                guard: and(['isAnswer', 'isStale']),
+                guard: and(['isResponse', 'isStale']),
                 target: '#starting',
                 actions: 'keepLostBrokers',
               },
               {
-                guard: and(['isAnswer', not('isTimeout')]),
+                guard: and(['isResponse', not('isTimeout')]),
                 target: 'retrying',
                 actions: 'keepLostBrokers',
               },
               {
-                guard: and(['isAnswer', not('hasLostBrokers')]),
+                guard: and(['isResponse', not('hasLostBrokers')]),
                 target: '.withoutController',
                 actions: 'keepLostBrokers',
               },
               {
-                guard: and(['isAnswer', 'hasResponses']),
+                guard: and(['isResponse', 'hasResponses']),
                 target: '.cutOff',
                 actions: 'keepLostBrokers',
               },
-              { guard: 'isAnswer', target: '.alone', actions: 'keepLostBrokers' },
+              { guard: 'isResponse', target: '.alone', actions: 'keepLostBrokers' },
             ],
           },
         },
@@ -312,30 +316,30 @@ export const brokerLifecycle = brokerLifecycleSetup.createMachine({
       description:
         'Sends heartbeats until the controller has moved its leaderships and lets it stop.',
       tags: ['registered', 'unfenced', 'stopping'],
-      initial: 'beating',
+      initial: 'heartbeating',
       states: {
-        beating: {
+        heartbeating: {
           entry: ['count', { type: 'sendHeartbeat', params: wantsToShutDown }],
           on: {
             BrokerHeartbeat: [
-              { guard: and(['isAnswer', 'shouldShutDown']), target: '#shuttingDown' },
-              { guard: 'isAnswer', target: 'resting' },
+              { guard: and(['isResponse', 'shouldShutDown']), target: '#shuttingDown' },
+              { guard: 'isResponse', target: 'resting' },
             ],
             heartbeatFailed: [
               {
-                guard: and(['isAnswer', 'isStale']),
+                guard: and(['isResponse', 'isStale']),
                 target: '#shuttingDown',
                 description: 'The broker is no longer registered, so it leads nothing.',
               },
               {
-                guard: and(['isAnswer', not('isStale')]),
+                guard: and(['isResponse', not('isStale')]),
                 target: '#shuttingDown',
                 description: 'No controller is left that could move the leaderships.',
               },
             ],
           },
         },
-        resting: { after: { handOverHeartbeat: 'beating' } },
+        resting: { after: { handOverHeartbeat: 'heartbeating' } },
       },
       after: {
         controlledShutdownDeadline: { target: 'shuttingDown', actions: 'reportLateHandOver' },

@@ -3,7 +3,7 @@
  *
  * Source: Kafka's SocketServer (muting, idle and closing channels).
  * In:     changes of the connection's load, the result of the authentication, and faults.
- * Out:    what to do with the socket. The host reads the tags and `awaitsLogin` for each request.
+ * Out:    what to do with the socket. The host reads the tags and `awaitsAuthentication` for each request.
  * Bypass: requests and responses are no events, because an event costs more than a small request. For the
  * same reason the host sends `congested` only without the tag `muted`, and `relieved` only with the tag
  * `paused`. It pauses the socket itself while it checks a SASL token that came without a request header.
@@ -18,7 +18,7 @@ type ConnectionEvent =
   | { type: 'relieved' }
   | { type: 'authenticated' }
   /** The authentication failed. */
-  | { type: 'refused'; why: string }
+  | { type: 'rejected'; why: string }
   /** A request came after the end of the client's session (KIP-368). */
   | { type: 'expired' }
   /** The client sent bytes that cannot be a request. */
@@ -34,33 +34,33 @@ type ConnectionEvent =
 export type ConnectionInput = {
   connectionId: string
   /** Absent on a listener without SASL. `failureDelayMs`: `connection.failed.authentication.delay.ms`. */
-  login?: { failureDelayMs: number }
+  authentication?: { failureDelayMs: number }
 }
 
 const connectionSetup = setup({
   types: {
     input: {} as ConnectionInput,
-    context: {} as ConnectionInput & { awaitsLogin?: boolean },
+    context: {} as ConnectionInput & { awaitsAuthentication?: boolean },
     events: {} as ConnectionEvent,
     tags: {} as 'reading' | 'muted' | 'paused' | 'draining',
   },
   delays: {
     drainTimeout: 5_000, // ms; do not wait for long polls
-    failedLogin: ({ context }) => context.login?.failureDelayMs ?? 0,
+    failedAuthentication: ({ context }) => context.authentication?.failureDelayMs ?? 0,
   },
   guards: {
-    asksForLogin: ({ context }) => context.login !== undefined,
-    awaitsLogin: ({ context }) => context.awaitsLogin === true,
+    requiresAuthentication: ({ context }) => context.authentication !== undefined,
+    awaitsAuthentication: ({ context }) => context.awaitsAuthentication === true,
   },
   actions: {
-    requireLogin: assign({ awaitsLogin: true }),
-    acceptLogin: assign({ awaitsLogin: false }),
+    awaitAuthentication: assign({ awaitsAuthentication: true }),
+    noteAuthentication: assign({ awaitsAuthentication: false }),
     pauseReading: effect(),
     resumeReading: effect(),
     logAbuse: effect<{ why: string }>(),
     logFailure: effect<{ why: string }>(),
-    logRefusal: effect<{ why: string }>(),
-    answerRefusal: effect(),
+    logRejection: effect<{ why: string }>(),
+    sendRejection: effect(),
     logExpiry: effect(),
     endSocket: effect(),
     destroySocket: effect(),
@@ -71,9 +71,9 @@ const connectionSetup = setup({
 
 /** These events end a connection in the same way before and after the authentication. */
 const faults: Parameters<typeof connectionSetup.createStateConfig>[0]['on'] = {
-  refused: {
-    target: 'refused',
-    actions: { type: 'logRefusal', params: ({ event }) => ({ why: event.why }) },
+  rejected: {
+    target: 'rejected',
+    actions: { type: 'logRejection', params: ({ event }) => ({ why: event.why }) },
   },
   malformed: {
     target: 'closed',
@@ -89,17 +89,20 @@ export const connection = connectionSetup.createMachine({
   id: 'connection',
   initial: 'opened',
   on: { '*': { actions: 'unexpected' } },
-  context: ({ input }) => ({ ...input, awaitsLogin: false }),
+  context: ({ input }) => ({ ...input, awaitsAuthentication: false }),
   states: {
     opened: {
-      always: [{ guard: 'asksForLogin', target: 'authenticating' }, { target: 'serving' }],
+      always: [
+        { guard: 'requiresAuthentication', target: 'authenticating' },
+        { target: 'serving' },
+      ],
     },
     authenticating: {
       description: 'Only authentication requests are served.',
-      entry: 'requireLogin',
+      entry: 'awaitAuthentication',
       on: {
         ...faults,
-        authenticated: { target: 'serving', actions: 'acceptLogin' },
+        authenticated: { target: 'serving', actions: 'noteAuthentication' },
         congested: {
           description:
             'Authentication takes a few small requests, so this client does not want to authenticate.',
@@ -113,11 +116,13 @@ export const connection = connectionSetup.createMachine({
         disconnected: { target: 'closed' },
       },
     },
-    refused: {
+    rejected: {
       description: 'The response is delayed, so that it takes long to guess a password.',
       tags: 'paused',
       entry: 'pauseReading',
-      after: { failedLogin: { target: 'closed', actions: ['answerRefusal', 'endSocket'] } },
+      after: {
+        failedAuthentication: { target: 'closed', actions: ['sendRejection', 'endSocket'] },
+      },
       on: {
         malformed: { target: 'closed', actions: 'destroySocket' },
         failed: { target: 'closed', actions: 'destroySocket' },
@@ -166,16 +171,16 @@ export const connection = connectionSetup.createMachine({
         malformed: { target: 'closed', actions: 'destroySocket' },
         disconnected: { target: 'closed' },
         congested: [
-          { guard: 'awaitsLogin', target: 'closed', actions: 'destroySocket' },
+          { guard: 'awaitsAuthentication', target: 'closed', actions: 'destroySocket' },
           { description: 'Nothing is read while the connection drains.' },
         ],
         relieved: { description: 'Nothing is read while the connection drains.' },
         drain: { description: 'It drains already.' },
         authenticated: {
-          actions: 'acceptLogin',
+          actions: 'noteAuthentication',
           description: 'The connection continues to drain.',
         },
-        refused: { target: 'closed', actions: ['answerRefusal', 'endSocket'] },
+        rejected: { target: 'closed', actions: ['sendRejection', 'endSocket'] },
       },
     },
     closed: { type: 'final', entry: 'dropOpenRequests' },

@@ -5,9 +5,6 @@
  * In:     the leader of the metadata quorum, committed offsets, faults.
  * Out:    the steps of activation and deactivation, and the periodic work. Requests bypass the
  *         chart: while it is `active`, a function turns each request into one batch of records.
- *
- * In the names below, a "term" is a leader epoch in which this node is the active controller. The
- * package exports these names, so they stay.
  */
 import { and, assign, not, setup } from 'xstate'
 import { effect } from './effect.ts'
@@ -17,7 +14,7 @@ export type ControllerContext = {
   /** The latest known quorum epoch. */
   epoch: number
   /** The last epoch in which this controller was active. It never leads the same epoch twice (R1). */
-  termEpoch: number
+  claimEpoch: number
   /** The last record that activation appended. Its commit ends the activation. */
   activationOffset: number
   /** metadata.max.idle.interval.ms */
@@ -40,7 +37,7 @@ export type ControllerEvent =
   | { type: 'failed' }
   | { type: 'stop' }
 
-export type ControllerInput = Omit<ControllerContext, 'epoch' | 'termEpoch' | 'activationOffset'>
+export type ControllerInput = Omit<ControllerContext, 'epoch' | 'claimEpoch' | 'activationOffset'>
 
 const theEpoch = ({ context }: { context: ControllerContext }) => ({ epoch: context.epoch })
 
@@ -60,7 +57,7 @@ export const controller = setup({
     isCurrentEpoch: ({ context, event }) =>
       event.type === 'leaderChanged' &&
       event.epoch >= context.epoch &&
-      event.epoch > context.termEpoch,
+      event.epoch > context.claimEpoch,
     activationCommitted: ({ context, event }) =>
       event.type === 'committed' && event.offset >= context.activationOffset,
     hasIdleInterval: ({ context }) => context.idleIntervalMs > 0,
@@ -78,15 +75,15 @@ export const controller = setup({
     noteEpoch: assign(({ context, event }) =>
       event.type === 'leaderChanged' ? { epoch: Math.max(context.epoch, event.epoch) } : {},
     ),
-    noteTerm: assign(({ context }) => ({
-      termEpoch: context.epoch,
+    noteClaim: assign(({ context }) => ({
+      claimEpoch: context.epoch,
       activationOffset: Number.MAX_SAFE_INTEGER,
     })),
     noteActivation: assign(({ event }) =>
       event.type === 'activated' ? { activationOffset: event.offset } : {},
     ),
     /** From now on, records are applied before they are committed, and can be reverted. */
-    beginTerm: effect<{ epoch: number }>(),
+    claimLeadership: effect<{ epoch: number }>(),
     /** Aborts an open metadata transaction, and writes the bootstrap records into an empty log. */
     appendActivationRecords: effect(),
     /** Gives every unfenced broker a new session: the former controller got the heartbeats (M6). */
@@ -107,7 +104,7 @@ export const controller = setup({
   context: ({ input }) => ({
     ...input,
     epoch: -1,
-    termEpoch: -1,
+    claimEpoch: -1,
     activationOffset: Number.MAX_SAFE_INTEGER,
   }),
   on: { '*': { actions: 'unexpected' } },
@@ -131,8 +128,8 @@ export const controller = setup({
       tags: 'active',
       type: 'parallel',
       entry: [
-        'noteTerm',
-        { type: 'beginTerm', params: theEpoch },
+        'noteClaim',
+        { type: 'claimLeadership', params: theEpoch },
         'appendActivationRecords',
         'trackBrokers',
       ],
@@ -152,7 +149,7 @@ export const controller = setup({
         stop: { target: 'stopped' },
       },
       states: {
-        term: {
+        activation: {
           initial: 'activating',
           on: { activated: { actions: 'noteActivation' } },
           states: {

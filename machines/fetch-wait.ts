@@ -41,7 +41,7 @@ export const fetchWait = setup({
     },
     waiting: {
       on: {
-        enough: 'answered',
+        enough: 'completed',
         thin: 'gathering',
         tooLittle: { description: 'It waits for more.' },
         partitionChanged: { description: 'An error will count as enough.' },
@@ -54,7 +54,7 @@ export const fetchWait = setup({
       on: {
         turn: 'gathered',
         partitionChanged: 'gathered',
-        enough: 'answered',
+        enough: 'completed',
         tooLittle: { description: 'It waits for its turn.' },
         timeUp: 'overdue',
         givenUp: 'abandoned',
@@ -63,7 +63,7 @@ export const fetchWait = setup({
     gathered: {
       description: 'A fetch gathers only once.',
       on: {
-        enough: 'answered',
+        enough: 'completed',
         tooLittle: { description: 'The records are gone, or are held back.' },
         partitionChanged: { description: 'An error will count as enough.' },
         turn: { description: 'Late: a change has ended the gathering.' },
@@ -74,14 +74,14 @@ export const fetchWait = setup({
     overdue: {
       description: 'It waits only for the disk. Any number of records is enough, even none.',
       on: {
-        enough: 'answered',
+        enough: 'completed',
         partitionChanged: { description: 'The response will report it.' },
         turn: { description: 'Late: the wait time has ended the gathering.' },
         timeUp: { description: 'It was overdue when it arrived.' },
         givenUp: 'abandoned',
       },
     },
-    answered: { type: 'final' },
+    completed: { type: 'final' },
     abandoned: { type: 'final' },
   },
   on: { '*': { actions: 'unexpected' } },

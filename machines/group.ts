@@ -95,19 +95,19 @@ export const group = setup({
   },
   actions: {
     takeJoin: effect<Request>(), // updates the member; its request waits
-    answerCurrentGeneration: effect<Request>(),
+    respondWithGeneration: effect<Request>(),
     storeReplacement: effect<Request>(), // stores the new member id, then responds
-    answerJoins: effect(), // chooses a leader and a protocol, then responds to all members
+    respondToJoins: effect(), // chooses a leader and a protocol, then responds to all members
     dropUnjoined: effect(), // removes dynamic members that have not sent JoinGroup
     dropUnsynced: effect(),
     parkSync: effect<Request>(),
     storeAssignment: effect<Request>(),
-    answerSync: effect<Request>(),
-    answerSyncs: effect(),
-    refuseSync: effect<Request & { error: string }>(),
-    refuseSyncs: effect<{ error: string }>(),
+    respondToSync: effect<Request>(),
+    respondToSyncs: effect(),
+    rejectSync: effect<Request & { error: string }>(),
+    rejectSyncs: effect<{ error: string }>(),
     storeEmpty: effect(),
-    refuseAll: effect(),
+    rejectAll: effect(),
     unexpected: ({ event }) => invariant(false, `X1: a group expects no ${event.type} now`),
 
     note: assign(({ context, event }) => ('roster' in event ? { roster: event.roster } : context)),
@@ -173,7 +173,7 @@ export const group = setup({
       on: {
         SyncGroup: {
           actions: {
-            type: 'refuseSync',
+            type: 'rejectSync',
             params: ({ event }) => ({ request: requestOf(event), error: 'REBALANCE_IN_PROGRESS' }),
           },
         },
@@ -234,7 +234,7 @@ export const group = setup({
             guard: 'somebodyUnsynced',
             target: 'preparingRebalance',
             actions: [
-              { type: 'refuseSyncs', params: { error: 'REBALANCE_IN_PROGRESS' } },
+              { type: 'rejectSyncs', params: { error: 'REBALANCE_IN_PROGRESS' } },
               'dropUnsynced',
               'countOutUnsynced',
             ],
@@ -245,30 +245,30 @@ export const group = setup({
       on: {
         LeaveGroup: {
           target: 'preparingRebalance',
-          actions: [{ type: 'refuseSyncs', params: { error: 'REBALANCE_IN_PROGRESS' } }, 'note'],
+          actions: [{ type: 'rejectSyncs', params: { error: 'REBALANCE_IN_PROGRESS' } }, 'note'],
         },
         sessionExpired: {
           target: 'preparingRebalance',
-          actions: [{ type: 'refuseSyncs', params: { error: 'REBALANCE_IN_PROGRESS' } }, 'note'],
+          actions: [{ type: 'rejectSyncs', params: { error: 'REBALANCE_IN_PROGRESS' } }, 'note'],
         },
       },
       states: {
         completingRebalance: {
           tags: 'CompletingRebalance',
-          entry: ['answerJoins', 'awaitSyncs'],
+          entry: ['respondToJoins', 'awaitSyncs'],
           initial: 'awaitingLeader',
           on: {
             JoinGroup: [
               {
                 guard: and([not('isNew'), not('isReplacement'), not('changes')]),
-                actions: { type: 'answerCurrentGeneration', params: theRequest },
+                actions: { type: 'respondWithGeneration', params: theRequest },
                 description: 'The member asks again because the first response was lost.',
               },
               {
                 target: '#group.preparingRebalance',
                 actions: [
                   { type: 'takeJoin', params: theRequest },
-                  { type: 'refuseSyncs', params: { error: 'REBALANCE_IN_PROGRESS' } },
+                  { type: 'rejectSyncs', params: { error: 'REBALANCE_IN_PROGRESS' } },
                   'note',
                 ],
               },
@@ -299,12 +299,12 @@ export const group = setup({
                 assignmentStored: {
                   guard: 'ofThisGeneration',
                   target: '#group.generation.stable',
-                  actions: 'answerSyncs',
+                  actions: 'respondToSyncs',
                 },
                 assignmentFailed: {
                   guard: 'ofThisGeneration',
                   target: '#group.preparingRebalance',
-                  actions: { type: 'refuseSyncs', params: theError },
+                  actions: { type: 'rejectSyncs', params: theError },
                 },
               },
             },
@@ -322,14 +322,14 @@ export const group = setup({
               },
               {
                 guard: and([not('isNew'), not('leads'), not('changes')]),
-                actions: { type: 'answerCurrentGeneration', params: theRequest },
+                actions: { type: 'respondWithGeneration', params: theRequest },
               },
               {
                 target: '#group.preparingRebalance',
                 actions: [{ type: 'takeJoin', params: theRequest }, 'note'],
               },
             ],
-            SyncGroup: { actions: [{ type: 'answerSync', params: theRequest }, 'note'] },
+            SyncGroup: { actions: [{ type: 'respondToSync', params: theRequest }, 'note'] },
           },
         },
       },
@@ -341,7 +341,7 @@ export const group = setup({
     promiseGone: { actions: 'note' },
     assignmentStored: { description: 'A late result: another rebalance has begun.' },
     assignmentFailed: { description: 'A late result: another rebalance has begun.' },
-    unloaded: { target: '.dead', actions: 'refuseAll' },
+    unloaded: { target: '.dead', actions: 'rejectAll' },
     '*': { actions: 'unexpected' },
   },
 })

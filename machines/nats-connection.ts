@@ -18,7 +18,7 @@ export type NatsConnectionEvent =
   /** The server has accepted all connections of the node, and their subscriptions. */
   | { type: 'accepted'; isOwn: boolean }
   /** A lookup or handshake has failed. The flags cover all servers of this round. */
-  | { type: 'failed'; hasNext: boolean; isRefused: boolean; isSlow: boolean }
+  | { type: 'failed'; hasNext: boolean; isRejected: boolean; isSlow: boolean }
   /** One of the node's connections has ended. */
   | { type: 'lost' }
   /** The node's own server reaches all nodes that the current server reaches. */
@@ -33,7 +33,7 @@ type Context = {
   redialMs: number
   handshakeMs: number
   /** Rounds in a row in which a server rejected the node. */
-  refusals: number
+  rejections: number
   /** The server that last accepted the node. */
   last: 'none' | 'own' | 'another'
 }
@@ -42,7 +42,7 @@ type Context = {
 const HANDSHAKE_MS = 2_000
 const HANDSHAKE_MS_MAX = 32_000
 const STARTING_REDIAL_MS = 200
-const REFUSED_REDIAL_MS_MAX = 1_000
+const REJECTED_REDIAL_MS_MAX = 1_000
 
 const longer = (handshakeMs: number): number => Math.min(2 * handshakeMs, HANDSHAKE_MS_MAX)
 
@@ -54,9 +54,9 @@ export const natsConnection = setup({
   },
   guards: {
     hasNext: ({ event }) => event.type === 'failed' && event.hasNext,
-    isRefused: ({ event }) => event.type === 'failed' && event.isRefused,
+    isRejected: ({ event }) => event.type === 'failed' && event.isRejected,
     isSlow: ({ event }) => event.type === 'failed' && event.isSlow,
-    wasRefusedAtStart: ({ context }) => context.last === 'none' && context.refusals > 0,
+    wasRejectedAtStart: ({ context }) => context.last === 'none' && context.rejections > 0,
     hasStarted: ({ context }) => context.last !== 'none',
     isOwn: ({ event }) => event.type === 'accepted' && event.isOwn,
     isAtOwn: ({ context }) => context.last === 'own',
@@ -64,18 +64,18 @@ export const natsConnection = setup({
   delays: {
     redial: ({ context: { last, redialMs } }) =>
       Math.max(redialMs, last === 'none' ? STARTING_REDIAL_MS : 0),
-    refusedRedial: ({ context: { refusals, redialMs } }) =>
-      Math.min(redialMs * 2 ** refusals, REFUSED_REDIAL_MS_MAX),
+    rejectedRedial: ({ context: { rejections, redialMs } }) =>
+      Math.min(redialMs * 2 ** rejections, REJECTED_REDIAL_MS_MAX),
   },
   actions: {
     endRound: assign(({ context, event }) => ({
       handshakeMs: 'isSlow' in event && event.isSlow ? longer(context.handshakeMs) : HANDSHAKE_MS,
-      refusals: 'isRefused' in event && event.isRefused ? context.refusals + 1 : 0,
+      rejections: 'isRejected' in event && event.isRejected ? context.rejections + 1 : 0,
     })),
     noteServer: assign({
       last: ({ event }) => ('isOwn' in event && event.isOwn ? 'own' : 'another'),
     }),
-    forgetRounds: assign({ handshakeMs: HANDSHAKE_MS, refusals: 0 }),
+    forgetRounds: assign({ handshakeMs: HANDSHAKE_MS, rejections: 0 }),
     /** Chooses the servers of a round by the event, and gives up the handshakes under way. */
     beginRound: effect(),
     lookUpNext: effect(),
@@ -90,7 +90,7 @@ export const natsConnection = setup({
   id: 'natsConnection',
   initial: 'disconnected',
   on: { '*': { actions: 'unexpected' } },
-  context: ({ input }) => ({ ...input, handshakeMs: HANDSHAKE_MS, refusals: 0, last: 'none' }),
+  context: ({ input }) => ({ ...input, handshakeMs: HANDSHAKE_MS, rejections: 0, last: 'none' }),
   states: {
     disconnected: {
       entry: ['forgetRounds', 'beginRound'],
@@ -98,10 +98,10 @@ export const natsConnection = setup({
       on: {
         failed: [
           { guard: 'hasNext', target: '.lookingUp' },
-          { guard: not('isRefused'), target: '.waiting', actions: ['endRound', 'logFailure'] },
+          { guard: not('isRejected'), target: '.waiting', actions: ['endRound', 'logFailure'] },
           { guard: 'hasStarted', target: '.refused', actions: ['endRound', 'logFailure'] },
           {
-            guard: and(['wasRefusedAtStart', not('isSlow')]),
+            guard: and(['wasRejectedAtStart', not('isSlow')]),
             target: 'givenUp',
             actions: 'failStart',
           },
@@ -137,9 +137,10 @@ export const natsConnection = setup({
           },
         },
         waiting: { after: { redial: { target: 'lookingUp', actions: 'beginRound' } } },
+        // The metric `samsa_link_nats_state` shows this name.
         refused: {
           description: 'Somebody must change a configuration, so the pauses grow.',
-          after: { refusedRedial: { target: 'lookingUp', actions: 'beginRound' } },
+          after: { rejectedRedial: { target: 'lookingUp', actions: 'beginRound' } },
         },
       },
     },

@@ -51,7 +51,7 @@ export const probe = setup({
     graceIsOver: ({ context, event }) =>
       event.type === 'noResponders' && event.sentAt - context.suspectedAt >= context.graceMs,
     allHaveVerdicts: ({ event }) => event.type === 'noResponders' && !event.isAnotherOpen,
-    anotherAnswers: ({ context, event }) =>
+    anotherResponds: ({ context, event }) =>
       event.type === 'noResponders' && event.witnessedAt >= context.suspectedAt,
     wasHeardBeforeSuspicion: ({ context, event }) =>
       event.type === 'heard' && event.heardAt !== undefined && event.heardAt <= context.suspectedAt,
@@ -108,7 +108,7 @@ export const probe = setup({
           { target: 'alive' },
         ],
         noResponders: [
-          { guard: and(['graceIsOver', 'allHaveVerdicts', 'anotherAnswers']), target: 'dead' },
+          { guard: and(['graceIsOver', 'allHaveVerdicts', 'anotherResponds']), target: 'dead' },
           { description: 'Wait until the grace period is over and another node responds.' },
         ],
         silent: [

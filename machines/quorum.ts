@@ -67,12 +67,12 @@ export const quorum = setup({
     comesFromEarlierSurvivor: ({ context, event }) =>
       event.type === 'Vote' && event.candidate.id < context.self.id,
     isFirstSurvivor: ({ context }) => survivorRank(context) === 0,
-    answersPreVote: ({ context, event }) =>
+    isPreVoteResponse: ({ context, event }) =>
       event.type === 'VoteResponse' && event.preVote && event.epoch === context.epoch,
-    answersCandidacy: ({ context, event }) =>
+    isCandidacyResponse: ({ context, event }) =>
       event.type === 'VoteResponse' && !event.preVote && event.epoch === context.epoch,
     hasWon: ({ context }) => hasWon(context),
-    hasLost: ({ context }) => tally(context.voters, context.answers).lost,
+    hasLost: ({ context }) => tally(context.voters, context.responses).lost,
   },
   delays: {
     electionTimeout: ({ context }) => context.waitMs, // Ensures an election (L1).
@@ -86,7 +86,7 @@ export const quorum = setup({
   },
   actions: {
     persistState: effect(),
-    answerVote: effect<{ granted: boolean }>(),
+    respondToVote: effect<{ granted: boolean }>(),
     sendPreVotes: effect(),
     sendVoteRequests: effect(),
     findLeader: effect(),
@@ -140,11 +140,11 @@ export const quorum = setup({
     // Use the key that the voter set has for this node: static voters have no directory id.
     countOwnVote: assign(({ context: { voters, self } }) => {
       const own = voters.find((voter) => isSame(voter, self)) ?? self
-      return { answers: { [keyOf(own)]: true } }
+      return { responses: { [keyOf(own)]: true } }
     }),
-    countAnswer: assign(({ context, event }) =>
+    countResponse: assign(({ context, event }) =>
       event.type === 'VoteResponse'
-        ? { answers: { ...context.answers, [keyOf(event.from)]: event.granted } }
+        ? { responses: { ...context.responses, [keyOf(event.from)]: event.granted } }
         : context,
     ),
     loseContact: assign({ fetched: false }),
@@ -161,13 +161,13 @@ export const quorum = setup({
     ...input,
     nextTimeoutMs: firstTimeoutMs,
     waitMs: 0,
-    answers: {},
+    responses: {},
     retries: 0,
     fetched: false,
   }),
   on: {
     Vote: [
-      { guard: 'grantsPreVote', actions: { type: 'answerVote', params: { granted: true } } },
+      { guard: 'grantsPreVote', actions: { type: 'respondToVote', params: { granted: true } } },
       {
         guard: and(['isNewer', not('isPreVote'), 'isUpToDate']),
         target: '.unattached',
@@ -175,15 +175,19 @@ export const quorum = setup({
           'adoptEpoch',
           'castVote',
           'persistState',
-          { type: 'answerVote', params: { granted: true } },
+          { type: 'respondToVote', params: { granted: true } },
         ],
       },
       {
         guard: and(['isNewer', not('isPreVote')]),
         target: '.unattached',
-        actions: ['adoptEpoch', 'persistState', { type: 'answerVote', params: { granted: false } }],
+        actions: [
+          'adoptEpoch',
+          'persistState',
+          { type: 'respondToVote', params: { granted: false } },
+        ],
       },
-      { actions: { type: 'answerVote', params: { granted: false } } },
+      { actions: { type: 'respondToVote', params: { granted: false } } },
     ],
     VoteResponse: { description: 'A late response: this node no longer asks for votes.' },
     BeginQuorumEpoch: [
@@ -256,7 +260,7 @@ export const quorum = setup({
             actions: [
               'castVote',
               'persistState',
-              { type: 'answerVote', params: { granted: true } },
+              { type: 'respondToVote', params: { granted: true } },
             ],
           },
           {
@@ -264,7 +268,7 @@ export const quorum = setup({
             actions: [
               'adoptEpoch',
               'persistState',
-              { type: 'answerVote', params: { granted: false } },
+              { type: 'respondToVote', params: { granted: false } },
             ],
             description: 'The timer continues, since this candidate cannot win.',
           },
@@ -310,12 +314,12 @@ export const quorum = setup({
               {
                 guard: and(['grantsPreVote', 'comesFromEarlierSurvivor']),
                 target: 'givingWay',
-                actions: { type: 'answerVote', params: { granted: true } },
+                actions: { type: 'respondToVote', params: { granted: true } },
               },
               {
                 guard: 'grantsPreVote',
                 target: 'listening',
-                actions: { type: 'answerVote', params: { granted: true } },
+                actions: { type: 'respondToVote', params: { granted: true } },
               },
             ],
           },
@@ -343,9 +347,13 @@ export const quorum = setup({
       on: {
         Vote: {
           guard: 'mayVote',
-          actions: ['castVote', 'persistState', { type: 'answerVote', params: { granted: true } }],
+          actions: [
+            'castVote',
+            'persistState',
+            { type: 'respondToVote', params: { granted: true } },
+          ],
         },
-        VoteResponse: { guard: 'answersPreVote', actions: 'countAnswer' },
+        VoteResponse: { guard: 'isPreVoteResponse', actions: 'countResponse' },
         BeginQuorumEpoch: {
           guard: 'mayFollow',
           target: 'follower',
@@ -396,7 +404,7 @@ export const quorum = setup({
         },
       },
       on: {
-        VoteResponse: { guard: 'answersCandidacy', actions: 'countAnswer' },
+        VoteResponse: { guard: 'isCandidacyResponse', actions: 'countResponse' },
         BeginQuorumEpoch: {
           guard: 'mayFollow',
           target: 'follower',
@@ -488,7 +496,7 @@ export const quorum = setup({
       on: {
         Vote: {
           guard: and(['isPreVote', 'inContact']),
-          actions: { type: 'answerVote', params: { granted: false } },
+          actions: { type: 'respondToVote', params: { granted: false } },
         },
       },
     },
@@ -537,7 +545,10 @@ export const quorum = setup({
         },
       },
       on: {
-        Vote: { guard: 'isPreVote', actions: { type: 'answerVote', params: { granted: false } } },
+        Vote: {
+          guard: 'isPreVote',
+          actions: { type: 'respondToVote', params: { granted: false } },
+        },
         resign: { guard: 'isOfThisEpoch', target: 'resigned' },
       },
     },

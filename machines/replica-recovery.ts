@@ -21,7 +21,7 @@ import type { LogCondition } from './log-condition.ts'
 export type Role = 'only' | 'last' | 'uncleanCandidate' | 'follower'
 
 export type Others = {
-  haveAllAnswered: boolean
+  haveAllResponded: boolean
   /** The topic allows unclean elections, and this log has records. */
   mayLeadUncleanly: boolean
 }
@@ -31,7 +31,7 @@ export type Offer = 'none' | 'longer' | 'fillsHole' | 'otherEnd'
 
 export type RecoveryEvent =
   | { type: 'inspected'; condition: LogCondition; role: Role }
-  | ({ type: 'answered'; offer: Offer; hasRival: boolean } & Others)
+  | ({ type: 'responded'; offer: Offer; hasRival: boolean } & Others)
   | ({ type: 'copied' } & Others)
   | ({ type: 'compared'; hasRival: boolean } & Others)
   | { type: 'truncated' | 'askAgain' | 'directoryFailed' }
@@ -57,12 +57,12 @@ export const replicaRecovery = setup({
     isOnlyReplica: ({ event }) => event.type === 'inspected' && event.role === 'only',
     isFollower: ({ event }) => event.type === 'inspected' && event.role === 'follower',
     isDamagedLast: ({ context }) => context.isDamagedLast,
-    haveAllAnswered: ({ event }) => 'haveAllAnswered' in event && event.haveAllAnswered,
+    haveAllResponded: ({ event }) => 'haveAllResponded' in event && event.haveAllResponded,
     mayLeadUncleanly: ({ event }) => 'mayLeadUncleanly' in event && event.mayLeadUncleanly,
-    hasOffer: ({ event }) => event.type === 'answered' && event.offer !== 'none',
-    fillsHole: ({ event }) => event.type === 'answered' && event.offer === 'fillsHole',
+    hasOffer: ({ event }) => event.type === 'responded' && event.offer !== 'none',
+    fillsHole: ({ event }) => event.type === 'responded' && event.offer === 'fillsHole',
     mustTruncate: ({ context, event }) =>
-      event.type === 'answered' && event.offer === 'otherEnd' && !context.hasTruncated,
+      event.type === 'responded' && event.offer === 'otherEnd' && !context.hasTruncated,
     hasRival: ({ event }) => 'hasRival' in event && event.hasRival,
   },
   actions: {
@@ -103,11 +103,11 @@ export const replicaRecovery = setup({
     asking: {
       entry: 'ask',
       on: {
-        answered: [
+        responded: [
           {
             guard: and([
               'isDamagedLast',
-              not(or(['haveAllAnswered', 'fillsHole', 'mayLeadUncleanly'])),
+              not(or(['haveAllResponded', 'fillsHole', 'mayLeadUncleanly'])),
             ]),
             target: 'waitsForReplica',
             description: 'It copies nothing yet: with a part of its records it would look whole.',
@@ -140,7 +140,7 @@ export const replicaRecovery = setup({
         },
         copied: [
           { guard: not('isDamagedLast'), target: 'complete' },
-          { guard: or(['haveAllAnswered', 'mayLeadUncleanly']), target: 'comparing' },
+          { guard: or(['haveAllResponded', 'mayLeadUncleanly']), target: 'comparing' },
           { target: 'waitsForReplica' },
         ],
       },
@@ -151,7 +151,7 @@ export const replicaRecovery = setup({
       on: {
         compared: [
           { guard: 'mayLeadUncleanly', target: 'mayLead' },
-          { guard: not('haveAllAnswered'), target: 'waitsForReplica' },
+          { guard: not('haveAllResponded'), target: 'waitsForReplica' },
           { guard: 'hasRival', target: 'waitsForOperator' },
           { target: 'mayLead' },
         ],

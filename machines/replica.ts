@@ -38,7 +38,7 @@ export type AlterPartitionOutcome =
   /** The controller has committed the proposal, now or earlier. */
   | 'committed'
   /** The proposal was certainly not applied, so return to the committed ISR. */
-  | 'refused'
+  | 'rejected'
   /** The controller has newer state. Keep using the proposed ISR until the next image. */
   | 'superseded'
   /** The response was lost, or the controller is busy. Keep the proposal, and send it again. */
@@ -86,15 +86,15 @@ export const replicaSetup = setup({
     isNewPartitionEpoch: ({ context, event }) =>
       (assignmentIn(event)?.partitionEpoch ?? -1) > context.partitionEpoch,
     hasLeader: ({ event }) => (assignmentIn(event)?.leader ?? -1) >= 0,
-    isAnswer: ({ context, event }) =>
+    isResponse: ({ context, event }) =>
       event.type === 'AlterPartition' &&
       event.askedIn.leaderEpoch === context.leaderEpoch &&
       event.askedIn.partitionEpoch === context.partitionEpoch,
     isCommitted: ({ event }) => event.type === 'AlterPartition' && event.outcome === 'committed',
-    isRefused: ({ event }) => event.type === 'AlterPartition' && event.outcome === 'refused',
+    isRejected: ({ event }) => event.type === 'AlterPartition' && event.outcome === 'rejected',
     isSuperseded: ({ event }) => event.type === 'AlterPartition' && event.outcome === 'superseded',
   },
-  delays: { proposalRetry: 50, refusedRetry: 500 },
+  delays: { proposalRetry: 50, rejectedRetry: 500 },
   actions: {
     beginLeading: effect(),
     endLeading: effect(),
@@ -113,7 +113,7 @@ export const replicaSetup = setup({
       const { leader, leaderEpoch, partitionEpoch, isr } = now
       return { ...context, leader, leaderEpoch, partitionEpoch, isr, proposedIsr: isr }
     }),
-    keepAnswer: assign(({ context, event }) => {
+    keepResponse: assign(({ context, event }) => {
       if (event.type !== 'AlterPartition') return context
       const { isr, partitionEpoch } = event
       return { ...context, isr, proposedIsr: isr, partitionEpoch }
@@ -150,18 +150,18 @@ const proposal: State & { states: Record<'asking' | 'retrying' | 'awaitingImage'
   on: {
     AlterPartition: [
       {
-        guard: and(['isAnswer', 'isCommitted']),
+        guard: and(['isResponse', 'isCommitted']),
         target: '#committed',
-        actions: ['keepAnswer', 'isrCommitted', 'reviewIsr'],
+        actions: ['keepResponse', 'isrCommitted', 'reviewIsr'],
       },
       {
-        guard: and(['isAnswer', 'isRefused']),
-        target: '#refused',
+        guard: and(['isResponse', 'isRejected']),
+        target: '#rejected',
         actions: ['withdraw', 'reviewIsr'],
         description: 'Records that waited only for the new member are committed now.',
       },
-      { guard: and(['isAnswer', 'isSuperseded']), target: '.awaitingImage' },
-      { guard: 'isAnswer', target: '.retrying' },
+      { guard: and(['isResponse', 'isSuperseded']), target: '.awaitingImage' },
+      { guard: 'isResponse', target: '.retrying' },
     ],
   },
 }
@@ -232,12 +232,12 @@ export const replica = replicaSetup.createMachine({
             settled: {
               on: { caughtUp: { target: '#pendingExpandIsr', actions: 'grow' } },
             },
-            refused: {
-              id: 'refused',
+            rejected: {
+              id: 'rejected',
               description:
                 'The new member may be fenced or stopping, so wait before the next proposal.',
               tags: 'timed',
-              after: { refusedRetry: { target: 'settled', actions: 'reviewIsr' } },
+              after: { rejectedRetry: { target: 'settled', actions: 'reviewIsr' } },
               on: { caughtUp: { description: 'Wait until the delay is over.' } },
             },
           },

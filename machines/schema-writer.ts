@@ -37,8 +37,8 @@ export const schemaWriter = setup({
     decide: effect(),
     sendBatch: effect(),
     findBatch: effect(),
-    answer: effect(),
-    answerUnknown: effect(),
+    respond: effect(),
+    respondWithUnknown: effect(),
     takeNext: effect(),
     unexpected: effect(),
     resetBackoff: assign({ resendMs: RESEND_FIRST_MS }),
@@ -75,7 +75,7 @@ export const schemaWriter = setup({
             decided: [
               { guard: 'isOutdated', target: 'reading' },
               { guard: 'hasRecords', target: 'appending', actions: 'resetBackoff' },
-              { target: '#schemaWriter.idle', actions: 'answer' },
+              { target: '#schemaWriter.idle', actions: 'respond' },
             ],
           },
         },
@@ -89,10 +89,10 @@ export const schemaWriter = setup({
           entry: 'findBatch',
           on: {
             checked: [
-              { guard: 'isStored', target: '#schemaWriter.idle', actions: 'answer' },
+              { guard: 'isStored', target: '#schemaWriter.idle', actions: 'respond' },
               { guard: 'anotherWasFirst', target: 'deciding' },
               { guard: 'isStillFree', target: 'waiting' },
-              { target: '#schemaWriter.idle', actions: 'answerUnknown' },
+              { target: '#schemaWriter.idle', actions: 'respondWithUnknown' },
             ],
           },
         },

@@ -7,9 +7,9 @@
  *         Kafka's TransactionCoordinator and TransactionMetadata of 4.3.0.
  */
 import { invariant } from './invariant.ts'
-import { type Refusal, type Sender, type TransactionState, verdictOn } from './transaction.ts'
+import { type Sender, type TransactionState, type TxnRejection, verdictOn } from './transaction.ts'
 
-export type { Refusal, TransactionState }
+export type { TransactionState, TxnRejection }
 
 /** The state of a transactional id, as plain JSON. A field without a value is -1. */
 export type Transaction = {
@@ -32,7 +32,7 @@ export type Transaction = {
 /** The producer id and epoch that a request carries. */
 export type Producer = { producerId: number; producerEpoch: number }
 
-export type Outcome = Transaction | Refusal
+export type Outcome = Transaction | TxnRejection
 
 export const NONE = -1
 const EPOCH_MAX = 32_767
@@ -168,7 +168,7 @@ export function extended(
 }
 
 /** Whether a leader may append records of this producer, if the partition is in the transaction. */
-export function checkWriter(txn: Transaction, producer: Producer): Refusal | undefined {
+export function checkWriter(txn: Transaction, producer: Producer): TxnRejection | undefined {
   const result = decideOnWriter(txn, producer)
   return typeof result === 'string' ? result : undefined
 }
@@ -228,7 +228,7 @@ export function ended(txn: Transaction, producer: Producer, end: End): Outcome |
     keepsEpoch,
     isAtLastEpoch: txn.producerEpoch === EPOCH_MAX,
   })
-  if (typeof result === 'string') return result === 'answerAgain' ? repeated : result
+  if (typeof result === 'string') return result === 'respondAgain' ? repeated : result
   return decided({ ...txn, producerEpoch: producer.producerEpoch }, result.state, end)
 }
 

@@ -17,7 +17,7 @@ import { invariant } from './invariant.ts'
 export type TransactionState =
   'Empty' | 'Ongoing' | 'PrepareCommit' | 'PrepareAbort' | 'CompleteCommit' | 'CompleteAbort'
 
-export type Refusal =
+export type TxnRejection =
   | 'CONCURRENT_TRANSACTIONS'
   | 'INVALID_PRODUCER_ID_MAPPING'
   | 'INVALID_TXN_STATE'
@@ -95,14 +95,14 @@ export const transaction = setup({
     isAtLastEpoch: ({ event }: Args) => event.isAtLastEpoch === true,
   },
   actions: {
-    answer: effect(), // responds, once the record of the request is replicated
+    respond: effect(), // responds, once the record of the request is replicated
     sendMarkers: effect<{ isCommit: boolean }>(), // to the leaders of all partitions of the transaction
     storeCompletion: effect(),
-    refuseAll: effect(),
+    rejectAll: effect(),
     unexpected,
     // These actions never run. `verdictOn` only returns their names, for requests that write no
     // record.
-    answerAgain: unexpected,
+    respondAgain: unexpected,
     fenceProducer: unexpected,
     CONCURRENT_TRANSACTIONS: unexpected,
     INVALID_PRODUCER_ID_MAPPING: unexpected,
@@ -145,7 +145,7 @@ export const transaction = setup({
       states: {
         storing: { tags: 'storing', on: { stored: 'stored' } },
         stored: {
-          entry: 'answer',
+          entry: 'respond',
           on: {
             initialised: { guard: or(['isCurrent', 'isRetry']), target: '#transaction.empty' },
             extended: { guard: 'isCurrent', target: '#transaction.ongoing' },
@@ -172,7 +172,7 @@ export const transaction = setup({
       states: {
         storing: { tags: 'storing', on: { stored: 'stored' } },
         stored: {
-          entry: 'answer',
+          entry: 'respond',
           on: {
             initialised: {
               guard: not('isUnknown'),
@@ -195,7 +195,7 @@ export const transaction = setup({
       states: {
         storing: { tags: 'storing', on: { stored: 'marking' } },
         marking: {
-          entry: ['answer', { type: 'sendMarkers', params: { isCommit: true } }],
+          entry: ['respond', { type: 'sendMarkers', params: { isCommit: true } }],
           on: {
             marked: { actions: 'storeCompletion' },
             completed: '#transaction.completeCommit',
@@ -218,7 +218,7 @@ export const transaction = setup({
       states: {
         storing: { tags: 'storing', on: { stored: 'marking' } },
         marking: {
-          entry: ['answer', { type: 'sendMarkers', params: { isCommit: false } }],
+          entry: ['respond', { type: 'sendMarkers', params: { isCommit: false } }],
           on: {
             marked: { actions: 'storeCompletion' },
             completed: '#transaction.completeAbort',
@@ -241,12 +241,12 @@ export const transaction = setup({
       states: {
         storing: { tags: 'storing', on: { stored: 'stored' } },
         stored: {
-          entry: 'answer',
+          entry: 'respond',
           on: {
             initialised: { guard: or(['isCurrent', 'isRetry']), target: '#transaction.empty' },
             extended: { guard: 'isCurrent', target: '#transaction.ongoing' },
             committing: [
-              { guard: 'isRetry', actions: 'answerAgain' },
+              { guard: 'isRetry', actions: 'respondAgain' },
               { guard: 'isCurrent', actions: 'INVALID_TXN_STATE' },
             ],
             aborting: [
@@ -271,7 +271,7 @@ export const transaction = setup({
       states: {
         storing: { tags: 'storing', on: { stored: 'stored' } },
         stored: {
-          entry: 'answer',
+          entry: 'respond',
           on: {
             initialised: { guard: or(['isCurrent', 'isRetry']), target: '#transaction.empty' },
             extended: { guard: 'isCurrent', target: '#transaction.ongoing' },
@@ -289,7 +289,7 @@ export const transaction = setup({
                 description:
                   'Below version 2, fencing takes no new id. Kafka then gives the client the last epoch (T9).',
               },
-              { guard: 'isRetry', actions: 'answerAgain' },
+              { guard: 'isRetry', actions: 'respondAgain' },
             ],
             expired: '#transaction.dead',
           },
@@ -314,7 +314,7 @@ export const transaction = setup({
       { guard: 'isUnknown', actions: 'INVALID_PRODUCER_ID_MAPPING' },
       { actions: 'PRODUCER_FENCED' },
     ],
-    unloaded: { target: '.dead', actions: 'refuseAll' },
+    unloaded: { target: '.dead', actions: 'rejectAll' },
     '*': { actions: 'unexpected' },
   },
 })
@@ -334,8 +334,12 @@ export const storedStates = {
  */
 type Decision<Type> =
   | { state: TransactionState }
-  | Refusal
-  | (Type extends 'initialised' ? 'fenceProducer' : Type extends 'extended' ? never : 'answerAgain')
+  | TxnRejection
+  | (Type extends 'initialised'
+      ? 'fenceProducer'
+      : Type extends 'extended'
+        ? never
+        : 'respondAgain')
 
 const snapshots: { [State in TransactionState]?: SnapshotFrom<typeof transaction> } = {}
 

@@ -5,8 +5,8 @@
  *
  * Source: KIP-853; Raft thesis, chapter 4. The checks are in Kafka's order.
  * In:     requests, the newcomer's response and progress, and commits.
- * Out:    voter sets to append. `answer` responds to the request that has just arrived, `hold` delays that
- *         response, and `answerHeld` sends it unless it was sent already.
+ * Out:    voter sets to append. `respond` responds to the request that has just arrived, `hold` delays that
+ *         response, and `respondToHeld` sends it unless it was sent already.
  * Bypass: a commit is an event only while the chart waits for one.
  */
 import { and, assign, not, setup } from 'xstate'
@@ -51,9 +51,9 @@ export const voterChange = setup({
   },
   delays: { requestTimeout: ({ context }) => context.requestTimeoutMs },
   actions: {
-    answer: effect<{ outcome: Outcome }>(),
+    respond: effect<{ outcome: Outcome }>(),
     hold: effect(),
-    answerHeld: effect<{ outcome: Outcome }>(),
+    respondToHeld: effect<{ outcome: Outcome }>(),
     askNewcomer: effect(),
     watchNewcomer: effect(),
     stopChecking: effect(),
@@ -93,20 +93,20 @@ export const voterChange = setup({
   initial: 'newEpoch',
   context: ({ input }) => ({ ...input, newcomer: null, ackWhenCommitted: true }),
   on: {
-    AddRaftVoter: { actions: { type: 'answer', params: { outcome: 'busy' } } },
-    RemoveRaftVoter: { actions: { type: 'answer', params: { outcome: 'busy' } } },
-    UpdateRaftVoter: { actions: { type: 'answer', params: { outcome: 'busy' } } },
-    upgrade: { actions: { type: 'answer', params: { outcome: 'busy' } } },
+    AddRaftVoter: { actions: { type: 'respond', params: { outcome: 'busy' } } },
+    RemoveRaftVoter: { actions: { type: 'respond', params: { outcome: 'busy' } } },
+    UpdateRaftVoter: { actions: { type: 'respond', params: { outcome: 'busy' } } },
+    upgrade: { actions: { type: 'respond', params: { outcome: 'busy' } } },
     '*': { actions: 'unexpected' },
   },
   states: {
     newEpoch: {
       description: 'A change of a former leader may still win until this epoch has a commit.',
       on: {
-        AddRaftVoter: { actions: { type: 'answer', params: { outcome: 'newEpoch' } } },
-        RemoveRaftVoter: { actions: { type: 'answer', params: { outcome: 'newEpoch' } } },
-        UpdateRaftVoter: { actions: { type: 'answer', params: { outcome: 'newEpoch' } } },
-        upgrade: { actions: { type: 'answer', params: { outcome: 'newEpoch' } } },
+        AddRaftVoter: { actions: { type: 'respond', params: { outcome: 'newEpoch' } } },
+        RemoveRaftVoter: { actions: { type: 'respond', params: { outcome: 'newEpoch' } } },
+        UpdateRaftVoter: { actions: { type: 'respond', params: { outcome: 'newEpoch' } } },
+        upgrade: { actions: { type: 'respond', params: { outcome: 'newEpoch' } } },
         committed: [{ guard: 'leaderVotes', target: 'stable' }, { target: 'removed' }],
       },
     },
@@ -116,32 +116,35 @@ export const voterChange = setup({
       entry: 'forgetNewcomer',
       on: {
         AddRaftVoter: [
-          { guard: 'isStatic', actions: { type: 'answer', params: { outcome: 'static' } } },
-          { guard: 'namesVotingId', actions: { type: 'answer', params: { outcome: 'duplicate' } } },
+          { guard: 'isStatic', actions: { type: 'respond', params: { outcome: 'static' } } },
+          {
+            guard: 'namesVotingId',
+            actions: { type: 'respond', params: { outcome: 'duplicate' } },
+          },
           { target: 'checking', actions: ['hold', 'noteNewcomer'] },
         ],
         RemoveRaftVoter: [
-          { guard: 'isStatic', actions: { type: 'answer', params: { outcome: 'static' } } },
+          { guard: 'isStatic', actions: { type: 'respond', params: { outcome: 'static' } } },
           {
             guard: not('namesVoter'),
-            actions: { type: 'answer', params: { outcome: 'notFound' } },
+            actions: { type: 'respond', params: { outcome: 'notFound' } },
           },
-          { guard: 'hasOneVoter', actions: { type: 'answer', params: { outcome: 'lastVoter' } } },
+          { guard: 'hasOneVoter', actions: { type: 'respond', params: { outcome: 'lastVoter' } } },
           { target: 'committing', actions: ['hold', 'removeVoter', 'appendVoters'] },
         ],
         UpdateRaftVoter: [
           {
             guard: not('supportsLevel'),
-            actions: { type: 'answer', params: { outcome: 'unsupported' } },
+            actions: { type: 'respond', params: { outcome: 'unsupported' } },
           },
           {
             guard: and(['isStatic', 'namesVotingId']),
-            actions: ['updateVoter', { type: 'answer', params: { outcome: 'done' } }],
+            actions: ['updateVoter', { type: 'respond', params: { outcome: 'done' } }],
             description: 'The log cannot hold static voters, so only this leader remembers it.',
           },
           {
             guard: not('namesVoter'),
-            actions: { type: 'answer', params: { outcome: 'notFound' } },
+            actions: { type: 'respond', params: { outcome: 'notFound' } },
           },
           {
             guard: 'changesVoter',
@@ -149,16 +152,16 @@ export const voterChange = setup({
             actions: [
               'updateVoter',
               'appendVoters',
-              { type: 'answer', params: { outcome: 'done' } },
+              { type: 'respond', params: { outcome: 'done' } },
             ],
             description: 'A voter of Apache Kafka does not fetch while it waits for this response.',
           },
-          { actions: { type: 'answer', params: { outcome: 'done' } } },
+          { actions: { type: 'respond', params: { outcome: 'done' } } },
         ],
         upgrade: [
           {
             guard: not('allHaveReported'),
-            actions: { type: 'answer', params: { outcome: 'unreported' } },
+            actions: { type: 'respond', params: { outcome: 'unreported' } },
           },
           {
             guard: and(['isStatic', not('validatesOnly')]),
@@ -166,10 +169,10 @@ export const voterChange = setup({
             actions: [
               'raiseVersion',
               'appendVersionAndVoters',
-              { type: 'answer', params: { outcome: 'done' } },
+              { type: 'respond', params: { outcome: 'done' } },
             ],
           },
-          { actions: { type: 'answer', params: { outcome: 'done' } } },
+          { actions: { type: 'respond', params: { outcome: 'done' } } },
         ],
       },
     },
@@ -186,12 +189,12 @@ export const voterChange = setup({
               { guard: 'supportsLevel', target: 'catchingUp', actions: 'noteRange' },
               {
                 target: '#voterChange.stable',
-                actions: { type: 'answerHeld', params: { outcome: 'unsupported' } },
+                actions: { type: 'respondToHeld', params: { outcome: 'unsupported' } },
               },
             ],
             unreachable: {
               target: '#voterChange.stable',
-              actions: { type: 'answerHeld', params: { outcome: 'unreachable' } },
+              actions: { type: 'respondToHeld', params: { outcome: 'unreachable' } },
             },
           },
         },
@@ -200,7 +203,7 @@ export const voterChange = setup({
           after: {
             requestTimeout: {
               target: '#voterChange.stable',
-              actions: { type: 'answerHeld', params: { outcome: 'lagging' } },
+              actions: { type: 'respondToHeld', params: { outcome: 'lagging' } },
             },
           },
           on: {
@@ -215,7 +218,7 @@ export const voterChange = setup({
                 actions: [
                   'addNewcomer',
                   'appendVoters',
-                  { type: 'answerHeld', params: { outcome: 'done' } },
+                  { type: 'respondToHeld', params: { outcome: 'done' } },
                 ],
               },
             ],
@@ -227,16 +230,16 @@ export const voterChange = setup({
     committing: {
       description: 'The new voter set is in force, and a majority of it has to store it.',
       after: {
-        requestTimeout: { actions: { type: 'answerHeld', params: { outcome: 'uncommitted' } } },
+        requestTimeout: { actions: { type: 'respondToHeld', params: { outcome: 'uncommitted' } } },
       },
       on: {
         committed: [
           {
             guard: 'leaderVotes',
             target: 'stable',
-            actions: { type: 'answerHeld', params: { outcome: 'done' } },
+            actions: { type: 'respondToHeld', params: { outcome: 'done' } },
           },
-          { target: 'removed', actions: { type: 'answerHeld', params: { outcome: 'done' } } },
+          { target: 'removed', actions: { type: 'respondToHeld', params: { outcome: 'done' } } },
         ],
       },
     },

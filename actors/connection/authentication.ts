@@ -9,7 +9,7 @@ import { rethrowIfBroken } from '../../util/invariant.ts'
 import { evaluateToken, hasExpired, type SaslState } from '../security/sasl-authenticator.ts'
 import { type ConnectionChart, isAuthenticating, isConnected } from './state.ts'
 
-type Connection = ConnectionChart & { socket: Socket; answerRefusal(): void }
+type Connection = ConnectionChart & { socket: Socket; sendRejection(): void }
 
 /** A client without a SASL session may send only these APIs. */
 const allowedBeforeSession: ReadonlySet<Api> = new Set<Api>([
@@ -36,8 +36,8 @@ export function respondToSasl(
   respond: () => void,
 ): void {
   if (rejection !== undefined) {
-    connection.answerRefusal = respond
-    connection.actor.send({ type: 'refused', why: rejection })
+    connection.sendRejection = respond
+    connection.actor.send({ type: 'rejected', why: rejection })
     return
   }
   if (session !== undefined && isAuthenticating(connection))

@@ -66,11 +66,11 @@ export function hostConnections<Host>(of: ConnectionsPorts<Host>) {
           { connectionId, listenerName, why },
           'connection closed: no response can be given',
         ),
-      logRefusal: ({ context: { connectionId } }, { why }) =>
+      logRejection: ({ context: { connectionId } }, { why }) =>
         warnLimited(of, { connectionId, listenerName, why }, 'authentication failed'),
       logExpiry: ({ context: { connectionId } }) =>
         log.info({ connectionId, listenerName }, 'connection closed: its session has expired'),
-      answerRefusal: ({ context }) => find(context.connectionId)?.answerRefusal(),
+      sendRejection: ({ context }) => find(context.connectionId)?.sendRejection(),
       unexpected: ({ event }) => invariant(false, 'X1: a connection knows its events', event),
     },
   })
@@ -78,7 +78,7 @@ export function hostConnections<Host>(of: ConnectionsPorts<Host>) {
   const accept: Accept = (socket) => {
     const input = {
       connectionId: socket.id,
-      ...(sasl && { login: { failureDelayMs: sasl.failureDelayMs() } }),
+      ...(sasl && { authentication: { failureDelayMs: sasl.failureDelayMs() } }),
     }
     const actor = charts.create({ id: socket.id, entity: { connectionId: socket.id }, input })
     const connection: ClientConnection = {
@@ -103,7 +103,7 @@ export function hostConnections<Host>(of: ConnectionsPorts<Host>) {
       software: undefined,
       principal: socket.certifiedName === undefined ? ANONYMOUS : `User:${socket.certifiedName}`,
       sasl: sasl && { mechanisms: sasl.mechanisms, clock },
-      answerRefusal() {},
+      sendRejection() {},
     }
     connections.set(socket.id, connection)
     unread.opened(socket)

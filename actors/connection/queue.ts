@@ -78,7 +78,7 @@ export type ClientConnection = ConnectionChart &
     readonly principal: string
     readonly sasl: SaslState | undefined
     /** Sends the delayed response to a failed authentication. */
-    answerRefusal(): void
+    sendRejection(): void
     software: { name: string; version: string } | undefined
   }
 

@@ -10,7 +10,7 @@ export const isConnected = ({ actor }: ConnectionChart): boolean =>
 
 /** Until it is authenticated, a client may send only ApiVersions and the SASL requests. */
 export const isAuthenticating = ({ actor }: ConnectionChart): boolean =>
-  actor.getSnapshot().context.awaitsLogin !== false
+  actor.getSnapshot().context.awaitsAuthentication !== false
 
 export const isDraining = ({ actor }: ConnectionChart): boolean =>
   actor.getSnapshot().hasTag('draining')

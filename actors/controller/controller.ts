@@ -213,7 +213,7 @@ function hostControllerChart(ports: ControllerPorts, parts: Parts): ControllerAc
   const noteOffline = watchOfflinePartitions(ports)
   const charts = hostChart(ports, controllerChart, {
     actions: {
-      beginTerm: (_, { epoch }) => {
+      claimLeadership: (_, { epoch }) => {
         log.info({ epoch, offset: writer.image().offset }, 'controller is active')
         noteOffline(0)
         writer.begin(epoch)

@@ -190,7 +190,7 @@ function handleFailure(host: Host, why: DialError): void {
   failures.set(tried(host), why)
   const kinds = [...failures.values()].map(({ kind }) => kind)
   const [isRejected, isSlow] = [kinds.includes('refused'), kinds.includes('slow')]
-  host.send({ type: 'failed', hasNext: untried.length > 0, isRefused: isRejected, isSlow })
+  host.send({ type: 'failed', hasNext: untried.length > 0, isRejected, isSlow })
 }
 
 function handleLoss(host: Host, server: NatsServer, loss: ConnectionLoss): void {

@@ -83,7 +83,7 @@ export function createChart(parts: Parts): QuorumChart {
       // store its state synchronously.
       persistState: ({ context }) =>
         persisted.persist(context, isOnlyVoter(context) ? 'now' : 'later'),
-      answerVote: (_, response) => {
+      respondToVote: (_, response) => {
         granted = response.granted
       },
       sendPreVotes: ({ context }) => elections.sendPreVotes(context),

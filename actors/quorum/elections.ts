@@ -327,9 +327,9 @@ export function createElections(replica: RaftReplica): QuorumElections {
   }
 
   return {
-    sendPreVotes({ epoch, answers }) {
+    sendPreVotes({ epoch, responses }) {
       for (const voter of others()) {
-        if (answers[keyOf(voter)] === true) continue
+        if (responses[keyOf(voter)] === true) continue
         once(`pre ${keyOf(voter)}@${epoch}`, () => sendVote(voter, epoch, true))
       }
     },

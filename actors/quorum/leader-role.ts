@@ -38,9 +38,9 @@ export function createLeaderRole(replica: RaftReplica): LeaderRole {
 
   return {
     current: () => leadership,
-    start({ epoch, answers, voters }) {
+    start({ epoch, responses, voters }) {
       invariant(leadership === undefined, 'R1: a replica leads one epoch at a time')
-      const granting = voters.filter((voter) => answers[keyOf(voter)] === true)
+      const granting = voters.filter((voter) => responses[keyOf(voter)] === true)
       leadership = createLeaderState(replica, epoch, granting)
     },
     end(why) {

@@ -187,11 +187,11 @@ export function hostVoterChanges(replica: RaftReplica, leadership: Leadership): 
 
   const actor = hostChart(replica, voterChange, {
     actions: {
-      answer: ({ context }, { outcome }) => arrived?.(responseOf(outcome, context)),
+      respond: ({ context }, { outcome }) => arrived?.(responseOf(outcome, context)),
       hold: () => {
         held = arrived
       },
-      answerHeld: ({ context }, { outcome }) => held?.(responseOf(outcome, context)),
+      respondToHeld: ({ context }, { outcome }) => held?.(responseOf(outcome, context)),
       askNewcomer: ({ context }) =>
         replica.spawn(() =>
           checkNewcomer(present(context.newcomer ?? undefined, 'a newcomer is checked')),

@@ -58,7 +58,8 @@ export const mayFollow = ({ self, epoch, leaderId }: QuorumContext, event: Quoru
 export const isInContact = ({ fetched }: QuorumContext): boolean => fetched
 
 /** A majority has granted the vote or the pre-vote that this replica requested. */
-export const hasWon = ({ voters, answers }: QuorumContext): boolean => tally(voters, answers).won
+export const hasWon = ({ voters, responses }: QuorumContext): boolean =>
+  tally(voters, responses).won
 
 /** Each candidacy gets a new epoch, because an epoch has at most one leader (R1; Raft §5.2, KAFKA-10527). */
 export const epochOfCandidacy = ({ epoch }: QuorumContext): number => epoch + 1

@@ -1,5 +1,5 @@
 /** The context and the events of the quorum chart. */
-import type { Answers, ReplicaKey } from './votes.ts'
+import type { ReplicaKey, VoteResponses } from './votes.ts'
 
 /** In ms, as Kafka's `controller.quorum.*`. */
 export type QuorumTiming = {
@@ -45,7 +45,7 @@ export type QuorumContext = Omit<QuorumInput, 'firstTimeoutMs'> & {
   /** The timeout of the current state, in ms. It is set whenever a waiting state is entered. */
   waitMs: number
   /** The responses to this node's vote or pre-vote requests. */
-  answers: Answers
+  responses: VoteResponses
   /** Elections that were lost in a row. */
   retries: number
   /** This follower has had a valid response from its leader, so it is in contact. */

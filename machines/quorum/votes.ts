@@ -9,7 +9,7 @@
 export type ReplicaKey = { id: number; directoryId: string }
 
 /** The latest response of each voter, by `keyOf`. */
-export type Answers = Readonly<Record<string, boolean>>
+export type VoteResponses = Readonly<Record<string, boolean>>
 
 /** Kafka's zero uuid: the directory is unknown. */
 export const unknownDirectory = 'AAAAAAAAAAAAAAAAAAAAAA'
@@ -30,8 +30,8 @@ export const majorityOf = (voters: readonly ReplicaKey[]): number =>
   Math.floor(voters.length / 2) + 1
 
 /** Counts the votes. It ignores the responses of replicas that are not in `voters`. */
-export function tally(voters: readonly ReplicaKey[], answers: Answers) {
-  const said = (what: boolean) => voters.filter((voter) => answers[keyOf(voter)] === what).length
+export function tally(voters: readonly ReplicaKey[], responses: VoteResponses) {
+  const said = (what: boolean) => voters.filter((voter) => responses[keyOf(voter)] === what).length
   const majority = majorityOf(voters)
   return {
     won: voters.length > 0 && said(true) >= majority,

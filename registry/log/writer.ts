@@ -118,8 +118,8 @@ function hostWriter(options: WriterOptions, queue: Set<SchemaWrite>) {
         if (!write.isStored) await catchUp.caughtUp()
         return { type: 'checked', found: foundFor(reader, write) }
       }),
-      answer: () => running().respond(),
-      answerUnknown() {
+      respond: () => running().respond(),
+      respondWithUnknown() {
         const message = `${topic} was replaced or compacted during the change, which may be stored or not`
         running().reject(new SchemaLogError(STORE_FAILED, message))
       },

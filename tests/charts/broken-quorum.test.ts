@@ -29,7 +29,9 @@ detects(quorum, (coverage) => adapterOf('a broken replica', voter, coverage), {
     failure: 'nothing else is done',
   },
   'a vote that is granted instead of refused': {
-    bug: broken(({ answerVote }) => ({ answerVote: (of) => answerVote!(of, { granted: true }) })),
+    bug: broken(({ respondToVote }) => ({
+      respondToVote: (of) => respondToVote!(of, { granted: true }),
+    })),
     failure: "vote: 'answer refused 0'",
   },
   'an epoch that is not announced': {

@@ -53,10 +53,10 @@ const empty = { name: 'a broken coordinator', loaded: 0, sizeMax: 100 }
 
 detects(group, () => ofGroup({ ...empty, isStatic: false }), {
   'an assignment that members get before it is stored': {
-    bug: broken(({ answerSyncs, storeAssignment }) => ({
+    bug: broken(({ respondToSyncs, storeAssignment }) => ({
       storeAssignment(of, params) {
         storeAssignment!(of, params)
-        answerSyncs!(of, params)
+        respondToSyncs!(of, params)
       },
     })),
     failure: 'nothing else is done',
@@ -70,12 +70,12 @@ detects(group, () => ofGroup({ ...empty, isStatic: false }), {
     failure: 'the chart counts the actual members',
   },
   'members that are not told about a rebalance': {
-    bug: broken(() => ({ refuseSyncs() {} })),
-    failure: 'the immediate effects of refuseSyncs',
+    bug: broken(() => ({ rejectSyncs() {} })),
+    failure: 'the immediate effects of rejectSyncs',
   },
   'members that wait for a former coordinator': {
-    bug: broken(() => ({ refuseAll() {} })),
-    failure: 'the immediate effects of refuseAll',
+    bug: broken(() => ({ rejectAll() {} })),
+    failure: 'the immediate effects of rejectAll',
   },
   'changed metadata of members that is ignored': {
     bug: decides({ changes: () => false }),
@@ -85,9 +85,9 @@ detects(group, () => ofGroup({ ...empty, isStatic: false }), {
 
 detects(group, () => ofGroup({ ...empty, isStatic: true }), {
   'a replaced static member that is answered before it is stored': {
-    bug: broken(({ storeReplacement, answerCurrentGeneration }) => ({
+    bug: broken(({ storeReplacement, respondWithGeneration }) => ({
       storeReplacement(of, params) {
-        answerCurrentGeneration!(of, params)
+        respondWithGeneration!(of, params)
         storeReplacement!(of, params)
       },
     })),
@@ -118,7 +118,7 @@ detects(replica, () => ofReplica({ name: 'a broken replica', leader: 2, isr: [1,
     failure: 'the immediate effects of endLeading',
   },
   'a refusal that is treated as an acceptance': {
-    bug: decides({ isRefused: () => false }),
+    bug: decides({ isRejected: () => false }),
     failure: 'the state after',
   },
 })

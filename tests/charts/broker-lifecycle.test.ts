@@ -106,10 +106,10 @@ const contextOf = ({ context }: AnyMachineSnapshot): { sent: number; ready: bool
  */
 function isOpen({ value }: AnyMachineSnapshot, type: string, isLate: boolean): boolean {
   const isBeat = type === 'BrokerHeartbeat' || type === 'heartbeatFailed'
-  if (isLate) return isBeat && value.running === 'beating'
+  if (isLate) return isBeat && value.running === 'heartbeating'
   const unconfirmed = value.running?.unconfirmed
   if (unconfirmed === 'alone') return type === 'ApiVersions' || type === 'heartbeatFailed'
-  if (isBeat) return unconfirmed !== undefined || Object.values(value).includes('beating')
+  if (isBeat) return unconfirmed !== undefined || Object.values(value).includes('heartbeating')
   return type !== 'ApiVersions' && value.starting === 'registering'
 }
 

@@ -152,16 +152,16 @@ const isDraining = ({ value }: AnyMachineSnapshot) => value === 'draining'
 const adapterOf = (sasl?: SaslListener): Adapter<ConnectionWorld> => ({
   name: sasl === undefined ? 'a connection' : 'a connection with a login',
   machine: connection,
-  input: { connectionId: 'c', ...(sasl && { login: { failureDelayMs } }) },
+  input: { connectionId: 'c', ...(sasl && { authentication: { failureDelayMs } }) },
   open: () => world(sasl),
-  differs: ({ awaitsLogin }: { awaitsLogin: boolean }) => awaitsLogin,
+  differs: ({ awaitsAuthentication }: { awaitsAuthentication: boolean }) => awaitsAuthentication,
   events: (snapshot) =>
     [
       ...(snapshot.value === 'authenticating'
-        ? [{ type: 'authenticated' }, { type: 'refused' }]
+        ? [{ type: 'authenticated' }, { type: 'rejected' }]
         : []),
       ...(sasl && snapshot.value.serving === 'reading'
-        ? [{ type: 'refused' }, { type: 'expired' }]
+        ? [{ type: 'rejected' }, { type: 'expired' }]
         : []),
       // The host sends a load only if the chart has not acted on it yet.
       ...(snapshot.value.serving === 'muted' ? [] : [{ type: 'congested' }]),
@@ -177,7 +177,7 @@ const adapterOf = (sasl?: SaslListener): Adapter<ConnectionWorld> => ({
     switch (type) {
       case 'authenticated':
         return on.logIn('secret')
-      case 'refused':
+      case 'rejected':
         return on.logIn('a guess')
       case 'expired':
         return on.askAfterSession()
@@ -212,9 +212,9 @@ const adapterOf = (sasl?: SaslListener): Adapter<ConnectionWorld> => ({
       destroySocket: 'destroy',
       logAbuse: 'warn: connection closed: malformed request',
       logFailure: 'warn: connection closed: no response can be given',
-      logRefusal: 'warn: authentication failed',
+      logRejection: 'warn: authentication failed',
       logExpiry: 'info: connection closed: its session has expired',
-      answerRefusal: 'write',
+      sendRejection: 'write',
     }
     const line = lines[type]
     if (line !== undefined) return { now: [line] }
@@ -233,7 +233,7 @@ test('a connection takes every planned path of its chart', async () => {
   const late = 'logins are answered at once, unless a test delays them (login.test.ts)'
   const coverage = coverageOf('connection', connection, {
     'connection.draining authenticated': late,
-    'connection.draining refused': late,
+    'connection.draining rejected': late,
   })
   await walk(connection, adapterOf(), coverage)
   await walk(connection, adapterOf(login), coverage)

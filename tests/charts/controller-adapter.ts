@@ -184,10 +184,10 @@ async function endLate(on: ControllerWorld, before: AnyMachineSnapshot): Promise
 
 function takeLeadership(on: ControllerWorld, event: Planned, before: AnyMachineSnapshot) {
   const { quorum, controller: of } = on.only
-  const { epoch, termEpoch } = contextOf(before)
+  const { epoch, claimEpoch } = contextOf(before)
   if (event.isNew) return quorum.lead(epoch + 1, 'of its leadership')
   // The epoch was announced before its leader was known.
-  if (!isTerm(before) && epoch > termEpoch) return quorum.lead(epoch, 'of its leadership')
+  if (!isTerm(before) && epoch > claimEpoch) return quorum.lead(epoch, 'of its leadership')
   return of.handleLeaderChange({ leaderId: selfId, epoch })
 }
 
@@ -245,7 +245,7 @@ export const adapterOf = (name: string, intervals: Intervals): Adapter<Controlle
   input: { nodeId: selfId, ...intervals },
   actorId: `controller-${selfId}`,
   open: () => world(intervals),
-  differs: ({ epoch, termEpoch }: ControllerContext) => [epoch === termEpoch, epoch < 0],
+  differs: ({ epoch, claimEpoch }: ControllerContext) => [epoch === claimEpoch, epoch < 0],
   isRelative: true,
   events(snapshot) {
     const { epoch, activationOffset } = contextOf(snapshot)
@@ -256,7 +256,7 @@ export const adapterOf = (name: string, intervals: Intervals): Adapter<Controlle
       isNew,
     })
     // A returning leader has heard that its earlier records are committed (R15).
-    const isActivating = snapshot.value.active?.term === 'activating'
+    const isActivating = snapshot.value.active?.activation === 'activating'
     return [
       ...(epoch < 0 ? [] : [leads(selfId, false)]),
       ...(isActivating ? [] : [leads(selfId, true)]),
@@ -290,7 +290,7 @@ export const adapterOf = (name: string, intervals: Intervals): Adapter<Controlle
         })
       case 'committed': {
         // There is nothing to report if nothing was written.
-        if (before.value.active?.term === 'settled') {
+        if (before.value.active?.activation === 'settled') {
           on.asked.push(appended(epoch, noOp().records))
           void of.write(noOp)
         }

@@ -144,7 +144,7 @@ test('the way of a change includes the states that it passed without an event', 
 
 test('the way into a parallel state has a step in each region that takes one', () => {
   const active = {
-    term: 'activating',
+    activation: 'activating',
     idling: 'on',
     balancing: 'on',
     electing: 'off',

@@ -96,7 +96,7 @@ for (const [first, ...steps] of paths) {
       const responses = (await soFar(answer))?.responses
       assert.is(parked.state, snapshot.value, cause)
       assert.is(responses !== undefined, snapshot.status === 'done', cause)
-      assert.is(responses?.length === 1, snapshot.value === 'answered', cause)
+      assert.is(responses?.length === 1, snapshot.value === 'completed', cause)
     }
     await expect('its arrival', [first])
     for (const [cause, ...events] of steps) {

@@ -38,7 +38,7 @@ export function effectOn(on: GroupWorld, type: string, params: unknown): Seen {
       come(isReplaced ? 'FENCED_INSTANCE_ID' : 'REBALANCE_IN_PROGRESS')
       person!.join = request
       break
-    case 'answerCurrentGeneration':
+    case 'respondWithGeneration':
       respond(request, `NONE in ${on.generationId}`)
       break
     case 'storeReplacement':
@@ -50,7 +50,7 @@ export function effectOn(on: GroupWorld, type: string, params: unknown): Seen {
       later['answer'] = answerLine(request)
       later[request] = answered(request, `NONE in ${on.generationId}`)
       break
-    case 'answerJoins':
+    case 'respondToJoins':
       on.protocol = selected(on)!
       on.parts = new Map()
       for (const each of all()) {
@@ -79,20 +79,20 @@ export function effectOn(on: GroupWorld, type: string, params: unknown): Seen {
         all().map(({ name }) => `${name}=${on.parts.get(name) ?? ''}`),
       )
       break
-    case 'answerSync':
+    case 'respondToSync':
       person!.synced = true
       respond(request, `NONE${partOfGeneration(person!.name)}`)
       break
-    case 'answerSyncs':
+    case 'respondToSyncs':
       for (const each of all()) {
         respond(each.sync, `NONE${partOfGeneration(each.name)}`)
         each.sync = null
       }
       break
-    case 'refuseSync':
+    case 'rejectSync':
       respond(request, error)
       break
-    case 'refuseSyncs':
+    case 'rejectSyncs':
       on.parts = new Map()
       for (const each of all()) {
         respond(each.sync, error)
@@ -102,7 +102,7 @@ export function effectOn(on: GroupWorld, type: string, params: unknown): Seen {
     case 'storeEmpty':
       store(on.generationId, [])
       break
-    case 'refuseAll':
+    case 'rejectAll':
       for (const each of all()) {
         respond(each.join, 'NOT_COORDINATOR')
         respond(each.sync, 'NOT_COORDINATOR')

@@ -96,7 +96,7 @@ async function open() {
 type World = Awaited<ReturnType<typeof open>>
 
 const failed = (hasNext: boolean, isRejected = false, isSlow = false) =>
-  ({ type: 'failed', hasNext, isRefused: isRejected, isSlow }) as const
+  ({ type: 'failed', hasNext, isRejected: isRejected, isSlow }) as const
 const failures = [failed(true), failed(false), failed(false, true), failed(false, true, true)]
 const accepted = [true, false].map((isOwn) => ({ type: 'accepted', isOwn }) as const)
 const found = { type: 'found' } as const
@@ -134,7 +134,7 @@ const adapter: Adapter<World> = {
   machine: natsConnection,
   input,
   open,
-  differs: ({ last, refusals }) => [last, refusals > 0],
+  differs: ({ last, rejections }) => [last, rejections > 0],
   events: ({ value, context }) => [
     ...(offered[value.disconnected ?? value.connected] ?? []),
     ...(context.last === 'none' ? [] : [{ type: 'lameDuck' }, { type: 'lost' }]),
@@ -150,7 +150,7 @@ const adapter: Adapter<World> = {
     if (event.type === 'routeBroken') return world.host.choice.goTo(event.server)
     if (event.hasNext || event.isSlow) await fail(world, event.isSlow ? 'slow' : 'unreached')
     while (!event.hasNext && isTrying(world))
-      await fail(world, event.isRefused ? 'refused' : 'unreached')
+      await fail(world, event.isRejected ? 'refused' : 'unreached')
   },
   effect: (world, { type }) =>
     type === 'dial'

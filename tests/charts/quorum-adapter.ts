@@ -60,7 +60,7 @@ function inputOf({ id, voters, epoch, leaderId = -1, votedId, isDamaged }: Start
   }
 }
 
-/** Requests, answers and evidence for this epoch and its neighbours. */
+/** Requests, responses and evidence for this epoch and its neighbours. */
 function eventsIn(snapshot: AnyMachineSnapshot): QuorumEvent[] {
   const { epoch, leaderId, self, voted, voters, isSuspect } = contextOf(snapshot)
   const { value } = snapshot
@@ -230,7 +230,7 @@ export function adapterOf(name: string, start: Start, coverage: Coverage): Adapt
     on.quorum.voters().flatMap(({ id }) => (id === start.id ? [] : [id]))
 
   function seen(on: QuorumWorld, type: string, params: unknown, context: QuorumContext): Seen {
-    const { epoch, leaderId, voted, answers } = context
+    const { epoch, leaderId, voted, responses } = context
     const isAsked = (what: Held['what'], id: number) =>
       on.held.some((each) => each.what === what && each.to === id && each.epoch === epoch)
     switch (type) {
@@ -241,7 +241,7 @@ export function adapterOf(name: string, start: Start, coverage: Coverage): Adapt
           was.leaderEpoch === epoch && was.leaderId === leaderId && was.votedId === votedId
         return { now: isKnown ? [] : [`persist ${epoch} ${leaderId} ${votedId}`] }
       }
-      case 'answerVote':
+      case 'respondToVote':
         return {
           later: {
             vote: (params as { granted: boolean }).granted
@@ -251,7 +251,7 @@ export function adapterOf(name: string, start: Start, coverage: Coverage): Adapt
         }
       case 'sendPreVotes': {
         const asked = others(on).filter(
-          (id) => answers[answerKey(keyOf(id))] !== true && !isAsked('PreVote', id),
+          (id) => responses[answerKey(keyOf(id))] !== true && !isAsked('PreVote', id),
         )
         return { now: asked.map((id) => `PreVote to ${id} in ${epoch}`) }
       }
@@ -294,7 +294,7 @@ export function adapterOf(name: string, start: Start, coverage: Coverage): Adapt
     input: inputOf(start),
     events: eventsIn,
     differs: (
-      { leaderId, voted, voters, fetched, answers, isSuspect }: QuorumContext,
+      { leaderId, voted, voters, fetched, responses, isSuspect }: QuorumContext,
       value: string | object,
     ) => [
       leaderId,
@@ -302,7 +302,7 @@ export function adapterOf(name: string, start: Start, coverage: Coverage): Adapt
       voters.length,
       isSuspect,
       isIn(value, 'follower') && fetched,
-      isIn(value, 'prospective', 'candidate') ? Object.values(answers).sort() : [],
+      isIn(value, 'prospective', 'candidate') ? Object.values(responses).sort() : [],
     ],
     isRelative: true,
     // A replica that is no longer a voter goes on as an observer.

@@ -33,7 +33,7 @@ type Planned = ReplicaEvent & { by?: 'leaderEpoch' | 'partitionEpoch'; isLate?: 
 
 const errors: Readonly<Record<string, ErrorName>> = {
   committed: 'NONE',
-  refused: 'INELIGIBLE_REPLICA',
+  rejected: 'INELIGIBLE_REPLICA',
   superseded: 'INVALID_UPDATE_VERSION',
 }
 
@@ -68,7 +68,7 @@ async function responseLate(on: BrokerWorld, before: AnyMachineSnapshot): Promis
   }
   if (leader === nodeId && !before.hasTag('offline') && !isStale()) on.change({ isr })
   await on.clock.advance(0)
-  responseTo(on, 'refused')
+  responseTo(on, 'rejected')
 }
 
 export const adapterOf = (start: Start): Adapter<BrokerWorld> => ({
@@ -120,14 +120,14 @@ export const adapterOf = (start: Start): Adapter<BrokerWorld> => ({
     const members = others.filter((id) => isr.includes(id))
     const of = (when: boolean, ...events: Planned[]): Planned[] => (when ? events : [])
     return [
-      ...of(isAsking || isSettled || isFollowing, { ...late, outcome: 'refused' }),
+      ...of(isAsking || isSettled || isFollowing, { ...late, outcome: 'rejected' }),
       ...of(snapshot.value === 'offline' && isr.length !== proposedIsr.length, {
         ...late,
-        outcome: 'refused',
+        outcome: 'rejected',
       }),
       ...of(
         isAsking,
-        { ...response, outcome: 'refused' },
+        { ...response, outcome: 'rejected' },
         { ...response, outcome: 'superseded' },
         { ...response, outcome: 'unknown' },
         { ...response, outcome: 'committed', partitionEpoch: partitionEpoch + 1 },

@@ -72,7 +72,7 @@ type World = Awaited<ReturnType<typeof open>>
 
 const others = [true, false].flatMap((haveAllResponded) =>
   [false, true].map((mayLeadUncleanly) => ({
-    haveAllAnswered: haveAllResponded,
+    haveAllResponded: haveAllResponded,
     mayLeadUncleanly,
   })),
 )
@@ -86,7 +86,7 @@ const outcomes: Record<string, object[]> = {
     'inspected',
     withEach('role', ['only', 'last', 'uncleanCandidate', 'follower'], conditions),
   ),
-  asking: typed('answered', [
+  asking: typed('responded', [
     ...withEach('offer', ['none', 'longer', 'fillsHole', 'otherEnd'], others),
     { ...others[0], offer: 'longer', hasRival: true },
   ]),

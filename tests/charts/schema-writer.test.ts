@@ -36,8 +36,8 @@ const effects: Record<string, Seen> = {
   decide: { now: ['decide'] },
   sendBatch: { now: ['send'] },
   findBatch: { now: ['read'] },
-  answer: { later: { answer: 'answered' } },
-  answerUnknown: { later: { answer: 'failed 50001' } },
+  respond: { later: { answer: 'answered' } },
+  respondWithUnknown: { later: { answer: 'failed 50001' } },
 }
 
 async function open() {

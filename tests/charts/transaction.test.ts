@@ -79,11 +79,11 @@ const adapterOf = (state: TransactionState): Adapter<TransactionWorld> => ({
   effect(on, { type }): Seen {
     const { last } = on
     switch (type) {
-      case 'answer':
-      case 'refuseAll': {
+      case 'respond':
+      case 'rejectAll': {
         if (!on.isAsked) return {}
         on.isAsked = false
-        return { later: { client: `answer ${type === 'answer' ? 'NONE' : 'NOT_COORDINATOR'}` } }
+        return { later: { client: `answer ${type === 'respond' ? 'NONE' : 'NOT_COORDINATOR'}` } }
       }
       case 'sendMarkers': {
         const outcome = last.transaction.state === 'PrepareCommit' ? 'commit' : 'abort'

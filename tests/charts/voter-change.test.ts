@@ -144,8 +144,8 @@ const adapterOf = (name: string, voters: Voter[], kraftVersion: number): Adapter
   events: eventsIn,
   cause,
   effect(world, { type, params }) {
-    const isResponse = type === 'answer' || (type === 'answerHeld' && world.isHolding)
-    if (type === 'hold' || type === 'answerHeld') world.isHolding = type === 'hold'
+    const isResponse = type === 'respond' || (type === 'respondToHeld' && world.isHolding)
+    if (type === 'hold' || type === 'respondToHeld') world.isHolding = type === 'hold'
     if (!isResponse) return { now: atOnce[type] ?? [] }
     const { outcome } = params as { outcome: Outcome }
     return { later: { [type]: errors[outcome] ?? 'REQUEST_TIMED_OUT' } }

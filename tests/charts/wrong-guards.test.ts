@@ -50,7 +50,7 @@ async function askWithoutLogin() {
 
 check(connection, {
   'a client is served without a login': {
-    guard: 'asksForLogin',
+    guard: 'requiresAuthentication',
     answer: false,
     play: askWithoutLogin,
     sees: ['closed', 'answered'],

@@ -48,11 +48,11 @@ export function hostTransactions(ports: TxnHostPorts) {
   const { clock, log, halt } = ports
   const charts = hostChart(ports, chart, {
     actions: {
-      answer: ({ context }) => respond(scopeOf(ports, context).txn, 'NONE'),
+      respond: ({ context }) => respond(scopeOf(ports, context).txn, 'NONE'),
       sendMarkers: ({ context }, { isCommit }) =>
         sendMarkers(ports, scopeOf(ports, context), isCommit),
       storeCompletion: ({ context }) => storeCompletion(scopeOf(ports, context)),
-      refuseAll: ({ context }) => respond(scopeOf(ports, context).txn, 'NOT_COORDINATOR'),
+      rejectAll: ({ context }) => respond(scopeOf(ports, context).txn, 'NOT_COORDINATOR'),
     },
   })
 

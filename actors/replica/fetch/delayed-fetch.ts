@@ -77,11 +77,11 @@ export function delayFetch(
     /** @returns whether the state has changed */
     const send = (event: WaitEvent): boolean => {
       const from = delayed.state
-      if (from === 'answered' || from === 'abandoned') return false
+      if (from === 'completed' || from === 'abandoned') return false
       const to = waitTable(from, event)
       if (to === from) return false
       delayed.state = to
-      if (to === 'answered' || to === 'abandoned') finish()
+      if (to === 'completed' || to === 'abandoned') finish()
       else if (to === 'gathered') delayed.tryComplete(session.dirty)
       else if (to === 'gathering') order?.respondLater(() => send('turn'))
       return true

@@ -87,7 +87,7 @@ export function alterPartitionOutcome(error: ErrorName): AlterPartitionOutcome {
       return 'committed'
     case 'OPERATION_NOT_ATTEMPTED':
     case 'INELIGIBLE_REPLICA':
-      return 'refused'
+      return 'rejected'
     case 'UNKNOWN_TOPIC_OR_PARTITION':
     case 'UNKNOWN_TOPIC_ID':
     case 'FENCED_LEADER_EPOCH':
@@ -134,7 +134,7 @@ export function createAlterPartitions(ports: Ports) {
   function report(proposal: Proposal, response: Reply) {
     const { replica, leaderEpoch } = proposal
     const { error, isr, partitionEpoch } = response
-    const isOpen = response.outcome === 'refused' && !isRejectionFinal(proposal)
+    const isOpen = response.outcome === 'rejected' && !isRejectionFinal(proposal)
     const outcome = isOpen ? 'unknown' : response.outcome
     if (outcome !== 'committed' && !isOpen) {
       const fields = { topic: replica.topic, partition: replica.partition, error, outcome }
@@ -291,6 +291,6 @@ function responseTo(
   const isOvertaken = error === 'NONE' && result?.leaderEpoch !== proposal.leaderEpoch
   // The controllers of Kafka and of Samsa 0.7 let no leader resign.
   const isDenied = proposal.resigns === true && error === 'INVALID_REQUEST'
-  const outcome = isOvertaken ? 'superseded' : isDenied ? 'refused' : alterPartitionOutcome(error)
+  const outcome = isOvertaken ? 'superseded' : isDenied ? 'rejected' : alterPartitionOutcome(error)
   return { outcome, error, isr: result?.isr ?? [], partitionEpoch: result?.partitionEpoch ?? -1 }
 }

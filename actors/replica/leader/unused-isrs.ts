@@ -205,7 +205,7 @@ function createProposals(ports: Ports, postponed: Set<string>) {
       const responses = await alterPartitions.ask(proposals)
       const withOutcome = (wanted: string) =>
         left.filter((_, i) => responses[i]?.outcome === wanted)
-      for (const each of withOutcome('refused')) {
+      for (const each of withOutcome('rejected')) {
         open.delete(each)
         postponed.add(each.topicId)
       }

@@ -61,7 +61,7 @@ export const recoverySteps = {
     const { sources, offer, rivals, haveDiverged } = chooseLog(inputs, answers)
     Object.assign(found, { sources, rivals, haveDiverged })
     found.unheard = unheardOf(replicasOf(peers, found))
-    return { type: 'answered', offer, hasRival: rivals.length > 0, ...othersOf(ports, found) }
+    return { type: 'responded', offer, hasRival: rivals.length > 0, ...othersOf(ports, found) }
   },
 
   async truncate(ports, peers, { assigned, sources }) {
@@ -128,7 +128,7 @@ function replicasOf(
 }
 
 const othersOf = (ports: CopyPorts, { assigned, unheard }: RecoveryResults): Others => ({
-  haveAllAnswered: unheard.length === 0,
+  haveAllResponded: unheard.length === 0,
   mayLeadUncleanly: mayLeadUncleanly(ports, assigned),
 })
 

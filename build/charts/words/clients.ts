@@ -113,7 +113,7 @@ export const clientWords = {
   connection: {
     'always → authenticating': 'needs authentication',
     'always → serving': 'needs no authentication',
-    refused: 'authentication failed',
+    rejected: 'authentication failed',
     authenticated: 'authenticated',
     malformed: 'an error',
     failed: 'an error',
@@ -122,11 +122,11 @@ export const clientWords = {
     relieved: 'has room again',
     drain: 'told to drain',
     disconnected: 'the client leaves',
-    'after failedLogin': 'the delay is over',
+    'after failedAuthentication': 'the delay is over',
     expired: 'the session expires',
     settled: 'all responses are sent',
     'after drainTimeout': 'timeout',
-    'draining: refused → closed': 'an error',
+    'draining: rejected → closed': 'an error',
     'draining: congested → closed': 'an error',
   },
   transaction: {

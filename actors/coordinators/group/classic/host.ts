@@ -94,24 +94,25 @@ export function hostGroups(ports: GroupEnv): ClassicEnv {
   const charts = hostChart(ports, groupChart, {
     actions: {
       takeJoin: ({ context }, { request }) => acceptJoin(env, scopeOf(context), joinCall(request)),
-      answerCurrentGeneration: ({ context }, { request }) =>
+      respondWithGeneration: ({ context }, { request }) =>
         respondWithGeneration(scopeOf(context), joinCall(request)),
       storeReplacement: ({ context }, { request }) =>
         storeReplacement(env, scopeOf(context), joinCall(request)),
-      answerJoins: ({ context }) => completeJoinPhase(env, scopeOf(context), context.generationId),
+      respondToJoins: ({ context }) =>
+        completeJoinPhase(env, scopeOf(context), context.generationId),
       dropUnjoined: ({ context }) => dropUnjoined(env, scopeOf(context)),
       dropUnsynced: ({ context }) => dropUnsynced(env, scopeOf(context)),
       parkSync: ({ context }, { request }) => delaySync(env, scopeOf(context), syncCall(request)),
       storeAssignment: ({ context }, { request }) =>
         storeAssignment(env, scopeOf(context), syncCall(request)),
-      answerSync: ({ context }, { request }) =>
+      respondToSync: ({ context }, { request }) =>
         respondToSync(env, scopeOf(context), syncCall(request)),
-      answerSyncs: ({ context }) => propagateAssignment(env, scopeOf(context)),
-      refuseSync: (_, { request, error }) =>
+      respondToSyncs: ({ context }) => propagateAssignment(env, scopeOf(context)),
+      rejectSync: (_, { request, error }) =>
         syncCall(request).respond(syncError(asErrorName(error))),
-      refuseSyncs: ({ context }, { error }) => failSyncs(env, scopeOf(context), asErrorName(error)),
+      rejectSyncs: ({ context }, { error }) => failSyncs(env, scopeOf(context), asErrorName(error)),
       storeEmpty: ({ context }) => storeEmpty(env, scopeOf(context), context.generationId),
-      refuseAll: ({ context }) => {
+      rejectAll: ({ context }) => {
         const { group } = scopeOf(context)
         for (const member of group.members.values()) respond(member, 'NOT_COORDINATOR')
         sessions.endAll(group)

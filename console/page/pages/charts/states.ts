@@ -14,7 +14,10 @@ export function stateLabel(key: string, other = ''): string {
 }
 
 const tones: [Tone, RegExp][] = [
-  ['bad', /offline|leaderless|leaderDied|dead|\bfenced|failed|refused$|overdue|NotReady|Uncleanly/],
+  [
+    'bad',
+    /offline|leaderless|leaderDied|dead|\bfenced|failed|refused$|rejected$|overdue|NotReady|Uncleanly/,
+  ],
   [
     'pending',
     /^(prospective|candidate|unattached|resign|suspected|starting|recovery|loading|awaits|acquired)|\bpending|truncating|Rebalance|Assigning|Reconciling|Partitions$|^prepare|^ongoing/,

@@ -95,7 +95,7 @@ test('a starting broker asks to stay fenced until its replicas are created', asy
   broker.beaten()
   await broker.clock.advance(10)
   assert.is(broker.asked.at(-1)!.wantFence, false)
-  assert.equal(broker.state(), { recovery: 'beating' })
+  assert.equal(broker.state(), { recovery: 'heartbeating' })
   broker.beaten({ isFenced: false })
   assert.equal(broker.state(), { running: 'resting' })
 })
@@ -126,7 +126,7 @@ test('a late response is ignored', async () => {
   const late = broker.token()
   await broker.clock.advance(2_000)
   broker.actor.send({ type: 'heartbeatFailed', token: late, staleBrokerEpoch: true })
-  assert.equal(broker.state(), { running: 'beating' })
+  assert.equal(broker.state(), { running: 'heartbeating' })
 })
 
 test('controlled shutdown ends when the controller allows it', async () => {
@@ -144,7 +144,7 @@ test('controlled shutdown ends at its deadline', async () => {
   const broker = await running()
   broker.actor.send({ type: 'shutdown', deadlineMs: 3_000 })
   await broker.clock.advance(2_999)
-  assert.equal(broker.state(), { pendingControlledShutdown: 'beating' })
+  assert.equal(broker.state(), { pendingControlledShutdown: 'heartbeating' })
   await broker.clock.advance(1)
   assert.is(broker.state(), 'shuttingDown')
 })

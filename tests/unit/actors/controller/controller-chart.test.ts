@@ -26,7 +26,7 @@ function hosted() {
   const actor = createActor(
     controller.provide({
       actions: {
-        beginTerm: (_, { epoch }) => effects.push(`beginTerm ${epoch}`),
+        claimLeadership: (_, { epoch }) => effects.push(`claimLeadership ${epoch}`),
         appendActivationRecords: note('appendActivationRecords'),
         trackBrokers: note('trackBrokers'),
         dropBrokers: note('dropBrokers'),
@@ -38,7 +38,11 @@ function hosted() {
   return { actor, take: () => effects.splice(0) }
 }
 
-const begun = (epoch: number) => [`beginTerm ${epoch}`, 'appendActivationRecords', 'trackBrokers']
+const begun = (epoch: number) => [
+  `claimLeadership ${epoch}`,
+  'appendActivationRecords',
+  'trackBrokers',
+]
 const ended = ['dropBrokers', 'revert']
 
 test('a controller begins and ends each term with all effects', () => {

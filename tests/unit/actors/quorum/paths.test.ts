@@ -91,7 +91,7 @@ const paths = getShortestPaths(quorum, {
   input,
   events: (state) => offered(state) as QuorumEvent[],
   serializeState: (state) => {
-    const { epoch, leaderId, voted, voters, fetched, answers } = state.context
+    const { epoch, leaderId, voted, voters, fetched, responses } = state.context
     return JSON.stringify([
       state.value,
       epoch,
@@ -99,7 +99,7 @@ const paths = getShortestPaths(quorum, {
       voted?.id,
       voters.length,
       fetched,
-      answers,
+      responses,
     ])
   },
   stopWhen: (state) => state.context.epoch > 6,
@@ -150,7 +150,7 @@ test('X1: every vote gets a response, once', () => {
   for (const { state } of paths) {
     for (const event of events(state.context).filter(({ type }) => type === 'Vote')) {
       const [, actions] = transition(quorum, state, event)
-      const responses = actions.filter(({ type }) => type === 'answerVote')
+      const responses = actions.filter(({ type }) => type === 'respondToVote')
       assert.is(responses.length, 1, `${stateName(state)} ${JSON.stringify(event)}`)
     }
   }

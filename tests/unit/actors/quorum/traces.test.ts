@@ -80,7 +80,7 @@ function eventOf(verb: string, words: Words): QuorumEvent {
 
 const effects = [
   'persistState',
-  'answerVote',
+  'respondToVote',
   'sendPreVotes',
   'sendVoteRequests',
   'findLeader',
@@ -130,7 +130,7 @@ function chart(words: Words, say: (line: string) => void) {
           const voted = (context.voted as { id: number } | null)?.id ?? -1
           if (name === 'persistState')
             say(`  ${name} epoch=${epoch} leader=${leaderId} voted=${voted}`)
-          else if (name === 'answerVote') {
+          else if (name === 'respondToVote') {
             say(`  ${(to as { granted: boolean }).granted ? 'grantVote' : 'refuseVote'}`)
           } else say(`  ${name}`)
         },

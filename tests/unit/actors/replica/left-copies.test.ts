@@ -36,7 +36,7 @@ test('a copy that a reset has left counts for request.timeout.ms', async () => {
     propose(replica)
     await clock.advance(1)
   }
-  assert.equal(outcomes, ['unknown', 'unknown', 'refused'])
+  assert.equal(outcomes, ['unknown', 'unknown', 'rejected'])
 })
 
 test.run()

@@ -5,19 +5,19 @@ import { fakeClock } from '../../../../support/clock.ts'
 
 const effectNames = [
   'takeJoin',
-  'answerCurrentGeneration',
+  'respondWithGeneration',
   'storeReplacement',
-  'answerJoins',
+  'respondToJoins',
   'dropUnjoined',
   'dropUnsynced',
   'parkSync',
   'storeAssignment',
-  'answerSync',
-  'answerSyncs',
-  'refuseSync',
-  'refuseSyncs',
+  'respondToSync',
+  'respondToSyncs',
+  'rejectSync',
+  'rejectSyncs',
   'storeEmpty',
-  'refuseAll',
+  'rejectAll',
 ] as const
 export type EffectName = (typeof effectNames)[number]
 export type Noted = { effect: EffectName; generationId: number; error?: string | undefined }

@@ -145,10 +145,10 @@ export function recover(
       sources = choice.sources
       rivals = choice.rivals
       return {
-        type: 'answered',
+        type: 'responded',
         offer: choice.offer,
         hasRival: rivals.length > 0,
-        haveAllAnswered: haveAllResponded,
+        haveAllResponded: haveAllResponded,
         mayLeadUncleanly,
       }
     },
@@ -161,7 +161,7 @@ export function recover(
       const dropsAll = rules.dropsAll(sources, own.log.length)
       for (const each of sources) own = copy(rules, read, own, each, disks[each.brokerId]!.log)
       if (dropsAll) return { type: 'truncated' }
-      return { type: 'copied', haveAllAnswered: true, mayLeadUncleanly }
+      return { type: 'copied', haveAllResponded: true, mayLeadUncleanly }
     },
     comparing() {
       const log = logOf(own)
@@ -173,7 +173,7 @@ export function recover(
       return {
         type: 'compared',
         hasRival,
-        haveAllAnswered: haveAllResponded || !log.isSuspect,
+        haveAllResponded: haveAllResponded || !log.isSuspect,
         mayLeadUncleanly,
       }
     },
