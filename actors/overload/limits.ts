@@ -6,10 +6,7 @@
 const KIB = 1024
 const MIB = 1024 * KIB
 
-/**
- * `uploads`: a quiet write takes 32 ms, against 195 ms in release 0.5, which has no such limit. With 10 ms, it
- * takes 27 ms.
- */
+/** `uploads`: a quiet write takes 32 ms, against 195 ms without such a limit. With 10 ms, it takes 27 ms. */
 export const TURN_MS = 30
 /** It is below the 1 MiB that a consumer gets of a partition. `few`: without it, a read's p99 is 9 times as long. */
 export const TURN_BYTES = 768 * KIB

@@ -18,7 +18,7 @@ export type LocalRegistry = {
   urls: string[]
   /** The advertised address. Its host is 0.0.0.0 if other machines can reach the registry. */
   advertisedUrl?: string | undefined
-  /** May do everything. */
+  /** Sends a request that no ACL limits. */
   send: SendToRegistry
   /** Limited by the ACLs of this user. */
   sendAs(user: Requester): SendToRegistry

@@ -10,7 +10,7 @@ const byName = (schemas: DescMessage[]) => new Map(schemas.map((one) => [one.typ
 /** These are strings in JSON. They also have the form of an ordinary message, as in protobufjs. */
 export const AS_STRING = byName([pb.TimestampSchema, pb.DurationSchema, pb.FieldMaskSchema])
 
-/** These hold any JSON. */
+/** In JSON, these messages are plain objects, values and arrays, without their own field names. */
 export const AS_JSON = byName([pb.StructSchema, pb.ValueSchema, pb.ListValueSchema])
 
 /** Each level of an object in them takes up to three messages. */
