@@ -2,12 +2,17 @@
 import * as assert from 'uvu/assert'
 import { supportedRange } from '../../../../actors/metadata/features.ts'
 import { linkToNats } from '../../../../actors/nats/link.ts'
+import { epochsOf } from '../../../../cli/install/epochs.ts'
+import type { MachineFiles } from '../../../../cli/install/machine-files.ts'
+import { nodeConfigOf } from '../../../../runtime/config/node-file.ts'
 import { features } from '../../../../runtime/node/features.ts'
 import { systemClock } from '../../../../runtime/system/clock.ts'
 import { baselineVersions } from '../../../../transport/links/baseline.ts'
 import { linkOver } from '../../../../transport/links/rpc.ts'
+import { queryVersions } from '../../../../transport/links/versions.ts'
 import { BrokerRegistration } from '../../../../transport/messages/62-broker-registration.ts'
 import { apisByName } from '../../../../transport/messages/all.ts'
+import { sleep } from '../../../../util/timers.ts'
 import { HANG_MS, until } from '../../../support/hang.ts'
 import { type ProcessCluster, startProcesses } from '../../../support/launch/clusters.ts'
 import { hasNatsServer } from '../../../support/launch/nats.ts'
@@ -85,6 +90,28 @@ test('a node that ran first logs an error for an older broker, and goes on', asy
   for (const { program } of cluster.nodes)
     await until(() => /node 3 runs Samsa 0.6 or older.*stop that node/.test(logOf(program!)))
   for (const node of cluster.nodes.toReversed()) assert.is(await node.stop(), 0)
+})
+
+test('samsa install, which asks the voters in the name of its node, is no older node', async () => {
+  await using cluster = await startTwoNodes()
+  for (const node of cluster.nodes.toReversed()) await node.stop()
+  const node = nodeConfigOf(cluster.node(1).file, {})
+  const machine = { node, nodeId: 1, clusterId: 'AAAAAAAAQACAAAAAAAAAAQ' } as MachineFiles
+  // The command stays connected while it waits for a voter that is slow to respond.
+  await using slow = await startOlderNode(cluster, 3, '0.6')
+  const { promise: response, resolve: respond } = Promise.withResolvers<Buffer[]>()
+  slow.link.inboxes!.serve('Vote', () => response)
+  const asking = epochsOf(machine, [3], HANG_MS)
+  const broker = cluster.node(2)
+  broker.start()
+  const log = () => logOf(broker.program!)
+  const options = { timeoutMs: 1_000, lane: 'control' } as const
+  const isOnNats = () => queryVersions(slow.link.inboxes!, 2, options).then(Boolean, () => false)
+  while (!log().includes('0.6 or older') && !(await isOnNats())) await sleep(systemClock, 50)
+  await sleep(systemClock, 2_000)
+  respond([])
+  await asking
+  assert.not.match(log(), '0.6 or older')
 })
 
 if (hasNatsServer()) test.run()
