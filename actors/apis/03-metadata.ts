@@ -55,7 +55,12 @@ type Found = TopicView | TopicResponse
 
 const TOPIC_IDS_SINCE = 12
 const LISTENER_ERRORS_SINCE = 6
-const LEADER_EPOCHS_SINCE = 7
+/**
+ * A successor rejects a consumer that has only the leader epoch of a cut-off broker. This client then waits 5 s before
+ * it asks a random broker, and may come back here. After a retriable error it asks at once. Other clients must not
+ * get that error: @platformatic/kafka asks the same broker again, until it gives up.
+ */
+const FRANZ_GO = 'kgo'
 
 const topicList = longList(Metadata.response, 'topics', metadataTopic)
 const partitionList = longList(Metadata.response, 'topics.partitions', metadataPartition)
@@ -144,7 +149,7 @@ const viewForLeaving = (caller: Caller, host: BrokerHost): ClusterView & TopicsO
   brokers: new Map(host.image().brokers()),
   throttleTimeMs: host.cutOff.throttleMs(caller),
   likelyLeader: host.cutOff.likelyLeader,
-  showsDoubt: caller.apiVersion >= LEADER_EPOCHS_SINCE && host.cutOff.showsDoubt(caller),
+  showsDoubt: caller.clientSoftwareName === FRANZ_GO,
   get: () => undefined,
   begin: () => () => {},
 })

@@ -19,8 +19,6 @@ import type { Caller } from '../../requests/handler.ts'
 const REMEMBERED_MS = 40_000
 /** Longer than the `retry.backoff.max.ms` of Java's client, so that its next request falls into this time. */
 const THROTTLE_MS = 1_500
-/** franz-go asks five times in it, while a client that gives up after three retries a second apart still gets an answer. */
-const DOUBT_MS = 2_500
 const CLIENTS_MAX = 10_000
 const ID_LENGTH_MAX = 200
 
@@ -86,7 +84,7 @@ export function createCutOff(ports: NodePorts<'clock' | 'config'>, isEnabled: ()
     isActive() && state !== undefined && successorOf(state) !== undefined
 
   function hasFoundNobody(searcher: string): boolean {
-    return searches.add(searcher) >= searchMs && !isReplaced
+    return !isReplaced && searches.add(searcher) >= searchMs
   }
 
   /** @param memberId - the member of a group gets a new connection for each coordinator that it tries */
@@ -122,15 +120,7 @@ export function createCutOff(ports: NodePorts<'clock' | 'config'>, isEnabled: ()
      * broker is known to be replaced, no search ends here, and each redirect has the throttle.
      */
     throttleMs: ({ connectionId }: Client): number =>
-      isReplaced
-        ? THROTTLE_MS
-        : Math.max(0, Math.ceil(THROTTLE_MS - searches.sinceFirstMs(connectionId))),
-    /**
-     * A successor rejects a consumer that knows only this broker's leader epoch, and franz-go then waits for 5 s
-     * before it asks a random broker again. After a retriable error it asks at once, so a search begins with one.
-     */
-    showsDoubt: ({ connectionId }: Client): boolean =>
-      searches.sinceFirstMs(connectionId) < DOUBT_MS,
+      Math.max(0, Math.ceil(THROTTLE_MS - searches.sinceFirstMs(connectionId))),
     setLostBrokers(ids: readonly number[], isNowReplaced = false): void {
       const isNews = ids.some((id) => !lostBrokers.includes(id)) || (isNowReplaced && !isReplaced)
       lostBrokers = ids

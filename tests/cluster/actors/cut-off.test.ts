@@ -189,25 +189,16 @@ test('a rejected client is throttled, so that it asks another broker for metadat
   assert.ok(await isThrottled('a new connection'))
 })
 
-for (const isReplaced of [false, true]) {
-  const knowledge = isReplaced ? 'known' : 'likely'
-  test(`a client with leader epochs first gets a retriable error with the ${knowledge} successor`, async () => {
-    host.cutOff.setLostBrokers([2], isReplaced)
-    await send('OffsetFetch', 7, about('shared', 'known'))
-    async function errors(version: number, name: string) {
-      const topics = [{ name, topicId: ZERO_UUID }]
-      return errorsIn(await send('Metadata', version, { topics }, { connectionId: 'new' }))
-    }
-    assert.is(await errors(7, 'shared'), 'REPLICA_NOT_AVAILABLE')
-    assert.is(await errors(7, 'single'), '')
-    assert.is(await errors(6, 'shared'), '')
-    await eventually(
-      'a client that asks only here gets the successor',
-      () => errors(7, 'shared'),
-      (found) => found === '',
-    )
-  })
-}
+test('only franz-go gets a retriable error with a leader that is a guess', async () => {
+  await send('OffsetFetch', 7, about('shared', 'known'))
+  async function errors(clientSoftwareName: string, name: string) {
+    const topics = [{ name, topicId: ZERO_UUID }]
+    return errorsIn(await send('Metadata', 11, { topics }, { clientSoftwareName }))
+  }
+  assert.is(await errors('kgo', 'shared'), 'REPLICA_NOT_AVAILABLE')
+  assert.is(await errors('kgo', 'single'), '')
+  assert.is(await errors('platformatic-kafka', 'shared'), '')
+})
 
 test('a share fetch without an ACL is denied as always', async () => {
   const fetching = { ...about('shared', 'denied-jobs'), shareSessionEpoch: 0 }
