@@ -16,13 +16,15 @@ const [WAIT_SHARE, WAIT_MS_MIN, WAIT_MS_MAX] = [1 / 8, 2, 100]
 /** A fetch that does not wait names each syncing partition once more, and the leader cannot gather records for it. */
 const WAIT_MS_PER_PARTITION = 2
 
+type Wait = PromiseWithResolvers<void> & { timer: Timer; sinceMs: number; ms: number }
+
 export function createFollowerSyncs(
   ports: WarningPorts & PortsOf<'nodeId' | 'clock' | 'halt' | 'slowDisks'>,
   session: SessionPartitions,
   retryLater: (state: FetchState) => void,
 ) {
   const { clock, nodeId } = ports
-  let waiting: { timer: Timer; ended: Promise<void>; end(): void } | undefined
+  let waiting: Wait | undefined
 
   const pending = createPendingSyncs(ports, (replica, own, hasProgressed) => {
     const state = replica.log === own ? session.get(replica) : undefined
@@ -33,21 +35,32 @@ export function createFollowerSyncs(
       if (!isSynced(own)) pending.begin(replica, own)
     }
     if (pending.isEmpty()) endWait()
+    else if (waiting !== undefined) shorten(waiting)
   })
 
-  function beginWait() {
+  function waitMs(): number {
     const wanted = [pending.longestMs() * WAIT_SHARE, pending.count() * WAIT_MS_PER_PARTITION]
-    const ms = Math.min(WAIT_MS_MAX, Math.max(WAIT_MS_MIN, ...wanted))
-    let end = (): void => {}
-    const ended = new Promise<void>((resolve) => {
-      end = resolve
-    })
-    return { timer: clock.setTimeout(endWait, ms), ended, end }
+    return Math.min(WAIT_MS_MAX, Math.max(WAIT_MS_MIN, ...wanted))
+  }
+
+  function beginWait(): Wait {
+    const ms = waitMs()
+    const timer = clock.setTimeout(endWait, ms)
+    return { ...Promise.withResolvers<void>(), timer, sinceMs: clock.monotonic(), ms }
+  }
+
+  /** The partitions that are synced must not wait for a few slow ones. */
+  function shorten(wait: Wait): void {
+    const ms = waitMs()
+    if (2 * ms > wait.ms) return
+    clock.clearTimeout(wait.timer)
+    wait.timer = clock.setTimeout(endWait, Math.max(0, wait.sinceMs + ms - clock.monotonic()))
+    wait.ms = ms
   }
 
   function endWait(): void {
     if (waiting !== undefined) clock.clearTimeout(waiting.timer)
-    waiting?.end()
+    waiting?.resolve()
     waiting = undefined
   }
 
@@ -91,7 +104,7 @@ export function createFollowerSyncs(
       if ((hasWaited || hasReport) && !mustWait) return undefined
       // After a failed fetch, two can be due. They share the wait, or they would wake each other without end.
       waiting ??= beginWait()
-      return waiting.ended
+      return waiting.promise
     },
   }
 }
