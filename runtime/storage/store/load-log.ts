@@ -4,6 +4,7 @@ import { KafkaError } from '../../../transport/protocol/errors.ts'
 import {
   baseOffset,
   NONE,
+  nextOffset,
   partitionLeaderEpoch,
   storedOffset,
 } from '../../../transport/records/batch.ts'
@@ -99,6 +100,7 @@ export type CheckpointedLog = {
   epochs?: readonly EpochEntry[]
   /** Its batches in the journal of the last run. */
   journaled?: readonly JournalEntry[] | undefined
+  isJournalDamaged?: boolean
 }
 
 /** An empty log that begins at 0, and has no partition directory yet. */
@@ -219,7 +221,9 @@ async function recoverFrom(log: LogState, stored: CheckpointedLog, from: number,
   const how = { recoveryPoint, isDense, isKafkas, journaled, pause }
   const { heldEnd, hasForeignGap, readFrom } = await recoverLog(log, how)
   foundUnsynced(log, dropStaleSnapshots(log), stored.recoveryPoint === 0)
-  checkLogEnd(log, stored.recoveryPoint, heldEnd)
+  // In a sound journal, an entry that continues nothing follows an unsynced batch, and was never acknowledged.
+  const last = stored.isJournalDamaged ? journaled.at(-1) : undefined
+  checkLogEnd(log, Math.max(recoveryPoint, last ? nextOffset(last.batch, 0) : 0), heldEnd)
   // A recovery that begins at the first segment finds all epochs itself.
   if (firstUnflushed > 0 && (!epochsKnown || lacksEpochs(log, trusted))) rebuildEpochs(log)
   // Raise the recovery point above the gap: the next start may find no sign of its cause.

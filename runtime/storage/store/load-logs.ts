@@ -281,8 +281,10 @@ async function load(logs: StoredLogs, loading: Loading, of: TopicPartition, conf
   const former = formerLogDir(logs, logDir, name, topicId)
   loading.hasMoved ||= former !== logDir
   const key = journalKey(origin)
-  const journaled = logDir.leftJournal.content.get(key) ?? former.leftJournal.content.get(key)
-  const stored = { ...checkpointedLog(former, name), journaled }
+  const { content, files } = (logDir.leftJournal.content.has(key) ? logDir : former).leftJournal
+  const journaled = content.get(key)
+  const isJournalDamaged = files.some(({ keptAs }) => keptAs !== undefined)
+  const stored = { ...checkpointedLog(former, name), journaled, isJournalDamaged }
   const loaded = await loadLog(origin, stored, pauseOf(logs.shared.clock))
   const state = loaded.log
   if (state.damage !== undefined) {

@@ -240,6 +240,20 @@ test('a damaged journal is reported and kept, and a torn last write is not', asy
   assert.is(await errorsAfter(tear), '')
 })
 
+test('a log is suspect if it ends before entries that follow the damage in a journal', async () => {
+  for (const isDamaged of [true, false]) {
+    const { storage, write } = await startedLog()
+    const { sizeBytes } = storage.disk.stat(SEGMENT)!
+    for (const value of ['one', 'two']) await write(value)
+    await storage.cutPower()
+    storage.disk.truncate(storage.disk.open(SEGMENT, 'write'), sizeBytes)
+    if (isDamaged) storage.disk.flip(JOURNAL, 70, 1)
+    const log = logIn(await storage.start())
+    assert.equal(valuesOf(log), isDamaged ? ['was'] : ['was', 'one', 'two'])
+    assert.is(log.isSuspect(), isDamaged)
+  }
+})
+
 test('a second damaged journal does not replace the first', async () => {
   const { storage, write } = await startedLog()
   storage.disk.writeFile(`${JOURNAL}.damaged`, Buffer.from('first'))
