@@ -6,7 +6,7 @@
  * Over TCP, an older node is like one of Kafka, and needs no such check.
  */
 import type { Inboxes } from '../../transport/links/link.ts'
-import { queryVersions } from '../../transport/links/versions.ts'
+import { NO_TABLE, queryVersions } from '../../transport/links/versions.ts'
 import { DescribeCluster } from '../../transport/messages/60-describe-cluster.ts'
 import { DescribeVersion } from '../../transport/messages/describe-version.ts'
 import { rethrowIfBroken } from '../../util/invariant.ts'
@@ -44,10 +44,17 @@ export function refuseOlderReleases(
   })
 }
 
-/** In 0.7, controllers began to serve the first of these requests on a bus, and brokers the second. */
+/**
+ * In 0.7, controllers began to serve the first of these requests on a bus, and brokers the second. An empty table
+ * is that of `samsa install`, which connects with the id of its node.
+ */
 const runsOlderRelease = (inboxes: Inboxes, id: number): Promise<boolean> =>
   queryVersions(inboxes, id, CALL).then(
-    ({ versions }) => !versions.has(DescribeVersion.name) && !versions.has(DescribeCluster.name),
+    ({ versions }) =>
+      versions === NO_TABLE ||
+      (versions.size > 0 &&
+        !versions.has(DescribeVersion.name) &&
+        !versions.has(DescribeCluster.name)),
     (why) => {
       rethrowIfBroken(why)
       return false

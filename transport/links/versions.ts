@@ -29,6 +29,8 @@ const Table = codec(
   { apis: array({ name: string, lowest: int16, highest: int16 }) },
   { versions: [0, 0], flexible: 0 },
 )
+/** Stands for a response that has no table. */
+export const NO_TABLE: VersionTable = new Map()
 /** A node with both roles needs about 1 KiB. */
 const TABLE_BYTES_MAX = 16 * 1024
 const PEERS_MAX = 4_096
@@ -118,7 +120,7 @@ function encodeTable(table: VersionTable): Buffer[] {
 
 /** @throws DecodeError */
 function decodeTable(response: Buffer): VersionTable {
-  if (!QUERY.equals(response.subarray(0, QUERY.length))) return new Map()
+  if (!QUERY.equals(response.subarray(0, QUERY.length))) return NO_TABLE
   if (response.length > TABLE_BYTES_MAX) {
     throw new DecodeError(
       `a table of versions has ${response.length} bytes, the limit is ${TABLE_BYTES_MAX}`,
