@@ -58,12 +58,13 @@ export function startWork(): WorkBudget {
   }
 }
 
-/** `\s` is ASCII in Java and RE2, but the translation would widen it. Two noncharacters hold its place. */
-const placeholders: Record<string, string> = { '\\s': '\ufdd0', '\\S': '\ufdd1' }
+/** `\s` is ASCII in Java and RE2, but the translation would widen it. So U+FDD0 replaces its backslash, and is doubled where the pattern has it. */
 const withoutSpaces = (source: string) =>
-  source.replace(/\\./g, (each) => placeholders[each] ?? each)
+  source
+    .replaceAll('\ufdd0', '\ufdd0\ufdd0')
+    .replace(/\\(.)/g, (each, letter) => ('sS'.includes(letter) ? `\ufdd0${letter}` : each))
 const withSpaces = (source: string) =>
-  source.replaceAll('\ufdd0', '\\s').replaceAll('\ufdd1', '\\S')
+  source.replace(/\ufdd0(.)/g, (_, next) => (next === '\ufdd0' ? next : `\\${next}`))
 
 function compile(pattern: string, spend: WorkBudget['spend']): Condition[] {
   const { RE2JS, RE2JSSyntaxException } = createRequire(import.meta.url)('re2js') as typeof Library

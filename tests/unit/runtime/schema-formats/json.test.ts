@@ -247,6 +247,13 @@ test('in a pattern, a space is one of ASCII, as in Java', () => {
   assert.ok(parsed({ pattern: '^\\\\s\\s$' }).encode('\\s '))
 })
 
+test('a pattern may have the noncharacters U+FDD0 and U+FDD1', () => {
+  for (const pattern of ['^\ufdd0s\ufdd1\\s$', '^[\ufdd0]s[\ufdd0-\ufdef]\\s$']) {
+    assert.ok(parsed({ pattern }).encode('\ufdd0s\ufdd1 '))
+    assert.throws(() => parsed({ pattern }).encode(' sx '), /must match/)
+  }
+})
+
 test("numbers are printed as in Confluent's registry, so that Java's clients find the schema", () => {
   const given = '{"enum":[1e-07,0.00000010,0.000001,1.50,1e3,1.5e1,12.5e+307,-0,-0.0,10,-2e0]}'
   const schema = parseJsonSchema(given, [])
