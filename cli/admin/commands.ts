@@ -99,6 +99,7 @@ Examples:
   confirming(connecting(command.command('empty')))
     .description('delete all records of topics, and keep the topics')
     .argument('<names...>', 'also as patterns, which match no internal topic')
+    .option('--dry-run', 'only show the topics')
     .action((names, _, self) => run((of) => of.empty(names, self.optsWithGlobals())))
   confirming(connecting(command.command('delete')))
     .description('delete topics with all their records')

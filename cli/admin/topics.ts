@@ -3,7 +3,7 @@
 import { internalContentOf } from '../../actors/metadata/topic-names.ts'
 import type { Client } from '../../runtime/client/client.ts'
 import { describeConfigs } from '../../runtime/client/configs.ts'
-import type { PartitionDescription } from '../../runtime/client/descriptions.ts'
+import { type PartitionDescription, whyCompactedStays } from '../../runtime/client/descriptions.ts'
 import { type Eligible, withEligible } from '../../runtime/client/eligible.ts'
 import { emptyTopic } from '../../runtime/client/emptying.ts'
 import {
@@ -180,8 +180,30 @@ export const alter = (names: string[], options: AlterOptions): Promise<void> =>
     printResult(options, changed, () => lines(messages))
   })
 
-export const empty = (names: string[], options: CommonOptions & Confirming): Promise<void> =>
+async function showEmptying(client: Client, names: string[], options: CommonOptions) {
+  const found = await namedTopics(client, names, false, internalContentOf)
+  const outcomes: TopicResult<{ topic: string; recordsMax: number | null }>[] = []
+  for (const described of await describeTopics(client, found)) {
+    const { topic } = described
+    const configs = await describeConfigs(client, { type: 'topic', name: topic })
+    const stays = configs.some(
+      ({ name, value }) => name === 'cleanup.policy' && value === 'compact',
+    )
+    const failure = stays ? new KafkaError('POLICY_VIOLATION', whyCompactedStays(topic)) : undefined
+    outcomes.push({ topic, recordsMax: recordCount(described), failure })
+  }
+  showOutcomes(options, outcomes, ({ topic, recordsMax }) => {
+    const size =
+      recordsMax === null ? '' : `, which has at most ${plainCounted(recordsMax, 'record')}`
+    return `would empty ${topic}${size}`
+  })
+}
+
+type EmptyOptions = CommonOptions & Confirming & { dryRun?: boolean }
+
+export const empty = (names: string[], options: EmptyOptions): Promise<void> =>
   withClient(options, async (client) => {
+    if (options.dryRun) return showEmptying(client, names, options)
     const outcomes: TopicResult<{ topic: string }>[] = []
     for (const topic of await confirmedTopics(client, names, 'Delete all records of', options)) {
       const failure = await emptyTopic(client, topic).catch((why: unknown) =>

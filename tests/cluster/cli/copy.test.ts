@@ -396,6 +396,12 @@ test('a group skips its next record, and a topic is emptied', async () => {
     'skipped offset 1 of orders-0, with the key k1',
   ])
   assert.equal(await committed(cluster, 'billing', 'orders'), { 0: 2 })
+  assert.equal(await samsa(cluster, 'topics empty ord* --dry-run'), [
+    'would empty orders, which has at most 3 records',
+  ])
+  assert.is((await textsIn(cluster, 'orders')).length, 3)
+  await cluster.createTopic('users', { config: { 'cleanup.policy': 'compact' } })
+  assert.match(await failureOf(cluster, 'topics empty users --dry-run'), 'users is compacted')
   assert.equal(await samsa(cluster, 'topics empty orders'), ['emptied orders'])
   assert.equal(await textsIn(cluster, 'orders'), [])
   assert.match(await failureOf(cluster, 'groups skip billing'), 'has no record left')
