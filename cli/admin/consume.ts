@@ -14,7 +14,7 @@ import { UserError } from '../../util/user-error.ts'
 import { progress } from '../output/progress.ts'
 import type { DecodeRecords } from './decoding.ts'
 import { unescaped } from './escapes.ts'
-import { hasWildcard } from './names.ts'
+import { hasWildcard, shellWord } from './names.ts'
 import { checkReached, placesOf, warnIfCommitted } from './position.ts'
 import { formatter } from './record-format.ts'
 import { stopping } from './stopping.ts'
@@ -74,6 +74,15 @@ const written = (chunk: Buffer): Promise<boolean> =>
 
 type Piece = { topic: string; records: ReceivedRecord[] }
 
+/** A pipe does not tell whether its reader has stored the lines, so the group would skip those that fail. */
+async function rejectPipeToProduce([topic]: string[], group: string): Promise<void> {
+  const readers = (await import('./pipe-readers.ts')).pipeReaders()
+  if (!readers.some((line) => /samsa\S* produce /.test(line))) return
+  throw new UserError(
+    `a pipe into samsa produce would commit records before they are written. Use samsa copy ${topic} --into TOPIC --group ${shellWord(group)}, or save the lines in a file first`,
+  )
+}
+
 /** Without `--follow`, one topic comes after the other. */
 async function* arriving(client: Client, topics: string[], command: ConsumeCommand) {
   const { group, partition, maxMessages: max, follow } = command
@@ -85,6 +94,7 @@ async function* arriving(client: Client, topics: string[], command: ConsumeComma
       '--where with --group cannot stop after --max-messages; leave out one of them',
     )
   }
+  if (group !== undefined) await rejectPipeToProduce(topics, group)
   const { from, to } = placesOf(command)
   for (const topic of topics) {
     await checkReached(client, topic, { from, partition })

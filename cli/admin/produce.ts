@@ -286,6 +286,7 @@ async function importerOf(
   })
 }
 
+/** `samsa consume` rejects such a pipe, but cannot see it on every system. */
 const COMMITTED_EARLY =
   'if samsa consume --group has read these lines, it has also committed those that were not written; samsa copy --group commits only after the write'
 
