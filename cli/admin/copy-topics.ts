@@ -1,9 +1,10 @@
 /** `samsa copy` with topics as its source. */
+import { existsSync } from 'node:fs'
 import { internalContentOf } from '../../actors/metadata/topic-names.ts'
 import type { Client } from '../../runtime/client/client.ts'
 import { commitOffsets, committedOffsets } from '../../runtime/client/committed.ts'
 import type { Copying } from '../../runtime/client/copy/report.ts'
-import { moveToLast, type Selection } from '../../runtime/client/copy/selection.ts'
+import type { Selection } from '../../runtime/client/copy/selection.ts'
 import { checkOrdinary, copyToTopics } from '../../runtime/client/copy/to-topic.ts'
 import { unlessCode } from '../../runtime/client/failures.ts'
 import { offsetsOf } from '../../runtime/client/offsets.ts'
@@ -38,6 +39,12 @@ export type CopyOptions = CommonOptions & {
 type End = { client: Client; cluster: TargetCluster }
 
 const isFile = (name: string): boolean => /\.(jsonl|ndjson)$/i.test(name)
+
+const isOtherFile = (name: string): boolean => /^-$|\.(json|csv|txt)$/.test(name)
+const ONLY_JSONL = 'a file must end in .jsonl'
+
+const isDirectory = (name: string): boolean => existsSync(`${name}/`)
+const asDirectory = (name: string): string => `for a directory, write --into ./${name}`
 
 /** No topic has a slash in its name, and none is named `.` or `..`. */
 export const isPath = (name: string): boolean => /[\\/]|^\.\.?$/.test(name) || isFile(name)
@@ -89,8 +96,6 @@ async function rangeToCopy(client: Client, topic: string, options: CopyOptions) 
   const { from, to } = placesOf(options)
   await checkReached(client, topic, { from, partition })
   const range = await rangeOf(client, topic, { from, to, partition, isolation: 'read_committed' })
-  if (typeof from === 'number' && from < 0 && to === undefined)
-    await moveToLast(client, topic, range, -from)
   await warnIfCommitted(client, topic, options)
   const committed =
     group === undefined
@@ -131,7 +136,11 @@ async function selectionsOf(
     : undefined
   const isStopped = stopping()
   const selections: Selection[] = []
-  for (const topic of await namedTopics(client, names, false, internalContentOf)) {
+  const topics = await namedTopics(client, names, false, internalContentOf).catch((why) => {
+    const name = why instanceof UserError && names.find(isDirectory)
+    throw name ? new UserError(`${why.message} (for the directory, write ./${name})`) : why
+  })
+  for (const topic of topics) {
     const range = await rangeToCopy(client, topic, options)
     selections.push({
       client,
@@ -158,6 +167,8 @@ async function toFiles(
       `${newTimestamps ? '--new-timestamps' : '--group'} needs a topic as its target, and ${into} is a file`,
     )
   }
+  if (isOtherFile(into))
+    throw new UserError(`--into ${into}: ${ONLY_JSONL}. If you mean a directory, add a slash`)
   const selections = await selectionsOf(source, names, options, true)
   if (!isFile(into)) {
     for (const { topic } of selections) checkOrdinary(topic)
@@ -174,9 +185,14 @@ async function toFiles(
 }
 
 async function rejectCopyOntoItself(source: End, target: End, topic: string): Promise<void> {
-  const idIn = async ({ client }: End) => (await client.metadata([topic])).topics[0]?.topicId
-  const id = await idIn(source)
-  if (source.cluster !== target.cluster && (id === ZERO_UUID || id !== (await idIn(target)))) return
+  /** Before Kafka 2.8, topics have no id. Clusters from one Docker image may share theirs. */
+  async function identityIn({ client }: End): Promise<string> {
+    const { topics, clusterId, brokers } = await client.metadata([topic])
+    const id = topics[0]?.topicId ?? ZERO_UUID
+    const addresses = brokers.map(({ host, port }) => `${host}:${port}`).sort()
+    return id === ZERO_UUID ? `${clusterId} ${addresses}` : id
+  }
+  if ((await identityIn(source)) !== (await identityIn(target))) return
   throw new UserError(
     `${topic} would be copied onto itself; name another topic with --into, or another cluster with --source`,
   )
@@ -191,11 +207,11 @@ export async function checkInto(client: Client, { into, new: isNew }: CopyOption
       `--into names a topic, but ${into} is a cluster; write ${into.includes(':') ? '-b' : '--profile'} ${into}`,
     )
   }
-  if (/^-$|\.(json|csv|txt)$/.test(into)) {
+  const advice = isOtherFile(into) ? ONLY_JSONL : isDirectory(into) && asDirectory(into)
+  if (advice)
     throw new UserError(
-      `--into ${into} would be a topic; a file must end in .jsonl. If you mean a topic, add --new`,
+      `--into ${into} would be a topic; ${advice}. If you mean a topic, add --new`,
     )
-  }
   rejectMisspelt(
     into,
     (await client.metadata()).topics.flatMap(({ name }) => name ?? []),
@@ -215,7 +231,7 @@ async function toTopics(
     source.cluster.isSource ? ofSource(why) : Promise.reject(why),
   )
   if (into !== undefined && selections.length > 1) {
-    throw new UserError(`--into ${into} takes one topic; for a directory, write --into ./${into}`)
+    throw new UserError(`--into ${into} takes one topic; ${asDirectory(into)}`)
   }
   for (const { topic } of selections) {
     if ((into ?? topic) === topic) await rejectCopyOntoItself(source, target, topic)
@@ -246,6 +262,9 @@ async function toTopics(
     selections,
     (topic) => into ?? topic,
   )
+  const [made] = copying.report.topics
+  if (into !== undefined && !options.new && made?.isCreated)
+    made.notes.push(`it is a topic; ${asDirectory(into)}`)
 }
 
 const unlessActive =

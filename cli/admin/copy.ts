@@ -42,6 +42,11 @@ function checkFiles(paths: readonly string[], options: CopyOptions): void {
     throw new UserError('both ends are files; one of them must be a topic')
   const missing = paths.find((path) => !existsSync(path))
   if (missing !== undefined) throw new UserError(`${missing}: no such file or directory`)
+  const stream = paths.find((path) => !statSync(path).isFile() && !statSync(path).isDirectory())
+  if (stream !== undefined)
+    throw new UserError(
+      `${stream} is no regular file, so it cannot be checked before the first write; save it, or use samsa produce --from-json`,
+    )
 }
 
 /** @returns undefined for a file of records */

@@ -4,6 +4,7 @@ import { UserError } from '../../util/user-error.ts'
 import type { Client } from './client.ts'
 import { headersByName, orderUnlessKept, type ReceivedHeaders } from './content.ts'
 import { type Reading, readChunks } from './fetcher.ts'
+import { offsetsOfLast } from './last-records.ts'
 import { type Leaders, leadersOf } from './leaders.ts'
 import { type Isolation, offsetsOf } from './offsets.ts'
 import type { Uncommitted, VisibleRecord } from './visible-records.ts'
@@ -172,35 +173,36 @@ function chosenOf(
 export async function rangeOf(
   client: Client,
   topic: string,
-  { partition, from = 'earliest', to, isolation = 'read_uncommitted' }: ReadRecordsOptions,
+  {
+    partition,
+    from = 'earliest',
+    to = 'latest',
+    isolation = 'read_uncommitted',
+  }: ReadRecordsOptions,
 ): Promise<ReadRange> {
   const leaders = await leadersOf(client, topic)
   const chosen = chosenOf(topic, partition, leaders)
-  const timesOf = (place?: From) =>
-    place instanceof Date
-      ? offsetsOf(client, topic, { at: place.getTime(), partitions: chosen })
-      : undefined
-  const [begins, ends, fromTimes, toTimes] = await Promise.all([
+  const [begins, ends] = await Promise.all([
     offsetsOf(client, topic, { at: 'earliest', partitions: chosen }),
     offsetsOf(client, topic, { at: 'latest', isolation, partitions: chosen }),
-    timesOf(from),
-    timesOf(to),
   ])
-  const position = (each: number, place: From, times?: Map<number, number>): number => {
-    const begin = begins.get(each) ?? 0
-    const end = ends.get(each) ?? 0
-    if (place === 'earliest') return begin
-    if (place === 'latest') return end
-    if (typeof place === 'number') {
-      return Math.max(begin, Math.min(end, place < 0 ? end + place : place))
-    }
-    const later = times?.get(each) ?? -1
-    return later < 0 ? end : Math.min(later, end)
+  async function offsetsAt(place: From): Promise<Map<number, number>> {
+    if (typeof place === 'string') return place === 'earliest' ? begins : ends
+    if (place instanceof Date)
+      return offsetsOf(client, topic, { at: place.getTime(), partitions: chosen })
+    if (place >= 0)
+      return new Map(chosen.map((each) => [each, Math.max(place, begins.get(each) ?? 0)]))
+    return offsetsOfLast(client, { topic, begins, ends, leaders, isolation }, -place)
   }
-  const offsets = (place: From, times?: Map<number, number>) =>
-    new Map(chosen.map((each) => [each, position(each, place, times)]))
-  const positions = offsets(from, fromTimes)
-  return { positions, ends: to === undefined ? ends : offsets(to, toTimes), leaders }
+  /** A time after the last record has the offset -1. */
+  const upToEnd = (offsets: Map<number, number>) =>
+    new Map(
+      chosen.map((each) => {
+        const [offset = -1, end = 0] = [offsets.get(each), ends.get(each)]
+        return [each, offset < 0 ? end : Math.min(offset, end)]
+      }),
+    )
+  return { positions: upToEnd(await offsetsAt(from)), ends: upToEnd(await offsetsAt(to)), leaders }
 }
 
 /** Pieces of the topic as they arrive: those that it has now, or also those that come later. */

@@ -15,11 +15,12 @@ import { withJsonOnOneLine } from '../input/indented-json.ts'
 import { linesOf } from '../input/lines.ts'
 import { recordFromLine } from '../input/record-lines.ts'
 import { type ImportedRecord, withOrigin } from '../json.ts'
-import { createTopic, planTopic } from '../topics.ts'
+import { createTopic } from '../topics.ts'
 import { writeAll } from '../writer.ts'
 import { type OffsetsByGroup, trackGroups } from './group-offsets.ts'
 import { addTopic, type Copying } from './report.ts'
 import { partitionsOfTarget, TO_RENEW } from './to-topic.ts'
+import { planCopy } from './topic-config.ts'
 
 export type FileToCopy = {
   path: string
@@ -89,27 +90,23 @@ async function plan(from: FromFiles, file: FileToCopy, usedIds: Set<number>) {
     registry: from.registry,
     toRenew: TO_RENEW,
     mustAllStay: true,
+    // The offsets of groups count in the partitions that the lines name.
+    ...(existing === undefined && file.groups !== undefined && { keepsPartitions: true }),
     toEncode:
       'copy --into a directory, which keeps the schemas, or use samsa produce --from-json --subject',
   }
   // The ids of schemas that come with the files are translated later.
   const checking = { ...options, ...(from.addSchemas && { registry: async () => undefined }) }
   let [count, partitions] = [0, file.partitions]
+  const config = { ...file.config }
   let importer: Importer | undefined
   for await (const records of recordsIn(from, file.path, topic)) {
     if (records.length === 0) continue
     if (importer === undefined) {
       partitions ??= records[0]?.partitionCount
       const planned =
-        existing === undefined
-          ? await planTopic(client, { topic, partitions, config: file.config ?? {} })
-          : undefined
-      importer = createImporter(client, {
-        ...checking,
-        planned,
-        isNew: false,
-        keepsPartitions: false,
-      })
+        existing === undefined ? await planCopy(client, { topic, partitions, config }) : undefined
+      importer = createImporter(client, { ...checking, planned, isNew: false })
     }
     count += (await importer.check(records)).length
     for (const { decoded } of records) {
@@ -120,7 +117,9 @@ async function plan(from: FromFiles, file: FileToCopy, usedIds: Set<number>) {
   return {
     ...file,
     partitions,
+    config,
     count,
+    notes: (await importer?.notes()) ?? [],
     options,
     isNew: existing === undefined,
     report: addTopic(from, file.path, topic),
@@ -131,7 +130,7 @@ type Job = Awaited<ReturnType<typeof plan>>
 
 async function load(from: FromFiles, job: Job, formerIds: ImportOptions['formerIds']) {
   const { client } = from
-  const { path, options, isNew, partitions, config = {}, groups = {}, report } = job
+  const { path, options, isNew, partitions, config, groups = {}, report } = job
   const { topic } = options
   // Several files may share a topic.
   const creates =
@@ -142,14 +141,10 @@ async function load(from: FromFiles, job: Job, formerIds: ImportOptions['formerI
     report.notes.push('its groups are not moved, because it existed')
   if (from.isDryRun) {
     report.records = job.count
+    report.notes.push(...job.notes)
     return
   }
-  const importer = createImporter(client, {
-    ...options,
-    formerIds,
-    isNew,
-    keepsPartitions: isNew && job.groups !== undefined,
-  })
+  const importer = createImporter(client, { ...options, formerIds, isNew })
   const tracker = trackGroups(isNew ? groups : {})
   const counts = new Map<number, number>()
   function track(record: ImportedRecord): void {

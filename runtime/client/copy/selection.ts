@@ -12,13 +12,14 @@ import {
   timestampType,
 } from '../../../transport/records/batch.ts'
 import type { Compression } from '../../../transport/records/compression.ts'
-import { pushTo } from '../../../util/lists.ts'
+import { unpackBatch } from '../../../transport/records/unpack-batch.ts'
+import { readVarint, readVarlong } from '../../../transport/records/varint.ts'
 import type { Client } from '../client.ts'
-import { type BatchChunk, readBatches, readChunks } from '../fetcher.ts'
+import { type BatchChunk, readBatches } from '../fetcher.ts'
 import type { Where } from '../filter/where.ts'
-import { offsetsOf } from '../offsets.ts'
 import { type ReadRange, type ReceivedRecord, received } from '../records.ts'
 import { visibleRecords } from '../visible-records.ts'
+import { parts, schemaHeaderNames } from '../wire-format.ts'
 
 export type Selection = {
   client: Client
@@ -34,7 +35,10 @@ export type Selection = {
 export type Piece = {
   partition: number
   next: number
+  /** That of the first compressed batch, because a large record may fit only when it is compressed. */
   compression: Compression
+  /** The mean size of a record, as the source stores it. */
+  recordBytes: number
   /** Set if the piece is one batch that may be written as it is. */
   batch?: Buffer
   /** How many records the filter has rejected, once `records` has run. */
@@ -63,10 +67,14 @@ function isWhole({ bytes, from, next }: BatchChunk, at: number): boolean {
 
 function* piecesIn(chunk: BatchChunk, { where, decode }: Selection): Generator<Piece, void> {
   const { partition, bytes, found } = chunk
+  const sumOf = (batches: typeof found, measure: typeof batchSize) =>
+    batches.reduce((sum, { at }) => sum + measure(bytes, at), 0)
   const pieceOf = (batches: typeof found, next: number): Piece => ({
     partition,
     next: Math.min(next, chunk.next),
-    compression: batches[0] ? compression(bytes, batches[0].at) : 'none',
+    compression:
+      batches.map(({ at }) => compression(bytes, at)).find((each) => each !== 'none') ?? 'none',
+    recordBytes: sumOf(batches, batchSize) / sumOf(batches, recordCount),
     leftOut: 0,
     async records() {
       const entries = batches.flatMap((batch) => visibleRecords(bytes, batch, chunk))
@@ -100,6 +108,27 @@ function* piecesIn(chunk: BatchChunk, { where, decode }: Selection): Generator<P
   if (first < found.length || found.length === 0) yield pieceOf(found.slice(first), chunk.next)
 }
 
+/** False if no record names a schema. This is far quicker than building the records. */
+export function mayHaveSchemas({ batch }: Piece): boolean {
+  if (batch === undefined) return true
+  const bytes = unpackBatch(batch, 0)
+  if (parts.some((part) => bytes.includes(schemaHeaderNames[part]))) return true
+  const cursor = { bytes, at: 0, end: bytes.length }
+  while (cursor.at < bytes.length) {
+    const end = Math.max(0, readVarint(cursor)) + cursor.at
+    // The attributes, the timestamp and the offset.
+    cursor.at++
+    readVarlong(cursor)
+    readVarlong(cursor)
+    const keyBytes = Math.max(0, readVarint(cursor))
+    if (keyBytes > 0 && bytes[cursor.at] === 0) return true
+    cursor.at += keyBytes
+    if (readVarint(cursor) > 0 && bytes[cursor.at] === 0) return true
+    cursor.at = end
+  }
+  return false
+}
+
 /** @param partitionBytes - how much one fetch gets of a partition */
 export async function* piecesOf(
   selection: Selection,
@@ -129,50 +158,9 @@ export async function* firstPiecesOf(selection: Selection): AsyncGenerator<Piece
     16 * 1024,
   )) {
     if (ends.get(piece.partition) === 0) continue
-    const records = await piece.records()
-    if (records.length === 0) continue
+    const records = piece.batch ? undefined : await piece.records()
+    if (records?.length === 0) continue
     ends.set(piece.partition, 0)
-    yield { ...piece, records: async () => records }
-  }
-}
-
-/** Markers, aborted records and compaction take offsets, too. This moves the start back until `count` records follow. */
-export async function moveToLast(
-  client: Client,
-  topic: string,
-  range: ReadRange,
-  count: number,
-): Promise<void> {
-  const begins = await offsetsOf(client, topic, {
-    at: 'earliest',
-    partitions: [...range.ends.keys()],
-  })
-  const missing = new Map([...range.ends.keys()].map((partition) => [partition, count]))
-  let ends = range.ends
-  for (let step = count; missing.size > 0; step *= 2) {
-    const starts = new Map(
-      [...missing.keys()].map((each) => [
-        each,
-        Math.max(begins.get(each) ?? 0, (ends.get(each) ?? 0) - step),
-      ]),
-    )
-    const found = new Map<number, number[]>()
-    const reading = {
-      ...range,
-      topic,
-      positions: new Map(starts),
-      ends,
-      isolation: 'read_committed',
-    } as const
-    for await (const { partition, entries } of readChunks(client, reading)) {
-      for (const { offset } of entries) pushTo(found, partition, offset)
-    }
-    for (const [partition, start] of starts) {
-      const [offsets = [], wanted = 0] = [found.get(partition), missing.get(partition)]
-      range.positions.set(partition, offsets.at(-wanted) ?? start)
-      if (offsets.length >= wanted || start === begins.get(partition)) missing.delete(partition)
-      else missing.set(partition, wanted - offsets.length)
-    }
-    ends = starts
+    yield records ? { ...piece, records: async () => records } : piece
   }
 }

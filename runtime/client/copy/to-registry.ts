@@ -9,7 +9,13 @@ import {
   type SchemaText,
   unlessMissing,
 } from '../registry/registry.ts'
-import { mayBeLong, type RecordParts, schemaIdIn, schemaName } from '../wire-format.ts'
+import {
+  mayBeLong,
+  type RecordPart,
+  type RecordParts,
+  schemaIdIn,
+  schemaName,
+} from '../wire-format.ts'
 import { createUsedSchemas, type SchemaTarget } from './used-schemas.ts'
 
 export type AddedSchema = { subject: string; version: number; id: number | null }
@@ -78,26 +84,26 @@ export function translatorOf(
   options: Options,
 ): Translate | undefined {
   const decode = target && registryDecoder(target, systemClock)
-  /** Keys are often numbers, which may look like the wire format, so only values count. */
-  async function firstMisread(into: string, records: readonly RecordParts[]) {
-    for (const { value, headers } of records) {
-      const read = (await decode?.(into, { key: null, value, headers }))?.value
-      if (read !== undefined && read.error === undefined) return schemaName(read.schema)
+  async function isMisread(into: string, part: RecordPart, records: readonly RecordParts[]) {
+    for (const record of records) {
+      const read = (await decode?.(into, record, [part]))?.[part]
+      if (read !== undefined && read.error === undefined) return true
     }
-    return undefined
+    return false
   }
   if (source === undefined) {
     return (
       target &&
       (async (topic, into, records) => {
         const framed = records.filter((record) => schemaIdIn(record, 'value'))
-        if (
-          framed.every((record) => mayBeLong(record, 'value')) &&
-          (await firstMisread(into, framed)) === undefined
-        )
-          return false
+        // Keys are often numbers, which may look like the wire format, so they count only if they fit a schema.
+        const keyed = records.filter((each) => schemaIdIn(each, 'key') && !mayBeLong(each, 'key'))
+        const hasValues =
+          framed.some((record) => !mayBeLong(record, 'value')) ||
+          (await isMisread(into, 'value', framed))
+        if (!hasValues && !(await isMisread(into, 'key', keyed))) return false
         throw new UserError(
-          `the values of ${topic} seem to have a schema, whose id means another one in the target; name the source's registry with --source-schema-registry URL, or add --raw to copy the bytes as they are`,
+          `the ${hasValues ? 'values' : 'keys'} of ${topic} seem to have a schema, whose id means another one in the target; name the source's registry with --source-schema-registry URL, or add --raw to copy the bytes as they are`,
         )
       })
     )
@@ -115,7 +121,7 @@ export function translatorOf(
     // A few damaged records are usual among dead letters. If all are unknown, the registry is the wrong one.
     const longer = unknown.filter((record) => !mayBeLong(record, 'value'))
     const isAll = longer.length > 1 && longer.length === records.length
-    if (!isAll && (await firstMisread(into, longer)) === undefined) return isChanged
+    if (!isAll && !(await isMisread(into, 'value', longer))) return isChanged
     throw new UserError(
       `values of ${topic} name schemas that the source's registry lacks; check --source-schema-registry, or add --raw to copy the bytes as they are`,
     )

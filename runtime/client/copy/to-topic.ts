@@ -13,9 +13,9 @@ import type { ReceivedRecord } from '../records.ts'
 import type { Written } from '../sender.ts'
 import { createTopic } from '../topics.ts'
 import { addTopic, type Copying, type TopicReport } from './report.ts'
-import { firstPiecesOf, type Piece, piecesOf, type Selection } from './selection.ts'
+import { firstPiecesOf, mayHaveSchemas, type Piece, piecesOf, type Selection } from './selection.ts'
 import type { Translate } from './to-registry.ts'
-import { configToCopy } from './topic-config.ts'
+import { configToCopy, type NewCopy, planCopy } from './topic-config.ts'
 
 export type ToTopics = Copying & {
   client: Client
@@ -31,8 +31,12 @@ type Job = {
   selection: Selection
   into: string
   partitionCount: number
-  rules: TopicRules | undefined
+  rules: TopicRules
   report: TopicReport
+  /** Set if the topic is missing. */
+  toCreate: NewCopy | undefined
+  /** As far as the first records tell. */
+  mayHaveSchemas: boolean
 }
 
 export const TO_RENEW = 'add --new-timestamps'
@@ -72,7 +76,7 @@ const isOneByOne = (to: ToTopics, job: Job): boolean =>
 async function checked(
   to: ToTopics,
   job: Job,
-  { compression }: Piece,
+  { compression, recordBytes }: Piece,
   records: readonly ReceivedRecord[],
 ): Promise<PlainRecord[]> {
   const { selection, partitionCount, rules } = job
@@ -87,14 +91,15 @@ async function checked(
         ? record.partition % partitionCount
         : partitionForKey(plain.key, partitionCount)
     try {
-      rules?.checkContent(plain, compression !== 'none')
-      const checking = rules?.checkTime(plain.timestamp, plain.partition, nowMs)
+      rules.checkContent(plain, compression !== 'none')
+      const checking = rules.checkTime(plain.timestamp, plain.partition, nowMs)
       if (checking !== undefined) await checking
-      // The size of compressed records is not known yet.
-      const sizing =
-        compression === 'none' &&
-        rules?.checkSize(plain.partition, (plain.key?.length ?? 0) + (plain.value?.length ?? 0))
-      if (sizing) await sizing
+      const plainBytes = (plain.key?.length ?? 0) + (plain.value?.length ?? 0)
+      const sizing = rules.checkSize(
+        plain.partition,
+        compression === 'none' ? plainBytes : recordBytes,
+      )
+      if (sizing !== undefined) await sizing
     } catch (why) {
       throw prefixed(`${selection.topic}-${record.partition}, offset ${record.offset}`, why)
     }
@@ -103,43 +108,59 @@ async function checked(
   return all
 }
 
+/** Checks a piece by the header of its batch. @returns the batch, unless it must be encoded anew */
+async function checkedBatch(to: ToTopics, job: Job, { batch, partition }: Piece) {
+  const { rules } = job
+  const fits = batch !== undefined && batch.length <= rules.batchBytesMax
+  if (!fits || to.newTimestamps || !keepsPartitions(job)) return undefined
+  await rules.checkTime(maxTimestamp(batch, 0), partition, to.client.clock.now())
+  await rules.checkSize(partition, batch.length)
+  return batch
+}
+
+async function planMissing(
+  { client }: ToTopics,
+  selection: Selection,
+  { into, notes }: TopicReport,
+) {
+  const { config = {}, leftOut } = (await configToCopy(selection.client, selection.topic)) ?? {}
+  if (leftOut === undefined)
+    notes.push("it has the default configuration, because you may not read the source's")
+  else if (leftOut.length > 0) notes.push(`it has the target's default for ${leftOut.join(', ')}`)
+  const toCreate = { topic: into, partitions: selection.range.leaders.size, config }
+  return { toCreate, planned: (await planCopy(client, toCreate)).configs }
+}
+
 async function plan(to: ToTopics, selection: Selection, into: string): Promise<Job> {
   const existing = await partitionsOfTarget(to.client, into)
-  const readRules = () => topicRules(to.client, into, { isNew: false, toRenew: TO_RENEW })
-  const rules = existing === undefined ? undefined : await readRules()
   const report = addTopic(to, selection.topic, into, selection.range)
-  const job = {
-    selection,
-    into,
-    partitionCount: existing ?? selection.range.leaders.size,
-    rules,
-    report,
-  }
+  const { toCreate, planned } =
+    existing === undefined ? await planMissing(to, selection, report) : {}
+  const readRules = () =>
+    topicRules(to.client, into, { isNew: existing === undefined, toRenew: TO_RENEW, planned })
+  const partitionCount = existing ?? selection.range.leaders.size
+  const rules = await readRules()
+  const job = { selection, into, partitionCount, rules, report, toCreate, mayHaveSchemas: false }
   if (!keepsPartitions(job))
     report.notes.push(
       'the topics have different numbers of partitions, so keys are placed as the Java client places them',
     )
-  if (rules === undefined) return job
   if (rules.setsTimes && !to.newTimestamps)
     report.notes.push('its message.timestamp.type gives the records new timestamps')
-  for await (const piece of firstPiecesOf(selection))
-    await checked(to, job, piece, await piece.records())
+  for await (const piece of firstPiecesOf(selection)) {
+    if (to.translate) job.mayHaveSchemas ||= mayHaveSchemas(piece)
+    if (rules.needsRecords || !(await checkedBatch(to, job, piece)))
+      await checked(to, job, piece, await piece.records())
+  }
   // The rules have counted these records.
   return { ...job, rules: await readRules() }
 }
 
-async function create(to: ToTopics, job: Job): Promise<void> {
-  const { selection, into, partitionCount, report } = job
-  const { config, leftOut } = (await configToCopy(selection.client, selection.topic)) ?? {}
-  if (leftOut === undefined)
-    report.notes.push("it has the default configuration, because you may not read the source's")
-  else if (leftOut.length > 0)
-    report.notes.push(`it has the target's default for ${leftOut.join(', ')}`)
-  if (!to.isDryRun)
-    await createTopic(to.client, { topic: into, partitions: partitionCount, config: config ?? {} })
-  report.isCreated = true
-  if (!to.isDryRun)
-    job.rules = await topicRules(to.client, into, { isNew: true, toRenew: TO_RENEW })
+async function create({ client, isDryRun }: ToTopics, job: Job): Promise<void> {
+  if (job.toCreate === undefined) return
+  if (!isDryRun) await createTopic(client, job.toCreate)
+  job.report.isCreated = true
+  if (!isDryRun) job.rules = await topicRules(client, job.into, { isNew: true, toRenew: TO_RENEW })
 }
 
 /** How much of a piece was written. After a failure, `next` is the offset of its first missing record. */
@@ -152,14 +173,12 @@ async function beginWrite(
   piece: Piece,
 ): Promise<{ outcome: Promise<Outcome> }> {
   const { client, translate, isDryRun } = to
-  const { selection, into, rules } = job
-  const { partition, batch, next, compression } = piece
-  const seen = translate && (await piece.records())
+  const { selection, into } = job
+  const { partition, next, compression } = piece
+  const seen = translate && mayHaveSchemas(piece) ? await piece.records() : undefined
   const isChanged = seen !== undefined && (await translate?.(selection.topic, into, seen))
-  const fits = batch !== undefined && batch.length <= (rules?.batchBytesMax ?? batch.length)
-  if (fits && !isChanged && !to.newTimestamps && keepsPartitions(job)) {
-    await rules?.checkTime(maxTimestamp(batch, 0), partition, client.clock.now())
-    await rules?.checkSize(partition, batch.length)
+  const batch = isChanged ? undefined : await checkedBatch(to, job, piece)
+  if (batch !== undefined) {
     const writing = isDryRun
       ? Promise.resolve()
       : produceBatch(client, { topic: into, partition }, batch)
@@ -238,7 +257,7 @@ async function transfer(to: ToTopics, job: Job): Promise<void> {
   } finally {
     while (underWay.length > 0) await settleOldest()
     committer.close()
-    report.notes.push(...(job.rules?.notes ?? []))
+    report.notes.push(...job.rules.notes)
   }
   for (const why of failed.values()) throw why
 }
@@ -251,11 +270,11 @@ export async function copyToTopics(
 ): Promise<void> {
   const jobs: Job[] = []
   for (const selection of selections) jobs.push(await plan(to, selection, intoOf(selection.topic)))
-  for (const { selection, into } of to.translate ? jobs : []) {
+  for (const { selection, into } of jobs.filter((job) => job.mayHaveSchemas)) {
     for await (const piece of firstPiecesOf(selection))
       await to.translate?.(selection.topic, into, await piece.records())
   }
   await to.beforeWrite()
-  for (const job of jobs) if (job.rules === undefined) await create(to, job)
+  for (const job of jobs) await create(to, job)
   for (const job of jobs) await transfer(to, job)
 }

@@ -2,6 +2,7 @@
 import type { Client } from '../client.ts'
 import { describeConfigs } from '../configs.ts'
 import { unlessCode } from '../failures.ts'
+import { planTopic } from '../topics.ts'
 
 /** They would change or reject the copied records, or they describe the source's brokers or their vendor. */
 const LEFT_OUT =
@@ -31,4 +32,28 @@ export async function configToCopy(client: Client, topic: string) {
     else if (source === 'DYNAMIC_TOPIC_CONFIG') leftOut.push(name)
   }
   return { config, leftOut }
+}
+
+/** Kafka's defaults. Those of the target's brokers could replace timestamps, or compact records away. */
+const KEEPING = new Map([
+  ['message.timestamp.type', 'CreateTime'],
+  ['cleanup.policy', 'delete'],
+])
+
+export type NewCopy = {
+  topic: string
+  partitions: number | undefined
+  config: Record<string, string>
+}
+
+/** Asks what a missing topic would get, and adds to its `config` what keeps the records. @throws as `createTopic` */
+export async function planCopy(client: Client, wanted: NewCopy) {
+  const planned = await planTopic(client, wanted)
+  for (const each of planned.configs) {
+    const keeping = KEEPING.get(each.name)
+    if (keeping === undefined || keeping === each.value || each.name in wanted.config) continue
+    wanted.config[each.name] = keeping
+    each.value = keeping
+  }
+  return planned
 }

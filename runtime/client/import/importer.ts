@@ -23,8 +23,8 @@ export type ImportOptions = Pick<RulesOptions, 'toRenew'> & {
   topic: string
   /** Absent: the importer finds out whether it creates the topic. */
   isNew?: boolean
-  /** Otherwise a record that was read keeps its partition only if both topics have equally many. */
-  keepsPartitions: boolean
+  /** Otherwise a record keeps its partition only if both topics have equally many. Absent: true unless it was read. */
+  keepsPartitions?: boolean
   /** For records that have no partition. */
   partition?: number | undefined
   /** Records without an offset are left to the broker. */
@@ -113,7 +113,9 @@ export function createImporter(client: Client, options: ImportOptions) {
     const checked: ImportedRecord[] = []
     for (const record of records) {
       try {
-        const isKept = keepsPartitions || record.partitionCount === partitionCount
+        const isKept =
+          (keepsPartitions ?? record.offset === undefined) ||
+          record.partitionCount === partitionCount
         const plain = recordOf(record, nowMs)
         const { key, value, timestamp } = plain
         const partition = (isKept ? record.partition : undefined) ?? options.partition ?? undefined

@@ -84,6 +84,8 @@ export async function topicRules(
 
   return {
     isCompacted,
+    /** The header of a batch does not tell whether the topic takes its records. */
+    needsRecords: isCompacted || beforeMs < client.clock.now(),
     /** The largest batch that the topic takes. */
     batchBytesMax: configs === undefined ? BATCH_BYTES_USUAL : bytesMax,
     /** How the topic was changed to keep the records, as sentences. */

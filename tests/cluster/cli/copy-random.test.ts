@@ -102,6 +102,13 @@ for (const seed of [1, 2, 3, 4]) {
     const expected = await contentOf(source, 'orders')
     const check = async (cluster: Cluster, topic: string) =>
       assert.equal(await contentOf(cluster, topic), expected, topic)
+    for (const count of [1, 7, 160]) {
+      const isolation = 'read_committed'
+      const all = await source.records('orders', { isolation })
+      const byPartition = [...Map.groupBy(all, ({ partition }) => partition).values()]
+      const last = byPartition.flatMap((records) => records.slice(-count))
+      assert.equal(await source.records('orders', { from: -count, isolation }), last)
+    }
     const folder = temporaryFolder()
     const [file, directory, exported] = [
       join(folder, 'a.jsonl'),

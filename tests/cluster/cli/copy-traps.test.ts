@@ -1,5 +1,5 @@
 /** Copies that could report success, and still give wrong records, or lose or double some. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { type Cluster, startCluster } from '../../../packages/npm/index.ts'
@@ -7,12 +7,14 @@ import { withId } from '../../../runtime/client/wire-format.ts'
 import { readSetup } from '../../../testkit/setup-file/setup.ts'
 import { temporaryFolder } from '../../support/folders.ts'
 import { HOUR_MS } from '../../support/hang.ts'
-import { startSamsa } from '../../support/launch/samsa.ts'
+import { runSamsa, samsaArgs, startSamsa } from '../../support/launch/samsa.ts'
+import { unlessWindows } from '../../support/platform.ts'
 import { freePort } from '../../support/ports.ts'
-import { endOf } from '../../support/processes.ts'
+import { endOf, start as startProgram } from '../../support/processes.ts'
 import { realSuite } from '../../support/real-suite.ts'
 import {
   committed,
+  contentOf,
   failureOf,
   from,
   samsa,
@@ -140,7 +142,125 @@ test('the last records of a partition are counted without markers and aborted on
     [await textsIn(cluster, 'last'), (await textsIn(cluster, 'all')).length],
     [['b', 'c', 'd'], 4],
   )
+  await samsa(cluster, 'copy orders --from -3 --to -1 --into between')
+  assert.equal(await textsIn(cluster, 'between'), ['b', 'c'])
+  assert.equal(await samsa(cluster, 'consume orders --from -3'), ['c', 'aborted', 'd'])
+  const isolation = 'read_committed'
+  const last = await cluster.records('orders', { from: -2, isolation })
+  assert.equal(
+    last.map((record) => record.text()),
+    ['c', 'd'],
+  )
+  await samsa(cluster, 'groups reset billing --topic orders --to -2')
+  assert.equal(await samsa(cluster, 'consume orders --group billing'), ['aborted', 'd'])
 })
+
+test('a missing topic is checked before any topic is created, also in a dry run', async () => {
+  await using staging = await start({
+    topics: { first: { records: numbered(1) }, keyless: { records: [{ value: 'x' }] } },
+  })
+  await samsa(staging, 'configs topic keyless cleanup.policy=compact')
+  await using laptop = await start()
+  for (const more of ['', ' --dry-run'])
+    assert.match(await failureOf(laptop, `copy first keyless ${from(staging)}${more}`), 'a key')
+  assert.equal(await samsa(laptop, 'topics --json'), ['[]'])
+  laptop.fault({ api: 'CreateTopics' }, { error: 'POLICY_VIOLATION' })
+  await failureOf(laptop, `copy first ${from(staging)} --dry-run`)
+})
+
+test("the defaults of the target's brokers do not change the records of a new topic", async () => {
+  const records = [{ value: 'no key', timestamp: Date.now() - HOUR_MS }]
+  await using staging = await start({ topics: { orders: { records } } })
+  await using laptop = await start({
+    config: { 'log.message.timestamp.type': 'LogAppendTime', 'log.cleanup.policy': 'compact' },
+  })
+  await samsa(laptop, `copy orders ${from(staging)}`)
+  await samsa(laptop, `copy ${saved(records)} --into from-file`)
+  for (const topic of ['orders', 'from-file'])
+    assert.equal(await contentOf(laptop, topic), await contentOf(staging, 'orders'))
+})
+
+test('a record that fits only when compressed may follow one that is not compressed', async () => {
+  await using cluster = await start({
+    topics: { large: { config: { 'max.message.bytes': 10_000 }, records: [{ value: 'small' }] } },
+  })
+  await cluster.produce('large', [{ value: 'x'.repeat(50_000) }], { compression: 'gzip' })
+  await samsa(cluster, 'copy large --into other')
+  assert.equal(await contentOf(cluster, 'other'), await contentOf(cluster, 'large'))
+})
+
+test('a line that was written by hand keeps the partition that it names', async () => {
+  await using cluster = await start({ topics: { orders: { partitions: 3 } } })
+  await samsa(cluster, `copy ${saved([{ value: 'a', partition: 2 }])} --into orders`)
+  assert.is((await cluster.records('orders'))[0]?.partition, 2)
+  const beyond = saved([{ value: 'a', partition: 3 }])
+  assert.match(await failureOf(cluster, `copy ${beyond} --into orders`), 'partitions 0 to 2')
+})
+
+test('keys with the ids of an unknown registry do not reach one that would read them', async () => {
+  await using laptop = await withRefunds()
+  const records = [{ key: withId(1, Buffer.of(4, 4)), value: 'text' }]
+  await using bare = await start({ topics: { orders: { records } } })
+  assert.match(await failureOf(laptop, `copy orders ${from(bare)}`), '--source-schema-registry')
+})
+
+test('a topic without an id is not copied onto itself', async () => {
+  await using old = await start({ apiVersions: { Metadata: 9 }, topics: { orders: {} } })
+  await using other = await start({ apiVersions: { Metadata: 9 }, topics: { orders: {} } })
+  assert.match(await failureOf(old, `copy orders ${from(old)}`), 'onto itself')
+  await samsa(other, `copy orders ${from(old)}`)
+})
+
+test('a name without a slash is a topic, and the command says how to name a directory', async () => {
+  await using cluster = await start({ topics: { orders: { records: numbered(1) } } })
+  const cwd = temporaryFolder()
+  const copy = (words: string) =>
+    runSamsa(['copy', ...words.split(' '), '-b', cluster.bootstrapServers], { cwd }).then(
+      String,
+      String,
+    )
+  assert.match(await copy('orders --into fresh'), 'for a directory, write --into ./fresh')
+  mkdirSync(join(cwd, 'sample'))
+  assert.match(await copy('orders --into sample'), /no record was written.*--into \.\/sample/)
+  assert.match(await copy('sample'), 'write ./sample')
+  assert.match(await copy('orders --into ./orders.json'), 'must end in .jsonl')
+  assert.match(await copy('orders --into sample --new'), 'copied 1 record')
+})
+
+if (unlessWindows('the pipes of a shell')) {
+  /** `$@` is the command. */
+  async function inShell(cluster: Cluster, line: string, nodeArgs: string[] = []) {
+    const env = { KAFKA_BOOTSTRAP_SERVERS: cluster.bootstrapServers }
+    const args = ['-c', line, 'bash', process.execPath, ...nodeArgs, ...samsaArgs]
+    const shell = startProgram('bash', args, { env, input: '' })
+    await endOf(shell)
+    return [...shell.lines, ...shell.errors].join('\n')
+  }
+
+  test('a pipe from a group into samsa produce fails before the group moves', async () => {
+    await using cluster = await start({ topics: { dlq: { records: numbered(20) } } })
+    const withoutProc = join(temporaryFolder(), 'macos.cjs')
+    writeFileSync(withoutProc, "Object.defineProperty(process, 'platform', { value: 'darwin' })")
+    const consume = '"$@" consume dlq --group replay'
+    const pipe = `${consume} --json | "$@" produce orders --from-json`
+    for (const output of [
+      await inShell(cluster, pipe),
+      await inShell(cluster, `set -m; ${consume} | cat | "$@" produce orders`),
+      await inShell(cluster, `set -m; ${pipe}`, ['-r', withoutProc]),
+    ])
+      assert.match(output, 'samsa copy dlq --into TOPIC --group replay')
+    assert.equal(await committed(cluster, 'replay', 'dlq'), {})
+    await inShell(cluster, pipe.replace(' --group replay', ''))
+    assert.is((await textsIn(cluster, 'orders')).length, 20)
+    assert.match(await inShell(cluster, `${consume} | (wc -l); "$@" produce orders a`), /^ *20\n/)
+  })
+
+  test('a pipe is no source, because a file is read twice', async () => {
+    await using cluster = await start()
+    const line = `"$@" copy <(echo '{"value":"a"}') --into orders`
+    assert.match(await inShell(cluster, line), 'is no regular file')
+  })
+}
 
 test('a directory leaves the subjects of a running registry as they are, and rejects edited JSON', async () => {
   await using staging = await start({
@@ -216,7 +336,10 @@ test('retention.bytes is lifted in a new topic, and stops a copy into an existin
     await failureOf(cluster, 'copy orders --into small'),
     /no record was written.*retention.bytes/,
   )
-  assert.match((await samsa(cluster, 'copy orders --into roomy')).join(), 'retention.bytes=-1')
+  await cluster.produce('packed', numbered(50), { compression: 'gzip' })
+  assert.match(await failureOf(cluster, 'copy packed --into small'), 'retention.bytes')
+  for (const more of [' --dry-run', ''])
+    assert.match((await samsa(cluster, `copy orders --into roomy${more}`)).join(), 'bytes=-1')
 })
 
 test('a subject replaces an id in a header', async () => {
