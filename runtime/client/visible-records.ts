@@ -4,7 +4,9 @@
  */
 import {
   batches,
+  checkBytes,
   isControl,
+  isLegacy,
   isTransactional,
   lastOffset,
   nextOffset,
@@ -62,6 +64,8 @@ export function visibleRecords(
   { at, transaction }: VisibleBatch,
   { from, next }: { from: number; next: number },
 ): VisibleRecord[] {
+  // Kafka serves a damaged batch, and leaves this check to its consumers (`check.crcs`).
+  if (!isLegacy(bytes, at)) checkBytes(bytes, at)
   const isLogAppendTime = timestampType(bytes, at) === 'LogAppendTime'
   const entries: VisibleRecord[] = []
   for (const decoded of batchRecords(bytes, at)) {

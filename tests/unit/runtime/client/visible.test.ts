@@ -58,4 +58,10 @@ test('a fetch from the middle of a batch, and an incomplete last batch', () => {
   assert.is(torn.next, 7)
 })
 
+test('a damaged batch gives no records, because a copy would give them a valid checksum', () => {
+  const damaged = batch(0, ['100 euros'])
+  damaged.write('9', damaged.indexOf('100'))
+  assert.throws(() => valuesOf(damaged, 0, null), /corrupt/)
+})
+
 test.run()
