@@ -28,7 +28,7 @@ export class ByteOutput {
     if (typeof wide === 'bigint')
       for (; wide > 0xffff_ffffn; wide >>= 7n) bytes[at++] = Number(wide & 0x7fn) | 0x80
     let rest = Number(wide)
-    for (; rest > 0x7f; rest = Math.floor(rest / 128)) bytes[at++] = (rest % 128) | 0x80
+    for (; rest > 0x7f; rest = Math.floor(rest / 128)) bytes[at++] = (rest & 0x7f) | 0x80
     bytes[at++] = rest
     this.length = at
   }

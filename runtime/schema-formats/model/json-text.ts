@@ -33,10 +33,22 @@ const STRING_PART = /[^"\\\x00-\x1f]+|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4}/y
 
 const [QUOTE, SLASH, BACKSLASH] = [0x22, 0x2f, 0x5c]
 
+/** One pattern for both places would take twice as long. */
+const LONG_NUMBER = /[ \t\r\n]*-?\d(?:[\d.]{15}|[\d.]*[eE])/.source
+const [LONG_AT_START, LONG_WITHIN] = [RegExp(`^${LONG_NUMBER}`), RegExp(`[:,[]${LONG_NUMBER}`)]
+
+function countOf(sign: string, text: string): number {
+  let count = 0
+  for (let at = text.indexOf(sign); at >= 0 && count < DEPTH_MAX; at = text.indexOf(sign, at + 1))
+    count++
+  return count
+}
+
 /** Whether `JSON.parse` keeps its numbers, and it nests little. A match within a string only costs time. */
 export const isSimpleJson = (text: string): boolean =>
-  !/(?:^|[:,[\s])-?(?:[\d.]{16}|[\d.]+e)/i.test(text) &&
-  (text.length < 2 * DEPTH_MAX || text.split(/[[{]/, DEPTH_MAX + 1).length <= DEPTH_MAX)
+  !LONG_AT_START.test(text) &&
+  !LONG_WITHIN.test(text) &&
+  (text.length < 2 * DEPTH_MAX || countOf('{', text) + countOf('[', text) < DEPTH_MAX)
 
 type Cursor = { text: string; at: number }
 

@@ -1,6 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { parseJsonSchema } from '../../../../runtime/schema-formats/json/schema.ts'
+import { isSimpleJson } from '../../../../runtime/schema-formats/model/json-text.ts'
 import { InvalidSchema, InvalidValue } from '../../../../runtime/schema-formats/model/schema.ts'
 
 const DRAFT_4 = 'http://json-schema.org/draft-04/schema#'
@@ -252,6 +253,14 @@ test('a pattern may have the noncharacters U+FDD0 and U+FDD1', () => {
     assert.ok(parsed({ pattern }).encode('\ufdd0s\ufdd1 '))
     assert.throws(() => parsed({ pattern }).encode(' sx '), /must match/)
   }
+})
+
+test('JSON.parse gets no text with a long number or deep nesting', () => {
+  for (const number of ['9007199254740993', '-0.12345678901234567', '1e400', '1.5E3'])
+    for (const text of ['#', '\n #', '[#]', '[1,\t#]', '{"a":\r\n #}'])
+      assert.not(isSimpleJson(text.replace('#', number)), text)
+  assert.not(isSimpleJson(`${'[{"a":'.repeat(50)}1${'}]'.repeat(50)}`))
+  assert.ok(isSimpleJson('{"iban":"DE976342801226762050","at":1800000645736,"rate":-0.1842}'))
 })
 
 test("numbers are printed as in Confluent's registry, so that Java's clients find the schema", () => {
