@@ -10,7 +10,7 @@ import { enlargePool } from '../../runtime/system/disk/pool-size.ts'
 import { loadCached } from './code-cache.ts'
 import { whyNodeIsTooOld } from './node-release.ts'
 import type * as Scripts from './scripts.ts'
-import { haveFlagsChanged, tuneForNodes } from './v8-flags.ts'
+import { haveFlagsChanged, tuneForCopy, tuneForNodes } from './v8-flags.ts'
 
 /** A node is often killed, so write its first cache early. Its first clients have connected by then. */
 const KEEP_AFTER_MS = 5_000
@@ -44,6 +44,7 @@ if (tooOld !== undefined) {
   const name = nameOf(called)
   const isClient = name === 'help' || name === '__complete' || isAdminCommand(name)
   if (!isClient) tuneForNodes(() => keepFirstCache())
+  if (name === 'copy') tuneForCopy()
   // With --from-env, a process may be one node of several.
   if (name === 'node' || (name === 'start' && args.includes('--from-env')))
     enlargePool(require.main === module && Object.keys(require.cache).length === 1)

@@ -59,10 +59,19 @@ export function adaptFlags({ old, young }: Saving['from'], setFlag: (flag: strin
  * @param beforeChange - called before each later change of a flag
  */
 export function tuneForNodes(beforeChange: () => void): void {
-  // The same applies to Node's own modules, so load those of a start first. `listen` needs `cluster`.
-  for (const name of ['cluster', 'crypto', 'http', 'os', 'perf_hooks']) require(`node:${name}`)
-  setFlagsFromString(GROWING_HEAP)
+  // `listen` needs `cluster`.
+  setAfter(['cluster'], GROWING_HEAP)
   // Bun and Deno may lack the statistics.
   if (!('Bun' in globalThis || 'Deno' in globalThis))
     setInterval(checkHeap, CHECK_MS, beforeChange).unref()
+}
+
+/** As `tuneForNodes`. The heap of a copy is smaller still, and all records pass it. */
+export const tuneForCopy = (): void =>
+  setAfter(['child_process', 'readline'], '--heap-growing-percent=700')
+
+/** V8 also rejects the cache of Node's own modules after a change, so load those that are needed first. */
+function setAfter(modules: string[], flag: string): void {
+  for (const name of [...modules, 'crypto', 'http', 'os', 'perf_hooks']) require(`node:${name}`)
+  setFlagsFromString(flag)
 }

@@ -7,9 +7,10 @@ import { pushTo } from '../../util/lists.ts'
 import { UserError } from '../../util/user-error.ts'
 import type { Client } from './client.ts'
 import { type Content, contentBytes, type HeadersToSend, headersOf } from './content.ts'
+import type { Leaders } from './leaders.ts'
 import { partitionForKey } from './murmur2.ts'
 import {
-  type IndexedRecord,
+  type IndexedRecords,
   leadersToWrite,
   type OnRejected,
   producerStateOf,
@@ -40,6 +41,8 @@ export type SendRecordsOptions = {
   compression?: Compression | undefined
   /** After a failure in a partition, later calls of this client fail there too, and so leave no gap. */
   stopsAtFailure?: boolean
+  /** From `leadersToWrite`, to spare a lookup. Calls keep their order only if all of them have this, or none. */
+  leaders?: Leaders | undefined
   /** Gets the results of a call that fails. The list has gaps where records were not written. */
   onFailure?(written: readonly (Written | undefined)[]): void
 }
@@ -48,7 +51,7 @@ export type SendRecordsOptions = {
 const BATCH_BYTES = 900_000
 const RECORD_OVERHEAD_BYTES = 30
 
-type Batch = { entries: IndexedRecord[]; bytes: number }
+type Batch = IndexedRecords & { bytes: number }
 
 export type PlainRecord = NewRecord & Pick<ProducerRecord, 'partition'>
 
@@ -66,11 +69,12 @@ export function recordOf(record: ProducerRecord, now: number): PlainRecord {
 }
 
 /** An upper bound for its size in a batch. */
-export const sizeOf = ({ key, value, headers = [] }: NewRecord): number =>
-  headers.reduce(
-    (sum, header) => sum + header.key.length * 3 + (header.value?.length ?? 0) + 10,
-    RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0),
-  )
+export function sizeOf({ key, value, headers }: NewRecord): number {
+  let size = RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
+  if (headers?.length)
+    for (const header of headers) size += header.key.length * 3 + (header.value?.length ?? 0) + 10
+  return size
+}
 
 /**
  * Writes records to a topic, after those of earlier calls, and creates it if the cluster does so
@@ -99,7 +103,7 @@ export async function producePlain(
   onRejected?: OnRejected,
 ): Promise<Written[]> {
   if (records.length === 0) return []
-  const leaders = await leadersToWrite(client, topic)
+  const leaders = options.leaders ?? (await leadersToWrite(client, topic))
   const { turns } = producerStateOf(client)
   const placing = {
     topic,
@@ -120,10 +124,9 @@ export async function producePlain(
     onRejected,
     stopsAtFailure,
   } as const
-  const sent = [...batches].map(([partition, queue]) => {
-    const entries = queue.map((batch) => batch.entries)
-    return sendInOrder(client, partition, entries, sending)
-  })
+  const sent = [...batches].map(([partition, queue]) =>
+    sendInOrder(client, partition, queue, sending),
+  )
   // The other partitions go on after a failure, and the caller must learn what they have got.
   const outcomes = await Promise.allSettled(sent)
   if (outcomes.some(({ status }) => status === 'rejected')) options.onFailure?.(written)
@@ -131,13 +134,12 @@ export async function producePlain(
   return written
 }
 
-/** Writes a fetched batch without decoding it, after the records of earlier calls. It must have no gaps. */
+/** Writes a fetched batch without decoding it, after the records of earlier calls. It must have no gaps. Its header is changed. */
 export async function produceBatch(
   client: Client,
-  { topic, partition }: { topic: string; partition: number },
+  { topic, partition, leaders }: { topic: string; partition: number; leaders: Leaders },
   batch: Buffer,
 ): Promise<void> {
-  const leaders = await leadersToWrite(client, topic)
   const sending = { topic, leaders, written: [], onRejected: undefined, stopsAtFailure: true }
   await sendInOrder(client, partition, [batch], { ...sending, acks: -1, compression: 'none' })
 }
@@ -168,19 +170,18 @@ function partitionOf({ key, partition }: PlainRecord, placing: Placing): number 
 /** V8 would compile a loop in an async function again and again, each time with all the rest of it. */
 function batchesOf(records: readonly PlainRecord[], placing: Placing): Map<number, Batch[]> {
   const batches = new Map<number, Batch[]>()
-  records.forEach((record, index) => {
-    add(batches, partitionOf(record, placing), { index, record })
-  })
-  return batches
-}
-
-function add(batches: Map<number, Batch[]>, partition: number, entry: IndexedRecord): void {
-  const bytes = sizeOf(entry.record)
-  const last = batches.get(partition)?.at(-1)
-  if (last === undefined || last.bytes + bytes > BATCH_BYTES) {
-    pushTo(batches, partition, { entries: [entry], bytes })
-  } else {
-    last.entries.push(entry)
-    last.bytes += bytes
+  let index = 0
+  for (const record of records) {
+    const partition = partitionOf(record, placing)
+    const bytes = sizeOf(record)
+    const last = batches.get(partition)?.at(-1)
+    if (last === undefined || last.bytes + bytes > BATCH_BYTES) {
+      pushTo(batches, partition, { records: [record], indexes: [index++], bytes })
+    } else {
+      last.records.push(record)
+      last.indexes.push(index++)
+      last.bytes += bytes
+    }
   }
+  return batches
 }

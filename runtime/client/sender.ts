@@ -6,17 +6,18 @@
 import { Produce } from '../../transport/messages/00-produce.ts'
 import { InitProducerId } from '../../transport/messages/22-init-producer-id.ts'
 import { errorName, isRetriable, KafkaError, reject } from '../../transport/protocol/errors.ts'
-import { asProduced, recordCount } from '../../transport/records/batch.ts'
+import { recordCount, rewriteAsProduced } from '../../transport/records/batch.ts'
 import type { Compression } from '../../transport/records/compression.ts'
 import { encodeBatch, type NewRecord } from '../../transport/records/records.ts'
 import type { Client } from './client.ts'
 import { checkErrorCode, noLeaderError } from './failures.ts'
 import { type Leaders, leadersOf } from './leaders.ts'
 
-export type IndexedRecord = { index: number; record: NewRecord }
+/** `indexes` has the place of each record in `written`. */
+export type IndexedRecords = { records: NewRecord[]; indexes: number[] }
 
 /** Records, or a batch that another producer has encoded. */
-type Entries = IndexedRecord[] | Buffer
+type Entries = IndexedRecords | Buffer
 
 /** The position of a written record. With `acks: 0`, the offset is -1. */
 export type Written = { partition: number; offset: number; timestamp: number }
@@ -154,15 +155,19 @@ async function deliver(
   try {
     await sendBatch(client, partition, entries, { ...sending, producer, sequence })
     if (producer.id !== NONE) {
-      const count = Array.isArray(entries) ? entries.length : recordCount(entries, 0)
+      const count = 'records' in entries ? entries.records.length : recordCount(entries, 0)
       producer.sequences.set(lane, (sequence + count) % SEQUENCES)
     }
   } catch (why) {
     const code = why instanceof KafkaError ? why.code : undefined
-    if (code === 'MESSAGE_TOO_LARGE' && Array.isArray(entries) && entries.length > 1) {
-      const half = entries.length >> 1
-      await deliver(client, partition, entries.slice(0, half), sending)
-      return deliver(client, partition, entries.slice(half), sending)
+    if (code === 'MESSAGE_TOO_LARGE' && 'records' in entries && entries.records.length > 1) {
+      const { records, indexes } = entries
+      const half = records.length >> 1
+      for (const [from, to] of [[0, half], [half]]) {
+        const part = { records: records.slice(from, to), indexes: indexes.slice(from, to) }
+        await deliver(client, partition, part, sending)
+      }
+      return
     }
     // The leader may have stored the batch, so its sequence must not be used for another one.
     if (state.producer === using) state.producer = undefined
@@ -190,15 +195,16 @@ async function sendBatch(
     producerEpoch: producer.epoch,
     baseSequence: producer.id === NONE ? NONE : batch.sequence,
   }
-  const bytes = Array.isArray(entries)
-    ? encodeBatch({
-        ...header,
-        baseOffset: 0,
-        leaderEpoch: NONE,
-        records: entries.map(({ record }) => record),
-        compression,
-      })
-    : asProduced(entries, header)
+  const bytes =
+    'records' in entries
+      ? encodeBatch({
+          ...header,
+          baseOffset: 0,
+          leaderEpoch: NONE,
+          records: entries.records,
+          compression,
+        })
+      : rewriteAsProduced(entries, header)
   const body = {
     transactionalId: null,
     acks,
@@ -226,12 +232,19 @@ async function sendBatch(
     },
     { newTopic: true },
   )
-  const { baseOffset, logAppendTimeMs } = response
-  if (!Array.isArray(entries)) return
-  entries.forEach(({ index, record }, at) => {
+  if ('records' in entries) noteWritten(written, partition, entries, response)
+}
+
+function noteWritten(
+  written: Written[],
+  partition: number,
+  { records, indexes }: IndexedRecords,
+  { baseOffset, logAppendTimeMs }: { baseOffset: number; logAppendTimeMs: number },
+): void {
+  records.forEach((record, at) => {
     const offset = baseOffset === NONE ? NONE : baseOffset + at
     const timestamp = logAppendTimeMs === NONE ? record.timestamp : logAppendTimeMs
-    written[index] = { partition, offset, timestamp }
+    written[indexes[at] ?? NONE] = { partition, offset, timestamp }
   })
 }
 

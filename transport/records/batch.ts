@@ -325,11 +325,10 @@ export function withSequence(batch: Buffer, sequence: number): Buffer {
 
 type Producer = Pick<BatchHeader, 'producerId' | 'producerEpoch' | 'baseSequence'>
 
-/** A copy of a fetched batch, as this producer would send it outside a transaction. @throws as `withSequence` */
-export function asProduced(batch: Buffer, producer: Producer): Buffer {
+/** Changes a fetched batch to what this producer would send outside a transaction. @throws as `withSequence` */
+export function rewriteAsProduced(batch: Buffer, producer: Producer): Buffer {
   checkBytes(batch, 0)
-  const copy = Buffer.from(batch)
-  writeHeader(copy, 0, copy.length, {
+  writeHeader(batch, 0, batch.length, {
     ...producer,
     baseOffset: 0,
     partitionLeaderEpoch: NONE,
@@ -339,7 +338,7 @@ export function asProduced(batch: Buffer, producer: Producer): Buffer {
     maxTimestamp: maxTimestamp(batch, 0),
     recordCount: recordCount(batch, 0),
   })
-  return copy
+  return batch
 }
 
 function writeCrc(b: Buffer, at: number) {

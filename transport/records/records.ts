@@ -135,20 +135,7 @@ export type NewBatch = {
 export function encodeBatch(batch: NewBatch): Buffer {
   const first =
     batch.records[0] ?? reject('INVALID_RECORD', 'a record batch needs at least one record')
-  let bytes: number = BATCH_HEADER_BYTES
-  let next = batch.baseOffset
-  const bodies = batch.records.map((record) => {
-    const offset = record.offset ?? next
-    next = offset + 1
-    const timestampDelta = record.timestamp - first.timestamp
-    const offsetDelta = offset - batch.baseOffset
-    const size = bodySize(record, timestampDelta, offsetDelta)
-    bytes += varintSize(size) + size
-    return { record, timestampDelta, offsetDelta, size }
-  })
-  const whole = Buffer.allocUnsafe(bytes)
-  let p: number = BATCH_HEADER_BYTES
-  for (const body of bodies) p = writeBody(whole, p, body)
+  const { whole, lastOffsetDelta, maxTimestamp } = encodeRecords(batch, first.timestamp)
   const codec = batch.compression ?? 'none'
   const out = codec === 'none' ? whole : packed(codec, whole)
   writeHeader(out, 0, out.length, {
@@ -161,9 +148,9 @@ export function encodeBatch(batch: NewBatch): Buffer {
       isControl: batch.isControl ?? false,
       hasDeleteHorizon: false,
     }),
-    lastOffsetDelta: next - 1 - batch.baseOffset,
+    lastOffsetDelta,
     baseTimestamp: first.timestamp,
-    maxTimestamp: batch.records.reduce((max, { timestamp }) => Math.max(max, timestamp), NONE),
+    maxTimestamp,
     producerId: batch.producerId ?? NONE,
     producerEpoch: batch.producerEpoch ?? NONE,
     baseSequence: batch.baseSequence ?? NONE,
@@ -179,7 +166,30 @@ function packed(codec: Compression, whole: Buffer): Buffer {
   return out
 }
 
-type Body = { record: NewRecord; timestampDelta: number; offsetDelta: number; size: number }
+/** Leaves room for the header. It makes no object for a record, since a producer may encode millions. */
+function encodeRecords({ records, baseOffset }: NewBatch, baseTimestamp: number) {
+  const sizes: number[] = []
+  let bytes: number = BATCH_HEADER_BYTES
+  let offsetDelta = -1
+  let maxTimestamp: number = NONE
+  for (const record of records) {
+    offsetDelta = record.offset === undefined ? offsetDelta + 1 : record.offset - baseOffset
+    maxTimestamp = Math.max(maxTimestamp, record.timestamp)
+    const size = bodySize(record, record.timestamp - baseTimestamp, offsetDelta)
+    sizes.push(size)
+    bytes += varintSize(size) + size
+  }
+  const whole = Buffer.allocUnsafe(bytes)
+  let p: number = BATCH_HEADER_BYTES
+  let index = 0
+  offsetDelta = -1
+  for (const record of records) {
+    offsetDelta = record.offset === undefined ? offsetDelta + 1 : record.offset - baseOffset
+    p = writeVarint(whole, p, sizes[index++] ?? 0)
+    p = writeBody(whole, p, record, record.timestamp - baseTimestamp, offsetDelta)
+  }
+  return { whole, lastOffsetDelta: offsetDelta, maxTimestamp }
+}
 
 const bytesSize = (bytes: Buffer | null) =>
   bytes === null ? varintSize(NONE) : varintSize(bytes.length) + bytes.length
@@ -198,10 +208,12 @@ function bodySize(record: NewRecord, timestampDelta: number, offsetDelta: number
 function writeBody(
   b: Buffer,
   at: number,
-  { record, timestampDelta, offsetDelta, size }: Body,
+  record: NewRecord,
+  timestampDelta: number,
+  offsetDelta: number,
 ): number {
   const headers = record.headers ?? []
-  let p = writeVarint(b, at, size)
+  let p = at
   b[p++] = 0
   p = writeVarint(b, p, timestampDelta)
   p = writeVarint(b, p, offsetDelta)

@@ -46,6 +46,7 @@ export function readVarint(cursor: ByteCursor): number {
 const zigzag = (value: number) => (value < 0 ? -2 * value - 1 : 2 * value)
 
 export function varintSize(value: number): number {
+  if (value >= -64 && value < 64) return 1
   let size = 1
   for (let rest = zigzag(value); rest >= 128; rest = Math.floor(rest / 128)) size++
   return size
@@ -56,7 +57,7 @@ export function writeVarint(bytes: Buffer, at: number, value: number): number {
   if (Math.abs(value) > VARLONG_MAX) reject('INVALID_RECORD', `${value} is beyond 2^52`)
   let rest = zigzag(value)
   let p = at
-  for (; rest >= 128; rest = Math.floor(rest / 128)) bytes[p++] = (rest % 128) | 0x80
+  for (; rest >= 128; rest = Math.floor(rest / 128)) bytes[p++] = (rest & 0x7f) | 0x80
   bytes[p++] = rest
   return p
 }

@@ -7,10 +7,11 @@ import type { Client } from '../client.ts'
 import { commitOffsets } from '../committed.ts'
 import { checkErrorCode } from '../failures.ts'
 import { type TopicRules, topicRules } from '../import/topic-rules.ts'
+import type { Leaders } from '../leaders.ts'
 import { partitionForKey } from '../murmur2.ts'
 import { type PlainRecord, produceBatch, producePlain, recordOf } from '../produce.ts'
 import type { ReceivedRecord } from '../records.ts'
-import type { Written } from '../sender.ts'
+import { leadersToWrite, type Written } from '../sender.ts'
 import { createTopic } from '../topics.ts'
 import { addTopic, type Copying, type TopicReport } from './report.ts'
 import { firstPiecesOf, mayHaveSchemas, type Piece, piecesOf, type Selection } from './selection.ts'
@@ -171,6 +172,7 @@ async function beginWrite(
   to: ToTopics,
   job: Job,
   piece: Piece,
+  leaders: Leaders,
 ): Promise<{ outcome: Promise<Outcome> }> {
   const { client, translate, isDryRun } = to
   const { selection, into } = job
@@ -181,7 +183,7 @@ async function beginWrite(
   if (batch !== undefined) {
     const writing = isDryRun
       ? Promise.resolve()
-      : produceBatch(client, { topic: into, partition }, batch)
+      : produceBatch(client, { topic: into, partition, leaders }, batch)
     return {
       outcome: writing.then(
         () => ({ count: recordCount(batch, 0), next }),
@@ -195,7 +197,7 @@ async function beginWrite(
   const onFailure = (places: typeof written) => {
     written = places
   }
-  const options = { compression, stopsAtFailure: true, onFailure }
+  const options = { compression, leaders, stopsAtFailure: true, onFailure }
   const writing = isDryRun
     ? Promise.resolve()
     : isOneByOne(to, job)
@@ -227,6 +229,7 @@ async function transfer(to: ToTopics, job: Job): Promise<void> {
   const { selection, report } = job
   const underWay: { partition: number; outcome: Promise<Outcome> }[] = []
   const failed = new Map<number, unknown>()
+  const leaders: Leaders = to.isDryRun ? new Map() : await leadersToWrite(to.client, job.into)
   // Fetches would keep the commits waiting on a shared connection.
   const committer = selection.client.fork()
 
@@ -249,7 +252,7 @@ async function transfer(to: ToTopics, job: Job): Promise<void> {
 
   try {
     for await (const piece of piecesOf(selection)) {
-      underWay.push({ partition: piece.partition, ...(await beginWrite(to, job, piece)) })
+      underWay.push({ partition: piece.partition, ...(await beginWrite(to, job, piece, leaders)) })
       report.leftOut += piece.leftOut
       if (underWay.length >= (isOneByOne(to, job) ? 1 : PIECES_MAX)) await settleOldest()
       if (failed.size > 0) break

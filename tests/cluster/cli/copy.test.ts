@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../../packages/npm/index.ts'
 import { tombstonePlacer } from '../../../runtime/client/import/tombstones.ts'
+import { writeAll } from '../../../runtime/client/writer.ts'
 import { readSetup } from '../../../testkit/setup-file/setup.ts'
 import { temporaryFolder } from '../../support/folders.ts'
 import { HOUR_MS } from '../../support/hang.ts'
@@ -342,6 +343,18 @@ test('a long list of tombstones reaches the partitions of its keys, and reads th
 
   // Only the earlier reading can have found partition 0.
   assert.equal([await partitionsOf('k3'), await partitionsOf('other')], [[0, 5], [undefined]])
+})
+
+test('a stream that pauses after much input has all of it written', async () => {
+  await using cluster = await start({ topics: { orders: {} } })
+  const client = openClient({ bootstrapServers: cluster.bootstrapServers })
+  async function* input() {
+    for (const total of [1_000, 2_000]) {
+      yield numbered(1_000)
+      await cluster.until.records('orders', total)
+    }
+  }
+  await writeAll(client, 'orders', input(), { onWritten() {} }).finally(client.close)
 })
 
 test('a pipe from a group that fails says that the group has moved on', async () => {
