@@ -6,6 +6,9 @@ import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { type Cluster, startCluster } from '../../packages/npm/index.ts'
 import { schemaTypes } from '../../runtime/schema-formats/model/schema.ts'
+import { samsa } from '../cluster/cli/support/copies.ts'
+import { temporaryFolder } from '../support/folders.ts'
+import { writeProperties } from '../support/launch/nodes.ts'
 import { clientFolder, skipUnless } from '../support/peers.ts'
 import { root, run } from '../support/processes.ts'
 import { realSuite } from '../support/real-suite.ts'
@@ -139,6 +142,31 @@ if (skipUnless('schema-clients')) {
       records.map((record) => record.json()),
       RECORDS.map(() => WORK.order),
     )
+  })
+
+  test('samsa copy brings the records of all writers to another registry, also by a directory', async () => {
+    const file = join(temporaryFolder(), 'source.properties')
+    writeProperties(file, {
+      ...cluster.access().librdkafka,
+      'schema.registry.url': job.url,
+      'basic.auth.user.info': `${job.username}:${job.password}`,
+    })
+    const [copy, directory] = [['copy', ...TOPICS, '--source-config', file], temporaryFolder()]
+    for (const commands of [
+      [copy],
+      [
+        [...copy, '--into', directory],
+        ['copy', directory],
+      ],
+    ]) {
+      await using target = await startCluster({ brokers: 1, schemas: { a: 'string', b: 'int' } })
+      for (const command of commands) await samsa(target, command)
+      const records = (await Promise.all(TOPICS.map((topic) => target.records(topic)))).flat()
+      assert.equal(
+        records.map((record) => record.json()),
+        RECORDS.map(() => WORK.order),
+      )
+    }
   })
 
   test('a schema has one id, whichever client sent it in whichever form', async () => {

@@ -289,6 +289,7 @@ export const traitsByPath: Record<string, Partial<Traits>> = {
   'tests/real/runbooks.test.ts': { needs: 'waits', seconds: 50 },
   'tests/real/java.test.ts': { seconds: 25 },
   'tests/real/schema-avro-java.test.ts': { seconds: 5 },
+  'tests/real/copy.test.ts': { seconds: 15 },
   'tests/real/schema-clients.test.ts': { seconds: 10 },
   'tests/real/schema-registry-nodes.test.ts': { needs: 'waits', seconds: 15 },
   'tests/real/stalls.test.ts': { seconds: 80 },

@@ -8,18 +8,19 @@ import { Kafka } from '../../../support/patient/kafkajs.ts'
 import { inProcess } from './in-process.ts'
 
 type Words = string | string[]
+type Addressed = Pick<Cluster, 'bootstrapServers'>
 
-export const attempt = (cluster: Cluster, words: Words) =>
+export const attempt = (cluster: Addressed, words: Words) =>
   inProcess(words, { KAFKA_BOOTSTRAP_SERVERS: cluster.bootstrapServers })
 
 /** @returns the lines of its output */
-export async function samsa(cluster: Cluster, words: Words): Promise<string[]> {
+export async function samsa(cluster: Addressed, words: Words): Promise<string[]> {
   const { code, lines, errors } = await attempt(cluster, words)
   assert.is(code, 0, errors.join('\n'))
   return lines
 }
 
-export async function failureOf(cluster: Cluster, words: Words): Promise<string> {
+export async function failureOf(cluster: Addressed, words: Words): Promise<string> {
   const { code, errors } = await attempt(cluster, words)
   assert.is(code, 1, `${words} fails`)
   return errors.join('\n')
@@ -50,7 +51,7 @@ export async function committed(cluster: Cluster, group: string, topic: string) 
   return Object.fromEntries(offsets.get(topic) ?? [])
 }
 
-export async function transactionalProducer({ brokers }: Cluster) {
+export async function transactionalProducer({ brokers }: Pick<Cluster, 'brokers'>) {
   const options = { transactionalId: 'shop', idempotent: true, maxInFlightRequests: 1 }
   const producer = new Kafka({ brokers, logLevel: 0 }).producer(options)
   await producer.connect()
