@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../../packages/npm/index.ts'
 import { tombstonePlacer } from '../../../runtime/client/import/tombstones.ts'
+import { writeAll } from '../../../runtime/client/writer.ts'
 import { readSetup } from '../../../testkit/setup-file/setup.ts'
 import { temporaryFolder } from '../../support/folders.ts'
 import { HOUR_MS } from '../../support/hang.ts'
@@ -344,6 +345,18 @@ test('a long list of tombstones reaches the partitions of its keys, and reads th
   assert.equal([await partitionsOf('k3'), await partitionsOf('other')], [[0, 5], [undefined]])
 })
 
+test('a stream that pauses after much input has all of it written', async () => {
+  await using cluster = await start({ topics: { orders: {} } })
+  const client = openClient({ bootstrapServers: cluster.bootstrapServers })
+  async function* input() {
+    for (const total of [1_000, 2_000]) {
+      yield numbered(1_000)
+      await cluster.until.records('orders', total)
+    }
+  }
+  await writeAll(client, 'orders', input(), { onWritten() {} }).finally(client.close)
+})
+
 test('a pipe from a group that fails says that the group has moved on', async () => {
   await using cluster = await start({
     topics: { orders: { config: { 'max.message.bytes': 200 } } },
@@ -396,6 +409,12 @@ test('a group skips its next record, and a topic is emptied', async () => {
     'skipped offset 1 of orders-0, with the key k1',
   ])
   assert.equal(await committed(cluster, 'billing', 'orders'), { 0: 2 })
+  assert.equal(await samsa(cluster, 'topics empty ord* --dry-run'), [
+    'would empty orders, which has at most 3 records',
+  ])
+  assert.is((await textsIn(cluster, 'orders')).length, 3)
+  await cluster.createTopic('users', { config: { 'cleanup.policy': 'compact' } })
+  assert.match(await failureOf(cluster, 'topics empty users --dry-run'), 'users is compacted')
   assert.equal(await samsa(cluster, 'topics empty orders'), ['emptied orders'])
   assert.equal(await textsIn(cluster, 'orders'), [])
   assert.match(await failureOf(cluster, 'groups skip billing'), 'has no record left')
