@@ -11,7 +11,16 @@ const root = fileURLToPath(new URL('..', import.meta.url))
 const { dependencies } = JSON.parse(
   readFileSync(new URL('../package.json', import.meta.url), 'utf8'),
 )
-const tools = ['@noble/hashes', 'buffer', 'elkjs', 'esbuild', 'preact', 'tsx', 'typescript']
+const tools = [
+  '@noble/hashes',
+  'buffer',
+  'elkjs',
+  'esbuild',
+  'fflate',
+  'preact',
+  'tsx',
+  'typescript',
+]
 const needed = [...tools, ...Object.keys(dependencies)]
 
 if (needed.some((name) => !existsSync(new URL(`../node_modules/${name}`, import.meta.url)))) {
