@@ -28,7 +28,7 @@ const FILES = ['package.json', 'package-lock.json', 'tsconfig.json']
 const noteIn = (root) => join(root, 'dist/sources.txt')
 
 /** Editors keep files of their own beside the sources, with a dot in front or another ending. */
-const isSource = (name) => /^[^.].*\.(tsx?|js|json|css|svg|html)$/.test(name)
+const isSource = (name) => /^[^.].*\.(tsx?|c?js|json|css|svg|html)$/.test(name)
 
 const sourcesIn = (root, folder) =>
   readdirSync(join(root, folder), { withFileTypes: true }).flatMap((entry) => {

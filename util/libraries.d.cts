@@ -1,0 +1,1 @@
+export const levenshtein: () => typeof import('fastest-levenshtein')
