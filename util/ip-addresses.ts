@@ -1,25 +1,44 @@
 /** IP addresses of clients and ranges of them, in forms that do not depend on how they are written. */
 
+import { ipaddr } from './libraries.cjs'
+
 type HostAndPort = { host: string; port: number }
 
-/** The bytes of an address: 4, or 16 for IPv6. */
-export function addressBytes(printed: string): Buffer {
-  const host = printed.slice(printed.lastIndexOf('/') + 1).replace(/^::ffff:(?=\d+\.)/, '')
-  const quads = host.split('.')
-  if (quads.length === 4) return Buffer.from(quads.map(Number))
-  const [head = '', tail] = host.replace(/%.*/, '').split('::')
-  const groups = (text: string) => (text === '' ? [] : text.split(':'))
-  const left = groups(head)
-  const right = groups(tail ?? '')
-  const middle = tail === undefined ? 0 : Math.max(0, 8 - left.length - right.length)
-  const bytes = Buffer.alloc(16)
-  const all = [...left, ...Array<string>(middle).fill('0'), ...right].slice(0, 8)
-  all.forEach((group, at) => {
-    const value = Number.parseInt(group, 16)
-    bytes.writeUInt16BE(Number.isNaN(value) ? 0 : value & 0xffff, at * 2)
-  })
-  return bytes
+const IPV6_BYTES = 16
+
+/**
+ * The library alone would read some texts as other addresses than Java does: `010.0.0.1` as octal, and
+ * `::1.2.3.4` as the IPv4 address. It would also take `10.1` and `0x7f.0.0.1`.
+ *
+ * @returns undefined if the text is no IP address
+ */
+function parseAddress(text: string) {
+  const { IPv4, IPv6 } = ipaddr()
+  if (/^\d{1,3}(\.\d{1,3}){3}$/.test(text)) {
+    const decimal = text.split('.').map(Number).join('.')
+    return IPv4.isValid(decimal) ? IPv4.parse(decimal) : undefined
+  }
+  const [, groups] = /^\[?([\da-f:.]+)(%[\w.-]+)?\]?$/i.exec(text) ?? []
+  const url = URL.parse(`http://[${groups}]`)
+  return url ? IPv6.parse(url.hostname.slice(1, -1)) : undefined
 }
+
+/** Node's sockets for both families put `::ffff:` before an IPv4 address. Java's do not. */
+export const withoutIpv6Prefix = (address: string): string =>
+  address.replace(/^::ffff:(?=\d+\.)/, '')
+
+/** The bytes of an address: 4, or 16 for IPv6. A caller without an address gets those of `::`. */
+export function addressBytes(printed: string): Buffer {
+  const host = withoutIpv6Prefix(printed.slice(printed.lastIndexOf('/') + 1))
+  const address = parseAddress(host.replace(/%.*/, ''))
+  return address ? Buffer.from(address.toByteArray()) : Buffer.alloc(IPV6_BYTES)
+}
+
+/** As Java prints an address: `127.0.0.1`, or `0:0:0:0:0:0:0:1`. */
+export const addressText = (bytes: Buffer): string =>
+  ipaddr()
+    .fromByteArray([...bytes])
+    .toNormalizedString()
 
 /** The family of an address, followed by its bits as text. */
 export function addressBits(printed: string): string {
@@ -35,16 +54,9 @@ export function addressBits(printed: string): string {
  */
 export function ipAddressOf(text: string): string | undefined {
   if (text.toLowerCase() === 'localhost') return '127.0.0.1'
-  if (/^\d{1,3}(\.\d{1,3}){3}$/.test(text)) {
-    const bytes = text.split('.').map(Number)
-    return bytes.every((byte) => byte < 256) ? bytes.join('.') : undefined
-  }
-  const [, groups] = /^\[?([\da-f:.]+)(%[\w.-]+)?\]?$/i.exec(text) ?? []
-  const url = `http://[${groups}]`
-  if (!URL.canParse(url)) return undefined
-  const address = new URL(url).hostname.slice(1, -1)
+  const address = parseAddress(text)
   // Sockets, and Java, take an IPv4 address that is mapped into IPv6 for the IPv4 address.
-  return /^::ffff:\w+:\w+$/.test(address) ? addressBytes(address).subarray(12).join('.') : address
+  return address && ipaddr().process(address.toString()).toString()
 }
 
 /** @returns undefined if the host is unknown */

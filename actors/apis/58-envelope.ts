@@ -19,6 +19,7 @@ import {
 } from '../../transport/protocol/api.ts'
 import { errorCodes, KafkaError, reject } from '../../transport/protocol/errors.ts'
 import { decodeRecord } from '../../transport/protocol/record.ts'
+import { addressText } from '../../util/ip-addresses.ts'
 import type { Controller } from '../controller/controller.ts'
 import { responseBytesMax } from '../requests/budget.ts'
 import { type Caller, type Handler, handler } from '../requests/handler.ts'
@@ -148,9 +149,7 @@ function principalOf(bytes: Buffer | null): Sender {
 
 /** Formats an address as Kafka does: `/127.0.0.1`, `/0:0:0:0:0:0:0:1`. */
 function addressOf(bytes: Buffer): string {
-  if (bytes.length === 4) return `/${[...bytes].join('.')}`
-  if (bytes.length !== 16)
+  if (bytes.length !== 4 && bytes.length !== 16)
     return reject('INVALID_REQUEST', `the address has ${bytes.length} bytes, not 4 or 16`)
-  const groups = Array.from({ length: 8 }, (_, i) => bytes.readUInt16BE(i * 2).toString(16))
-  return `/${groups.join(':')}`
+  return `/${addressText(bytes)}`
 }

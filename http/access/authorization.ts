@@ -4,7 +4,7 @@ import { ACL_WILDCARD } from '../../actors/metadata/acls.ts'
 import type { Requester } from '../../actors/security/authorizer/authorization.ts'
 import type { NodeParts } from '../../runtime/observe/sources/node-parts.ts'
 import { present } from '../../util/invariant.ts'
-import { isLoopback } from '../../util/ip-addresses.ts'
+import { isLoopback, withoutIpv6Prefix } from '../../util/ip-addresses.ts'
 import { HttpError } from '../errors.ts'
 import type { HttpLogin } from './authentication.ts'
 
@@ -27,7 +27,7 @@ export function httpRequesterOf(
   login: HttpLogin | undefined,
   address: string,
 ): Requester {
-  const clientAddress = `/${address.replace(/^::ffff:/, '')}`
+  const clientAddress = `/${withoutIpv6Prefix(address)}`
   const { authorizer } = parts
   if (login?.isNode) return { principal: `node ${parts.node.nodeId}`, clientAddress }
   if (authorizer !== undefined && !hasCurrentAcls(parts)) {

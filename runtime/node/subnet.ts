@@ -5,24 +5,27 @@
 import { isIPv4 } from 'node:net'
 import { networkInterfaces } from 'node:os'
 import type { Accept } from '../../transport/tcp/socket.ts'
+import { withoutIpv6Prefix } from '../../util/ip-addresses.ts'
+import { ipaddr } from '../../util/libraries.cjs'
 import type { NodeConfig } from '../config/types.ts'
-
-const numberOf = (address: string): number =>
-  address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0)
 
 /**
  * A connection to a published port comes from the subnet's first address, which is its gateway, from the
  * container's own address, or from another network.
  */
 export function isInSubnet(remoteAddress: string, interfaces = networkInterfaces()): boolean {
-  const remote = remoteAddress.replace(/^::ffff:/, '')
+  const remote = withoutIpv6Prefix(remoteAddress)
   if (!isIPv4(remote)) return false
+  const { IPv4 } = ipaddr()
+  const client = IPv4.parse(remote)
   return Object.values(interfaces)
     .flatMap((all = []) => all)
     .some(({ internal, family, address, netmask }) => {
       if (internal || family !== 'IPv4' || address === remote) return false
-      const [number, mask] = [numberOf(remote), numberOf(netmask)]
-      return (number & mask) === (numberOf(address) & mask) && (number & ~mask) !== 1
+      const bits = IPv4.parse(netmask).prefixLengthFromSubnetMask() ?? 32
+      const network = IPv4.networkAddressFromCIDR(`${address}/${bits}`)
+      const gateway = network.octets.with(3, (network.octets[3] ?? 0) + 1).join('.')
+      return client.match(network, bits) && remote !== gateway
     })
 }
 

@@ -1,5 +1,6 @@
 /** Makes Node's sockets treat IPv4 and IPv6 as Java's do. */
 import type { LookupFunction } from 'node:net'
+import { addressBytes, addressText, withoutIpv6Prefix } from '../../util/ip-addresses.ts'
 import type { Address } from './socket.ts'
 
 /**
@@ -18,13 +19,10 @@ export const isPortOfIpv6 = (port: number, listeners: readonly Address[]): boole
 /** As Kafka prints it: `127.0.0.1` also on a dual-stack listener, and `0:0:0:0:0:0:0:1` for `::1`. */
 export function printedAddress(address = ''): string {
   if (!address.includes(':')) return address
-  if (address.startsWith('::ffff:') && address.includes('.')) return address.slice('::ffff:'.length)
-  const [bare, zone] = address.split('%')
-  // URL turns the dotted end of `::1.2.3.4` into groups.
-  const halves = new URL(`http://[${bare}]`).hostname.slice(1, -1).split('::')
-  const [head = [], tail = []] = halves.map((half) => half.split(':').filter(Boolean))
-  const zeros = Array<string>(8 - head.length - tail.length).fill('0')
-  return [...head, ...zeros, ...tail].join(':') + (zone === undefined ? '' : `%${zone}`)
+  const unmapped = withoutIpv6Prefix(address)
+  if (unmapped !== address) return unmapped
+  const [, zone] = address.split('%')
+  return addressText(addressBytes(address)) + (zone === undefined ? '' : `%${zone}`)
 }
 
 /**
