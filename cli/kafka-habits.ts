@@ -2,6 +2,7 @@
 
 import type { Command } from 'commander'
 import { readText } from '../runtime/config/file-text.ts'
+import { UserError } from '../util/user-error.ts'
 import { isScriptName } from './arguments/script-names.ts'
 import { argumentTokens, type Spelling, type Spellings } from './arguments/spellings.ts'
 
@@ -20,7 +21,8 @@ function expanded(word: string, depth = 0): string[] {
   try {
     const lines = readText(word.slice(1)).split(/\r\n?|\n/)
     return lines.flatMap((line) => (line.trim() === '' ? [] : expanded(line, depth + 1)))
-  } catch {
+  } catch (why) {
+    if (why instanceof UserError) throw why
     // The word may be a value. If not, the command rejects it.
     return [word]
   }

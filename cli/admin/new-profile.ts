@@ -26,7 +26,7 @@ type Properties = Map<string, string>
 
 function givenProperties(options: NewProfile): Properties {
   const { commandConfig, config = [] } = options
-  const written = commandConfig ? readPropertyLines(commandConfig).properties : []
+  const written = commandConfig ? readPropertyLines(commandConfig) : []
   const properties = valuesOf(written)
   if (commandConfig) rejectMisspelt(properties, locationsIn(commandConfig, written).placed)
   for (const setting of config) {

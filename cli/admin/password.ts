@@ -1,7 +1,8 @@
 /** Reads a password without an argument, which the shell's history and `ps` would show. */
 import { createInterface } from 'node:readline'
 import { Writable } from 'node:stream'
-import { decodeText, secretOf } from '../../runtime/config/file-text.ts'
+import { secretOf } from '../../runtime/config/file-text.ts'
+import { decodeText } from '../../util/decode-text.ts'
 import { printable } from '../../util/printable.ts'
 import { UserError } from '../../util/user-error.ts'
 
@@ -37,7 +38,7 @@ async function piped(): Promise<string> {
     bytes = Buffer.concat([bytes, chunk])
     if (bytes.length > BYTES_MAX) throw new UserError('standard input is too long for a password')
   }
-  const password = secretOf(decodeText(bytes).text)
+  const password = secretOf(decodeText(bytes, 'standard input'))
   if (/[\r\n]/.test(password)) {
     throw new UserError('standard input has several lines; give only the password')
   }

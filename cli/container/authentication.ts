@@ -1,12 +1,15 @@
 /** The users of SASL listeners, from a JAAS file or from Bitnami's variables. */
+
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { ConfigError, misconfigured } from '../../runtime/config/config-error.ts'
+import { readText } from '../../runtime/config/file-text.ts'
 import {
   checkedJaasLineOf,
   jaasLineOf,
   type LoginModule,
   loginSectionsOf,
+  withoutJaasComments,
 } from '../../runtime/config/jaas.ts'
 import { saslMechanisms } from '../../runtime/config/listeners.ts'
 import { KAFKA } from '../../runtime/config/plug-ins.ts'
@@ -75,7 +78,7 @@ function jaasFileOf(draft: PropertiesDraft, root: string) {
 export function zooKeeperLogin(draft: PropertiesDraft, root: string): string | undefined {
   const { path } = jaasFileOf(draft, root)
   try {
-    const [module] = (path && loginSectionsOf(path, fileText(OPTS, path)).get('Client')) || []
+    const [module] = (path && loginSectionsOf(path, jaasText(path)).get('Client')) || []
     return module && jaasLineOf(module)
   } catch (why) {
     if (why instanceof ConfigError) return undefined
@@ -128,7 +131,7 @@ export function takeJaasFile(
   const { named, path } = jaasFileOf(draft, root)
   if (path === undefined) return false
   if (named !== undefined) draft.left.delete(OPTS)
-  const sections = loginSectionsOf(path, fileText(OPTS, path))
+  const sections = loginSectionsOf(path, jaasText(path))
   for (const { name } of listeners) {
     const section = sections.get(`${name.toLowerCase()}.KafkaServer`) ?? sections.get('KafkaServer')
     for (const mechanism of saslMechanisms) {
@@ -246,3 +249,6 @@ export function takeBitnamiUsers(
     })
   })
 }
+
+const jaasText = (path: string): string =>
+  fileText(OPTS, path, { read: (file) => readText(file, withoutJaasComments) })

@@ -1,7 +1,8 @@
 /** Finds the key stores where the images of Apache, Confluent and Bitnami expect them. */
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { misconfigured } from '../../runtime/config/config-error.ts'
+import { lossyText } from '../../util/decode-text.ts'
 import { takeSecret } from './authentication.ts'
 import type { SecuredListener } from './layout.ts'
 import {
@@ -71,7 +72,7 @@ export function takeBitnamiTls(
       'ssl.truststore.certificates': stores.truststore,
     }
     for (const [name, path] of Object.entries(texts))
-      setIfAbsent(draft, name, path && fileText(TYPE, path), TYPE)
+      setIfAbsent(draft, name, path && fileText(TYPE, path, { read: readPemText }), TYPE)
   } else {
     for (const [kind, path] of Object.entries(stores)) {
       setIfAbsent(draft, `ssl.${kind}.location`, path)
@@ -79,3 +80,6 @@ export function takeBitnamiTls(
     }
   }
 }
+
+/** The text between the blocks is a comment. */
+const readPemText = (file: string): string => lossyText(readFileSync(file))

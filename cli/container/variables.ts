@@ -9,6 +9,7 @@ import { nodeConfigDefinition } from '../../actors/config/definitions.ts'
 import { misconfigured } from '../../runtime/config/config-error.ts'
 import { readText, secretOf } from '../../runtime/config/file-text.ts'
 import { propertiesOf } from '../../runtime/config/properties.ts'
+import { UserError } from '../../util/user-error.ts'
 
 export type EnvVariables = Readonly<Record<string, string | undefined>>
 
@@ -133,11 +134,12 @@ const adviceByCode = new Map([
 export function fileText(
   variable: string,
   path: string,
-  ifMissing = 'mount the file there',
+  { ifMissing = 'mount the file there', read = readText } = {},
 ): string {
   try {
-    return readText(path)
+    return read(path)
   } catch (why) {
+    if (why instanceof UserError) return misconfigured(`${variable}: ${why.message}`)
     const { code = '' } = why as NodeJS.ErrnoException
     const advice = adviceByCode.get(code) ?? ifMissing
     return misconfigured(`${variable}: cannot read ${path} (${code}); ${advice}`)
@@ -145,4 +147,8 @@ export function fileText(
 }
 
 export const secretIn = (variable: string, path: string): string =>
-  secretOf(fileText(variable, path, 'name a file that holds the password, and mount it there'))
+  secretOf(
+    fileText(variable, path, {
+      ifMissing: 'name a file that holds the password, and mount it there',
+    }),
+  )

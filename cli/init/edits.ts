@@ -42,7 +42,7 @@ export function editsIn(out: string, site: Site): Edits {
   const files = site.machines.flatMap((machine) => {
     const path = join(out, machine.host, 'node.properties')
     if (!existsSync(path)) return []
-    const now = linesOf(readPropertyLines(path).properties)
+    const now = linesOf(readPropertyLines(path))
     const first = linesOf(propertiesOf(nodeProperties(site, machine), path))
     for (const name of [...now.keys(), ...first.keys()])
       if (now.get(name) !== first.get(name) && !ADDRESS_LISTS.includes(name)) edited.add(name)

@@ -3,7 +3,11 @@
 import { readClientFile, rejectMisspelt } from '../../runtime/client/client-file.ts'
 import { securityOf } from '../../runtime/client/security.ts'
 import { readText } from '../../runtime/config/file-text.ts'
-import { checkedJaasLineOf, loginSectionsOf } from '../../runtime/config/jaas.ts'
+import {
+  checkedJaasLineOf,
+  loginSectionsOf,
+  withoutJaasComments,
+} from '../../runtime/config/jaas.ts'
 import type { Properties } from '../../runtime/config/types.ts'
 import { errorMessage } from '../../util/error-message.ts'
 import { UserError } from '../../util/user-error.ts'
@@ -17,7 +21,7 @@ function withLogin(properties: Properties): Properties {
   if (file === undefined || !needsLogin) return properties
   let text: string
   try {
-    text = readText(file)
+    text = readText(file, withoutJaasComments)
   } catch (cause) {
     throw new UserError(`KAFKA_OPTS: cannot read ${file}: ${errorMessage(cause)}`, { cause })
   }

@@ -4,6 +4,7 @@ import { plainLinesOf } from '../../runtime/client/input/lines.ts'
 import type { PlainRecord } from '../../runtime/client/produce.ts'
 import type { Properties } from '../../runtime/config/types.ts'
 import { nextTurn, systemClock } from '../../runtime/system/clock.ts'
+import { markedEncoding } from '../../util/decode-text.ts'
 import { UserError } from '../../util/user-error.ts'
 import { isOn } from './console-properties.ts'
 import { regexOf } from './java.ts'
@@ -91,7 +92,7 @@ export function inputLines({ input, onSignal, warn }: Terminal) {
         if (isStopped) giveUp()
       })
       if (some === undefined) return
-      if (isFirst && /^(efbbbf|fffe|feff)/.test(some[0]?.toString('hex', 0, 3) ?? '')) warn(MARKED)
+      if (isFirst && some[0] && markedEncoding(some[0])) warn(MARKED)
       yield some.flatMap(cutAtReturns)
     }
   }

@@ -1,5 +1,6 @@
 /** The CSV that `kafka-consumer-groups` writes with `--export`, and reads with `--from-file`. */
-import { readText } from '../../runtime/config/file-text.ts'
+import { readFileSync } from 'node:fs'
+import { decodeText, lossyText } from '../../util/decode-text.ts'
 import { errorMessage } from '../../util/error-message.ts'
 import { UserError } from '../../util/user-error.ts'
 import { integerArgument } from './arguments.ts'
@@ -31,9 +32,9 @@ function cellsIn(line: string): string[] {
   return readings.find((cells) => /^\d+$/.test(cells.at(-2) ?? '')) ?? readings[0] ?? []
 }
 
-function textOf(file: string): string {
+function bytesOf(file: string): Buffer {
   try {
-    return readText(file)
+    return readFileSync(file)
   } catch (cause) {
     throw new UserError(`cannot read ${file}: ${errorMessage(cause)}`, { cause })
   }
@@ -41,8 +42,10 @@ function textOf(file: string): string {
 
 /** @param groups - those of `--group`. If it is only one, the lines need not name it. */
 export function readOffsetsCsv(file: string, groups: readonly string[]): SavedOffset[] {
-  const text = textOf(file)
-  if (text.includes('\0')) throw new UserError(`${file} is not a text file; save it as CSV`)
+  const bytes = bytesOf(file)
+  if (lossyText(bytes).includes('\0'))
+    throw new UserError(`${file} is not a text file; save it as CSV in UTF-8`)
+  const text = decodeText(bytes, file)
   return text.split(/\r\n?|\n/).flatMap((line, at) => {
     if (/^([\s,;"]*|sep=.\s*)$/.test(line)) return []
     const place = `${file}, line ${at + 1}`

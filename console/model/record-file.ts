@@ -2,25 +2,9 @@
  * Splits a file into records: one per line, indented objects in sequence, or one array. The server
  * checks each record as `samsa produce` does.
  */
+import { decodeText } from '../../util/decode-text.ts'
 import { closes, compacted, jsonTokens, opens } from '../../util/json-tokens.ts'
 import type { RecordText } from './records.ts'
-
-/** JSON begins with ASCII, so a zero byte reveals UTF-16 even without a byte-order mark. */
-function encodingOf([first, second]: Uint8Array): string {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
-  return (first === 0xfe && second === 0xff) || first === 0 ? 'utf-16be' : 'utf-8'
-}
-
-function textOf(bytes: Uint8Array): string {
-  const encoding = encodingOf(bytes)
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes).replace(/\r\n?/g, '\n')
-  } catch {
-    const [intact = ''] = new TextDecoder(encoding).decode(bytes).split('\ufffd', 1)
-    const line = intact.split('\n').length
-    throw new Error(`line ${line}: it is not ${encoding.toUpperCase()}; save the file as UTF-8`)
-  }
-}
 
 /** @returns a function from a position to its line; the positions must not decrease */
 function lineCounter(text: string): (at: number) => number {
@@ -34,7 +18,7 @@ function lineCounter(text: string): (at: number) => number {
 
 /** @throws an error that names the line */
 export function recordTextsIn(bytes: Uint8Array): RecordText[] {
-  const file = textOf(bytes)
+  const file = decodeText(bytes).replace(/\r\n?/g, '\n')
   const lineAt = lineCounter(file)
   const records: RecordText[] = []
   const reject = (at: number, problem: string): never => {

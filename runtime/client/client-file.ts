@@ -47,7 +47,7 @@ export function rejectMisspelt(
  * @throws UserError that names the file, the line and the property
  */
 export function readClientFile(file: string, completed = (own: Properties) => own): ClientFile {
-  const { properties: written } = readPropertyLines(file)
+  const written = readPropertyLines(file)
   const { placed, explained } = locationsIn(file, written)
   try {
     const { properties: resolved, warnings } = resolveReferences(valuesOf(written))

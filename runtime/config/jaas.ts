@@ -49,6 +49,9 @@ const tokensOf = (line: string): Token[] =>
     return text === undefined ? [] : [{ text, at, written }]
   })
 
+export const withoutJaasComments = (text: string): string =>
+  text.replace(tokenPattern, (token, skipped) => (skipped ? token.replace(/[^\r\n]/g, ' ') : token))
+
 const flags = ['required', 'requisite', 'sufficient', 'optional']
 
 /** @param setting - the name of the configuration, for errors */

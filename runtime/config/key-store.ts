@@ -1,9 +1,9 @@
 /** Turns key stores and trust stores into PEM for Node's TLS. */
 import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:crypto'
 import { holdsPrivateKey } from '../../actors/config/validation.ts'
+import { lossyText } from '../../util/decode-text.ts'
 import { errorMessage } from '../../util/error-message.ts'
 import { misconfigured } from './config-error.ts'
-import { decodeText } from './file-text.ts'
 import { type Jks, openJks, unlockedJksKey, WrongPasswordError } from './jks.ts'
 import { pemIn } from './pem.ts'
 import { openPkcs12, type Pkcs12, SEQUENCE, UnknownAlgorithmError } from './pkcs12.ts'
@@ -32,7 +32,7 @@ const javaFormatOf = (bytes: Buffer) => formatsByMagic.get(bytes.toString('hex',
 export function storeFormatOf(bytes: Buffer): string | undefined {
   const ofJava = javaFormatOf(bytes)
   if (ofJava !== undefined) return ofJava
-  if (decodeText(bytes).text.includes('-----BEGIN ')) return 'PEM'
+  if (lossyText(bytes).includes('-----BEGIN ')) return 'PEM'
   return bytes[0] === SEQUENCE ? 'PKCS12' : undefined
 }
 

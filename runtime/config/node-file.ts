@@ -19,14 +19,11 @@ function checkDir(property: Property): void {
   }
 }
 
-function likelyMistakes(property: Property, isLatin1: boolean): string[] {
+function likelyMistakes(property: Property): string[] {
   const { name, value } = property
   const found = [likelyMistake(property)]
   if (nodeConfigDefinition(name)?.type === 'password' && /\s$/.test(value)) {
     found.push('the value ends in a blank, which counts')
-  }
-  if (isLatin1 && /[^\0-\x7f]/.test(value)) {
-    found.push(`the file is not UTF-8; letters beyond ASCII were read as Latin-1`)
   }
   return found.flatMap((what) => (what === undefined ? [] : `${name}: ${what}`))
 }
@@ -45,7 +42,7 @@ function repeated(properties: readonly Property[]): string[] {
 
 /** @param overrides - values that replace those of the file. @throws ConfigError */
 export function nodeConfigOf(file: string, overrides: Record<string, string> = {}): NodeConfig {
-  const { properties: all, isLatin1 } = readPropertyLines(file)
+  const all = readPropertyLines(file)
   const properties = all.filter((each) => !Object.hasOwn(overrides, each.name) && !isStray(each))
   const stray = all
     .filter(isStray)
@@ -58,7 +55,7 @@ export function nodeConfigOf(file: string, overrides: Record<string, string> = {
   try {
     for (const property of own.values()) checkDir(property)
     const node = nodeConfig(new Map([...valuesOf(properties), ...Object.entries(overrides)]))
-    const mistake = [...own.values()].flatMap((property) => likelyMistakes(property, isLatin1))
+    const mistake = [...own.values()].flatMap(likelyMistakes)
     return {
       ...node,
       warnings: [...stray, ...[...repeated(properties), ...mistake, ...node.warnings].map(placed)],

@@ -2,8 +2,9 @@
 
 import { readFileSync } from 'node:fs'
 import { holdsPrivateKey } from '../../actors/config/validation.ts'
+import { lossyText } from '../../util/decode-text.ts'
 import { misconfigured } from './config-error.ts'
-import { decodeText, trimmedLines } from './file-text.ts'
+import { trimmedLines } from './file-text.ts'
 
 /** A property file joins continued lines, but OpenSSL needs the line breaks of PEM. */
 export const withLineBreaks = (pem: string): string =>
@@ -18,7 +19,7 @@ export const withLineBreaks = (pem: string): string =>
  * without a line break. A block behind other text, such as `#`, stays hidden.
  */
 export const pemIn = (bytes: Buffer): string =>
-  trimmedLines(decodeText(bytes).text)
+  trimmedLines(lossyText(bytes))
     .replace(/(-----END [^-]+-----)[ \t]*(?=-----BEGIN )/g, '$1\n')
     .replace(/^-----BEGIN [^-]+-----[\w+/=\s]+-----END [^-]+-----/gm, withLineBreaks)
     .trimEnd()

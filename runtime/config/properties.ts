@@ -2,10 +2,11 @@
 
 import { readFileSync } from 'node:fs'
 import { type Pair, parseLines } from 'dot-properties'
+import { decodeText, lossyText } from '../../util/decode-text.ts'
 import { errorMessage } from '../../util/error-message.ts'
 import type { Disk } from '../system/disk/disk.ts'
 import { misconfigured } from './config-error.ts'
-import { decodeText, type FileText } from './file-text.ts'
+import { withoutCommentLines } from './file-text.ts'
 import { isCutPem, isRestOfPem } from './pem.ts'
 
 export type Property = {
@@ -60,27 +61,28 @@ export const parseProperties = (text: string): Map<string, string> =>
 /** @throws ConfigError that names the file */
 export const readPropertyLines = (file: string) => propertyLinesOf(file, readFileSync)
 
-function propertyLinesOf(
-  file: string,
-  read: (file: string) => Buffer,
-): Pick<FileText, 'isLatin1'> & {
-  properties: Property[]
-} {
+function propertyLinesOf(file: string, read: (file: string) => Buffer): Property[] {
   let bytes: Buffer
   try {
     bytes = read(file)
   } catch (error) {
     return misconfigured(`cannot read ${file}: ${errorMessage(error)}`)
   }
-  const { text, isLatin1 } = decodeText(bytes)
-  if (text.includes('\0')) misconfigured(`${file}: this is not a text file; give a property file`)
-  return { properties: propertiesOf(text, file), isLatin1 }
+  if (lossyText(bytes).includes('\0'))
+    misconfigured(`${file}: this is not a text file; give a property file in UTF-8`)
+  let text: string
+  try {
+    text = decodeText(bytes, file, withoutCommentLines)
+  } catch (error) {
+    return misconfigured(errorMessage(error))
+  }
+  return propertiesOf(text, file)
 }
 
 /** @throws ConfigError that names the file */
 export const readProperties = (file: string): Map<string, string> =>
-  valuesOf(readPropertyLines(file).properties)
+  valuesOf(readPropertyLines(file))
 
 /** A missing file has no properties. @throws ConfigError that names the file */
 export const storedProperties = (disk: Disk, file: string): Map<string, string> =>
-  valuesOf(propertyLinesOf(file, () => disk.readFile(file) ?? Buffer.alloc(0)).properties)
+  valuesOf(propertyLinesOf(file, () => disk.readFile(file) ?? Buffer.alloc(0)))

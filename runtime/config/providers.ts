@@ -7,14 +7,15 @@ import { existsSync, readdirSync, statSync } from 'node:fs'
 import { isAbsolute, join, normalize, sep } from 'node:path'
 import { errorMessage } from '../../util/error-message.ts'
 import { misconfigured } from './config-error.ts'
-import { readText } from './file-text.ts'
+import { readText, withoutCommentLines } from './file-text.ts'
 import { parseProperties } from './properties.ts'
 import { isSecret, rejectVariables } from './unexpanded.ts'
 
 type Properties = ReadonlyMap<string, string>
 
 /** All values of a path; empty if there are none, or if the path may not be read. */
-type Provider = (path: string) => ReadonlyMap<string, string>
+type Values = Pick<ReadonlyMap<string, string>, 'get'>
+type Provider = (path: string) => Values
 type Parameters = { name: string; of(parameter: string): string | undefined }
 
 export type Resolved = {
@@ -65,7 +66,7 @@ function files(parameters: Parameters): Provider {
   return (path) => {
     if (path === '' || !allows(path)) return nothing
     try {
-      return parseProperties(readText(path))
+      return parseProperties(readText(path, withoutCommentLines))
     } catch (error) {
       return misconfigured(`${parameters.name}: cannot read ${path}: ${errorMessage(error)}`)
     }
@@ -77,11 +78,16 @@ function dirs(parameters: Parameters): Provider {
   const allows = gate(parameters)
   return (path) => {
     if (path === '' || !allows(path) || !existsSync(path)) return nothing
-    try {
-      const names = readdirSync(path).filter((name) => statSync(join(path, name)).isFile())
-      return new Map(names.map((name) => [name, readText(join(path, name))]))
-    } catch (error) {
-      return misconfigured(`${parameters.name}: cannot read ${path}: ${errorMessage(error)}`)
+    // Only the files that are named are read, because others may be binary, as a key store is.
+    return {
+      get(name) {
+        try {
+          const isFile = readdirSync(path).includes(name) && statSync(join(path, name)).isFile()
+          return isFile ? readText(join(path, name)) : undefined
+        } catch (error) {
+          return misconfigured(`${parameters.name}: cannot read ${path}: ${errorMessage(error)}`)
+        }
+      },
     }
   }
 }
@@ -137,8 +143,8 @@ export function resolveReferences(
   const providers = providersOf(properties)
   const references = new Map<string, string>()
   const warnings: string[] = []
-  const read = new Map<string, ReadonlyMap<string, string>>()
-  const valuesAt = (provider: string, path: string): ReadonlyMap<string, string> => {
+  const read = new Map<string, Values>()
+  const valuesAt = (provider: string, path: string): Values => {
     const at = `${provider}:${path}`
     const values = read.get(at) ?? providers.get(provider)?.(path) ?? nothing
     read.set(at, values)

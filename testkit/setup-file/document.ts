@@ -1,5 +1,5 @@
 /** Reads a JSON or YAML file, and finds the line of each of its values for messages. */
-import { readFileSync, statSync } from 'node:fs'
+import { statSync } from 'node:fs'
 import { stripComments } from 'jsonc-parser'
 import {
   isCollection,
@@ -7,12 +7,13 @@ import {
   isNode,
   isScalar,
   isSeq,
+  Lexer,
   LineCounter,
   parseDocument,
   visit,
   type YAMLError,
 } from 'yaml'
-import { decodeText } from '../../runtime/config/file-text.ts'
+import { readText } from '../../runtime/config/file-text.ts'
 import { UserError } from '../../util/user-error.ts'
 import { firstMisreading, namesAbove } from './misreadings.ts'
 import { type IsContent, numberOf, withNumbersPlaced } from './numbers.ts'
@@ -54,14 +55,8 @@ export function sizeOfFile(file: string): number {
   return found.size
 }
 
-/** @throws UserError if the encoding is unclear, because a guess could corrupt the text */
-export function setupFileText(file: string): string {
-  const { text, damagedLine = text.startsWith('\0') ? 1 : undefined } = decodeText(
-    readFileSync(file),
-  )
-  if (damagedLine === undefined) return text
-  throw new UserError(`${file}:${damagedLine}: this is not UTF-8; save the file as UTF-8`)
-}
+const withoutYamlComments = (text: string): string =>
+  Array.from(new Lexer().lex(text), (token) => (token.startsWith('#') ? '#' : token)).join('')
 
 /** The parser's own messages do not point to these causes. */
 function slipIn(line: string): string | undefined {
@@ -97,8 +92,11 @@ export function readDocument(file: string, places: Places): Document {
   if (sizeOfFile(file) > BYTES_MAX) {
     throw new UserError(`${file} is larger than 8 MiB; put its records into a .jsonl file`)
   }
-  const written = setupFileText(file).replace(/\r(?!\n)/g, '\n')
   const isJson = /\.jsonc?$/i.test(file)
+  const withLineFeeds = (text: string) => text.replace(/\r(?!\n)/g, '\n')
+  const withoutComments = (text: string) =>
+    isJson ? stripComments(text, ' ') : withoutYamlComments(withLineFeeds(text))
+  const written = withLineFeeds(readText(file, withoutComments))
   const text = isJson ? stripComments(written, ' ').replaceAll('\t', ' ') : written
   const lineCounter = new LineCounter()
   const at = (offset: number, why: string) =>

@@ -4,6 +4,7 @@ import { withJsonOnOneLine } from '../../runtime/client/input/indented-json.ts'
 import { keepDigits, recordFromLine } from '../../runtime/client/input/record-lines.ts'
 import { type RecordToSend, recordList } from '../../runtime/client/input/record-options.ts'
 import { type Subjects, withOrigin } from '../../runtime/client/json.ts'
+import { readText } from '../../runtime/config/file-text.ts'
 import { compacted, hasRewrittenNumber, jsonElements, jsonMembers } from '../../util/json-tokens.ts'
 import { firstMistake, isObject } from '../../util/shape.ts'
 import { UserError } from '../../util/user-error.ts'
@@ -11,7 +12,6 @@ import {
   type DocumentPath,
   type IsText,
   readDocument,
-  setupFileText,
   sizeOfFile,
   VALUE_MISSING,
 } from './document.ts'
@@ -197,7 +197,7 @@ export async function recordsInFile(file: string, use: Use): Promise<readonly Re
     throw new UserError(`${file} is larger than 256 MiB; write it with samsa produce --file`)
   }
   if (/\.(jsonc|ya?ml)$/i.test(file)) return recordsInList(file, use)
-  const text = setupFileText(file)
+  const text = readText(file)
   // `jq ... > orders.json` leaves one object after the other, and no list.
   const isSequence = /^\s*\{/.test(text) && /\}[ \t]*[\r\n]\s*\{/.test(text)
   if (!/\.json$/i.test(file) || isSequence) return recordsInLines(file, text, use)

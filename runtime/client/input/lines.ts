@@ -1,4 +1,5 @@
 /** Cuts input into lines. It also handles CRLF, a byte-order mark, and PowerShell's UTF-16. */
+import { markedEncoding } from '../../../util/decode-text.ts'
 import { UserError } from '../../../util/user-error.ts'
 
 const NEWLINE = 0x0a
@@ -6,8 +7,7 @@ const RETURN = 0x0d
 /** Brokers accept no larger request, unless `socket.request.max.bytes` is raised. */
 const LINE_BYTES_MAX = 100 * 1024 * 1024
 
-const utf8Mark = Buffer.from('\ufeff')
-const utf16Marks: Record<string, string> = { fffe: 'utf-16le', feff: 'utf-16be' }
+const UTF8_MARK_BYTES = 3
 
 const withoutReturn = (line: Buffer): Buffer =>
   line.at(-1) === RETURN ? line.subarray(0, -1) : line
@@ -15,7 +15,7 @@ const withoutReturn = (line: Buffer): Buffer =>
 /** Reads only enough to detect a byte-order mark, so that a typed line is sent at once. */
 async function headOf(chunks: AsyncIterator<Buffer>): Promise<Buffer> {
   let head: Buffer = Buffer.alloc(0)
-  while (head.length < utf8Mark.length && !head.includes(NEWLINE)) {
+  while (head.length < UTF8_MARK_BYTES && !head.includes(NEWLINE)) {
     const next = await chunks.next()
     if (next.done) break
     head = Buffer.concat([head, next.value])
@@ -40,10 +40,10 @@ async function* withoutMark(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer
   const chunks = input[Symbol.asyncIterator]()
   const head = await headOf(chunks)
   const rest = { [Symbol.asyncIterator]: () => chunks }
-  const encoding = utf16Marks[head.toString('hex', 0, 2)]
-  if (encoding === undefined) {
-    const hasMark = head.subarray(0, utf8Mark.length).equals(utf8Mark)
-    yield hasMark ? head.subarray(utf8Mark.length) : head
+  const encoding = markedEncoding(head)
+  // Other input stays bytes, because a record need not be text.
+  if (encoding === undefined || encoding === 'utf-8') {
+    yield encoding ? head.subarray(UTF8_MARK_BYTES) : head
     return yield* rest
   }
   const converted = converter(encoding)

@@ -1,8 +1,8 @@
 /** Reads a schema file, and infers its type from the name or the content. */
 import { readFileSync, statSync } from 'node:fs'
 import { extname } from 'node:path'
+import { decodeText } from '../../../util/decode-text.ts'
 import { UserError } from '../../../util/user-error.ts'
-import { decodeText } from '../../config/file-text.ts'
 import { type Json, readJson } from '../../schema-formats/model/json-text.ts'
 import { InvalidSchema, type SchemaType } from '../../schema-formats/model/schema.ts'
 
@@ -54,12 +54,8 @@ export function schemaSourceOf(given: string | object, schemaType?: SchemaType):
 
 /** @throws UserError */
 export function sourceIn(bytes: Buffer, schemaType?: SchemaType): SchemaSource {
-  const { text, damagedLine } = decodeText(bytes)
-  if (damagedLine !== undefined || text.includes('\0')) {
-    throw new UserError(`it is not UTF-8 in line ${damagedLine ?? 1}; save it as such`)
-  }
   // The same schema must get the same id on Windows.
-  return schemaSourceOf(text.replaceAll('\r\n', '\n'), schemaType)
+  return schemaSourceOf(decodeText(bytes).replaceAll('\r\n', '\n'), schemaType)
 }
 
 /** @throws UserError that does not name the file */

@@ -6,8 +6,8 @@ import { readFile } from 'node:fs/promises'
 import { createLocalJWKSet, type JWTVerifyGetKey } from 'jose'
 import type { Clock } from '../../../actors/ports/clock.ts'
 import type { Logger } from '../../../actors/ports/logger.ts'
+import { decodeText } from '../../../util/decode-text.ts'
 import { misconfigured } from '../../config/config-error.ts'
-import { decodeText } from '../../config/file-text.ts'
 import type { KeySource } from '../../config/listener-sasl.ts'
 import { isOnThisMachine, proxyAdvice, sendHttp } from '../../system/http-request.ts'
 
@@ -91,7 +91,7 @@ async function responseAt(url: URL, signal: AbortSignal, redirects = 0): Promise
 }
 
 async function textAt(url: URL): Promise<string> {
-  if (url.protocol === 'file:') return decodeText(await readFile(url)).text
+  if (url.protocol === 'file:') return decodeText(await readFile(url))
   if (url.protocol === 'data:') return decodeURIComponent(url.href.slice(url.href.indexOf(',') + 1))
   if (url.username || url.password) throw new Error('the URL must not contain a user or a password')
   const { status, body } = await responseAt(url, AbortSignal.timeout(RESPONSE_TIMEOUT_MS))

@@ -143,7 +143,13 @@ test('a mistake is rejected with its file, its line and its cause', async () => 
       'users:\n  a: [secret]\n',
       /^a.yaml:2: users.a: a password is a text of one line, with 1 to 1,000 characters$/,
     ],
-    ['a.yaml', Buffer.from('# a\n# größe\n', 'latin1'), /^a.yaml:2: this is not UTF-8/],
+    [
+      'a.yaml',
+      Buffer.from('# größe\nusers: # ä\n  a: ä\n', 'latin1'),
+      /^a.yaml:3: it is not UTF-8/,
+    ],
+    ['a.yaml', Buffer.from('users:\n  a: |\n    # ä\n', 'latin1'), /^a.yaml:3: it is not UTF-8/],
+    ['a.json', Buffer.from('// größe\n{"users": "ä"}', 'latin1'), /^a.json:2: it is not UTF-8/],
     ['a.json', '{\n"topics": {"a": {}\n"b": {}}}', /^a.json:3: Missing ,/],
     ['a.json', '{\n"security": SSL }', /^a.json:2: this is no JSON/],
   ]

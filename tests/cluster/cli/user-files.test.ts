@@ -29,7 +29,6 @@ test('indented objects, as jq prints them, are one record each', async () => {
     `\ufeff${text.replaceAll('\n', ' \r\n')}  \r\n`,
     text.replaceAll('  ', '\t').trimEnd(),
     Buffer.from(`\ufeff${text}`, 'utf16le'),
-    Buffer.from(text, 'utf16le'),
   ]
   for (const name of ['v.jsonl', 'v.json', 'v.txt']) {
     for (const each of savings) {
@@ -74,6 +73,7 @@ test('broken indented JSON among the values is rejected with its line', async ()
     [`${asJq({ a: 1 })}{\n  "a": 2`, /^v.jsonl:4: it is no JSON/],
     [asJq([{ a: 1 }, { a: 2 }]), /^v.jsonl:1: the file is one list; name it .json/],
     [Buffer.concat([Buffer.from('ä\n'), Buffer.from('ä', 'latin1')]), /^v.jsonl:2: .*not UTF-8/],
+    [Buffer.from('a\nb', 'utf16le'), /^v.jsonl:1: .*not UTF-8/],
     [Buffer.from('\ufeffa\nbc', 'utf16le').subarray(0, -1), /^v.jsonl:2: .*not UTF-8/],
   ]
   for (const [text, message] of cases) {

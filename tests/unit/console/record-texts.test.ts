@@ -82,7 +82,6 @@ test('files are read as people save them', () => {
     Buffer.from(`\ufeff${first}\r\n\r\n  \r\n\ufeff${second}`),
     Buffer.from(`${first}\r${second}\r`),
     Buffer.from(`[\n  ${first},\n  ${second}\n]\n`),
-    Buffer.from(lines, 'utf16le'),
     Buffer.from(`\ufeff${lines}`, 'utf16le'),
     Buffer.from(`\ufeff${lines}`, 'utf16le').swap16(),
   ]
@@ -102,6 +101,7 @@ test('files are read as people save them', () => {
 test('a damaged file is rejected with its line', () => {
   const read = (text: string, encoding?: 'latin1') => () =>
     recordTextsIn(Buffer.from(text, encoding))
+  assert.throws(() => recordTextsIn(Buffer.from(second, 'utf16le')), /line 1: it is not UTF-8/)
   assert.throws(read(`${second}\n${first}`, 'latin1'), /line 2: it is not UTF-8/)
   assert.throws(read(`${first}\n\nkey,value\n`), /line 3: a record must be a JSON object.*“key”/)
   assert.throws(read(`${first}\n{"value":"a}\n${second}`), /line 2: this record does not end/)

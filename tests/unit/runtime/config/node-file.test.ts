@@ -37,7 +37,6 @@ const encodings: [string, Buffer][] = [
   ['UTF-8 with a byte-order mark', Buffer.from(`\ufeff${node}`)],
   ['UTF-16 of Windows', Buffer.from(`\ufeff${node}`, 'utf16le')],
   ['UTF-16, big-endian', utf16be(`\ufeff${node}`)],
-  ['UTF-16 without a byte-order mark', Buffer.from(node, 'utf16le')],
   ['CRLF', Buffer.from(node.replaceAll('\n', '\r\n'))],
   ['CR', Buffer.from(node.replaceAll('\n', '\r'))],
   [
@@ -55,10 +54,13 @@ for (const [name, content] of encodings) {
   })
 }
 
-test('Latin-1 is read, with a warning if a value has letters beyond ASCII', () => {
-  const latin1 = Buffer.from(node, 'latin1')
-  assert.is(read(latin1).config.text('broker.rack'), 'Zürich')
-  assert.match(warnings(latin1)[0]!, 'server.properties:5: broker.rack: the file is not UTF-8')
+test('Latin-1 is accepted only in a comment, and UTF-16 only with its byte-order mark', () => {
+  assert.throws(() => read(Buffer.from(node, 'latin1')), /server.properties:5: it is not UTF-8/)
+  const continued = Buffer.from(node.replace('Zürich', 'a\\\r\n  #ü'), 'latin1')
+  assert.throws(() => read(continued), /server.properties:6: it is not UTF-8/)
+  assert.throws(() => read(Buffer.from(node, 'utf16le')), /give a property file in UTF-8/)
+  const escaped = Buffer.from(node.replace('ü', '\\u00fc'))
+  assert.is(read(escaped).config.text('broker.rack'), 'Zürich')
   assert.equal(warnings(Buffer.from(`# Zürich\n${node.replace('ü', 'u')}`, 'latin1')), [])
 })
 

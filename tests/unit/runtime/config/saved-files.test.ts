@@ -9,7 +9,12 @@ import { secretIn } from '../../../../cli/container/variables.ts'
 import { readOffsetsCsv as readCsv } from '../../../../cli/kafka-scripts/offsets-csv.ts'
 import { ConfigError } from '../../../../runtime/config/config-error.ts'
 import { readText, trimmedLines } from '../../../../runtime/config/file-text.ts'
-import { jaasQuoted, loginModuleOf, loginSectionsOf } from '../../../../runtime/config/jaas.ts'
+import {
+  jaasQuoted,
+  loginModuleOf,
+  loginSectionsOf,
+  withoutJaasComments,
+} from '../../../../runtime/config/jaas.ts'
 import { trustedIn } from '../../../../runtime/config/key-store.ts'
 import { resolveReferences } from '../../../../runtime/config/providers.ts'
 import { readOffsetCheckpoint } from '../../../../runtime/storage/files/checkpoints.ts'
@@ -139,11 +144,11 @@ test('a secret in a directory is decoded, and the line break of Windows is named
     'nats.password': `\${dir:${dir}:password}`,
     'sasl.jaas.config': `Module required password="\${dir:${dir}:password}";`,
   })
+  writeFileSync(join(dir, 'unused.jks'), Buffer.from('feedfeed0000', 'hex'))
   const utf16 = (text: string) => Buffer.from(text, 'utf16le')
   for (const end of ['', '\r\n', ' \r\n', '\r\n\r\n', '\r']) {
     const [text, marked] = [`gehüm${end}`, `\ufeffgehüm${end}`]
-    const wide = [text, marked].flatMap((each) => [utf16(each), utf16(each).swap16()])
-    for (const content of [text, marked, Buffer.from(text, 'latin1'), ...wide]) {
+    for (const content of [text, marked, utf16(marked), utf16(marked).swap16()]) {
       writeFileSync(join(dir, 'password'), content)
       const resolved = resolveReferences(new Map(properties))
       assert.is(resolved.properties.get('nats.password'), text)
@@ -151,6 +156,26 @@ test('a secret in a directory is decoded, and the line break of Windows is named
       for (const each of resolved.warnings) assert.match(each, 'ends in a line break')
     }
   }
+  for (const content of [Buffer.from('gehüm', 'latin1'), utf16('gehum')]) {
+    writeFileSync(join(dir, 'password'), content)
+    const refusal = refusalOf(() => resolveReferences(new Map(properties)), ConfigError)
+    assert.match(refusal, /password:1: it is not UTF-8/)
+    assert.not.match(refusal, 'geh')
+  }
+})
+
+test('a JAAS file may have Latin-1 only in its comments', () => {
+  const file = join(dir, 'jaas.conf')
+  const read = (password: string) => {
+    writeFileSync(file, `/* ä\r\n */ A { // ö\r\n a required b="${password}";\r\n};`, 'latin1')
+    return loginSectionsOf(file, readText(file, withoutJaasComments)).get('A')?.[0]?.options
+  }
+  assert.is(read('x')?.get('b'), 'x')
+  assert.throws(() => read('//ü'), /jaas.conf:3: it is not UTF-8/)
+})
+
+test('a valid text keeps its replacement characters', () => {
+  for (const file of savings('text', 'a\ufffdb\n')) assert.is(readText(file).trim(), 'a\ufffdb')
 })
 
 test('exported offsets are the same after a spreadsheet has saved them', () => {
