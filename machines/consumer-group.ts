@@ -33,16 +33,10 @@ export type ConsumerGroupEvent =
   /** Subscriptions, their topics, racks or the assignor have changed. */
   | { type: 'subscriptionsChanged' }
   | { type: 'membersLeft'; remaining: number }
-  /**
-   * `consumer.assignment.interval.ms` has passed, and a target is computed. Without epochs, it is the
-   * target for the group epoch.
-   */
-  | ({ type: 'assignmentDue' } & Partial<GroupEpochs>)
+  /** `consumer.assignment.interval.ms` has passed, and a target is computed. */
+  | ({ type: 'assignmentDue' } & GroupEpochs)
   /** Only classic members remain, and the migration policy allows a downgrade. */
   | { type: 'allClassic'; mustRebalance: boolean }
-  /** Short forms of `progressed`, for programs that import the chart. The coordinator sends neither. */
-  | { type: 'allReconciled' }
-  | { type: 'memberBehind' }
 
 type Input = { state: ConsumerGroupState }
 
@@ -56,7 +50,7 @@ export const consumerGroup = setup({
     was: ({ context }, { state }: Input) => context.state === state,
     nobodyRemains: ({ event }) => event.type === 'membersLeft' && event.remaining === 0,
     isTargetOutdated: ({ event }) =>
-      'groupEpoch' in event && (event.groupEpoch ?? 0) > (event.assignmentEpoch ?? 0),
+      'groupEpoch' in event && event.groupEpoch > event.assignmentEpoch,
     isMemberBehind: ({ event }) => 'isMemberBehind' in event && event.isMemberBehind,
   },
   actions: {
@@ -97,7 +91,6 @@ export const consumerGroup = setup({
           },
           { target: 'Stable', description: 'The first member has no topics yet.' },
         ],
-        allReconciled: 'Stable',
       },
     },
     Assigning: {
@@ -117,7 +110,6 @@ export const consumerGroup = setup({
       description: 'Each member moves to its target at its own pace.',
       on: {
         progressed: [{ guard: 'isMemberBehind' }, { target: 'Stable' }],
-        allReconciled: 'Stable',
       },
     },
     Stable: {
@@ -130,7 +122,6 @@ export const consumerGroup = setup({
           },
           { description: 'A member without topics has joined, or a static one has returned.' },
         ],
-        memberBehind: 'Reconciling',
       },
     },
     Dead: { type: 'final' },

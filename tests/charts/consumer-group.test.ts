@@ -1,7 +1,6 @@
 /** Walks the chart of a consumer group. Its state must be the one that Kafka derives from the epochs. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createActor } from 'xstate'
 import { type ConsumerGroup, isReconciled } from '../../actors/coordinators/group/consumer/group.ts'
 import { epochRecord } from '../../actors/coordinators/group/consumer/records.ts'
 import { existingGroup } from '../../actors/coordinators/group/shard/namespace.ts'
@@ -39,22 +38,6 @@ test('an empty group with an outdated target gets a new epoch with its first mem
   assert.equal([groupState, groupEpoch], ['Assigning', 8])
 })
 
-test('a program may report progress in the short forms', () => {
-  for (const [state, type, next] of [
-    ['Empty', 'allReconciled', 'Stable'],
-    ['Reconciling', 'allReconciled', 'Stable'],
-    ['Stable', 'memberBehind', 'Reconciling'],
-  ] as const) {
-    const actor = createActor(consumerGroup.provide({}), { input: { state } }).start()
-    actor.send({ type })
-    assert.is(actor.getSnapshot().value, next)
-    coverage.toldInside(type)
-  }
-})
-
-test('every step of the chart is covered', () => {
-  const why = 'only programs that import the chart send it'
-  coverage.report({ allReconciled: why, memberBehind: why })
-})
+test('every step of the chart is covered', () => coverage.report())
 
 test.run()

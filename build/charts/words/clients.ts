@@ -34,7 +34,6 @@ export const clientWords = {
     assignmentDue: 'a new target is computed',
     'loaded → Reconciling': 'a member is behind',
     'progressed → Reconciling': 'a member is behind',
-    memberBehind: 'a member is behind',
     '→ Stable': 'all have their target',
   },
   consumerMember: {
