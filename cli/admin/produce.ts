@@ -94,12 +94,8 @@ async function parserOf(
 const isEncoded = ({ subject, keySubject }: ProduceCommand): boolean =>
   (subject ?? keySubject) !== undefined
 
-/** @param upToMistake - write all lines before an invalid line, so the user can continue there */
-async function* recordsIn(
-  batches: AsyncIterable<Buffer[]> | Buffer[][],
-  parse: Parse,
-  upToMistake = false,
-) {
+/** All lines before an invalid one are written, so that the user can continue there. */
+async function* recordsIn(batches: AsyncIterable<Buffer[]> | Buffer[][], parse: Parse) {
   let number = 0
   for await (const lines of batches) {
     const records: ProducerRecord[] = []
@@ -109,7 +105,7 @@ async function* recordsIn(
         if (record !== undefined) records.push(record)
       })
     } catch (why) {
-      if (upToMistake) yield records
+      yield records
       throw why
     }
     yield records
@@ -144,12 +140,8 @@ function recordsOfStream(stream: Readable, command: ProduceCommand, parse: Parse
   const { fromJson, subject, keySeparator } = command
   const lines = linesOf(stream, returnsOnly(command))
   return fromJson || (subject !== undefined && keySeparator === undefined)
-    ? recordsIn(withJsonOnOneLine(lines), parse, isEncoded(command))
-    : recordsIn(
-        lines,
-        rejectingIndents(isEncoded(command) ? parse : warningOfEncoding(parse)),
-        isEncoded(command),
-      )
+    ? recordsIn(withJsonOnOneLine(lines), parse)
+    : recordsIn(lines, rejectingIndents(isEncoded(command) ? parse : warningOfEncoding(parse)))
 }
 
 /** @throws UserError, before anything is written */

@@ -85,6 +85,18 @@ export function addDailyScenarios(test: Test, cluster: () => { servers: string }
     assert.match(await refused(samsa(produce, 'no key')), 'No key separator found on line number 1')
   })
 
+  test('all lines before an invalid one are written', async () => {
+    const inputs = [
+      [['--key-separator', ':'], 'a:one\nno key\n'],
+      [['--from-json'], Buffer.from('{"value":"one"}\n{"value":"gr\xfcn"}\n', 'latin1')],
+    ] as const
+    for (const [at, [options, input]] of inputs.entries()) {
+      const error = await refused(samsa(['produce', `halted-${at}`, ...options], input))
+      assert.match(error, 'stopped after writing 1 record')
+      assert.equal(await succeeded(samsa(['consume', `halted-${at}`])), ['one'])
+    }
+  })
+
   test('JSON copies every record as it is, also bytes that are no text', async () => {
     const bytes = Buffer.from([0x00, 0xff, 0x0a, 0x80])
     await succeeded(samsa(['produce', 'originals', '--whole', '--key', 'k'], bytes))
