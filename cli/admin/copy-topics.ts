@@ -46,6 +46,13 @@ const ONLY_JSONL = 'a file must end in .jsonl'
 const isDirectory = (name: string): boolean => existsSync(`${name}/`)
 const asDirectory = (name: string): string => `for a directory, write --into ./${name}`
 
+/** For names that were not found as topics. */
+function adviceForFiles(names: readonly string[]): string | undefined {
+  if (!names.every((name) => existsSync(name))) return undefined
+  if (names.length > 1) return 'these are names of files, so put a pattern such as "*" in quotes'
+  return names.some(isDirectory) ? `for the directory, write ./${names}` : undefined
+}
+
 /** No topic has a slash in its name, and none is named `.` or `..`. */
 export const isPath = (name: string): boolean => /[\\/]|^\.\.?$/.test(name) || isFile(name)
 
@@ -137,8 +144,8 @@ async function selectionsOf(
   const isStopped = stopping()
   const selections: Selection[] = []
   const topics = await namedTopics(client, names, false, internalContentOf).catch((why) => {
-    const name = why instanceof UserError && names.find(isDirectory)
-    throw name ? new UserError(`${why.message} (for the directory, write ./${name})`) : why
+    const advice = why instanceof UserError && adviceForFiles(names)
+    throw advice ? new UserError(`${why.message} (${advice})`) : why
   })
   for (const topic of topics) {
     const range = await rangeToCopy(client, topic, options)

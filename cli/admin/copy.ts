@@ -91,12 +91,16 @@ async function copyFiles(
 
 function reportLines(
   { topics, schemas, groups }: CopyReport,
-  isDryRun: boolean,
+  { dryRun: isDryRun, group }: CopyOptions,
   isComplete: boolean,
 ): string[] {
   const [copied, created, added] = isDryRun
     ? ['would copy', 'would create', 'would add']
     : ['copied', 'created', 'added']
+  const skips =
+    group === undefined
+      ? ''
+      : `, which later runs with the group ${group} skip; samsa groups reset moves it back`
   const ofTopics = topics.flatMap(({ from, into, isCreated, records, leftOut, next, notes }) => {
     const places = Object.entries(next).map(
       ([partition, offset]) => `${offset} in partition ${partition}`,
@@ -111,7 +115,7 @@ function reportLines(
         : [`  the rest begins at the offsets ${places.join(', ')}`]),
       ...(leftOut > 0
         ? [
-            `  the filters ${isDryRun ? 'would leave' : 'left'} out ${plainCounted(leftOut, 'record')}`,
+            `  the filters ${isDryRun ? 'would leave' : 'left'} out ${plainCounted(leftOut, 'record')}${skips}`,
           ]
         : []),
       ...(records > 0 || isCreated ? notes.map((note) => `  ${note}`) : []),
@@ -165,7 +169,7 @@ export async function runCopy(sources: string[], options: CopyOptions): Promise<
     )
   } finally {
     status.end()
-    const text = lines(reportLines(report, isDryRun, isComplete))
+    const text = lines(reportLines(report, options, isComplete))
     if (json) console.log(printable(JSON.stringify({ dryRun: isDryRun, isComplete, ...report })))
     else if (text !== '') console.log(text)
   }

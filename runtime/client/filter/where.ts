@@ -34,12 +34,14 @@ export function filterOf(text: string): RecordFilter {
     )
   }
   const [, joint, second = ''] = /\s(and|or|&&|\|\|)\s+(.*)/is.exec(value) ?? []
-  if (joint !== undefined && FILTER.test(second) && !/^"[^"]*"$/.test(value)) {
+  if (joint !== undefined && FILTER.test(second) && !/^("[^"]*"|'[^']*')$/.test(value)) {
     throw new UserError(
       `--where ${text}: a filter has one condition. Repeat --where for "and", use matches with a|b for "or", or put the text in double quotes`,
     )
   }
-  return { field, name, operator, value: /^"(.*)"$/s.exec(value)?.[1] ?? value }
+  if ((operator === 'atLeast' || operator === 'atMost') && /^-?\d+(,\d+)+$/.test(value))
+    throw new UserError(`--where ${text}: write the number without a comma, such as 1234.5`)
+  return { field, name, operator, value: /^(["'])(.*)\1$/s.exec(value)?.[2] ?? value }
 }
 
 export type Where = (record: ImportedRecord) => boolean

@@ -223,6 +223,8 @@ test('a name without a slash is a topic, and the command says how to name a dire
   mkdirSync(join(cwd, 'sample'))
   assert.match(await copy('orders --into sample'), /no record was written.*--into \.\/sample/)
   assert.match(await copy('sample'), 'write ./sample')
+  mkdirSync(join(cwd, 'bin'))
+  assert.match(await copy('bin sample --into ./all'), 'put a pattern such as "*" in quotes')
   assert.match(await copy('orders --into ./orders.json'), 'must end in .jsonl')
   assert.match(await copy('orders --into sample --new'), 'copied 1 record')
 })

@@ -191,7 +191,7 @@ test('a replay of dead letters commits only what it has written, and a second ru
   ]
   assert.equal(await samsa(cluster, replay), [
     'copied 7 records from dlq to orders',
-    '  the filters left out 1 record',
+    '  the filters left out 1 record, which later runs with the group replay skip; samsa groups reset moves it back',
   ])
   await cluster.produce('dlq', records.slice(8))
   cluster.fault(
@@ -386,6 +386,7 @@ test('filters find numbers by value, escaped letters, empty lists and names with
     'any contains Zoë',
     'value.tags is not null',
     'value.first name is Zoë',
+    "value.first name is 'Zoë'",
     'value.id is not 9007199254740993',
   ])
     assert.equal(await found(filter), ['0'], filter)
@@ -397,6 +398,10 @@ test('filters find numbers by value, escaped letters, empty lists and names with
   assert.match(
     await failureOf(cluster, ['consume', 'users', '--where', 'key is a and value.id is 7']),
     'Repeat --where',
+  )
+  assert.match(
+    await failureOf(cluster, ['consume', 'users', '--where', 'value.price >= 19,90']),
+    'without a comma',
   )
   assert.equal(await found('value.first name is salt and pepper'), [])
 })
