@@ -329,7 +329,7 @@ async function pack(): Promise<string> {
 
 test('publint and Are the Types Wrong report no problems', async () => {
   assert.match((await project.npx('publint', installed, '--strict')).join('\n'), 'All good!')
-  await project.npx('attw', await pack(), '--include-entrypoints', 'machines/quorum')
+  await project.npx('attw', await pack())
 })
 
 test('a colleague installs the committed file with npm ci, without scripts as in npm 12', async () => {
