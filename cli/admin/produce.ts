@@ -223,7 +223,9 @@ function checkCommand(values: readonly string[], command: ProduceCommand): void 
 function sourcesOf(values: readonly string[], command: ProduceCommand, parse: Parse): Sources {
   const { file, tombstone } = command
   if (tombstone) return [[{ value: null }]]
-  if (values.length > 0) return recordsIn([values.map((value) => Buffer.from(value))], parse)
+  // A corrected command is run again as a whole, so a mistake in one argument writes none.
+  if (values.length > 0)
+    return [values.flatMap((value, at) => parse(Buffer.from(value), at + 1) ?? [])]
   if (file === undefined) return recordsOfInput(command, parse)
   for (const path of file) checkFile(path)
   return recordsOfFiles(file, command, parse)
