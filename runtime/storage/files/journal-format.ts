@@ -65,6 +65,9 @@ export type LeftJournal = {
   content: JournalContent
 }
 
+export const isDamaged = ({ files }: LeftJournal) =>
+  files.some(({ keptAs }) => keptAs !== undefined)
+
 /** @param isOutdated - another program has stopped cleanly since the crash, so no recovery will use the journal */
 export function readJournal(
   { disk, path: directory }: { disk: Disk; path: string },

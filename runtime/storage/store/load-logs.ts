@@ -17,7 +17,7 @@ import { joinPath } from '../../system/disk/disk.ts'
 import { readCleanedOffset } from '../cleaner/cleaned-offset.ts'
 import { LOG_LIST, partitionDirName } from '../files/checkpoints.ts'
 import { NO_BROKER_EPOCH } from '../files/clean-shutdown-file.ts'
-import { deleteJournal, journalKey, readJournal } from '../files/journal-format.ts'
+import { deleteJournal, isDamaged, journalKey, readJournal } from '../files/journal-format.ts'
 import { PARTITION_METADATA, readTopicId } from '../files/partition-metadata.ts'
 import { flushLog } from '../log/durability.ts'
 import { distrustCleanerOffset, type LogDamage } from '../log/integrity.ts'
@@ -98,9 +98,11 @@ export async function loadLogs(logs: StoredLogs, directories: Directories, confi
   await inEach(({ logDir, hasMoved }) => hasMoved && storeMoved(logDir))
   await inEach((loading) => addLostLogs(logs, loading, sharedConfigOf))
   forgetMoved(logs)
-  await inEach(({ logDir: { directory, leftJournal } }) =>
-    deleteJournal(directory.disk, directory.path, leftJournal),
-  )
+  await inEach(({ logDir: { directory, leftJournal, checkpoints } }) => {
+    // From here on, only the checkpoint shows which logs the damage has made suspect.
+    if (isDamaged(leftJournal)) checkpoints.recoveryPoints.write()
+    deleteJournal(directory.disk, directory.path, leftJournal)
+  })
   await inEach(updateCheckpoints)
   for (const { atStart } of logs.logDirs)
     for (const values of Object.values(atStart)) values.clear()
@@ -281,9 +283,9 @@ async function load(logs: StoredLogs, loading: Loading, of: TopicPartition, conf
   const former = formerLogDir(logs, logDir, name, topicId)
   loading.hasMoved ||= former !== logDir
   const key = journalKey(origin)
-  const { content, files } = (logDir.leftJournal.content.has(key) ? logDir : former).leftJournal
-  const journaled = content.get(key)
-  const isJournalDamaged = files.some(({ keptAs }) => keptAs !== undefined)
+  const { leftJournal } = logDir.leftJournal.content.has(key) ? logDir : former
+  const journaled = leftJournal.content.get(key)
+  const isJournalDamaged = isDamaged(leftJournal)
   const stored = { ...checkpointedLog(former, name), journaled, isJournalDamaged }
   const loaded = await loadLog(origin, stored, pauseOf(logs.shared.clock))
   const state = loaded.log

@@ -254,6 +254,28 @@ test('a log is suspect if it ends before entries that follow the damage in a jou
   }
 })
 
+test('that log stays suspect if the power fails again at any step of the start', async () => {
+  for (let [steps, isStarted] = [0, false]; !isStarted; steps++) {
+    const { storage, store, write } = await startedLog()
+    const { disk } = storage
+    await storage.until(store.checkpointDirs())
+    const { sizeBytes } = disk.stat(SEGMENT)!
+    for (const value of ['one', 'two']) await write(value)
+    await storage.cutPower()
+    disk.truncate(disk.open(SEGMENT, 'write'), sizeBytes)
+    disk.flip(JOURNAL, 70, 1)
+    disk.syncAll()
+    let left = steps
+    disk.faults.check = () => {
+      if (left-- <= 0) throw new Error('EIO')
+    }
+    await Promise.try(storage.start).catch(() => {})
+    isStarted = left >= 0
+    disk.faults.check = () => {}
+    assert.ok((await afterPowerCut(storage)).isSuspect(), `after ${steps} steps`)
+  }
+})
+
 test('a second damaged journal does not replace the first', async () => {
   const { storage, write } = await startedLog()
   storage.disk.writeFile(`${JOURNAL}.damaged`, Buffer.from('first'))
