@@ -1,6 +1,7 @@
 import * as v from 'valibot'
 import { compatibilityLevels } from '../../runtime/schema-formats/model/schema.ts'
 import {
+  flag,
   isObject,
   isUrl,
   list,
@@ -49,6 +50,8 @@ const versionFields = () => ({
   schemaType: v.optional(oneOf('schema type', ['AVRO', 'PROTOBUF', 'JSON'])),
   /** The id by which the records of `topics` name this schema, if they were read with another registry. */
   formerId: v.optional(whole(1)),
+  /** With `formerId`: it is soft-deleted, so it only decodes those records. */
+  deleted: v.optional(flag()),
   /** The schemas of other subjects that this one uses. */
   references: v.optional(
     list(options(referenceFields()), "a list, such as [{ name: 'a.proto', subject: 'a' }]"),

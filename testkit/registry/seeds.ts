@@ -29,6 +29,7 @@ type Version = {
   place: string
   source: SchemaSource
   formerId: number | undefined
+  isDeleted: boolean
   references: NonNullable<VersionOptions['references']>
 }
 type Seed = { subject: string; compatibility: string | undefined; versions: Version[] }
@@ -47,16 +48,17 @@ export type RegisterSeeds = (
 ) => Promise<FormerIds>
 
 function versionOf(given: VersionOptions, where: string): Version {
-  const { schema = '', schemaType, references = [], formerId } = given
+  const { schema = '', schemaType, references = [], formerId, deleted: isDeleted = false } = given
+  const rest = { references, formerId, isDeleted }
   const file = isUrl(given.file) ? fileURLToPath(given.file.href) : given.file
   const place = file === undefined ? where : `${where}: ${file}`
   try {
-    if (file !== undefined)
-      return { place, source: readSchemaFile(file, schemaType), references, formerId }
+    if (isDeleted && formerId === undefined) throw new UserError('deleted needs a formerId')
+    if (file !== undefined) return { place, source: readSchemaFile(file, schemaType), ...rest }
     if (typeof schema === 'string' && /^[^\s{"]+\.(avsc|proto|json)$/.test(schema)) {
       throw new UserError(`a text is the schema itself; write { file: '${schema}' }`)
     }
-    return { place, source: schemaSourceOf(schema, schemaType), references, formerId }
+    return { place, source: schemaSourceOf(schema, schemaType), ...rest }
   } catch (why) {
     throw prefixed(place, why)
   }
@@ -87,7 +89,7 @@ function inOrder(schemas: SchemasToRegister): Seed[] {
 async function register(
   registry: RegistryClient,
   subject: string,
-  { source, references: given, formerId }: Version,
+  { source, references: given, formerId, isDeleted }: Version,
   listed: Map<string, number[]>,
   ofCopies: SchemaTarget,
 ): Promise<number> {
@@ -101,11 +103,12 @@ async function register(
     references.push({ name, subject: other, version: number })
   }
   const schema = { ...source, references }
-  let found = await ofCopies.find(subject, schema)
+  let found = await ofCopies.find(subject, schema, isDeleted)
   if (found === undefined && formerId !== undefined) {
     found = await ofCopies.add(subject, schema, {
       id: formerId,
       version: (listed.get(subject)?.length ?? 0) + 1,
+      isDeleted,
     })
   }
   if (found === undefined) {
@@ -154,9 +157,11 @@ export function readSeeds(schemas: SchemasToRegister): RegisterSeeds {
         place = `schemas.${subject}`
         const isInUse = copy && (await unlessMissing(registry.versions(subject))) !== undefined
         const setsLevel = compatibility !== undefined && !isInUse && !copy?.isDryRun
-        if (setsLevel && compatibility !== (await registry.level(subject))) {
-          await registry.setLevel(subject, compatibility)
+        async function setLevel() {
+          if (setsLevel && compatibility !== (await registry.level(subject)))
+            await registry.setLevel(subject, compatibility)
         }
+        await setLevel()
         for (const version of versions) {
           place = version.place
           const { formerId } = version
@@ -167,6 +172,8 @@ export function readSeeds(schemas: SchemasToRegister): RegisterSeeds {
           if (isInUse && !referenced.has(subject) && !copy.usedIds.has(formerId ?? 0)) continue
           const id = await register(registry, subject, version, listed, ofCopies)
           if (formerId !== undefined) formerIds.set(formerId, id)
+          // A subject loses its level with its last version.
+          if (version.isDeleted) await setLevel()
         }
       }
     } catch (why) {

@@ -83,7 +83,7 @@ function fileNamer(): (name: string) => string {
   }
 }
 
-type Version = Omit<SchemaText, 'schema'> & { file: string; formerId: number }
+type Version = Omit<SchemaText, 'schema'> & { file: string; formerId: number; deleted: true }
 
 /** The section `schemas` of the setup file, with its files. */
 function schemaFiles(
@@ -96,7 +96,7 @@ function schemaFiles(
   const nameOf = fileNamer()
   const target: SchemaTarget = {
     find: async () => undefined,
-    async add(subject, schema, { id }) {
+    async add(subject, schema, { id, isDeleted }) {
       if ((texts.get(id) ?? schema.schema) !== schema.schema) {
         throw new UserError(
           `${subject} has the id ${id}, as a schema of another context has; copy each context to its own directory`,
@@ -113,6 +113,7 @@ function schemaFiles(
         file,
         schemaType,
         formerId: id,
+        ...(isDeleted && { deleted: true }),
         ...(references.length > 0 && { references }),
       })
       const level = (await registry.level(subject)) ?? (await registry.level())

@@ -40,11 +40,11 @@ export function registryTarget(
 ): SchemaTarget {
   const created = new Set<string>()
   return {
-    find: async (subject, schema) =>
+    find: async (subject, schema, deleted) =>
       lacksReferences(schema)
         ? undefined
-        : registry && unlessMissing(registry.find(subject, schema)),
-    async add(subject, schema, { version }) {
+        : registry && unlessMissing(registry.find(subject, schema, { deleted })),
+    async add(subject, schema, { version, isDeleted }) {
       if (registry === undefined) {
         throw new UserError(
           `the records need the schemas of ${subject}, but the target has no Schema Registry; start Samsa with --schema-registry, or name one with --schema-registry URL, or add --raw to keep the ids of the source`,
@@ -72,6 +72,7 @@ export function registryTarget(
         await registry.register(subject, schema)
       })
       const placed = await registry.find(subject, schema)
+      if (isDeleted) await registry.delete(subject, placed.version)
       onAdded({ subject, version: placed.version, id: placed.id })
       return placed
     },

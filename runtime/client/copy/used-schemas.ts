@@ -20,14 +20,13 @@ import {
 
 export type Placed = { id: number; version: number; guid?: unknown }
 
+/** Records may use a soft-deleted version. It must stay deleted, or producers could take it as the latest one. */
+type Original = Pick<SubjectVersion, 'id' | 'version'> & { isDeleted: boolean }
+
 /** The place to which schemas are brought. */
 export type SchemaTarget = {
-  find(subject: string, schema: SchemaText): Promise<Placed | undefined>
-  add(
-    subject: string,
-    schema: SchemaText,
-    original: Pick<SubjectVersion, 'id' | 'version'>,
-  ): Promise<Placed>
+  find(subject: string, schema: SchemaText, isDeleted: boolean): Promise<Placed | undefined>
+  add(subject: string, schema: SchemaText, original: Original): Promise<Placed>
 }
 
 /**
@@ -36,8 +35,10 @@ export type SchemaTarget = {
  */
 function createBringer(source: RegistryClient, target: SchemaTarget) {
   const brought = new Map<string, Placed>()
-  async function bring(subject: string, version: number, as = subject): Promise<Placed> {
-    const key = JSON.stringify([subject, version, as])
+  /** @param as - its subject in the target; absent for a reference, which a registry accepts only if it is not deleted */
+  async function bring(subject: string, version: number, as?: string): Promise<Placed> {
+    const name = as ?? subject
+    const key = JSON.stringify([subject, version, name])
     const known = brought.get(key)
     if (known !== undefined) return known
     const original = await source.version(subject, version, true)
@@ -47,13 +48,13 @@ function createBringer(source: RegistryClient, target: SchemaTarget) {
       references.push({ ...each, version: placed.version })
     }
     const schema = { schema: original.schema, schemaType: original.schemaType, references }
-    let placed = await target.find(as, schema)
+    const live = (await unlessMissing(source.versions(subject))) ?? []
+    const isDeleted = as !== undefined && !live.includes(version)
+    let placed = await target.find(name, schema, isDeleted)
     if (placed === undefined) {
-      const earlier = (await unlessMissing(source.versions(subject)))?.findLast(
-        (each) => each < version,
-      )
+      const earlier = live.findLast((each) => each < version)
       if (earlier !== undefined) await bring(subject, earlier, as)
-      placed = await target.add(as, schema, original)
+      placed = await target.add(name, schema, { id: original.id, version, isDeleted })
     }
     brought.set(key, placed)
     return placed

@@ -112,8 +112,11 @@ export function registryClient(ask: SendToRegistry) {
       get(responses.places, ['schemas', 'ids', id, 'versions'], { subject, deleted }),
     contextsOfGuid: (guid: string) => get(responses.contexts, ['schemas', 'guids', guid, 'ids']),
     /** The version of the subject that has this schema. */
-    find: (subject: string, schema: SchemaText, query: { normalize?: boolean } = {}) =>
-      call(responses.version, 'POST', pathOf(['subjects', subject], query), bodyOf(schema)),
+    find: (
+      subject: string,
+      schema: SchemaText,
+      query: { normalize?: boolean; deleted?: boolean } = {},
+    ) => call(responses.version, 'POST', pathOf(['subjects', subject], query), bodyOf(schema)),
     async register(subject: string, schema: SchemaText, query: { normalize?: boolean } = {}) {
       const path = pathOf(['subjects', subject, 'versions'], query)
       return (await call(responses.id, 'POST', path, bodyOf(schema))).id

@@ -103,6 +103,39 @@ test('schemas come along with their references and in order, and the ids are tra
   assert.match(await failureOf(laptop, `copy orders ${from(bare)}`), '--source-schema-registry')
 })
 
+test('a schema version that the source has deleted still decodes, but does not become the latest', async () => {
+  const versions = [avro('Order'), avro('Order', 'quantity'), avro('Order', 'mistake')]
+  await using staging = await start({
+    schemas: { 'orders-value': { versions, compatibility: 'FULL' } },
+  })
+  for (const schemaVersion of [2, 1, 3]) {
+    await staging.produce('orders', [{ value: {} }], { subject: 'orders-value', schemaVersion })
+  }
+  type Cluster = typeof staging
+  const ask = async ({ schemaRegistryUrl }: Cluster, path: string, method = 'GET') =>
+    (await fetch(`${schemaRegistryUrl}${path}`, { method })).text()
+  const VERSIONS = '/subjects/orders-value/versions'
+  for (const version of [1, 3]) await ask(staging, `${VERSIONS}/${version}`, 'DELETE')
+  async function check(copy: Cluster) {
+    assert.equal(await contentOf(copy, 'orders'), await contentOf(staging, 'orders'))
+    assert.match(await ask(copy, `${VERSIONS}/latest`), 'quantity')
+    assert.is(JSON.parse(await ask(copy, VERSIONS)).length, 1)
+  }
+
+  await using laptop = await start({ schemas: refunds })
+  await samsa(laptop, `copy orders ${from(staging)}`)
+  await check(laptop)
+  assert.not.match((await samsa(laptop, `copy orders ${from(staging)}`)).join(), 'added')
+
+  const directory = join(temporaryFolder(), 'sample')
+  await samsa(staging, `copy orders --into ${directory}`)
+  await using colleague = await start(await readSetup(directory))
+  await check(colleague)
+  await colleague.reset()
+  await check(colleague)
+  assert.match(await ask(colleague, '/config/orders-value'), 'FULL')
+})
+
 test('numbers that begin like a schema id stay as they are', async () => {
   const long = Buffer.from('0000000001040202', 'hex')
   const windowed = Buffer.concat([long, Buffer.alloc(8, 0xff)])
