@@ -9,7 +9,7 @@ export type Verdict = 'passed' | 'failed' | 'not applicable'
 /** The reason for each `Class`, `Class#method`, or `Class#method[2]` for one of its clusters. */
 export type Reasons = ReadonlyMap<string, string>
 
-export const PAGE = 'docs/reference/differences.md'
+export const PAGE = 'docs/internals/kafka-tests.md'
 
 export const shortName = (method: string): string => method.replace(/^[^#]*\./, '')
 

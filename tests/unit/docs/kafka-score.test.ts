@@ -36,7 +36,7 @@ test('a whole run replaces the score, also if tests have failed', () => {
   const score = { commit, passed: 2, failed: 1, notApplicable: 1, methodsPassedOnlyAlone: 1 }
   assert.equal(scoreOf(commit, ['a', 'b', 'c'], runs), score)
   const dir = temporaryFolder()
-  mkdirSync(join(dir, dirname(PAGE)), { recursive: true })
+  for (const path of [PAGE, SCORE_FILE]) mkdirSync(join(dir, dirname(path)), { recursive: true })
   publish(dir, score)
   assert.equal(JSON.parse(read(SCORE_FILE, dir)), score)
   for (const path of ['README.md', PAGE])
